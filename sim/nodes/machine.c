@@ -104,6 +104,7 @@ static enum cr_err open_history(const char *path, const struct cr_genesis *chain
 {
     struct cr_history_options small = *options;
     small.piece_bytes = 4096u << cr_draw(6);
+    small.merge_commits = 128;
     return cr_original_history_open(path, chain, &small, log, out, failure);
 }
 CR_REPLACE(cr_history_open, open_history);

@@ -21,6 +21,7 @@
 #include "os/machine.h"
 #include "os/protocol.h"
 #include "store/backup/backup.h"
+#include "store/history/merge.h"
 #include "store/repair/parts.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
@@ -165,8 +166,10 @@ static void report_map_bytes(const struct cr_config *config)
 
 static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *failure)
 {
-    const struct cr_history_options options = {
-        .io = &cr_files_system, .piece_bytes = 16 * 1024 * 1024, .memory_bytes = 4 * 1024 * 1024};
+    const struct cr_history_options options = {.io = &cr_files_system,
+                                               .piece_bytes = CR_PIECE_BYTES,
+                                               .memory_bytes = 4 * 1024 * 1024,
+                                               .merge_commits = CR_MERGE_COMMITS};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/history", node->config->data);
     const enum cr_err err =

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(Threads REQUIRED)
 cr_layer(store
-    SOURCES batch.c cosigned.c endorsements.c epochs.c files.c testing/memory_disk.c
+    SOURCES batch.c cosigned.c endorsements.c epochs.c epochs_places.c files.c testing/memory_disk.c
         backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
         backup/copy_epochs.c backup/copy_file.c backup/copy_floor.c backup/copy_history.c backup/copy_log.c
-        backup/pieces.c backup/segments.c backup/view.c
+        backup/backup_merge.c backup/backup_signatures.c backup/pieces.c backup/segments.c backup/view.c
         history/backfill.c history/event_id.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
         history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
-        history/leaves.c history/replay.c history/tiles.c history/transcriber.c
+        history/history_merge.c history/leaves.c history/merge.c history/replay.c history/tiles.c history/transcriber.c
+        history/unconfirmed.c
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
@@ -20,7 +21,7 @@ cr_layer(store
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
     TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c
-        backup/backup_test.c
+        backup/backup_test.c backup/backup_history_test.c
         history/history_test.c
         index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c

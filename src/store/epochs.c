@@ -8,14 +8,16 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "store/epochs_places.h"
 
 enum {
     PATH_BYTES_MAX = 4096,
-    HEAD_BYTES = 4 + 4 + 8 + 8 + 8,
+    HEAD_BYTES = CR_EPOCHS_HEAD_BYTES,
     SEARCH_BYTES = 4096, /* read at a time in search of the next record */
     VOTE_BYTES = 8 + 8 + CR_HASH_BYTES + 8,
     /* Start-up checks the bodies in this last part of the file; a power loss cannot tear more. */
     TAIL_BYTES = 16 << 20,
+    PLACES_PAUSE_BYTES = 1 << 20,
 };
 
 static const char cert_magic[4] = {'C', 'E', 'C', '1'};
@@ -39,11 +41,16 @@ struct index {
 
 struct cr_epochs {
     const struct cr_files *io;
-    char vote_path[PATH_BYTES_MAX];
+    char vote_path[PATH_BYTES_MAX], places_path[PATH_BYTES_MAX];
     int fd;
     bool dirty;           /* certificates were written since the last sync */
     uint64_t voted_epoch; /* 0: never */
     struct cr_hash voted_origin;
+    struct {
+        uint64_t file, blocks;
+        uint64_t end; /* of their last record */
+        uint64_t due; /* the next block may be complete when `epochs` has this size */
+    } places;
     pthread_mutex_t lock; /* protects the rest */
     uint64_t end;
     struct index certs; /* ascending by epoch: the numbers have gaps */
@@ -107,26 +114,27 @@ static bool note(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 
 /* ---- the records of a file ---- */
 
-struct record {
-    bool kept; /* a vote for a conflicting epoch end */
-    bool is_key;
-    uint64_t epoch;
-    struct place place;
-};
-
 /* Each head has its own checksum, so after any damage the next valid head starts a record. */
-static bool decode_head(const uint8_t head[HEAD_BYTES], struct record *out)
+static bool decode_head(const uint8_t head[HEAD_BYTES], struct cr_epochs_record *out)
 {
-    out->kept = memcmp(head, kept_magic, sizeof kept_magic) == 0;
-    out->is_key = memcmp(head, key_magic, sizeof key_magic) == 0;
-    if (!out->kept && !out->is_key && memcmp(head, cert_magic, sizeof cert_magic) != 0)
+    if (memcmp(head, cert_magic, sizeof cert_magic) == 0)
+        out->kind = CR_EPOCHS_CERTIFICATE;
+    else if (memcmp(head, kept_magic, sizeof kept_magic) == 0)
+        out->kind = CR_EPOCHS_KEPT;
+    else if (memcmp(head, key_magic, sizeof key_magic) == 0)
+        out->kind = CR_EPOCHS_KEY;
+    else
         return false;
     if (check_of(head, HEAD_BYTES - 8, NULL, 0) != cr_load_le(head + HEAD_BYTES - 8, 8))
         return false;
-    out->epoch = cr_load_le(head + 8, 8);
-    out->place.bytes = (uint32_t)cr_load_le(head + 4, 4);
-    if (out->is_key) return out->place.bytes == sizeof(struct cr_endorsement);
-    return out->place.bytes > 0 && out->place.bytes <= CR_EPOCH_CERT_BYTES_MAX;
+    out->number = cr_load_le(head + 8, 8);
+    out->bytes = (uint32_t)cr_load_le(head + 4, 4);
+    return cr_epochs_record_fits(out);
+}
+
+static struct place place_of(const struct cr_epochs_record *record)
+{
+    return (struct place){record->offset, record->bytes};
 }
 
 struct walk {
@@ -148,7 +156,7 @@ static bool begin_walk(struct walk *walk, const struct cr_files *io, int fd)
 }
 
 /* Finds the next record whose full length is in the file. False: there is none. */
-static bool find_record(struct walk *walk, struct record *out)
+static bool find_record(struct walk *walk, struct cr_epochs_record *out)
 {
     uint8_t bytes[SEARCH_BYTES];
     for (;;) {
@@ -164,9 +172,9 @@ static bool find_record(struct walk *walk, struct record *out)
         const size_t heads = (size_t)count - HEAD_BYTES + 1;
         for (size_t i = 0; i < heads; i++) {
             const uint64_t body = walk->at + i + HEAD_BYTES;
-            if (!decode_head(bytes + i, out) || out->place.bytes > walk->size - body) continue;
-            out->place.offset = walk->at + i;
-            walk->at = body + out->place.bytes;
+            if (!decode_head(bytes + i, out) || out->bytes > walk->size - body) continue;
+            out->offset = walk->at + i;
+            walk->at = body + out->bytes;
             walk->passed += i;
             return true;
         }
@@ -176,16 +184,76 @@ static bool find_record(struct walk *walk, struct record *out)
 }
 
 /* Reads a record's head and body. Errors as for cr_files_read_all. */
-static enum cr_err read_body(const struct cr_files *io, int fd, const struct place *place,
-                             uint8_t *out)
+static enum cr_err read_body(const struct cr_files *io, int fd, struct place place, uint8_t *out)
 {
     uint8_t head[HEAD_BYTES];
-    enum cr_err err = cr_files_read_all(io, fd, head, sizeof head, place->offset);
-    if (err == CR_OK)
-        err = cr_files_read_all(io, fd, out, place->bytes, place->offset + HEAD_BYTES);
+    enum cr_err err = cr_files_read_all(io, fd, head, sizeof head, place.offset);
+    if (err == CR_OK) err = cr_files_read_all(io, fd, out, place.bytes, place.offset + HEAD_BYTES);
     if (err != CR_OK) return err;
-    return check_of(head, 16, out, place->bytes) == cr_load_le(head + 16, 8) ? CR_OK
-                                                                             : CR_ERR_CORRUPT;
+    return check_of(head, 16, out, place.bytes) == cr_load_le(head + 16, 8) ? CR_OK
+                                                                            : CR_ERR_CORRUPT;
+}
+
+/* ---- finding them at a start ---- */
+
+/* False: out of memory. */
+static bool take(struct cr_epochs *e, const struct cr_epochs_record *record)
+{
+    const struct place place = place_of(record);
+    struct index *index = record->kind == CR_EPOCHS_KEY ? &e->keys : &e->certs;
+    e->end = cr_epochs_record_end(record);
+    return record->kind == CR_EPOCHS_KEPT || insert(index, index->count, record->number, &place);
+}
+
+static int compare_indexed(const void *left, const void *right)
+{
+    const struct indexed *a = left, *b = right;
+    if (a->number != b->number) return a->number < b->number ? -1 : 1;
+    return (a->place.offset > b->place.offset) - (a->place.offset < b->place.offset);
+}
+
+/* Of two records of an epoch, the later one counts. */
+static void sort_certs(struct index *certs)
+{
+    size_t count = 1;
+    while (count < certs->count && certs->items[count - 1].number < certs->items[count].number)
+        count++;
+    if (count >= certs->count) return;
+    qsort(certs->items, certs->count, sizeof *certs->items, compare_indexed);
+    count = 0;
+    for (size_t i = 0; i < certs->count; i++) {
+        if (count > 0 && certs->items[count - 1].number == certs->items[i].number) count--;
+        certs->items[count++] = certs->items[i];
+    }
+    certs->count = count;
+}
+
+/* Takes the blocks that are intact, and none if the last of them does not fit the file. */
+static void load_places(struct cr_epochs *e, uint64_t size)
+{
+    uint8_t bytes[CR_PLACES_BYTES], head[HEAD_BYTES], last_head[HEAD_BYTES];
+    struct cr_places block;
+    uint64_t last = 0;
+    bool fits = true;
+    const int fd = cr_files_open(e->io, CR_NO_FOLDER, e->places_path, O_RDONLY);
+    if (fd < 0) return;
+    while (fits &&
+           cr_files_read_all(e->io, fd, bytes, sizeof bytes, e->places.blocks * sizeof bytes) ==
+               CR_OK &&
+           cr_places_decode(bytes, &block) && block.file == e->places.file &&
+           block.from == e->end) {
+        for (uint32_t i = 0; fits && i < CR_PLACES_RECORDS; i++)
+            fits = take(e, &block.records[i]);
+        last = block.records[CR_PLACES_RECORDS - 1].offset;
+        memcpy(last_head, block.last_head, sizeof last_head);
+        e->places.blocks++;
+    }
+    cr_files_close(e->io, fd);
+    fits = fits && e->places.blocks > 0 && e->end <= size &&
+           cr_files_read_all(e->io, e->fd, head, sizeof head, last) == CR_OK &&
+           memcmp(head, last_head, sizeof head) == 0;
+    if (!fits) e->end = e->places.blocks = e->certs.count = e->keys.count = 0;
+    e->places.end = e->end;
 }
 
 /* Torn writes are at the end, so bodies are checked only there. A damaged record is left in place
@@ -193,28 +261,65 @@ static enum cr_err read_body(const struct cr_files *io, int fd, const struct pla
 static enum cr_err scan(struct cr_epochs *e, const char *path, struct cr_store_failure *failure)
 {
     struct walk walk;
-    struct record record;
-    if (!begin_walk(&walk, e->io, e->fd)) return cr_store_fail_errno(failure, "look at", path);
+    struct cr_epochs_record record;
+    if (!begin_walk(&walk, e->io, e->fd) ||
+        e->io->identify(e->io->context, e->fd, &e->places.file) != 0)
+        return cr_store_fail_errno(failure, "look at", path);
+    load_places(e, walk.size);
+    walk.at = e->end;
     uint8_t *body = malloc(CR_EPOCH_CERT_BYTES_MAX);
     bool enough = body != NULL;
     while (enough && !walk.failed && find_record(&walk, &record)) {
-        const bool is_tail = walk.size - record.place.offset <= TAIL_BYTES;
-        const enum cr_err err = is_tail ? read_body(e->io, e->fd, &record.place, body) : CR_OK;
+        const bool is_tail = walk.size - record.offset <= TAIL_BYTES;
+        const enum cr_err err = is_tail ? read_body(e->io, e->fd, place_of(&record), body) : CR_OK;
         walk.failed = err == CR_ERR_UNAVAILABLE;
-        if (err != CR_OK) continue;
-        if (record.is_key)
-            enough = insert(&e->keys, e->keys.count, record.epoch, &record.place);
-        else if (!record.kept)
-            enough = note(e, record.epoch, &record.place);
-        e->end = walk.at;
+        if (err == CR_OK) enough = take(e, &record);
     }
     free(body);
     if (!enough) return cr_store_fail(failure, CR_ERR_FULL, "memory is out");
     if (walk.failed) return cr_store_fail_errno(failure, "read", path);
+    sort_certs(&e->certs);
     if (e->io->resize(e->io->context, e->fd, e->end) < 0)
         return cr_store_fail_errno(failure, "cut", path);
     return CR_OK;
 }
+
+/* Without a sync: what is lost is made again. */
+static bool append_places(const struct cr_epochs *e, const struct cr_places *block)
+{
+    uint8_t bytes[CR_PLACES_BYTES];
+    const uint64_t at = e->places.blocks * sizeof bytes;
+    const int fd = cr_files_open(e->io, CR_NO_FOLDER, e->places_path, O_WRONLY | O_CREAT);
+    if (fd < 0) return false;
+    cr_places_encode(block, bytes);
+    const bool is_written = e->io->resize(e->io->context, fd, at) == 0 &&
+                            cr_files_write(e->io, fd, bytes, sizeof bytes, at);
+    cr_files_close(e->io, fd);
+    return is_written;
+}
+
+bool cr_epochs_note_places(struct cr_epochs *e)
+{
+    struct cr_places block = {.file = e->places.file, .from = e->places.end};
+    const struct cr_epochs_record *last = &block.records[CR_PLACES_RECORDS - 1];
+    pthread_mutex_lock(&e->lock);
+    struct walk walk = {.io = e->io, .fd = e->fd, .size = e->end, .at = block.from};
+    pthread_mutex_unlock(&e->lock);
+    if (walk.size < cr_max(e->places.due, block.from + TAIL_BYTES)) return false;
+    e->places.due = walk.size + PLACES_PAUSE_BYTES;
+    for (uint32_t i = 0; i < CR_PLACES_RECORDS; i++)
+        if (!find_record(&walk, &block.records[i]) || walk.size - walk.at < TAIL_BYTES)
+            return false;
+    if (cr_files_read_all(e->io, e->fd, block.last_head, HEAD_BYTES, last->offset) != CR_OK ||
+        !append_places(e, &block))
+        return false;
+    e->places.blocks++;
+    e->places.end = walk.at;
+    e->places.due = 0;
+    return true;
+}
+
+/* ---- reading and adding ---- */
 
 static struct place find(struct cr_epochs *e, uint64_t epoch)
 {
@@ -255,7 +360,7 @@ size_t cr_epochs_get(struct cr_epochs *e, uint64_t epoch, uint8_t *out)
 {
     const struct place place = find(e, epoch);
     if (place.bytes == 0) return 0;
-    const enum cr_err err = read_body(e->io, e->fd, &place, out);
+    const enum cr_err err = read_body(e->io, e->fd, place, out);
     if (err == CR_OK) return place.bytes;
     if (err == CR_ERR_CORRUPT) lose(e, epoch, &place);
     return 0;
@@ -329,7 +434,7 @@ bool cr_epochs_get_key(struct cr_epochs *e, uint32_t number, struct cr_kept_key 
     const struct indexed key = find_key(e, number);
     out->seat = (uint16_t)key.number;
     out->source = (uint16_t)(key.number >> 16);
-    return read_body(e->io, e->fd, &key.place, (uint8_t *)&out->endorsement) == CR_OK;
+    return read_body(e->io, e->fd, key.place, (uint8_t *)&out->endorsement) == CR_OK;
 }
 
 bool cr_epochs_put_key(struct cr_epochs *e, const struct cr_kept_key *key)
@@ -434,13 +539,13 @@ enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
 
 /* ---- surveys ---- */
 
-static bool visit_record(const struct walk *walk, const struct record *record, uint8_t *body,
-                         cr_epochs_visit *visit, void *context, bool *go_on)
+static bool visit_record(const struct walk *walk, const struct cr_epochs_record *record,
+                         uint8_t *body, cr_epochs_visit *visit, void *context, bool *go_on)
 {
     struct cr_epoch_cert cert;
-    struct cr_reader reader = cr_reader_of(body, record->place.bytes);
-    if (read_body(walk->io, walk->fd, &record->place, body) != CR_OK) return false;
-    if (record->is_key) return true;
+    struct cr_reader reader = cr_reader_of(body, record->bytes);
+    if (read_body(walk->io, walk->fd, place_of(record), body) != CR_OK) return false;
+    if (record->kind == CR_EPOCHS_KEY) return true;
     if (cr_epoch_cert_read(&reader, &cert) != CR_OK) return false;
     *go_on = visit(context, &cert);
     return true;
@@ -458,7 +563,7 @@ enum cr_err cr_epochs_survey_with(const struct cr_files *io, const char *path,
                                   struct cr_epochs_survey *out, struct cr_store_failure *failure)
 {
     struct walk walk;
-    struct record record;
+    struct cr_epochs_record record;
     *out = (struct cr_epochs_survey){0};
     const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY);
     if (fd < 0 && errno == ENOENT) return CR_OK;
@@ -472,7 +577,7 @@ enum cr_err cr_epochs_survey_with(const struct cr_files *io, const char *path,
     while (go_on && find_record(&walk, &record)) {
         const bool whole = visit_record(&walk, &record, body, visit, context, &go_on);
         out->records += whole;
-        if (!whole) out->damaged_bytes += HEAD_BYTES + record.place.bytes;
+        if (!whole) out->damaged_bytes += HEAD_BYTES + record.bytes;
     }
     if (err == CR_OK) out->damaged_bytes += walk.passed;
     if (err == CR_OK && walk.failed) err = cr_store_fail_errno(failure, "read", path);
@@ -491,31 +596,27 @@ enum cr_err cr_epochs_each_record_from(const struct cr_files *io, int fd, uint64
                                        cr_epochs_each *each, void *context)
 {
     struct walk walk;
-    struct record record;
+    struct cr_epochs_record record;
     if (!begin_walk(&walk, io, fd)) return CR_ERR_IO;
     walk.at = cr_min(*at, walk.size);
     uint8_t *bytes = malloc(HEAD_BYTES + CR_EPOCH_CERT_BYTES_MAX);
     if (!bytes) return CR_ERR_FULL;
     while (!walk.failed && find_record(&walk, &record)) {
-        enum cr_err err = read_body(io, fd, &record.place, bytes + HEAD_BYTES);
-        if (err == CR_OK) err = cr_files_read_all(io, fd, bytes, HEAD_BYTES, record.place.offset);
+        enum cr_err err = read_body(io, fd, place_of(&record), bytes + HEAD_BYTES);
+        if (err == CR_OK) err = cr_files_read_all(io, fd, bytes, HEAD_BYTES, record.offset);
         walk.failed = err == CR_ERR_UNAVAILABLE;
-        *at = record.place.offset;
-        if (err == CR_OK && !each(context, bytes, HEAD_BYTES + record.place.bytes)) break;
+        *at = record.offset;
+        if (err == CR_OK && !each(context, bytes, HEAD_BYTES + record.bytes)) break;
     }
     free(bytes);
     return walk.failed ? CR_ERR_IO : CR_OK;
 }
 
-bool cr_epochs_record_epoch(const uint8_t *record, size_t count, struct cr_epoch *out)
+bool cr_epochs_record_cert(const uint8_t *record, size_t count, struct cr_epoch_cert *out)
 {
     struct cr_reader reader = cr_reader_of(record + HEAD_BYTES, count - HEAD_BYTES);
-    struct cr_epoch_cert cert;
-    if (memcmp(record, cert_magic, sizeof cert_magic) != 0 ||
-        cr_epoch_cert_read(&reader, &cert) != CR_OK)
-        return false;
-    *out = cert.epoch;
-    return true;
+    return memcmp(record, cert_magic, sizeof cert_magic) == 0 &&
+           cr_epoch_cert_read(&reader, out) == CR_OK;
 }
 
 /* ---- opening ---- */
@@ -538,6 +639,8 @@ enum cr_err cr_epochs_open_with(const struct cr_files *io, const char *certs_pat
     enum cr_err err = CR_OK;
     if (snprintf(e->vote_path, sizeof e->vote_path, "%s", vote_path) >= PATH_BYTES_MAX)
         err = cr_store_fail(failure, CR_ERR_CONFIG, "the path '%.200s...' is too long", vote_path);
+    if (snprintf(e->places_path, sizeof e->places_path, "%s.places", certs_path) >= PATH_BYTES_MAX)
+        err = cr_store_fail(failure, CR_ERR_CONFIG, "the path '%.200s...' is too long", certs_path);
     if (err == CR_OK && e->fd < 0) err = cr_store_fail_errno(failure, "open", certs_path);
     if (err == CR_OK) err = scan(e, certs_path, failure);
     if (err == CR_OK) err = read_vote(e, failure);

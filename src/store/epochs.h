@@ -50,6 +50,10 @@ bool cr_epochs_sync(struct cr_epochs *epochs);
 /* Keeps a vote as evidence. Main loop only; false as above. */
 bool cr_epochs_keep(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
 
+/* One thread, which may be another one than the main loop. Spares later starts the reading of some
+ * more records. False: there is nothing to do now. */
+bool cr_epochs_note_places(struct cr_epochs *epochs);
+
 struct cr_kept_key {
     uint32_t seat;
     uint32_t source; /* the peer that has sent it */

@@ -23,6 +23,6 @@ CR_MUST_CHECK enum cr_err cr_epochs_each_record_from(const struct cr_files *io, 
                                                      uint64_t *at, cr_epochs_each *each,
                                                      void *context);
 /* Of such a record. False: it has no certificate, but a key or a vote that was kept. */
-bool cr_epochs_record_epoch(const uint8_t *record, size_t count, struct cr_epoch *out);
+bool cr_epochs_record_cert(const uint8_t *record, size_t count, struct cr_epoch_cert *out);
 
 #endif

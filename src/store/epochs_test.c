@@ -277,12 +277,67 @@ static void certificates_before_the_next_vote(void **state)
     cr_epochs_close(epochs);
 }
 
+enum { OLD_EPOCHS = 2400, OLD_BYTES = 12000 }; /* 11 MB more than a start checks */
+
+static uint64_t reads;
+
+static ssize_t count_read(void *disk, int file, void *bytes, size_t count, uint64_t offset)
+{
+    reads++;
+    return cr_memory_disk_files(disk)->read(disk, file, bytes, count, offset);
+}
+
+/* Returns the reads of a start. */
+static uint64_t expect_old(uint32_t salt)
+{
+    static struct cr_files counting;
+    counting = *cr_memory_disk_files(test_disk);
+    counting.read = count_read;
+    test_files = &counting;
+    reads = 0;
+    struct cr_epochs *epochs = open_both();
+    const uint64_t used = reads;
+    for (uint32_t n = 1; n <= OLD_EPOCHS; n++)
+        expect(epochs, n, OLD_BYTES + n % 100 + salt);
+    while (cr_epochs_note_places(epochs))
+        continue;
+    cr_epochs_close(epochs);
+    return used;
+}
+
+/* The newest first, as a node with a new disk gets them, and the first of them twice. */
+static void put_old(uint32_t salt)
+{
+    struct cr_epochs *epochs = open_both();
+    assert_true(cr_epochs_put(epochs, OLD_EPOCHS, body, make(1)));
+    for (uint32_t n = OLD_EPOCHS; n > 0; n--)
+        assert_true(cr_epochs_put(epochs, n, body, make(OLD_BYTES + n % 100 + salt)));
+    cr_epochs_close(epochs);
+}
+
+/* Goal: a start skips the records whose places are noted, and places that are damaged or of other
+ * contents hide nothing. */
+static void places(void **state)
+{
+    (void)state;
+    put_old(0);
+    const uint64_t without = expect_old(0), with = expect_old(0);
+    assert_true(with + 700 < without);
+    cr_memory_disk_flip(test_disk, "epochs.places", 8 * 6000);
+    assert_true(expect_old(0) > with + 500);
+    assert_int_equal(expect_old(0), with);
+    cr_files_close(test_files, cr_files_open(test_files, CR_NO_FOLDER, "epochs", O_RDWR | O_TRUNC));
+    put_old(1);
+    assert_true(expect_old(1) >= without);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(certificates),
         DISK_TEST(torn_tail),
         DISK_TEST(old_damage),
+        DISK_TEST(places),
         DISK_TEST(surveys),
         DISK_TEST(one_vote),
         DISK_TEST(vote_that_cannot_be_kept),

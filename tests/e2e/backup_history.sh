@@ -36,7 +36,8 @@ for n in 0 1 2 3; do localnet kill $n; done
 check 'its backup would lose commits' fails_with 7 'fetched its history' backup new
 check 'with a limit on the history, the former backup is kept' \
     contains "$(CRETO_STORAGE_KEEP_BYTES=0 backup new 2>&1)" "--until $until"
-check 'the next one needs nothing more' backup new
+truncate -s 100 "$folder/manifest-$until.json"
+check 'the next one needs nothing more, and writes a damaged manifest again' backup new
 check 'it is complete' "$creto" backup verify "$folder"
 check 'so is the former one' "$creto" backup verify "$folder" --until "$until"
 

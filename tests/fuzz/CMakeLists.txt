@@ -41,6 +41,7 @@ cr_fuzz(floor_fuzz store RUNS 4000)
 cr_fuzz(history_fuzz store RUNS 2000) # each starts a thread
 cr_fuzz(commit_record_fuzz wire)
 cr_fuzz(epochs_fuzz store)
+cr_fuzz(epochs_places_fuzz store)
 cr_fuzz(epoch_vote_fuzz store)
 cr_fuzz(guard_fuzz store)
 cr_fuzz(state_fuzz store)

@@ -157,6 +157,12 @@ static bool add_commit(struct cr_request *request, struct page *page, json_t *co
     return err == CR_OK && page->bytes < CR_BODY_BYTES_MAX;
 }
 
+static bool is_kept(const struct cr_request *request, uint64_t commit)
+{
+    struct cr_history *history = request->api->config.backend.history;
+    return history == NULL || cr_history_has(history, commit);
+}
+
 /* False: page->next is not executed yet. */
 static bool list_commits(struct cr_request *request, struct page *page, uint8_t *buffer)
 {
@@ -165,9 +171,11 @@ static bool list_commits(struct cr_request *request, struct page *page, uint8_t 
                                        .chain = &chain};
     struct cr_ledger_head head;
     if (!cr_state_reader_head(request->reader, &head)) return false;
-    while (json_array_size(page->commits) < page->limit && page->next.commit <= head.index)
+    while (json_array_size(page->commits) < page->limit && page->next.commit <= head.index &&
+           is_kept(request, page->next.commit)) {
         if (!add_commit(request, page, find_commit(request, &cursor, page->next.commit, buffer)))
             break;
+    }
     cr_history_cursor_close(&cursor);
     return page->next.commit <= head.index;
 }
@@ -196,8 +204,7 @@ enum cr_served cr_serve_commits(struct cr_request *request)
     }
     const bool has_more = list_commits(request, &page, buffer), good = cr_read_end(request);
     free(buffer);
-    if (!good || from <= cr_request_floor(request) ||
-        (has_more && json_array_size(page.commits) == 0)) {
+    if (!good || !is_kept(request, from) || (has_more && json_array_size(page.commits) == 0)) {
         json_decref(page.commits);
         return good ? cr_answer_lost(request, from) : CR_NOT_SERVED;
     }

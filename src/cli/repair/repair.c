@@ -358,6 +358,7 @@ static int run_repair(const struct cr_command *command, int words, char **word)
     code = load_node();
     if (code != CR_EXIT_OK) return code;
     source.job = (struct cr_backup_job){.io = &cr_files_system,
+                                        .genesis = &repair.genesis,
                                         .folder = source.folder,
                                         .data = repair.config.data,
                                         .report = report};

@@ -10,6 +10,7 @@
 #include "cli/setup/backup_manifest.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "store/history/merge.h"
 #include "wire/features.h"
 
 struct wishes {
@@ -179,7 +180,11 @@ static int create(struct wishes *wishes, struct cr_backup *older, struct cr_back
     if (code == CR_EXIT_OK) code = cr_cli_manifest_save(folder, 0, backup);
     /* Chunks of a failed backup would fill the disk, but they help the next try with a busy
      * node. */
-    if (err != CR_ERR_BUSY) cr_cli_manifest_clean(folder);
+    const uint64_t former = err != CR_ERR_BUSY ? cr_cli_manifest_clean(folder) : UINT64_MAX;
+    /* A former backup can use no piece that reaches beyond it. */
+    if (code == CR_EXIT_OK && former != UINT64_MAX &&
+        cr_backup_merge(job, backup, former, CR_MERGE_COMMITS) != CR_OK)
+        report(job->failure.text);
     return code;
 }
 
@@ -226,6 +231,9 @@ static int run_backup_create(const struct cr_command *command, int words, char *
 static int verify(struct wishes *wishes, const struct cr_backup *backup)
 {
     cr_progress("verifying the backup in %s", wishes->job.folder);
+    wishes->job.genesis = cr_cli_home_genesis(wishes->job.folder, &backup->genesis_id);
+    if (wishes->job.genesis == NULL)
+        report("no signatures are verified until 'creto backup new' has added the genesis");
     const enum cr_err err = cr_backup_verify(&wishes->job, backup);
     if (err != CR_OK && err != CR_ERR_CORRUPT) return fail_job(&wishes->job, err);
     if (err != CR_OK || wishes->is_manifest_damaged) return refuse_damage(wishes);
@@ -264,7 +272,7 @@ static int run_backup_forget(const struct cr_command *command, int words, char *
     code = open_backup(&wishes, &newest, &lock); /* without it, the former one is the last copy */
     if (code == CR_EXIT_OK) {
         code = cr_cli_manifest_remove(folder, until);
-        cr_cli_manifest_clean(folder);
+        (void)cr_cli_manifest_clean(folder);
         if (code == CR_EXIT_NOT_FOUND)
             (void)cr_cli_fail(code, "%s has no former backup that ends with this commit", folder);
     }

@@ -54,14 +54,15 @@ static int restore_file(const char *kept, const char *name, const char *to)
     return code == CR_EXIT_OK ? cr_cli_fail(code, "took %s from the backup", to) : code;
 }
 
-static bool has_genesis(const char *path, const struct cr_hash *id)
+const struct cr_genesis *cr_cli_home_genesis(const char *folder, const struct cr_hash *id)
 {
+    static struct cr_genesis genesis;
     struct cr_config_failure failure;
-    struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    const bool has = genesis != NULL && cr_genesis_load(path, genesis, &failure) == CR_OK &&
-                     cr_hash_equal(&genesis->id, id);
-    free(genesis);
-    return has;
+    char path[CR_PATH_BYTES_MAX];
+    const bool has = cr_path_join(path, folder, "home/" GENESIS) &&
+                     cr_genesis_load(path, &genesis, &failure) == CR_OK &&
+                     cr_hash_equal(&genesis.id, id);
+    return has ? &genesis : NULL;
 }
 
 /* The genesis comes last, so an interrupted command goes on. */
@@ -71,9 +72,8 @@ int cr_cli_home_restore(const char *flag, const char *folder, const struct cr_ha
     char kept[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX];
     int code = cr_cli_config_load(flag, &config);
     if (code != CR_EXIT_OK || access(config.genesis, F_OK) == 0) return code;
-    if (!cr_path_join(kept, folder, "home") || !cr_path_join(path, kept, GENESIS))
-        return refuse_length(folder);
-    if (!has_genesis(path, genesis_id)) return CR_EXIT_OK; /* the caller asks for one */
+    if (!cr_path_join(kept, folder, "home")) return refuse_length(folder);
+    if (!cr_cli_home_genesis(folder, genesis_id)) return CR_EXIT_OK; /* the caller asks for one */
     code = cr_cli_check_written(config.home, cr_cli_make_folder(config.home));
     for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
         code = cr_path_join(path, config.home, names[i]) ? restore_file(kept, names[i], path)

@@ -186,7 +186,8 @@ int cr_cli_manifest_load(const char *folder, uint64_t until, struct cr_backup *o
     if (good->err != CR_OK) return refuse(first.err == CR_ERR_NOT_FOUND ? &copy : &first);
     if (!is_lost(other) || good->format == 1) return CR_EXIT_OK; /* format 1 has no copy */
     *is_damaged = true;
-    return cr_cli_fail(CR_EXIT_OK, "%s is damaged (%s); %s is used, and can be copied over it",
+    return cr_cli_fail(CR_EXIT_OK,
+                       "%s is damaged (%s); %s is used, and 'creto backup new' writes both again",
                        other->path, other->why, good->path);
 }
 
@@ -196,7 +197,18 @@ struct listing {
     const char *folder;
     struct cr_backup all;
     bool is_complete;
+    uint64_t former; /* the last commit of the newest former backup */
 };
+
+/* Writes both copies again if one is damaged. */
+static void restore_copy(const char *folder, uint64_t until)
+{
+    struct cr_backup backup = {0};
+    bool is_damaged = false;
+    if (cr_cli_manifest_load(folder, until, &backup, &is_damaged) == CR_EXIT_OK && is_damaged)
+        (void)cr_cli_manifest_save(folder, until, &backup); /* the next load fails, too */
+    cr_backup_free(&backup);
+}
 
 static bool add_manifest(void *context, const char *name)
 {
@@ -206,26 +218,29 @@ static bool add_manifest(void *context, const char *name)
     const uint64_t until = dash != NULL ? strtoull(dash + 1, NULL, 10) : 0;
     const bool is_copy = strcmp(name, name_of(until, true).text) == 0;
     if (!is_copy && strcmp(name, name_of(until, false).text) != 0) return true;
+    listing->former = cr_max(listing->former, until);
+    if (until > 0) restore_copy(listing->folder, until);
     if (load(listing->folder, name, &reading, &listing->all) == CR_OK) return true;
     listing->is_complete = false;
-    (void)cr_cli_fail(CR_EXIT_OK,
-                      "no old chunks are deleted while %s cannot be read: copy %s over it",
-                      reading.path, name_of(until, !is_copy).text);
-    return false;
+    (void)cr_cli_fail(CR_EXIT_OK, "no old chunks are deleted while %s cannot be read%s",
+                      reading.path,
+                      until > 0 ? "; 'creto backup forget --until' gives that backup up" : "");
+    return true;
 }
 
-void cr_cli_manifest_clean(const char *folder)
+uint64_t cr_cli_manifest_clean(const char *folder)
 {
     struct listing listing = {.folder = folder, .is_complete = true};
     const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return;
+    if (fd < 0) return UINT64_MAX;
     /* Without the sync, a power failure could bring back a manifest whose chunks are deleted. */
-    if (cr_files_sync_folder(&cr_files_system, fd) &&
-        cr_files_list(&cr_files_system, fd, add_manifest, &listing) && listing.is_complete &&
-        listing.all.files_count > 0)
+    const bool is_listed = cr_files_sync_folder(&cr_files_system, fd) &&
+                           cr_files_list(&cr_files_system, fd, add_manifest, &listing);
+    if (is_listed && listing.is_complete && listing.all.files_count > 0)
         cr_backup_clean(folder, &listing.all);
     cr_backup_free(&listing.all);
     close(fd);
+    return is_listed ? listing.former : UINT64_MAX;
 }
 
 /* ---- writing ---- */

@@ -17,7 +17,9 @@ int cr_cli_manifest_save(const char *folder, uint64_t until, const struct cr_bac
 
 /* Deletes both copies of a former manifest. The same. */
 int cr_cli_manifest_remove(const char *folder, uint64_t until);
-/* Deletes the chunks that no manifest names, unless there is none or one cannot be read. */
-void cr_cli_manifest_clean(const char *folder);
+/* Writes a damaged copy of a former manifest again. Deletes the chunks that no manifest names,
+ * unless there is none or one cannot be read. Returns the last commit of the newest former backup;
+ * 0: there is none; UINT64_MAX: not known. */
+uint64_t cr_cli_manifest_clean(const char *folder);
 
 #endif

@@ -158,6 +158,24 @@ bool cr_tree_file_subtree(const struct cr_tree_file *file, const struct cr_subtr
     return write_group(file, reference, depth, path, out);
 }
 
+struct cr_tree_entry cr_tree_file_find(const struct cr_tree_file *file, const struct cr_hash *key)
+{
+    uint64_t reference = file->root;
+    uint32_t depth = 0;
+    for (; cr_tree_is_inner(reference); depth += CR_TREE_LEVELS) {
+        const struct cr_tree_inner *node =
+            depth < UINT8_MAX ? read_node(file, reference, depth) : NULL;
+        reference = node ? node->children[cr_tree_child(key, depth)] : 0;
+    }
+    const struct cr_tree_leaf *group = reference != 0 ? read_node(file, reference, depth) : NULL;
+    for (uint32_t i = 0; group && i < cr_tree_count(reference); i++) {
+        if (group[i].prefix != cr_tree_prefix(key)) continue;
+        const struct cr_tree_entry entry = cr_tree_read(&file->source, &group[i]);
+        if (entry.key && cr_hash_equal(entry.key, key)) return entry;
+    }
+    return (struct cr_tree_entry){.key = NULL};
+}
+
 /* ---- checking a saved tree ---- */
 
 /* Whether two keys share `depth` bits and ascend. Only such a group has a digest. */

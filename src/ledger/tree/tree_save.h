@@ -40,6 +40,8 @@ enum { CR_TREE_NODE_BYTES_MAX = 896 };
  * damaged, or no correct node requests this path. */
 CR_MUST_CHECK bool cr_tree_file_subtree(const struct cr_tree_file *file,
                                         const struct cr_subtree_path *path, struct cr_writer *out);
+/* key NULL: there is none, or the file is damaged. */
+struct cr_tree_entry cr_tree_file_find(const struct cr_tree_file *file, const struct cr_hash *key);
 /* Recomputes all inner digests. `each` gets the leaves, with the context of the source, and must
  * compare them with their entries. False: the file is damaged. */
 CR_MUST_CHECK bool cr_tree_file_check(const struct cr_tree_file *file, cr_tree_each *each,

@@ -37,6 +37,7 @@ struct cr_backfiller {
     struct {
         uint32_t peer, id, block;
         uint64_t commit;
+        bool takes_unconfirmed;
     } request;
     uint8_t *answer; /* NULL: it has not come */
     size_t answer_bytes;
@@ -44,7 +45,8 @@ struct cr_backfiller {
 
 /* ---- callbacks of the backfill ---- */
 
-static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block)
+static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block,
+                    bool takes_unconfirmed)
 {
     struct cr_backfiller *b = context;
     cr_thread_lock(&b->thread);
@@ -52,6 +54,7 @@ static void request(void *context, uint32_t peer, uint64_t commit, uint32_t bloc
     b->request.id++;
     b->request.commit = commit;
     b->request.block = block;
+    b->request.takes_unconfirmed = takes_unconfirmed;
     free(b->answer);
     b->answer = NULL;
     b->has_request = true;
@@ -139,11 +142,12 @@ static void on_forged(void *context, uint32_t peer)
 
 static void report_gap(const struct cr_commit_range *gap)
 {
-    cr_report(CR_LOG_LEVEL_WARN, "store", "history-incomplete",
-              "first=%" PRIu64 " last=%" PRIu64
-              " text=\"no peer has supplied these commits, or the disk is too full; if no peer "
-              "keeps them, copy them from a backup (docs/guides/backup.md)\"",
-              gap->first, gap->last);
+    cr_report(
+        CR_LOG_LEVEL_WARN, "store", "history-incomplete",
+        "first=%" PRIu64 " last=%" PRIu64
+        " text=\"no peer has supplied these commits, or the disk is too full; if no peer "
+        "keeps them, take them from a backup with 'creto repair --from' (docs/guides/damage.md)\"",
+        gap->first, gap->last);
 }
 
 /* Returns how many commits it has reported as missing. */
@@ -160,6 +164,12 @@ static uint64_t run(struct cr_backfiller *b)
                   cr_history_floor(b->node->history) + 1, result.pieces, result.bytes,
                   (cr_now_us() - began_us) / 1000);
         b->failures = 0;
+    }
+    if (result.unconfirmed > 0) {
+        cr_report(CR_LOG_LEVEL_WARN, "store", "history-unconfirmed",
+                  "pieces=%" PRIu64 " text=\"too few peers have these pieces to confirm their old "
+                  "signatures and movements; each peer that connects is asked\"",
+                  result.unconfirmed);
     }
     b->failures = err != CR_OK || result.missing.last > 0 ? b->failures + 1 : 0;
     if (err != CR_OK) {
@@ -248,7 +258,7 @@ void cr_backfiller_tick(struct cr_backfiller *b)
 
 void cr_backfiller_send(struct cr_backfiller *b)
 {
-    uint8_t frame[CR_STATE_HEAD_BYTES + 4 + 1];
+    uint8_t frame[CR_STATE_HEAD_BYTES + 4 + 1 + 1];
     struct cr_writer out = cr_writer_of(frame, sizeof frame);
     if (!b->has_request) return;
     cr_thread_lock(&b->thread);
@@ -260,6 +270,7 @@ void cr_backfiller_send(struct cr_backfiller *b)
                                                             .number = b->request.commit});
     cr_write_le(&out, b->request.block, 4);
     cr_write_le(&out, CR_BACKFILL_KNOWS_MOVEMENTS, 1);
+    cr_write_le(&out, b->request.takes_unconfirmed, 1);
     cr_thread_unlock(&b->thread);
     struct cr_net_block *block = cr_net_block_copy(frame, sizeof frame);
     if (!block) return;

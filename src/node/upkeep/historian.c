@@ -22,8 +22,8 @@ struct cr_historian {
     struct cr_history *history;
     struct cr_transcriber *transcriber;
     uint64_t scrub_ms;
-    uint64_t write_us, check_us; /* after a failure: when to try again */
-    uint64_t report_us;          /* when the next failure may be reported */
+    uint64_t write_us, check_us, merge_us; /* after a failure: when to try again */
+    uint64_t report_us;                    /* when the next failure may be reported */
     uint64_t measure_us, measure_pause_us;
     struct cr_thread thread; /* its lock protects the next three members */
     struct cr_history_growth growth;
@@ -64,6 +64,13 @@ static bool check_some(struct cr_historian *h)
     return has_worked(h, err, &failure, &h->check_us);
 }
 
+static bool merge_some(struct cr_historian *h, const struct orders *orders)
+{
+    struct cr_store_failure failure;
+    if (cr_now_us() < cr_max(h->merge_us, h->check_us) || orders->is_space_short) return false;
+    return has_worked(h, cr_history_merge(h->history, &failure), &failure, &h->merge_us);
+}
+
 /* Soon after a start, and then ever more rarely. */
 static void measure_growth(struct cr_historian *h)
 {
@@ -82,7 +89,9 @@ static bool work_once(struct cr_historian *h, const struct orders *orders)
 {
     if (orders->is_new) cr_pruner_run(&h->pruner, &orders->retention, cr_now_us());
     measure_growth(h);
-    bool worked = cr_history_trim(h->history, h->pruner.limits) || check_some(h);
+    bool worked =
+        cr_history_trim(h->history, h->pruner.limits) || check_some(h) || merge_some(h, orders);
+    worked = cr_epochs_note_places(h->pruner.epochs) || worked;
     worked = write_some(h, orders) || worked;
     return cr_history_scrub(h->history, cr_wall_ms(), h->scrub_ms) || worked;
 }

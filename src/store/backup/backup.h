@@ -71,6 +71,7 @@ struct cr_backup_job {
     bool is_archive;  /* create: the node is configured to keep its log */
     bool trims_log;   /* create: commits before the snapshots are kept only as pieces */
     struct cr_trusted_epoch trusted;  /* create: of the node's configuration */
+    const struct cr_genesis *genesis; /* verify, supply; NULL: no signature is verified */
     bool salvages;                    /* restore: goes on after damage */
     void (*report)(const char *text); /* a finding that does not end the command */
 
@@ -92,6 +93,10 @@ struct cr_backup_job {
  * files too fast. */
 CR_MUST_CHECK enum cr_err cr_backup_create(struct cr_backup_job *job, const struct cr_backup *older,
                                            struct cr_backup *out);
+/* Once its manifest is stored: merges the small pieces between the commit `after` and its log.
+ * `commits`: as in struct cr_merge. */
+CR_MUST_CHECK enum cr_err cr_backup_merge(struct cr_backup_job *job, const struct cr_backup *backup,
+                                          uint64_t after, uint64_t commits);
 /* Deletes chunks that this backup does not have. */
 void cr_backup_clean(const char *folder, const struct cr_backup *backup);
 /* For a folder without a manifest: whether a backup has written all that look like chunks.

@@ -80,7 +80,7 @@ struct cr_segment_walk {
     size_t at, end;    /* of the current record */
     uint64_t sequence; /* of the next record; 0: not known */
     size_t hole;       /* where the first bytes were skipped; 0: nowhere */
-    bool is_commit;
+    bool is_commit, is_vertex;
     struct cr_backup_commit commit; /* the newest so far */
     uint64_t commit_before_hole;
 };
@@ -105,11 +105,13 @@ uint64_t cr_backup_floor(const struct cr_backup *backup);
 
 #define CR_BACKUP_HISTORY "history"
 #define CR_BACKUP_DAMAGED "history/damaged" /* pieces that are kept for their intact blocks */
+#define CR_BACKUP_OTHER   "history/other"   /* pieces of another branch */
 
 struct cr_pieces {
     struct cr_backup_job *job;
-    struct cr_piece_folder folder;  /* fd -1: there is none */
-    struct cr_commit_ranges ranges; /* when it was opened; sorted */
+    struct cr_piece_folder folder;           /* fd -1: there is none */
+    struct cr_commit_ranges ranges;          /* when it was opened; sorted */
+    struct cr_backup_signatures *signatures; /* for cr_pieces_verify; may be NULL */
     char path[PATH_MAX];
 };
 /* Call cr_pieces_close after an error, too. */
@@ -137,6 +139,23 @@ static inline bool cr_digests_conflict(const struct cr_hash *a, const struct cr_
 {
     return !cr_hash_is_zero(a) && !cr_hash_is_zero(b) && !cr_hash_equal(a, b);
 }
+
+/* ---- backup_signatures.c. What has no key in the saved state passes; with NULL, all does ---- */
+
+struct cr_backup_signatures;
+/* *out is NULL without a genesis or a state. */
+CR_MUST_CHECK enum cr_err cr_backup_signatures_begin(struct cr_backup_job *job,
+                                                     const struct cr_backup *backup,
+                                                     struct cr_backup_signatures **out);
+/* A record of `epochs`. False: it has a wrong signature. */
+bool cr_backup_signatures_add_record(struct cr_backup_signatures *signatures, const uint8_t *record,
+                                     size_t count);
+void cr_backup_signatures_add_vertex(struct cr_backup_signatures *signatures, const uint8_t *bytes,
+                                     size_t count);
+void cr_backup_signatures_add_tx(void *signatures, const struct cr_history_item *item);
+/* Reports the wrong ones as damage. Returns `err` as cr_backup_view_close does. */
+CR_MUST_CHECK enum cr_err cr_backup_signatures_end(struct cr_backup_signatures *signatures,
+                                                   enum cr_err err);
 
 /* ---- backup_verify.c ---- */
 

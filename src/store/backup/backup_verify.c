@@ -69,6 +69,7 @@ enum cr_err cr_backup_check_state(struct cr_backup_job *job, const struct cr_bac
 /* ---- the log ---- */
 
 struct log_check {
+    struct cr_backup_signatures *signatures;
     struct cr_log_floor floor;
     uint64_t sequence;              /* of the next record; 0: not known */
     struct cr_backup_commit newest; /* index 0: not known */
@@ -86,6 +87,9 @@ static bool continues_log(struct log_check *log, struct cr_segment_walk *walk)
 {
     bool good = log->sequence == 0 || walk->sequence == log->sequence;
     while (cr_segment_walk_next(walk)) {
+        const size_t body = walk->at + CR_RECORD_HEADER_BYTES;
+        if (walk->is_vertex)
+            cr_backup_signatures_add_vertex(log->signatures, walk->image + body, walk->end - body);
         if (!walk->is_commit) continue;
         good = good && continues_chain(log, &walk->commit);
         log->newest = walk->commit;
@@ -106,14 +110,15 @@ static enum cr_err check_segment(struct cr_backup_job *job, const struct cr_back
                      file->is_damaged
                          ? "is missing records that the node had lost; it can be restored"
                          : "does not continue the chain of records and commits");
-    *log = (struct log_check){.floor = log->floor};
+    *log = (struct log_check){.signatures = log->signatures, .floor = log->floor};
     return CR_OK;
 }
 
 /* Each segment is checked after its chunks, while they are in the page cache. */
-static enum cr_err check_chunks_and_log(struct cr_backup_job *job, const struct cr_backup *backup)
+static enum cr_err check_chunks_and_log(struct cr_backup_job *job, const struct cr_backup *backup,
+                                        struct cr_backup_signatures *signatures)
 {
-    struct log_check log = {0};
+    struct log_check log = {.signatures = signatures};
     struct cr_backup_view view;
     cr_backup_view_open(&view, job, backup, "log/");
     enum cr_err err = cr_log_floor_read(&view.io, CR_NO_FOLDER, &backup->genesis_id, &log.floor);
@@ -134,25 +139,32 @@ static enum cr_err check_chunks_and_log(struct cr_backup_job *job, const struct 
 
 /* ---- certificates ---- */
 
-static bool count_record(void *context, const uint8_t *record, size_t count)
+struct records {
+    struct cr_backup_signatures *signatures;
+    uint64_t intact; /* bytes */
+};
+
+static bool check_record(void *context, const uint8_t *record, size_t count)
 {
-    (void)record;
-    *(uint64_t *)context += count;
+    struct records *records = context;
+    (void)cr_backup_signatures_add_record(records->signatures, record, count);
+    records->intact += count;
     return true;
 }
 
 /* Format 1 has the file as it was at the node, perhaps in the middle of a write. */
-static enum cr_err check_epochs(struct cr_backup_job *job, const struct cr_backup *backup)
+static enum cr_err check_epochs(struct cr_backup_job *job, const struct cr_backup *backup,
+                                struct cr_backup_signatures *signatures)
 {
     const struct cr_backup_file *file = cr_backup_find(backup, "epochs");
     struct cr_backup_view view;
-    uint64_t intact = 0;
+    struct records records = {.signatures = signatures};
     if (file == NULL) return CR_OK;
     cr_backup_view_open(&view, job, backup, "");
     enum cr_err err =
-        cr_epochs_each_record(&view.io, (int)(file - backup->files), count_record, &intact);
+        cr_epochs_each_record(&view.io, (int)(file - backup->files), check_record, &records);
     err = cr_backup_view_close(&view, err);
-    if (err == CR_OK && intact < file->bytes) {
+    if (err == CR_OK && records.intact < file->bytes) {
         cr_backup_report(job, false,
                          "epochs in the backup has an incomplete certificate; a restored node "
                          "requests it from its peers");
@@ -172,7 +184,7 @@ static enum cr_err compare_with_log(const struct cr_pieces *pieces, const struct
     if (cr_digests_conflict(&logged.digest, &kept.digest)) {
         cr_backup_report(pieces->job, true,
                          "%s has another commit %" PRIu64
-                         " than the log: move the pieces of the other branch away",
+                         " than the log, so it has pieces of another branch",
                          pieces->path, index);
     }
     return err;
@@ -201,8 +213,7 @@ static enum cr_err check_pieces(const struct cr_pieces *pieces, const struct cr_
                 pieces->job, true, "%s/%s %s", pieces->path, name,
                 err != CR_OK
                     ? "is damaged"
-                    : "contradicts the piece before it or the state: move the pieces of the "
-                      "other branch away");
+                    : "contradicts the piece before it or the state: their branches differ");
         } else if (range.last > last) {
             last = range.last;
             effects = check.after;
@@ -216,10 +227,12 @@ enum cr_err cr_backup_verify(struct cr_backup_job *job, const struct cr_backup *
 {
     struct cr_ledger_head head = {0};
     struct cr_pieces pieces = {0};
+    struct cr_backup_signatures *signatures = NULL;
     const char *bad = "";
     enum cr_err err = cr_backup_begin(job, false);
-    if (err == CR_OK) err = check_chunks_and_log(job, backup);
-    if (err == CR_OK) err = check_epochs(job, backup);
+    if (err == CR_OK) err = cr_backup_signatures_begin(job, backup, &signatures);
+    if (err == CR_OK) err = check_chunks_and_log(job, backup, signatures);
+    if (err == CR_OK) err = check_epochs(job, backup, signatures);
     if (err == CR_OK) err = cr_backup_check_state(job, backup, &head, &bad);
     if (err == CR_ERR_CORRUPT) {
         cr_backup_report(job, true, "%s in the backup, or something that it refers to, is damaged",
@@ -231,7 +244,9 @@ enum cr_err cr_backup_verify(struct cr_backup_job *job, const struct cr_backup *
         err = cr_pieces_open(job, &backup->genesis_id, job->folder, CR_BACKUP_HISTORY, false,
                              &pieces);
     }
+    pieces.signatures = signatures;
     if (err == CR_OK) err = check_pieces(&pieces, backup, &head);
+    err = cr_backup_signatures_end(signatures, err);
     cr_pieces_close(&pieces);
     cr_backup_end(job);
     return err == CR_OK && job->damaged > 0 ? CR_ERR_CORRUPT : err;

@@ -63,11 +63,11 @@ static bool add_new_record(void *context, const uint8_t *record, size_t count)
 {
     struct merge *merge = context;
     const struct cr_hash digest = cr_hash_of(record, count);
-    struct cr_epoch epoch;
+    struct cr_epoch_cert cert;
     /* A recovery from this backup would abandon an epoch that begins after its log. */
     if (merge->at >= merge->copy->certificates_bytes &&
-        cr_epochs_record_epoch(record, count, &epoch) &&
-        epoch.index > cr_backup_commit(merge->copy->out))
+        cr_epochs_record_cert(record, count, &cert) &&
+        cert.epoch.index > cr_backup_commit(merge->copy->out))
         return false;
     if (merge->known_count > 0 &&
         bsearch(&digest, merge->known, merge->known_count, sizeof digest, compare_digests) != NULL)

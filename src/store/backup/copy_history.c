@@ -17,6 +17,7 @@ struct history {
     struct cr_commit_range dropped; /* commits that only the log of the former backup has */
     uint64_t added;                 /* the last commit of the piece that was added last */
     struct cr_hash effects;         /* after it */
+    bool has_missed;                /* a piece of the node, which was merged or deleted meanwhile */
 };
 
 /* ---- the same branch ---- */
@@ -63,7 +64,7 @@ static enum cr_err check_branch(const struct history *h)
     const uint64_t newest = cr_backup_commit(h->copy->out);
     uint64_t index = cr_backup_commit(h->copy->older);
     struct cr_backup_commit old, now = {0};
-    for (size_t i = 0; i < h->kept.ranges.count; i++)
+    for (size_t i = 0; i < h->kept.ranges.count && !h->job->repairs; i++)
         index = cr_max(index, h->kept.ranges.list[i].last); /* of an interrupted backup */
     if (newest < index) {
         return cr_store_fail(
@@ -101,6 +102,12 @@ static enum cr_err check_neighbours(const struct history *h, struct cr_commit_ra
 }
 
 /* ---- pieces ---- */
+
+static enum cr_err open_pieces(const struct history *h, const char *name, struct cr_pieces *out)
+{
+    cr_pieces_close(out);
+    return cr_pieces_open(h->job, &h->copy->out->genesis_id, h->job->folder, name, true, out);
+}
 
 static enum cr_err move_piece(const struct cr_pieces *from, const struct cr_pieces *to,
                               struct cr_commit_range range)
@@ -144,10 +151,42 @@ static enum cr_err sort_out_damaged(struct history *h)
     return CR_OK;
 }
 
+/* After check_branch, so that the log of the backup is of the branch of the node. */
+static enum cr_err sort_out_other_branch(struct history *h)
+{
+    struct cr_commit_ranges *ranges = &h->kept.ranges;
+    struct cr_pieces one = h->kept, other = {0};
+    size_t count = 0;
+    enum cr_err err = CR_OK;
+    for (size_t i = 0; err == CR_OK && i < ranges->count; i++) {
+        struct cr_commit_range range = ranges->list[i];
+        struct cr_backup_commit kept = {0}, now = {0};
+        one.ranges = (struct cr_commit_ranges){.list = &range, .count = 1};
+        err = cr_pieces_find_commit(&one, range.last, &kept);
+        if (err == CR_OK) err = cr_pieces_find_commit(&h->node, range.last, &now);
+        if (err == CR_OK && now.index == 0)
+            err = cr_backup_find_commit(h->job, h->copy->out, range.last, &now);
+        if (err != CR_OK || !cr_digests_conflict(&kept.digest, &now.digest)) {
+            ranges->list[count++] = range;
+            continue;
+        }
+        err = open_pieces(h, CR_BACKUP_OTHER, &other);
+        if (err == CR_OK) err = move_piece(&h->kept, &other, range);
+        cr_backup_report(h->job, false,
+                         "the piece of commits %" PRIu64 " to %" PRIu64
+                         " is of another branch; it is kept in %s",
+                         range.first, range.last, other.path);
+    }
+    ranges->count = count;
+    cr_pieces_close(&other);
+    return err;
+}
+
 static enum cr_err add_piece(struct history *h, struct cr_commit_range range)
 {
     struct cr_piece_check check;
     enum cr_err err = cr_pieces_copy(&h->node, &h->unchecked, range);
+    h->has_missed |= err == CR_ERR_NOT_FOUND;
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
     err = cr_pieces_verify(&h->unchecked, range, &check);
     if (err == CR_ERR_CORRUPT) {
@@ -191,18 +230,35 @@ static enum cr_err add_pieces(struct history *h)
 
 /* ---- no commit is lost ---- */
 
-static enum cr_err open_pieces(const struct history *h, const char *name, struct cr_pieces *out)
+static enum cr_err open_node(struct history *h)
 {
-    cr_pieces_close(out);
-    return cr_pieces_open(h->job, &h->copy->out->genesis_id, h->job->folder, name, true, out);
+    cr_pieces_close(&h->node);
+    return cr_pieces_open(h->job, &h->copy->out->genesis_id, h->job->data, CR_BACKUP_HISTORY, false,
+                          &h->node);
+}
+
+/* A list of a folder can also miss a file that gets its name meanwhile. */
+static enum cr_err add_all_pieces(struct history *h)
+{
+    enum { ATTEMPTS = 8 };
+    enum cr_err err = CR_OK;
+    for (uint32_t i = 0; err == CR_OK && i < ATTEMPTS; i++) {
+        struct cr_commit_range all = {1, h->copy->floor.commit};
+        h->has_missed = false;
+        err = add_pieces(h);
+        if (err == CR_OK) err = open_pieces(h, CR_BACKUP_HISTORY, &h->kept);
+        const bool has_gap = i == 0 && cr_commit_ranges_miss(&h->node.ranges, &all);
+        if (!h->has_missed && !has_gap) break;
+        if (err == CR_OK) err = open_node(h);
+    }
+    return err;
 }
 
 /* Lost pieces stay on the list, so that each verification fails until an operator has looked. */
 static enum cr_err list_history(struct history *h)
 {
     struct cr_commit_ranges *history = &h->copy->out->history;
-    enum cr_err err = open_pieces(h, CR_BACKUP_HISTORY, &h->kept);
-    if (err != CR_OK) return err;
+    enum cr_err err = CR_OK;
     h->job->history_bytes = 0;
     for (size_t i = 0; i < h->kept.ranges.count; i++)
         h->job->history_bytes += cr_pieces_bytes(&h->kept, h->kept.ranges.list[i]);
@@ -248,15 +304,15 @@ enum cr_err cr_copy_history(struct cr_copy *copy)
     h.dropped.first = cr_backup_floor(copy->older) + 1;
     h.dropped.last =
         cr_min(cr_backup_commit(copy->older), cr_max(copy->floor.commit, copy->damaged_until));
-    enum cr_err err =
-        cr_pieces_open(job, &copy->out->genesis_id, job->data, CR_BACKUP_HISTORY, false, &h.node);
+    enum cr_err err = open_node(&h);
     if (err == CR_OK) err = open_pieces(&h, CR_BACKUP_HISTORY, &h.kept);
     if (err == CR_OK) err = check_branch(&h);
     if (err == CR_OK) err = open_pieces(&h, CR_BACKUP_DAMAGED, &h.damaged);
     if (err == CR_OK) err = open_pieces(&h, UNCHECKED, &h.unchecked);
     if (err == CR_OK) err = sort_out_damaged(&h);
+    if (err == CR_OK && job->repairs) err = sort_out_other_branch(&h);
     if (err == CR_OK) {
-        err = add_pieces(&h);
+        err = add_all_pieces(&h);
         (void)!cr_files_empty_folder(job->io, CR_NO_FOLDER, h.unchecked.path, is_no_piece,
                                      &ignored);
     }

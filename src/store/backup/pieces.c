@@ -72,7 +72,8 @@ static enum cr_err explain(const struct cr_pieces *pieces, enum cr_err err)
 enum cr_err cr_pieces_verify(const struct cr_pieces *pieces, struct cr_commit_range range,
                              struct cr_piece_check *out)
 {
-    *out = (struct cr_piece_check){0};
+    *out =
+        (struct cr_piece_check){.each = cr_backup_signatures_add_tx, .context = pieces->signatures};
     const enum cr_err err = cr_piece_verify(&pieces->folder, range, out);
     return err == CR_ERR_MISMATCH ? CR_ERR_CORRUPT : explain(pieces, err);
 }

@@ -57,6 +57,7 @@ bool cr_segment_walk_next(struct cr_segment_walk *walk)
     walk->at = at;
     walk->end = at + CR_RECORD_HEADER_BYTES + header.bytes;
     walk->sequence = header.sequence + 1;
+    walk->is_vertex = header.kind == CR_LOG_VERTEX;
     walk->is_commit =
         header.kind == CR_LOG_COMMIT &&
         read_commit(walk->image + at + CR_RECORD_HEADER_BYTES, header.bytes, &walk->commit);

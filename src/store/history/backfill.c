@@ -47,9 +47,12 @@ struct cr_backfill {
     struct cr_history *history;
     struct cr_state_reader *reader;
     struct cr_backfill_io io;
-    struct cr_authors forgers;     /* they are not asked again */
-    struct cr_authors slow;        /* they are asked last */
-    struct cr_authors unconfirmed; /* they have proven this gap in part */
+    struct cr_authors forgers;   /* they are not asked again */
+    struct cr_authors slow;      /* they are asked last */
+    struct cr_authors partial;   /* they have proven this gap in part */
+    struct cr_authors refusers;  /* they do not have it, or only unconfirmed */
+    struct cr_authors consulted; /* they were asked to confirm the unconfirmed pieces */
+    uint32_t source;             /* of the transfer, as for cr_history_add */
     bool has_economy;
     uint32_t turn, doublings;
     uint64_t rim_floor;    /* from this commit on, the upper tiles are whole */
@@ -61,17 +64,45 @@ struct cr_backfill {
 
 /* ---- the provider ---- */
 
+static bool write_end_before(struct cr_history *h, uint64_t commit, struct cr_writer *out)
+{
+    pthread_mutex_lock(&h->lock);
+    size_t end = cr_history_place(h, commit);
+    while (end > 0 &&
+           (h->entries[end - 1].health != CR_PIECE_INTACT || !h->entries[end - 1].has_ids))
+        end--;
+    if (end > 0) cr_write_le(out, h->entries[end - 1].range.last, 8);
+    pthread_mutex_unlock(&h->lock);
+    return end > 0;
+}
+
+/* A transfer that began before a merge counts the blocks of another file, and would look forged. An
+ * unconfirmed piece must not confirm the provider that it came from. */
+static bool may_send(struct cr_history_cursor *cursor, uint32_t block, bool takes_unconfirmed)
+{
+    struct cr_history *h = cursor->history;
+    const struct cr_piece_entry copy = {.range = cursor->piece->range, .file = cursor->file};
+    pthread_mutex_lock(&h->lock);
+    struct cr_piece_entry *entry = cr_history_entry_of(h, &copy);
+    if (entry && block == 0) entry->is_new = false;
+    const bool may = entry && !entry->is_new && (takes_unconfirmed || !entry->is_unconfirmed);
+    pthread_mutex_unlock(&h->lock);
+    return may && block < cursor->piece->blocks;
+}
+
 bool cr_backfill_serve(struct cr_history *history, uint64_t commit, struct cr_reader request,
                        struct cr_writer *out)
 {
     uint32_t block = (uint32_t)cr_read_le(&request, 4);
     const bool knows_movements = cr_read_le(&request, 1) == CR_BACKFILL_KNOWS_MOVEMENTS;
+    const bool takes_unconfirmed = cr_read_le(&request, 1) == 1;
     struct cr_history_cursor cursor = {.history = history};
     if (block == CR_BACKFILL_RIM) return cr_tiles_write_rim(history, commit, out);
+    if (block == CR_BACKFILL_BEFORE) return write_end_before(history, commit, out);
     if (cr_history_cursor_open(&cursor, commit) != CR_OK) return false;
     struct cr_piece *piece = cursor.piece;
     const size_t head = out->position;
-    enum cr_err err = block < piece->blocks ? CR_OK : CR_ERR_NOT_FOUND;
+    enum cr_err err = may_send(&cursor, block, takes_unconfirmed) ? CR_OK : CR_ERR_NOT_FOUND;
     if (piece->has_movements && !knows_movements) err = CR_ERR_NOT_FOUND; /* it would look forged */
     cr_write_le(out, 0, 4);
     while (err == CR_OK && block < piece->blocks &&
@@ -177,6 +208,11 @@ static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct
     return GOES_ON;
 }
 
+static void ask(const struct cr_backfill *b, const struct transfer *t, uint32_t block)
+{
+    b->io.request(b->io.context, t->peer, t->commit, block, b->source == t->peer);
+}
+
 static enum outcome take_answer(struct cr_backfill *b, struct transfer *t, struct cr_reader *answer)
 {
     enum outcome outcome = GOES_ON;
@@ -184,7 +220,7 @@ static enum outcome take_answer(struct cr_backfill *b, struct transfer *t, struc
     if (answer->bad) return REFUSED;
     if (next != 0 && next <= t->block) return FORGED;
     t->block = next;
-    if (next != 0) b->io.request(b->io.context, t->peer, t->commit, next); /* it works meanwhile */
+    if (next != 0) ask(b, t, next); /* it works meanwhile */
     while (outcome == GOES_ON && !is_complete(t) && answer->position < answer->count)
         outcome = take_block(b, t, answer);
     if (outcome != GOES_ON) return outcome;
@@ -194,7 +230,7 @@ static enum outcome take_answer(struct cr_backfill *b, struct transfer *t, struc
     if (next != 0) return GOES_ON;
     if (chain_of(t)->last.index < t->commit) return FORGED; /* the piece ends too early */
     t->commit = chain_of(t)->last.index + 1;
-    b->io.request(b->io.context, t->peer, t->commit, 0);
+    ask(b, t, 0);
     return GOES_ON;
 }
 
@@ -219,7 +255,7 @@ static enum outcome transfer(struct cr_backfill *b, uint32_t peer, const struct 
                                       files->free_bytes(files->context, b->history->folder.fd) / 4);
     *t = (struct transfer){.peer = peer, .gap = *gap, .anchor = *anchor};
     t->commit = gap->is_repair ? gap->range.first : gap->range.last;
-    b->io.request(b->io.context, peer, t->commit, 0);
+    ask(b, t, 0);
     for (uint64_t bytes = 0; outcome == GOES_ON; bytes += answer.count) {
         if (bytes > bytes_max || !b->io.await(b->io.context, until_us, &answer)) return TOO_SLOW;
         outcome = take_answer(b, t, &answer);
@@ -252,19 +288,20 @@ static bool is_confirmed(struct cr_backfill *b, uint32_t peer)
     return b->io.has_correct(b->io.context, &same);
 }
 
-/* True: b->transfer.writer has a piece that counts. */
-static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
+/* Asks all peers but `asked`. True: b->transfer.writer has a piece that counts. */
+static bool fetch_from_others(struct cr_backfill *b, const struct cr_gap *gap,
+                              const struct cr_hash *anchor, struct cr_authors asked)
 {
-    struct cr_authors asked = b->forgers;
     bool needs_more = false;
-    memset(b->digests, 0, sizeof b->digests);
+    b->source = CR_FROM_PEERS;
     for (uint32_t peer; (peer = choose_peer(b, &asked)) < CR_VALIDATORS_MAX;) {
         const enum outcome outcome = transfer(b, peer, gap, anchor);
         cr_authors_add(&asked, peer);
         if (outcome == PROVEN || (outcome <= UNPROVEN && is_confirmed(b, peer))) return true;
         if (outcome <= UNPROVEN)
             b->latest_first = cr_max(b->latest_first, b->transfer.writer->first);
-        if (outcome == PROVEN_IN_PART) cr_authors_add(&b->unconfirmed, peer);
+        if (outcome == PROVEN_IN_PART) cr_authors_add(&b->partial, peer);
+        if (outcome == REFUSED) cr_authors_add(&b->refusers, peer);
         if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
         needs_more = needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
         if (outcome != FORGED) continue;
@@ -275,20 +312,36 @@ static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct 
     return false;
 }
 
+static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
+{
+    memset(b->digests, 0, sizeof b->digests);
+    return fetch_from_others(b, gap, anchor, b->forgers);
+}
+
+static bool fetch_from_one(struct cr_backfill *b, const struct cr_gap *gap,
+                           const struct cr_hash *anchor, struct cr_authors peers)
+{
+    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
+        if (!cr_authors_has(&peers, peer)) continue;
+        b->source = peer;
+        const enum outcome outcome = transfer(b, peer, gap, anchor);
+        if (outcome == PROVEN) b->source = CR_FROM_PEERS;
+        if (outcome < UNPROVEN) return true;
+    }
+    return false;
+}
+
 /* Pieces that begin at different commits cannot confirm each other, but their common part can.
  * What cannot be verified is taken from a single provider only after that. */
 static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
 {
     b->latest_first = 0;
-    b->unconfirmed = (struct cr_authors){0};
+    b->partial = b->refusers = (struct cr_authors){0};
     if (fetch(b, gap, anchor)) return true;
     const struct cr_gap common = {.range = {b->latest_first, gap->range.last}};
     if (common.range.first > gap->range.first && fetch(b, &common, anchor)) return true;
-    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
-        if (cr_authors_has(&b->unconfirmed, peer) && transfer(b, peer, gap, anchor) < UNPROVEN)
-            return true;
-    }
-    return false;
+    return fetch_from_one(b, gap, anchor, b->partial) ||
+           fetch_from_one(b, gap, anchor, b->refusers);
 }
 
 /* ---- all gaps ---- */
@@ -342,12 +395,78 @@ static enum cr_err fill(struct cr_backfill *b, struct cr_gap *gap, struct cr_bac
         (void)cr_history_contradicts(b->history, b->transfer.writer->first - 1,
                                      &b->transfer.chain.effects);
     }
-    err = cr_history_add(b->history, b->transfer.writer, failure);
+    err = cr_history_add(b->history, b->transfer.writer, b->source, failure);
     if (err != CR_OK) return err;
     gap->range.first = b->transfer.writer->first;
     out->pieces++;
+    out->unconfirmed += b->source != CR_FROM_PEERS;
     out->bytes += b->transfer.writer->bytes;
     return CR_OK;
+}
+
+/* Nobody has the end of the gap, but perhaps some of it. Each peer names where its history goes on,
+ * and the newest of these commits are tried first. */
+static enum cr_err fill_beyond(struct cr_backfill *b, struct cr_gap *gap,
+                               struct cr_backfill_result *out, struct cr_store_failure *failure)
+{
+    const struct cr_files *files = b->history->options.io;
+    const struct cr_authors peers = cr_authors_without(b->io.peers(b->io.context), &b->forgers);
+    uint64_t ends[CR_VALIDATORS_MAX] = {0};
+    for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
+        struct cr_reader answer;
+        if (!cr_authors_has(&peers, peer)) continue;
+        b->io.request(b->io.context, peer, gap->range.last, CR_BACKFILL_BEFORE, false);
+        if (b->io.await(b->io.context, files->now_us(files->context) + RIM_US, &answer) &&
+            answer.count == 8)
+            ends[peer] = cr_read_le(&answer, 8);
+    }
+    enum cr_err err = CR_ERR_NOT_FOUND;
+    while (err == CR_ERR_NOT_FOUND) {
+        uint64_t last = 0;
+        for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++)
+            if (ends[peer] < gap->range.last) last = cr_max(last, ends[peer]);
+        if (last < gap->range.first) break;
+        gap->range.last = last;
+        err = fill(b, gap, out, failure);
+        end_transfer(b);
+    }
+    return err;
+}
+
+/* The provider of the piece is not asked again: what it has sent counts as its vote. */
+static enum cr_err confirm(struct cr_backfill *b, struct cr_commit_range range,
+                           struct cr_store_failure *failure)
+{
+    const struct cr_gap gap = {range, true};
+    struct cr_authors asked = b->forgers;
+    struct cr_hash anchor, digest;
+    uint32_t provider;
+    if (cr_history_anchor(b->history, b->reader, range.last, &anchor) != CR_OK) return CR_OK;
+    memset(b->digests, 0, sizeof b->digests);
+    if (cr_unconfirmed_read(b->history, range, &provider, &digest)) {
+        b->digests[provider] = digest;
+        cr_authors_add(&asked, provider);
+    }
+    const enum cr_err err =
+        fetch_from_others(b, &gap, &anchor, asked)
+            ? cr_history_add(b->history, b->transfer.writer, CR_FROM_PEERS, failure)
+            : CR_OK;
+    end_transfer(b);
+    return err;
+}
+
+/* Whenever there is a peer that was not asked yet. */
+static enum cr_err confirm_all(struct cr_backfill *b, struct cr_authors peers,
+                               struct cr_store_failure *failure)
+{
+    const struct cr_authors arrived = cr_authors_without(peers, &b->consulted);
+    struct cr_commit_range range = {.last = UINT64_MAX};
+    enum cr_err err = CR_OK;
+    b->consulted = peers;
+    while (err == CR_OK && !cr_authors_is_empty(&arrived) &&
+           cr_unconfirmed_find(b->history, range.last, &range))
+        err = confirm(b, range, failure);
+    return err;
 }
 
 /* ---- the hashes before the first commit ---- */
@@ -384,7 +503,7 @@ static bool fetch_rim(struct cr_backfill *b, const struct cr_tlog *edge)
         const uint64_t until_us = files->now_us(files->context) + RIM_US;
         struct cr_reader rim;
         if (!cr_authors_has(&peers, peer)) continue;
-        b->io.request(b->io.context, peer, edge->size, CR_BACKFILL_RIM);
+        b->io.request(b->io.context, peer, edge->size, CR_BACKFILL_RIM, false);
         if (!b->io.await(b->io.context, until_us, &rim) || !cr_rim_fits(edge, rim)) continue;
         cr_tiles_keep_rim(b->history, edge->size, rim);
         return true;
@@ -426,15 +545,16 @@ enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *ou
     struct cr_gap gap = {.range.first = UINT64_MAX};
     const struct cr_authors peers = b->io.peers(b->io.context);
     const bool knows_limits = has_limits(b->history);
-    enum cr_err err = CR_OK;
     *out = (struct cr_backfill_result){0};
     b->has_economy = has_economy(b);
+    enum cr_err err = confirm_all(b, peers, failure);
     while (err == CR_OK && cr_history_gap_for_peers(b->history, gap.range.first, &gap)) {
         if (is_wanted(b->history, &gap)) err = fill(b, &gap, out, failure);
         end_transfer(b);
         if (err != CR_ERR_NOT_FOUND) continue;
         if (out->missing.last == 0) out->missing = gap.range;
-        err = CR_OK;
+        if (!gap.is_repair) err = fill_beyond(b, &gap, out, failure);
+        if (err == CR_ERR_NOT_FOUND) err = CR_OK;
     }
     if (out->missing.last == 0) b->doublings = 0;
     set_settled(b->history, true);

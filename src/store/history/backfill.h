@@ -17,7 +17,8 @@ enum cr_signatures {
 struct cr_backfill_io {
     void *context;
     /* Requests the piece that has `commit`, from this block on. An earlier request is forgotten. */
-    void (*request)(void *context, uint32_t peer, uint64_t commit, uint32_t block);
+    void (*request)(void *context, uint32_t peer, uint64_t commit, uint32_t block,
+                    bool takes_unconfirmed);
     /* Waits for the answer, which is valid until the next wait. False: none came in time. */
     bool (*await)(void *context, uint64_t until_us, struct cr_reader *answer);
     struct cr_authors (*peers)(void *context);                          /* that can be asked now */
@@ -35,6 +36,7 @@ void cr_backfill_free(struct cr_backfill *backfill); /* NULL is allowed */
 
 struct cr_backfill_result {
     uint64_t pieces, bytes;         /* fetched */
+    uint64_t unconfirmed;           /* of these pieces */
     struct cr_commit_range missing; /* the newest gap that no peer has filled; zeros: none */
 };
 /* Tries each gap once. An error is one of this node. */
@@ -45,10 +47,12 @@ CR_MUST_CHECK enum cr_err cr_backfill_run(struct cr_backfill *backfill,
 /* Whether a run would try to lower the floor of the history. Any thread. */
 bool cr_backfill_wants_older(struct cr_history *history);
 
-/* A request is `block u32 | 1 u8`. Version 0.3.0 sends only the block. */
+/* A request is `block u32 | 1 u8 | takes_unconfirmed u8`. Version 0.3.0 sends only the block. */
 enum { CR_BACKFILL_KNOWS_MOVEMENTS = 1 };
 /* With this block, `commit` is the size of a tree, and the answer is its rim (tiles.h). */
 #define CR_BACKFILL_RIM UINT32_MAX
+/* With this one, the answer is the end u64 of the newest piece that ends before `commit`. */
+#define CR_BACKFILL_BEFORE (UINT32_MAX - 1)
 /* The provider's side. `out` has room for a frame. False: the blocks are not available. */
 bool cr_backfill_serve(struct cr_history *history, uint64_t commit, struct cr_reader request,
                        struct cr_writer *out);

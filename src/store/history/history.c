@@ -63,6 +63,24 @@ uint64_t cr_history_floor(struct cr_history *h)
     return cr_history_find(h, floor, &entry) ? cr_min(floor, entry.floor) : floor;
 }
 
+uint64_t cr_history_next(struct cr_history *h, uint64_t commit)
+{
+    const uint64_t floor = cr_history_floor(h);
+    if (commit > floor) return commit;
+    pthread_mutex_lock(&h->lock);
+    size_t i = cr_history_place(h, commit);
+    while (i < h->count && (!h->entries[i].has_ids || h->entries[i].health == CR_PIECE_FOREIGN))
+        i++;
+    const uint64_t first = i < h->count ? h->entries[i].range.first : UINT64_MAX;
+    pthread_mutex_unlock(&h->lock);
+    return cr_min(cr_max(commit, first), floor + 1);
+}
+
+bool cr_history_has(struct cr_history *h, uint64_t commit)
+{
+    return cr_history_next(h, commit) == commit;
+}
+
 void cr_history_stats(struct cr_history *h, struct cr_history_stats *out)
 {
     const uint64_t floor = cr_log_floor(h->log).commit;
@@ -154,15 +172,20 @@ bool cr_history_set_aside(struct cr_history *h, const struct cr_piece_entry *ent
            io->rename(io->context, h->folder.fd, name, aside) == 0;
 }
 
-enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
+enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer, uint32_t source,
                            struct cr_store_failure *failure)
 {
     struct cr_piece_entry entry = {.range = {writer->first, writer->chain.last.index}}, old = {0};
     (void)cr_history_find(h, entry.range.last, &old);
     if (old.health == CR_PIECE_FOREIGN && !cr_history_set_aside(h, &old))
         return cr_store_fail_errno(failure, "rename a piece in", h->path);
+    entry.is_unconfirmed = source < CR_VALIDATORS_MAX;
+    entry.is_fetched = source != CR_FROM_LOG;
+    if (entry.is_unconfirmed && !cr_unconfirmed_mark(h, entry.range, source))
+        return cr_store_fail_errno(failure, "write a piece into", h->path);
     const enum cr_err err = cr_piece_finish(writer, failure);
     if (err != CR_OK) return err;
+    if (old.is_unconfirmed && !entry.is_unconfirmed) cr_unconfirmed_clear(h, entry.range);
     if (!describe_file(h, &entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
     if (!writer->chain.is_broken) cr_tiles_keep(h, &writer->subtrees);
     pthread_mutex_lock(&h->lock);
@@ -175,6 +198,26 @@ enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
     cr_report(CR_LOG_LEVEL_INFO, "store", "history-repaired", "first=%" PRIu64 " last=%" PRIu64,
               entry.range.first, entry.range.last);
     return CR_OK;
+}
+
+enum cr_err cr_history_replace(struct cr_history *h, struct cr_commit_range range,
+                               struct cr_store_failure *failure)
+{
+    struct cr_piece_entry entry = {
+        .range = range, .has_ids = true, .is_checked = true, .is_new = true};
+    if (!describe_file(h, &entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
+    if (h->ids) (void)!cr_history_put_piece(h, &entry); /* else the next start checks it */
+    pthread_mutex_lock(&h->lock);
+    const size_t place = cr_history_place(h, range.last);
+    const bool has_room = make_room(h);
+    if (has_room && place < h->count && h->entries[place].range.last == range.last) {
+        entry.is_unconfirmed = h->entries[place].is_unconfirmed;
+        h->entries[place].range.first = range.last; /* so that the new one contains it */
+    }
+    if (has_room) insert(h, entry);
+    cr_history_recount(h);
+    pthread_mutex_unlock(&h->lock);
+    return has_room ? CR_OK : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
 }
 
 /* ---- gaps ---- */
@@ -230,6 +273,7 @@ struct listing {
     struct cr_history *history;
     struct cr_store_failure *failure;
     enum cr_err err;
+    bool has_marks; /* of unconfirmed pieces */
 };
 
 static bool add_name(void *argument, const char *name)
@@ -238,6 +282,7 @@ static bool add_name(void *argument, const char *name)
     struct cr_history *h = listing->history;
     struct cr_piece_entry entry = {0};
     char path[sizeof listing->failure->text];
+    listing->has_marks |= cr_unconfirmed_parse_name(name, &entry.range);
     if (!cr_piece_parse_name(name, &entry.range)) return true;
     (void)snprintf(path, sizeof path, "%s/%s", h->path, name);
     if (!describe_file(h, &entry))
@@ -249,6 +294,17 @@ static bool add_name(void *argument, const char *name)
     return listing->err == CR_OK;
 }
 
+static bool add_mark(void *argument, const char *name)
+{
+    struct cr_history *h = argument;
+    struct cr_commit_range range;
+    if (!cr_unconfirmed_parse_name(name, &range)) return true;
+    const size_t place = cr_history_place(h, range.last);
+    if (place < h->count && memcmp(&h->entries[place].range, &range, sizeof range) == 0)
+        h->entries[place].is_unconfirmed = true;
+    return true;
+}
+
 static int compare_entries(const void *a, const void *b)
 {
     const struct cr_piece_entry *one = a, *other = b;
@@ -257,7 +313,7 @@ static int compare_entries(const void *a, const void *b)
 
 enum cr_err cr_history_list(struct cr_history *h, struct cr_store_failure *failure)
 {
-    struct listing listing = {h, failure, CR_OK};
+    struct listing listing = {.history = h, .failure = failure};
     h->count = 0;
     /* A killed process may have left a name that is not durable. */
     if (!cr_files_sync_folder(h->options.io, h->folder.fd) ||
@@ -268,5 +324,8 @@ enum cr_err cr_history_list(struct cr_history *h, struct cr_store_failure *failu
     h->count = 0;
     for (size_t i = 0; i < count; i++)
         insert(h, h->entries[i]);
+    h->has_hidden = h->count < count;
+    if (listing.has_marks && !cr_files_list(h->options.io, h->folder.fd, add_mark, h))
+        return cr_store_fail_errno(failure, "list", h->path);
     return listing.err;
 }

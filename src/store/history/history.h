@@ -12,8 +12,9 @@ struct cr_history;
 
 struct cr_history_options {
     const struct cr_files *io;
-    uint32_t piece_bytes;  /* a piece ends with the commit that reaches this, or with its epoch */
-    uint32_t memory_bytes; /* of new ids, before they become a file */
+    uint32_t piece_bytes;   /* a piece ends with the commit that reaches this, or with its epoch */
+    uint32_t memory_bytes;  /* of new ids, before they become a file */
+    uint32_t merge_commits; /* `commits` of struct cr_merge */
 };
 
 /* Opens or creates the folder `path`. It borrows `genesis` and `log`. */
@@ -25,6 +26,9 @@ void cr_history_close(struct cr_history *history); /* NULL is allowed */
 
 /* History and log together have all commits after this one. It falls as pieces are fetched. */
 uint64_t cr_history_floor(struct cr_history *history);
+
+/* Whether it is above the floor, or in a checked piece beyond a gap. */
+bool cr_history_has(struct cr_history *history, uint64_t commit);
 
 struct cr_history_stats {
     uint64_t bytes;
@@ -96,6 +100,10 @@ CR_MUST_CHECK enum cr_err cr_history_check(struct cr_history *history,
                                            struct cr_store_failure *failure);
 /* The log may be pruned up to this commit: intact, checked pieces lead from its floor to there. */
 uint64_t cr_history_secured(struct cr_history *history);
+/* Merges some small pieces that are checked and below the floor of the log. CR_ERR_NOT_FOUND: there
+ * are none. */
+CR_MUST_CHECK enum cr_err cr_history_merge(struct cr_history *history,
+                                           struct cr_store_failure *failure);
 /* Verifies a piece whose turn has come; each has one in a period. False: none is due. */
 bool cr_history_scrub(struct cr_history *history, uint64_t now_ms, uint64_t period_ms);
 
@@ -110,8 +118,9 @@ struct cr_history_limits {
     uint64_t bytes;
     uint64_t since_ms; /* commits before this time are not kept */
 };
-/* Deletes the oldest piece if it is beyond a limit and the log has none of its commits. False:
- * there is none. Backfill keeps within the limits of the last call, and waits for the first. */
+/* Deletes the oldest piece if it is beyond a limit and the log has none of its commits, or the part
+ * of it that is too old. False: there is none. Backfill keeps within the limits of the last call,
+ * and waits for the first. */
 bool cr_history_trim(struct cr_history *history, struct cr_history_limits limits);
 
 #endif

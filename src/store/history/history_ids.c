@@ -83,14 +83,22 @@ static enum cr_err next_row(struct cr_rows_cursor *cursor, uint8_t key[KEY_BYTES
     return CR_OK;
 }
 
+/* The rows of pieces that were merged stay, so only those of the list are read. */
 static enum cr_err mark_pieces(struct cr_history *h)
 {
     struct cr_rows_cursor *cursor = NULL;
     struct cr_batch_record row;
-    uint8_t key[KEY_BYTES + 1] = {0};
     enum cr_err err = cr_rows_cursor_open(h->ids, &cursor);
-    while (err == CR_OK && (err = next_row(cursor, key, &row)) == CR_OK) {
-        if (row.value_bytes != 8) continue;
+    for (uint64_t commit = 0; err == CR_OK;) {
+        uint8_t key[KEY_BYTES + 1] = {0};
+        pthread_mutex_lock(&h->lock);
+        const size_t place = cr_history_place(h, commit + 1);
+        commit = place < h->count ? h->entries[place].range.last : 0;
+        pthread_mutex_unlock(&h->lock);
+        if (commit == 0) break;
+        store_be(key + PREFIX_BYTES, commit - 1, COMMIT_BYTES);
+        err = next_row(cursor, key, &row);
+        if (err != CR_OK || row.value_bytes != 8) continue;
         const struct cr_piece_entry named = {.range.last =
                                                  load_be(key + PREFIX_BYTES, COMMIT_BYTES),
                                              .file = cr_load_le(row.value, 8)};

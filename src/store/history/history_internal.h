@@ -24,6 +24,9 @@ struct cr_piece_entry {
     bool has_ids;
     bool was_ahead;  /* of the state at the start, so it is checked as soon as the state has it */
     bool is_checked; /* damage may have kept it from getting all its ids */
+    bool is_unconfirmed; /* too few providers have sent its signatures and movements */
+    bool is_fetched; /* since the start; peers have vouched for it, so its check needs no anchor */
+    bool is_new;     /* it has replaced others, and no peer has requested its first block since */
 };
 
 struct cr_history {
@@ -33,6 +36,9 @@ struct cr_history {
     struct cr_piece_folder folder;
     char *path, *ids_path;
     uint64_t next_turn; /* of scrubbing */
+    uint64_t merged;    /* up to this commit there is nothing to merge */
+    bool has_hidden;    /* the folder has pieces that others contain */
+    bool has_new_marks; /* of merged or fetched pieces, which are not in a file of `ids` yet */
 
     pthread_mutex_t ids_lock; /* before `lock`. Only the thread of upkeep changes `ids` */
     struct cr_rows *ids;      /* NULL: they could not be opened again */
@@ -66,9 +72,18 @@ enum cr_err cr_history_blame(struct cr_history *history, const struct cr_piece_e
 /* Renames the file. It may be the last copy of a branch that the members have abandoned. */
 CR_MUST_CHECK bool cr_history_set_aside(struct cr_history *history,
                                         const struct cr_piece_entry *entry);
-/* Finishes a piece, and lists it. */
+/* Finishes a piece, and lists it. `source` is one of these, or the seat of the only provider of an
+ * unconfirmed piece. */
+enum { CR_FROM_LOG = CR_VALIDATORS_MAX, CR_FROM_PEERS };
 CR_MUST_CHECK enum cr_err cr_history_add(struct cr_history *history, struct cr_piece_writer *writer,
-                                         struct cr_store_failure *failure);
+                                         uint32_t source, struct cr_store_failure *failure);
+
+/* Lists a piece that was made of checked ones, in their place. */
+CR_MUST_CHECK enum cr_err cr_history_replace(struct cr_history *history,
+                                             struct cr_commit_range range,
+                                             struct cr_store_failure *failure);
+/* The first commit from this one on for which cr_history_has holds. */
+uint64_t cr_history_next(struct cr_history *history, uint64_t commit);
 
 /* Commits that no intact piece has. */
 struct cr_gap {
@@ -86,8 +101,8 @@ bool cr_history_gap_for_peers(struct cr_history *history, uint64_t before, struc
 CR_MUST_CHECK enum cr_err cr_history_cursor_open(struct cr_history_cursor *cursor, uint64_t commit);
 /* cr_history_blame for the open piece. Closes it after an error. */
 enum cr_err cr_history_cursor_fail(struct cr_history_cursor *cursor, enum cr_err err);
-/* The effects digest after a commit, by the state or by the piece of the next commit. Zero if
- * neither tells. `reader` has no snapshot. */
+/* The effects digest after a commit, by the state or by the piece of the next commit, unless that
+ * is beyond a gap and not checked. Zero if neither tells. `reader` has no snapshot. */
 CR_MUST_CHECK enum cr_err cr_history_anchor(struct cr_history *history,
                                             struct cr_state_reader *reader, uint64_t commit,
                                             struct cr_hash *out);
@@ -102,6 +117,20 @@ uint64_t cr_history_executed(struct cr_state_reader *reader);
 
 /* Whether the pieces show that this commit was made before that time. */
 bool cr_history_is_older(struct cr_history *history, uint64_t commit, uint64_t since_ms);
+
+/* ---- unconfirmed.c: a file beside such a piece names its provider ---- */
+
+bool cr_unconfirmed_parse_name(const char *name, struct cr_commit_range *out);
+/* Before the piece gets its name. False: errno says why. */
+CR_MUST_CHECK bool cr_unconfirmed_mark(struct cr_history *history, struct cr_commit_range range,
+                                       uint32_t provider);
+/* After the piece was replaced or deleted. */
+void cr_unconfirmed_clear(struct cr_history *history, struct cr_commit_range range);
+/* The newest such piece that ends before this commit. */
+bool cr_unconfirmed_find(struct cr_history *history, uint64_t before, struct cr_commit_range *out);
+/* *digest: as from cr_piece_digest. False: not known. */
+bool cr_unconfirmed_read(struct cr_history *history, struct cr_commit_range range,
+                         uint32_t *provider, struct cr_hash *digest);
 
 /* ---- history_ids.c ---- */
 

@@ -20,7 +20,11 @@ enum cr_err cr_history_cursor_open(struct cr_history_cursor *cursor, uint64_t co
     if (!h || !cr_history_find(h, commit, &entry)) return CR_ERR_NOT_FOUND;
     if (entry.health == CR_PIECE_FOREIGN) return CR_ERR_CORRUPT;
     cursor->file = entry.file;
-    return cr_history_blame(h, &entry, cr_piece_open(&h->folder, entry.range, &cursor->piece));
+    const enum cr_err err = cr_piece_open(&h->folder, entry.range, &cursor->piece);
+    struct cr_piece_entry now;
+    if (err == CR_ERR_CORRUPT && cr_history_find(h, commit, &now) && now.file != entry.file)
+        return cr_history_cursor_open(cursor, commit); /* it was merged meanwhile */
+    return cr_history_blame(h, &entry, err);
 }
 
 enum cr_err cr_history_cursor_fail(struct cr_history_cursor *cursor, enum cr_err err)
@@ -114,7 +118,7 @@ enum cr_err cr_history_anchor(struct cr_history *h, struct cr_state_reader *read
     else if (cr_state_reader_old_head(reader, commit, &head))
         *out = head.effects_digest;
     err = cr_state_reader_end(reader);
-    if (err != CR_OK || !cr_hash_is_zero(out)) return err;
+    if (err != CR_OK || !cr_hash_is_zero(out) || !cr_history_has(h, commit + 1)) return err;
     err = read_anchor(h, commit, out);
     return err == CR_ERR_NOT_FOUND || err == CR_ERR_CORRUPT ? CR_OK : err;
 }

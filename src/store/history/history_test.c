@@ -15,7 +15,7 @@
 #include "store/history/transcriber.h"
 #include "store/testing/memory_disk.h"
 
-enum { COMMITS = 24, EPOCH = 8, LARGE = 11, TXS_MAX = 128, PEERS = 3 };
+enum { COMMITS = 24, EPOCH = 8, LARGE = 11, LATE = 14, TXS_MAX = 128, PEERS = 3 };
 
 static struct side {
     struct cr_log *log;
@@ -61,7 +61,7 @@ static void execute(uint32_t index)
         tx_end(world);
     }
     world->closing = index % EPOCH == 0;
-    world->waited_ms += index % 7 == 0 ? 100000 : 0;
+    world->waited_ms += index == LATE ? 3 * 60 * 60 * 1000 : index % 7 == 0 ? 100000 : 0;
     struct cr_commit_row row = {.index = index, .txs_count = world->txs_count};
     row.position = world_log_commit(world, provider.log, provider.db);
     world_commit(world);
@@ -128,7 +128,7 @@ static int end_chain(void **state)
 static void start(struct side *side, struct cr_memory_disk *disk)
 {
     const struct cr_history_options options = {cr_memory_disk_files(disk), side->piece_bytes,
-                                               1 << 20};
+                                               1 << 20, COMMITS};
     cr_history_close(side->history);
     if (disk != side->disk) cr_memory_disk_free(side->disk);
     side->disk = disk;
@@ -227,12 +227,15 @@ static struct {
     size_t at;         /* for FLIPS and CUTS */
     uint32_t peer, block, requests[PEERS], named[PEERS];
     uint64_t commit;
+    bool takes_unconfirmed;
     bool changes_start; /* for INVENTS */
 } net;
 
-static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block)
+static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block,
+                    bool takes_unconfirmed)
 {
     (void)context;
+    net.takes_unconfirmed = takes_unconfirmed;
     net.peer = peer;
     net.commit = commit;
     net.block = block;
@@ -278,7 +281,7 @@ static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
     const enum manner manner = net.manners[net.peer];
     struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
     (void)context, (void)until_us;
-    uint8_t request[] = {0, 0, 0, 0, CR_BACKFILL_KNOWS_MOVEMENTS};
+    uint8_t request[] = {0, 0, 0, 0, CR_BACKFILL_KNOWS_MOVEMENTS, net.takes_unconfirmed};
     cr_store_le(request, net.block, 4);
     if (manner == EMPTY || !cr_backfill_serve(provider.history, net.commit,
                                               cr_reader_of(request, sizeof request), &out))
@@ -505,7 +508,7 @@ static void add_other_branch(const struct side *side, uint64_t first, uint64_t l
     struct cr_piece_writer *other = cr_piece_create(&side->history->folder, "other", &chain);
     for (; first <= last; first++)
         cr_piece_add(other, &(struct cr_history_item){.commit = first, .state_root = {{1}}});
-    OK(cr_history_add(side->history, other, &failure));
+    OK(cr_history_add(side->history, other, CR_FROM_LOG, &failure));
     cr_piece_writer_free(other);
 }
 
@@ -599,6 +602,177 @@ static void a_full_disk_confirms_no_forgery(void **state)
     assert_int_equal(count_missing(&newcomer), missing);
 }
 
+/* ---- merging ---- */
+
+static bool count_piece(void *count, const char *name)
+{
+    *(uint32_t *)count += cr_piece_parse_name(name, &(struct cr_commit_range){0});
+    return true;
+}
+
+static uint32_t count_files(const struct side *side)
+{
+    uint32_t count = 0;
+    assert_true(
+        cr_files_list(side->history->options.io, side->history->folder.fd, count_piece, &count));
+    return count;
+}
+
+static enum cr_err merge(void)
+{
+    enum cr_err err = CR_OK;
+    while (err == CR_OK)
+        err = cr_history_merge(newcomer.history, &failure);
+    return err;
+}
+
+/* One piece for each commit. */
+static void fetch_small_pieces(void)
+{
+    provide(1);
+    start(&newcomer, cr_memory_disk_new());
+    OK(fetch(HONEST, AWAY, AWAY));
+    check(&newcomer);
+}
+
+static void small_pieces_are_merged_below_the_log(void **state)
+{
+    (void)state;
+    fetch_small_pieces();
+    assert_int_equal(count_files(&newcomer), COMMITS);
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    assert_int_equal(count_files(&newcomer), 1);
+    start(&newcomer, newcomer.disk);
+    assert_true(look_up(&txs[0].id).found && !look_up(&(struct cr_hash){{7}}).is_unavailable);
+    expect_whole();
+    check(&provider);
+    provider.history->is_settled = true;
+    assert_int_equal(cr_history_merge(provider.history, &failure), CR_ERR_NOT_FOUND);
+}
+
+static void a_merge_stops_at_unnoticed_damage(void **state)
+{
+    (void)state;
+    fetch_small_pieces();
+    flip(&newcomer, LARGE, -500);
+    const uint32_t missing = count_missing(&newcomer);
+    start(&newcomer, newcomer.disk);
+    newcomer.history->is_settled = true;
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    assert_int_equal(count_files(&newcomer), 3);
+    assert_int_equal(count_missing(&newcomer), missing);
+}
+
+/* Each call of the disk fails once, and then the power does. */
+static void an_interrupted_merge_loses_and_leaves_nothing(void **state)
+{
+    struct cr_prng prng = cr_prng_stream(49, 0, 0);
+    (void)state;
+    OK(fetch(HONEST, AWAY, AWAY));
+    check(&newcomer);
+    start(&newcomer, newcomer.disk);
+    struct cr_memory_disk *before = cr_memory_disk_copy(newcomer.disk);
+    bool was_hit = true;
+    for (uint64_t call = 1; was_hit; call++) {
+        start(&newcomer, cr_memory_disk_copy(before));
+        newcomer.history->is_settled = true;
+        struct cr_disk_faults *faults = cr_memory_disk_faults(newcomer.disk);
+        faults->fail_at = faults->calls + call;
+        faults->error = ENOSPC;
+        (void)merge();
+        was_hit = faults->hit;
+        faults->fail_at = 0;
+        assert_int_equal(count_missing(&newcomer), 0);
+        struct cr_memory_disk *copy = cr_memory_disk_copy(newcomer.disk);
+        cr_memory_disk_crash(copy, &prng);
+        start(&newcomer, copy);
+        expect_whole();
+        newcomer.history->is_settled = true;
+        assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+        assert_int_equal(count_files(&newcomer), 1);
+    }
+    cr_memory_disk_free(before);
+}
+
+static void a_merged_piece_does_not_prolong_old_commits(void **state)
+{
+    const struct cr_history_limits age = {UINT64_MAX, heads[LATE].timestamp_ms};
+    (void)state;
+    fetch_small_pieces();
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    assert_true(cr_history_trim(newcomer.history, age));
+    assert_false(cr_history_trim(newcomer.history, age));
+    start(&newcomer, newcomer.disk);
+    assert_int_equal(cr_history_floor(newcomer.history), LATE - 1);
+    assert_false(look_up(&txs[0].id).found);
+    assert_true(look_up(&txs[txs_count - 1].id).found);
+    OK(fetch(HONEST, AWAY, AWAY));
+    expect_whole();
+}
+
+static bool serves(const struct side *side, uint8_t block, bool takes_unconfirmed)
+{
+    static uint8_t bytes[8 + CR_BLOCK_BYTES_MAX];
+    const uint8_t request[] = {block, 0, 0, 0, CR_BACKFILL_KNOWS_MOVEMENTS, takes_unconfirmed};
+    struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
+    return cr_backfill_serve(side->history, LARGE, cr_reader_of(request, sizeof request), &out);
+}
+
+static void a_transfer_does_not_go_on_in_a_merged_piece(void **state)
+{
+    (void)state;
+    fetch_small_pieces();
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    assert_false(serves(&newcomer, 1, false));
+    assert_true(serves(&newcomer, 0, false) && serves(&newcomer, 1, false));
+}
+
+/* ---- what too few peers have ---- */
+
+static void spoiled_signatures_do_not_spread_and_are_replaced(void **state)
+{
+    (void)state;
+    net.has_old_keys = true;
+    net.at = 2000;
+    OK(fetch(FLIPS, AWAY, AWAY));
+    check(&newcomer);
+    start(&newcomer, newcomer.disk);
+    assert_true(!serves(&newcomer, 0, false) && serves(&newcomer, 0, true));
+    OK(fetch(FLIPS, HONEST, AWAY));
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    assert_false(serves(&newcomer, 0, false));
+    OK(fetch(FLIPS, HONEST, HONEST));
+    start(&newcomer, newcomer.disk);
+    expect_whole();
+    assert_true(serves(&newcomer, 0, false));
+}
+
+static void a_second_peer_confirms_a_source(void **state)
+{
+    (void)state;
+    net.has_old_keys = true;
+    OK(fetch(HONEST, AWAY, AWAY));
+    OK(fetch(AWAY, HONEST, AWAY));
+    assert_true(serves(&newcomer, 0, false));
+}
+
+static void a_gap_hides_only_what_nothing_confirms(void **state)
+{
+    struct side *side = &newcomer;
+    (void)state;
+    check(&provider);
+    flip(&provider, LARGE, -500);
+    assert_int_equal(fetch(HONEST, AWAY, AWAY), CR_ERR_NOT_FOUND);
+    assert_int_equal(count_files(side), 1); /* it knows no digest there, so one peer is too few */
+    assert_int_equal(fetch(HONEST, HONEST, AWAY), CR_ERR_NOT_FOUND);
+    check(side);
+    assert_int_equal(cr_history_floor(side->history), 2 * EPOCH);
+    assert_true(cr_history_has(side->history, EPOCH) && look_up(&txs[0].id).found);
+    add_other_branch(side, EPOCH + 1, EPOCH + 2);
+    check(side);
+    assert_false(cr_history_has(side->history, EPOCH + 1));
+}
+
 static void prove_in_all_trees(struct cr_leaves *leaves, const struct executed *tx)
 {
     struct cr_history_item item;
@@ -659,6 +833,14 @@ int main(void)
         cmocka_unit_test_setup(a_full_disk_confirms_no_forgery, begin),
         cmocka_unit_test_setup(an_overlong_piece_is_passed_over, begin),
         cmocka_unit_test_setup(a_full_disk_and_a_power_failure_lose_nothing, begin),
+        cmocka_unit_test_setup(small_pieces_are_merged_below_the_log, begin),
+        cmocka_unit_test_setup(a_merge_stops_at_unnoticed_damage, begin),
+        cmocka_unit_test_setup(an_interrupted_merge_loses_and_leaves_nothing, begin),
+        cmocka_unit_test_setup(a_merged_piece_does_not_prolong_old_commits, begin),
+        cmocka_unit_test_setup(a_transfer_does_not_go_on_in_a_merged_piece, begin),
+        cmocka_unit_test_setup(spoiled_signatures_do_not_spread_and_are_replaced, begin),
+        cmocka_unit_test_setup(a_second_peer_confirms_a_source, begin),
+        cmocka_unit_test_setup(a_gap_hides_only_what_nothing_confirms, begin),
     };
     return cmocka_run_group_tests(tests, make_chain, end_chain);
 }

@@ -6,7 +6,10 @@
 
 #include "os/report.h"
 #include "store/history/history_internal.h"
+#include "store/history/merge.h"
 #include "store/history/tiles.h"
+
+enum { CUT_MS = 2 * 60 * 60 * 1000 }; /* a piece is cut when its beginning is so much too old */
 
 /* ---- checking ---- */
 
@@ -28,10 +31,10 @@ static enum cr_err verify(struct cr_history *h, struct cr_commit_range range,
 static bool find_unchecked(struct cr_history *h, uint64_t commit, uint64_t executed,
                            struct cr_piece_entry *out)
 {
-    const uint64_t floor = cr_history_floor(h), log_floor = cr_log_floor(h->log).commit;
+    const uint64_t log_floor = cr_log_floor(h->log).commit;
     const struct cr_piece_entry *found = NULL;
     pthread_mutex_lock(&h->lock);
-    for (size_t i = cr_history_place(h, floor + 1); i < h->count; i++) {
+    for (size_t i = 0; i < h->count; i++) {
         const struct cr_piece_entry *entry = &h->entries[i];
         const bool is_due = entry->range.first <= cr_max(commit, log_floor) ||
                             (entry->was_ahead && entry->range.last <= executed);
@@ -55,6 +58,24 @@ static void put_id(void *context, const struct cr_history_item *item)
     if (!cr_history_put_id(ids->history, item)) ids->out_of_memory = true;
 }
 
+/* With a piece that has its ids, its neighbours can be merged, and the one before it confirmed. */
+static void set_checked(struct cr_history *h, const struct cr_piece_entry *copy, bool has_ids)
+{
+    pthread_mutex_lock(&h->lock);
+    struct cr_piece_entry *entry = cr_history_entry_of(h, copy);
+    if (entry) {
+        entry->is_checked = true;
+        entry->has_ids = has_ids;
+        if (has_ids && entry > h->entries && !entry[-1].has_ids &&
+            entry[-1].health == CR_PIECE_INTACT)
+            entry[-1].is_checked = false;
+        cr_history_recount(h);
+    }
+    pthread_mutex_unlock(&h->lock);
+    const uint64_t reach = cr_min(copy->range.first, h->options.merge_commits);
+    if (has_ids) h->merged = cr_min(h->merged, copy->range.first - reach);
+}
+
 static enum cr_err check_piece(struct cr_history *h, struct cr_state_reader *reader,
                                const struct cr_piece_entry *copy)
 {
@@ -63,20 +84,19 @@ static enum cr_err check_piece(struct cr_history *h, struct cr_state_reader *rea
     struct cr_hash anchor;
     enum cr_err err = cr_history_anchor(h, reader, copy->range.last, &anchor);
     if (err != CR_OK) return err;
+    /* Beyond a gap, a piece that nothing confirms may be of an abandoned branch. */
+    if (cr_hash_is_zero(&anchor) && !copy->is_fetched && copy->range.last <= cr_history_floor(h)) {
+        set_checked(h, copy, false);
+        return CR_OK;
+    }
     err = verify(h, copy->range, &check);
     if (err == CR_OK && !cr_hash_is_zero(&anchor) && !cr_hash_equal(&anchor, &check.after))
         err = CR_ERR_MISMATCH;
     if (ids.out_of_memory || (err == CR_OK && !cr_history_put_piece(h, copy))) return CR_ERR_FULL;
     err = cr_history_blame(h, copy, err);
     if (err != CR_OK && err != CR_ERR_CORRUPT) return err;
-    pthread_mutex_lock(&h->lock);
-    struct cr_piece_entry *entry = cr_history_entry_of(h, copy);
-    if (entry) {
-        entry->is_checked = true;
-        entry->has_ids = err == CR_OK;
-        cr_history_recount(h);
-    }
-    pthread_mutex_unlock(&h->lock);
+    set_checked(h, copy, err == CR_OK);
+    h->has_new_marks |= copy->is_fetched;
     return CR_OK;
 }
 
@@ -164,6 +184,20 @@ bool cr_history_is_older(struct cr_history *h, uint64_t commit, uint64_t since_m
     return is_known && cursor.item.timestamp_ms < since_ms;
 }
 
+/* The first commit that is not older; `last` at most. */
+static uint64_t find_first_since(struct cr_history *h, uint64_t first, uint64_t last,
+                                 uint64_t since_ms)
+{
+    while (first < last) {
+        const uint64_t middle = first + (last - first) / 2;
+        if (cr_history_is_older(h, middle, since_ms))
+            first = middle + 1;
+        else
+            last = middle;
+    }
+    return first;
+}
+
 /* 0: not known. */
 static uint64_t time_of(struct cr_history *h, uint64_t commit)
 {
@@ -180,14 +214,7 @@ struct cr_history_growth cr_history_growth_since(struct cr_history *h, uint64_t 
     const struct cr_piece_entry newest =
         h->count > 0 ? h->entries[h->count - 1] : (struct cr_piece_entry){0};
     pthread_mutex_unlock(&h->lock);
-    uint64_t first = newest.floor + 1;
-    for (uint64_t end = newest.range.last; first < end;) {
-        const uint64_t middle = first + (end - first) / 2;
-        if (cr_history_is_older(h, middle, since_ms))
-            first = middle + 1;
-        else
-            end = middle;
-    }
+    uint64_t first = find_first_since(h, newest.floor + 1, newest.range.last, since_ms);
     pthread_mutex_lock(&h->lock);
     for (size_t i = cr_history_place(h, first); i < h->count; i++) {
         if (h->entries[i].range.last > newest.range.last) break;
@@ -201,10 +228,48 @@ struct cr_history_growth cr_history_growth_since(struct cr_history *h, uint64_t 
     return began_ms > 0 && began_ms <= ended_ms ? growth : (struct cr_history_growth){0};
 }
 
+/* Deletes the file of a piece that is not listed any more, and the ids up to `commit`. */
+static void forget(struct cr_history *h, struct cr_commit_range range, uint64_t commit)
+{
+    char name[CR_PIECE_NAME_BYTES];
+    pthread_mutex_lock(&h->lock);
+    /* The next piece may have some of these commits, too. */
+    const uint64_t kept = h->count > 0 ? h->entries[0].range.first : UINT64_MAX;
+    pthread_mutex_unlock(&h->lock);
+    cr_piece_name(range, name);
+    (void)cr_files_remove(h->options.io, h->folder.fd, name); /* else the next start lists it */
+    cr_unconfirmed_clear(h, range);
+    if (h->ids) cr_rows_prune(h->ids, cr_min(commit, kept - 1));
+}
+
+/* A merged piece can span weeks, which must not prolong the life of its first commits. */
+static bool cut(struct cr_history *h, const struct cr_piece_entry *oldest, uint64_t since_ms)
+{
+    const struct cr_commit_range range = oldest->range;
+    struct cr_store_failure failure;
+    if (!oldest->has_ids || oldest->health != CR_PIECE_INTACT || since_ms <= CUT_MS ||
+        !cr_history_is_older(h, range.first, since_ms - CUT_MS))
+        return false;
+    const struct cr_commit_range rest = {find_first_since(h, range.first, range.last, since_ms),
+                                         range.last};
+    uint32_t provider;
+    struct cr_hash digest;
+    if (rest.first == range.first) return false;
+    if (oldest->is_unconfirmed && (!cr_unconfirmed_read(h, range, &provider, &digest) ||
+                                   !cr_unconfirmed_mark(h, rest, provider)))
+        return false;
+    if (cr_merge_write_rest(&h->folder, range, rest.first - 1, &failure) != CR_OK) return false;
+    pthread_mutex_lock(&h->lock);
+    h->forgotten = cr_max(h->forgotten, rest.first - 1);
+    pthread_mutex_unlock(&h->lock);
+    if (cr_history_replace(h, rest, &failure) != CR_OK) return false;
+    forget(h, range, rest.first - 1);
+    return true;
+}
+
 bool cr_history_trim(struct cr_history *h, struct cr_history_limits limits)
 {
     struct cr_piece_entry oldest = {.range.last = UINT64_MAX};
-    char name[CR_PIECE_NAME_BYTES];
     pthread_mutex_lock(&h->lock);
     h->limits = limits;
     h->has_limits = true;
@@ -212,7 +277,8 @@ bool cr_history_trim(struct cr_history *h, struct cr_history_limits limits)
     const bool is_too_large = h->bytes > limits.bytes;
     pthread_mutex_unlock(&h->lock);
     if (oldest.range.last > cr_log_floor(h->log).commit) return false;
-    if (!is_too_large && !cr_history_is_older(h, oldest.range.last, limits.since_ms)) return false;
+    if (!is_too_large && !cr_history_is_older(h, oldest.range.last, limits.since_ms))
+        return cut(h, &oldest, limits.since_ms);
     pthread_mutex_lock(&h->lock);
     const bool is_oldest = cr_history_entry_of(h, &oldest) == h->entries;
     if (is_oldest) {
@@ -220,12 +286,7 @@ bool cr_history_trim(struct cr_history *h, struct cr_history_limits limits)
         memmove(h->entries, h->entries + 1, --h->count * sizeof oldest);
         cr_history_recount(h);
     }
-    /* The next piece may have some of these commits, too. */
-    const uint64_t kept = h->count > 0 ? h->entries[0].range.first : UINT64_MAX;
     pthread_mutex_unlock(&h->lock);
-    if (!is_oldest) return true;
-    cr_piece_name(oldest.range, name);
-    (void)cr_files_remove(h->options.io, h->folder.fd, name); /* else the next start lists it */
-    if (h->ids) cr_rows_prune(h->ids, cr_min(oldest.range.last, kept - 1));
+    if (is_oldest) forget(h, oldest.range, oldest.range.last);
     return true;
 }

@@ -117,7 +117,8 @@ static enum cr_err read_mark(struct cr_history_cursor *cursor, uint32_t block, s
     return CR_OK;
 }
 
-/* A piece has one protocol. Its edges are right if its first commit leads to its digest. */
+/* Of the first piece from this commit on. It has summaries for all commits or for none. Its edges
+ * are right if its first commit leads to its digest. */
 static enum cr_err describe_piece(struct cr_leaves *leaves, uint64_t commit,
                                   struct cr_commit_range *range, struct piece *out)
 {
@@ -125,6 +126,7 @@ static enum cr_err describe_piece(struct cr_leaves *leaves, uint64_t commit,
     struct cr_history_cursor cursor = {.history = leaves->replay->cursor.history, .chain = &chain};
     struct cr_piece_entry entry;
     struct mark first = {0};
+    commit = cr_history_next(cursor.history, commit);
     if (!cr_history_find(cursor.history, commit, &entry)) return CR_ERR_NOT_FOUND;
     struct piece *known = &leaves->cache.pieces[entry.range.first % PIECES];
     enum cr_err err = CR_OK;
@@ -144,7 +146,7 @@ static enum cr_err describe_piece(struct cr_leaves *leaves, uint64_t commit,
 /* A commit of the last readable piece that begins before the goal; 0: there is none. */
 static uint64_t find_piece(struct cr_leaves *leaves, const struct goal *goal, uint64_t newest)
 {
-    uint64_t low = cr_history_floor(leaves->replay->cursor.history) + 1, found = 0;
+    uint64_t low = cr_history_next(leaves->replay->cursor.history, 1), found = 0;
     uint64_t high = cr_min(newest, goal->place.commit), probe = high;
     while (low <= high) {
         struct cr_commit_range range = {probe, probe};
@@ -152,7 +154,8 @@ static uint64_t find_piece(struct cr_leaves *leaves, const struct goal *goal, ui
         enum cr_err err = describe_piece(leaves, probe, &range, &piece);
         while (err == CR_ERR_CORRUPT && range.last < high)
             err = describe_piece(leaves, range.last + 1, &range, &piece);
-        if (err != CR_OK || (piece.has_leaves && piece.first_leaf > goal->index)) {
+        if (err != CR_OK || range.first > high ||
+            (piece.has_leaves && piece.first_leaf > goal->index)) {
             high = cr_min(probe, range.first) - 1;
         } else {
             found = piece.has_leaves ? range.last : 0;
@@ -302,11 +305,17 @@ enum cr_err cr_leaves_subtree(struct cr_leaves *leaves, uint32_t height, uint64_
     if (node->name == name_of(height, index)) return CR_OK;
     struct walk walk = {
         .leaves = leaves, .goal = {((index + 1) << height) - 1, {UINT64_MAX, 0}}, .count = 1};
-    const enum cr_err err = run(&walk);
+    enum cr_err err = run(&walk);
     *out = walk.completed[height];
-    const bool is_kept = err == CR_ERR_NOT_FOUND && height > 0 && height % CR_TILE_HEIGHT == 0 &&
-                         cr_tiles_get(leaves->replay->cursor.history, height, index, out);
-    return is_kept ? CR_OK : err;
+    if (err != CR_ERR_NOT_FOUND || height < CR_TILE_HEIGHT) return err;
+    /* Its last leaf is pruned, or in a gap. */
+    if (height % CR_TILE_HEIGHT == 0)
+        return cr_tiles_get(leaves->replay->cursor.history, height, index, out) ? CR_OK : err;
+    struct cr_hash left, right;
+    err = cr_leaves_subtree(leaves, height - 1, 2 * index + 1, &right);
+    if (err == CR_OK) err = cr_leaves_subtree(leaves, height - 1, 2 * index, &left);
+    if (err == CR_OK) *out = cr_tlog_hash_node(&left, &right);
+    return err;
 }
 
 /* ---- paths ---- */

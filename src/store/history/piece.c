@@ -264,6 +264,11 @@ void cr_piece_close(struct cr_piece *p)
     free(p);
 }
 
+struct cr_hash cr_piece_stored_digest(const struct cr_piece *p)
+{
+    return cr_hash_of(p->directory, (size_t)p->blocks * ENTRY_BYTES);
+}
+
 /* A damaged entry leads to its own block or to an earlier one, so no item is skipped unnoticed. */
 uint32_t cr_piece_find(const struct cr_piece *p, uint64_t commit, uint32_t position)
 {
@@ -326,6 +331,7 @@ static enum cr_err verify_block(struct cr_piece *p, uint32_t block, struct cr_su
     if (block == 0) {
         *chain = p->start;
         check->before = chain->effects;
+        check->is_start_whole = cr_summaries_are_whole(chain);
     }
     const bool continues =
         block == 0 ? chain->last.index + 1 == p->range.first : is_same_point(chain, &p->start);

@@ -7,7 +7,7 @@
 #include "store/files.h"
 #include "store/history/block.h"
 
-enum { CR_PIECE_NAME_BYTES = 64 };
+enum { CR_PIECE_NAME_BYTES = 64, CR_PIECE_BYTES = 16 * 1024 * 1024 };
 
 struct cr_commit_range {
     uint64_t first, last;
@@ -72,7 +72,8 @@ struct cr_piece {
 
 CR_MUST_CHECK enum cr_err cr_piece_open(const struct cr_piece_folder *folder,
                                         struct cr_commit_range range, struct cr_piece **out);
-void cr_piece_close(struct cr_piece *piece); /* NULL is allowed */
+void cr_piece_close(struct cr_piece *piece);                         /* NULL is allowed */
+struct cr_hash cr_piece_stored_digest(const struct cr_piece *piece); /* see cr_piece_digest */
 /* The block in which a search for this transaction begins. UINT32_MAX finds the commit's end. */
 uint32_t cr_piece_find(const struct cr_piece *piece, uint64_t commit, uint32_t position);
 CR_MUST_CHECK enum cr_err cr_piece_load(struct cr_piece *piece, uint32_t block);
@@ -87,6 +88,7 @@ struct cr_piece_check {
     struct cr_subtrees *subtrees; /* gets those that the piece completes. NULL is allowed */
     struct cr_hash before, after; /* results: effects digests; `before` is zero if not known */
     bool is_proven;               /* by `after` */
+    bool is_start_whole;          /* `before` is the digest of a summary */
 };
 /* Reads a whole piece from the device, and computes its digests. */
 CR_MUST_CHECK enum cr_err cr_piece_verify(const struct cr_piece_folder *folder,

@@ -169,7 +169,7 @@ static enum cr_err add_some(struct cr_transcriber *t, const struct cr_gap *gap)
 
 static enum cr_err end_piece(struct cr_transcriber *t, struct cr_store_failure *failure)
 {
-    const enum cr_err err = cr_history_add(t->history, t->writer, failure);
+    const enum cr_err err = cr_history_add(t->history, t->writer, CR_FROM_LOG, failure);
     drop_piece(t);
     return err;
 }

@@ -200,6 +200,7 @@ bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *r
                                            .deleted = op->type == CR_OP_DELETE,
                                            .place = *place,
                                            .operation = applied.number};
+        index->deletions += version.deleted;
         if (op->type == CR_OP_PUT || op->type == CR_OP_DELETE)
             done = put_version(index, applied.account, op, &version);
         else if (op->type == CR_OP_TRANSFER)

@@ -19,6 +19,9 @@ enum {
     WANTED_US = 1000 * 1000, /* no such pauses for this long after a search had to wait */
     RETRY_US = 10 * 1000 * 1000,
     PROGRESS_US = 10 * 1000 * 1000,
+    WRITE_US = 5 * 1000 * 1000,
+    UNWRITTEN_COMMITS_MAX = 8192,
+    UNWRITTEN_DELETIONS_MAX = 512,
 };
 
 /* The kernel's scheduler statistics for this thread, in nanoseconds. */
@@ -38,6 +41,9 @@ struct cr_index_builder {
         uint32_t bucket; /* the next one */
         bool out_of_memory;
     } scan;
+    struct {
+        uint64_t us, commit, deletions;
+    } written; /* when rows last left the memory early */
     uint64_t told_us;
     bool failed; /* a failure has been reported */
     struct cr_history_cursor cursor;
@@ -183,6 +189,20 @@ static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint
                                                          : err; /* it was pruned meanwhile */
 }
 
+/* At a small load the memory for rows lasts for years. But a list visits each record that is
+ * deleted there, and a start after a crash adds all these commits again. */
+static void write_early(struct cr_index_builder *b)
+{
+    const struct cr_index *index = b->index;
+    const bool is_due = index->newest >= b->written.commit + UNWRITTEN_COMMITS_MAX ||
+                        index->deletions >= b->written.deletions + UNWRITTEN_DELETIONS_MAX;
+    if (!is_due || index->newest < b->executed || cr_now_us() < b->written.us + WRITE_US) return;
+    cr_rows_write_soon(index->rows);
+    b->written.us = cr_now_us();
+    b->written.commit = index->newest;
+    b->written.deletions = index->deletions;
+}
+
 /* Adds rows for a while. */
 static enum cr_err add_some(struct cr_index_builder *b)
 {
@@ -202,6 +222,7 @@ static enum cr_err add_some(struct cr_index_builder *b)
     const enum cr_err read = cr_state_reader_end(b->reader);
     if (read != CR_OK) return read;
     if (newest > index->newest && !cr_index_put_commit(index, newest)) return CR_ERR_FULL;
+    write_early(b);
     return err;
 }
 
@@ -243,7 +264,7 @@ static void report_progress(struct cr_index_builder *b)
     const uint64_t now_us = cr_now_us(), newest = b->index->newest;
     if (newest < b->executed && now_us < b->told_us + PROGRESS_US) return;
     b->told_us = now_us;
-    if (newest == b->executed) return;
+    if (newest >= b->executed) return;
     cr_report(CR_LOG_LEVEL_INFO, "store", "index-built", "commit=%" PRIu64 " commits=%" PRIu64,
               newest, b->executed);
 }
@@ -321,6 +342,7 @@ struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct c
     if (b == NULL) return NULL;
     b->index = index;
     b->log = log;
+    b->written.commit = index->newest;
     b->cursor.history = index->history = history;
     settle_floor(b);
     index->executed = true;

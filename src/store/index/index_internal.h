@@ -14,6 +14,7 @@ struct cr_index {
     struct cr_index_options options;
     struct cr_hash genesis_id;
     char *path;
+    uint64_t deletions; /* of records, that the builder has put */
 
     struct cr_thread thread; /* of the builder; its lock protects the members below */
     struct cr_rows *rows;    /* NULL: they could not be opened again */

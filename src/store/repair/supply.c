@@ -148,6 +148,7 @@ enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job, const struct cr_has
 /* ---- certificates ---- */
 
 struct rewrite {
+    struct cr_backup_signatures *signatures;
     struct cr_backup_job *job;
     struct cr_supply_certificates *order;
     int out; /* -1: it only counts */
@@ -176,12 +177,13 @@ static uint64_t fingerprint_of(const uint8_t *record, size_t count)
 static bool keep_record(void *context, const uint8_t *record, size_t count)
 {
     struct rewrite *r = context;
-    struct cr_epoch epoch;
-    const bool is_certificate = cr_epochs_record_epoch(record, count, &epoch);
-    if (is_certificate && epoch.index > r->order->until) return true;
+    struct cr_epoch_cert cert;
+    const bool is_certificate = cr_epochs_record_cert(record, count, &cert);
+    if (is_certificate && cert.epoch.index > r->order->until) return true;
     const bool is_noted =
         is_certificate
-            ? cr_commit_ranges_add(&r->epochs, (struct cr_commit_range){epoch.number, epoch.index})
+            ? cr_commit_ranges_add(&r->epochs,
+                                   (struct cr_commit_range){cert.epoch.number, cert.epoch.index})
             : cr_commit_ranges_add(&r->others,
                                    (struct cr_commit_range){fingerprint_of(record, count), 0});
     if (!is_noted) r->err = cr_backup_out_of_memory(r->job);
@@ -206,10 +208,10 @@ static const struct cr_commit_range *find_from(const struct cr_commit_ranges *so
 /* An epoch that does not begin before the next one of the node is of an abandoned branch. */
 static bool is_lacking(const struct rewrite *r, const uint8_t *record, size_t count)
 {
-    struct cr_epoch epoch;
-    if (cr_epochs_record_epoch(record, count, &epoch)) {
-        const struct cr_commit_range *next = find_from(&r->epochs, epoch.number);
-        return next == NULL || (next->first > epoch.number && next->last > epoch.index);
+    struct cr_epoch_cert cert;
+    if (cr_epochs_record_cert(record, count, &cert)) {
+        const struct cr_commit_range *next = find_from(&r->epochs, cert.epoch.number);
+        return next == NULL || (next->first > cert.epoch.number && next->last > cert.epoch.index);
     }
     const uint64_t fingerprint = fingerprint_of(record, count);
     const struct cr_commit_range *same = find_from(&r->others, fingerprint);
@@ -219,7 +221,9 @@ static bool is_lacking(const struct rewrite *r, const uint8_t *record, size_t co
 static bool add_record(void *context, const uint8_t *record, size_t count)
 {
     struct rewrite *r = context;
-    if (!is_lacking(r, record, count)) return true;
+    if (!is_lacking(r, record, count) ||
+        !cr_backup_signatures_add_record(r->signatures, record, count))
+        return true;
     r->order->added++;
     return write_record(r, record, count);
 }
@@ -243,12 +247,14 @@ static enum cr_err add_from_backup(struct rewrite *r)
 {
     struct cr_backup_view view;
     enum cr_err err = cr_backup_begin(r->job, false);
+    if (err == CR_OK) err = cr_backup_signatures_begin(r->job, r->order->backup, &r->signatures);
     if (err == CR_OK) {
         cr_backup_view_open(&view, r->job, r->order->backup, "");
         const int fd = cr_files_open(&view.io, CR_NO_FOLDER, "epochs", O_RDONLY);
         err = fd < 0 ? CR_OK : cr_epochs_each_record(&view.io, fd, add_record, r);
         err = cr_backup_view_close(&view, err);
     }
+    err = cr_backup_signatures_end(r->signatures, err);
     cr_backup_end(r->job);
     return err == CR_OK ? r->err : err;
 }

@@ -142,6 +142,13 @@ bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row)
     return done;
 }
 
+void cr_rows_write_soon(struct cr_rows *rows)
+{
+    cr_thread_lock(&rows->thread);
+    (void)freeze(rows); /* it is only advice */
+    cr_thread_unlock(&rows->thread);
+}
+
 /* Whether no older row can override one of this weight. */
 static bool ends_search(enum cr_row_weight weight)
 {

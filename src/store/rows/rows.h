@@ -63,6 +63,8 @@ CR_MUST_CHECK enum cr_err cr_rows_cursor_seek_current(struct cr_rows_cursor *cur
 
 /* Waits until all rows that were put before are durable; from any thread. */
 CR_MUST_CHECK enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure);
+/* Lets the thread write the rows in memory, unless it is still busy with older ones. */
+void cr_rows_write_soon(struct cr_rows *rows);
 /* With `no_thread`: writes or merges one run, if that is due. */
 void cr_rows_work(struct cr_rows *rows);
 /* False: the thread is still writing older rows, so new rows would pile up in memory. */

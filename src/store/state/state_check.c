@@ -17,7 +17,8 @@ struct leaf {
     struct cr_hash digest;
 };
 
-struct check {
+struct cr_saved_state {
+    struct cr_state state;
     const struct cr_files *io;
     int folder, index, entries; /* `entries` is the file with this number: */
     uint32_t number;
@@ -27,10 +28,10 @@ struct check {
     struct cr_state_entry entry;
     uint64_t nodes[UINT8_MAX / CR_SUBTREE_LEVELS + 2][CR_TREE_NODE_BYTES_MAX / 8];
     uint32_t leaves_count;
-    struct leaf leaves[LEAVES_MAX];
+    struct leaf *leaves; /* LEAVES_MAX, during a check */
 };
 
-static bool open_entries(struct check *c, uint32_t number)
+static bool open_entries(struct cr_saved_state *c, uint32_t number)
 {
     char name[16];
     if (c->entries >= 0 && c->number == number) return true;
@@ -41,7 +42,7 @@ static bool open_entries(struct check *c, uint32_t number)
     return c->entries >= 0;
 }
 
-static bool load_entry(struct check *c, uint64_t place, const struct cr_hash *digest)
+static bool load_entry(struct cr_saved_state *c, uint64_t place, const struct cr_hash *digest)
 {
     const uint32_t bytes = cr_place_bytes(place);
     struct cr_state_entry *entry = &c->entry;
@@ -63,14 +64,14 @@ static bool load_entry(struct check *c, uint64_t place, const struct cr_hash *di
 
 static struct cr_tree_entry read_entry(void *context, uint64_t place, const struct cr_hash *digest)
 {
-    struct check *c = context;
+    struct cr_saved_state *c = context;
     if (!load_entry(c, place, digest)) return (struct cr_tree_entry){.key = NULL};
     return (struct cr_tree_entry){.key = &c->entry.key, .value = c->entry.value};
 }
 
 static const void *read_node(void *context, uint32_t depth, uint64_t offset, size_t count)
 {
-    struct check *c = context;
+    struct cr_saved_state *c = context;
     void *node = c->nodes[depth / CR_SUBTREE_LEVELS];
     if (c->is_damaged || count > c->unread) return NULL;
     c->unread -= count;
@@ -83,7 +84,7 @@ static int compare_places(const void *left, const void *right)
     return (a->place > b->place) - (a->place < b->place);
 }
 
-static void check_leaves(struct check *c)
+static void check_leaves(struct cr_saved_state *c)
 {
     qsort(c->leaves, c->leaves_count, sizeof *c->leaves, compare_places);
     for (uint32_t i = 0; !c->is_damaged && i < c->leaves_count; i++) {
@@ -95,15 +96,20 @@ static void check_leaves(struct check *c)
 
 static void add_leaf(void *context, uint64_t place, const struct cr_hash *digest)
 {
-    struct check *c = context;
+    struct cr_saved_state *c = context;
     c->leaves[c->leaves_count++] = (struct leaf){place, *digest};
     if (c->leaves_count == LEAVES_MAX) check_leaves(c);
 }
 
-static bool is_intact(struct check *c)
+static struct cr_tree_file file_of(struct cr_saved_state *c)
 {
-    const struct cr_tree_file file = {
+    return (struct cr_tree_file){
         .source = {.context = c, .read = read_entry}, .read = read_node, .root = c->save.root};
+}
+
+static bool is_intact(struct cr_saved_state *c)
+{
+    const struct cr_tree_file file = file_of(c);
     struct cr_summary summary;
     struct cr_hash top;
     c->unread = (uint64_t)cr_files_size(c->io, c->index);
@@ -116,21 +122,62 @@ static bool is_intact(struct check *c)
     return cr_hash_equal(&effects, &c->save.head.effects_digest);
 }
 
-enum cr_err cr_state_check_save(const struct cr_files *io, int folder, const char *name,
-                                const struct cr_hash *genesis_id, struct cr_checked_save *out)
+static bool get(void *context, const struct cr_hash *key, struct cr_state_value *out)
 {
-    struct check *c = malloc(sizeof *c);
+    struct cr_saved_state *c = context;
+    const struct cr_tree_file file = file_of(c);
+    c->unread = UINT64_MAX;
+    const struct cr_tree_entry entry = cr_tree_file_find(&file, key);
+    *out = entry.value;
+    return entry.key != NULL;
+}
+
+enum cr_err cr_saved_state_open(const struct cr_files *io, int folder, const char *name,
+                                const struct cr_hash *genesis_id, struct cr_saved_state **out)
+{
+    struct cr_saved_state *c = calloc(1, sizeof *c);
     if (c == NULL) return CR_ERR_FULL;
-    memset(c, 0, offsetof(struct check, leaves));
+    c->state = (struct cr_state){.context = c, .get = get};
     c->io = io;
     c->folder = folder;
     c->entries = -1;
     c->index = cr_files_open(io, folder, name, O_RDONLY);
-    enum cr_err err = cr_state_index_check(io, c->index, genesis_id, &c->save);
+    const enum cr_err err = cr_state_index_check(io, c->index, genesis_id, &c->save);
+    if (err == CR_OK)
+        *out = c;
+    else
+        cr_saved_state_close(c);
+    return err;
+}
+
+void cr_saved_state_close(struct cr_saved_state *c)
+{
+    if (c->entries >= 0) cr_files_close(c->io, c->entries);
+    if (c->index >= 0) cr_files_close(c->io, c->index);
+    free(c->leaves);
+    free(c);
+}
+
+const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *c)
+{
+    return &c->save.head;
+}
+
+const struct cr_state *cr_saved_state_entries(const struct cr_saved_state *c)
+{
+    return &c->state;
+}
+
+enum cr_err cr_state_check_save(const struct cr_files *io, int folder, const char *name,
+                                const struct cr_hash *genesis_id, struct cr_checked_save *out)
+{
+    struct cr_saved_state *c;
+    enum cr_err err = cr_saved_state_open(io, folder, name, genesis_id, &c);
+    if (err != CR_OK) return err;
+    c->leaves = malloc(LEAVES_MAX * sizeof *c->leaves);
+    if (c->leaves == NULL) err = CR_ERR_FULL;
     if (err == CR_OK && !is_intact(c)) err = CR_ERR_CORRUPT;
     if (err == CR_OK) *out = (struct cr_checked_save){c->save.head, c->save.newest_run};
-    if (c->entries >= 0) cr_files_close(io, c->entries);
-    if (c->index >= 0) cr_files_close(io, c->index);
-    free(c);
+    cr_saved_state_close(c);
     return err;
 }

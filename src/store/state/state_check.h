@@ -18,4 +18,15 @@ CR_MUST_CHECK enum cr_err cr_state_check_save(const struct cr_files *io, int fol
                                               const char *name, const struct cr_hash *genesis_id,
                                               struct cr_checked_save *out);
 
+/* Reads single entries of such a state in place; one that is damaged counts as absent. Errors as
+ * above. It borrows `io`. */
+struct cr_saved_state;
+CR_MUST_CHECK enum cr_err cr_saved_state_open(const struct cr_files *io, int folder,
+                                              const char *name, const struct cr_hash *genesis_id,
+                                              struct cr_saved_state **out);
+void cr_saved_state_close(struct cr_saved_state *saved);
+const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *saved);
+/* It has only `get`, whose value is valid until the next call. */
+const struct cr_state *cr_saved_state_entries(const struct cr_saved_state *saved);
+
 #endif

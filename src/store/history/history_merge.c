@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* history_merge.c: replaces small pieces of a node by larger ones. Only those below the floor of
+ * the log are merged, because no recovery abandons a part of them. */
+#include "store/history/history_internal.h"
+#include "store/history/merge.h"
+
+static bool is_sound(const struct cr_piece_entry *entry)
+{
+    return entry->has_ids && entry->health == CR_PIECE_INTACT && !entry->is_unconfirmed;
+}
+
+/* With the lock. Finds the next two or more pieces that belong together. */
+static bool plan(struct cr_history *h, struct cr_merge *merge)
+{
+    for (size_t i = cr_history_place(h, h->merged + 1); i < h->count; i++) {
+        const struct cr_piece_entry *entry = &h->entries[i];
+        if (!cr_merge_is_due(merge, entry->range)) break;
+        if (is_sound(entry) && cr_merge_add(merge, entry->range, entry->bytes)) continue;
+        if (merge->count > 1) break;
+        h->merged = entry->range.first - 1;
+        merge->bytes = merge->count = 0;
+        if (is_sound(entry)) (void)cr_merge_add(merge, entry->range, entry->bytes);
+    }
+    return merge->count > 1;
+}
+
+static enum cr_err merge_planned(struct cr_history *h, struct cr_merge *merge,
+                                 struct cr_store_failure *failure)
+{
+    enum cr_err err = cr_merge_write(&h->folder, merge, failure);
+    if (err == CR_OK) err = cr_history_replace(h, cr_merge_range(merge), failure);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
+    for (uint32_t i = 0; err == CR_OK && i < merge->count; i++)
+        (void)cr_merge_absorb(&h->folder, cr_merge_range(merge), merge->parts[i]);
+    h->merged = cr_merge_range(merge).last;
+    h->has_new_marks |= err == CR_OK;
+    return CR_OK;
+}
+
+static bool absorb_hidden(void *context, const char *name)
+{
+    struct cr_history *h = context;
+    struct cr_commit_range part;
+    struct cr_piece_entry whole;
+    if (cr_piece_parse_name(name, &part) && cr_history_find(h, part.last, &whole) &&
+        whole.range.first <= part.first && memcmp(&whole.range, &part, sizeof part) != 0 &&
+        is_sound(&whole) && whole.range.last <= cr_log_floor(h->log).commit)
+        (void)cr_merge_absorb(&h->folder, whole.range, part);
+    return true;
+}
+
+/* A crash during a merge leaves its parts, and a restore may bring others. */
+static enum cr_err tidy(struct cr_history *h, struct cr_store_failure *failure)
+{
+    if (h->has_hidden) (void)cr_files_list(h->options.io, h->folder.fd, absorb_hidden, h);
+    const enum cr_err err = h->has_new_marks ? cr_rows_flush(h->ids, failure) : CR_OK;
+    h->has_hidden = h->has_new_marks = false;
+    return err == CR_OK ? CR_ERR_NOT_FOUND : err;
+}
+
+enum cr_err cr_history_merge(struct cr_history *h, struct cr_store_failure *failure)
+{
+    struct cr_merge merge = {.commits = h->options.merge_commits,
+                             .until = cr_log_floor(h->log).commit};
+    pthread_mutex_lock(&h->lock);
+    /* A limit deletes whole pieces. While pieces are fetched, each would cause a merge. */
+    merge.bytes_max = cr_min(h->options.piece_bytes, h->limits.bytes / 8);
+    const bool may_merge = h->is_settled && h->ids, is_planned = may_merge && plan(h, &merge);
+    pthread_mutex_unlock(&h->lock);
+    if (!may_merge) return CR_ERR_NOT_FOUND;
+    return is_planned ? merge_planned(h, &merge, failure) : tidy(h, failure);
+}

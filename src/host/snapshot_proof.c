@@ -129,7 +129,40 @@ bool cr_snapshot_proof_write(const struct cr_snapshot_prover *prover,
     return true;
 }
 
+bool cr_snapshot_proof_write_trusted(const struct cr_snapshot_prover *prover, uint64_t trusted,
+                                     struct cr_writer *out)
+{
+    struct cr_writer step = *out;
+    step.position += prover->get_cert(prover->context, trusted, step.bytes + step.position);
+    if (step.position == out->position || !write_table(prover, trusted, &step)) return false;
+    *out = step;
+    return true;
+}
+
 /* ---- the receiver ---- */
+
+bool cr_snapshot_is_vouched_for(const struct cr_snapshot_checker *checker,
+                                const struct cr_proven_epoch *trusted, struct cr_reader step)
+{
+    struct cr_epoch_cert cert;
+    struct cr_committee committee;
+    uint64_t stake[CR_VALIDATORS_MAX], signed_stake = 0;
+    for (uint32_t seat = 0; seat < trusted->count; seat++)
+        stake[seat] = trusted->validators[seat].stake;
+    if (cr_epoch_cert_read(&step, &cert) != CR_OK ||
+        cr_committee_init(&committee, &cert.epoch.digest, trusted->number, stake, trusted->count) !=
+            CR_OK)
+        return false;
+    const struct cr_hash origin = cr_epoch_origin(&checker->genesis_id, &cert.epoch);
+    for (uint32_t i = 0; i < cert.votes_count && signed_stake <= committee.faulty; i++) {
+        const uint8_t *signature;
+        const uint32_t seat = cr_epoch_cert_vote(&cert, i, &signature);
+        if (seat < trusted->count &&
+            checker->verify(&origin, &trusted->validators[seat].consensus_key, signature))
+            signed_stake += stake[seat];
+    }
+    return signed_stake > committee.faulty;
+}
 
 static bool is_signed(const struct cr_snapshot_checker *checker, const struct cr_proven_epoch *by,
                       const struct cr_epoch_cert *cert, const struct cr_hash *origin)

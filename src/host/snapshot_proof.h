@@ -52,4 +52,12 @@ enum cr_proof_step cr_snapshot_proof_check(const struct cr_snapshot_checker *che
                                            struct cr_reader *step, struct cr_proven_epoch *to,
                                            struct cr_ledger_head *snapshot);
 
+/* For a snapshot before the trusted epoch. The provider writes the step to that epoch, which has
+ * its validators. The receiver needs votes of more than F of their stake in the last step of the
+ * snapshot's proof. */
+CR_MUST_CHECK bool cr_snapshot_proof_write_trusted(const struct cr_snapshot_prover *prover,
+                                                   uint64_t trusted, struct cr_writer *out);
+bool cr_snapshot_is_vouched_for(const struct cr_snapshot_checker *checker,
+                                const struct cr_proven_epoch *trusted, struct cr_reader step);
+
 #endif

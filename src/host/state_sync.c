@@ -22,6 +22,7 @@ struct provider {
     struct cr_ledger_head offer; /* its newest snapshot; index 0: none */
     uint64_t missing;            /* it has said that it has no snapshot of this commit */
     bool stepped;                /* its proof has come as far as `proven` */
+    bool asks_trusted;           /* the next request is for the table of the trusted epoch */
     struct cr_proven_epoch *proven;
     uint32_t proof_id;  /* of the open request for a step; 0: none */
     uint64_t proof_us;  /* when the next one is due */
@@ -41,9 +42,10 @@ struct request {
 struct cr_state_sync {
     struct cr_state_sync_config config;
     struct cr_state_sync_view view;
-    struct provider *providers;  /* by seat */
-    uint64_t proven_max;         /* the newest epoch that any peer has proven */
-    uint64_t chosen_us, stay_us; /* the target stays that long, if any peer serves it */
+    struct provider *providers;      /* by seat */
+    struct cr_proven_epoch *trusted; /* number 0: no peer has shown it */
+    uint64_t proven_max;             /* the newest epoch that any peer has proven */
+    uint64_t chosen_us, stay_us;     /* the target stays that long, if any peer serves it */
     uint32_t last_id;
     uint32_t requested; /* subtrees in open requests */
     struct request requests[REQUESTS_MAX];
@@ -59,7 +61,7 @@ struct cr_state_sync *cr_state_sync_init(struct cr_arena *arena,
     const uint32_t count = (uint32_t)cr_max(config->peers_count, config->own->count);
     struct cr_state_sync *s = cr_arena_take(arena, 1, sizeof *s);
     struct provider *providers = cr_arena_take(arena, count, sizeof *providers);
-    struct cr_proven_epoch *proven = cr_arena_take_raw(arena, count, sizeof *proven);
+    struct cr_proven_epoch *proven = cr_arena_take_raw(arena, count + 1, sizeof *proven);
     struct cr_subtree_ref *stack =
         cr_arena_take_raw(arena, (size_t)config->subtrees_max + RESERVE, sizeof *stack);
     if (!s) return NULL;
@@ -67,6 +69,8 @@ struct cr_state_sync *cr_state_sync_init(struct cr_arena *arena,
     s->config.peers_count = count;
     s->providers = providers;
     s->stack = stack;
+    s->trusted = &proven[count];
+    s->trusted->number = 0;
     for (uint32_t peer = 0; peer < count; peer++)
         providers[peer].proven = &proven[peer];
     return s;
@@ -117,7 +121,7 @@ static void drop_provider(struct cr_state_sync *s, uint32_t peer, uint64_t proof
         if (s->requests[i].id != 0 && s->requests[i].peer == peer)
             close_request(s, &s->requests[i], 0);
     p->offer.index = 0;
-    p->stepped = false;
+    p->stepped = p->asks_trusted = false;
     p->proof_id = 0;
     p->proof_us = proof_us;
 }
@@ -167,6 +171,21 @@ static void note_dissent(struct cr_state_sync *s, uint32_t peer, struct cr_reade
     if (cr_hash_equal(&origin, &s->view.other_origin)) cr_authors_add(&s->view.dissenters, peer);
 }
 
+/* Retired keys can forge an epoch before the trusted one, but not the votes of its validators. */
+static bool is_vouched_for(struct cr_state_sync *s, uint32_t peer, struct cr_reader step,
+                           uint64_t now_us)
+{
+    struct provider *p = &s->providers[peer];
+    const bool has_table = s->trusted->number > 0, may_ask = !has_table && !p->asks_trusted;
+    if (p->proven->number >= s->config.checker.trusted.number ||
+        (has_table && cr_snapshot_is_vouched_for(&s->config.checker, s->trusted, step)))
+        return true;
+    s->view.has_unvouched_offer = true;
+    drop_provider(s, peer, may_ask ? now_us : p->proof_us);
+    p->asks_trusted = may_ask;
+    return false;
+}
+
 static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader body, uint64_t now_us)
 {
     struct provider *p = &s->providers[peer];
@@ -189,7 +208,11 @@ static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader bo
         s->proven_max = p->proven->number;
         s->view.progress_us = now_us;
     }
-    if (p->stepped) return;
+    if (p->proven->number == s->config.checker.trusted.number) *s->trusted = *p->proven;
+    /* An older program sends another step than the one that was asked for. */
+    if (p->stepped && p->asks_trusted)
+        drop_provider(s, peer, s->trusted->number > 0 ? now_us : now_us + OFFER_US);
+    if (step == CR_PROOF_GOES_ON) return;
     /* It may be of an abandoned branch, whose results would outlast a later choice. */
     if (p->proven->number < cr_era_start(s->config.checker.trusted.number)) {
         drop_provider(s, peer, p->proof_us);
@@ -202,6 +225,7 @@ static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader bo
         drop_provider(s, peer, p->proof_us);
         return;
     }
+    if (!is_vouched_for(s, peer, whole, now_us)) return;
     if (s->view.offered_us == 0) s->view.offered_us = now_us;
     /* It has the snapshot but could not read it. Its next offer counts again. */
     if (p->offer.index == p->missing) p->offer.index = p->missing = 0;
@@ -340,7 +364,7 @@ static uint32_t begin_request(struct cr_state_sync *s, enum cr_state_what what, 
 static void request_proof(struct cr_state_sync *s, uint32_t peer, uint64_t now_us)
 {
     struct provider *p = &s->providers[peer];
-    uint8_t bytes[CR_STATE_HEAD_BYTES + 8];
+    uint8_t bytes[CR_STATE_HEAD_BYTES + 8 + 1];
     struct cr_writer frame = cr_writer_of(bytes, sizeof bytes);
     if (!p->up || p->refused || now_us < p->proof_us) return;
     /* A proof can be as large as an answer with entries, and a peer that serves needs none. */
@@ -349,6 +373,7 @@ static void request_proof(struct cr_state_sync *s, uint32_t peer, uint64_t now_u
     p->proof_id = begin_request(s, CR_STATE_EPOCH, proven_by(s, p)->number, &frame);
     p->proof_us = now_us + proof_timeout_us(p);
     cr_write_le(&frame, s->config.checker.trusted.number, 8);
+    if (p->asks_trusted) cr_write_le(&frame, 1, 1);
     s->config.send(s->config.context, peer, bytes, frame.position);
 }
 

@@ -44,7 +44,8 @@ struct cr_state_sync_view {
     /* Peers that have another origin for the trusted epoch, and the first one that was named. */
     struct cr_authors dissenters;
     struct cr_hash other_origin;
-    bool needs_trusted; /* a peer has shown a recovery that the trusted epoch is not after */
+    bool needs_trusted;       /* a peer has shown a recovery that the trusted epoch is not after */
+    bool has_unvouched_offer; /* it is older than the trusted epoch, which does not prove it */
 };
 
 struct cr_state_sync;

@@ -251,6 +251,10 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "needs a snapshot, but node.trusted_epoch differs from the history of its "
                        "peers, or is before a recovery: correct it");
+    } else if (view->target.index == 0 && view->has_unvouched_offer) {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "waits for a snapshot that node.trusted_epoch proves, up to a day; an "
+                       "epoch of two days ago ends the wait");
     } else if (view->target.index == 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a validator with a snapshot; if none has one, restore a "

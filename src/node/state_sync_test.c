@@ -531,6 +531,30 @@ static void trust_newest_epoch(const struct replica *r)
         (struct cr_trusted_epoch){epoch->number, cr_epoch_origin(&r->world->genesis.id, epoch)};
 }
 
+/* The true snapshot is older than the trusted epoch, and so is one that three peers have signed
+ * with the keys of the first validators. */
+static void only_the_trusted_validators_vouch_for_an_older_snapshot(void **state)
+{
+    struct replica real = replica_at(1, 21), forged = replica_at(2, 21),
+                   receiver = replica_at(1, 0);
+    const struct cr_ledger_head snapshot = *world_head(real.world);
+    (void)state;
+    cr_snapshots_schedule(real.db, 0, 0);
+    execute_to(&real, 27);
+    connect_to(&forged, &receiver, 0);
+    trust_newest_epoch(&real);
+    assert_int_equal(sync_state(), CR_ERR_UNAVAILABLE);
+    assert_true(net.view.has_unvouched_offer && net.view.entries == 0);
+    connect_to(&forged, &receiver, 0);
+    trust_newest_epoch(&real);
+    net.providers[3] = &real;
+    assert_int_equal(sync_state(), CR_OK);
+    expect_same_head(&receiver.db->head, &snapshot);
+    close_replica(&real);
+    close_replica(&forged);
+    close_replica(&receiver);
+}
+
 /* Before the trusted epoch the offer may be forged, so it must not end the node. */
 static void a_snapshot_of_an_unknown_protocol_is_not_fetched(void **state)
 {
@@ -804,6 +828,7 @@ int main(void)
         cmocka_unit_test(changes_of_the_choice_leave_no_trace),
         cmocka_unit_test(any_request_gets_an_answer),
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
+        cmocka_unit_test(only_the_trusted_validators_vouch_for_an_older_snapshot),
         cmocka_unit_test(an_abandoned_branch_is_not_fetched),
         cmocka_unit_test(a_snapshot_of_an_unknown_protocol_is_not_fetched),
         cmocka_unit_test(more_stake_cannot_undo_the_work_for_ever),

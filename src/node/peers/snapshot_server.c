@@ -20,13 +20,16 @@ static bool write_proof(const struct cr_snapshot_server *server, struct cr_state
                                               .context = server->epochs,
                                               .get_cert = get_cert};
     const uint64_t trusted = cr_read_le(&request->body, 8);
+    const bool wants_trusted = cr_read_le(&request->body, 1) == 1;
     struct cr_ledger_head heads[CR_SNAPSHOTS];
     const uint32_t count = cr_snapshots_list(server->db, heads);
     uint32_t i = 0;
     while (i < count && !cr_epochs_has(server->epochs, heads[i].epoch.number))
         i++;
     if (i == count || cr_state_reader_begin(server->reader) != CR_OK) return false;
-    const bool written = cr_snapshot_proof_write(&prover, &heads[i], request->number, trusted, out);
+    const bool written =
+        wants_trusted ? cr_snapshot_proof_write_trusted(&prover, trusted, out)
+                      : cr_snapshot_proof_write(&prover, &heads[i], request->number, trusted, out);
     return cr_state_reader_end(server->reader) == CR_OK && written;
 }
 

@@ -21,7 +21,8 @@ cr_layer(cli
         repair/findings.c repair/last_copy.c repair/plan.c repair/repair.c repair/stopped.c
         setup/backup.c setup/backup_home.c setup/backup_manifest.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
-        setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c setup/token.c
+        setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
+        setup/signer_folder.c setup/token.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
         tx/file.c tx/offline.c tx/tx_report.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c

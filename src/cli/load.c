@@ -162,7 +162,7 @@ int cr_cli_check_only_name(const char *key_path)
     if (has_leftover(key_path)) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "an interrupted command has left %s.creto-*, which may be a copy of the "
-                           "key; move that away first",
+                           "key; for a node's key run 'creto key destroy', and else delete it",
                            key_path);
     }
     if (!S_ISLNK(status.st_mode) && !(S_ISREG(status.st_mode) && status.st_nlink > 1))

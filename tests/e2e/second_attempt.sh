@@ -32,6 +32,8 @@ echo 'correct horse battery' >phrase
 cp used/keys/consensus.key{,.creto-1}
 check 'a forgotten copy of a key is named' fails_with 7 consensus.key.creto- \
     "$creto" key encrypt used/keys/consensus.key --passphrase-file phrase
+check 'a command destroys it' eval 'works "$creto" key destroy --apply --home used &&
+    [ ! -e used/keys/consensus.key.creto-1 ] && [ -s used/keys/consensus.key ]'
 
 if [ "$(id -u)" = 0 ]; then
     install -m 600 -g 4001 /dev/null used/tokens

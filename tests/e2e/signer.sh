@@ -4,6 +4,7 @@
 # Method: a network of one validator, so that every commit, certificate and receipt needs its key.
 . "$(dirname "$0")/lib.sh"
 finder=$(realpath "$(dirname "$0")/find_secret.py")
+spoiler=$(realpath "$(dirname "$0")/spoil_signatures.py")
 cd "$home" || exit 1
 start_signer() {
     "$creto" signer start signer --passphrase-file phrase 2>signer.log &
@@ -52,7 +53,15 @@ launch_node
 check 'the node skips a round that its signer has signed' wait_until 30 logged 'round-skipped round=1 '
 check 'it names the way on' wait_until 60 eval 'get 0 /v1/node/status | grep -q guides/recovery.md'
 check 'and does not ask for it' eval 'fails_with 5 "" put 0 a 0 --timeout 1s && stop $node'
-stop $signer && rm signer/*.headers && start_signer
+check 'a running signer keeps its records' fails_with 7 'stop it first' "$creto" signer forget signer --apply
+stop $signer
+check 'so does one whose records are intact' fails_with 0 'no record' "$creto" signer forget signer --apply
+printf x | dd of="signer/$first_key.headers" bs=1 seek=20 conv=notrunc status=none
+start_signer
+check 'a damaged record names its command' wait_until 20 eval '[[ $(add 2>&1) == *"signer forget"* ]]'
+stop $signer
+check 'which shows its plan' fails_with 0 'would set aside' "$creto" signer forget signer
+works "$creto" signer forget signer --apply && start_signer
 must 'the node runs with a signer that has not signed yet' start_node
 check 'its receipts verify' eval 'works put 0 a 1 --receipt r && works "$creto" trust new --home . &&
     works "$creto-verify" r --trust trust.json'
@@ -66,6 +75,17 @@ fi
 
 stop $signer && start_signer
 check 'the node waits for a restart of the signer' works put 0 a 3
+stop $signer && start_signer && wait_until 20 grep -q started signer.log
+mv signer/socket signer/behind
+python3 "$spoiler" signer/socket signer/behind >spoiled &
+started+=($!) relay=$!
+wait_until 20 test -S signer/socket && stop $node && start_node
+check 'and asks again for a signature that is spoiled on its way' \
+    eval 'wait_until 30 eval "[ \$(wc -l <spoiled) -gt 20 ]" && works put 0 a 3 && ! logged event=halt'
+stop $relay 2>/dev/null
+stop $signer
+check 'the key in use is not removed' fails_with 7 'in use' "$creto" signer remove signer --account "$first_key" --apply
+start_signer
 works "$creto" put b 1 --register --key consensus.key --home .
 rotate() { "$creto" validator rotate --home node0 --key client.key "$@"; }
 check 'the word of the node does not make its next key the owner' fails_with 7 'owns this validator' rotate
@@ -123,6 +143,13 @@ stop $signer
 : >node0/node.log && launch_node
 check 'it waits for the signer at its start' wait_until 30 logged 'signer-away.*no signer answers'
 check 'and can be stopped meanwhile' stop $node
+cp "signer/$first_key.key" "signer/$(printf %064d 7).key"
+remove() { "$creto" signer remove signer "$@"; }
+check 'the keys of a signer are listed' fails_with 0 "$first_key has last signed" remove
+check 'one that has never signed is set aside' eval 'works remove --account "$(printf %064d 7)" --apply &&
+    cmp signer/*7.aside-*-key "signer/$first_key.key"'
+check 'one that was replaced is destroyed' eval 'works remove --account "$first_key" &&
+    [ -s "signer/$first_key.key" ] && works remove --account "$first_key" --apply && [ ! -e "signer/$first_key.key" ]'
 
 start_signer
 recover() { CRETO_PASSPHRASE_FILE=phrase "$creto" recover "$1" recovery.json --home node0; }

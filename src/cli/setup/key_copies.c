@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto key backup, key restore, key destroy: the copies of a validator's keys. */
+#include "cli/setup/key_copies.h"
+
 #include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -246,10 +248,22 @@ static bool is_same_file(const struct stat *status, const char *path)
            other.st_dev == status->st_dev;
 }
 
+bool cr_cli_overwrite_key(const char *path)
+{
+    static const uint8_t zeros[KEY_FILE_BYTES_MAX];
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_WRONLY | O_NOFOLLOW);
+    if (fd < 0) return false;
+    const int64_t bytes = cr_files_size(io, fd);
+    const bool is_done = bytes >= 0 &&
+                         cr_files_write(io, fd, zeros, cr_min((size_t)bytes, sizeof zeros), 0) &&
+                         cr_files_sync(io, fd) && ftruncate(fd, 0) == 0;
+    cr_files_close(io, fd);
+    return is_done;
+}
+
 /* The file stays, empty: a node finds its seat in old epochs by that name. */
 static int destroy_key(struct destruction *d, const char *folder, const char *name)
 {
-    static const uint8_t zeros[KEY_FILE_BYTES_MAX];
     const struct path path = path_of(folder, name);
     struct stat status;
     if (lstat(path.text, &status) != 0 || !S_ISREG(status.st_mode) || status.st_size == 0)
@@ -257,18 +271,42 @@ static int destroy_key(struct destruction *d, const char *folder, const char *na
     /* An interrupted rotation leaves the keys in use under both names. */
     if (is_same_file(&status, path_of(d->keys, name).text)) return CR_EXIT_OK;
     if (is_reference(path.text)) {
-        return cr_cli_fail(CR_EXIT_OK, "a signer has the secret of %s: see docs/guides/signer.md",
+        return cr_cli_fail(CR_EXIT_OK, "a signer has the secret of %s: see 'creto signer remove'",
                            path.text);
     }
     d->count++;
     printf("%s %s\n", d->applies ? "destroyed" : "would destroy", path.text);
     if (!d->applies) return CR_EXIT_OK;
-    const int fd = cr_files_open(io, CR_NO_FOLDER, path.text, O_WRONLY | O_NOFOLLOW);
+    return cr_cli_check_written(path.text, cr_cli_overwrite_key(path.text) ? CR_OK : CR_ERR_IO);
+}
+
+/* A command that was killed while it wrote a key leaves a copy beside it, or a second name. */
+static bool destroy_leftover(void *argument, const char *name)
+{
+    struct destruction *d = argument;
+    struct stat status, key;
+    if (fnmatch("@(consensus|transport).key.creto-@(copy|+([-0-9]))", name, FNM_EXTMATCH) != 0)
+        return true;
+    const struct path path = path_of(d->keys, name);
+    struct path original = path;
+    *strrchr(original.text, '.') = 0;
+    if (lstat(path.text, &status) != 0 || stat(original.text, &key) != 0 || key.st_size == 0)
+        return true;
+    d->count++;
+    printf("%s %s\n", d->applies ? "destroyed" : "would destroy", path.text);
+    if (!d->applies) return true;
     const bool is_done =
-        fd >= 0 && cr_files_write(io, fd, zeros, cr_min((size_t)status.st_size, sizeof zeros), 0) &&
-        cr_files_sync(io, fd) && ftruncate(fd, 0) == 0;
-    if (fd >= 0) cr_files_close(io, fd);
-    return cr_cli_check_written(path.text, is_done ? CR_OK : CR_ERR_IO);
+        (status.st_nlink > 1 || cr_cli_overwrite_key(path.text)) && unlink(path.text) == 0;
+    d->code = cr_cli_check_written(path.text, is_done ? CR_OK : CR_ERR_IO);
+    return d->code == CR_EXIT_OK;
+}
+
+static void destroy_in(struct destruction *d, const char *path, cr_files_each *each)
+{
+    const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    if (folder < 0 ? errno != ENOENT : !cr_files_list(io, folder, each, d))
+        d->code = cr_cli_fail(CR_EXIT_IO, "cannot list %s: %s", path, strerror(errno));
+    if (folder >= 0) cr_files_close(io, folder);
 }
 
 static bool destroy_folder(void *argument, const char *name)
@@ -294,11 +332,8 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     code = cr_cli_config_load(home, &config);
     if (code == CR_EXIT_OK) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
     if (code != CR_EXIT_OK) return code;
-    const struct path old = path_of(config.keys, "old");
-    const int folder = cr_files_open(io, CR_NO_FOLDER, old.text, O_RDONLY | O_DIRECTORY);
-    if (folder < 0 ? errno != ENOENT : !cr_files_list(io, folder, destroy_folder, &d))
-        d.code = cr_cli_fail(CR_EXIT_IO, "cannot list %s: %s", old.text, strerror(errno));
-    if (folder >= 0) cr_files_close(io, folder);
+    destroy_in(&d, path_of(config.keys, "old").text, destroy_folder);
+    if (d.code == CR_EXIT_OK) destroy_in(&d, config.keys, destroy_leftover);
     if (d.code == CR_EXIT_OK && d.count == 0) puts("there are no old keys");
     return d.code;
 }

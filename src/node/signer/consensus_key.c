@@ -116,8 +116,10 @@ static bool send_request(const struct cr_consensus_key *key, int *connection,
     return send(*connection, bytes, out.position, MSG_NOSIGNAL) > 0;
 }
 
-/* CR_ERR_BUSY and CR_ERR_UNAVAILABLE have errno, and no failure. */
-static enum cr_err receive_answer(int connection, enum cr_key_use use, int wait_ms,
+/* CR_ERR_BUSY and CR_ERR_UNAVAILABLE have errno, and no failure. A signature that was spoiled on
+ * its way counts as no answer. */
+static enum cr_err receive_answer(const struct cr_consensus_key *key, int connection,
+                                  struct cr_key_request *request, int wait_ms,
                                   union cr_key_answer *out, struct cr_store_failure *failure)
 {
     uint8_t is_refused = 0;
@@ -132,7 +134,11 @@ static enum cr_err receive_answer(int connection, enum cr_key_use use, int wait_
                              (const char *)out);
     }
     errno = ECONNRESET;
-    return count == (ssize_t)cr_key_answer_bytes(use) ? CR_OK : CR_ERR_UNAVAILABLE;
+    if (count != (ssize_t)cr_key_answer_bytes(request->use)) return CR_ERR_UNAVAILABLE;
+    if (cr_key_request_decode(request) && cr_key_answer_is_valid(request, &key->public, out))
+        return CR_OK;
+    errno = EBADMSG;
+    return CR_ERR_UNAVAILABLE;
 }
 
 static enum cr_err no_answer(const struct cr_consensus_key *key, enum cr_err err,
@@ -143,7 +149,7 @@ static enum cr_err no_answer(const struct cr_consensus_key *key, enum cr_err err
 }
 
 /* Each request can be repeated, so a restart of the signer only delays it. */
-static enum cr_err ask_signer(struct cr_consensus_key *key, const struct cr_key_request *request,
+static enum cr_err ask_signer(struct cr_consensus_key *key, struct cr_key_request *request,
                               union cr_key_answer *out, struct cr_store_failure *failure)
 {
     const int wait_ms = key->is_hurried ? HURRIED_MS : WAIT_MS;
@@ -154,7 +160,7 @@ static enum cr_err ask_signer(struct cr_consensus_key *key, const struct cr_key_
     while (!key->is_away) {
         const enum cr_err err =
             send_request(key, &key->connection, request)
-                ? receive_answer(key->connection, request->use, answer_ms, out, failure)
+                ? receive_answer(key, key->connection, request, answer_ms, out, failure)
                 : CR_ERR_UNAVAILABLE;
         if (err != CR_ERR_UNAVAILABLE && err != CR_ERR_BUSY) return err;
         const int error = errno;
@@ -217,12 +223,11 @@ enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, enum cr_key_use 
 {
     if (key->secret) return cr_consensus_key_use(key, use, genesis_id, body, count, out, failure);
     if (key->asked != 0 && key->asked != use) cr_consensus_key_hang_up(key);
-    if (key->asked == 0) {
-        const struct cr_key_request request = request_of(key, use, genesis_id, body, count);
-        if (send_request(key, &key->polled, &request)) key->asked = use;
-    }
-    const enum cr_err err =
-        key->asked == use ? receive_answer(key->polled, use, 0, out, failure) : CR_ERR_UNAVAILABLE;
+    struct cr_key_request request = request_of(key, use, genesis_id, body, count);
+    if (key->asked == 0 && send_request(key, &key->polled, &request)) key->asked = use;
+    const enum cr_err err = key->asked == use
+                                ? receive_answer(key, key->polled, &request, 0, out, failure)
+                                : CR_ERR_UNAVAILABLE;
     if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) (void)no_answer(key, err, failure);
     if (err == CR_ERR_UNAVAILABLE) cr_consensus_key_hang_up(key);
     if (err != CR_ERR_BUSY) key->asked = 0;

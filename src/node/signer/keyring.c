@@ -45,7 +45,8 @@ static struct cr_secret_key *load(const struct cr_keyring *ring, const struct cr
     cr_store_fail(failure, CR_ERR_CONFIG, "'%s' %s", path.text,
                   err == CR_ERR_PERMISSION  ? "needs mode 0600, and the signer as its owner"
                   : err == CR_ERR_SIGNATURE ? "needs its passphrase (--passphrase-file)"
-                                            : "is missing or damaged: put its backup there");
+                                            : "is missing or damaged: run 'creto key restore "
+                                              "--replace' and 'creto signer add'");
     return NULL;
 }
 
@@ -81,6 +82,17 @@ static bool has_room(const struct cr_keyring *ring)
     return is_listed && count < CR_KEYRING_KEYS_MAX;
 }
 
+/* A file that only needs another passphrase or mode stays. */
+static void set_aside_damaged(const struct cr_keyring *ring, const struct cr_hash *account)
+{
+    const struct path path = path_of(ring, account, "key");
+    struct cr_secret_key *key = NULL;
+    const enum cr_err err = cr_secret_key_load(path.text, &key);
+    if (err == CR_ERR_MALFORMED || (err == CR_OK && !has_account(key, account)))
+        (void)rename(path.text, path_of(ring, account, "damaged").text); /* else it is refused */
+    cr_secret_key_free(key);
+}
+
 /* The sender then removes its copy, so the file is whole, durable, and read back. */
 static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_request *request,
                        struct cr_store_failure *failure)
@@ -90,6 +102,7 @@ static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_reques
     struct cr_secret_key *key = NULL;
     enum cr_err err = cr_secret_key_from_seed(CR_ALG_MLDSA65, request->body, &key);
     if (err == CR_OK && !has_account(key, &request->account)) err = CR_ERR_MISMATCH;
+    if (err == CR_OK) set_aside_damaged(ring, &request->account);
     if (err == CR_OK && !cr_files_has(io, CR_NO_FOLDER, path.text)) {
         (void)unlink(aside.text); /* left by a crash */
         err = has_room(ring) ? cr_secret_key_lock(key, aside.text, ring->passphrase) : CR_ERR_FULL;
@@ -98,13 +111,24 @@ static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_reques
     if (err == CR_OK && !cr_files_sync_parent(io, path.text)) err = CR_ERR_IO;
     cr_secret_key_free(key);
     if (err == CR_ERR_FULL)
-        return cr_store_fail(failure, err, "'%s' is full: move unused keys out", ring->folder);
+        return cr_store_fail(failure, err,
+                             "'%s' is full: stop the signer, and see 'creto signer remove'",
+                             ring->folder);
     if (err != CR_OK)
         return cr_store_fail(failure, err, "cannot add '%s': %s", path.text, cr_err_text(err));
     key = load(ring, &request->account, failure);
     err = key ? CR_OK : failure->err;
     cr_secret_key_free(key);
     return err;
+}
+
+static enum cr_err fail_damaged(const struct cr_keyring *ring, const struct path *path,
+                                struct cr_store_failure *failure)
+{
+    return cr_store_fail(
+        failure, CR_ERR_CORRUPT,
+        "'%s' is damaged: stop the signer, and run as its user: creto signer forget %s", path->text,
+        ring->folder);
 }
 
 static enum cr_err use_headers(const struct cr_keyring *ring, int file,
@@ -120,8 +144,7 @@ static enum cr_err use_headers(const struct cr_keyring *ring, int file,
     if (err == CR_OK || err == CR_ERR_EXISTS) return err;
     const struct path path = path_of(ring, &request->account, "headers");
     if (err == CR_ERR_IO) return cr_store_fail_errno(failure, "use", path.text);
-    return cr_store_fail(failure, err, "'%s' is damaged: move it away, and restart the signer",
-                         path.text);
+    return fail_damaged(ring, &path, failure);
 }
 
 /* An intruder could otherwise sign a manifest, or use up the epochs of all recoveries. */
@@ -156,9 +179,11 @@ enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, siz
         return cr_store_fail_errno(failure, "find", path_of(ring, &request.account, "key").text);
     if (request.use == CR_KEY_VERTEX || request.use == CR_KEY_LAST)
         err = use_headers(ring, key->headers, &request, out, failure);
-    if (request.use == CR_KEY_EPOCH)
-        err = cr_epochs_record_vote(path_of(ring, &request.account, "epoch").text, request.epoch,
-                                    &request.digest, failure);
+    if (request.use == CR_KEY_EPOCH) {
+        const struct path path = path_of(ring, &request.account, "epoch");
+        err = cr_epochs_record_vote(path.text, request.epoch, &request.digest, failure);
+        if (err == CR_ERR_CORRUPT) return fail_damaged(ring, &path, failure);
+    }
     if (err == CR_ERR_EXISTS) {
         return cr_store_fail(failure, err, "this %s may conflict with one that the key has signed",
                              request.use == CR_KEY_EPOCH ? "epoch vote" : "vertex");

@@ -100,17 +100,43 @@ static enum cr_err make_cosigner(const struct cr_key_request *request,
     return err;
 }
 
+struct context {
+    const void *bytes; /* NULL: the answer is no signature of the digest */
+    size_t count;
+};
+
+static struct context context_of(const struct cr_key_request *request,
+                                 uint8_t buffer[CR_VERTEX_CONTEXT_BYTES])
+{
+    if (request->use == CR_KEY_TX) return (struct context){CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES};
+    if (request->use == CR_KEY_EPOCH)
+        return (struct context){CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES};
+    if (request->use != CR_KEY_VERTEX) return (struct context){0};
+    cr_vertex_context(&request->genesis_id, buffer);
+    return (struct context){buffer, CR_VERTEX_CONTEXT_BYTES};
+}
+
+bool cr_key_answer_is_valid(const struct cr_key_request *request, const struct cr_public_key *key,
+                            const union cr_key_answer *answer)
+{
+    uint8_t buffer[CR_VERTEX_CONTEXT_BYTES];
+    if (request->use == CR_KEY_COSIGNER) {
+        const struct cr_endorsement *e = &answer->cosigner.endorsement;
+        const struct cr_hash digest = cr_endorsement_digest(e, &request->genesis_id);
+        return cr_signature_is_valid(key, CR_COSIGNER_CONTEXT, strlen(CR_COSIGNER_CONTEXT), &digest,
+                                     e->signature);
+    }
+    const struct context context = context_of(request, buffer);
+    return context.bytes == NULL || cr_signature_is_valid(key, context.bytes, context.count,
+                                                          &request->digest, answer->signature);
+}
+
 enum cr_err cr_key_request_sign(const struct cr_key_request *request,
                                 const struct cr_secret_key *key, union cr_key_answer *out)
 {
-    uint8_t context[CR_VERTEX_CONTEXT_BYTES];
-    const struct cr_hash *digest = &request->digest;
+    uint8_t buffer[CR_VERTEX_CONTEXT_BYTES];
     if (request->use == CR_KEY_COSIGNER) return make_cosigner(request, key, out);
-    if (request->use == CR_KEY_TX)
-        return sign(key, CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, digest, out->signature);
-    if (request->use == CR_KEY_EPOCH)
-        return sign(key, CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES, digest, out->signature);
-    CR_ASSERT(request->use == CR_KEY_VERTEX);
-    cr_vertex_context(&request->genesis_id, context);
-    return sign(key, context, sizeof context, digest, out->signature);
+    const struct context context = context_of(request, buffer);
+    CR_ASSERT(context.bytes != NULL);
+    return sign(key, context.bytes, context.count, &request->digest, out->signature);
 }

@@ -50,6 +50,9 @@ size_t cr_key_answer_bytes(enum cr_key_use use);
 bool cr_key_request_decode(struct cr_key_request *request);
 /* The same for a whole message, into which `out` points. */
 bool cr_key_request_read(const uint8_t *bytes, size_t count, struct cr_key_request *out);
+/* For a decoded request. True also for an answer without a signature. */
+bool cr_key_answer_is_valid(const struct cr_key_request *request, const struct cr_public_key *key,
+                            const union cr_key_answer *answer);
 /* For a decoded request up to CR_KEY_COSIGNER. */
 CR_MUST_CHECK enum cr_err cr_key_request_sign(const struct cr_key_request *request,
                                               const struct cr_secret_key *key,

@@ -48,6 +48,15 @@ enum cr_err cr_signed_headers_last(int file, struct cr_guard_record *out)
     return err;
 }
 
+enum cr_err cr_signed_headers_check(int file)
+{
+    const int64_t bytes = cr_files_size(&cr_files_system, file);
+    enum cr_err err = bytes < 0 ? CR_ERR_IO : CR_OK;
+    for (uint64_t place = 0; err == CR_OK && place * sizeof(struct slot) < (uint64_t)bytes; place++)
+        err = read_claim(file, place, &(struct claim){0});
+    return err;
+}
+
 static struct claim statement(uint64_t kind, uint64_t epoch, uint64_t index,
                               const struct cr_hash *digest)
 {

@@ -9,7 +9,8 @@
 
 enum { CR_STATEMENTS_KEPT = 65536 }; /* indexes, of each kind */
 
-/* Both: CR_ERR_CORRUPT, or CR_ERR_IO with errno. An empty file has no header. */
+/* All: CR_ERR_CORRUPT, or CR_ERR_IO with errno. An empty file has no header. */
+CR_MUST_CHECK enum cr_err cr_signed_headers_check(int file);
 CR_MUST_CHECK enum cr_err cr_signed_headers_last(int file, struct cr_guard_record *out);
 /* CR_ERR_EXISTS: it may conflict with an earlier one; the file is unchanged. */
 CR_MUST_CHECK enum cr_err cr_signed_headers_add(int file, const struct cr_header *header,

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto signer forget, signer remove: what the user of a stopped signer does in its folder. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/cli.h"
+#include "cli/setup/key_copies.h"
+#include "node/signer/keyring.h"
+#include "node/signer/signed_headers.h"
+#include "os/clock.h"
+#include "store/epochs.h"
+
+enum { ID_BYTES = 2 * CR_HASH_BYTES + 1, NAME_BYTES = CR_PATH_BYTES_MAX + ID_BYTES + 48 };
+
+struct key {
+    char id[ID_BYTES];
+    uint64_t epoch; /* in which it has last signed a vertex; 0: never */
+    bool has_damaged_headers, has_damaged_vote;
+};
+
+struct folder {
+    const char *path;
+    bool applies;
+    uint32_t count;
+    struct key keys[2 * CR_KEYRING_KEYS_MAX];
+};
+
+struct name {
+    char text[NAME_BYTES];
+};
+
+static struct name name_of(const struct folder *folder, const struct key *key, const char *kind)
+{
+    struct name name;
+    (void)snprintf(name.text, sizeof name.text, "%s/%s.%s", folder->path, key->id, kind);
+    return name;
+}
+
+static bool add_key(void *context, const char *name)
+{
+    struct folder *folder = context;
+    struct key key = {0};
+    struct cr_guard_record last = {0};
+    struct cr_store_failure failure;
+    if (strspn(name, "0123456789abcdef") != ID_BYTES - 1 ||
+        strcmp(name + ID_BYTES - 1, ".key") != 0)
+        return true;
+    memcpy(key.id, name, ID_BYTES - 1);
+    const int headers = open(name_of(folder, &key, "headers").text, O_RDONLY | O_CLOEXEC);
+    if (headers >= 0) {
+        key.has_damaged_headers = cr_signed_headers_check(headers) == CR_ERR_CORRUPT;
+        if (cr_signed_headers_last(headers, &last) == CR_OK) key.epoch = last.epoch;
+        (void)close(headers);
+    }
+    key.has_damaged_vote = cr_epochs_read_vote(name_of(folder, &key, "epoch").text, &(uint64_t){0},
+                                               &failure) == CR_ERR_CORRUPT;
+    folder->keys[folder->count++] = key;
+    return folder->count < CR_COUNT_OF(folder->keys);
+}
+
+/* The lock lasts as long as the process. */
+static int open_folder(struct folder *folder)
+{
+    struct cr_store_failure failure;
+    char path[CR_PATH_BYTES_MAX];
+    int lock;
+    if (!cr_path_join(path, folder->path, "lock") || access(path, F_OK) != 0)
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s is not the folder of a signer", folder->path);
+    const enum cr_err err = cr_files_lock_file(&cr_files_system, folder->path, &lock, &failure);
+    if (err == CR_ERR_BUSY)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "the signer in %s runs; stop it first", folder->path);
+    if (err != CR_OK)
+        return cr_cli_fail(cr_cli_exit_of(err), "%s; run this as the signer's user", failure.text);
+    const int fd = open(folder->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_listed = fd >= 0 && cr_files_list(&cr_files_system, fd, add_key, folder);
+    if (fd >= 0) (void)close(fd);
+    return is_listed ? CR_EXIT_OK
+                     : cr_cli_fail(CR_EXIT_IO, "cannot list %s: %s", folder->path, strerror(errno));
+}
+
+static int set_aside(const struct folder *folder, const struct key *key, const char *kind)
+{
+    char suffix[48];
+    (void)snprintf(suffix, sizeof suffix, "aside-%" PRIu64 "-%s", cr_wall_ms(), kind);
+    const struct name from = name_of(folder, key, kind), to = name_of(folder, key, suffix);
+    if (!folder->applies) {
+        printf("would set aside %s; do it with --apply\n", from.text);
+        return CR_EXIT_OK;
+    }
+    if (rename(from.text, to.text) != 0 || !cr_files_sync_parent(&cr_files_system, to.text))
+        return cr_cli_check_written(to.text, CR_ERR_IO);
+    printf("set aside %s as %s\n", from.text, to.text);
+    return CR_EXIT_OK;
+}
+
+/* ---- forget ---- */
+
+static int run_signer_forget(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words given;
+    static struct folder folder;
+    bool has_found = false;
+    const struct cr_option list[] = {
+        CR_OPT_SWITCH("apply", &folder.applies, "do it; without this the records are only listed")};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
+    if (code >= 0) return code;
+    folder.path = given.list[0];
+    code = open_folder(&folder);
+    for (uint32_t i = 0; code == CR_EXIT_OK && i < folder.count; i++) {
+        const struct key *key = &folder.keys[i];
+        if (key->has_damaged_headers) code = set_aside(&folder, key, "headers");
+        if (code == CR_EXIT_OK && key->has_damaged_vote) code = set_aside(&folder, key, "epoch");
+        has_found = has_found || key->has_damaged_headers || key->has_damaged_vote;
+    }
+    if (code == CR_EXIT_OK && !has_found) puts("no record is damaged");
+    return code;
+}
+
+/* ---- remove ---- */
+
+static void list_keys(const struct folder *folder)
+{
+    for (uint32_t i = 0; i < folder->count; i++) {
+        const struct key *key = &folder->keys[i];
+        if (key->epoch == 0)
+            printf("%s has no record of a vertex\n", key->id);
+        else
+            printf("%s has last signed in epoch %" PRIu64 "\n", key->id, key->epoch);
+    }
+}
+
+/* A key that has never signed may be the next one of the validator, so it is kept. */
+static int remove_key(const struct folder *folder, const struct key *key)
+{
+    bool is_replaced = false;
+    if (key->epoch == 0 && !key->has_damaged_headers) return set_aside(folder, key, "key");
+    for (uint32_t i = 0; i < folder->count; i++)
+        is_replaced = is_replaced || (key->epoch > 0 && folder->keys[i].epoch > key->epoch);
+    if (!is_replaced) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "no other key is known to have signed after this one, so it may be in "
+                           "use; rotate the keys, and wait for the next epoch");
+    }
+    const struct name path = name_of(folder, key, "key");
+    printf("%s %s\n", folder->applies ? "destroyed" : "with --apply, this destroys", path.text);
+    if (!folder->applies) return CR_EXIT_OK;
+    const bool is_done = cr_cli_overwrite_key(path.text) && unlink(path.text) == 0;
+    return cr_cli_check_written(path.text, is_done ? CR_OK : CR_ERR_IO);
+}
+
+static int run_signer_remove(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words given;
+    static struct folder folder;
+    const char *account = NULL;
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("account", "ID", &account, "of the key; without this the keys are listed"),
+        CR_OPT_SWITCH("apply", &folder.applies, "do it; without this nothing changes")};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
+    if (code >= 0) return code;
+    if (folder.applies && account == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "name the key with --account ID");
+    folder.path = given.list[0];
+    code = open_folder(&folder);
+    if (code == CR_EXIT_OK && account == NULL) list_keys(&folder);
+    if (code != CR_EXIT_OK || account == NULL) return code;
+    for (uint32_t i = 0; i < folder.count; i++)
+        if (strcmp(folder.keys[i].id, account) == 0) return remove_key(&folder, &folder.keys[i]);
+    return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s has no such key; without --account they are listed",
+                       folder.path);
+}
+
+const struct cr_command cr_signer_folder_commands[] = {
+    {"signer forget", "FOLDER", run_signer_forget,
+     "Set aside the damaged records of a stopped signer",
+     "  $ sudo -u creto-signer creto signer forget /var/lib/creto-signer/main --apply\n"
+     "\nUntil the next epoch, only the guard of the node then keeps the key from signing twice.\n",
+     NULL},
+    {"signer remove", "FOLDER", run_signer_remove,
+     "Take an old or unused key from a stopped signer",
+     "  $ sudo -u creto-signer creto signer remove /var/lib/creto-signer/main\n"
+     "\nA key that was replaced is destroyed. One that has never signed is set aside.\n",
+     NULL},
+    {0},
+};

@@ -115,7 +115,7 @@ void cr_losses_print(const struct cr_losses *losses)
     if (losses->is_log_short)
         puts("warning     this node's log ends before its history; see docs/guides/recovery.md");
     if (losses->older_until > 0) {
-        printf("warning     the author lacks this node's history up to commit %" PRIu64
+        printf("warning     the author does not have this node's history up to commit %" PRIu64
                "; see docs/guides/recovery.md\n",
                losses->older_until);
     }

@@ -102,7 +102,7 @@ static void print_remarks(const json_t *list, bool is_off)
         gap = "";
     }
     if (is_off && gap[0] == 0)
-        printf("nobody is replaced in this epoch: see Standbys in docs/guides/staking.md\n");
+        printf("nobody is replaced in this epoch: see docs/guides/standbys.md\n");
 }
 
 static void print_list(const json_t *answer)

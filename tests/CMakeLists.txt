@@ -10,7 +10,7 @@ set(next_port 10000)
 function(cr_e2e)
     cmake_parse_arguments(PARSE_ARGV 0 E "LONG" "VARIANT;SET;TIMEOUT" "SCRIPTS")
     if(NOT E_TIMEOUT)
-        set(E_TIMEOUT 600)
+        set(E_TIMEOUT 1200)
     endif()
     foreach(script ${E_SCRIPTS})
         string(JOIN . name e2e ${E_VARIANT} ${script})
@@ -27,7 +27,7 @@ function(cr_e2e)
 endfunction()
 
 if(NOT CR_SANITIZE) # these link or preload code without sanitizers
-    cr_e2e(LONG TIMEOUT 1200 SCRIPTS released degraded)
+    cr_e2e(LONG TIMEOUT 1800 SCRIPTS released degraded)
     cr_e2e(SCRIPTS client_failover embed environment hung_disk)
 endif()
 

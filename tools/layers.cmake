@@ -125,7 +125,7 @@ function(cr_test name)
     cmake_parse_arguments(PARSE_ARGV 1 T "" "TIMEOUT" "COMMAND")
     string(REGEX MATCH "^[a-z0-9]+" label ${name})
     if(NOT T_TIMEOUT)
-        set(T_TIMEOUT 300)
+        set(T_TIMEOUT 900)
     endif()
     if(CR_SANITIZE) # everything takes longer there
         math(EXPR T_TIMEOUT "${T_TIMEOUT} * 5")

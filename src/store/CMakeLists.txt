@@ -8,7 +8,7 @@ cr_layer(store
         history/backfill.c history/event_id.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
         history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
         history/history_merge.c history/leaves.c history/merge.c history/replay.c history/tiles.c history/transcriber.c
-        history/unconfirmed.c
+        history/backfill_serve.c history/piece_mark.c
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c

@@ -168,7 +168,7 @@ static uint64_t run(struct cr_backfiller *b)
     if (result.unconfirmed > 0) {
         cr_report(CR_LOG_LEVEL_WARN, "store", "history-unconfirmed",
                   "pieces=%" PRIu64 " text=\"too few peers have these pieces to confirm their old "
-                  "signatures and movements; each peer that connects is asked\"",
+                  "signatures and movements; the others are asked daily\"",
                   result.unconfirmed);
     }
     b->failures = err != CR_OK || result.missing.last > 0 ? b->failures + 1 : 0;

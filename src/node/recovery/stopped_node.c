@@ -11,6 +11,7 @@
 #include "node/node_internal.h"
 #include "os/clock.h"
 #include "store/backup/backup.h"
+#include "store/history/merge.h"
 #include "store/repair/parts.h"
 
 struct path {
@@ -183,6 +184,7 @@ static enum cr_err set_halt_aside(struct cr_node *node, uint64_t epoch)
 }
 
 struct sweep {
+    struct cr_piece_folder pieces;
     int folder, error;
     uint64_t kept;
     uint64_t floor; /* the log has the kept commits after this one */
@@ -195,7 +197,11 @@ static bool set_piece_aside(void *argument, const char *name)
     struct stat status;
     char aside[2 * CR_PIECE_NAME_BYTES];
     if (!cr_piece_parse_name(name, &range) || range.last <= sweep->kept) return true;
-    if (range.first <= sweep->floor) return true; /* it may be the last copy of kept commits */
+    /* It may be the last copy of kept commits. */
+    const struct cr_commit_range kept = {range.first, cr_min(sweep->floor, sweep->kept)};
+    if (kept.first <= kept.last &&
+        cr_merge_write_part(&sweep->pieces, range, kept, &(struct cr_store_failure){0}) != CR_OK)
+        return true;
     if (fstatat(sweep->folder, name, &status, 0) == 0) {
         (void)snprintf(aside, sizeof aside, "%s.other-%016" PRIx64, name, (uint64_t)status.st_ino);
         if (renameat(sweep->folder, name, sweep->folder, aside) == 0) return true;
@@ -214,6 +220,7 @@ static enum cr_err set_pieces_aside(struct cr_stopped_node *stopped, uint64_t ke
                           .kept = kept,
                           .floor = stopped->head.index > 0 ? cr_log_floor(node->log).commit : kept};
     if (sweep.folder < 0) return cr_store_fail_errno(&node->failure, "open", path.text);
+    sweep.pieces = (struct cr_piece_folder){io, sweep.folder, path.text, node->genesis->id};
     if (!cr_files_list(io, sweep.folder, set_piece_aside, &sweep) ||
         !cr_files_sync_folder(io, sweep.folder))
         sweep.error = errno;

@@ -122,6 +122,24 @@ static void small_pieces_are_merged_but_not_into_a_former_backup(void **state)
     }
 }
 
+static void a_piece_stays_unconfirmed_until_the_node_has_a_confirmed_one(void **state)
+{
+    const struct cr_commit_range range = {2, 2};
+    const struct cr_piece_folder folder = {test_files, open(path_of("data/history").text, O_RDONLY),
+                                           "", genesis};
+    (void)state;
+    write_piece("data/history", 2, 2);
+    remove_tree(path_of("backup/history").text);
+    job.repairs = true;
+    assert_true(cr_piece_mark(&folder, range, 1));
+    create_and_restore();
+    assert_true(is_there("new/history" PIECE(2, 2) ".unconfirmed"));
+    cr_piece_unmark(&folder, range);
+    create_and_restore();
+    assert_false(is_there("new/history" PIECE(2, 2) ".unconfirmed"));
+    close(folder.fd);
+}
+
 static struct cr_prepared_key *prepare(const struct cr_public_key *key)
 {
     (void)key;
@@ -337,6 +355,7 @@ int main(void)
         BACKUP_TEST(pieces_must_continue_each_other),
         BACKUP_TEST(a_repair_sets_aside_pieces_of_another_branch),
         BACKUP_TEST(small_pieces_are_merged_but_not_into_a_former_backup),
+        BACKUP_TEST(a_piece_stays_unconfirmed_until_the_node_has_a_confirmed_one),
         BACKUP_TEST(verify_finds_wrong_signatures),
         BACKUP_TEST(the_log_of_an_archive_is_not_replaced),
         BACKUP_TEST(a_backup_without_state_has_an_intact_log),

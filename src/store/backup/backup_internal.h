@@ -109,8 +109,9 @@ uint64_t cr_backup_floor(const struct cr_backup *backup);
 
 struct cr_pieces {
     struct cr_backup_job *job;
-    struct cr_piece_folder folder;           /* fd -1: there is none */
-    struct cr_commit_ranges ranges;          /* when it was opened; sorted */
+    struct cr_piece_folder folder;  /* fd -1: there is none */
+    struct cr_commit_ranges ranges; /* when it was opened; sorted */
+    bool has_marks;
     struct cr_backup_signatures *signatures; /* for cr_pieces_verify; may be NULL */
     char path[PATH_MAX];
 };
@@ -128,6 +129,11 @@ CR_MUST_CHECK enum cr_err cr_pieces_verify(const struct cr_pieces *pieces,
 /* Syncs the copy, but not its folder. CR_ERR_NOT_FOUND: it was deleted. */
 CR_MUST_CHECK enum cr_err cr_pieces_copy(const struct cr_pieces *from, const struct cr_pieces *to,
                                          struct cr_commit_range range);
+bool cr_pieces_is_marked(const struct cr_pieces *pieces, struct cr_commit_range range);
+/* Before the piece gets its name there. Nothing if it has no mark. */
+CR_MUST_CHECK enum cr_err cr_pieces_copy_mark(const struct cr_pieces *from,
+                                              const struct cr_pieces *to,
+                                              struct cr_commit_range range);
 /* Sets only index and digest, and nothing if no piece has it. */
 CR_MUST_CHECK enum cr_err cr_pieces_find_commit(const struct cr_pieces *pieces, uint64_t index,
                                                 struct cr_backup_commit *out);

@@ -8,14 +8,14 @@ static bool is_inside(struct cr_commit_range part, struct cr_commit_range whole)
     return whole.first <= part.first && part.last <= whole.last;
 }
 
-/* Leaves in the list only pieces from `first` to `last` that no other one contains. Those that are
+/* Leaves in the list only confirmed pieces in `wanted` that no other one contains. Those that are
  * contained are left of an interrupted merge, or older than a merge of the node. */
 static void absorb_contained(struct cr_pieces *pieces, struct cr_commit_range wanted)
 {
     struct cr_commit_range *list = pieces->ranges.list, verified = {0};
     size_t count = 0;
     for (size_t i = 0; i < pieces->ranges.count; i++) {
-        if (!is_inside(list[i], wanted)) continue;
+        if (!is_inside(list[i], wanted) || cr_pieces_is_marked(pieces, list[i])) continue;
         if (count == 0 ||
             (list[i].first > list[count - 1].first && list[i].last > list[count - 1].last)) {
             list[count++] = list[i];

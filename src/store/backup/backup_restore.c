@@ -116,7 +116,8 @@ static enum cr_err restore_piece(const struct cr_pieces *from, const struct cr_p
 {
     struct cr_piece_check check;
     char name[CR_PIECE_NAME_BYTES];
-    enum cr_err err = cr_pieces_copy(from, to, range);
+    enum cr_err err = cr_pieces_copy_mark(from, to, range);
+    if (err == CR_OK) err = cr_pieces_copy(from, to, range);
     if (err == CR_OK) err = cr_pieces_verify(to, range, &check);
     to->job->history_bytes += cr_pieces_bytes(to, range);
     if (err != CR_ERR_CORRUPT && err != CR_ERR_NOT_FOUND) return err;
@@ -219,6 +220,8 @@ static enum cr_err merge_piece(const struct restore *restore, const struct cr_pi
                          "%s/%s was damaged and is replaced; what was left of it is in %s",
                          own->path, name, aside);
     }
+    const enum cr_err err = cr_pieces_copy_mark(staged, own, range);
+    if (err != CR_OK) return err;
     return renameat(staged->folder.fd, name, to, name) == 0 ? CR_OK : cannot_write(restore);
 }
 

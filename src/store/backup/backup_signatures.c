@@ -6,6 +6,7 @@
 
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/account_keys.h"
+#include "ledger/governance/proposals.h"
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
 #include "store/state/state_check.h"
@@ -107,7 +108,13 @@ void cr_backup_signatures_add_tx(void *context, const struct cr_history_item *it
     struct cr_backup_signatures *s = context;
     const struct cr_tx *tx = &item->tx;
     /* A later transaction may have a key that the state does not know yet. */
-    if (s == NULL || item->commit > cr_saved_state_head(s->saved)->index || !tx->signature) return;
+    if (s == NULL || item->commit > cr_saved_state_head(s->saved)->index) return;
+    if (!tx->signature) {
+        struct cr_group_proposal proposal;
+        if (!cr_proposals_find(cr_saved_state_entries(s->saved), &tx->id, &proposal))
+            note(&s->txs, item->commit);
+        return;
+    }
     const struct account *account = find_account(s, &tx->account);
     if (account->key == NULL) return;
     struct cr_verify_item check = {.key = account->alg == tx->sig_alg ? account->key : NULL,

@@ -185,6 +185,7 @@ static enum cr_err sort_out_other_branch(struct history *h)
 static enum cr_err add_piece(struct history *h, struct cr_commit_range range)
 {
     struct cr_piece_check check;
+    const bool is_marked = cr_pieces_is_marked(&h->node, range);
     enum cr_err err = cr_pieces_copy(&h->node, &h->unchecked, range);
     h->has_missed |= err == CR_ERR_NOT_FOUND;
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
@@ -195,7 +196,9 @@ static enum cr_err add_piece(struct history *h, struct cr_commit_range range)
         return move_piece(&h->unchecked, &h->damaged, range);
     }
     if (err == CR_OK) err = check_neighbours(h, range, &check);
+    if (err == CR_OK && is_marked) err = cr_pieces_copy_mark(&h->node, &h->kept, range);
     if (err == CR_OK) err = move_piece(&h->unchecked, &h->kept, range);
+    if (err == CR_OK && !is_marked) cr_piece_unmark(&h->kept.folder, range);
     h->job->new_bytes += cr_pieces_bytes(&h->kept, range);
     h->added = range.last;
     h->effects = check.after;
@@ -211,17 +214,27 @@ static enum cr_err join_ranges(struct cr_backup_job *job, struct cr_commit_range
     return CR_OK;
 }
 
+/* A confirmed piece is also wanted for commits that the backup has only unconfirmed. */
 static enum cr_err add_pieces(struct history *h)
 {
-    struct cr_commit_ranges covered = {0};
+    struct cr_commit_ranges covered = {0}, confirmed = {0};
     const uint64_t newest = cr_backup_commit(h->copy->out);
     enum cr_err err = join_ranges(h->job, &covered, &h->kept.ranges);
+    for (size_t i = 0; err == CR_OK && i < h->kept.ranges.count; i++) {
+        const struct cr_commit_range range = h->kept.ranges.list[i];
+        if (!cr_pieces_is_marked(&h->kept, range) && !cr_commit_ranges_add(&confirmed, range))
+            err = cr_backup_out_of_memory(h->job);
+    }
+    cr_commit_ranges_join(&confirmed);
     for (size_t i = 0; err == CR_OK && i < h->node.ranges.count; i++) {
         struct cr_commit_range wanted = h->node.ranges.list[i];
-        if (wanted.last <= newest && cr_commit_ranges_miss(&covered, &wanted))
+        const bool is_marked = cr_pieces_is_marked(&h->node, wanted);
+        if (wanted.last <= newest &&
+            cr_commit_ranges_miss(is_marked ? &covered : &confirmed, &wanted))
             err = add_piece(h, h->node.ranges.list[i]);
     }
     free(covered.list);
+    free(confirmed.list);
     if (err == CR_OK && (!cr_files_sync_folder(h->job->io, h->damaged.folder.fd) ||
                          !cr_files_sync_folder(h->job->io, h->kept.folder.fd)))
         err = cr_backup_cannot_write(h->job);

@@ -16,13 +16,14 @@ static enum cr_err fail_in(const struct cr_pieces *pieces, const char *what)
 
 struct listing {
     struct cr_commit_ranges *ranges;
-    bool has_memory;
+    bool has_memory, has_marks;
 };
 
 static bool list_piece(void *context, const char *name)
 {
     struct listing *listing = context;
     struct cr_commit_range range;
+    listing->has_marks |= cr_piece_parse_mark_name(name, &range);
     if (cr_piece_parse_name(name, &range))
         listing->has_memory = cr_commit_ranges_add(listing->ranges, range);
     return listing->has_memory;
@@ -31,7 +32,7 @@ static bool list_piece(void *context, const char *name)
 enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *genesis_id,
                            const char *parent, const char *name, bool makes, struct cr_pieces *out)
 {
-    struct listing listing = {&out->ranges, true};
+    struct listing listing = {.ranges = &out->ranges, .has_memory = true};
     *out = (struct cr_pieces){
         .job = job, .folder = {.io = job->io, .path = out->path, .genesis_id = *genesis_id}};
     (void)snprintf(out->path, sizeof out->path, "%s/%s", parent, name);
@@ -42,6 +43,7 @@ enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *gene
     }
     if (!cr_files_list(job->io, out->folder.fd, list_piece, &listing)) return fail_in(out, "list");
     cr_commit_ranges_sort(&out->ranges);
+    out->has_marks = listing.has_marks;
     return listing.has_memory ? CR_OK : cr_backup_out_of_memory(job);
 }
 
@@ -107,6 +109,21 @@ enum cr_err cr_pieces_copy(const struct cr_pieces *from, const struct cr_pieces 
     if (target >= 0) close(target);
     close(source);
     return err;
+}
+
+bool cr_pieces_is_marked(const struct cr_pieces *pieces, struct cr_commit_range range)
+{
+    return pieces->has_marks && cr_piece_read_mark(&pieces->folder, range, &(uint32_t){0});
+}
+
+enum cr_err cr_pieces_copy_mark(const struct cr_pieces *from, const struct cr_pieces *to,
+                                struct cr_commit_range range)
+{
+    uint32_t provider;
+    if (!cr_piece_read_mark(&from->folder, range, &provider) ||
+        cr_piece_mark(&to->folder, range, provider))
+        return CR_OK;
+    return fail_in(to, "write to");
 }
 
 enum cr_err cr_pieces_find_commit(const struct cr_pieces *pieces, uint64_t index,

@@ -18,6 +18,8 @@ enum {
     RIM_US = 2 * 1000 * 1000,
 };
 
+#define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
+
 enum outcome {
     GOES_ON,
     PROVEN,
@@ -52,8 +54,11 @@ struct cr_backfill {
     struct cr_authors partial;   /* they have proven this gap in part */
     struct cr_authors refusers;  /* they do not have it, or only unconfirmed */
     struct cr_authors consulted; /* they were asked to confirm the unconfirmed pieces */
-    uint32_t source;             /* of the transfer, as for cr_history_add */
+    struct cr_authors stalled;   /* they were too slow to confirm a piece */
+    uint64_t consulted_day;
+    uint32_t source; /* of the transfer, as for cr_history_add */
     bool has_economy;
+    bool needs_more; /* time or bytes, for this gap */
     uint32_t turn, doublings;
     uint64_t rim_floor;    /* from this commit on, the upper tiles are whole */
     uint64_t rim_failures; /* runs since then */
@@ -61,61 +66,6 @@ struct cr_backfill {
     struct transfer transfer;
     struct cr_hash digests[CR_VALIDATORS_MAX]; /* of what each has sent for this gap */
 };
-
-/* ---- the provider ---- */
-
-static bool write_end_before(struct cr_history *h, uint64_t commit, struct cr_writer *out)
-{
-    pthread_mutex_lock(&h->lock);
-    size_t end = cr_history_place(h, commit);
-    while (end > 0 &&
-           (h->entries[end - 1].health != CR_PIECE_INTACT || !h->entries[end - 1].has_ids))
-        end--;
-    if (end > 0) cr_write_le(out, h->entries[end - 1].range.last, 8);
-    pthread_mutex_unlock(&h->lock);
-    return end > 0;
-}
-
-/* A transfer that began before a merge counts the blocks of another file, and would look forged. An
- * unconfirmed piece must not confirm the provider that it came from. */
-static bool may_send(struct cr_history_cursor *cursor, uint32_t block, bool takes_unconfirmed)
-{
-    struct cr_history *h = cursor->history;
-    const struct cr_piece_entry copy = {.range = cursor->piece->range, .file = cursor->file};
-    pthread_mutex_lock(&h->lock);
-    struct cr_piece_entry *entry = cr_history_entry_of(h, &copy);
-    if (entry && block == 0) entry->is_new = false;
-    const bool may = entry && !entry->is_new && (takes_unconfirmed || !entry->is_unconfirmed);
-    pthread_mutex_unlock(&h->lock);
-    return may && block < cursor->piece->blocks;
-}
-
-bool cr_backfill_serve(struct cr_history *history, uint64_t commit, struct cr_reader request,
-                       struct cr_writer *out)
-{
-    uint32_t block = (uint32_t)cr_read_le(&request, 4);
-    const bool knows_movements = cr_read_le(&request, 1) == CR_BACKFILL_KNOWS_MOVEMENTS;
-    const bool takes_unconfirmed = cr_read_le(&request, 1) == 1;
-    struct cr_history_cursor cursor = {.history = history};
-    if (block == CR_BACKFILL_RIM) return cr_tiles_write_rim(history, commit, out);
-    if (block == CR_BACKFILL_BEFORE) return write_end_before(history, commit, out);
-    if (cr_history_cursor_open(&cursor, commit) != CR_OK) return false;
-    struct cr_piece *piece = cursor.piece;
-    const size_t head = out->position;
-    enum cr_err err = may_send(&cursor, block, takes_unconfirmed) ? CR_OK : CR_ERR_NOT_FOUND;
-    if (piece->has_movements && !knows_movements) err = CR_ERR_NOT_FOUND; /* it would look forged */
-    cr_write_le(out, 0, 4);
-    while (err == CR_OK && block < piece->blocks &&
-           out->count_max - out->position >= 4 + CR_BLOCK_BYTES_MAX &&
-           (err = cr_piece_load(piece, block++)) == CR_OK) {
-        cr_write_le(out, piece->block.in.count, 4);
-        cr_write_bytes(out, piece->buffer, piece->block.in.count);
-    }
-    cr_store_le(out->bytes + head, block < piece->blocks ? block : 0, 4);
-    err = cr_history_cursor_fail(&cursor, err);
-    cr_history_cursor_close(&cursor);
-    return err == CR_OK;
-}
 
 /* ---- one transfer ---- */
 
@@ -210,7 +160,7 @@ static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct
 
 static void ask(const struct cr_backfill *b, const struct transfer *t, uint32_t block)
 {
-    b->io.request(b->io.context, t->peer, t->commit, block, b->source == t->peer);
+    b->io.request(b->io.context, t->peer, t->commit, block, b->source == CR_PIECE_RELAYED);
 }
 
 static enum outcome take_answer(struct cr_backfill *b, struct transfer *t, struct cr_reader *answer)
@@ -288,42 +238,46 @@ static bool is_confirmed(struct cr_backfill *b, uint32_t peer)
     return b->io.has_correct(b->io.context, &same);
 }
 
-/* Asks all peers but `asked`. True: b->transfer.writer has a piece that counts. */
-static bool fetch_from_others(struct cr_backfill *b, const struct cr_gap *gap,
-                              const struct cr_hash *anchor, struct cr_authors asked)
+/* Asks all peers but `asked`. True: b->transfer.writer has a piece that counts. `follows`: the
+ * others are asked for just the commits that the first one has sent, wherever their pieces end. */
+static bool fetch_from_others(struct cr_backfill *b, struct cr_gap gap,
+                              const struct cr_hash *anchor, struct cr_authors asked, bool follows)
 {
-    bool needs_more = false;
     b->source = CR_FROM_PEERS;
     for (uint32_t peer; (peer = choose_peer(b, &asked)) < CR_VALIDATORS_MAX;) {
-        const enum outcome outcome = transfer(b, peer, gap, anchor);
+        const enum outcome outcome = transfer(b, peer, &gap, anchor);
         cr_authors_add(&asked, peer);
         if (outcome == PROVEN || (outcome <= UNPROVEN && is_confirmed(b, peer))) return true;
-        if (outcome <= UNPROVEN)
+        if (outcome <= UNPROVEN) {
             b->latest_first = cr_max(b->latest_first, b->transfer.writer->first);
+            if (follows) gap = (struct cr_gap){{b->transfer.writer->first, gap.range.last}, true};
+        }
         if (outcome == PROVEN_IN_PART) cr_authors_add(&b->partial, peer);
         if (outcome == REFUSED) cr_authors_add(&b->refusers, peer);
         if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
-        needs_more = needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
+        if (outcome == TOO_SLOW) cr_authors_add(&b->stalled, peer);
+        b->needs_more = b->needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
         if (outcome != FORGED) continue;
         cr_authors_add(&b->forgers, peer);
         b->io.on_forged(b->io.context, peer);
     }
-    b->doublings += needs_more && b->doublings < DOUBLINGS_MAX;
     return false;
 }
 
-static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
+static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor,
+                  bool follows)
 {
     memset(b->digests, 0, sizeof b->digests);
-    return fetch_from_others(b, gap, anchor, b->forgers);
+    return fetch_from_others(b, *gap, anchor, b->forgers, follows);
 }
 
+/* What a peer passes on unconfirmed is not its own word, so it counts as no vote later. */
 static bool fetch_from_one(struct cr_backfill *b, const struct cr_gap *gap,
-                           const struct cr_hash *anchor, struct cr_authors peers)
+                           const struct cr_hash *anchor, bool is_relayed)
 {
     for (uint32_t peer = 0; peer < CR_VALIDATORS_MAX; peer++) {
-        if (!cr_authors_has(&peers, peer)) continue;
-        b->source = peer;
+        if (!cr_authors_has(is_relayed ? &b->refusers : &b->partial, peer)) continue;
+        b->source = is_relayed ? CR_PIECE_RELAYED : peer;
         const enum outcome outcome = transfer(b, peer, gap, anchor);
         if (outcome == PROVEN) b->source = CR_FROM_PEERS;
         if (outcome < UNPROVEN) return true;
@@ -331,17 +285,19 @@ static bool fetch_from_one(struct cr_backfill *b, const struct cr_gap *gap,
     return false;
 }
 
-/* Pieces that begin at different commits cannot confirm each other, but their common part can.
- * What cannot be verified is taken from a single provider only after that. */
+/* A peer may have less than the first one has sent, but their common part can be confirmed. What
+ * cannot be verified is taken from a single provider only after that. */
 static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
 {
     b->latest_first = 0;
+    b->needs_more = false;
     b->partial = b->refusers = (struct cr_authors){0};
-    if (fetch(b, gap, anchor)) return true;
+    if (fetch(b, gap, anchor, true)) return true;
+    if (b->latest_first > 0 && !gap->is_repair && fetch(b, gap, anchor, false)) return true;
     const struct cr_gap common = {.range = {b->latest_first, gap->range.last}};
-    if (common.range.first > gap->range.first && fetch(b, &common, anchor)) return true;
-    return fetch_from_one(b, gap, anchor, b->partial) ||
-           fetch_from_one(b, gap, anchor, b->refusers);
+    if (common.range.first > gap->range.first && fetch(b, &common, anchor, false)) return true;
+    b->doublings += b->needs_more && b->doublings < DOUBLINGS_MAX;
+    return fetch_from_one(b, gap, anchor, false) || fetch_from_one(b, gap, anchor, true);
 }
 
 /* ---- all gaps ---- */
@@ -433,38 +389,59 @@ static enum cr_err fill_beyond(struct cr_backfill *b, struct cr_gap *gap,
     return err;
 }
 
+/* ---- unconfirmed pieces ---- */
+
+/* The newest one that ends before this commit. */
+static bool find_unconfirmed(struct cr_history *h, uint64_t before, struct cr_commit_range *out)
+{
+    pthread_mutex_lock(&h->lock);
+    size_t end = cr_history_place(h, before);
+    while (end > 0 && !h->entries[end - 1].is_unconfirmed)
+        end--;
+    if (end > 0) *out = h->entries[end - 1].range;
+    pthread_mutex_unlock(&h->lock);
+    return end > 0;
+}
+
 /* The provider of the piece is not asked again: what it has sent counts as its vote. */
 static enum cr_err confirm(struct cr_backfill *b, struct cr_commit_range range,
                            struct cr_store_failure *failure)
 {
-    const struct cr_gap gap = {range, true};
-    struct cr_authors asked = b->forgers;
-    struct cr_hash anchor, digest;
+    const struct cr_piece_folder *folder = &b->history->folder;
+    struct cr_authors asked = cr_authors_or(b->forgers, &b->stalled);
+    struct cr_piece *piece;
+    struct cr_hash anchor;
     uint32_t provider;
     if (cr_history_anchor(b->history, b->reader, range.last, &anchor) != CR_OK) return CR_OK;
     memset(b->digests, 0, sizeof b->digests);
-    if (cr_unconfirmed_read(b->history, range, &provider, &digest)) {
-        b->digests[provider] = digest;
+    if (cr_piece_read_mark(folder, range, &provider) && provider < CR_VALIDATORS_MAX &&
+        cr_piece_open(folder, range, &piece) == CR_OK) {
+        b->digests[provider] = cr_piece_stored_digest(piece);
         cr_authors_add(&asked, provider);
+        cr_piece_close(piece);
     }
+    const bool is_found = fetch_from_others(b, (struct cr_gap){range, true}, &anchor, asked, false);
     const enum cr_err err =
-        fetch_from_others(b, &gap, &anchor, asked)
-            ? cr_history_add(b->history, b->transfer.writer, CR_FROM_PEERS, failure)
-            : CR_OK;
+        is_found ? cr_history_add(b->history, b->transfer.writer, CR_FROM_PEERS, failure) : CR_OK;
     end_transfer(b);
     return err;
 }
 
-/* Whenever there is a peer that was not asked yet. */
+/* When there is a peer that was not asked on that day. */
 static enum cr_err confirm_all(struct cr_backfill *b, struct cr_authors peers,
                                struct cr_store_failure *failure)
 {
+    const struct cr_files *files = b->history->options.io;
+    const uint64_t day = files->now_us(files->context) / DAY_US;
+    if (day != b->consulted_day) b->consulted = (struct cr_authors){0};
     const struct cr_authors arrived = cr_authors_without(peers, &b->consulted);
     struct cr_commit_range range = {.last = UINT64_MAX};
     enum cr_err err = CR_OK;
-    b->consulted = peers;
+    b->consulted = cr_authors_or(peers, &b->consulted);
+    b->consulted_day = day;
+    b->stalled = (struct cr_authors){0};
     while (err == CR_OK && !cr_authors_is_empty(&arrived) &&
-           cr_unconfirmed_find(b->history, range.last, &range))
+           find_unconfirmed(b->history, range.last, &range))
         err = confirm(b, range, failure);
     return err;
 }
@@ -547,7 +524,7 @@ enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *ou
     const bool knows_limits = has_limits(b->history);
     *out = (struct cr_backfill_result){0};
     b->has_economy = has_economy(b);
-    enum cr_err err = confirm_all(b, peers, failure);
+    enum cr_err err = CR_OK;
     while (err == CR_OK && cr_history_gap_for_peers(b->history, gap.range.first, &gap)) {
         if (is_wanted(b->history, &gap)) err = fill(b, &gap, out, failure);
         end_transfer(b);
@@ -561,7 +538,7 @@ enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *ou
     if (knows_limits && (out->missing.last == 0 || b->io.has_correct(b->io.context, &peers)))
         set_awaits_peers(b->history, false);
     complete_tiles(b);
-    return err;
+    return err == CR_OK ? confirm_all(b, peers, failure) : err;
 }
 
 struct cr_backfill *cr_backfill_new(struct cr_history *history, struct cr_state_reader *reader,

@@ -179,13 +179,13 @@ enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
     (void)cr_history_find(h, entry.range.last, &old);
     if (old.health == CR_PIECE_FOREIGN && !cr_history_set_aside(h, &old))
         return cr_store_fail_errno(failure, "rename a piece in", h->path);
-    entry.is_unconfirmed = source < CR_VALIDATORS_MAX;
+    entry.is_unconfirmed = source < CR_FROM_LOG;
     entry.is_fetched = source != CR_FROM_LOG;
-    if (entry.is_unconfirmed && !cr_unconfirmed_mark(h, entry.range, source))
+    if (entry.is_unconfirmed && !cr_piece_mark(&h->folder, entry.range, source))
         return cr_store_fail_errno(failure, "write a piece into", h->path);
     const enum cr_err err = cr_piece_finish(writer, failure);
     if (err != CR_OK) return err;
-    if (old.is_unconfirmed && !entry.is_unconfirmed) cr_unconfirmed_clear(h, entry.range);
+    if (old.is_unconfirmed && !entry.is_unconfirmed) cr_piece_unmark(&h->folder, entry.range);
     if (!describe_file(h, &entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
     if (!writer->chain.is_broken) cr_tiles_keep(h, &writer->subtrees);
     pthread_mutex_lock(&h->lock);
@@ -201,19 +201,21 @@ enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
 }
 
 enum cr_err cr_history_replace(struct cr_history *h, struct cr_commit_range range,
-                               struct cr_store_failure *failure)
+                               bool is_unconfirmed, struct cr_store_failure *failure)
 {
-    struct cr_piece_entry entry = {
-        .range = range, .has_ids = true, .is_checked = true, .is_new = true};
+    struct cr_piece_entry entry = {.range = range,
+                                   .has_ids = true,
+                                   .is_checked = true,
+                                   .is_unconfirmed = is_unconfirmed,
+                                   .replaced_us =
+                                       h->options.io->now_us(h->options.io->context) + 1};
     if (!describe_file(h, &entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
     if (h->ids) (void)!cr_history_put_piece(h, &entry); /* else the next start checks it */
     pthread_mutex_lock(&h->lock);
     const size_t place = cr_history_place(h, range.last);
     const bool has_room = make_room(h);
-    if (has_room && place < h->count && h->entries[place].range.last == range.last) {
-        entry.is_unconfirmed = h->entries[place].is_unconfirmed;
+    if (has_room && place < h->count && h->entries[place].range.last == range.last)
         h->entries[place].range.first = range.last; /* so that the new one contains it */
-    }
     if (has_room) insert(h, entry);
     cr_history_recount(h);
     pthread_mutex_unlock(&h->lock);
@@ -282,7 +284,7 @@ static bool add_name(void *argument, const char *name)
     struct cr_history *h = listing->history;
     struct cr_piece_entry entry = {0};
     char path[sizeof listing->failure->text];
-    listing->has_marks |= cr_unconfirmed_parse_name(name, &entry.range);
+    listing->has_marks |= cr_piece_parse_mark_name(name, &entry.range);
     if (!cr_piece_parse_name(name, &entry.range)) return true;
     (void)snprintf(path, sizeof path, "%s/%s", h->path, name);
     if (!describe_file(h, &entry))
@@ -294,14 +296,20 @@ static bool add_name(void *argument, const char *name)
     return listing->err == CR_OK;
 }
 
-static bool add_mark(void *argument, const char *name)
+static struct cr_piece_entry *find_listed(struct cr_history *h, struct cr_commit_range range)
 {
-    struct cr_history *h = argument;
-    struct cr_commit_range range;
-    if (!cr_unconfirmed_parse_name(name, &range)) return true;
     const size_t place = cr_history_place(h, range.last);
-    if (place < h->count && memcmp(&h->entries[place].range, &range, sizeof range) == 0)
-        h->entries[place].is_unconfirmed = true;
+    const bool is_listed =
+        place < h->count && memcmp(&h->entries[place].range, &range, sizeof range) == 0;
+    return is_listed ? &h->entries[place] : NULL;
+}
+
+static bool add_mark(void *history, const char *name)
+{
+    struct cr_commit_range range;
+    struct cr_piece_entry *entry =
+        cr_piece_parse_mark_name(name, &range) ? find_listed(history, range) : NULL;
+    if (entry) entry->is_unconfirmed = true;
     return true;
 }
 
@@ -321,10 +329,16 @@ enum cr_err cr_history_list(struct cr_history *h, struct cr_store_failure *failu
         return cr_store_fail_errno(failure, "list", h->path);
     const size_t count = h->count;
     if (count > 0) qsort(h->entries, count, sizeof *h->entries, compare_entries);
-    h->count = 0;
-    for (size_t i = 0; i < count; i++)
+    free(h->hidden);
+    h->hidden = calloc(count + 1, sizeof *h->hidden);
+    if (!h->hidden) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    h->count = h->hidden_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        h->hidden[i] = h->entries[i].range;
         insert(h, h->entries[i]);
-    h->has_hidden = h->count < count;
+    }
+    for (size_t i = 0; h->count < count && i < count; i++)
+        if (!find_listed(h, h->hidden[i])) h->hidden[h->hidden_count++] = h->hidden[i];
     if (listing.has_marks && !cr_files_list(h->options.io, h->folder.fd, add_mark, h))
         return cr_store_fail_errno(failure, "list", h->path);
     return listing.err;

@@ -26,7 +26,7 @@ struct cr_piece_entry {
     bool is_checked; /* damage may have kept it from getting all its ids */
     bool is_unconfirmed; /* too few providers have sent its signatures and movements */
     bool is_fetched; /* since the start; peers have vouched for it, so its check needs no anchor */
-    bool is_new;     /* it has replaced others, and no peer has requested its first block since */
+    uint64_t replaced_us; /* when it was made of other pieces; 0: not since the start */
 };
 
 struct cr_history {
@@ -35,9 +35,10 @@ struct cr_history {
     struct cr_log *log;
     struct cr_piece_folder folder;
     char *path, *ids_path;
-    uint64_t next_turn; /* of scrubbing */
-    uint64_t merged;    /* up to this commit there is nothing to merge */
-    bool has_hidden;    /* the folder has pieces that others contain */
+    uint64_t next_turn;             /* of scrubbing */
+    uint64_t merged;                /* up to this commit there is nothing to merge */
+    struct cr_commit_range *hidden; /* pieces that others contained at the start */
+    size_t hidden_count;
     bool has_new_marks; /* of merged or fetched pieces, which are not in a file of `ids` yet */
 
     pthread_mutex_t ids_lock; /* before `lock`. Only the thread of upkeep changes `ids` */
@@ -72,15 +73,14 @@ enum cr_err cr_history_blame(struct cr_history *history, const struct cr_piece_e
 /* Renames the file. It may be the last copy of a branch that the members have abandoned. */
 CR_MUST_CHECK bool cr_history_set_aside(struct cr_history *history,
                                         const struct cr_piece_entry *entry);
-/* Finishes a piece, and lists it. `source` is one of these, or the seat of the only provider of an
- * unconfirmed piece. */
-enum { CR_FROM_LOG = CR_VALIDATORS_MAX, CR_FROM_PEERS };
+/* Finishes a piece, and lists it. `source` is one of these, or the mark of an unconfirmed piece. */
+enum { CR_FROM_LOG = CR_PIECE_RELAYED + 1, CR_FROM_PEERS };
 CR_MUST_CHECK enum cr_err cr_history_add(struct cr_history *history, struct cr_piece_writer *writer,
                                          uint32_t source, struct cr_store_failure *failure);
 
 /* Lists a piece that was made of checked ones, in their place. */
 CR_MUST_CHECK enum cr_err cr_history_replace(struct cr_history *history,
-                                             struct cr_commit_range range,
+                                             struct cr_commit_range range, bool is_unconfirmed,
                                              struct cr_store_failure *failure);
 /* The first commit from this one on for which cr_history_has holds. */
 uint64_t cr_history_next(struct cr_history *history, uint64_t commit);
@@ -117,20 +117,6 @@ uint64_t cr_history_executed(struct cr_state_reader *reader);
 
 /* Whether the pieces show that this commit was made before that time. */
 bool cr_history_is_older(struct cr_history *history, uint64_t commit, uint64_t since_ms);
-
-/* ---- unconfirmed.c: a file beside such a piece names its provider ---- */
-
-bool cr_unconfirmed_parse_name(const char *name, struct cr_commit_range *out);
-/* Before the piece gets its name. False: errno says why. */
-CR_MUST_CHECK bool cr_unconfirmed_mark(struct cr_history *history, struct cr_commit_range range,
-                                       uint32_t provider);
-/* After the piece was replaced or deleted. */
-void cr_unconfirmed_clear(struct cr_history *history, struct cr_commit_range range);
-/* The newest such piece that ends before this commit. */
-bool cr_unconfirmed_find(struct cr_history *history, uint64_t before, struct cr_commit_range *out);
-/* *digest: as from cr_piece_digest. False: not known. */
-bool cr_unconfirmed_read(struct cr_history *history, struct cr_commit_range range,
-                         uint32_t *provider, struct cr_hash *digest);
 
 /* ---- history_ids.c ---- */
 

@@ -28,7 +28,7 @@ static enum cr_err merge_planned(struct cr_history *h, struct cr_merge *merge,
                                  struct cr_store_failure *failure)
 {
     enum cr_err err = cr_merge_write(&h->folder, merge, failure);
-    if (err == CR_OK) err = cr_history_replace(h, cr_merge_range(merge), failure);
+    if (err == CR_OK) err = cr_history_replace(h, cr_merge_range(merge), false, failure);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
     for (uint32_t i = 0; err == CR_OK && i < merge->count; i++)
         (void)cr_merge_absorb(&h->folder, cr_merge_range(merge), merge->parts[i]);
@@ -37,24 +37,22 @@ static enum cr_err merge_planned(struct cr_history *h, struct cr_merge *merge,
     return CR_OK;
 }
 
-static bool absorb_hidden(void *context, const char *name)
+static void absorb_hidden(struct cr_history *h, struct cr_commit_range part)
 {
-    struct cr_history *h = context;
-    struct cr_commit_range part;
     struct cr_piece_entry whole;
-    if (cr_piece_parse_name(name, &part) && cr_history_find(h, part.last, &whole) &&
-        whole.range.first <= part.first && memcmp(&whole.range, &part, sizeof part) != 0 &&
-        is_sound(&whole) && whole.range.last <= cr_log_floor(h->log).commit)
+    if (cr_history_find(h, part.last, &whole) && whole.range.first <= part.first &&
+        memcmp(&whole.range, &part, sizeof part) != 0 && is_sound(&whole) &&
+        whole.range.last <= cr_log_floor(h->log).commit)
         (void)cr_merge_absorb(&h->folder, whole.range, part);
-    return true;
 }
 
 /* A crash during a merge leaves its parts, and a restore may bring others. */
 static enum cr_err tidy(struct cr_history *h, struct cr_store_failure *failure)
 {
-    if (h->has_hidden) (void)cr_files_list(h->options.io, h->folder.fd, absorb_hidden, h);
+    while (h->hidden_count > 0)
+        absorb_hidden(h, h->hidden[--h->hidden_count]);
     const enum cr_err err = h->has_new_marks ? cr_rows_flush(h->ids, failure) : CR_OK;
-    h->has_hidden = h->has_new_marks = false;
+    h->has_new_marks = false;
     return err == CR_OK ? CR_ERR_NOT_FOUND : err;
 }
 

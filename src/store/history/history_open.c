@@ -47,13 +47,55 @@ static const struct cr_piece_entry *find_foreign(struct cr_history *h,
     return NULL;
 }
 
+static bool has_commit(struct cr_commit_range range, uint64_t commit)
+{
+    return range.first <= commit && commit <= range.last;
+}
+
+static bool is_intact(const struct cr_history *h, struct cr_commit_range range)
+{
+    return cr_piece_verify(&h->folder, range, &(struct cr_piece_check){0}) == CR_OK;
+}
+
+/* Whether its neighbours and the hidden pieces have all commits of this entry. */
+static bool is_covered(const struct cr_history *h, size_t place, bool verifies)
+{
+    const struct cr_commit_range range = h->entries[place].range;
+    const struct cr_commit_range none = {0},
+                                 before = place > 0 ? h->entries[place - 1].range : none,
+                                 after = place + 1 < h->count ? h->entries[place + 1].range : none;
+    uint64_t commit = range.first;
+    for (size_t i = 0; i < h->hidden_count + 2 && commit <= range.last; i++) {
+        const struct cr_commit_range other = i == 0                 ? before
+                                             : i <= h->hidden_count ? h->hidden[i - 1]
+                                                                    : after;
+        if (has_commit(other, commit) && (!verifies || is_intact(h, other)))
+            commit = other.last + 1;
+    }
+    return commit > range.last;
+}
+
+/* A repair or a restore may have brought the commits of a damaged piece in other files. */
+static const struct cr_piece_entry *find_superseded(const struct cr_history *h)
+{
+    for (size_t i = 0; i < h->count; i++) {
+        struct cr_piece_check check = {0};
+        if (is_covered(h, i, false) &&
+            cr_piece_verify(&h->folder, h->entries[i].range, &check) == CR_ERR_CORRUPT &&
+            is_covered(h, i, true))
+            return &h->entries[i];
+    }
+    return NULL;
+}
+
 enum cr_err cr_history_sort_out(struct cr_history *h, struct cr_state_reader *reader,
                                 struct cr_store_failure *failure)
 {
-    const struct cr_piece_entry *foreign;
+    const struct cr_piece_entry *unwanted;
     enum cr_err err = CR_OK;
-    while (err == CR_OK && (foreign = find_foreign(h, reader)) != NULL) {
-        if (!cr_history_set_aside(h, foreign))
+    while (err == CR_OK && ((unwanted = find_foreign(h, reader)) != NULL ||
+                            (unwanted = find_superseded(h)) != NULL)) {
+        if (!cr_history_set_aside(h, unwanted))
             return cr_store_fail_errno(failure, "rename a piece in", h->path);
         err = cr_history_list(h, failure); /* it may have hidden others */
         if (err == CR_OK) err = cr_history_open_ids(h, failure);
@@ -74,6 +116,7 @@ void cr_history_close(struct cr_history *h)
     pthread_mutex_destroy(&h->lock);
     pthread_mutex_destroy(&h->ids_lock);
     free(h->entries);
+    free(h->hidden);
     free(h->path);
     free(h->ids_path);
     free(h);

@@ -12,10 +12,11 @@
 #include "store/history/backfill.h"
 #include "store/history/history_internal.h"
 #include "store/history/leaves.h"
+#include "store/history/merge.h"
 #include "store/history/transcriber.h"
 #include "store/testing/memory_disk.h"
 
-enum { COMMITS = 24, EPOCH = 8, LARGE = 11, LATE = 14, TXS_MAX = 128, PEERS = 3 };
+enum { COMMITS = 24, EPOCH = 8, LARGE = 11, LATE = 14, LAST_PIECE = 17, TXS_MAX = 128, PEERS = 3 };
 
 static struct side {
     struct cr_log *log;
@@ -228,7 +229,8 @@ static struct {
     uint32_t peer, block, requests[PEERS], named[PEERS];
     uint64_t commit;
     bool takes_unconfirmed;
-    bool changes_start; /* for INVENTS */
+    struct cr_history *histories[PEERS]; /* NULL: that of the provider */
+    bool changes_start;                  /* for INVENTS */
 } net;
 
 static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block,
@@ -280,17 +282,20 @@ static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
     static uint8_t bytes[8 + CR_BLOCK_BYTES_MAX]; /* one block at a time */
     const enum manner manner = net.manners[net.peer];
     struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
+    struct cr_history *history =
+        net.histories[net.peer] ? net.histories[net.peer] : provider.history;
     (void)context, (void)until_us;
     uint8_t request[] = {0, 0, 0, 0, CR_BACKFILL_KNOWS_MOVEMENTS, net.takes_unconfirmed};
     cr_store_le(request, net.block, 4);
-    if (manner == EMPTY || !cr_backfill_serve(provider.history, net.commit,
-                                              cr_reader_of(request, sizeof request), &out))
+    if (manner == EMPTY || (manner == STATES_LESS && net.commit == LAST_PIECE) ||
+        !cr_backfill_serve(history, net.commit, cr_reader_of(request, sizeof request), &out))
         out.position = 0;
     else if (manner == FLIPS)
         bytes[net.at % out.position] ^= (uint8_t)(1 << net.at % 8);
     else if (manner == CUTS)
         out.position = net.at % out.position;
-    else if (manner >= HIDES && (net.commit == COMMITS || net.changes_start))
+    else if (manner >= HIDES &&
+             (net.commit == COMMITS || net.commit == LAST_PIECE || net.changes_start))
         rewrite(manner, &out);
     *answer = cr_reader_of(bytes, out.position);
     return manner != SILENT;
@@ -723,8 +728,67 @@ static void a_transfer_does_not_go_on_in_a_merged_piece(void **state)
     (void)state;
     fetch_small_pieces();
     assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    assert_true(serves(&newcomer, 0, false));
     assert_false(serves(&newcomer, 1, false));
-    assert_true(serves(&newcomer, 0, false) && serves(&newcomer, 1, false));
+    start(&newcomer, newcomer.disk);
+    assert_true(serves(&newcomer, 1, false));
+}
+
+/* Of the one piece that the newcomer has after a merge. */
+static void write_part(uint64_t first, uint64_t last)
+{
+    OK(cr_merge_write_part(&newcomer.history->folder, (struct cr_commit_range){1, COMMITS},
+                           (struct cr_commit_range){first, last}, &failure));
+}
+
+static void a_damaged_piece_gives_way_to_intact_parts(void **state)
+{
+    (void)state;
+    fetch_small_pieces();
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    write_part(1, LATE);
+    write_part(LATE + 1, COMMITS);
+    flip(&newcomer, LARGE, 1000);
+    start(&newcomer, newcomer.disk);
+    OK(cr_history_sort_out(newcomer.history, newcomer.reader, &failure));
+    expect_whole();
+}
+
+static void a_piece_is_not_cut_if_the_next_one_has_its_rest(void **state)
+{
+    const struct cr_history_limits age = {UINT64_MAX, heads[LATE].timestamp_ms};
+    (void)state;
+    fetch_small_pieces();
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    write_part(1, LATE + 2);
+    write_part(EPOCH + 1, COMMITS);
+    assert_true(cr_history_set_aside(newcomer.history, newcomer.history->entries));
+    start(&newcomer, newcomer.disk);
+    check(&newcomer);
+    while (cr_history_trim(newcomer.history, age))
+        continue;
+    check(&newcomer);
+    assert_int_equal(cr_history_floor(newcomer.history), LATE - 1);
+    assert_int_equal(newcomer.history->count + newcomer.history->damaged, 1);
+}
+
+static void others_confirm_a_merged_piece_as_a_whole(void **state)
+{
+    (void)state;
+    fetch_small_pieces();
+    assert_int_equal(merge(), CR_ERR_NOT_FOUND);
+    start(&newcomer, newcomer.disk);
+    struct side merged = newcomer;
+    newcomer.history = NULL;
+    newcomer.disk = NULL;
+    start(&newcomer, cr_memory_disk_new());
+    memset(&net, 0, sizeof net);
+    net.has_old_keys = true;
+    net.histories[1] = merged.history;
+    OK(fetch(HONEST, HONEST, AWAY));
+    assert_true(count_files(&newcomer) == 1 && net.requests[1] < 5);
+    cr_history_close(merged.history);
+    cr_memory_disk_free(merged.disk);
 }
 
 /* ---- what too few peers have ---- */
@@ -747,7 +811,35 @@ static void spoiled_signatures_do_not_spread_and_are_replaced(void **state)
     assert_true(serves(&newcomer, 0, false));
 }
 
-static void a_second_peer_confirms_a_source(void **state)
+static void a_liar_does_not_confirm_itself_through_an_honest_peer(void **state)
+{
+    (void)state;
+    net.has_old_keys = true;
+    net.at = 2000;
+    OK(fetch(FLIPS, AWAY, AWAY));
+    struct side honest = newcomer;
+    newcomer.history = NULL;
+    newcomer.disk = NULL;
+    start(&newcomer, cr_memory_disk_new());
+    net.histories[2] = honest.history;
+    OK(fetch(EMPTY, HONEST, AWAY));
+    OK(fetch(FLIPS, HONEST, AWAY));
+    assert_false(serves(&newcomer, 0, false));
+    cr_history_close(honest.history);
+    cr_memory_disk_free(honest.disk);
+}
+
+static void a_silent_peer_delays_the_confirmation_once(void **state)
+{
+    (void)state;
+    net.has_old_keys = true;
+    provide(1);
+    OK(fetch(HONEST, AWAY, AWAY));
+    OK(fetch(HONEST, SILENT, AWAY));
+    assert_int_equal(net.requests[2], 1);
+}
+
+static void a_second_peer_confirms_a_lone_provider(void **state)
 {
     (void)state;
     net.has_old_keys = true;
@@ -839,7 +931,12 @@ int main(void)
         cmocka_unit_test_setup(a_merged_piece_does_not_prolong_old_commits, begin),
         cmocka_unit_test_setup(a_transfer_does_not_go_on_in_a_merged_piece, begin),
         cmocka_unit_test_setup(spoiled_signatures_do_not_spread_and_are_replaced, begin),
-        cmocka_unit_test_setup(a_second_peer_confirms_a_source, begin),
+        cmocka_unit_test_setup(a_damaged_piece_gives_way_to_intact_parts, begin),
+        cmocka_unit_test_setup(a_piece_is_not_cut_if_the_next_one_has_its_rest, begin),
+        cmocka_unit_test_setup(others_confirm_a_merged_piece_as_a_whole, begin),
+        cmocka_unit_test_setup(a_liar_does_not_confirm_itself_through_an_honest_peer, begin),
+        cmocka_unit_test_setup(a_silent_peer_delays_the_confirmation_once, begin),
+        cmocka_unit_test_setup(a_second_peer_confirms_a_lone_provider, begin),
         cmocka_unit_test_setup(a_gap_hides_only_what_nothing_confirms, begin),
     };
     return cmocka_run_group_tests(tests, make_chain, end_chain);

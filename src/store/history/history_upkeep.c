@@ -238,32 +238,33 @@ static void forget(struct cr_history *h, struct cr_commit_range range, uint64_t 
     pthread_mutex_unlock(&h->lock);
     cr_piece_name(range, name);
     (void)cr_files_remove(h->options.io, h->folder.fd, name); /* else the next start lists it */
-    cr_unconfirmed_clear(h, range);
+    cr_piece_unmark(&h->folder, range);
     if (h->ids) cr_rows_prune(h->ids, cr_min(commit, kept - 1));
 }
 
-/* A merged piece can span weeks, which must not prolong the life of its first commits. */
-static bool cut(struct cr_history *h, const struct cr_piece_entry *oldest, uint64_t since_ms)
+/* A merged piece can span weeks, which must not prolong the life of its first commits. Returns the
+ * first commit that stays. */
+static uint64_t find_cut(struct cr_history *h, const struct cr_piece_entry *oldest,
+                         uint64_t since_ms)
 {
     const struct cr_commit_range range = oldest->range;
+    const bool is_due = oldest->has_ids && oldest->health == CR_PIECE_INTACT && since_ms > CUT_MS &&
+                        cr_history_is_older(h, range.first, since_ms - CUT_MS);
+    return is_due ? find_first_since(h, range.first, range.last, since_ms) : range.first;
+}
+
+static bool cut(struct cr_history *h, const struct cr_piece_entry *oldest, uint64_t first)
+{
+    const struct cr_commit_range rest = {first, oldest->range.last};
     struct cr_store_failure failure;
-    if (!oldest->has_ids || oldest->health != CR_PIECE_INTACT || since_ms <= CUT_MS ||
-        !cr_history_is_older(h, range.first, since_ms - CUT_MS))
+    if (first == oldest->range.first ||
+        cr_merge_write_part(&h->folder, oldest->range, rest, &failure) != CR_OK)
         return false;
-    const struct cr_commit_range rest = {find_first_since(h, range.first, range.last, since_ms),
-                                         range.last};
-    uint32_t provider;
-    struct cr_hash digest;
-    if (rest.first == range.first) return false;
-    if (oldest->is_unconfirmed && (!cr_unconfirmed_read(h, range, &provider, &digest) ||
-                                   !cr_unconfirmed_mark(h, rest, provider)))
-        return false;
-    if (cr_merge_write_rest(&h->folder, range, rest.first - 1, &failure) != CR_OK) return false;
     pthread_mutex_lock(&h->lock);
-    h->forgotten = cr_max(h->forgotten, rest.first - 1);
+    h->forgotten = cr_max(h->forgotten, first - 1);
     pthread_mutex_unlock(&h->lock);
-    if (cr_history_replace(h, rest, &failure) != CR_OK) return false;
-    forget(h, range, rest.first - 1);
+    if (cr_history_replace(h, rest, oldest->is_unconfirmed, &failure) != CR_OK) return false;
+    forget(h, oldest->range, first - 1);
     return true;
 }
 
@@ -274,11 +275,14 @@ bool cr_history_trim(struct cr_history *h, struct cr_history_limits limits)
     h->limits = limits;
     h->has_limits = true;
     if (h->count > 0) oldest = h->entries[0];
+    const uint64_t next = h->count > 1 ? h->entries[1].range.first : UINT64_MAX;
     const bool is_too_large = h->bytes > limits.bytes;
     pthread_mutex_unlock(&h->lock);
     if (oldest.range.last > cr_log_floor(h->log).commit) return false;
-    if (!is_too_large && !cr_history_is_older(h, oldest.range.last, limits.since_ms))
-        return cut(h, &oldest, limits.since_ms);
+    if (!is_too_large && !cr_history_is_older(h, oldest.range.last, limits.since_ms)) {
+        const uint64_t first = find_cut(h, &oldest, limits.since_ms);
+        if (first < next) return cut(h, &oldest, first); /* else the next piece has the rest */
+    }
     pthread_mutex_lock(&h->lock);
     const bool is_oldest = cr_history_entry_of(h, &oldest) == h->entries;
     if (is_oldest) {

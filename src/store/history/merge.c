@@ -31,9 +31,9 @@ bool cr_merge_add(struct cr_merge *merge, struct cr_commit_range range, uint64_t
 
 /* ---- writing ---- */
 
-/* Adds the items of a piece after `commit`. The first one begins *writer. */
+/* Adds the wanted items of a piece. The first one begins *writer. */
 static enum cr_err copy_items(const struct cr_piece_folder *folder, struct cr_commit_range range,
-                              uint64_t commit, struct cr_piece_writer **writer)
+                              struct cr_commit_range wanted, struct cr_piece_writer **writer)
 {
     struct cr_history_item item;
     struct cr_piece *piece;
@@ -41,8 +41,9 @@ static enum cr_err copy_items(const struct cr_piece_folder *folder, struct cr_co
     if (err != CR_OK) return err;
     err = cr_piece_load(piece, 0);
     struct cr_summaries chain = piece->start;
-    while (err == CR_OK && (err = cr_piece_next(piece, &item)) == CR_OK) {
-        if (item.commit <= commit) {
+    while (err == CR_OK && (err = cr_piece_next(piece, &item)) == CR_OK &&
+           item.commit <= wanted.last) {
+        if (item.commit < wanted.first) {
             cr_summaries_add(&chain, &item);
             continue;
         }
@@ -112,23 +113,29 @@ enum cr_err cr_merge_write(const struct cr_piece_folder *folder, struct cr_merge
     enum cr_err err = merge->count > 1 ? check_parts(folder, merge, &effects) : CR_OK;
     if (merge->count == 1) return CR_ERR_NOT_FOUND;
     for (uint32_t i = 0; err == CR_OK && i < merge->count; i++)
-        err = copy_items(folder, merge->parts[i], 0, &writer);
+        err = copy_items(folder, merge->parts[i], merge->parts[i], &writer);
     if (err == CR_OK && writer) return finish(writer, &effects, failure);
     cr_piece_writer_free(writer);
     return fail(folder, err == CR_OK ? CR_ERR_CORRUPT : err, failure);
 }
 
-enum cr_err cr_merge_write_rest(const struct cr_piece_folder *folder, struct cr_commit_range range,
-                                uint64_t commit, struct cr_store_failure *failure)
+enum cr_err cr_merge_write_part(const struct cr_piece_folder *folder, struct cr_commit_range range,
+                                struct cr_commit_range part, struct cr_store_failure *failure)
 {
     struct cr_piece_writer *writer = NULL;
-    struct cr_piece_check check = {0};
-    CR_ASSERT(range.first <= commit && commit < range.last);
-    enum cr_err err = cr_piece_verify(folder, range, &check);
-    if (err == CR_OK) err = copy_items(folder, range, commit, &writer);
-    if (err == CR_OK && writer) return finish(writer, &check.after, failure);
-    cr_piece_writer_free(writer);
-    return CR_ERR_NOT_FOUND;
+    uint32_t provider;
+    CR_ASSERT(range.first <= part.first && part.first <= part.last && part.last <= range.last);
+    CR_ASSERT(range.first < part.first || part.last < range.last);
+    if (cr_piece_read_mark(folder, range, &provider) && !cr_piece_mark(folder, part, provider))
+        return cr_store_fail_errno(failure, "write a piece into", folder->path);
+    enum cr_err err = cr_piece_verify(folder, range, &(struct cr_piece_check){0});
+    if (err == CR_OK) err = copy_items(folder, range, part, &writer);
+    if (err != CR_OK || !writer) {
+        cr_piece_writer_free(writer);
+        return CR_ERR_NOT_FOUND;
+    }
+    const struct cr_hash effects = writer->chain.effects;
+    return finish(writer, &effects, failure);
 }
 
 /* ---- deleting ---- */
@@ -177,5 +184,7 @@ bool cr_merge_absorb(const struct cr_piece_folder *folder, struct cr_commit_rang
                           cr_piece_open(folder, part, &small) == CR_OK && has_items(large, small);
     cr_piece_close(large);
     cr_piece_close(small);
-    return is_spare && remove_piece(folder, part);
+    if (!is_spare || !remove_piece(folder, part)) return false;
+    cr_piece_unmark(folder, part);
+    return true;
 }

@@ -32,9 +32,10 @@ static inline struct cr_commit_range cr_merge_range(const struct cr_merge *merge
  * CR_ERR_NOT_FOUND: only one part is left, so nothing was written. */
 CR_MUST_CHECK enum cr_err cr_merge_write(const struct cr_piece_folder *folder,
                                          struct cr_merge *merge, struct cr_store_failure *failure);
-/* The same for the commits of one piece after `commit`. CR_ERR_NOT_FOUND: it cannot be read. */
-CR_MUST_CHECK enum cr_err cr_merge_write_rest(const struct cr_piece_folder *folder,
-                                              struct cr_commit_range range, uint64_t commit,
+/* The same for some commits of one piece, with its mark. CR_ERR_NOT_FOUND: it cannot be read. */
+CR_MUST_CHECK enum cr_err cr_merge_write_part(const struct cr_piece_folder *folder,
+                                              struct cr_commit_range range,
+                                              struct cr_commit_range part,
                                               struct cr_store_failure *failure);
 /* Deletes the piece `part` if the piece `whole` has each of its items. False: it stays. */
 bool cr_merge_absorb(const struct cr_piece_folder *folder, struct cr_commit_range whole,

@@ -24,6 +24,19 @@ struct cr_piece_folder {
 void cr_piece_name(struct cr_commit_range range, char out[CR_PIECE_NAME_BYTES]);
 bool cr_piece_parse_name(const char *name, struct cr_commit_range *out);
 
+/* A mark beside a piece says that its signatures and movements are the word of one peer. Its one
+ * byte is the seat of that peer, or CR_PIECE_RELAYED if the peer had them unconfirmed, too. */
+enum { CR_PIECE_RELAYED = 255 };
+bool cr_piece_parse_mark_name(const char *name, struct cr_commit_range *out);
+/* False: it has no mark. One that cannot be read counts as relayed. */
+bool cr_piece_read_mark(const struct cr_piece_folder *folder, struct cr_commit_range range,
+                        uint32_t *provider);
+/* Before the piece gets its name. False: errno says why. */
+CR_MUST_CHECK bool cr_piece_mark(const struct cr_piece_folder *folder, struct cr_commit_range range,
+                                 uint32_t provider);
+/* After the piece was replaced or deleted. */
+void cr_piece_unmark(const struct cr_piece_folder *folder, struct cr_commit_range range);
+
 /* ---- writing ---- */
 
 struct cr_piece_writer {

@@ -126,14 +126,17 @@ enum cr_err cr_supply_find_pieces(struct cr_backup_job *job, const struct cr_has
 enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job, const struct cr_hash *genesis_id,
                                   const struct cr_commit_ranges *pieces, const char *staging)
 {
-    struct cr_pieces from, to = {0};
+    struct cr_pieces from, to = {0}, own = {0};
     enum cr_err err = cr_pieces_open(job, genesis_id, job->folder, CR_BACKUP_HISTORY, false, &from);
     if (err == CR_OK) err = cr_pieces_open(job, genesis_id, job->data, staging, false, &to);
+    if (err == CR_OK)
+        err = cr_pieces_open(job, genesis_id, job->data, CR_BACKUP_HISTORY, true, &own);
     job->chunk = malloc(CR_BACKUP_CHUNK_BYTES);
     if (job->chunk == NULL) err = cr_backup_out_of_memory(job);
     for (size_t i = 0; err == CR_OK && i < pieces->count; i++) {
         struct cr_piece_check check;
-        err = cr_pieces_copy(&from, &to, pieces->list[i]);
+        err = cr_pieces_copy_mark(&from, &own, pieces->list[i]);
+        if (err == CR_OK) err = cr_pieces_copy(&from, &to, pieces->list[i]);
         if (err == CR_OK) err = cr_pieces_verify(&to, pieces->list[i], &check);
         if (err == CR_ERR_CORRUPT || err == CR_ERR_NOT_FOUND)
             (void)cr_store_fail(&job->failure, err, "'%s' has changed meanwhile", from.path);
@@ -142,6 +145,7 @@ enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job, const struct cr_has
     job->chunk = NULL;
     cr_pieces_close(&from);
     cr_pieces_close(&to);
+    cr_pieces_close(&own);
     return err;
 }
 

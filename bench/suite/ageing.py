@@ -4,6 +4,7 @@ import json
 import statistics
 import time
 from collections.abc import Callable
+from fnmatch import fnmatch
 from pathlib import Path
 
 from .experiment import FULL, Rows, experiment, ms_since, require, run, wait_for
@@ -114,18 +115,18 @@ def old_age() -> Rows:
         yield f"{epochs:,}", {name: statistics.median(figures[name] for figures in runs) for name in runs[0]}
 
 
-def backup_bytes(folder: Path) -> tuple[int, int]:
-    """Of the whole folder, and of the log in it."""
+def backup_parts(folder: Path) -> dict[str, int]:
     files = json.loads((folder / "manifest.json").read_text())["files"]
-    log = sum(file["bytes"] for file in files if file["name"].startswith("log/"))
-    return sum(file.stat().st_size for file in folder.rglob("*") if file.is_file()), log
+    kinds = {"log": "log/*", "certificates": "epochs", "rows": "*.run", "entries": "*.dat", "saved index": "*.tree"}
+    parts = {kind: sum(file["bytes"] for file in files if fnmatch(file["name"], name)) for kind, name in kinds.items()}
+    return parts | {"history": sum(file.stat().st_size for file in folder.glob("history/*.piece"))}
 
 
-@experiment("Growth of a backup", "transactions/s", runs=(1, 1), on_request=True)
+@experiment("Growth of a backup", "part", runs=(1, 1), on_request=True)
 def backup_growth() -> Rows:
-    """One of four validators is backed up every five minutes, seven times, and epochs are as long. Each transaction
-    puts 128 bytes into a new record. The growth from the second backup on is scaled to a day. The log is shown apart,
-    because a backup has only its newest segments."""
+    """One of four validators is backed up seven times, every five minutes, and epochs are as long. One transaction a
+    second puts 128 bytes into a new record. The growth from the second backup on is scaled to a day. Log and entries
+    do not go on like that: the backup has only the newest segments, and the node compacts its entries."""
     period, sizes = 300, []
     with network(genesis=f"--profile lan --epoch-time {period}s", shift=20) as net:
         with net.under_load("--rate 1 --clients 1 --op-bytes 128 --keys 1000000000", 7 * period + 30):
@@ -133,7 +134,7 @@ def backup_growth() -> Rows:
             for number in range(1, 8):
                 time.sleep(begin + number * period + 20 - time.monotonic())
                 run(f"{net.creto} backup new {net.home}/backup --home {net.nodes[0].home}")
-                sizes.append(backup_bytes(net.home / "backup"))
-    kept = [whole - log for whole, log in sizes]
-    yield "1", {"growth in a day, MB": (kept[-1] - kept[1]) * 86400 / (5 * period) / 1e6,
-                "most log in a backup, MB": max(log for _, log in sizes) / 1e6}
+                sizes.append(backup_parts(net.home / "backup"))
+    for part, last in sizes[-1].items():
+        yield part, {"growth in a day, MB": (last - sizes[1][part]) * 86400 / (5 * period) / 1e6,
+                     "largest, MB": max(size[part] for size in sizes) / 1e6}

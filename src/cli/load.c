@@ -124,7 +124,9 @@ int cr_cli_validator_key(const struct cr_config *config, const char *name, char 
     if (!cr_path_join(path, config->keys, name))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", config->keys);
     if (access(path, F_OK) != 0) return explain_missing_key(config, path);
-    return cr_cli_public_key_of(path, out);
+    const int code = cr_cli_public_key_of(path, out);
+    if (code != CR_EXIT_USAGE) return code;
+    return cr_cli_fail(code, "if the key is damaged, run 'creto key restore' with its backup");
 }
 
 int cr_cli_public_key_of(const char *path, struct cr_public_key *out)

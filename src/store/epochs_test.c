@@ -323,7 +323,7 @@ static void places(void **state)
     put_old(0);
     const uint64_t without = expect_old(0), with = expect_old(0);
     assert_true(with + 700 < without);
-    cr_memory_disk_flip(test_disk, "epochs.places", 8 * 6000);
+    cr_memory_disk_flip(test_disk, "epochs.places", UINT64_C(8) * 6000);
     assert_true(expect_old(0) > with + 500);
     assert_int_equal(expect_old(0), with);
     cr_files_close(test_files, cr_files_open(test_files, CR_NO_FOLDER, "epochs", O_RDWR | O_TRUNC));

@@ -90,6 +90,10 @@ if [ "${E2E_PROTOCOL:-}" = 1 ]; then
     check 'other data needs a backup' fails_with 7 'restore a backup' at 2 recover apply first.json
 else
     cp -a node2 node9
+    cp -a node9 node6
+    strace -f -o /dev/null -e inject=rename,renameat,renameat2:signal=KILL:when=3 \
+        "$creto" recover apply first.json --home node6 &>/dev/null
+    check 'an interrupted command runs again' eval '[ -e node6/data/repairing ] && on 6 recover apply first.json'
     check 'other data is set aside' contains "$(at 9 recover apply first.json)" 'as repair 1'
     check 'and kept' eval 'cmp node2/data/log/00000000.seg node9/data/log/set-aside-1/00000000.seg'
     check 'but for the certificates that count' eval 'cmp -n "$(stat -c %s node2/data/epochs)" node{2,9}/data/epochs'

@@ -139,7 +139,8 @@ check 'unless it keeps it' \
     eval 'works in_copy key restore of-node0 --replace && cmp copy/keys/old/*/consensus.key safe/consensus.key'
 check 'the guard does not serve the new key' test ! -e copy/keys/guard
 check 'old keys are only listed' eval 'works in_copy key destroy && [ -s copy/keys/old/*/consensus.key ]'
-check 'until it is meant' eval 'works in_copy key destroy --apply && [ ! -s copy/keys/old/*/consensus.key ]'
+check 'the chain may still name them' eval 'works in_copy key destroy --apply && [ -s copy/keys/old/*/consensus.key ]'
+check 'until it is meant' eval 'works in_copy key destroy --displaced --apply && [ ! -s copy/keys/old/*/consensus.key ]'
 check 'those in use stay' cmp copy/keys/consensus.key of-node0/consensus.key
 works in_copy key restore safe --replace && rm copy/keys/transport.key
 check 'a key that was destroyed once is kept again, also without its companion' \
@@ -147,6 +148,14 @@ check 'a key that was destroyed once is kept again, also without its companion' 
     cksum copy/keys/old/*/* | grep -q "$(cksum <safe/consensus.key)"'
 check 'keys can come back as the next ones' \
     eval 'works in_copy key restore safe --next && cmp copy/keys/next/consensus.key safe/consensus.key'
+truncate -s 50 copy/keys/next/consensus.key && echo damaged >copy/keys/next/guard
+check 'a damaged next key is found' fails_with 4 'key restore --next' repair
+check 'and restored' eval 'works in_copy key restore safe --next && cmp copy/keys/next/consensus.key safe/consensus.key'
+check 'its damaged guard is found' fails_with 4 'next/guard is damaged' repair
+check 'and forgotten' eval 'works in_copy guard forget && [ ! -e copy/keys/next/guard ]'
+cp node3/keys/guard copy/keys/next/guard
+check 'restored keys do not get the guard of a rotation' \
+    eval 'works in_copy key restore safe --replace && [ ! -e copy/keys/next/guard ]'
 
 # ---- a new machine ----
 for n in 0 1 2; do localnet resume $n; done

@@ -148,6 +148,9 @@ remove() { "$creto" signer remove signer "$@"; }
 check 'the keys of a signer are listed' fails_with 0 "$first_key has last signed" remove
 check 'one that has never signed is set aside' eval 'works remove --account "$(printf %064d 7)" --apply &&
     cmp signer/*7.aside-*-key "signer/$first_key.key"'
+cp "signer/$first_key.key" "signer/$(printf %064d 8).key"
+check 'unless the operator gives it up' \
+    eval 'works remove --account "$(printf %064d 8)" --destroy --apply && ! compgen -G "signer/*008.*"'
 check 'one that was replaced is destroyed' eval 'works remove --account "$first_key" &&
     [ -s "signer/$first_key.key" ] && works remove --account "$first_key" --apply && [ ! -e "signer/$first_key.key" ]'
 

@@ -66,3 +66,17 @@ int cr_abandon_branch(const struct cr_config *config, const struct cr_public_key
     cr_stopped_unlock(&stopped);
     return code;
 }
+
+int cr_abandon_complete(const struct cr_config *config)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_stopped stopped;
+    struct cr_public_key key;
+    if (!cr_plan_is_interrupted(config->data)) return CR_EXIT_OK;
+    int code = cr_stopped_lock(config, &stopped);
+    if (code == CR_EXIT_OK) code = cr_cli_validator_key(config, "consensus.key", path, &key);
+    if (code == CR_EXIT_OK) code = cr_stopped_open_guard(config, &key, &stopped);
+    if (code == CR_EXIT_OK) code = cr_plan_complete(config->data, stopped.guard);
+    cr_stopped_unlock(&stopped);
+    return code;
+}

@@ -9,5 +9,7 @@
  * the branch that counts. The node must be closed. Prints a failure and returns the exit code. */
 int cr_abandon_branch(const struct cr_config *config, const struct cr_public_key *key,
                       const struct cr_losses *losses, uint64_t *repair_number);
+/* Completes that, or any other repair, if it was interrupted. The node is closed. */
+int cr_abandon_complete(const struct cr_config *config);
 
 #endif

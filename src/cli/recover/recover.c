@@ -459,6 +459,8 @@ static int run(const struct cr_command *command, int words, char **word,
     (void)signal(SIGXFSZ, SIG_IGN);
     cr_report_level(CR_LOG_LEVEL_WARN);
     cr_secret_key_unlock_by(cr_passphrase_ask);
+    if (step == apply) code = cr_abandon_complete(&r.config);
+    if (code != CR_EXIT_OK) return code;
     code = cr_stopped_node_open(&r.config, &r.node);
     if (code == CR_EXIT_OK) code = step(&r);
     cr_stopped_node_close(&r.node);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cli/repair/repair.h"
+#include "node/signer/consensus_key.h"
 #include "store/epochs.h"
 #include "store/repair/inspect.h"
 
@@ -125,6 +126,29 @@ static void check_transport_key(struct cr_repair *r)
                           "run 'creto key restore' with the backup of the keys");
 }
 
+/* Those of a rotation that waits for its epoch. */
+static void check_next_keys(struct cr_repair *r)
+{
+    static const char *const names[] = {"next/consensus.key", "next/transport.key"};
+    char path[CR_PATH_BYTES_MAX];
+    for (size_t i = 0; i < CR_COUNT_OF(names) && cr_path_join(path, r->config.keys, names[i]);
+         i++) {
+        struct cr_consensus_key *key = NULL;
+        if (cr_consensus_key_load(path, &key) == CR_ERR_MALFORMED)
+            leave_to_operator(r, names[i], "is damaged",
+                              "run 'creto key restore --next' with the backup of these keys");
+        cr_consensus_key_free(key);
+    }
+    if (!cr_path_join(path, r->config.keys, "next/guard") || access(path, F_OK) != 0) return;
+    struct cr_guard *guard = NULL;
+    const enum cr_err err =
+        cr_guard_open(path, &(struct cr_hash){0}, &guard, &(struct cr_guard_record){0},
+                      &(bool){false}, &(struct cr_store_failure){0});
+    cr_guard_close(guard);
+    if (err == CR_ERR_CORRUPT)
+        leave_to_operator(r, "next/guard", "is damaged", "run 'creto guard forget'");
+}
+
 static void check_signing_records(struct cr_repair *r)
 {
     char path[CR_PATH_BYTES_MAX];
@@ -155,6 +179,7 @@ int cr_repair_find(struct cr_repair *r)
                                              .context = r,
                                              .found = on_damage};
     check_transport_key(r);
+    check_next_keys(r);
     check_signing_records(r);
     find_obstacles(r);
     cr_progress("reading all files in %s", r->config.data);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/repair/stopped.h"
+#include "store/keys/key_folder.h"
 
 /* Opens the guard of a home folder. No node may be running there. */
 static int open_guard(const char *flag, char path[CR_PATH_BYTES_MAX], struct cr_guard **out,
@@ -126,6 +127,25 @@ static int run_guard_adopt(const struct cr_command *command, int words, char **w
     return run(command, words, word, true);
 }
 
+/* The guard of the next keys may be as old, and takes over when their epoch has begun. */
+static int forget_guards(const struct cr_config *config, const struct cr_public_key *key,
+                         char *kept)
+{
+    static const char *const names[] = {"next/guard", "guard"};
+    const struct cr_hash account = cr_public_key_account(key);
+    struct cr_store_failure failure;
+    char path[CR_PATH_BYTES_MAX];
+    if (cr_key_folder_recover(&(struct cr_key_folder){&cr_files_system, config->keys}, &account,
+                              &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_IO, "%s", failure.text);
+    int code = CR_EXIT_OK;
+    for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
+        if (cr_path_join(path, config->keys, names[i]) && access(path, F_OK) == 0)
+            code = cr_stopped_forget(config, names[i], kept);
+    }
+    return code;
+}
+
 static int run_guard_forget(const struct cr_command *command, int words, char **word)
 {
     static struct cr_config config;
@@ -139,8 +159,7 @@ static int run_guard_forget(const struct cr_command *command, int words, char **
     code = cr_cli_config_load(flag, &config);
     if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", path, &public);
     if (code == CR_EXIT_OK) code = cr_stopped_lock(&config, &stopped);
-    if (code == CR_EXIT_OK && stopped.guard_lock >= 0)
-        code = cr_stopped_forget(&config, "guard", kept);
+    if (code == CR_EXIT_OK) code = forget_guards(&config, &public, kept);
     cr_stopped_unlock(&stopped);
     if (code != CR_EXIT_OK) return code;
     puts("the next start asks the other validators what this key has signed");

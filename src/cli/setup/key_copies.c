@@ -125,8 +125,11 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
                                       : "keys");
     }
     code = add_keys(keys.text, folder.list[0]);
-    if (code == CR_EXIT_OK)
-        printf("both keys are in %s; keep that folder offline\n", folder.list[0]);
+    const bool has_secret = !is_reference(path_of(folder.list[0], names[0]).text);
+    if (code == CR_EXIT_OK) {
+        printf("%s in %s; keep that folder offline\n",
+               has_secret ? "both keys are" : "only the transport key is", folder.list[0]);
+    }
     return code;
 }
 
@@ -159,7 +162,8 @@ static int retire_keys(const struct cr_config *config, const struct cr_public_ke
     char kept[CR_PATH_BYTES_MAX];
     struct cr_store_failure failure;
     const struct cr_hash account = cr_public_key_account(consensus);
-    if (cr_key_folder_keep(&(struct cr_key_folder){io, config->keys}, &account, &failure) != CR_OK)
+    if (cr_key_folder_displace(&(struct cr_key_folder){io, config->keys}, &account, &failure) !=
+        CR_OK)
         return cr_cli_fail(CR_EXIT_IO, "%s", failure.text);
     if (!exists(path_of(config->keys, "guard").text)) return CR_EXIT_OK;
     return cr_stopped_forget(config, "guard", kept);
@@ -175,6 +179,42 @@ static int restore_key(const struct cr_config *config, const char *folder, const
         code = copy_key(path_of(folder, name).text, own.text);
     if (code == CR_EXIT_OK)
         printf("%s: %s\n", own.text, standing == KEY_SAME ? "is this key already" : "restored");
+    return code;
+}
+
+/* A start would take this guard for an unfinished rotation: it would trust it, and move the keys
+ * beside it over the restored ones. */
+static int forget_next_guard(const struct cr_config *config, const char *folder)
+{
+    const struct path path = path_of(config->keys, "next/guard");
+    struct cr_public_key key;
+    struct cr_guard *guard = NULL;
+    bool found;
+    if (!exists(path.text)) return CR_EXIT_OK;
+    const int code = cr_cli_public_key_of(path_of(folder, names[0]).text, &key);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_hash account = cr_public_key_account(&key);
+    const enum cr_err err = cr_guard_open(path.text, &account, &guard, &(struct cr_guard_record){0},
+                                          &found, &(struct cr_store_failure){0});
+    cr_guard_close(guard);
+    return err == CR_OK ? cr_stopped_forget(config, "next/guard", (char[CR_PATH_BYTES_MAX]){0})
+                        : CR_EXIT_OK;
+}
+
+static int restore_next(const struct cr_config *config, const char *folder)
+{
+    const struct path next = path_of(config->keys, "next");
+    int code = CR_EXIT_OK;
+    for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
+        const struct path name = path_of("next", names[i]);
+        enum standing standing;
+        code = compare_key(path_of(next.text, names[i]).text, path_of(folder, names[i]).text,
+                           &standing, &(struct cr_public_key){0});
+        if (code == CR_EXIT_OK && standing == KEY_DAMAGED)
+            code = cr_stopped_forget(config, name.text, (char[CR_PATH_BYTES_MAX]){0});
+    }
+    if (code == CR_EXIT_OK) code = add_keys(folder, next.text);
+    if (code == CR_EXIT_OK) printf("%s: restored\n", next.text);
     return code;
 }
 
@@ -195,10 +235,11 @@ static int restore_keys(const struct cr_config *config, const char *folder, bool
         }
         standings[i] = KEY_SAME;
     }
+    if (code == CR_EXIT_OK && standings[0] != KEY_SAME) code = forget_next_guard(config, folder);
     if (code != CR_EXIT_OK) return code;
     if (standings[1] == KEY_OTHER && standings[0] != KEY_OTHER)
         code = cr_stopped_forget(config, names[1], (char[CR_PATH_BYTES_MAX]){0});
-    if (standings[0] == KEY_OTHER) code = retire_keys(config, &own[0]);
+    if (code == CR_EXIT_OK && standings[0] == KEY_OTHER) code = retire_keys(config, &own[0]);
     /* The consensus key comes last, because it names the folder of the old keys. */
     for (size_t i = CR_COUNT_OF(names); code == CR_EXIT_OK && i-- > 0;)
         code = restore_key(config, folder, names[i], standings[i]);
@@ -225,7 +266,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     if (code == CR_EXIT_OK) code = make_folder(config.keys);
     if (code == CR_EXIT_OK) code = cr_stopped_lock(&config, &stopped);
     if (code == CR_EXIT_OK) {
-        code = are_next ? add_keys(folder.list[0], path_of(config.keys, "next").text)
+        code = are_next ? restore_next(&config, folder.list[0])
                         : restore_keys(&config, folder.list[0], replaces);
     }
     cr_stopped_unlock(&stopped);
@@ -236,7 +277,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
 
 struct destruction {
     const char *keys;
-    bool applies;
+    bool applies, takes_displaced;
     uint32_t count;
     int code;
 };
@@ -314,6 +355,13 @@ static bool destroy_folder(void *argument, const char *name)
     struct destruction *d = argument;
     if (fnmatch("+([0-9a-f])", name, FNM_EXTMATCH) != 0) return true;
     const struct path folder = path_of(path_of(d->keys, "old").text, name);
+    if (!d->takes_displaced && exists(path_of(folder.text, CR_KEYS_DISPLACED).text)) {
+        d->count++;
+        printf("kept %s: 'key restore --replace' has put these keys aside, so the chain may still "
+               "name them; if the node is ready without them, add --displaced\n",
+               folder.text);
+        return true;
+    }
     for (size_t i = 0; d->code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++)
         d->code = destroy_key(d, folder.text, names[i]);
     return d->code == CR_EXIT_OK;
@@ -326,6 +374,8 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     const char *home = NULL;
     const struct cr_option list[] = {
         CR_OPT_SWITCH("apply", &d.applies, "do it; without this the keys are only listed"),
+        CR_OPT_SWITCH("displaced", &d.takes_displaced,
+                      "also those that 'key restore --replace' has put aside"),
         CR_OPT_HOME(&home)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;

@@ -22,7 +22,7 @@ struct key {
 
 struct folder {
     const char *path;
-    bool applies;
+    bool applies, destroys;
     uint32_t count;
     struct key keys[2 * CR_KEYRING_KEYS_MAX];
 };
@@ -131,13 +131,16 @@ static void list_keys(const struct folder *folder)
     }
 }
 
-/* A key that has never signed may be the next one of the validator, so it is kept. */
+/* A key without a record may be the next one, so only the operator can give it up. */
 static int remove_key(const struct folder *folder, const struct key *key)
 {
-    bool is_replaced = false;
-    if (key->epoch == 0 && !key->has_damaged_headers) return set_aside(folder, key, "key");
+    bool is_replaced = key->epoch == 0;
+    if (key->epoch == 0 && !folder->destroys) {
+        puts("this key may be needed; if it was replaced, --destroy destroys it");
+        return set_aside(folder, key, "key");
+    }
     for (uint32_t i = 0; i < folder->count; i++)
-        is_replaced = is_replaced || (key->epoch > 0 && folder->keys[i].epoch > key->epoch);
+        is_replaced = is_replaced || folder->keys[i].epoch > key->epoch;
     if (!is_replaced) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "no other key is known to have signed after this one, so it may be in "
@@ -157,6 +160,7 @@ static int run_signer_remove(const struct cr_command *command, int words, char *
     const char *account = NULL;
     const struct cr_option list[] = {
         CR_OPT_TEXT("account", "ID", &account, "of the key; without this the keys are listed"),
+        CR_OPT_SWITCH("destroy", &folder.destroys, "also a key that has no record of a vertex"),
         CR_OPT_SWITCH("apply", &folder.applies, "do it; without this nothing changes")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
     if (code >= 0) return code;

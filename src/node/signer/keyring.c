@@ -111,9 +111,7 @@ static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_reques
     if (err == CR_OK && !cr_files_sync_parent(io, path.text)) err = CR_ERR_IO;
     cr_secret_key_free(key);
     if (err == CR_ERR_FULL)
-        return cr_store_fail(failure, err,
-                             "'%s' is full: stop the signer, and see 'creto signer remove'",
-                             ring->folder);
+        return cr_store_fail(failure, err, "'%s' is full: see 'creto signer remove'", ring->folder);
     if (err != CR_OK)
         return cr_store_fail(failure, err, "cannot add '%s': %s", path.text, cr_err_text(err));
     key = load(ring, &request->account, failure);

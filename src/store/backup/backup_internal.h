@@ -158,7 +158,7 @@ bool cr_backup_signatures_add_record(struct cr_backup_signatures *signatures, co
                                      size_t count);
 void cr_backup_signatures_add_vertex(struct cr_backup_signatures *signatures, const uint8_t *bytes,
                                      size_t count);
-void cr_backup_signatures_add_tx(void *signatures, const struct cr_history_item *item);
+void cr_backup_signatures_add_tx(void *context, const struct cr_history_item *item);
 /* Reports the wrong ones as damage. Returns `err` as cr_backup_view_close does. */
 CR_MUST_CHECK enum cr_err cr_backup_signatures_end(struct cr_backup_signatures *signatures,
                                                    enum cr_err err);

@@ -91,8 +91,8 @@ static enum cr_err move_all_up(const struct cr_key_folder *keys, struct cr_store
     return err == CR_OK ? move_up(keys, "guard", failure) : err;
 }
 
-enum cr_err cr_key_folder_keep(const struct cr_key_folder *keys, const struct cr_hash *account,
-                               struct cr_store_failure *failure)
+static enum cr_err keep_keys(const struct cr_key_folder *keys, const struct cr_hash *account,
+                             struct cr_store_failure *failure)
 {
     const struct path all = path_of(keys, "", "old"), own = old_path(keys, account, "");
     enum cr_err err = make_folder(keys->io, all.text, failure);
@@ -101,10 +101,25 @@ enum cr_err cr_key_folder_keep(const struct cr_key_folder *keys, const struct cr
     return err == CR_OK ? keep_key(keys, account, "/transport.key", failure) : err;
 }
 
+enum cr_err cr_key_folder_displace(const struct cr_key_folder *keys, const struct cr_hash *account,
+                                   struct cr_store_failure *failure)
+{
+    const struct path mark = old_path(keys, account, "/" CR_KEYS_DISPLACED);
+    const enum cr_err err = keep_keys(keys, account, failure);
+    if (err != CR_OK) return err;
+    const int fd = cr_files_open(keys->io, CR_NO_FOLDER, mark.text, O_WRONLY | O_CREAT);
+    if (fd >= 0) cr_files_close(keys->io, fd);
+    return sync_new_name(keys->io, fd < 0 ? -1 : 0, mark.text, failure);
+}
+
 enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys, const struct cr_hash *account,
                                  struct cr_store_failure *failure)
 {
-    const enum cr_err err = cr_key_folder_keep(keys, account, failure);
+    const struct path mark = old_path(keys, account, "/" CR_KEYS_DISPLACED);
+    if (cr_files_has(keys->io, CR_NO_FOLDER, mark.text))
+        (void)cr_files_remove(keys->io, CR_NO_FOLDER,
+                              mark.text); /* else they are only kept longer */
+    const enum cr_err err = keep_keys(keys, account, failure);
     return err == CR_OK ? move_all_up(keys, failure) : err;
 }
 

@@ -22,10 +22,12 @@ struct cr_key_folder {
 /* The path of the consensus key with this account after it was replaced. False: no such file. */
 bool cr_key_folder_find_old(const struct cr_key_folder *keys, const struct cr_hash *account,
                             char out[CR_KEY_PATH_BYTES]);
-/* Gives both keys in use a second name in old/. `account`: of the consensus key. */
-CR_MUST_CHECK enum cr_err cr_key_folder_keep(const struct cr_key_folder *keys,
-                                             const struct cr_hash *account,
-                                             struct cr_store_failure *failure);
+/* Gives both keys in use a second name in old/, before an operator replaces them. The chain may
+ * still name them, so their folder gets this empty file. `account`: of the consensus key. */
+#define CR_KEYS_DISPLACED "displaced"
+CR_MUST_CHECK enum cr_err cr_key_folder_displace(const struct cr_key_folder *keys,
+                                                 const struct cr_hash *account,
+                                                 struct cr_store_failure *failure);
 /* `account`: of the consensus key in use. The guard in next/ may be open; it stays valid. */
 CR_MUST_CHECK enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys,
                                                const struct cr_hash *account,

@@ -150,22 +150,22 @@ enum cr_err cr_saved_state_open(const struct cr_files *io, int folder, const cha
     return err;
 }
 
-void cr_saved_state_close(struct cr_saved_state *c)
+void cr_saved_state_close(struct cr_saved_state *saved)
 {
-    if (c->entries >= 0) cr_files_close(c->io, c->entries);
-    if (c->index >= 0) cr_files_close(c->io, c->index);
-    free(c->leaves);
-    free(c);
+    if (saved->entries >= 0) cr_files_close(saved->io, saved->entries);
+    if (saved->index >= 0) cr_files_close(saved->io, saved->index);
+    free(saved->leaves);
+    free(saved);
 }
 
-const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *c)
+const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *saved)
 {
-    return &c->save.head;
+    return &saved->save.head;
 }
 
-const struct cr_state *cr_saved_state_entries(const struct cr_saved_state *c)
+const struct cr_state *cr_saved_state_entries(const struct cr_saved_state *saved)
 {
-    return &c->state;
+    return &saved->state;
 }
 
 enum cr_err cr_state_check_save(const struct cr_files *io, int folder, const char *name,

@@ -4,6 +4,8 @@
 
 # Each test has a hundred ports, so that all can run side by side: HTTP from the first one on, and the peers from the
 # twentieth. `localnet up --tls` adds 363 to a port of HTTP, so no test uses its own ports 63 to 69.
+# Linux shares the processors among sessions, and each node of a local network has one. So has each test, or a node that
+# it starts itself would starve beside the unit tests.
 set(next_port 10000)
 
 # cr_e2e([LONG] [VARIANT name SET variable=value] [TIMEOUT seconds] SCRIPTS name...)
@@ -15,7 +17,7 @@ function(cr_e2e)
     foreach(script ${E_SCRIPTS})
         string(JOIN . name e2e ${E_VARIANT} ${script})
         math(EXPR p2p_port "${next_port} + 20")
-        cr_test(${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${script}.sh TIMEOUT ${E_TIMEOUT})
+        cr_test(${name} COMMAND setsid --wait ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${script}.sh TIMEOUT ${E_TIMEOUT})
         set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT
             E2E_API_PORT=${next_port} E2E_P2P_PORT=${p2p_port} ${E_SET})
         if(E_LONG)

@@ -82,6 +82,7 @@ def tasks(net: Network) -> dict[str, float]:
     figures = {"start, ms": node.time_start()}
     list_orders(node)
     figures["start and the first list, ms"] = ms_since(begin)
+    figures["epochs"] = node.status("epoch")
     figures["list, ms"] = statistics.median(timed(lambda: list_orders(node)) for _ in range(20))
     run(backup)
     node.wait_epochs(DAY)
@@ -99,20 +100,20 @@ def tasks(net: Network) -> dict[str, float]:
     return figures
 
 
-@experiment("Ten times the age", "epochs", runs=(1, 1), on_request=True)
+@experiment("Ten times the age", "chain", runs=(1, 1), on_request=True)
 def old_age() -> Rows:
     """Two chains, one of them with ten times the epochs and deleted records. The full form has the epochs of a year.
     Each epoch leaves three entries in the state, so the young chain gets as many records more. One validator has
     nearly all stake, and the other one is away. A start follows a SIGKILL, and ends when the node is ready. A return
-    ends when the node has executed what it has missed, and answers the list. Each figure is the median of five."""
-    ages = (YEAR // 10, YEAR) if FULL else (1000, 10000)
+    ends when the node has executed what it has missed, and answers the list. Each figure is the median of three."""
+    ages = (4000, YEAR) if FULL else (250, 12000)  # each turn adds some hundred epochs
     with Network("bin/creto", SHORT_LOG) as young, Network("bin/creto", SHORT_LOG, shift=10) as old:
         for net, epochs in zip((young, old), ages):
             found(net)
             grow(net, epochs, ENTRIES_OF_EPOCH * (ages[1] - epochs))
-        turns = [(tasks(young), tasks(old)) for _ in range(5)]
-    for epochs, runs in zip(ages, zip(*turns)):
-        yield f"{epochs:,}", {name: statistics.median(figures[name] for figures in runs) for name in runs[0]}
+        turns = [(tasks(young), tasks(old)) for _ in range(3)]
+    for name, runs in zip(("young", "old"), zip(*turns)):
+        yield name, {column: statistics.median(figures[column] for figures in runs) for column in runs[0]}
 
 
 def backup_parts(folder: Path) -> dict[str, int]:

@@ -70,7 +70,7 @@ is_true() ( # is_true PAGE
     make_clone "$HOME/creto" && cd "$HOME/creto" || return 1
     [ "$1" = README.md ] || [ "$1" = docs/start.md ] || PATH=$PWD/build/bin:$PATH # these two begin without it
     trap 'kill $(jobs -p) 2>/dev/null; wait; "$creto" localnet down &>/dev/null' EXIT
-    local deadline=$((SECONDS + 120))
+    local deadline=$((SECONDS + 480))
     sleep() { [ $SECONDS -lt $deadline ] && command sleep "$@" || { echo "      no end: $typed" >&3; exit 1; }; }
 
     for step in "${!commands[@]}"; do

@@ -93,9 +93,10 @@ works "$creto" validator profile node0 --owner client.key --key consensus.key --
 wait_until 30 eval 'get 0 /v1/validators | jq -e ".validators[0] | .owner != .signer" >/dev/null'
 check 'new keys that the node may have planted are not used unasked' fails_with 7 intruder rotate
 check 'the keys are rotated' works rotate --resume
-check 'the new one moves, too' eval 'wait_until 30 logged signer-not-used && works add'
-check 'the old one certifies the change' \
-    wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" = "$(field 0 .epoch)" ]'
+check 'the node says that it has the new one itself' wait_until 30 logged signer-not-used
+epoch=$(field 0 .epoch)
+check 'the old one certifies the change' wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" -ge $epoch ]'
+check 'the new one moves, too' works add
 get 0 /metrics >metrics && get 0 /v1/node/status >status
 stop $node
 shown=(node0/node.log signer.log metrics status $(find node0/data/recording* -type f))

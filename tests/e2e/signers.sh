@@ -23,7 +23,7 @@ goes_on() { wait_until 30 all_ready && wait_until 30 works put "$1" "key/$RANDOM
 has_no_offence() { equal "$(get 0 /v1/offences | jq -c .offences)" '[]'; }
 says_away() { curl --silent --max-time 5 "$(url "$1")/readyz" | grep -q 'waits for its signer'; }
 passes_epochs() {
-    local goal=$(($(field "$1" .epoch) + 2))
+    local goal=$(($(field 0 .epoch) + 2))
     wait_until 30 eval "[ \$(field $1 .epoch) -ge $goal ]"
 }
 
@@ -67,8 +67,11 @@ stops_without_a_draft() { # an older program would skip its round
 for i in 1 2 3 4; do check "clean stop $i leaves no draft" stops_without_a_draft; done
 
 works "$creto" validator profile node3 --owner client.key --key client.key --api "$(url 0)" && passes_epochs 0
-works "$creto" validator rotate --home node3 --key client.key && works "$creto" signer add signer3 --home node3
+kill -STOP "${nodes[3]}" # or it might load the new key before the signer has it
+works "$creto" validator rotate --home node3 --key client.key --api "$(url 0)" &&
+    works "$creto" signer add signer3 --home node3
 end "${signers[3]}"
+kill -CONT "${nodes[3]}"
 check 'a node says that its signer is gone' wait_until 10 says_away 3
 check 'it follows over the ends of epochs, and changes its keys' \
     eval 'passes_epochs 3 && grep -q keys-rotated node3/node.log'
@@ -91,9 +94,13 @@ check 'by a state sync' test "$(logged 3 state-synced)" -gt "$syncs"
 # A seat dials the higher ones, so the twin of the lowest reaches them from another port.
 lowest=$(for n in 0 1 2; do echo "$(field $n .validator_index) $n"; done | sort -n | head -n 1 | cut -d' ' -f2)
 mkdir twin && cp -r "node$lowest"/{keys,creto.conf} genesis.json twin/ && rm twin/keys/guard
-timeout 5 "$creto" start --home twin --set "api.listen=127.0.0.1:$((api_port + 9))" \
-    --set "p2p.listen=127.0.0.1:$((p2p_port + 9))" 2>twin.log
-check 'a twin with the same signer reaches the others' grep -q peer-up twin.log
+setsid "$creto" start --home twin --set "api.listen=127.0.0.1:$((api_port + 9))" \
+    --set "p2p.listen=127.0.0.1:$((p2p_port + 9))" 2>twin.log &
+started+=($!) twin=$!
+check 'a twin with the same signer reaches the others' wait_until 20 grep -q peer-up twin.log
+sleep 4
+kill $twin 2>/dev/null
+wait $twin
 kill -0 "${nodes[lowest]}" 2>/dev/null || start_node "$lowest"
 check 'the chain goes on after it' goes_on 0
 check 'nobody has an offence' has_no_offence

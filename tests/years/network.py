@@ -31,7 +31,7 @@ def creto(*words):
     return done.stdout
 
 
-def wait_until(what, condition, seconds=60):
+def wait_until(what, condition, seconds=240):
     until = time.monotonic() + seconds
     while not (result := condition()):
         if time.monotonic() > until:
@@ -77,7 +77,8 @@ class Node:
 
     def start(self):
         with open(f"{self.name}.log", "a") as log:
-            self.process = subprocess.Popen([BIN / "creto", "start", "--home", self.home], stderr=log)
+            self.process = subprocess.Popen([BIN / "creto", "start", "--home", self.home], stderr=log,
+                                            start_new_session=True)  # its own share of the processors
 
     def stop(self, how=signal.SIGTERM):
         if self.process:

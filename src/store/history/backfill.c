@@ -54,7 +54,7 @@ struct cr_backfill {
     struct cr_authors partial;   /* they have proven this gap in part */
     struct cr_authors refusers;  /* they do not have it, or only unconfirmed */
     struct cr_authors consulted; /* they were asked to confirm the unconfirmed pieces */
-    struct cr_authors stalled;   /* they were too slow to confirm a piece */
+    struct cr_authors stalled;   /* they were too slow for this gap, or to confirm a piece */
     uint64_t consulted_day;
     uint32_t source; /* of the transfer, as for cr_history_add */
     bool has_economy;
@@ -268,7 +268,7 @@ static bool fetch(struct cr_backfill *b, const struct cr_gap *gap, const struct 
                   bool follows)
 {
     memset(b->digests, 0, sizeof b->digests);
-    return fetch_from_others(b, *gap, anchor, b->forgers, follows);
+    return fetch_from_others(b, *gap, anchor, cr_authors_or(b->forgers, &b->stalled), follows);
 }
 
 /* What a peer passes on unconfirmed is not its own word, so it counts as no vote later. */
@@ -291,11 +291,15 @@ static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const str
 {
     b->latest_first = 0;
     b->needs_more = false;
-    b->partial = b->refusers = (struct cr_authors){0};
+    b->partial = b->refusers = b->stalled = (struct cr_authors){0};
     if (fetch(b, gap, anchor, true)) return true;
-    if (b->latest_first > 0 && !gap->is_repair && fetch(b, gap, anchor, false)) return true;
+    const uint64_t first = b->latest_first;
+    const struct cr_authors others = cr_authors_without(b->io.peers(b->io.context), &b->refusers);
+    if (first > 0 && !gap->is_repair &&
+        fetch_from_others(b, *gap, anchor, cr_authors_or(others, &b->forgers), false))
+        return true;
     const struct cr_gap common = {.range = {b->latest_first, gap->range.last}};
-    if (common.range.first > gap->range.first && fetch(b, &common, anchor, false)) return true;
+    if (common.range.first > first && fetch(b, &common, anchor, false)) return true;
     b->doublings += b->needs_more && b->doublings < DOUBLINGS_MAX;
     return fetch_from_one(b, gap, anchor, false) || fetch_from_one(b, gap, anchor, true);
 }

@@ -207,7 +207,7 @@ static int restore_next(const struct cr_config *config, const char *folder)
     int code = CR_EXIT_OK;
     for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
         const struct path name = path_of("next", names[i]);
-        enum standing standing;
+        enum standing standing = KEY_MISSING;
         code = compare_key(path_of(next.text, names[i]).text, path_of(folder, names[i]).text,
                            &standing, &(struct cr_public_key){0});
         if (code == CR_EXIT_OK && standing == KEY_DAMAGED)

@@ -82,7 +82,7 @@ def tasks(net: Network) -> dict[str, float]:
     figures = {"start, ms": node.time_start()}
     list_orders(node)
     figures["start and the first list, ms"] = ms_since(begin)
-    figures["epochs"] = node.status("epoch")
+    figures["epochs at the start"] = node.status("epoch")
     figures["list, ms"] = statistics.median(timed(lambda: list_orders(node)) for _ in range(20))
     run(backup)
     node.wait_epochs(DAY)
@@ -96,22 +96,30 @@ def tasks(net: Network) -> dict[str, float]:
     prune_beyond(net, node.status())
     figures["return by a snapshot, ms"] = timed(lambda: come_back(other, node.status()))
     require(other.events("state-synced"), "it has returned without a snapshot")
+    figures["epochs at the end"] = node.status("epoch")
     net.kill(node.name, other.name)
     return figures
 
 
+def tasks_when_young(age: int) -> dict[str, float]:
+    """The tasks take some thousand epochs, so each turn needs a new chain."""
+    with Network("bin/creto", SHORT_LOG) as net:
+        found(net)
+        grow(net, age // 60, ENTRIES_OF_EPOCH * age)
+        return tasks(net)
+
+
 @experiment("Ten times the age", "chain", runs=(1, 1), on_request=True)
 def old_age() -> Rows:
-    """Two chains, one of them with ten times the epochs and deleted records. The full form has the epochs of a year.
+    """Two chains, one of them with ten times the epochs or more, and deleted records. The full form has the epochs of a year.
     Each epoch leaves three entries in the state, so the young chain gets as many records more. One validator has
     nearly all stake, and the other one is away. A start follows a SIGKILL, and ends when the node is ready. A return
     ends when the node has executed what it has missed, and answers the list. Each figure is the median of three."""
-    ages = (4000, YEAR) if FULL else (250, 12000)  # each turn adds some hundred epochs
-    with Network("bin/creto", SHORT_LOG) as young, Network("bin/creto", SHORT_LOG, shift=10) as old:
-        for net, epochs in zip((young, old), ages):
-            found(net)
-            grow(net, epochs, ENTRIES_OF_EPOCH * (ages[1] - epochs))
-        turns = [(tasks(young), tasks(old)) for _ in range(3)]
+    age = YEAR if FULL else 14000
+    with Network("bin/creto", SHORT_LOG, shift=10) as old:
+        found(old)
+        grow(old, age, 0)
+        turns = [(tasks_when_young(age), tasks(old)) for _ in range(3)]
     for name, runs in zip(("young", "old"), zip(*turns)):
         yield name, {column: statistics.median(figures[column] for figures in runs) for column in runs[0]}
 

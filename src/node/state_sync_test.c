@@ -531,28 +531,42 @@ static void trust_newest_epoch(const struct replica *r)
         (struct cr_trusted_epoch){epoch->number, cr_epoch_origin(&r->world->genesis.id, epoch)};
 }
 
-/* The true snapshot is older than the trusted epoch, and so is one that three peers have signed
- * with the keys of the first validators. */
-static void only_the_trusted_validators_vouch_for_an_older_snapshot(void **state)
+/* At first no peer has reached the trusted epoch, so none can show its validators. */
+static void an_older_snapshot_waits_for_the_trusted_validators(void **state)
 {
-    struct replica real = replica_at(1, 21), forged = replica_at(2, 21),
+    struct replica ahead = replica_at(1, 21), behind = replica_at(1, 21),
                    receiver = replica_at(1, 0);
-    const struct cr_ledger_head snapshot = *world_head(real.world);
     (void)state;
-    cr_snapshots_schedule(real.db, 0, 0);
-    execute_to(&real, 27);
-    connect_to(&forged, &receiver, 0);
-    trust_newest_epoch(&real);
+    cr_snapshots_schedule(ahead.db, 0, 0);
+    execute_to(&ahead, 27);
+    connect_to(&behind, &receiver, 0);
+    trust_newest_epoch(&ahead);
     assert_int_equal(sync_state(), CR_ERR_UNAVAILABLE);
     assert_true(net.view.has_unvouched_offer && net.view.entries == 0);
-    connect_to(&forged, &receiver, 0);
-    trust_newest_epoch(&real);
-    net.providers[3] = &real;
+    connect_to(&behind, &receiver, 0);
+    trust_newest_epoch(&ahead);
+    net.providers[3] = &ahead;
     assert_int_equal(sync_state(), CR_OK);
-    expect_same_head(&receiver.db->head, &snapshot);
-    close_replica(&real);
-    close_replica(&forged);
+    expect_same_head(&receiver.db->head, world_head(behind.world));
+    close_replica(&ahead);
+    close_replica(&behind);
     close_replica(&receiver);
+}
+
+/* One after the other, the four voters have another key in the trusted epoch. */
+static void retired_keys_vouch_for_no_snapshot(void **state)
+{
+    static struct cr_proven_epoch trusted;
+    struct replica r = replica_at(2, 9);
+    const struct cr_snapshot_checker checker = {r.world->genesis.id, {0}, verify};
+    const struct cr_reader step = cr_reader_of(frame, cr_epochs_get(r.epochs, 3, frame));
+    (void)state;
+    read_epoch(&r, 4, &trusted);
+    for (uint32_t retired = 1; retired <= PEERS; retired++) {
+        trusted.validators[retired - 1].consensus_key.bytes[0] ^= 1;
+        assert_int_equal(cr_snapshot_is_vouched_for(&checker, &trusted, step), retired <= 2);
+    }
+    close_replica(&r);
 }
 
 /* Before the trusted epoch the offer may be forged, so it must not end the node. */
@@ -828,7 +842,8 @@ int main(void)
         cmocka_unit_test(changes_of_the_choice_leave_no_trace),
         cmocka_unit_test(any_request_gets_an_answer),
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
-        cmocka_unit_test(only_the_trusted_validators_vouch_for_an_older_snapshot),
+        cmocka_unit_test(an_older_snapshot_waits_for_the_trusted_validators),
+        cmocka_unit_test(retired_keys_vouch_for_no_snapshot),
         cmocka_unit_test(an_abandoned_branch_is_not_fetched),
         cmocka_unit_test(a_snapshot_of_an_unknown_protocol_is_not_fetched),
         cmocka_unit_test(more_stake_cannot_undo_the_work_for_ever),

@@ -652,6 +652,7 @@ static void small_pieces_are_merged_below_the_log(void **state)
     expect_whole();
     check(&provider);
     provider.history->is_settled = true;
+    provider.history->options.piece_bytes = 1 << 20;
     assert_int_equal(cr_history_merge(provider.history, &failure), CR_ERR_NOT_FOUND);
 }
 

@@ -111,10 +111,11 @@ def tasks_when_young(age: int) -> dict[str, float]:
 
 @experiment("Ten times the age", "chain", runs=(1, 1), on_request=True)
 def old_age() -> Rows:
-    """Two chains, one of them with ten times the epochs or more, and deleted records. The full form has the epochs of a year.
-    Each epoch leaves three entries in the state, so the young chain gets as many records more. One validator has
-    nearly all stake, and the other one is away. A start follows a SIGKILL, and ends when the node is ready. A return
-    ends when the node has executed what it has missed, and answers the list. Each figure is the median of three."""
+    """Two chains, one of them with ten times the epochs and deleted records, or more. The full form has the epochs of
+    a year. Each epoch leaves three entries in the state, so the young chain gets as many records more. One validator
+    has nearly all stake, and the other one is away. A start follows a SIGKILL, and ends when the node is ready. A
+    return ends when the node has executed what it has missed, and answers the list. Each figure is the median of
+    three."""
     age = YEAR if FULL else 14000
     with Network("bin/creto", SHORT_LOG, shift=10) as old:
         found(old)

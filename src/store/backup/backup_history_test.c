@@ -156,7 +156,8 @@ static const char *forged_context; /* signatures under all others are valid */
 static void verify_items(struct cr_verify_item *items, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        items[i].valid = memcmp(items[i].context, forged_context, strlen(forged_context)) != 0;
+        items[i].valid = !memmem(items[i].context, items[i].context_bytes, forged_context,
+                                 strlen(forged_context));
 }
 
 /* A vertex, a certificate, and a transaction of an account that the state has. */

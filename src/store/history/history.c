@@ -200,23 +200,17 @@ enum cr_err cr_history_add(struct cr_history *h, struct cr_piece_writer *writer,
     return CR_OK;
 }
 
-enum cr_err cr_history_replace(struct cr_history *h, struct cr_commit_range range,
-                               bool is_unconfirmed, struct cr_store_failure *failure)
+enum cr_err cr_history_list_instead(struct cr_history *h, struct cr_piece_entry *entry,
+                                    struct cr_store_failure *failure)
 {
-    struct cr_piece_entry entry = {.range = range,
-                                   .has_ids = true,
-                                   .is_checked = true,
-                                   .is_unconfirmed = is_unconfirmed,
-                                   .replaced_us =
-                                       h->options.io->now_us(h->options.io->context) + 1};
-    if (!describe_file(h, &entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
-    if (h->ids) (void)!cr_history_put_piece(h, &entry); /* else the next start checks it */
+    const uint64_t last = entry->range.last;
+    if (!describe_file(h, entry)) return cr_store_fail_errno(failure, "open a piece in", h->path);
     pthread_mutex_lock(&h->lock);
-    const size_t place = cr_history_place(h, range.last);
+    const size_t place = cr_history_place(h, last);
     const bool has_room = make_room(h);
-    if (has_room && place < h->count && h->entries[place].range.last == range.last)
-        h->entries[place].range.first = range.last; /* so that the new one contains it */
-    if (has_room) insert(h, entry);
+    if (has_room && place < h->count && h->entries[place].range.last == last)
+        h->entries[place].range.first = last; /* so that the new one contains it */
+    if (has_room) insert(h, *entry);
     cr_history_recount(h);
     pthread_mutex_unlock(&h->lock);
     return has_room ? CR_OK : cr_store_fail(failure, CR_ERR_FULL, "out of memory");

@@ -78,10 +78,11 @@ enum { CR_FROM_LOG = CR_PIECE_RELAYED + 1, CR_FROM_PEERS };
 CR_MUST_CHECK enum cr_err cr_history_add(struct cr_history *history, struct cr_piece_writer *writer,
                                          uint32_t source, struct cr_store_failure *failure);
 
-/* Lists a piece that was made of checked ones, in their place. */
-CR_MUST_CHECK enum cr_err cr_history_replace(struct cr_history *history,
-                                             struct cr_commit_range range, bool is_unconfirmed,
-                                             struct cr_store_failure *failure);
+/* Lists a piece in place of the one that ends with it, and of all that it contains. Sets the
+ * members that describe its file. */
+CR_MUST_CHECK enum cr_err cr_history_list_instead(struct cr_history *history,
+                                                  struct cr_piece_entry *entry,
+                                                  struct cr_store_failure *failure);
 /* The first commit from this one on for which cr_history_has holds. */
 uint64_t cr_history_next(struct cr_history *history, uint64_t commit);
 
@@ -117,6 +118,13 @@ uint64_t cr_history_executed(struct cr_state_reader *reader);
 
 /* Whether the pieces show that this commit was made before that time. */
 bool cr_history_is_older(struct cr_history *history, uint64_t commit, uint64_t since_ms);
+
+/* ---- history_merge.c ---- */
+
+/* Takes a piece that was made of checked ones, in their place. */
+CR_MUST_CHECK enum cr_err cr_history_replace(struct cr_history *history,
+                                             struct cr_commit_range range, bool is_unconfirmed,
+                                             struct cr_store_failure *failure);
 
 /* ---- history_ids.c ---- */
 

@@ -24,6 +24,20 @@ static bool plan(struct cr_history *h, struct cr_merge *merge)
     return merge->count > 1;
 }
 
+enum cr_err cr_history_replace(struct cr_history *h, struct cr_commit_range range,
+                               bool is_unconfirmed, struct cr_store_failure *failure)
+{
+    const struct cr_files *io = h->options.io;
+    struct cr_piece_entry entry = {.range = range,
+                                   .has_ids = true,
+                                   .is_checked = true,
+                                   .is_unconfirmed = is_unconfirmed,
+                                   .replaced_us = io->now_us(io->context) + 1};
+    const enum cr_err err = cr_history_list_instead(h, &entry, failure);
+    if (err == CR_OK && h->ids) (void)!cr_history_put_piece(h, &entry); /* else a start checks it */
+    return err;
+}
+
 static enum cr_err merge_planned(struct cr_history *h, struct cr_merge *merge,
                                  struct cr_store_failure *failure)
 {

@@ -57,6 +57,7 @@ struct cr_index_search {
     struct cr_rows_cursor *cursor;
     struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
     struct cr_rows_cursor *scout;   /* ahead of a list, once that has met a deleted record */
+    uint32_t deleted;               /* records that the list has visited in vain */
     uint64_t floor, complete_from;
     struct cr_rows *rows; /* they stay open until the search ends */
 };
@@ -479,6 +480,8 @@ void cr_index_end(struct cr_index_search *search)
     cr_rows_cursor_close(search->cursor);
     cr_rows_cursor_close(search->records);
     cr_rows_cursor_close(search->scout);
+    if (search->deleted > 1)
+        cr_rows_note_waste(search->rows, search->deleted); /* one calls the scout */
     cr_thread_lock(&index->thread);
     index->searches--;
     cr_thread_wake(&index->thread);
@@ -575,6 +578,7 @@ enum cr_err cr_index_next_record(struct cr_index_search *search, const struct cr
     }
     if (err == CR_ERR_NOT_FOUND) *out = (struct cr_version){.commit = 0};
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    search->deleted += out->deleted;
     if (out->deleted && search->scout == NULL)
         err = cr_rows_cursor_open(search->rows, &search->scout);
     if (owner != NULL && !out->deleted) err = drop_if_given(search, key, newest, out);

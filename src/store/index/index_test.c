@@ -548,6 +548,30 @@ static void a_list_passes_over_deleted_records(void **state)
     cr_index_close(index);
 }
 
+/* Each record is deleted in the run after that of its value. Five runs are too few for a merge. */
+static void lists_pay_for_merges(void **state)
+{
+    const struct cr_index_options options = {.io = test_files, .memory_bytes = 1 << 20};
+    struct cr_index *index;
+    uint64_t commit = 0;
+    (void)state;
+    assert_int_equal(cr_index_open("index", &genesis, &options, 0, &index, &failure), CR_OK);
+    for (uint32_t first = 0; first < 2500; first += 500) {
+        for (uint32_t i = first; i < first + 500; i++) {
+            if (first > 0) write_number(index, ++commit, i - 500, CR_OP_DELETE);
+            if (first < 2000) write_number(index, ++commit, i, CR_OP_PUT);
+        }
+        assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
+    }
+    assert_int_equal(names_with("index", ".run").count, 5);
+    assert_in_range(count_records(index, NULL, commit, 0), 2000, 2001);
+    for (uint32_t tries = 0; count_records(index, NULL, commit, 0) > 10; tries++) {
+        assert_true(tries < 60000);
+        usleep(1000);
+    }
+    cr_index_close(index);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -562,6 +586,7 @@ int main(void)
         DISK_TEST(pruning_keeps_live_records),
         DISK_TEST(a_deletion_stays_while_it_hides_a_row),
         DISK_TEST(a_list_passes_over_deleted_records),
+        DISK_TEST(lists_pay_for_merges),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

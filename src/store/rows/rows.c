@@ -11,8 +11,9 @@
 
 enum {
     RUNS_MAX = 256,
-    MERGED = 8,          /* neighbouring runs that become one */
-    SAMPLED_BLOCKS = 16, /* of a run, to estimate how much of it is old */
+    MERGED = 8,           /* neighbouring runs that become one */
+    SAMPLED_BLOCKS = 16,  /* of a run, to estimate how much of it is old */
+    ROWS_FOR_A_STEP = 16, /* a merge of so many takes about as long as one step of a search */
     NAME_BYTES = 32,
 };
 #define MERGED_BYTES_MAX (UINT64_C(4) << 30)
@@ -50,7 +51,8 @@ struct cr_rows {
     uint32_t pieces_count, next;          /* next: number of the next run */
     uint64_t floor;                       /* 0: nothing is pruned */
     bool may_prune;                       /* floor or runs have changed since the last estimate */
-    struct cr_store_failure failure;      /* of the thread; err CR_OK: none */
+    uint64_t wasted_steps;           /* of searches, since the last merge that they have paid for */
+    struct cr_store_failure failure; /* of the thread; err CR_OK: none */
 };
 
 static void name_of(uint32_t from, uint32_t to, char name[NAME_BYTES])
@@ -512,6 +514,20 @@ static uint32_t find_merge(const struct cr_rows *rows)
     return rows->pieces_count > RUNS_MAX / 2 ? smallest : RUNS_MAX;
 }
 
+/* With the lock: how many of the newest runs can be merged in the time that searches have wasted. */
+static uint32_t count_paid_runs(const struct cr_rows *rows)
+{
+    uint64_t merged_rows = 0, bytes = 0;
+    uint32_t count = 0;
+    for (; count < cr_min(rows->pieces_count, MERGED); count++) {
+        const struct cr_run *run = rows->pieces[rows->pieces_count - 1 - count]->run;
+        merged_rows += cr_run_counts(run).rows;
+        bytes += cr_run_bytes(run);
+        if (merged_rows > rows->wasted_steps * ROWS_FOR_A_STEP || bytes > MERGED_BYTES_MAX) break;
+    }
+    return count;
+}
+
 /* With the lock. The merged file lies beside the old ones for a while, and the log needs space,
  * too. */
 static bool has_space(const struct cr_rows *rows, uint32_t first, uint32_t count)
@@ -602,6 +618,14 @@ static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *fai
     return 3 * old > all && has_space(rows, 0, count) ? merge_some(rows, 0, count, failure) : CR_OK;
 }
 
+static enum cr_err merge_newest(struct cr_rows *rows, uint32_t count,
+                                struct cr_store_failure *failure)
+{
+    const enum cr_err err = merge_some(rows, rows->pieces_count - count, count, failure);
+    rows->wasted_steps = 0;
+    return err;
+}
+
 static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
 {
     struct piece *piece = NULL;
@@ -626,10 +650,13 @@ static bool work_once(struct cr_rows *rows)
     enum cr_err err;
     if (rows->failure.err != CR_OK) return false;
     const uint32_t first = rows->merges_end ? RUNS_MAX : find_merge(rows);
+    const uint32_t paid = rows->merges_end ? 0 : count_paid_runs(rows);
     if (rows->frozen != NULL)
         err = write_some(rows, &failure);
     else if (first < RUNS_MAX && has_space(rows, first, MERGED))
         err = merge_some(rows, first, MERGED, &failure);
+    else if (paid > 1 && has_space(rows, rows->pieces_count - paid, paid))
+        err = merge_newest(rows, paid, &failure);
     else if (rows->floor > 0 && rows->may_prune && !rows->merges_end)
         err = prune_some(rows, &failure);
     else
@@ -686,6 +713,14 @@ void cr_rows_prune(struct cr_rows *rows, uint64_t floor)
         rows->may_prune = true;
         cr_thread_wake(&rows->thread);
     }
+    cr_thread_unlock(&rows->thread);
+}
+
+void cr_rows_note_waste(struct cr_rows *rows, uint32_t steps)
+{
+    cr_thread_lock(&rows->thread);
+    rows->wasted_steps += steps;
+    if (count_paid_runs(rows) > 1) cr_thread_wake(&rows->thread);
     cr_thread_unlock(&rows->thread);
 }
 

@@ -69,6 +69,9 @@ void cr_rows_write_soon(struct cr_rows *rows);
 void cr_rows_work(struct cr_rows *rows);
 /* False: the thread is still writing older rows, so new rows would pile up in memory. */
 bool cr_rows_has_room(struct cr_rows *rows);
+/* A search has visited rows that have ended in another run. The newest runs are merged when that
+ * costs no more than such steps have. From any thread; it does not wait. */
+void cr_rows_note_waste(struct cr_rows *rows, uint32_t steps);
 /* Ends a merge that is under way, and begins no other one: a flush is quick then. */
 void cr_rows_end_merges(struct cr_rows *rows);
 /* Reads all runs. CR_ERR_CORRUPT: one is damaged. */

@@ -67,8 +67,8 @@ static inline uint64_t cr_load_le(const uint8_t *bytes, size_t count)
     uint64_t value = 0;
     CR_ASSERT(count <= sizeof value);
 #if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-    if (count == sizeof value) { /* one instruction, where the compiler knows the count */
-        memcpy(&value, bytes, sizeof value);
+    if (__builtin_constant_p(count) || count == sizeof value) { /* one instruction, and no loop */
+        memcpy(&value, bytes, count);
         return value;
     }
 #endif

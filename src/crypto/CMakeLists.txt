@@ -3,9 +3,11 @@
 # Two libraries: `crypto` is pure (sizes, names, BLAKE3, SHA-256, the verifier of ML-DSA), and `crypto_ossl` keeps
 # keys, signs, and has OpenSSL's verifier beside ours.
 cr_layer(crypto
-    SOURCES hash.c sha256.c mldsa.c mldsa/params.c mldsa/reference.c mldsa/kernels.c mldsa/keccak_rc.c mldsa/scalar.c
+    SOURCES crc32c.c hash.c sha256.c
+        mldsa.c mldsa/params.c mldsa/reference.c mldsa/kernels.c mldsa/keccak_rc.c mldsa/scalar.c
         mldsa/neon.c mldsa/xof.c mldsa/prepare.c mldsa/verify.c mldsa/sign.c mldsa/known.c mldsa/known_cases.c
-    TESTS hash_test.c sha256_test.c mldsa_test.c mldsa/kernels_test.c mldsa/known_test.c mldsa/streams_test.c mldsa/bounds_test.c
+    TESTS crc32c_test.c hash_test.c sha256_test.c
+        mldsa_test.c mldsa/kernels_test.c mldsa/known_test.c mldsa/streams_test.c mldsa/bounds_test.c
     USES base LIBS cr_dep_blake3)
 cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c new_file.c openssl.c pinning.c verifier.c
     TESTS keys_test.c key_file_test.c new_file_test.c sigver_test.c oom_test.c

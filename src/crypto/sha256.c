@@ -22,10 +22,8 @@ static const uint32_t constants[ROUNDS] = {
     0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2,
 };
 
-static uint32_t rotate(uint32_t value, uint32_t bits)
-{
-    return value >> bits | value << (32 - bits);
-}
+static const uint32_t first_state[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a,
+                                        0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19};
 
 static void store_be(uint8_t *bytes, uint64_t value, size_t count)
 {
@@ -33,36 +31,45 @@ static void store_be(uint8_t *bytes, uint64_t value, size_t count)
         bytes[i] = (uint8_t)(value >> (8 * (count - 1 - i)));
 }
 
-static void expand(const uint8_t *block, uint32_t words[ROUNDS])
+static uint32_t load_word(const uint8_t *bytes)
 {
-    for (uint32_t i = 0; i < 16; i++, block += 4)
-        words[i] = (uint32_t)block[0] << 24 | (uint32_t)block[1] << 16 | (uint32_t)block[2] << 8 |
-                   block[3];
-    for (uint32_t i = 16; i < ROUNDS; i++) {
-        const uint32_t a = words[i - 15], b = words[i - 2];
-        words[i] = words[i - 16] + (rotate(a, 7) ^ rotate(a, 18) ^ a >> 3) + words[i - 7] +
-                   (rotate(b, 17) ^ rotate(b, 19) ^ b >> 10);
-    }
+    return (uint32_t)bytes[0] << 24 | (uint32_t)bytes[1] << 16 | (uint32_t)bytes[2] << 8 | bytes[3];
 }
+
+#define ROTATE(x, bits) ((x) >> (bits) | (x) << (32 - (bits)))
+
+/* The compression function for one block, or for vectors with a word of several blocks. Word i of
+ * the schedule takes the place of word i - 16. Unrolled, the variables change only their names. */
+#define COMPRESS(word, state, words)                                                        \
+    do {                                                                                    \
+        word a = (state)[0], b = (state)[1], c = (state)[2], d = (state)[3];                \
+        word e = (state)[4], f = (state)[5], g = (state)[6], h = (state)[7];                \
+        _Pragma("GCC unroll 16") for (uint32_t i = 0; i < ROUNDS; i++)                      \
+        {                                                                                   \
+            const word x = (words)[(i + 1) % 16], y = (words)[(i + 14) % 16];               \
+            if (i >= 16)                                                                    \
+                (words)[i % 16] += (ROTATE(x, 7) ^ ROTATE(x, 18) ^ x >> 3) +                \
+                                   (words)[(i + 9) % 16] +                                  \
+                                   (ROTATE(y, 17) ^ ROTATE(y, 19) ^ y >> 10);               \
+            const word t1 = h + constants[i] + (words)[i % 16] + (g ^ (e & (f ^ g))) +      \
+                            (ROTATE(e, 6) ^ ROTATE(e, 11) ^ ROTATE(e, 25));                 \
+            const word t2 =                                                                 \
+                (ROTATE(a, 2) ^ ROTATE(a, 13) ^ ROTATE(a, 22)) + (b ^ ((a ^ b) & (b ^ c))); \
+            h = g, g = f, f = e, e = d + t1;                                                \
+            d = c, c = b, b = a, a = t1 + t2;                                               \
+        }                                                                                   \
+        (state)[0] += a, (state)[1] += b, (state)[2] += c, (state)[3] += d;                 \
+        (state)[4] += e, (state)[5] += f, (state)[6] += g, (state)[7] += h;                 \
+    } while (0)
 
 typedef void kernel(uint32_t state[8], const uint8_t *block);
 
 static void compress_portable(uint32_t state[8], const uint8_t *block)
 {
-    uint32_t words[ROUNDS], v[8];
-    expand(block, words);
-    memcpy(v, state, sizeof v);
-    for (uint32_t i = 0; i < ROUNDS; i++) {
-        const uint32_t e = v[4], a = v[0];
-        const uint32_t t1 = v[7] + (rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25)) +
-                            ((e & v[5]) ^ (~e & v[6])) + constants[i] + words[i];
-        const uint32_t t2 = (rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22)) +
-                            ((a & v[1]) ^ (a & v[2]) ^ (v[1] & v[2]));
-        v[7] = v[6], v[6] = v[5], v[5] = e, v[4] = v[3] + t1;
-        v[3] = v[2], v[2] = v[1], v[1] = a, v[0] = t1 + t2;
-    }
-    for (uint32_t i = 0; i < 8; i++)
-        state[i] += v[i];
+    uint32_t words[16] __attribute__((uninitialized));
+    for (size_t i = 0; i < 16; i++)
+        words[i] = load_word(block + 4 * i);
+    COMPRESS(uint32_t, state, words);
 }
 
 #ifdef __x86_64__
@@ -114,8 +121,8 @@ static kernel *choose_kernel(void)
 
 static struct cr_hash hash_with(kernel *compress, const void *bytes, size_t count)
 {
-    uint32_t state[8] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a,
-                         0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19};
+    uint32_t state[8];
+    memcpy(state, first_state, sizeof state);
     const uint8_t *from = bytes;
     size_t left = count;
     for (; left >= BLOCK_BYTES; left -= BLOCK_BYTES, from += BLOCK_BYTES)
@@ -142,4 +149,72 @@ struct cr_hash cr_sha256(const void *bytes, size_t count)
 struct cr_hash cr_sha256_portable(const void *bytes, size_t count)
 {
     return hash_with(compress_portable, bytes, count);
+}
+
+/* ---- several inputs of two blocks, side by side ---- */
+
+enum { LANES = 8, LANES_MIN = 2 };
+typedef uint32_t lanes __attribute__((vector_size(4 * LANES)));
+
+__attribute__((always_inline)) static inline void hash_lanes(const uint8_t *inputs, size_t count,
+                                                             uint32_t used, struct cr_hash *out)
+{
+    uint8_t padded[2 * BLOCK_BYTES] = {0};
+    lanes state[8], words[2][16] = {0};
+    padded[count] = 0x80;
+    store_be(padded + sizeof padded - LENGTH_BYTES, (uint64_t)count * 8, LENGTH_BYTES);
+    for (uint32_t lane = 0; lane < used; lane++) {
+        memcpy(padded, inputs + lane * count, count);
+        for (size_t i = 0; i < 32; i++)
+            words[i / 16][i % 16][lane] = load_word(padded + 4 * i);
+    }
+    for (uint32_t i = 0; i < 8; i++)
+        state[i] = (lanes){0} + first_state[i];
+    for (uint32_t block = 0; block < 2; block++)
+        COMPRESS(lanes, state, words[block]);
+    for (uint32_t lane = 0; lane < used; lane++)
+        for (size_t i = 0; i < 8; i++)
+            store_be(out[lane].bytes + 4 * i, state[i][lane], 4);
+}
+
+#ifdef __x86_64__
+__attribute__((target("avx2"))) static void hash_lanes_avx2(const uint8_t *inputs, size_t count,
+                                                            uint32_t used, struct cr_hash *out)
+{
+    hash_lanes(inputs, count, used, out);
+}
+#endif
+
+static void hash_some(const uint8_t *inputs, size_t count, uint32_t used, struct cr_hash *out)
+{
+#ifdef __x86_64__
+    if (__builtin_cpu_supports("avx2")) {
+        hash_lanes_avx2(inputs, count, used, out);
+        return;
+    }
+#endif
+    hash_lanes(inputs, count, used, out);
+}
+
+void cr_sha256_many_portable(const uint8_t *inputs, size_t count, uint32_t inputs_count,
+                             struct cr_hash *out)
+{
+    CR_ASSERT(count >= BLOCK_BYTES - LENGTH_BYTES && count < 2 * BLOCK_BYTES - LENGTH_BYTES);
+    for (uint32_t at = 0; at < inputs_count; at += LANES) {
+        const uint32_t used = (uint32_t)cr_min(inputs_count - at, LANES);
+        if (used < LANES_MIN)
+            out[at] = cr_sha256_portable(inputs + at * count, count);
+        else
+            hash_some(inputs + at * count, count, used, out + at);
+    }
+}
+
+void cr_sha256_many(const uint8_t *inputs, size_t count, uint32_t inputs_count, struct cr_hash *out)
+{
+    if (choose_kernel() == compress_portable) {
+        cr_sha256_many_portable(inputs, count, inputs_count, out);
+        return;
+    }
+    for (uint32_t i = 0; i < inputs_count; i++)
+        out[i] = cr_sha256(inputs + i * count, count);
 }

@@ -43,11 +43,31 @@ static void every_length_is_padded(void **state)
                   "ba7b0fcea7d10c06b855b43d2b4dce1e3e842fff6be0acefb0faf4f2dd05bb47");
 }
 
+static void lanes_give_the_same_digests(void **state)
+{
+    (void)state;
+    enum { INPUTS = 19 };
+    uint8_t bytes[INPUTS * 119];
+    struct cr_hash many[INPUTS], portable[INPUTS];
+    for (uint32_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (uint8_t)(i * i / 7);
+    for (size_t count = 56; count <= 119; count++) {
+        const uint32_t inputs = 1 + (uint32_t)count % INPUTS;
+        cr_sha256_many(bytes, count, inputs, many);
+        cr_sha256_many_portable(bytes, count, inputs, portable);
+        for (uint32_t i = 0; i < inputs; i++) {
+            const struct cr_hash one = cr_sha256(bytes + i * count, count);
+            assert_true(cr_hash_equal(&one, &many[i]) && cr_hash_equal(&one, &portable[i]));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(known_answers),
         cmocka_unit_test(every_length_is_padded),
+        cmocka_unit_test(lanes_give_the_same_digests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

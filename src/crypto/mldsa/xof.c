@@ -14,7 +14,10 @@ struct lane {
 
 struct sponges {
     _Alignas(64) uint64_t words[WORDS * CR_MLDSA_LANES_MAX];
-    uint8_t block[CR_SHAKE128_RATE + CR_MLDSA_SLACK];
+    union { /* a checked memcpy of each word would be a call */
+        uint8_t block[CR_SHAKE128_RATE + CR_MLDSA_SLACK];
+        uint64_t block_words[CR_SHAKE128_RATE / 8];
+    };
     uint32_t count;
     void (*permute)(uint64_t *words);
     struct lane lanes[CR_MLDSA_LANES_MAX];
@@ -71,7 +74,7 @@ static void squeeze(struct sponges *s, uint32_t i)
     struct lane *lane = &s->lanes[i];
     if (!lane->squeezing) return;
     for (uint32_t word = 0; word < lane->job.rate / 8; word++)
-        memcpy(s->block + (size_t)8 * word, &s->words[word * s->count + i], 8);
+        s->block_words[word] = s->words[word * s->count + i];
     lane->is_open = lane->job.take(lane->job.context, s->block);
 }
 

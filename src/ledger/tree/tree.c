@@ -107,14 +107,13 @@ static void drop_group(struct cr_tree_branch *branch, struct cr_tree_inner *pare
     parent->children[child] = 0;
 }
 
-/* The child must be empty, or an unpublished group of this size. */
+/* The child must be empty. */
 static void set_group(struct cr_tree_branch *branch, struct cr_tree_inner *parent, uint32_t child,
                       const struct cr_tree_leaf *leaves, uint32_t count)
 {
-    if (parent->children[child] == 0 && count > 0)
-        parent->children[child] = cr_tree_take(branch, count);
-    if (count > 0)
-        memcpy(cr_tree_at(branch->tree, parent->children[child]), leaves, count * sizeof leaves[0]);
+    if (count == 0) return;
+    parent->children[child] = cr_tree_take(branch, count);
+    memcpy(cr_tree_at(branch->tree, parent->children[child]), leaves, count * sizeof leaves[0]);
 }
 
 /* Divides more entries than a group holds; returns the inner node above them. */
@@ -214,48 +213,61 @@ static bool merge_last(struct cr_tree_branch *branch, struct path *path)
     return true;
 }
 
+/* A group's entries, of which `removed` (0 or 1) go at `at`, and `added` comes there. */
+struct splice {
+    const struct cr_tree_leaf *old;
+    uint32_t count, at, removed;
+    const struct cr_tree_leaf *added; /* NULL: none */
+};
+
+static void write_splice(const struct splice *s, struct cr_tree_leaf *out)
+{
+    const uint32_t rest = s->at + s->removed;
+    memcpy(out, s->old, s->at * sizeof *out);
+    out += s->at;
+    if (s->added) memcpy(out++, s->added, sizeof *out);
+    memcpy(out, s->old + rest, (s->count - rest) * sizeof *out);
+}
+
 static void change_entry(struct cr_tree_branch *branch, const struct cr_tree_source *source,
                          struct cr_tree_change *change)
 {
-    struct cr_tree_leaf leaves[CR_TREE_GROUP_MAX + 1] __attribute__((uninitialized));
-    struct path path __attribute__((uninitialized)); /* both are filled as far as they are read */
+    struct path path __attribute__((uninitialized)); /* it is filled as far as it is read */
     follow(branch, &change->key, &path);
     struct cr_tree_inner *parent = path.nodes[path.count - 1];
     const uint32_t child = path.children[path.count - 1];
-    uint32_t count = cr_tree_count(parent->children[child]);
-    if (count > 0)
-        memcpy(leaves, cr_tree_at(branch->tree, parent->children[child]), count * sizeof leaves[0]);
+    const uint64_t old = parent->children[child], place = change->place;
+    struct cr_tree_leaf *leaves = cr_tree_at(branch->tree, old);
+    const struct cr_tree_leaf leaf = {.digest = change->digest,
+                                      .prefix = cr_tree_prefix(&change->key),
+                                      .place = place,
+                                      .fingerprint = change->fingerprint};
 
     bool found;
-    const uint32_t at = find_leaf(source, leaves, count, &change->key, change->exists, &found);
-    const uint64_t place = change->place;
-    change->place = found ? leaves[at].place : 0;
+    struct splice splice = {
+        .old = leaves, .count = cr_tree_count(old), .added = place ? &leaf : NULL};
+    splice.at = find_leaf(source, leaves, splice.count, &change->key, change->exists, &found);
+    splice.removed = found;
+    change->place = found ? leaves[splice.at].place : 0;
     if (place == 0 && !found) return;
-    if (place == 0) {
-        count--;
-        branch->entries--;
-        memmove(&leaves[at], &leaves[at + 1], (count - at) * sizeof leaves[0]);
-    } else {
-        if (!found) {
-            memmove(&leaves[at + 1], &leaves[at], (count - at) * sizeof leaves[0]);
-            count++;
-            branch->entries++;
-        }
-        leaves[at] = (struct cr_tree_leaf){.digest = change->digest,
-                                           .prefix = cr_tree_prefix(&change->key),
-                                           .place = place,
-                                           .fingerprint = change->fingerprint};
-    }
-
-    if (count != cr_tree_count(parent->children[child]) ||
-        cr_tree_age(parent->children[child]) != 0)
-        drop_group(branch, parent, child);
-    if (count > CR_TREE_GROUP_MAX) {
-        parent->children[child] =
-            divide(branch, source, leaves, count, path.count * CR_TREE_LEVELS);
+    if (place != 0 && found && cr_tree_age(old) == 0) {
+        memcpy(&leaves[splice.at], &leaf, sizeof leaf);
         return;
     }
-    set_group(branch, parent, child, leaves, count);
+
+    const uint32_t count = splice.count + (place != 0) - found;
+    uint64_t group = 0;
+    if (count > CR_TREE_GROUP_MAX) {
+        struct cr_tree_leaf all[CR_TREE_GROUP_MAX + 1] __attribute__((uninitialized));
+        write_splice(&splice, all);
+        group = divide(branch, source, all, count, path.count * CR_TREE_LEVELS);
+    } else if (count > 0) {
+        group = cr_tree_take(branch, count);
+        write_splice(&splice, cr_tree_at(branch->tree, group));
+    }
+    drop_group(branch, parent, child);
+    parent->children[child] = group;
+    branch->entries += (uint64_t)count - splice.count;
     if (place != 0) return;
     while (path.count > 1 && merge_last(branch, &path))
         ;
@@ -279,8 +291,8 @@ static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, 
             if (nodes[i] == 0 || (i > 0 && nodes[i] == nodes[i - 1])) continue;
             const bool is_inner = cr_tree_is_inner(nodes[i]);
             const size_t from = is_inner && !digests ? sizeof node->digests : 0;
-            cr_prefetch((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
-                        cr_tree_node_bytes(nodes[i]) - from);
+            cr_prefetch_far((const uint8_t *)cr_tree_at(tree, nodes[i]) + from,
+                            cr_tree_node_bytes(nodes[i]) - from);
             inner += is_inner;
         }
     }

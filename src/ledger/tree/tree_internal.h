@@ -70,12 +70,14 @@ struct cr_tree_retired {
 struct cr_tree_job {
     const struct cr_hash *pair;
     struct cr_hash *out;
-    uint32_t next; /* of the same depth */
+    uint32_t next;    /* of the same depth */
+    bool has_several; /* entries, as is known already */
 };
 
 struct cr_tree_hashing {
     uint32_t jobs_count;
-    uint32_t first[CR_TREE_DEPTH_MAX]; /* job + 1 of the subtrees of that depth; 0: none */
+    uint32_t first[CR_TREE_DEPTH_MAX];      /* job + 1 of the subtrees of that depth; 0: none */
+    uint32_t first_full[CR_TREE_DEPTH_MAX]; /* the same of inner nodes without an empty child */
     struct cr_tree_job jobs[CR_TREE_JOBS_MAX];
     struct cr_hash pairs[CR_TREE_JOBS_MAX][2]; /* for digests that no node keeps */
     uint32_t leaves_count;

@@ -42,7 +42,7 @@ static uint64_t pop(struct cr_tree *tree, struct cr_tree_free *chain, uint32_t u
     const uint64_t block = chain->first;
     struct free_list *list = cr_tree_at(tree, block);
     const uint64_t soon = list->count > AHEAD ? list->blocks[list->count - 1 - AHEAD] : list->next;
-    cr_prefetch(cr_tree_at(tree, soon), (size_t)units * CR_TREE_UNIT_BYTES);
+    cr_prefetch_far(cr_tree_at(tree, soon), (size_t)units * CR_TREE_UNIT_BYTES);
     if (list->count > 0) return list->blocks[--list->count];
     chain->first = list->next;
     chain->lists--;

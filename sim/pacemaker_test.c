@@ -184,7 +184,8 @@ static void first_transaction_wakes_an_idle_network(void **state)
         run_for(30 * MS);
         assert_int_equal(sim->clients.final_count, 1);
         run_for(4 * SECOND);
-        assert_in_range(stats_of(0)->round, rounds + 6, rounds + 14); /* and is idle again */
+        assert_in_range(stats_of(0)->round, rounds + 4,
+                        rounds + 6); /* and its pauses grow at once */
         cr_testing_end(sim);
     }
 }

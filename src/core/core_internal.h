@@ -53,7 +53,7 @@ struct cr_pacemaker {
     uint32_t grown_round;     /* the round in which it grew last */
     uint64_t committed_us;    /* when the last commit was made, or the core started */
     uint64_t behind_us;       /* since when our rounds are behind the commits; 0: they are not */
-    uint32_t idle_rounds;     /* own rounds since there was something to order, or a peer came */
+    uint32_t idle_rounds;     /* they decide how long the next pause is (pacemaker.c) */
     uint32_t announced_round; /* a member has said that it proposes this one */
     bool stalled;
     bool pausing;           /* the next round is put off because there is nothing to order */

@@ -261,6 +261,17 @@ static void count_prompt_rounds(struct cr_core *core)
     pacemaker->pausing = false;
 }
 
+/* A transaction that is committed needs no further round, so the pauses grow at once after it. Call
+ * it for each proposal. */
+static void count_idle_rounds(struct cr_core *core)
+{
+    uint32_t *rounds = &core->pacemaker.idle_rounds;
+    if (core->waiting > 0 || core->payload_pending > 0)
+        *rounds = IDLE_ROUNDS + 1;
+    else
+        *rounds = cr_core_is_idle(core) ? *rounds + 1 : 0;
+}
+
 static void propose(struct cr_core *core, uint32_t round)
 {
     struct cr_header *header = core->header;
@@ -290,7 +301,7 @@ static void propose(struct cr_core *core, uint32_t round)
         pacemaker->grown_round = round;
     }
     if (round > 1) cr_waits_forgive(core, round);
-    pacemaker->idle_rounds = cr_core_is_idle(core) ? pacemaker->idle_rounds + 1 : 0;
+    count_idle_rounds(core);
     /* The pause of the others goes on if our last vertex had to stay empty (duty 15). */
     const bool ends_pause =
         pacemaker->pausing || (pacemaker->prompt_rounds > 0 && core->payload_pending == 0);

@@ -39,8 +39,9 @@ static void hear_peer(struct cr_sim_node *node, uint32_t peer, uint64_t now_us)
     if (now_us < detector->heard_us + detector->heartbeat_us) return;
     if (in->cut || !cr_network_is_connected(sim, node->self, peer)) return;
     if (cr_twins_of(sim, peer, node->self)->paused || is_missed(node, peer)) return;
-    const uint32_t heartbeat_us = cr_peers_measured(
-        peers, peer, (uint64_t)in->delay_us + in->extra_us + out->delay_us + out->extra_us);
+    const uint32_t heartbeat_us =
+        cr_peers_measured(peers, node->self, peer,
+                          (uint64_t)in->delay_us + in->extra_us + out->delay_us + out->extra_us);
     if (peers->items[peer].suspected_us != 0) cr_peers_heard(peers, peer, now_us);
     for (uint64_t us = detector->heard_us + heartbeat_us; us <= now_us; us += heartbeat_us)
         cr_peers_heard(peers, peer, us);

@@ -82,7 +82,7 @@ static void update_connection(struct cr_net *net, uint32_t peer)
     net->known[peer] = connections[self][peer];
     if (net->known[peer] == 0) return;
     callbacks->on_peer(callbacks->context, peer, true, NULL);
-    (void)cr_peers_measured(net->config.records, peer, DELAY_US_MAX);
+    (void)cr_peers_measured(net->config.records, net->config.self, peer, DELAY_US_MAX);
 }
 
 /* ---- frames ---- */
@@ -206,6 +206,12 @@ void cr_net_close(struct cr_net *net)
     nets[net->config.self] = NULL;
     close(net->fd);
     free(net);
+}
+
+struct cr_net_block *cr_net_offered_block(const struct cr_net *net)
+{
+    (void)net;
+    return NULL;
 }
 
 int cr_net_fd(const struct cr_net *net)

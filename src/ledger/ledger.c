@@ -53,6 +53,9 @@ struct cr_ledger {
     struct cr_rule_cache cache;
     struct cr_movement_notes movements; /* that the host has not got yet */
     struct cr_hash expired[EXPIRIES_AT_ONCE];
+    uint32_t leaves_count; /* of the transparency log, which are hashed together */
+    uint8_t leaves[CR_TLOG_MANY][CR_TLOG_LEAF_BYTES];
+    struct cr_hash tips[CR_TLOG_MANY];
     struct cr_ledger_effects effects;
     struct cr_ops ops;
     bool is_open;                    /* a checkpoint is open */
@@ -511,6 +514,16 @@ static void count(struct cr_ledger *ledger, const struct cr_hash *id, enum cr_re
     ledger->head.txs_count++;
 }
 
+static void flush_leaves(struct cr_ledger *ledger)
+{
+    const struct cr_ledger_host *host = ledger->host;
+    const uint32_t count = ledger->leaves_count;
+    if (count == 0) return;
+    cr_tlog_add_many(&ledger->head.log, (const uint8_t *)ledger->leaves, count, ledger->tips);
+    ledger->leaves_count = 0;
+    if (host->on_leaves) host->on_leaves(host->context, ledger->head.log.size, ledger->tips, count);
+}
+
 static void add_to_log(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_result result)
 {
     const struct cr_tlog_leaf leaf = {.commit_index = ledger->commit->index,
@@ -519,9 +532,8 @@ static void add_to_log(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr
                                       .id = tx->id,
                                       .result = (uint8_t)result,
                                       .results = cr_hash_of(ledger->ops.results, tx->ops_count)};
-    uint8_t bytes[CR_TLOG_LEAF_BYTES];
-    cr_tlog_encode(&leaf, bytes);
-    cr_tlog_add(&ledger->head.log, bytes, sizeof bytes);
+    cr_tlog_encode(&leaf, ledger->leaves[ledger->leaves_count++]);
+    if (ledger->leaves_count == CR_TLOG_MANY) flush_leaves(ledger);
 }
 
 /* After the operations have run: publishes the result, and writes what they have changed. */
@@ -602,12 +614,16 @@ static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *par
 
 /* Malformed payloads are rejected long before execution. If one gets here anyway, every replica
  * handles it identically. */
-static void execute_payload(struct cr_ledger *ledger, const struct cr_ledger_payload *payload)
+static void execute_payload(struct cr_ledger *ledger, uint32_t place,
+                            const struct cr_ledger_payload *payload)
 {
+    const struct cr_ledger_host *host = ledger->host;
+    const struct cr_hash *ids = host->known_ids ? host->known_ids(host->context, place) : NULL;
     struct cr_payload rest =
         cr_payload_begin(payload->bytes, payload->bytes_count, payload->txs_count);
     uint32_t done = 0, parts;
-    while ((parts = cr_prepare(ledger->team, &rest, ledger->prepared)) > 0) {
+    while ((parts = cr_prepare(ledger->team, &rest, ids ? ids + done : NULL, ledger->prepared)) >
+           0) {
         for (uint32_t i = 0; i < parts; done += ledger->prepared[i++].count)
             execute_part(ledger, &ledger->prepared[i],
                          payload->verdicts ? payload->verdicts + done : NULL);
@@ -671,9 +687,10 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
             payload = commit->payloads[i];
         else if (!ledger->host->read_payload(ledger->host->context, i, &payload))
             break;
-        if (payload.txs_count > 0) execute_payload(ledger, &payload);
+        if (payload.txs_count > 0) execute_payload(ledger, i, &payload);
     }
 
+    flush_leaves(ledger);
     if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
         cr_rules_end_commit(&ledger->context);
     struct protocols protocols = {0};

@@ -240,6 +240,12 @@ struct cr_ledger_host {
      * the position UINT32_MAX, the end of an epoch has. It follows on_result. May be NULL. */
     void (*on_movements)(void *context, const struct cr_ledger_commit *commit, uint32_t position,
                          struct cr_movements movements);
+    /* The ids of the transactions in payload number `place`, if the host has computed them already;
+     * else NULL. May be NULL. */
+    const struct cr_hash *(*known_ids)(void *context, uint32_t place);
+    /* Protocol 2: the transparency log has got the leaves of the next `count` transactions whose
+     * operations ran, and has `size` now. `tips` as in cr_tlog_add_many. May be NULL. */
+    void (*on_leaves)(void *context, uint64_t size, const struct cr_hash *tips, uint32_t count);
 };
 
 struct cr_ledger; /* opaque, in the arena */

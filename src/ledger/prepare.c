@@ -24,7 +24,12 @@ static void prepare_part(void *parts, uint32_t number, uint32_t member)
     struct cr_prepared *part = (struct cr_prepared *)parts + number;
     uint32_t used = 0;
     (void)member;
-    cr_tx_decode_many(part->views, part->count, part->txs, part->good);
+    if (!part->ids) cr_tx_decode_many(part->views, part->count, part->txs, part->good);
+    for (uint32_t i = 0; part->ids && i < part->count; i++) {
+        const struct cr_hash_input *view = &part->views[i];
+        part->good[i] =
+            cr_tx_decode_known(view->bytes, view->count, &part->ids[i], &part->txs[i]) == CR_OK;
+    }
     for (uint32_t i = 0; i < part->count; i++) {
         const struct cr_tx *tx = &part->txs[i];
         if (!part->good[i]) continue;
@@ -49,11 +54,15 @@ static bool take_part(struct cr_payload *rest, struct cr_prepared *part)
     return part->count > 0;
 }
 
-uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, struct cr_prepared *parts)
+uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, const struct cr_hash *ids,
+                    struct cr_prepared *parts)
 {
     uint32_t count = 0;
-    while (count < (team ? CR_TEAM_PARTS_MAX : 1) && take_part(rest, &parts[count]))
+    while (count < (team ? CR_TEAM_PARTS_MAX : 1) && take_part(rest, &parts[count])) {
+        parts[count].ids = ids;
+        if (ids) ids += parts[count].count;
         count++;
+    }
     if (team && count >= SHARED_PARTS_MIN) {
         team->run(team, prepare_part, parts, count);
         return count;

@@ -18,6 +18,7 @@ struct cr_tx_keys {
 struct cr_prepared {
     uint32_t count;
     struct cr_hash_input views[CR_TX_MANY];
+    const struct cr_hash *ids; /* NULL: they have to be computed */
     struct cr_tx txs[CR_TX_MANY];
     bool good[CR_TX_MANY]; /* false: it does not decode */
     struct cr_tx_keys keys[CR_TX_MANY];
@@ -25,8 +26,9 @@ struct cr_prepared {
 };
 
 /* Prepares the next transactions of the payload, and returns the number of parts; 0: none was
- * left. Without a team (NULL) it fills one part, else up to CR_TEAM_PARTS_MAX. */
-uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, struct cr_prepared *parts);
+ * left. Without a team (NULL) it fills one part, else up to CR_TEAM_PARTS_MAX. `ids`: those of the rest, or NULL. */
+uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, const struct cr_hash *ids,
+                    struct cr_prepared *parts);
 
 /* From now on the ledger shares large payloads with this team; NULL: with none. It borrows `parts`.
  * The results are the same, and only the calling thread uses the host. */

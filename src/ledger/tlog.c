@@ -7,6 +7,7 @@
 #include "wire/cursor.h"
 
 enum { LEAF_BYTES_MAX = 128, TAG_LEAF = 0, TAG_NODE = 1 }; /* tags of RFC 6962, 2.1 */
+enum { NODE_BYTES = 1 + 2 * CR_HASH_BYTES };
 
 void cr_tlog_encode(const struct cr_tlog_leaf *leaf, uint8_t out[CR_TLOG_LEAF_BYTES])
 {
@@ -35,7 +36,7 @@ bool cr_tlog_decode(const uint8_t bytes[CR_TLOG_LEAF_BYTES], struct cr_tlog_leaf
 
 struct cr_hash cr_tlog_hash_node(const struct cr_hash *left, const struct cr_hash *right)
 {
-    uint8_t bytes[1 + 2 * CR_HASH_BYTES] = {TAG_NODE};
+    uint8_t bytes[NODE_BYTES] = {TAG_NODE};
     memcpy(bytes + 1, left->bytes, CR_HASH_BYTES);
     memcpy(bytes + 1 + CR_HASH_BYTES, right->bytes, CR_HASH_BYTES);
     return cr_sha256(bytes, sizeof bytes);
@@ -69,6 +70,54 @@ void cr_tlog_add(struct cr_tlog *log, const uint8_t *leaf, size_t count)
 {
     struct cr_hash completed[CR_TLOG_ROOTS_MAX] __attribute__((uninitialized));
     (void)cr_tlog_push(log, cr_tlog_hash_leaf(leaf, count), completed);
+}
+
+void cr_tlog_add_tip(struct cr_tlog *log, const struct cr_hash *tip)
+{
+    CR_ASSERT(log->size < UINT64_MAX);
+    const uint32_t before = cr_tlog_roots_count(log->size),
+                   after = cr_tlog_roots_count(++log->size);
+    for (uint32_t i = after; i < before; i++)
+        log->roots[i] = (struct cr_hash){{0}};
+    log->roots[after - 1] = *tip;
+}
+
+/* Joins all pairs of subtrees with `width` leaves each that end with one of the new leaves. The tip
+ * of such a leaf is the root of the right one so far. False: there are none. */
+static bool join_subtrees(const struct cr_tlog *log, uint64_t width, uint32_t count,
+                          struct cr_hash *tips)
+{
+    uint8_t inputs[CR_TLOG_MANY / 2][NODE_BYTES] __attribute__((uninitialized));
+    struct cr_hash nodes[CR_TLOG_MANY / 2] __attribute__((uninitialized));
+    const uint64_t first = 2 * width - 1 - log->size % (2 * width);
+    uint32_t pairs = 0;
+    for (uint64_t i = first; i < count; i += 2 * width, pairs++) {
+        const uint32_t old_root = cr_tlog_roots_count(log->size + i + 1 - width) - 1;
+        inputs[pairs][0] = TAG_NODE;
+        memcpy(inputs[pairs] + 1, i >= width ? &tips[i - width] : &log->roots[old_root],
+               CR_HASH_BYTES);
+        memcpy(inputs[pairs] + 1 + CR_HASH_BYTES, &tips[i], CR_HASH_BYTES);
+    }
+    cr_sha256_many(inputs[0], NODE_BYTES, pairs, nodes);
+    for (uint32_t i = 0; i < pairs; i++)
+        tips[first + 2 * width * i] = nodes[i];
+    return pairs > 0;
+}
+
+void cr_tlog_add_many(struct cr_tlog *log, const uint8_t *leaves, uint32_t count,
+                      struct cr_hash *tips)
+{
+    uint8_t inputs[CR_TLOG_MANY][1 + CR_TLOG_LEAF_BYTES] __attribute__((uninitialized));
+    CR_ASSERT(count > 0 && count <= CR_TLOG_MANY && log->size < INT64_MAX - CR_TLOG_MANY);
+    for (size_t i = 0; i < count; i++) {
+        inputs[i][0] = TAG_LEAF;
+        memcpy(inputs[i] + 1, leaves + i * CR_TLOG_LEAF_BYTES, CR_TLOG_LEAF_BYTES);
+    }
+    cr_sha256_many(inputs[0], sizeof inputs[0], count, tips);
+    for (uint64_t width = 1; join_subtrees(log, width, count, tips);)
+        width *= 2;
+    for (uint32_t i = 0; i < count; i++)
+        cr_tlog_add_tip(log, &tips[i]);
 }
 
 struct cr_hash cr_tlog_root(const struct cr_tlog *log)

@@ -43,6 +43,14 @@ uint32_t cr_tlog_push(struct cr_tlog *log, struct cr_hash leaf,
 void cr_tlog_add(struct cr_tlog *log, const uint8_t *leaf, size_t count);
 struct cr_hash cr_tlog_root(const struct cr_tlog *log);
 
+/* The *tip* of a leaf is the root of the largest complete subtree that ends with it. */
+enum { CR_TLOG_MANY = 128 };
+/* Adds 1 to CR_TLOG_MANY leaves of CR_TLOG_LEAF_BYTES, hashed side by side, and tells their tips. */
+void cr_tlog_add_many(struct cr_tlog *log, const uint8_t *leaves, uint32_t count,
+                      struct cr_hash *tips);
+/* Adds a leaf whose tip is known. That needs no hash. */
+void cr_tlog_add_tip(struct cr_tlog *log, const struct cr_hash *tip);
+
 /* ---- proofs ---- */
 
 /* An inclusion path: the siblings from a leaf up. */

@@ -105,12 +105,32 @@ static void a_path_proves_only_its_leaf_at_its_place(void **state)
     }
 }
 
+static void leaves_together_or_by_their_tips_give_the_same_log(void **state)
+{
+    (void)state;
+    static uint8_t leaves[CR_TLOG_MANY][CR_TLOG_LEAF_BYTES];
+    struct cr_tlog one = {0}, many = {0}, by_tips = {0};
+    struct cr_hash tips[CR_TLOG_MANY];
+    for (uint32_t count = 1; count <= CR_TLOG_MANY; count++) {
+        for (uint32_t i = 0; i < count; i++)
+            cr_store_le(leaves[i], one.size + i, 8);
+        cr_tlog_add_many(&many, (const uint8_t *)leaves, count, tips);
+        for (uint32_t i = 0; i < count; i++) {
+            cr_tlog_add(&one, leaves[i], CR_TLOG_LEAF_BYTES);
+            cr_tlog_add_tip(&by_tips, &tips[i]);
+            assert_memory_equal(&one, &by_tips, sizeof one);
+        }
+        assert_memory_equal(&one, &many, sizeof one);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(roots_are_those_of_rfc_6962),
         cmocka_unit_test(a_leaf_is_as_documented),
         cmocka_unit_test(a_path_proves_only_its_leaf_at_its_place),
+        cmocka_unit_test(leaves_together_or_by_their_tips_give_the_same_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

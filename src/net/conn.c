@@ -368,8 +368,8 @@ static void keep_heartbeat(struct cr_conn *conn, uint64_t now_us)
     ngtcp2_conn_get_conn_info(conn->quic, &info);
     if (info.pkt_recv != conn->heard_packets_in) cr_peers_heard(peers, conn->peer, now_us);
     conn->heard_packets_in = info.pkt_recv;
-    uint64_t heartbeat_us =
-        cr_peers_measured(peers, conn->peer, info.smoothed_rtt / NGTCP2_MICROSECONDS);
+    uint64_t heartbeat_us = cr_peers_measured(peers, conn->shared->config->self, conn->peer,
+                                              info.smoothed_rtt / NGTCP2_MICROSECONDS);
     if (peers->items[conn->peer].state == CR_PEER_SUSPECTED) heartbeat_us /= 2;
     ngtcp2_conn_set_keep_alive_timeout(conn->quic, ns(heartbeat_us));
 }

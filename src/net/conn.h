@@ -83,6 +83,7 @@ struct cr_conn_shared {
     struct cr_net_peer_stats *stats; /* by validator index */
     struct cr_net_class_stats classes[CR_NET_CLASSES];
     struct cr_udp udp;
+    struct cr_net_block *offered; /* cr_net_offered_block */
     struct cr_tls tls;
     void *context;
     void (*on_up)(void *context, struct cr_conn *conn); /* the peer's hello was accepted */

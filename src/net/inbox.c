@@ -5,19 +5,22 @@
 #include <string.h>
 
 enum { PREFIX = CR_NET_PREFIX_BYTES, KEEP_BYTES = 64 * 1024, FIRST_BYTES = 4096 };
+enum { PREFIX_AT = offsetof(struct cr_net_block, prefix), SHARED_BYTES_MIN = 16 * 1024 };
 
 void cr_inbox_deinit(struct cr_inbox *inbox)
 {
-    free(inbox->bytes);
+    if (inbox->block) cr_net_block_give(inbox->block);
     memset(inbox, 0, sizeof *inbox);
 }
 
 static enum cr_err reserve(struct cr_inbox *inbox, size_t bytes_max)
 {
     if (bytes_max <= inbox->bytes_max) return CR_OK;
-    uint8_t *bytes = realloc(inbox->bytes, bytes_max);
-    if (!bytes) return CR_ERR_UNAVAILABLE;
-    inbox->bytes = bytes;
+    struct cr_net_block *block = realloc(inbox->block, PREFIX_AT + bytes_max);
+    if (!block) return CR_ERR_UNAVAILABLE;
+    block->references = 1;
+    inbox->block = block;
+    inbox->bytes = (uint8_t *)block + PREFIX_AT;
     inbox->bytes_max = bytes_max;
     return CR_OK;
 }
@@ -29,7 +32,17 @@ static void drop_front(struct cr_inbox *inbox, size_t count)
     if (inbox->bytes_count > 0 && count > 0) {
         memmove(inbox->bytes, inbox->bytes + count, inbox->bytes_count);
     }
-    if (inbox->bytes_count == 0 && inbox->bytes_max > KEEP_BYTES) cr_inbox_deinit(inbox);
+    if (inbox->bytes_count > 0 || !inbox->block) return;
+    if (inbox->bytes_max > KEEP_BYTES || inbox->block->references > 1) cr_inbox_deinit(inbox);
+}
+
+struct cr_net_block *cr_inbox_block_of(struct cr_inbox *inbox, const uint8_t *frame, size_t count)
+{
+    if (count < SHARED_BYTES_MIN || inbox->bytes_max != PREFIX + count ||
+        frame != inbox->block->bytes)
+        return NULL;
+    inbox->block->bytes_count = (uint32_t)count;
+    return inbox->block;
 }
 
 /* Offers the whole frames at `data`; *used says how many bytes they had. */
@@ -55,6 +68,7 @@ static enum cr_err offer(struct cr_inbox *inbox, const uint8_t *data, size_t cou
 static enum cr_err append(struct cr_inbox *inbox, const uint8_t *data, size_t count)
 {
     const size_t wanted = inbox->bytes_count + count;
+    CR_ASSERT(!inbox->block || inbox->block->references == 1);
     if (wanted > inbox->bytes_max) {
         size_t bytes_max = inbox->bytes_max == 0 ? FIRST_BYTES : 2 * inbox->bytes_max;
         const enum cr_err err = reserve(inbox, bytes_max < wanted ? wanted : bytes_max);

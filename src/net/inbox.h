@@ -25,6 +25,7 @@ struct cr_inbox_sink {
 };
 
 struct cr_inbox {
+    struct cr_net_block *block; /* `bytes` begins at its prefix */
     uint8_t *bytes;
     size_t bytes_count, bytes_max;
     bool held;
@@ -39,6 +40,9 @@ void cr_inbox_deinit(struct cr_inbox *inbox);
 CR_MUST_CHECK enum cr_err cr_inbox_put(struct cr_inbox *inbox, const uint8_t *data, size_t count,
                                        size_t held_max, const struct cr_inbox_sink *sink,
                                        size_t *consumed);
+/* For the sink: the block that has this frame and no room for more; else NULL. If the sink takes a
+ * reference to it, and the frame, the inbox goes on in other memory. */
+struct cr_net_block *cr_inbox_block_of(struct cr_inbox *inbox, const uint8_t *frame, size_t count);
 /* Offers the held frames again. Same errors. */
 CR_MUST_CHECK enum cr_err cr_inbox_resume(struct cr_inbox *inbox, const struct cr_inbox_sink *sink,
                                           size_t *consumed);

@@ -125,12 +125,57 @@ static void limits_hold(void **state)
     cr_inbox_deinit(&inbox);
 }
 
+struct keeper {
+    struct cr_inbox inbox;
+    struct cr_net_block *blocks[3];
+    uint32_t count;
+};
+
+static enum cr_inbox_verdict keep(void *context, const uint8_t *bytes, size_t count)
+{
+    struct keeper *keeper = context;
+    struct cr_net_block *block = cr_inbox_block_of(&keeper->inbox, bytes, count);
+    assert_non_null(block);
+    block->references++;
+    keeper->blocks[keeper->count++] = block;
+    return CR_INBOX_TAKEN;
+}
+
+static void a_large_frame_can_stay_with_its_reader(void **state)
+{
+    (void)state;
+    enum { BYTES = 20000, FRAMED = CR_NET_PREFIX_BYTES + BYTES, PACKET = 1001 };
+    static uint8_t stream[3 * FRAMED];
+    struct keeper keeper = {.count = 0};
+    const struct cr_inbox_sink sink = {.context = &keeper, .take = keep};
+    size_t consumed = 0;
+    for (size_t i = 0; i < 3; i++) {
+        memset(stream + i * FRAMED, (int)i + 1, FRAMED);
+        cr_store_le(stream + i * FRAMED, BYTES, CR_NET_PREFIX_BYTES);
+    }
+    for (size_t at = 0; at < sizeof stream; at += PACKET) {
+        const size_t count = cr_min(PACKET, sizeof stream - at);
+        assert_int_equal(cr_inbox_put(&keeper.inbox, stream + at, count, 0, &sink, &consumed),
+                         CR_OK);
+    }
+    cr_inbox_deinit(&keeper.inbox);
+    assert_int_equal(keeper.count, 3);
+    for (size_t i = 0; i < keeper.count; i++) {
+        struct cr_net_block *block = keeper.blocks[i];
+        assert_true(block->references == 1 && block->bytes_count == BYTES);
+        assert_memory_equal(block->prefix, stream + i * FRAMED, CR_NET_PREFIX_BYTES);
+        assert_memory_equal(block->bytes, stream + i * FRAMED + CR_NET_PREFIX_BYTES, BYTES);
+        cr_net_block_give(block);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_cut_gives_the_same_frames),
         cmocka_unit_test(refused_frames_come_again),
         cmocka_unit_test(limits_hold),
+        cmocka_unit_test(a_large_frame_can_stay_with_its_reader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -576,6 +576,11 @@ enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr_net_class cla
     return err;
 }
 
+struct cr_net_block *cr_net_offered_block(const struct cr_net *net)
+{
+    return net->shared.offered;
+}
+
 void cr_net_resume(struct cr_net *net, uint32_t peer)
 {
     CR_ASSERT(peer < net->config.peers_count);

@@ -136,6 +136,9 @@ CR_MUST_CHECK enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr
                                       struct cr_net_block *block);
 /* Lets a peer whose frame was refused by on_frame go on. */
 void cr_net_resume(struct cr_net *net, uint32_t peer);
+/* During on_frame: the block that is just this frame, or NULL. If on_frame takes the frame, it may
+ * take a reference to the block, which saves a copy. */
+struct cr_net_block *cr_net_offered_block(const struct cr_net *net);
 
 /* Ends the connection with a peer that broke a rule of the layers above. The peer cannot reconnect
  * while its record marks it as cut off. May be called from within callbacks; on_peer follows in the

@@ -83,8 +83,12 @@ static enum cr_inbox_verdict take_frame(void *context, const uint8_t *bytes, siz
     if (conn->phase != CR_CONN_UP) {
         if (stream->class != CR_NET_CONSENSUS) return CR_INBOX_HELD;
         if (!take_hello(conn, bytes, count)) return CR_INBOX_FAULT;
-    } else if (!node->on_frame(node->context, conn->peer, stream->class, bytes, count)) {
-        return CR_INBOX_HELD;
+    } else {
+        conn->shared->offered = cr_inbox_block_of(&conn->inbox[stream->class], bytes, count);
+        const bool is_taken =
+            node->on_frame(node->context, conn->peer, stream->class, bytes, count);
+        conn->shared->offered = NULL;
+        if (!is_taken) return CR_INBOX_HELD;
     }
     struct cr_net_peer_stats *stats = &conn->shared->stats[conn->peer];
     stats->frames_in++;

@@ -180,7 +180,7 @@ static enum cr_submit may_submit(const struct cr_node *node)
 }
 
 /* Refuses what does not fit into the window (peer/inflow.h), before its signatures cost time.
- * Returns how many. */
+ * Returns how many. While the index is behind, each account has one small transaction at a time. */
 static uint32_t limit_inflow(struct cr_node *node, struct cr_submission *list, uint32_t count)
 {
     struct cr_degraded_mode *mode = &node->degraded;
@@ -188,13 +188,16 @@ static uint32_t limit_inflow(struct cr_node *node, struct cr_submission *list, u
     struct cr_mempool_stats mempool;
     uint32_t refused = 0;
     bool is_first = true; /* of the request, and of its account */
-    if (window_bytes == 0) return 0;
+    const bool awaits_index = cr_handover_awaits_index(node->handover, cr_now_us());
+    if (window_bytes == 0 && !awaits_index) return 0;
     cr_mempool_stats(node->mempool, &mempool);
     for (struct cr_submission *s = list; s < list + count; s++) {
         if (s->answer != CR_SUBMIT_RECEIVED) continue;
         is_first = is_first && !cr_mempool_has_account(node->mempool, &s->tx->account);
-        if (cr_inflow_admits(window_bytes, mempool.bytes, s->tx->bytes_count, is_first)) {
-            mempool.bytes += s->tx->bytes_count;
+        const uint32_t bytes = s->tx->bytes_count;
+        const bool waits = awaits_index && !(is_first && bytes <= CR_INFLOW_SMALL_BYTES);
+        if (!waits && cr_inflow_admits(window_bytes, mempool.bytes, bytes, is_first)) {
+            mempool.bytes += bytes;
         } else {
             s->answer = CR_SUBMIT_FULL;
             refused++;
@@ -210,7 +213,8 @@ static void count_refused(struct cr_node *node, uint32_t refused)
     const uint64_t window_bytes = atomic_load_explicit(&mode->window_bytes, memory_order_relaxed);
     struct cr_mempool_stats mempool;
     cr_mempool_stats(node->mempool, &mempool);
-    if (cr_inflow_is_crowded(window_bytes, mempool.bytes))
+    const bool awaits_index = cr_handover_awaits_index(node->handover, cr_now_us());
+    if (awaits_index || cr_inflow_is_crowded(window_bytes, mempool.bytes))
         atomic_fetch_add_explicit(&mode->refused_total, refused, memory_order_relaxed);
 }
 

@@ -23,11 +23,13 @@ static void verify_clients(struct cr_node *node, uint32_t handle)
     if (body->payload_count == 0) return;
     body->verdicts = calloc(body->payload_count, 1);
     if (!body->verdicts) return;
+    body->ids = malloc(body->payload_count * sizeof body->ids[0]);
     const struct cr_verify_clients clients = {.body = handle,
                                               .payload = body->block->bytes + body->payload_offset,
                                               .payload_bytes = body->payload_bytes,
                                               .payload_count = body->payload_count,
-                                              .verdicts = body->verdicts};
+                                              .verdicts = body->verdicts,
+                                              .ids = body->ids};
     cr_verify_clients(node->verify, &clients);
     cr_body_take(&node->bodies, handle);
     body->verifying = true;

@@ -81,6 +81,8 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .sequence = vertex->sequence,
                                       .own = vertex->own,
                                       .is_draft = vertex->is_draft,
+                                      .is_idle = body->payload_count == 0 && !vertex->is_draft &&
+                                                 !vertex->lost,
                                       .last = vertex->own && may_linger(node, body->ref.round),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
@@ -153,18 +155,33 @@ static bool is_verifying(void *context, const struct cr_hash *digest)
     return cr_verify_has(node->verify, digest);
 }
 
+/* A large vertex that came as a frame of its own stays where it is. NULL: out of memory. */
+static struct cr_net_block *block_of_vertex(const struct cr_node *node, const uint8_t *bytes,
+                                            size_t count)
+{
+    struct cr_net_block *block = cr_net_offered_block(node->net);
+    if (block && block->bytes[0] == CR_MESSAGE_VERTEX && cr_block_vertex(block) == bytes &&
+        cr_block_vertex_bytes(block) == count) {
+        block->references++;
+        return block;
+    }
+    block = cr_net_block_new(1 + count);
+    if (!block) return NULL;
+    block->bytes[0] = CR_MESSAGE_VERTEX;
+    memcpy(block->bytes + 1, bytes, count);
+    return block;
+}
+
 static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request)
 {
     struct cr_node *node = context;
     const uint8_t *bytes = node->decoded.bytes;
     const size_t count = node->decoded.count;
     struct cr_verify_job *job = node->decoded.job;
-    job->body = cr_body_new(&node->bodies, 1 + count);
+    job->body = cr_body_new_with(&node->bodies, block_of_vertex(node, bytes, count));
     if (job->body == CR_BODY_NONE) return false; /* out of memory */
     struct cr_body *body = cr_body_get(&node->bodies, job->body);
-    body->block->bytes[0] = CR_MESSAGE_VERTEX;
-    memcpy(body->block->bytes + 1, bytes, count);
-    /* `bytes` is valid only during this call, so the views must point into the copy. */
+    /* `bytes` is valid only during this call, so the views must point into the block. */
     job->vertex.signature = body->block->bytes + 1 + (job->vertex.signature - bytes);
     job->vertex.payload = body->block->bytes + 1 + (job->vertex.payload - bytes);
     cr_body_describe(body, &job->vertex);

@@ -28,6 +28,7 @@ enum {
     STATUS_PERIOD_US = 100 * 1000,
     IDLE_STATUS_PERIOD_US = 500 * 1000,
     LAST_DRAFT_US = 5 * 1000 * 1000,
+    HISTORY_STEP_BYTES = 512 * 1024,
     CHORES_US = 20 * 1000, /* longer than a transaction takes among near validators */
 };
 
@@ -97,6 +98,13 @@ static void on_waiting(struct cr_node *node)
     cr_host_on_waiting(node->host, cr_host_is_member(node->view) ? stats.waiting : 0);
 }
 
+/* Otherwise it would do the work of a second at once, with bytes that have left the caches. */
+static void wake_historian(const struct cr_node *node)
+{
+    if (cr_handover_backlog(node->handover, CR_HANDOVER_HISTORY) >= HISTORY_STEP_BYTES)
+        cr_historian_wake(node->historian);
+}
+
 static void run_commits(struct cr_node *node)
 {
     struct cr_store_failure failure = {0};
@@ -107,6 +115,7 @@ static void run_commits(struct cr_node *node)
         if (executed) cr_api_announce(node->api, CR_NEWS_EXECUTED);
         if (executed && was_busy) cr_node_watch_space(node); /* under load, the only chance */
         if (executed && node->index) node->index_is_behind = true;
+        if (executed) wake_historian(node);
         return;
     }
     node->exit_code = cr_node_refuse_store(&failure);

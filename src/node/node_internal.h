@@ -163,6 +163,7 @@ struct cr_node {
     int data_lock;                       /* holds the lock of the data folder */
     struct cr_log *log;
     struct cr_state_db *db;
+    struct cr_handover *handover;
     struct cr_history *history;
     struct cr_index *index; /* NULL: storage.index = none */
     struct cr_index_builder *index_builder;

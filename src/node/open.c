@@ -164,12 +164,20 @@ static void report_map_bytes(const struct cr_config *config)
               "key=storage.map_bytes text=\"the state has no maximum size; remove this key\"");
 }
 
+static void give_block(void *block)
+{
+    cr_net_block_give(block);
+}
+
 static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *failure)
 {
+    node->handover = cr_handover_new(node->config->storage_index, give_block);
+    if (!node->handover) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     const struct cr_history_options options = {.io = &cr_files_system,
                                                .piece_bytes = CR_PIECE_BYTES,
                                                .memory_bytes = 4 * 1024 * 1024,
-                                               .merge_commits = CR_MERGE_COMMITS};
+                                               .merge_commits = CR_MERGE_COMMITS,
+                                               .handover = node->handover};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/history", node->config->data);
     const enum cr_err err =
@@ -179,8 +187,8 @@ static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *f
 
 static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *failure)
 {
-    const struct cr_index_options options = {.io = &cr_files_system,
-                                             .memory_bytes = 64 * 1024 * 1024};
+    const struct cr_index_options options = {
+        .io = &cr_files_system, .memory_bytes = 32 * 1024 * 1024, .handover = node->handover};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/index", node->config->data);
     const bool syncs = node->phase == CR_PHASE_STATE_SYNC;
@@ -279,6 +287,7 @@ static int open_parts(struct cr_node *node)
                                               .bodies = &node->bodies,
                                               .keycache = node->keycache,
                                               .mempool = node->mempool,
+                                              .handover = node->handover,
                                               .newest_protocol =
                                                   cr_byz_play_older(cr_newest_protocol()),
                                               .wake_fd = node->wake_fd};
@@ -443,6 +452,7 @@ void cr_node_close(struct cr_node *node)
     cr_index_builder_stop(node->index_builder);
     cr_index_close(node->index);
     cr_history_close(node->history);
+    cr_handover_free(node->handover);
     cr_keycache_free(node->keycache);
     cr_mempool_free(node->mempool);
     cr_state_reader_close(node->reader);

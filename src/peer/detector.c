@@ -3,9 +3,9 @@
 
 enum {
     HEARTBEAT_US_MIN = 30 * 1000,
-    HEARTBEAT_US_PER_VALIDATOR = 3500, /* limits the packets of an idle node */
-    HEARTBEAT_US_MAX = 750 * 1000,     /* half of the silence that ends a connection */
-    PAUSE_US_MIN = 30 * 1000,          /* a stall of the peer, or a packet that is sent again */
+    HEARTBEAT_US_PER_PAIR = 460, /* of validators: all together send no more when there are more */
+    HEARTBEAT_US_MAX = 750 * 1000, /* half of the silence that ends a connection */
+    PAUSE_US_MIN = 30 * 1000,      /* a stall of the peer, or a packet that is sent again */
     DEVIATION_US_MIN = 5 * 1000,
     DEVIATIONS_PER_1000 = 5612,       /* the normal distribution has 10^-8 beyond this */
     SILENCE_US_MAX = 4 * 1000 * 1000, /* whatever a peer has taught the detector */
@@ -13,7 +13,8 @@ enum {
 
 uint32_t cr_detector_heartbeat_us(uint32_t rtt_us, uint32_t validators_count)
 {
-    const uint32_t us = cr_max32(rtt_us / 4, validators_count * HEARTBEAT_US_PER_VALIDATOR);
+    const uint32_t us =
+        cr_max32(rtt_us / 4, validators_count * validators_count * HEARTBEAT_US_PER_PAIR);
     return (uint32_t)cr_min(cr_max(us, HEARTBEAT_US_MIN), HEARTBEAT_US_MAX);
 }
 

@@ -20,7 +20,7 @@ struct cr_detector {
     uint32_t intervals_us[CR_DETECTOR_INTERVALS];
 };
 
-/* How often an idle connection carries a packet. */
+/* How often an idle connection carries a packet, if so many validators watch each other. */
 uint32_t cr_detector_heartbeat_us(uint32_t rtt_us, uint32_t validators_count);
 
 /* For a new connection. */

@@ -74,11 +74,19 @@ void cr_peers_heard(struct cr_peers *peers, uint32_t peer, uint64_t now_us)
     if (record->state == CR_PEER_ALIVE) cr_detector_heard(&record->detector, now_us);
 }
 
-uint32_t cr_peers_measured(struct cr_peers *peers, uint32_t peer, uint64_t rtt_us)
+/* However large the committee is, two nodes soon notice that a member is silent. */
+static bool are_neighbours(const struct cr_peers *peers, uint32_t a, uint32_t b)
 {
+    return a < peers->count && b < peers->count &&
+           ((a + 1) % peers->count == b || (b + 1) % peers->count == a);
+}
+
+uint32_t cr_peers_measured(struct cr_peers *peers, uint32_t self, uint32_t peer, uint64_t rtt_us)
+{
+    const uint32_t watchers = are_neighbours(peers, self, peer) ? 2 : peers->count;
     struct cr_detector *detector = &peers->items[peer].detector;
     detector->rtt_us = (uint32_t)cr_min(rtt_us, UINT32_MAX);
-    detector->heartbeat_us = cr_detector_heartbeat_us(detector->rtt_us, peers->count);
+    detector->heartbeat_us = cr_detector_heartbeat_us(detector->rtt_us, watchers);
     return detector->heartbeat_us;
 }
 

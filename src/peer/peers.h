@@ -71,7 +71,7 @@ void cr_peers_disconnected(struct cr_peers *peers, uint32_t peer, uint64_t now_u
 void cr_peers_heard(struct cr_peers *peers, uint32_t peer,
                     uint64_t now_us); /* an authentic packet */
 /* Returns how often the connection has to carry a packet. */
-uint32_t cr_peers_measured(struct cr_peers *peers, uint32_t peer, uint64_t rtt_us);
+uint32_t cr_peers_measured(struct cr_peers *peers, uint32_t self, uint32_t peer, uint64_t rtt_us);
 /* This node has not listened for so long, which is no fault of its peers. */
 void cr_peers_own_delay(struct cr_peers *peers, uint64_t late_us);
 /* The connection has ended, or none came up: decides when to dial again. `silent`: the peer does

@@ -156,6 +156,18 @@ static void answers_just_in_time_raise_only_the_timeout_of_their_sender(void **s
     assert_int_equal(cr_peers_median_timeout_us(&peers, CR_REQUEST_RANGE), 200 * MS);
 }
 
+static void a_large_committee_is_watched_closely_only_by_neighbours(void **state)
+{
+    (void)state;
+    peers = (struct cr_peers){.count = 8};
+    assert_int_equal(cr_peers_measured(&peers, 0, 4, 0), 30 * 1000);
+    peers.count = 32;
+    for (uint32_t peer = 1; peer < 32; peer++) {
+        const uint32_t ms = cr_peers_measured(&peers, 0, peer, 0) / 1000;
+        assert_int_equal(ms, peer == 1 || peer == 31 ? 30 : 471);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +179,7 @@ int main(void)
         cmocka_unit_test(pauses_have_a_bound),
         cmocka_unit_test(a_stable_connection_ends_the_back_off),
         cmocka_unit_test(no_dialling_while_cut_off),
+        cmocka_unit_test(a_large_committee_is_watched_closely_only_by_neighbours),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

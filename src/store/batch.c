@@ -12,23 +12,25 @@ static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'S', 'T', 'A'};
 void cr_batch_record_write(const struct cr_batch_record *record, uint8_t *out)
 {
     const uint32_t bytes = cr_batch_record_bytes(record->key_bytes, record->value_bytes);
-    struct cr_writer writer = cr_writer_of(out, bytes);
-    cr_write_le(&writer, (uint64_t)record->kind, 1);
-    cr_write_le(&writer, record->replaces, 1);
-    cr_write_le(&writer, record->key_bytes, 2);
-    cr_write_le(&writer, record->value_bytes, 4);
-    cr_write_bytes(&writer, record->key, record->key_bytes);
-    cr_write_bytes(&writer, record->value, record->value_bytes);
-    memset(out + writer.position, 0, bytes - writer.position);
+    cr_store_le(out + bytes - 8, 0, 8); /* the padding */
+    cr_store_le(out, (uint64_t)record->kind, 1);
+    cr_store_le(out + 1, record->replaces, 1);
+    cr_store_le(out + 2, record->key_bytes, 2);
+    cr_store_le(out + 4, record->value_bytes, 4);
+    out += CR_BATCH_RECORD_HEADER_BYTES;
+    if (record->key_bytes > 0) memcpy(out, record->key, record->key_bytes);
+    if (record->value_bytes > 0)
+        memcpy(out + record->key_bytes, record->value, record->value_bytes);
 }
 
 uint32_t cr_batch_record_read(const uint8_t *bytes, size_t count, struct cr_batch_record *out)
 {
-    struct cr_reader reader = cr_reader_of(bytes, count);
-    const uint64_t kind = cr_read_le(&reader, 1), replaces = cr_read_le(&reader, 1);
-    out->key_bytes = (uint32_t)cr_read_le(&reader, 2);
-    out->value_bytes = (uint32_t)cr_read_le(&reader, 4);
-    if (reader.bad || kind == 0 || kind >= CR_BATCH_KINDS || replaces > 1) return 0;
+    if (count < CR_BATCH_RECORD_HEADER_BYTES) return 0;
+    const uint64_t header = cr_load_le(bytes, CR_BATCH_RECORD_HEADER_BYTES);
+    const uint8_t kind = (uint8_t)header, replaces = (uint8_t)(header >> 8);
+    out->key_bytes = (uint16_t)(header >> 16);
+    out->value_bytes = (uint32_t)(header >> 32);
+    if (kind == 0 || kind >= CR_BATCH_KINDS || replaces > 1) return 0;
     if (out->value_bytes > CR_BATCH_RECORD_BYTES_MAX) return 0;
     const uint32_t all = cr_batch_record_bytes(out->key_bytes, out->value_bytes);
     if (all > count) return 0;

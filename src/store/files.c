@@ -275,6 +275,17 @@ bool cr_files_write(const struct cr_files *files, int file, const void *bytes, s
     return true;
 }
 
+bool cr_files_write_direct(const struct cr_files *files, int file, const void *bytes, size_t count,
+                           uint64_t offset)
+{
+    files->direct(files->context, file, true);
+    const bool done = cr_files_write(files, file, bytes, count, offset);
+    const int error = errno;
+    files->direct(files->context, file, false);
+    errno = error;
+    return done || (error == EINVAL && cr_files_write(files, file, bytes, count, offset));
+}
+
 ssize_t cr_files_read(const struct cr_files *files, int file, void *bytes, size_t count,
                       uint64_t offset)
 {

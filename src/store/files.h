@@ -93,6 +93,9 @@ bool cr_files_has(const struct cr_files *files, int folder, const char *name);
 /* Writes all of it: goes on after a short write and after EINTR. False: errno says why. */
 CR_MUST_CHECK bool cr_files_write(const struct cr_files *files, int file, const void *bytes,
                                   size_t count, uint64_t offset);
+/* The same past the page cache, if the file system allows it. See `direct` for the alignment. */
+CR_MUST_CHECK bool cr_files_write_direct(const struct cr_files *files, int file, const void *bytes,
+                                         size_t count, uint64_t offset);
 /* Reads up to `count` bytes, fewer only at the end of the file. -1: errno says why. */
 CR_MUST_CHECK ssize_t cr_files_read(const struct cr_files *files, int file, void *bytes,
                                     size_t count, uint64_t offset);

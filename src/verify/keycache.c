@@ -353,10 +353,12 @@ static bool begin_check(struct cr_keycache *c, struct cr_state_reader *reader,
  * signatures, then each id with the hashes of its pieces. */
 static void fingerprint(const struct cr_tx *txs, uint32_t count, struct cr_hash *out)
 {
-    struct cr_hash_input inputs[CR_TX_MANY * PIECES_MAX] = {0};
-    struct cr_hash pieces[CR_TX_MANY * PIECES_MAX];
-    uint8_t joined[CR_TX_MANY][JOINED_BYTES] = {0};
+    struct cr_hash_input inputs[CR_TX_MANY * PIECES_MAX] __attribute__((uninitialized));
+    struct cr_hash pieces[CR_TX_MANY * PIECES_MAX] __attribute__((uninitialized));
+    uint8_t joined[CR_TX_MANY][JOINED_BYTES] __attribute__((uninitialized));
     uint32_t pieces_count = 0, taken = 0;
+    inputs[0] = (struct cr_hash_input){0}; /* gcc does not see that no other one is read */
+    memset(joined, 0, count * sizeof joined[0]);
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t at = 0; at < txs[i].signature_bytes; at += PIECE_BYTES) {
             const uint32_t left = txs[i].signature_bytes - at;

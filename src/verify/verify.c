@@ -203,9 +203,9 @@ static uint32_t take_transactions(struct clients *clients, struct cr_hash_input 
  * reject such a transaction when they execute it. */
 static uint32_t verify_transactions(const struct cr_verify *v, struct cr_state_reader *reader,
                                     const struct cr_hash_input *views, uint32_t count,
-                                    uint8_t *verdicts)
+                                    uint8_t *verdicts, struct cr_hash *ids)
 {
-    struct cr_tx txs[CR_TX_MANY];
+    struct cr_tx txs[CR_TX_MANY] __attribute__((uninitialized)); /* `count` of them are decoded */
     bool good[CR_TX_MANY];
     enum cr_sig_verdict found[CR_TX_MANY];
     cr_tx_decode_many(views, count, txs, good);
@@ -214,6 +214,8 @@ static uint32_t verify_transactions(const struct cr_verify *v, struct cr_state_r
     const uint32_t forged = cr_keycache_verify(v->config.keycache, reader, txs, count, found);
     for (uint32_t i = 0; i < count; i++)
         verdicts[i] = (uint8_t)found[i];
+    for (uint32_t i = 0; ids && i < count; i++)
+        ids[i] = txs[i].id;
     return forged;
 }
 
@@ -234,7 +236,8 @@ static void run_clients(struct cr_task *task, struct cr_worker *worker)
     for (uint32_t at = 0; at < count; at += CR_TX_MANY) {
         const uint32_t some = count - at < CR_TX_MANY ? count - at : CR_TX_MANY;
         invalid += verify_transactions(v, scratch->reader, scratch->views + at, some,
-                                       own->job.verdicts + first + at);
+                                       own->job.verdicts + first + at,
+                                       own->job.ids ? own->job.ids + first + at : NULL);
     }
     cr_batch_record(&v->clients, delay_us, count, cr_now_ns() - start_ns);
     atomic_fetch_sub_explicit(&v->clients_waiting, count, memory_order_relaxed);

@@ -78,7 +78,8 @@ struct cr_verify_clients {
     const uint8_t *payload;
     uint32_t payload_bytes, payload_count; /* at least 1 */
     uint8_t *verdicts;
-    uint32_t invalid; /* out: invalid signatures. A correct validator has none in its vertices */
+    struct cr_hash *ids; /* they are filled in the same way; may be NULL */
+    uint32_t invalid;    /* out: invalid signatures. A correct validator has none in its vertices */
 };
 bool cr_verify_clients_room(const struct cr_verify *verify);
 void cr_verify_clients(struct cr_verify *verify, const struct cr_verify_clients *job);

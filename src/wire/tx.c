@@ -241,6 +241,13 @@ enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out)
     return CR_OK;
 }
 
+enum cr_err cr_tx_decode_known(const uint8_t *bytes, size_t count, const struct cr_hash *id,
+                               struct cr_tx *out)
+{
+    out->id = *id;
+    return read_tx(bytes, count, out);
+}
+
 enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count, struct cr_tx *out)
 {
     if (count > CR_TX_BYTES_MAX) return CR_ERR_TOO_BIG;
@@ -305,6 +312,9 @@ bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out)
     reader.position = *position;
     struct op_view op;
     enum cr_err err = read_op(&reader, &op);
+    /* Where the next ones begin if they are as long as this one. */
+    const size_t ahead = reader.position + 3 * (reader.position - *position);
+    if (ahead < tx->ops_bytes) cr_prefetch(tx->ops + ahead, cr_min(tx->ops_bytes - ahead, 48));
     CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
     fill_op(&op, out);
     if (op.type >= CR_OP_CHECK) {

@@ -128,7 +128,10 @@ struct cr_tx {
 /* Decodes one transaction that fills `bytes` exactly and checks the form of every operation. `out`
  * is written only on CR_OK. Computes the id; does not verify the signature. */
 CR_MUST_CHECK enum cr_err cr_tx_decode(const uint8_t *bytes, size_t count, struct cr_tx *out);
-/* The same for a signed part alone, as in a proposal. It has no signature. */
+/* The same for bytes whose id is known. `out` is undefined after an error. */
+CR_MUST_CHECK enum cr_err cr_tx_decode_known(const uint8_t *bytes, size_t count,
+                                             const struct cr_hash *id, struct cr_tx *out);
+/* cr_tx_decode for a signed part alone, as in a proposal. It has no signature. */
 CR_MUST_CHECK enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count,
                                                 struct cr_tx *out);
 /* The checks of cr_tx_decode, without the cost of computing the id. */

@@ -532,7 +532,7 @@ static void put_history(void)
                  &(struct cr_history_item){.commit = 1, .state_root = {{1}}, .txs_count = 2});
     cr_piece_add(piece, &(struct cr_history_item){.commit = 2, .effects = {{1}}});
     cr_store_le(bytes, (uint64_t)piece->block.out.position << 32, 8);
-    memcpy(bytes + 8, piece->buffer, piece->block.out.position);
+    memcpy(bytes + 8, piece->block.out.bytes, piece->block.out.position);
     put("history_fuzz", "answer", 8 + piece->block.out.position);
     CR_ASSERT(cr_piece_finish(piece, &failure) == CR_OK);
     cr_piece_writer_free(piece);

@@ -111,41 +111,82 @@ static const char *why_unavailable(struct cr_request *request, struct cr_node_st
                                         : "the node is starting or stopping";
 }
 
-static json_t *describe(struct cr_request *request, const struct cr_submitted *submitted)
+/* Takes over `value`. */
+static void write_member(FILE *out, const char *name, json_t *value)
+{
+    if (!value) return;
+    (void)fprintf(out, ",\"%s\":", name);
+    (void)json_dumpf(value, out, JSON_COMPACT | JSON_ENCODE_ANY);
+    json_decref(value);
+}
+
+static const char *result_of(const struct cr_submitted *submitted)
+{
+    if (submitted->answer == CR_SUBMIT_FULL) return "overloaded";
+    if (submitted->answer == CR_SUBMIT_UNAVAILABLE) return "unavailable";
+    if (submitted->answer == CR_SUBMIT_PRUNED) return "pruned";
+    return submitted->wait->done ? cr_result_label(submitted->wait->result) : NULL;
+}
+
+/* Writes the members of an object, without its braces. They are text at once, because a tree of
+ * JSON values took as long as the signature of the transaction. No text here is a client's. */
+static void describe(struct cr_request *request, const struct cr_submitted *submitted, FILE *out)
 {
     const struct cr_wait_entry *wait = submitted->wait;
-    if (submitted->malformed)
-        return json_pack("{s:s, s:s, s:s}", "state", "rejected", "result",
-                         cr_result_label(CR_RESULT_MALFORMED), "outcome", "definite");
-    json_t *json = json_pack("{s:o}", "id", cr_json_id(&wait->id));
-    json_object_set_new(json, "state", json_string(state_of(submitted)));
-    if (submitted->answer == CR_SUBMIT_FULL)
-        json_object_set_new(json, "result", json_string("overloaded"));
-    else if (submitted->answer == CR_SUBMIT_UNAVAILABLE)
-        json_object_set_new(json, "result", json_string("unavailable"));
-    else if (submitted->answer == CR_SUBMIT_PRUNED)
-        json_object_set_new(json, "result", json_string("pruned"));
-    else if (wait->done)
-        json_object_set_new(json, "result", json_string(cr_result_label(wait->result)));
-    if (submitted->answer == CR_SUBMIT_PRUNED) {
-        const uint64_t first = cr_request_floor(request) + 1;
-        json_object_set_new(json, "first_commit", json_integer((json_int_t)first));
+    char id[2 * CR_HASH_BYTES + 1];
+    if (submitted->malformed) {
+        (void)fprintf(out, "\"state\":\"rejected\",\"result\":\"%s\",\"outcome\":\"definite\"",
+                      cr_result_label(CR_RESULT_MALFORMED));
+        return;
     }
-    json_object_set_new(json, "outcome", json_string(outcome_of(submitted)));
+    cr_hex_encode(wait->id.bytes, CR_HASH_BYTES, id);
+    (void)fprintf(out, "\"id\":\"%s\",\"state\":\"%s\"", id, state_of(submitted));
+    const char *result = result_of(submitted);
+    if (result) (void)fprintf(out, ",\"result\":\"%s\"", result);
+    if (submitted->answer == CR_SUBMIT_PRUNED)
+        (void)fprintf(out, ",\"first_commit\":%" PRIu64, cr_request_floor(request) + 1);
+    (void)fprintf(out, ",\"outcome\":\"%s\"", outcome_of(submitted));
     if (wait->done && wait->commit_index > 0 && is_turned_away(submitted)) {
         /* All validators have seen it, and any of them can propose it again. */
-        json_object_set_new(json, "published", json_true());
+        (void)fputs(",\"published\":true", out);
     } else if (wait->done && wait->commit_index > 0) {
-        json_object_set_new(json, "commit_index", json_integer((json_int_t)wait->commit_index));
+        (void)fprintf(out, ",\"commit_index\":%" PRIu64, wait->commit_index);
         if (submitted->has_time)
-            json_object_set_new(json, "timestamp_ms",
-                                json_integer((json_int_t)submitted->timestamp_ms));
-        json_object_set_new(json, "position", json_integer((json_int_t)wait->position));
+            (void)fprintf(out, ",\"timestamp_ms\":%" PRId64, (int64_t)submitted->timestamp_ms);
+        (void)fprintf(out, ",\"position\":%" PRIu32, wait->position);
     }
     const bool may_have_failed = submitted->names_operations && wait->commit_index > 0;
     if (wait->done && (may_have_failed || wait->result == CR_RESULT_CHECK_FAILED))
-        json_object_set_new(json, "operations", cr_read_op_results(request, &wait->id));
-    return json;
+        write_member(out, "operations", cr_read_op_results(request, &wait->id));
+}
+
+static enum cr_served answer_results(struct cr_request *request)
+{
+    struct cr_node_status status;
+    char *text = NULL;
+    size_t count = 0;
+    bool all = true;
+    FILE *out = open_memstream(&text, &count);
+    if (!out) return CR_NOT_SERVED;
+    if (!request->single) (void)fputs("{\"results\":[", out);
+    for (uint32_t i = 0; i < request->waiter.entries_count; i++) {
+        const struct cr_submitted *submitted = &request->submitted[i];
+        (void)fputs(i == 0 ? "{" : ",{", out);
+        describe(request, submitted, out);
+        if (i == 0 && submitted->answer == CR_SUBMIT_UNAVAILABLE)
+            write_member(out, "detail", json_string(why_unavailable(request, &status)));
+        (void)fputc('}', out);
+        all = all && (submitted->wait->done || submitted->malformed);
+    }
+    (void)fputs(request->single ? "\n" : "]}\n", out);
+    const bool has_failed = ferror(out) != 0;
+    if (fclose(out) != 0 || cr_answer_is_spoiled() || has_failed) {
+        free(text);
+        return CR_NOT_SERVED;
+    }
+    const struct cr_answer answer = {
+        .status = all ? CR_HTTP_OK : CR_HTTP_ACCEPTED, .body = text, .body_count = count};
+    return cr_answer_with(request, &answer, "application/json");
 }
 
 static unsigned status_of_rejection(enum cr_result result)
@@ -167,9 +208,10 @@ static enum cr_served answer_single(struct cr_request *request)
         problem.label = "overloaded";
         problem.title = "Too many transactions wait";
         problem.retry_after = 1;
-        return cr_answer_problem(request, &problem,
-                                 "the node's or the account's share of waiting transactions is "
-                                 "full; send the same transaction again later");
+        return cr_answer_problem(
+            request, &problem,
+            "the node's or the account's share of waiting transactions is "
+            "full, or the index is behind; send the same transaction again later");
     }
     if (s->answer == CR_SUBMIT_UNAVAILABLE) {
         struct cr_node_status status;
@@ -187,8 +229,7 @@ static enum cr_served answer_single(struct cr_request *request)
         problem.title = "The transaction is rejected";
         return cr_answer_problem(request, &problem, "%s", cr_result_text(s->wait->result));
     }
-    return cr_answer_json(request, s->wait->done ? CR_HTTP_OK : CR_HTTP_ACCEPTED,
-                          describe(request, s));
+    return answer_results(request);
 }
 
 /* Neighbours in a batch mostly share their commit, so a few rows are read. If the state cannot be
@@ -215,20 +256,7 @@ static enum cr_served answer(struct cr_request *request)
 {
     cr_request_leave(request);
     find_times(request);
-    if (request->single) return answer_single(request);
-    json_t *list = json_array();
-    bool all = true;
-    for (uint32_t i = 0; list && i < request->waiter.entries_count; i++) {
-        json_array_append_new(list, describe(request, &request->submitted[i]));
-        all = all && (request->waiter.entries[i].done || request->submitted[i].malformed);
-    }
-    if (request->submitted[0].answer == CR_SUBMIT_UNAVAILABLE) {
-        struct cr_node_status status;
-        json_object_set_new(json_array_get(list, 0), "detail",
-                            json_string(why_unavailable(request, &status)));
-    }
-    return cr_answer_json(request, all ? CR_HTTP_OK : CR_HTTP_ACCEPTED,
-                          json_pack("{s:o}", "results", list));
+    return request->single ? answer_single(request) : answer_results(request);
 }
 
 void cr_request_leave(struct cr_request *request)

@@ -96,6 +96,7 @@ static void empty(struct cr_bodies *bodies, uint32_t body)
     struct cr_body *item = &bodies->items[body];
     drop_block(bodies, body);
     free(item->verdicts);
+    free(item->ids);
     *item = (struct cr_body){.older = bodies->free_first};
     bodies->free_first = body;
     bodies->count_used--;
@@ -112,14 +113,18 @@ void cr_bodies_deinit(struct cr_bodies *bodies)
 
 uint32_t cr_body_new(struct cr_bodies *bodies, size_t block_bytes)
 {
-    struct cr_net_block *block = cr_net_block_new(block_bytes);
+    return cr_body_new_with(bodies, cr_net_block_new(block_bytes));
+}
+
+uint32_t cr_body_new_with(struct cr_bodies *bodies, struct cr_net_block *block)
+{
     const uint32_t body = block ? take_free(bodies) : CR_BODY_NONE;
     if (body == CR_BODY_NONE) {
         if (block) cr_net_block_give(block);
         return CR_BODY_NONE;
     }
     bodies->items[body].block = block;
-    bodies->bytes_used += block_bytes;
+    bodies->bytes_used += block->bytes_count;
     return body;
 }
 
@@ -169,6 +174,7 @@ void cr_body_describe_own(struct cr_body *body, const struct cr_vertex *vertex)
 {
     const uint32_t count = vertex->header.payload_count;
     cr_body_describe(body, vertex);
+    body->is_own = true;
     body->verdicts = count > 0 ? malloc(count) : NULL;
     if (body->verdicts) memset(body->verdicts, CR_SIG_VALID, count);
 }
@@ -179,11 +185,18 @@ void cr_body_logged(struct cr_bodies *bodies, uint32_t body, const struct cr_log
     enter_cache(bodies, body);
 }
 
+static void drop_ids(struct cr_body *item)
+{
+    free(item->ids);
+    item->ids = NULL;
+}
+
 /* Without memory for the head, the whole block stays. */
 static void drop_payload(struct cr_bodies *bodies, struct cr_body *item)
 {
     struct cr_net_block *head = cr_net_block_copy(item->block->bytes, item->payload_offset);
     bodies->bytes_used -= item->block->bytes_count;
+    drop_ids(item);
     if (!head) return;
     cr_net_block_give(item->block);
     item->block = head;
@@ -207,7 +220,8 @@ void cr_body_verified(struct cr_bodies *bodies, uint32_t body)
 
 void cr_body_executed(struct cr_bodies *bodies, uint32_t body)
 {
-    const struct cr_body *item = cr_body_get(bodies, body);
+    struct cr_body *item = cr_body_get(bodies, body);
+    if (!item->verifying) drop_ids(item);
     if (item->cached && item->payload_bytes >= LARGE_PAYLOAD_BYTES &&
         item->position.sequence <= cr_log_durable(bodies->log))
         drop_block(bodies, body);

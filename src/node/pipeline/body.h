@@ -25,10 +25,12 @@ struct cr_body {
     uint32_t payload_offset; /* offset in the block */
     uint32_t payload_bytes;
     uint32_t payload_count;
-    uint8_t *verdicts; /* an enum cr_sig_verdict for each transaction; NULL: not verified */
-    bool verifying;    /* workers are writing the verdicts and reading the bytes */
-    bool cached;       /* the vertex is in the log, so its block can be evicted */
-    bool is_head;      /* cr_body_strip was called */
+    uint8_t *verdicts;   /* an enum cr_sig_verdict for each transaction; NULL: not verified */
+    struct cr_hash *ids; /* of the transactions, until they are executed; NULL: not known */
+    bool is_own;         /* this process has signed it */
+    bool verifying;      /* workers are writing the verdicts and reading the bytes */
+    bool cached;         /* the vertex is in the log, so its block can be evicted */
+    bool is_head;        /* cr_body_strip was called */
     struct cr_log_position position; /* sequence 0: not in the log yet */
 };
 
@@ -59,6 +61,8 @@ bool cr_bodies_have_room(struct cr_bodies *bodies, size_t block_bytes);
  * own vertex must always fit. For bytes of a peer, call cr_bodies_have_room first. CR_BODY_NONE:
  * the system is out of memory. */
 uint32_t cr_body_new(struct cr_bodies *bodies, size_t block_bytes);
+/* The same with a block, whose reference it takes in any case. NULL is allowed, and fails. */
+uint32_t cr_body_new_with(struct cr_bodies *bodies, struct cr_net_block *block);
 /* Makes a body for a vertex that is in the log. It needs no block. */
 uint32_t cr_body_new_logged(struct cr_bodies *bodies, const struct cr_vertex *vertex,
                             uint32_t vertex_bytes, const struct cr_log_position *position);

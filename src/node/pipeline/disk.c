@@ -13,7 +13,7 @@
 #include "os/wake.h"
 
 #define NEVER UINT64_MAX
-enum { LINGER_US = CR_DISK_LINGER_MS * 1000 };
+enum { LINGER_US = CR_DISK_LINGER_MS * 1000, IDLE_LINGER_US = CR_DISK_IDLE_LINGER_MS * 1000 };
 
 struct cr_disk {
     struct cr_log *log;
@@ -28,7 +28,8 @@ struct cr_disk {
     _Atomic bool failed; /* release: stored after `failure` is written */
     struct cr_store_failure failure;
     uint64_t sequence, sync_due_us; /* of what is written */
-    _Atomic uint64_t durable;       /* release after the sync, acquire by the main loop */
+    uint64_t idle_bytes;      /* that are not synced; a record that is not idle counts as many */
+    _Atomic uint64_t durable; /* release after the sync, acquire by the main loop */
     pthread_mutex_t stats_lock;
     struct cr_disk_stats stats;
     uint64_t put_off_bytes; /* since the last kick; of the main loop, like the next */
@@ -78,6 +79,7 @@ static bool append(struct cr_disk *d, uint32_t count)
         struct cr_disk_item *item = &d->in_items[(first + i) % CR_DISK_ITEMS_MAX];
         if (!append_one(d, item)) return false;
         d->sequence = cr_max(d->sequence, item->sequence);
+        d->idle_bytes += item->is_idle ? item->bytes_count : CR_DISK_PUT_OFF_BYTES;
         own = own || item->own;
         awaited = awaited || item->awaited;
     }
@@ -133,6 +135,7 @@ static void make_durable(struct cr_disk *d, bool guard_lingers)
 {
     const bool follows = d->owed.round == 0 || cr_guard_may_follow(d->guard, &d->owed);
     if (!sync_log(d)) return;
+    d->idle_bytes = 0;
     if (!follows && !write_guard(d)) return;
     atomic_store_explicit(&d->durable, d->sequence, memory_order_release);
     cr_wake(d->wake_fd);
@@ -154,7 +157,8 @@ static bool write_some(struct cr_disk *d, uint32_t count, bool stopping)
     const bool own = count > 0 && append(d, count);
     const uint64_t now_us = cr_now_us();
     if (has_failed(d)) return true;
-    if (count > 0) d->sync_due_us = cr_min(d->sync_due_us, now_us + LINGER_US);
+    const uint64_t linger_us = d->idle_bytes < CR_DISK_PUT_OFF_BYTES ? IDLE_LINGER_US : LINGER_US;
+    if (count > 0) d->sync_due_us = cr_min(d->sync_due_us, now_us + linger_us);
     if (d->sync_due_us == NEVER || !(own || stopping || now_us >= d->sync_due_us)) return count > 0;
     /* The record of the commit would wait for the guard of the last vertex. */
     make_durable(d, own && d->owed_is_last && !stopping);

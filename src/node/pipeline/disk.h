@@ -5,7 +5,7 @@
  * one fdatasync makes them durable at once, and then the guard is written and synced. The vertex
  * may be sent before that, unless the guard would then be more than one round behind. Vertices of
  * others, commit records and the guard of a `last` vertex are synced with the next own vertex, at
- * the latest CR_DISK_LINGER_MS after they were written.
+ * the latest CR_DISK_LINGER_MS after they were written. A few idle records wait longer.
  *
  * A failure is final: the thread writes nothing more and reports it to the main loop. */
 #ifndef CR_NODE_PIPELINE_DISK_H
@@ -18,6 +18,7 @@
 enum {
     CR_DISK_ITEMS_MAX = 16384, /* > twice what one step of the core can store */
     CR_DISK_LINGER_MS = 20,
+    CR_DISK_IDLE_LINGER_MS = 1000,
     CR_DISK_PUT_OFF_BYTES = 64 * 1024, /* writing more would delay the next own vertex */
 };
 
@@ -31,6 +32,7 @@ struct cr_disk_item {
     bool is_draft;     /* for the owner */
     bool last;         /* of an own vertex: probably no other one follows at once */
     bool lost;         /* first mark the guard as lost */
+    bool is_idle;      /* it has no transaction, and ends no epoch */
     bool awaited;      /* the main loop is woken as soon as it is written */
     struct cr_guard_record guard;
     struct cr_log_position position; /* out: its place in the log */

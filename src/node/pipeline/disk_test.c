@@ -406,6 +406,19 @@ static void a_vertex_waits_for_room(void **state)
     await(CR_DISK_ITEMS_MAX + 1);
 }
 
+/* The time has only a lower bound, so a slow machine passes. */
+static void an_idle_record_is_synced_later(void **state)
+{
+    (void)state;
+    struct cr_disk_item item = vertex_of(1, 1, 0);
+    const uint64_t begin_us = cr_now_us();
+    item.is_idle = true;
+    assert_true(cr_disk_put(disk, &item));
+    cr_disk_kick(disk);
+    await(1);
+    assert_true(cr_now_us() - begin_us >= UINT64_C(1000) * CR_DISK_IDLE_LINGER_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -423,6 +436,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failure, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failed_guard, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failed_last_sync_is_told, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_idle_record_is_synced_later, setup, teardown),
         cmocka_unit_test_setup_teardown(a_vertex_waits_for_room, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

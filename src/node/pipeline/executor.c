@@ -45,6 +45,8 @@ struct running {
     const struct cr_log_position *vertices; /* of a logged commit: the places of its vertices */
     struct cr_net_block *block;             /* block of the last payload */
     struct cr_vertex vertex;                /* scratch */
+    struct cr_log_position place;           /* of the vertex whose payload is running */
+    uint32_t first_position, next_position; /* of that payload, and of the next one */
     bool failed;                            /* a payload could not be read */
 };
 
@@ -140,6 +142,13 @@ static bool verify_digest(void *context, const struct cr_public_key *key, const 
     return cr_verify_digest(NULL, key, fips_context, digest, signature, bytes);
 }
 
+static void hand_over_tx(const struct cr_executor *e, const struct cr_ledger_tx_result *result)
+{
+    const struct cr_tx_place place = {.vertex = e->running.place,
+                                      .number = result->position - e->running.first_position};
+    cr_handover_add(e->config.handover, result, &place);
+}
+
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
 {
     struct cr_executor *e = context;
@@ -148,6 +157,7 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     if (e->run.meter) cr_meter_add_result(e->run.meter, result);
     if (result->result == CR_RESULT_DUPLICATE) return;
     e->txs_in_commit++;
+    if (result->authentic) hand_over_tx(e, result);
     if (is_definite(result))
         cr_state_db_put_tx(e->config.db, result);
     else if (!cr_mempool_has_copy(e->config.mempool, result->tx))
@@ -165,12 +175,28 @@ static void on_movements(void *context, const struct cr_ledger_commit *commit, u
     struct cr_executor *e = context;
     e->has_movements = true;
     cr_state_db_put_movements(e->config.db, commit, position, movements);
+    cr_handover_add_movements(e->config.handover, position, movements);
+}
+
+static void on_leaves(void *context, uint64_t size, const struct cr_hash *tips, uint32_t count)
+{
+    const struct cr_executor *e = context;
+    cr_handover_add_tips(e->config.handover, size, tips, count);
+}
+
+static const struct cr_hash *known_ids(void *context, uint32_t place)
+{
+    const struct cr_executor *e = context;
+    return e->running.bodies ? e->running.bodies[place].ids : NULL;
 }
 
 static bool read_body(struct cr_executor *e, const struct cr_body *body,
                       struct cr_ledger_payload *out)
 {
     if (body->payload_count == 0) return true;
+    e->running.place = body->position;
+    e->running.first_position = e->running.next_position;
+    e->running.next_position += body->payload_count;
     const struct cr_net_block *block = body->block;
     if (!block) block = e->running.block = cr_body_read_log(e->config.log, body);
     if (!block) return false;
@@ -283,6 +309,8 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .verify_vertex = verify_vertex,
                                       .on_result = on_result,
                                       .on_movements = on_movements,
+                                      .on_leaves = on_leaves,
+                                      .known_ids = known_ids,
                                       .newest_protocol = config->newest_protocol,
                                       .read_payload = read_payload,
                                       .verify_digest = verify_digest,
@@ -393,12 +421,14 @@ bool cr_executor_put(struct cr_executor *e, const struct cr_effect *effect,
         forget(e, p);
         return false;
     }
+    const bool awaited = is_awaited(e, p);
     const struct cr_disk_item item = {.kind = CR_LOG_COMMIT,
                                       .tag = tag,
                                       .bytes = p->record,
                                       .bytes_count =
                                           cr_commit_record_bytes(record, &effect->commit.record),
-                                      .awaited = is_awaited(e, p)};
+                                      .is_idle = !awaited,
+                                      .awaited = awaited};
     CR_ASSERT(cr_disk_put(disk, &item));
     e->end++;
     if (item.awaited) e->due = e->end;
@@ -457,6 +487,7 @@ static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit
     e->running.bodies = bodies;
     e->running.vertices = vertices;
     e->running.failed = false;
+    e->running.next_position = 0;
     e->txs_in_commit = 0;
     e->has_movements = false;
     const uint64_t start_us = cr_now_us();
@@ -478,6 +509,32 @@ static bool is_checkpoint_due(const struct cr_executor *e, uint64_t index, bool 
                                 cr_state_db_unhashed(e->config.db), blocks);
 }
 
+/* False: there is no room, or a payload is not in memory any more. */
+static bool begin_handover(const struct cr_executor *e, const struct pending *p)
+{
+    const struct cr_handed_commit commit = {.index = p->commit.index,
+                                            .epoch = cr_ledger_head(e->ledger)->epoch.number,
+                                            .timestamp_ms = p->commit.timestamp_ms,
+                                            .closing = p->commit.closing};
+    uint64_t txs_count = 0;
+    for (const struct cr_body *body = p->lent; body < p->lent + p->bodies_count; body++) {
+        if (body->payload_count > 0 && !body->block) return false;
+        txs_count += body->payload_count;
+    }
+    return cr_handover_begin(e->config.handover, &commit, p->bodies_count, txs_count);
+}
+
+/* The handover takes the references to the blocks that were lent. */
+static void end_handover(const struct cr_executor *e, struct pending *p)
+{
+    for (struct cr_body *body = p->lent; body < p->lent + p->bodies_count; body++) {
+        if (body->payload_count == 0) continue;
+        cr_handover_hold(e->config.handover, body->block, body->block->bytes_count, body->is_own);
+        body->block = NULL;
+    }
+    cr_handover_end(e->config.handover, cr_now_us());
+}
+
 static bool execute_pending(struct cr_executor *e, struct pending *p)
 {
     for (uint32_t i = 0; i < p->bodies_count; i++) {
@@ -488,7 +545,10 @@ static bool execute_pending(struct cr_executor *e, struct pending *p)
     p->commit.later = true;
     /* A closing commit may be the last one of protocol 1, which the ledger hashes at once. */
     p->commit.no_checkpoint = !is_checkpoint_due(e, p->commit.index, p->commit.closing);
-    if (!execute(e, &p->commit, p->lent, NULL)) return false;
+    const bool hands_over = begin_handover(e, p);
+    const bool is_done = execute(e, &p->commit, p->lent, NULL);
+    if (hands_over) end_handover(e, p);
+    if (!is_done) return false;
     put_rows(e, &p->commit, p->leader_round, p->gc_round, &p->position);
     return true;
 }
@@ -630,6 +690,7 @@ static enum cr_err end_run(struct cr_executor *e, bool *executed, struct cr_stor
     if (run->is_in_background && e->meter) cr_meter_take_results(e->meter, &e->tally);
     run->is_in_background = false;
     return_bodies(e);
+    cr_handover_trim(e->config.handover, cr_now_us());
     if (run->err != CR_OK) {
         *failure = run->failure;
         return run->err;

@@ -19,6 +19,7 @@
 #include "node/pipeline/body.h"
 #include "node/pipeline/disk.h"
 #include "node/pipeline/mempool.h"
+#include "store/history/handover.h"
 #include "verify/keycache.h"
 #include "wire/commit_record.h"
 
@@ -33,8 +34,9 @@ struct cr_executor_config {
     struct cr_bodies *bodies;
     struct cr_keycache *keycache;
     struct cr_mempool *mempool;
-    uint32_t newest_protocol; /* the newest protocol number that this program knows */
-    int wake_fd;              /* is woken when a checkpoint or a run is done */
+    struct cr_handover *handover; /* gets the commits of the core */
+    uint32_t newest_protocol;     /* the newest protocol number that this program knows */
+    int wake_fd;                  /* is woken when a checkpoint or a run is done */
 };
 
 /* Starts from the genesis if `empty`, else from `head`. NULL: *failure says why: out of memory, the

@@ -20,6 +20,11 @@ static struct cr_disk *disk;
 static struct cr_store_failure failure;
 static uint32_t commits;
 
+static void give_block(void *block)
+{
+    cr_net_block_give(block);
+}
+
 static int begin(void **state)
 {
     struct cr_guard_record record;
@@ -37,6 +42,7 @@ static int begin(void **state)
     config = (struct cr_executor_config){
         .genesis = &world->genesis,
         .bodies = &bodies,
+        .handover = cr_handover_new(true, give_block),
         .newest_protocol = CR_PROTOCOL_2,
         .mempool = cr_mempool_new(&(struct cr_mempool_limits){
             .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20}),
@@ -58,6 +64,7 @@ static int end(void **state)
     (void)state;
     assert_true(cr_disk_stop(disk, &failure));
     cr_executor_free(executor);
+    cr_handover_free(config.handover);
     cr_bodies_deinit(&bodies);
     cr_mempool_free(config.mempool);
     cr_state_db_close(config.db);

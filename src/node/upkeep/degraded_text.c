@@ -91,7 +91,9 @@ void cr_degraded_describe(const struct cr_node *node, const struct cr_core_stats
     case CR_CAUSE_CATCHING_UP: SAY("catching up with the other validators"); return;
     case CR_CAUSE_LAGGING: SAY(CR_LAGGING_TEXT); return;
     case CR_CAUSE_OVERLOADED:
-        SAY("clients send more than becomes final; it refuses the rest");
+        SAY("clients send more than %s; it refuses the rest",
+            cr_handover_awaits_index(node->handover, node->now_us) ? "its index can take"
+                                                                   : "becomes final");
         return;
     case CR_CAUSE_SLOW_FINALITY:
         SAY("a transaction has waited for %.1f s", (double)mode->finality_us / SECOND_US);

@@ -25,10 +25,10 @@ struct cr_historian {
     uint64_t write_us, check_us, merge_us; /* after a failure: when to try again */
     uint64_t report_us;                    /* when the next failure may be reported */
     uint64_t measure_us, measure_pause_us;
-    struct cr_thread thread; /* its lock protects the next three members */
+    struct cr_thread thread; /* its lock protects the next four members */
     struct cr_history_growth growth;
     struct orders orders;
-    bool is_stalled;
+    bool is_woken, is_stalled;
     struct cr_pruner pruner;
 };
 
@@ -103,11 +103,11 @@ static void *work(void *context)
     cr_thread_lock(&h->thread);
     while (!h->thread.stopping) {
         const struct orders orders = h->orders;
-        if (!is_busy && !orders.is_new) {
+        if (!is_busy && !orders.is_new && !h->is_woken) {
             cr_thread_wait(&h->thread);
             continue;
         }
-        h->orders.is_new = false;
+        h->orders.is_new = h->is_woken = false;
         cr_thread_unlock(&h->thread);
         is_busy = work_once(h, &orders);
         const uint64_t retry_us = cr_max(h->write_us, h->check_us);
@@ -153,6 +153,14 @@ void cr_historian_tick(struct cr_historian *h, const struct cr_retention *retent
 {
     cr_thread_lock(&h->thread);
     h->orders = (struct orders){true, is_space_short, *retention};
+    cr_thread_wake(&h->thread);
+    cr_thread_unlock(&h->thread);
+}
+
+void cr_historian_wake(struct cr_historian *h)
+{
+    cr_thread_lock(&h->thread);
+    h->is_woken = true;
     cr_thread_wake(&h->thread);
     cr_thread_unlock(&h->thread);
 }

@@ -17,6 +17,8 @@ void cr_historian_stop(struct cr_historian *historian); /* NULL is allowed */
 /* Once a second. While space is short, it writes only the pieces that pruning waits for. */
 void cr_historian_tick(struct cr_historian *historian, const struct cr_retention *retention,
                        bool is_space_short);
+/* Commits wait for it. Only after the first tick. */
+void cr_historian_wake(struct cr_historian *historian);
 /* Whether pruning is stalled, or the history cannot be written. Any thread. */
 bool cr_historian_is_stalled(struct cr_historian *historian);
 /* Of the last week. Any thread. */

@@ -49,8 +49,12 @@ void cr_history_item_leaf(const struct cr_history_item *item, uint8_t out[CR_TLO
 static void add_tx(struct cr_summaries *chain, const struct cr_history_item *item)
 {
     uint8_t bytes[CR_TLOG_LEAF_BYTES];
-    cr_history_item_leaf(item, bytes);
-    cr_tlog_add(&chain->log, bytes, sizeof bytes);
+    if (item->tip.size == chain->log.size + 1 && !chain->is_broken) {
+        cr_tlog_add_tip(&chain->log, &item->tip.root);
+    } else {
+        cr_history_item_leaf(item, bytes);
+        cr_tlog_add(&chain->log, bytes, sizeof bytes);
+    }
     struct cr_writer result = cr_writer_of(bytes, sizeof bytes); /* docs/spec/execution.md */
     cr_write_le(&result, 1, 1);
     cr_write_hash(&result, &item->tx.id);

@@ -14,6 +14,12 @@ enum {
     CR_POSITION_MAX = (1 << 28) - 1, /* of a transaction in its commit */
 };
 
+/* The size of the transparency log after a leaf, and its tip (ledger/tlog.h). Zeros: not known. */
+struct cr_log_tip {
+    uint64_t size;
+    struct cr_hash root;
+};
+
 /* A transaction whose operations ran, or the end of a commit. */
 struct cr_history_item {
     uint64_t commit, timestamp_ms;
@@ -23,7 +29,8 @@ struct cr_history_item {
     struct cr_tx tx; /* a proposal has no signature */
     uint32_t position;
     enum cr_result result;
-    const uint8_t *ops; /* their results */
+    const uint8_t *ops;    /* their results */
+    struct cr_log_tip tip; /* only from the executor; it is not stored */
 
     struct cr_hash digest;
     struct cr_hash state_root; /* zero in protocol 1 */

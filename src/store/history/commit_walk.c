@@ -115,20 +115,53 @@ enum cr_err cr_commit_walk_record(struct cr_commit_walk *walk, const struct cr_c
     return CR_OK;
 }
 
+static enum cr_err walk_commit(struct cr_commit_walk *walk, const struct cr_commit_row *row,
+                               struct cr_commit_view *view)
+{
+    walk->commit = row->index;
+    walk->position = 0;
+    walk->digest = row->digest;
+    walk->has_movements = row->has_movements;
+    enum cr_err err = cr_commit_walk_record(walk, row, view);
+    for (uint32_t i = 0; err == CR_OK && row->txs_count > 0 && i < view->head.vertices_count; i++) {
+        const struct cr_ref vertex = cr_commit_view_vertex(view, i);
+        err = walk_vertex(walk, &vertex.digest);
+    }
+    return err;
+}
+
 enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit)
 {
     struct cr_commit_row row;
     struct cr_commit_view view;
-    walk->commit = commit;
-    walk->position = 0;
     if (!cr_state_reader_commit(walk->reader, commit, &row)) return CR_ERR_CORRUPT;
-    if (row.txs_count == 0) return CR_OK;
-    walk->digest = row.digest;
-    walk->has_movements = row.has_movements;
-    enum cr_err err = cr_commit_walk_record(walk, &row, &view);
-    for (uint32_t i = 0; err == CR_OK && i < view.head.vertices_count; i++) {
-        const struct cr_ref vertex = cr_commit_view_vertex(&view, i);
-        err = walk_vertex(walk, &vertex.digest);
-    }
-    return err;
+    return row.txs_count == 0 ? CR_OK : walk_commit(walk, &row, &view);
+}
+
+static enum cr_err visit_item(struct cr_commit_walk *walk, const struct cr_tx *tx,
+                              const struct cr_tx_place *place)
+{
+    const struct cr_handover_visit *visit = walk->context;
+    struct cr_history_item item;
+    const enum cr_err err = cr_commit_walk_item(walk, tx, visit->commit.timestamp_ms, &item);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    return visit->each(visit->context, &item, place);
+}
+
+enum cr_err cr_commit_walk_items(struct cr_commit_walk *walk, struct cr_handover *handover,
+                                 struct cr_handover_visit *visit)
+{
+    struct cr_commit_row row;
+    struct cr_commit_view view;
+    if (cr_handover_read(handover, visit)) return visit->err;
+    if (!cr_state_reader_commit(walk->reader, visit->commit.index, &row)) return CR_ERR_CORRUPT;
+    if (row.txs_count == 0 && visit->reader == CR_HANDOVER_INDEX) return CR_OK;
+    visit->commit.timestamp_ms = row.timestamp_ms;
+    walk->visit = visit_item;
+    walk->context = visit;
+    const enum cr_err err = walk_commit(walk, &row, &view);
+    if (err != CR_OK) return err;
+    visit->commit.epoch = view.head.epoch;
+    visit->commit.closing = view.head.closing;
+    return CR_OK;
 }

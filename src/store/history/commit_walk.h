@@ -6,15 +6,8 @@
 #define CR_STORE_HISTORY_COMMIT_WALK_H
 
 #include "ledger/governance/approvals.h"
-#include "store/history/block.h"
+#include "store/history/handover.h"
 #include "store/state/state.h"
-
-/* Where a transaction lies: in the log, or in the state if it is a proposal. */
-struct cr_tx_place {
-    struct cr_log_position vertex;
-    uint32_t number;         /* in the payload, from 0 */
-    struct cr_hash proposal; /* its id; zero: it is not one */
-};
 
 /* Has megabytes of buffers. The caller sets the first four members. */
 struct cr_commit_walk {
@@ -40,6 +33,12 @@ struct cr_commit_walk {
 
 /* CR_ERR_CORRUPT: a row is missing. Other errors are those of cr_log_read. Pruning causes both. */
 CR_MUST_CHECK enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit);
+
+/* Visits only the transactions whose operations ran, as items: from the handover if that has the
+ * commit, else by a walk, for which `log` and `reader` are set. For the history it fills `visit->commit`. */
+CR_MUST_CHECK enum cr_err cr_commit_walk_items(struct cr_commit_walk *walk,
+                                               struct cr_handover *handover,
+                                               struct cr_handover_visit *visit);
 
 /* Of the end of this commit. They are valid until the walk goes on. */
 struct cr_movements cr_commit_walk_closing_movements(struct cr_commit_walk *walk,

@@ -8,6 +8,7 @@
 #include "store/history/piece.h"
 #include "store/state/state.h"
 
+struct cr_handover;
 struct cr_history;
 
 struct cr_history_options {
@@ -15,6 +16,7 @@ struct cr_history_options {
     uint32_t piece_bytes;   /* a piece ends with the commit that reaches this, or with its epoch */
     uint32_t memory_bytes;  /* of new ids, before they become a file */
     uint32_t merge_commits; /* `commits` of struct cr_merge */
+    struct cr_handover *handover; /* borrowed; NULL: all commits are read from the log */
 };
 
 /* Opens or creates the folder `path`. It borrows `genesis` and `log`. */

@@ -20,7 +20,9 @@ enum {
     ENTRY_BYTES = ENTRY_FIELDS + CHECK_BYTES,
     BLOCKS_MAX = 1 << 20,
     CHUNK_BYTES = 1024 * 1024,
+    OVERHANG_BYTES = (CR_BLOCK_BYTES_MAX / CR_FILES_DIRECT_BYTES + 1) * CR_FILES_DIRECT_BYTES,
 };
+_Static_assert(CR_BLOCK_BYTES_MAX < CHUNK_BYTES, "a block completes at most one chunk");
 
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'H', 'I', 'S'};
 
@@ -56,7 +58,7 @@ struct cr_piece_writer *cr_piece_create(const struct cr_piece_folder *folder, co
                                         const struct cr_summaries *start)
 {
     struct cr_piece_writer *w = calloc(1, sizeof *w);
-    if (w) w->chunk = aligned_alloc(CR_FILES_DIRECT_BYTES, CHUNK_BYTES);
+    if (w) w->chunk = aligned_alloc(CR_FILES_DIRECT_BYTES, CHUNK_BYTES + OVERHANG_BYTES);
     if (!w || !w->chunk) {
         free(w);
         return NULL;
@@ -78,33 +80,36 @@ static void write_at(struct cr_piece_writer *w, const uint8_t *bytes, size_t cou
     if (w->error == 0 && !cr_files_write(w->folder->io, w->fd, bytes, count, at)) w->error = errno;
 }
 
-/* Past the page cache, whose pages would cost as much as all other work. Some file systems refuse
- * that. */
-static void write_chunk(struct cr_piece_writer *w)
+static uint8_t *end_of_chunk(const struct cr_piece_writer *w)
 {
-    const struct cr_files *io = w->folder->io;
-    if (w->error != 0) return;
-    io->direct(io->context, w->fd, true);
-    write_at(w, w->chunk, CHUNK_BYTES, w->bytes - CHUNK_BYTES);
-    io->direct(io->context, w->fd, false);
-    if (w->error != EINVAL) return;
-    w->error = 0;
-    write_at(w, w->chunk, CHUNK_BYTES, w->bytes - CHUNK_BYTES);
+    return w->chunk + w->bytes % CHUNK_BYTES;
+}
+
+/* Takes the bytes that were put at the end of the chunk. A full one goes past the page cache, whose
+ * pages would cost as much as all other work. */
+static void advance(struct cr_piece_writer *w, size_t count)
+{
+    const uint64_t chunk_at = w->bytes - w->bytes % CHUNK_BYTES;
+    w->bytes += count;
+    if (w->bytes < chunk_at + CHUNK_BYTES) return;
+    if (w->error == 0 &&
+        !cr_files_write_direct(w->folder->io, w->fd, w->chunk, CHUNK_BYTES, chunk_at))
+        w->error = errno;
+    memcpy(w->chunk, w->chunk + CHUNK_BYTES, w->bytes % CHUNK_BYTES);
 }
 
 static void append(struct cr_piece_writer *w, const uint8_t *bytes, size_t count)
 {
     for (size_t part; count > 0; bytes += part, count -= part) {
-        part = cr_min(count, CHUNK_BYTES - w->bytes % CHUNK_BYTES);
-        memcpy(w->chunk + w->bytes % CHUNK_BYTES, bytes, part);
-        w->bytes += part;
-        if (w->bytes % CHUNK_BYTES == 0) write_chunk(w);
+        part = cr_min(count, OVERHANG_BYTES);
+        memcpy(end_of_chunk(w), bytes, part);
+        advance(w, part);
     }
 }
 
 static void begin_block(struct cr_piece_writer *w)
 {
-    cr_block_begin(&w->block, w->buffer, &w->chain);
+    cr_block_begin(&w->block, end_of_chunk(w), &w->chain);
     if (w->error != 0) return;
     const size_t at = (size_t)w->blocks * ENTRY_BYTES;
     uint8_t *grown = w->blocks < BLOCKS_MAX ? realloc(w->directory, at + ENTRY_BYTES) : NULL;
@@ -125,8 +130,8 @@ static void end_block(struct cr_piece_writer *w)
     uint8_t *entry = w->directory + (size_t)w->blocks++ * ENTRY_BYTES;
     cr_store_le(entry + AT_OFFSET, w->bytes, 8);
     cr_store_le(entry + AT_BYTES, count, 4);
-    memcpy(entry + ENTRY_FIELDS, check_of(entry, w->buffer, count).bytes, CHECK_BYTES);
-    append(w, w->buffer, count);
+    memcpy(entry + ENTRY_FIELDS, check_of(entry, end_of_chunk(w), count).bytes, CHECK_BYTES);
+    advance(w, count);
 }
 
 void cr_piece_add(struct cr_piece_writer *w, const struct cr_history_item *item)

@@ -44,7 +44,7 @@ struct cr_piece_writer {
     const char *name; /* of the temporary file */
     int fd, error;    /* errno of the first failure */
     uint64_t first, bytes;
-    uint8_t *chunk; /* the last of these bytes, which are not written yet */
+    uint8_t *chunk; /* the last of these bytes, which are not written yet; then `block` */
     struct cr_summaries chain;
     uint32_t position; /* no transaction before this one follows in the commit */
     uint8_t *directory;
@@ -52,7 +52,6 @@ struct cr_piece_writer {
     bool has_movements;
     struct cr_subtrees subtrees;
     struct cr_block_writer block; /* position 0: none is begun */
-    uint8_t buffer[CR_BLOCK_BYTES_MAX];
 };
 
 /* Begins the piece after the last commit of `start`, under a temporary name. NULL: out of memory.

@@ -19,22 +19,18 @@ struct cr_transcriber {
     bool is_complete;               /* that piece is */
     bool drains;
     uint64_t unreadable;      /* a commit that could not be read; a piece ends before it */
-    uint64_t timestamp_ms;    /* of the commit that is being added */
     uint64_t summaries_epoch; /* this one and all later ones have summaries */
     struct cr_commit_walk walk;
 };
 
 /* ---- one commit ---- */
 
-static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
+static enum cr_err add_tx(void *writer, const struct cr_history_item *item,
                           const struct cr_tx_place *place)
 {
-    const struct cr_transcriber *t = walk->context;
-    struct cr_history_item item;
-    const enum cr_err err = cr_commit_walk_item(walk, tx, t->timestamp_ms, &item);
     (void)place;
-    if (err == CR_OK) cr_piece_add(t->writer, &item);
-    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    cr_piece_add(writer, item);
+    return CR_OK;
 }
 
 static bool has_summaries(struct cr_transcriber *t, uint64_t epoch)
@@ -52,12 +48,11 @@ static enum cr_err add_commit(struct cr_transcriber *t, uint64_t index, bool *is
 {
     const struct cr_summaries *chain = &t->writer->chain;
     struct cr_commit_row row;
-    struct cr_commit_view commit;
+    struct cr_handover_visit visit = {
+        .reader = CR_HANDOVER_HISTORY, .each = add_tx, .context = t->writer, .commit.index = index};
     struct cr_ledger_head head;
     if (!cr_state_reader_commit(t->reader, index, &row)) return CR_ERR_CORRUPT;
-    t->timestamp_ms = row.timestamp_ms;
-    enum cr_err err = cr_commit_walk_record(&t->walk, &row, &commit);
-    if (err == CR_OK && row.txs_count > 0) err = cr_commit_walk(&t->walk, index);
+    const enum cr_err err = cr_commit_walk_items(&t->walk, t->history->options.handover, &visit);
     if (err != CR_OK) return err;
     struct cr_history_item end = {.commit = index,
                                   .timestamp_ms = row.timestamp_ms,
@@ -65,12 +60,12 @@ static enum cr_err add_commit(struct cr_transcriber *t, uint64_t index, bool *is
                                   .txs_count = row.txs_count,
                                   .effects = row.effects_digest,
                                   .movements = cr_commit_walk_closing_movements(&t->walk, &row)};
-    if (has_summaries(t, commit.head.epoch)) end.state_root = row.state_root;
+    if (has_summaries(t, visit.commit.epoch)) end.state_root = row.state_root;
     const bool has_refused = row.txs_count != chain->log.size - chain->last.log_size;
     if (has_refused && cr_state_reader_old_head(t->reader, index, &head))
         end.results = head.results;
     cr_piece_add(t->writer, &end);
-    *is_closing = commit.head.closing;
+    *is_closing = visit.commit.closing;
     return CR_OK;
 }
 
@@ -220,8 +215,6 @@ struct cr_transcriber *cr_transcriber_new(struct cr_history *history, struct cr_
         cr_protocol_has(history->genesis->protocol, CR_FEATURE_SUMMARIES) ? 0 : UINT64_MAX;
     t->walk.log = history->log;
     t->walk.reader = t->reader;
-    t->walk.visit = add_tx;
-    t->walk.context = t;
     return t;
 }
 

@@ -127,6 +127,26 @@ static bool put_row(struct cr_index *index, const struct row_key *key, const uin
     return cr_rows_put(index->rows, &row);
 }
 
+/* Puts the rows of both tables. The key of the one ends with nearly all of the other's. */
+static bool put_both(struct cr_index *index, const struct cr_hash *owner,
+                     struct cr_batch_record row, uint64_t commit)
+{
+    struct row_key key __attribute__((uninitialized));
+    key.count = 0;
+    add_bytes(&key, &(uint8_t){ROWS_OWNERS}, 1);
+    add_bytes(&key, owner->bytes, sizeof owner->bytes);
+    add_name(&key, row.key, row.key_bytes);
+    add_order(&key, commit);
+    row.kind = CR_BATCH_ROW;
+    row.key = key.bytes;
+    row.key_bytes = key.count;
+    if (!cr_rows_put(index->rows, &row)) return false;
+    key.bytes[sizeof owner->bytes] = ROWS_RECORDS;
+    row.key += sizeof owner->bytes;
+    row.key_bytes -= (uint32_t)sizeof owner->bytes;
+    return cr_rows_put(index->rows, &row);
+}
+
 static bool put_version(struct cr_index *index, const struct cr_hash *owner, const struct cr_op *op,
                         const struct cr_version *version)
 {
@@ -146,10 +166,11 @@ static bool put_version(struct cr_index *index, const struct cr_hash *owner, con
         cr_write_hash(&writer, &version->given_to);
         cr_write_hash(&writer, &version->given_by_tx);
     }
-    const struct row_key record = record_key(NULL, op->key, op->key_bytes, version->commit);
-    const struct row_key owned = record_key(owner, op->key, op->key_bytes, version->commit);
-    return put_row(index, &record, bytes, (uint32_t)writer.position) &&
-           put_row(index, &owned, bytes, (uint32_t)writer.position);
+    const struct cr_batch_record row = {.key = op->key,
+                                        .key_bytes = op->key_bytes,
+                                        .value = bytes,
+                                        .value_bytes = (uint32_t)writer.position};
+    return put_both(index, owner, row, version->commit);
 }
 
 /* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given).
@@ -172,10 +193,11 @@ static bool put_given(struct cr_index *index, const struct cr_ledger_tx_result *
 bool cr_index_put_record(struct cr_index *index, const struct cr_entry_record *record)
 {
     static const uint8_t bytes[VERSION_BYTES];
-    const struct row_key key = record_key(NULL, record->key, record->key_bytes, record->version);
-    const struct row_key owned =
-        record_key(&record->owner, record->key, record->key_bytes, record->version);
-    return put_row(index, &key, bytes, sizeof bytes) && put_row(index, &owned, bytes, sizeof bytes);
+    const struct cr_batch_record row = {.key = record->key,
+                                        .key_bytes = record->key_bytes,
+                                        .value = bytes,
+                                        .value_bytes = sizeof bytes};
+    return put_both(index, &record->owner, row, record->version);
 }
 
 static bool put_account(struct cr_index *index, const struct cr_ledger_tx_result *result,
@@ -441,7 +463,6 @@ static bool wait_for(struct cr_index *index, uint64_t commit)
 {
     const uint64_t now_us = cr_now_us();
     if (index->newest >= commit) return true;
-    index->asked_us = now_us;
     index->executed = true; /* the node says so only now and then */
     if (now_us < index->given_up_us + IMPATIENT_US) return false;
     cr_thread_wake(&index->thread);

@@ -3,7 +3,7 @@
  * name places in the log; the contents are there (docs/spec/rows.md).
  *
  * The index is derived from log and state. A thread adds each commit soon after its execution
- * (index_builder.c), so that only searches wait for it, and transactions do not. */
+ * (index_builder.c), so that only searches wait for it, and results of transactions do not. */
 #ifndef CR_STORE_INDEX_INDEX_H
 #define CR_STORE_INDEX_INDEX_H
 
@@ -14,7 +14,8 @@ struct cr_index;
 
 struct cr_index_options {
     const struct cr_files *io;
-    uint32_t memory_bytes; /* of new rows, before they become a file */
+    uint32_t memory_bytes;        /* of new rows, before they become a file */
+    struct cr_handover *handover; /* borrowed; NULL: all commits are read from the log */
 };
 
 /* Opens or creates the folder `path`. `newest`: the last commit of the state. Later ones are added

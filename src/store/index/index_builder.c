@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* index_builder.c: the thread that adds commits to the index, from the log or else from the
  * history. If neither has the next commit, it begins again with the records of the state. */
-#include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "os/clock.h"
 #include "os/report.h"
@@ -14,9 +11,7 @@
 #include "store/index/index_internal.h"
 
 enum {
-    PART_US = 5 * 1000,      /* work between two checks for CPU contention */
-    RESTS = 200,             /* under contention, pause this many times the work time */
-    WANTED_US = 1000 * 1000, /* no such pauses for this long after a search had to wait */
+    PART_US = 5 * 1000, /* of work under one snapshot of the state */
     RETRY_US = 10 * 1000 * 1000,
     PROGRESS_US = 10 * 1000 * 1000,
     WRITE_US = 5 * 1000 * 1000,
@@ -24,17 +19,10 @@ enum {
     UNWRITTEN_DELETIONS_MAX = 512,
 };
 
-/* The kernel's scheduler statistics for this thread, in nanoseconds. */
-struct use {
-    uint64_t worked, waited; /* time running; time waiting for a processor */
-};
-
 struct cr_index_builder {
     struct cr_index *index;
     struct cr_log *log;
     struct cr_state_reader *reader;
-    int use_fd;
-    struct use use;    /* at the last check for contention */
     uint64_t executed; /* the last commit of the state */
     struct {
         uint64_t floor;  /* versions up to this one are taken; 0: there is no scan */
@@ -52,25 +40,17 @@ struct cr_index_builder {
 
 /* ---- one commit ---- */
 
-static bool put_item(struct cr_index *index, const struct cr_history_item *item,
-                     const struct cr_tx_place *place)
+static enum cr_err put_item(void *index, const struct cr_history_item *item,
+                            const struct cr_tx_place *place)
 {
     const struct cr_ledger_tx_result result = {.tx = &item->tx,
                                                .commit_index = item->commit,
                                                .position = item->position,
                                                .result = item->result,
                                                .ops = item->ops};
-    return cr_index_put_tx(index, &result, place) &&
-           cr_index_put_movements(index, &result, item->movements);
-}
-
-static enum cr_err add_tx(struct cr_commit_walk *walk, const struct cr_tx *tx,
-                          const struct cr_tx_place *place)
-{
-    struct cr_history_item item;
-    const enum cr_err err = cr_commit_walk_item(walk, tx, 0, &item);
-    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
-    return put_item(walk->context, &item, place) ? CR_OK : CR_ERR_FULL;
+    const bool done = cr_index_put_tx(index, &result, place) &&
+                      cr_index_put_movements(index, &result, item->movements);
+    return done ? CR_OK : CR_ERR_FULL;
 }
 
 /* Such a row has no place in the log, and the position as its number. */
@@ -80,7 +60,7 @@ static enum cr_err add_from_history(struct cr_index_builder *b, uint64_t commit)
     for (uint32_t position = 0;; position = item->position + 1) {
         const enum cr_err err = cr_history_seek(&b->cursor, commit, position);
         if (err != CR_OK || !item->is_tx) return err;
-        if (!put_item(b->index, item, &(struct cr_tx_place){.number = item->position}))
+        if (put_item(b->index, item, &(struct cr_tx_place){.number = item->position}) != CR_OK)
             return CR_ERR_FULL;
     }
 }
@@ -90,9 +70,9 @@ static enum cr_err add_commit(struct cr_index_builder *b, uint64_t commit)
     if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, commit);
     b->walk.log = b->log;
     b->walk.reader = b->reader;
-    b->walk.visit = add_tx;
-    b->walk.context = b->index;
-    const enum cr_err err = cr_commit_walk(&b->walk, commit);
+    struct cr_handover_visit visit = {
+        .reader = CR_HANDOVER_INDEX, .each = put_item, .context = b->index, .commit.index = commit};
+    const enum cr_err err = cr_commit_walk_items(&b->walk, b->index->options.handover, &visit);
     /* If it was pruned meanwhile, results may have been missing. */
     if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, commit);
     return err == CR_OK || add_from_history(b, commit) == CR_OK ? CR_OK : err;
@@ -226,37 +206,12 @@ static enum cr_err add_some(struct cr_index_builder *b)
     return err;
 }
 
-static bool is_wanted(const struct cr_index *index)
-{
-    return cr_now_us() < index->asked_us + WANTED_US;
-}
-
 /* Waits, but not when the node ends or rows are damaged. With the lock. */
-static void pause_for(struct cr_index *index, uint64_t us, bool unless_wanted)
+static void pause_for(struct cr_index *index, uint64_t us)
 {
     const uint64_t end_us = cr_now_us() + us;
-    while (!index->thread.stopping && !index->damaged && cr_now_us() < end_us &&
-           !(unless_wanted && is_wanted(index)))
+    while (!index->thread.stopping && !index->damaged && cr_now_us() < end_us)
         (void)cr_thread_wait_until(&index->thread, end_us);
-}
-
-static struct use read_use(const struct cr_index_builder *b)
-{
-    char text[64] = "", *behind = text;
-    (void)!pread(b->use_fd, text, sizeof text - 1, 0); /* on failure both stay 0 */
-    const uint64_t worked = strtoull(behind, &behind, 10);
-    return (struct use){.worked = worked, .waited = strtoull(behind, NULL, 10)};
-}
-
-/* Payments come first: under CPU contention this thread uses only 0.5 % of a processor,
- * unless a search is waiting for it. With the lock. */
-static void make_way(struct cr_index_builder *b)
-{
-    const struct use use = read_use(b);
-    const uint64_t worked = use.worked - b->use.worked, waited = use.waited - b->use.waited;
-    if (worked < PART_US * UINT64_C(1000)) return;
-    b->use = use;
-    if (waited > worked / 4) pause_for(b->index, RESTS * worked / 1000, true);
 }
 
 static void report_progress(struct cr_index_builder *b)
@@ -284,7 +239,8 @@ static void recover(struct cr_index_builder *b, enum cr_err err)
                   index->newest + 1, cr_err_text(err));
     }
     b->scan.floor = 0; /* its rows are lost */
-    pause_for(index, RETRY_US, false);
+    cr_handover_leave(index->options.handover, CR_HANDOVER_INDEX);
+    pause_for(index, RETRY_US);
     if (index->thread.stopping) return;
     cr_thread_unlock(&index->thread);
     (void)!cr_index_reopen(index, &failure); /* the next turn finds the same error */
@@ -295,7 +251,6 @@ static void *work(void *context)
 {
     struct cr_index_builder *b = context;
     struct cr_index *index = b->index;
-    b->use_fd = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
     b->told_us = cr_now_us();
     cr_thread_lock(&index->thread);
     while (!index->thread.stopping) {
@@ -308,15 +263,12 @@ static void *work(void *context)
         report_progress(b);
         cr_thread_lock(&index->thread);
         if (err == CR_ERR_BUSY)
-            pause_for(index, PART_US, false); /* files are being written or fetched */
+            pause_for(index, PART_US); /* files are being written or fetched */
         else if (err != CR_OK || index->damaged)
             recover(b, err);
-        else
-            make_way(b);
         b->failed = b->failed && err != CR_OK;
     }
     cr_thread_unlock(&index->thread);
-    if (b->use_fd >= 0) close(b->use_fd);
     return NULL;
 }
 

@@ -25,8 +25,7 @@ struct cr_index {
     uint32_t searches;
     bool damaged;         /* a search has found damage */
     bool executed;        /* for the builder: there may be new commits */
-    uint64_t asked_us;    /* when a search last had to wait */
-    uint64_t given_up_us; /* when such a wait last timed out */
+    uint64_t given_up_us; /* when the wait of a search last timed out */
 };
 
 /* Adds a transaction whose operations were executed. One thread only. False: out of memory. */

@@ -49,8 +49,7 @@ static inline void add_name(struct row_key *key, const uint8_t *name, uint32_t c
 static inline void add_order(struct row_key *key, uint64_t order)
 {
     uint8_t bytes[ORDER_BYTES];
-    for (uint32_t i = 0; i < ORDER_BYTES; i++)
-        bytes[i] = (uint8_t)(~order >> (56 - 8 * i));
+    cr_store_le(bytes, __builtin_bswap64(~order), sizeof bytes);
     add_bytes(key, bytes, sizeof bytes);
 }
 
@@ -74,10 +73,7 @@ static inline struct row_key record_key(const struct cr_hash *owner, const uint8
 
 static inline uint64_t read_order(const struct cr_batch_record *row)
 {
-    uint64_t order = 0;
-    for (uint32_t i = row->key_bytes - ORDER_BYTES; i < row->key_bytes; i++)
-        order = order << 8 | row->key[i];
-    return ~order;
+    return ~__builtin_bswap64(cr_load_le(row->key + row->key_bytes - ORDER_BYTES, ORDER_BYTES));
 }
 
 /* Decodes the name that add_name wrote at offset `at` of the key. */

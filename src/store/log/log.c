@@ -17,6 +17,7 @@ enum {
     SPARE_SLICE_BYTES = 64 * 1024,
     SPARE_BUSY_US = 1000,    /* the last sync took at least this long */
     SPARE_RETRY_SYNCS = 256, /* after the next segment could not be made */
+    DIRECT_BYTES_MIN = 128 * 1024,
     CACHED_BYTES = 128 * 1024 * 1024,
 };
 
@@ -63,22 +64,29 @@ void cr_log_close(struct cr_log *log)
     if (log->folder >= 0) cr_files_close(log->options.io, log->folder); /* releases the lock */
     pthread_mutex_destroy(&log->floor_lock);
     pthread_mutex_destroy(&log->floor_file_lock);
-    free(log->buffer);
+    free(log->pages);
     free(log->path);
     free(log);
 }
 
-/* Fills the last page with zeros. If that is not cached, the kernel would first read it. */
+/* Writes whole pages, or the kernel would first read those that are not cached. A large write goes
+ * past the page cache, whose pages would cost more than all other work of this thread. */
 static enum cr_err write_buffer(struct cr_log *log, struct cr_store_failure *failure)
 {
     if (log->buffer_count == 0) return CR_OK;
+    const struct cr_files *io = log->options.io;
+    const uint32_t kept = (uint32_t)(log->buffer - log->pages), from = log->offset - kept;
     const uint32_t end = log->offset + log->buffer_count;
     const size_t zeros = cr_min(-end % CR_LOG_PAGE_BYTES, log->options.segment_bytes - end);
+    const size_t count = end + zeros - from;
     memset(log->buffer + log->buffer_count, 0, zeros);
-    if (!cr_files_write(log->options.io, log->fd, log->buffer, log->buffer_count + zeros,
-                        log->offset)) {
-        return cr_log_fail(log, "write", log->index, failure);
-    }
+    const bool done = count >= DIRECT_BYTES_MIN
+                          ? cr_files_write_direct(io, log->fd, log->pages, count, from)
+                          : cr_files_write(io, log->fd, log->pages, count, from);
+    if (!done) return cr_log_fail(log, "write", log->index, failure);
+    const uint32_t rest = end % CR_LOG_PAGE_BYTES;
+    memmove(log->pages, log->pages + (end - rest - from), rest);
+    log->buffer = log->pages + rest;
     log->offset = end;
     log->buffer_count = 0;
     /* Pairs with the acquire in cr_log_read. */
@@ -146,6 +154,7 @@ static enum cr_err rotate(struct cr_log *log, struct cr_store_failure *failure)
     log->fd = fd;
     log->index = index;
     log->offset = 0;
+    log->buffer = log->pages;
     cr_log_buffer_header(log, index);
     forget_old_segment(log);
     store_relaxed(&log->segments, index + 1);
@@ -223,22 +232,21 @@ static void give_up_spare(struct cr_log *log)
     log->spare.retry_sync = load_relaxed(&log->syncs) + SPARE_RETRY_SYNCS;
 }
 
-/* The kernel starts to write the zeros now, so that the first sync of the new segment finds little
- * left to do. Unwritten blocks read as zeros too: whatever is missing costs only time, so a failure
- * here ends the zeroing and nothing else. */
+/* The zeros go past the page cache. It would keep them in large pages, and later count a whole one
+ * as written for each small record. Unwritten blocks read as zeros too: whatever is missing costs
+ * only time, so a failure here ends the zeroing and nothing else. */
 bool cr_log_zero_slice(struct cr_log *log, struct cr_log_spare *segment)
 {
-    static const uint8_t zeros[SPARE_SLICE_BYTES];
+    static _Alignas(CR_FILES_DIRECT_BYTES) uint8_t zeros[SPARE_SLICE_BYTES];
     const uint32_t left = log->options.segment_bytes - segment->zeroed;
     const uint32_t count = left < SPARE_SLICE_BYTES ? left : SPARE_SLICE_BYTES;
     if (count == 0) return false;
     const struct cr_files *io = log->options.io;
-    if (!cr_files_write(io, segment->fd, zeros, count, segment->zeroed)) {
+    if (!cr_files_write_direct(io, segment->fd, zeros, count, segment->zeroed)) {
         give_up_spare(log);
         segment->zeroed = log->options.segment_bytes;
         return false;
     }
-    io->push(io->context, segment->fd, segment->zeroed, count);
     segment->zeroed += count;
     return true;
 }

@@ -9,7 +9,7 @@
 
 #include "store/log/segment.h"
 
-enum { CR_LOG_PAGE_BYTES = 4096 };
+enum { CR_LOG_PAGE_BYTES = CR_FILES_DIRECT_BYTES };
 
 struct cr_log_options {
     uint32_t segment_bytes;
@@ -43,7 +43,8 @@ struct cr_log {
     int fd;
     uint32_t index;
     uint32_t offset;
-    uint8_t *buffer; /* a page more than options.buffer_bytes */
+    uint8_t *pages; /* the beginning of the page at `offset`, then the buffer, then zeros */
+    uint8_t *buffer;
     uint32_t buffer_count;
     uint64_t sequence_next;
     struct cr_log_spare spare;

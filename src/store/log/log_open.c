@@ -208,6 +208,8 @@ static enum cr_err scan_last(struct recovery *recovery)
             &log->hasher, recovery->image, log->options.segment_bytes, recovery->sequence);
         recovery->sequence = scan.sequence_next;
         log->offset = scan.end;
+        const uint32_t kept = scan.end % CR_LOG_PAGE_BYTES;
+        memcpy(log->pages, recovery->image + scan.end - kept, kept);
         log->bytes = (uint64_t)log->index * log->options.segment_bytes + scan.end;
     }
     if (recovery->sequence - 1 >= recovery->durable) return CR_OK;
@@ -298,6 +300,9 @@ static enum cr_err take_over(struct recovery *recovery)
     const struct cr_files *io = log->options.io;
     log->fd = cr_segment_open(io, log->folder, log->index, O_RDWR);
     if (log->fd < 0) return fail_file(recovery, "open", log->index);
+    log->buffer =
+        log->pages +
+        log->offset % CR_LOG_PAGE_BYTES; /* scan_last or start_empty has put the bytes before it */
     if (recovery->files_count > log->index + 1) {
         log->spare.fd = cr_segment_open(io, log->folder, log->index + 1, O_RDWR);
         if (log->spare.fd < 0) return fail_file(recovery, "open", log->index + 1);
@@ -336,7 +341,8 @@ static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id
     pthread_mutex_init(&log->floor_lock, NULL);
     pthread_mutex_init(&log->floor_file_lock, NULL);
     log->path = strdup(path);
-    log->buffer = malloc(options->buffer_bytes + CR_LOG_PAGE_BYTES);
+    const size_t pages = options->buffer_bytes / CR_LOG_PAGE_BYTES + 3;
+    log->buffer = log->pages = aligned_alloc(CR_LOG_PAGE_BYTES, pages * CR_LOG_PAGE_BYTES);
     if (log->path != NULL && log->buffer != NULL) return log;
     cr_log_close(log);
     return NULL;

@@ -7,7 +7,8 @@
 static ssize_t write_to_the_end_of_a_page(void *context, int fd, const void *bytes, size_t count,
                                           uint64_t offset)
 {
-    assert_int_equal((offset + count) % CR_LOG_PAGE_BYTES, 0);
+    assert_true(offset % CR_LOG_PAGE_BYTES == 0 && count % CR_LOG_PAGE_BYTES == 0);
+    assert_int_equal((uintptr_t)bytes % CR_FILES_DIRECT_BYTES, 0);
     return test_files->write(context, fd, bytes, count, offset);
 }
 

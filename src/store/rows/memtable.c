@@ -9,13 +9,16 @@
 enum {
     CHUNK_BYTES = 1024 * 1024,
     SLOTS_MIN = 4096,
-    AHEAD = 8,             /* rows of each part that a merge prefetches */
+    AHEAD = 8,  /* rows of each part that a merge prefetches */
+    STREAK = 4, /* rows of one part in a row, after which a merge searches for the end of them */
+    TABLES = 5, /* by the first byte of the key; the last one has all higher ones */
     PARTS_MAX = 1024,      /* enough for the rows that come during the longest merge of runs */
     PART_ROWS = 32 * 1024, /* larger parts are not merged: that would take many milliseconds */
 };
 
-/* Ordered rows: sorted parts, stored back to back. Each new row is a part of its own, and the last
- * two are merged while they have about the same size. */
+/* Ordered rows of one table: sorted parts, stored back to back. A new row prolongs the last part if
+ * it can, and the last two are merged while they have about the same size. Keys often come in
+ * ascending stretches, and then few of them are compared. */
 struct ordered {
     const uint8_t **rows;
     const uint8_t **merged; /* scratch for two parts */
@@ -28,11 +31,12 @@ struct cr_memtable {
         struct chunk *before;
         uint32_t bytes;
         _Alignas(8) uint8_t data[CHUNK_BYTES];
-    } * chunks;
+    } * chunks, *spare;
     cr_weigh_row *weigh;   /* NULL: the memtable is ordered */
-    const uint8_t **slots; /* rows by the hash of their key; NULL: free */
+    const uint8_t **slots; /* rows by the hash of their key */
+    uint32_t *hashes;      /* of their keys, so that a search touches no other row; 0: free */
     uint32_t slots_max, hashed;
-    struct ordered ordered;
+    struct ordered tables[TABLES];
     uint64_t bytes;
 };
 
@@ -43,17 +47,29 @@ struct cr_memtable *cr_memtable_new(cr_weigh_row *weigh)
     return memory;
 }
 
-void cr_memtable_free(struct cr_memtable *memory)
+static void free_chunks(struct chunk *chunk)
+{
+    while (chunk != NULL) {
+        struct chunk *before = chunk->before;
+        free(chunk);
+        chunk = before;
+    }
+}
+
+void cr_memtable_free(struct cr_memtable *memory, struct cr_memtable *heir)
 {
     if (memory == NULL) return;
-    while (memory->chunks != NULL) {
-        struct chunk *chunk = memory->chunks;
-        memory->chunks = chunk->before;
-        free(chunk);
-    }
+    free_chunks(memory->spare);
+    if (heir != NULL && heir->spare == NULL)
+        heir->spare = memory->chunks;
+    else
+        free_chunks(memory->chunks);
     free(memory->slots);
-    free(memory->ordered.rows);
-    free(memory->ordered.merged);
+    free(memory->hashes);
+    for (uint32_t i = 0; i < TABLES; i++) {
+        free(memory->tables[i].rows);
+        free(memory->tables[i].merged);
+    }
     free(memory);
 }
 
@@ -71,7 +87,8 @@ static const uint8_t *key_of(const uint8_t *row, uint32_t *key_bytes)
     return row + CR_BATCH_RECORD_HEADER_BYTES;
 }
 
-static uint64_t hash_of(const uint8_t *key, uint32_t key_bytes)
+/* Never 0. */
+static uint32_t hash_of(const uint8_t *key, uint32_t key_bytes)
 {
     uint64_t sum = key_bytes;
     for (uint32_t at = 0; at < key_bytes; at += 8) {
@@ -79,7 +96,7 @@ static uint64_t hash_of(const uint8_t *key, uint32_t key_bytes)
         sum = (sum ^ cr_load_le(key + at, left < 8 ? left : 8)) * UINT64_C(0x9fb21c651e98df25);
         sum ^= sum >> 32;
     }
-    return sum;
+    return (uint32_t)sum | UINT32_C(1) << 31;
 }
 
 /* `bytes`: a multiple of 8. */
@@ -87,8 +104,9 @@ static void *room_for(struct cr_memtable *memory, uint32_t bytes)
 {
     struct chunk *chunk = memory->chunks;
     if (chunk == NULL || CHUNK_BYTES - chunk->bytes < bytes) {
-        chunk = malloc(sizeof *chunk);
+        chunk = memory->spare != NULL ? memory->spare : malloc(sizeof *chunk);
         if (chunk == NULL) return NULL;
+        if (chunk == memory->spare) memory->spare = chunk->before;
         chunk->before = memory->chunks;
         chunk->bytes = 0;
         memory->chunks = chunk;
@@ -109,12 +127,14 @@ static const uint8_t *copy_row(struct cr_memtable *memory, const struct cr_batch
 /* ---- by hash ---- */
 
 /* Where the row of this key is, or could be. */
-static uint32_t slot_of(const struct cr_memtable *memory, const uint8_t *key, uint32_t key_bytes)
+static uint32_t slot_of(const struct cr_memtable *memory, const uint8_t *key, uint32_t key_bytes,
+                        uint32_t hash)
 {
     const uint32_t mask = memory->slots_max - 1;
-    uint32_t at = (uint32_t)hash_of(key, key_bytes) & mask;
-    for (; memory->slots[at] != NULL; at = (at + 1) & mask) {
+    uint32_t at = hash & mask;
+    for (; memory->hashes[at] != 0; at = (at + 1) & mask) {
         uint32_t other_bytes;
+        if (memory->hashes[at] != hash) continue;
         const uint8_t *other = key_of(memory->slots[at], &other_bytes);
         if (other_bytes == key_bytes && memcmp(other, key, key_bytes) == 0) break;
     }
@@ -123,34 +143,44 @@ static uint32_t slot_of(const struct cr_memtable *memory, const uint8_t *key, ui
 
 static bool grow_slots(struct cr_memtable *memory)
 {
-    struct cr_memtable grown = *memory;
-    grown.slots_max = memory->slots_max == 0 ? SLOTS_MIN : 2 * memory->slots_max;
-    grown.slots = calloc(grown.slots_max, sizeof *grown.slots);
-    if (grown.slots == NULL) return false;
+    const uint32_t max = memory->slots_max == 0 ? SLOTS_MIN : 2 * memory->slots_max;
+    const uint8_t **slots = malloc(max * sizeof *slots);
+    uint32_t *hashes = calloc(max, sizeof *hashes);
+    if (slots == NULL || hashes == NULL) {
+        free(slots);
+        free(hashes);
+        return false;
+    }
     for (uint32_t i = 0; i < memory->slots_max; i++) {
-        if (memory->slots[i] == NULL) continue;
-        uint32_t key_bytes;
-        const uint8_t *key = key_of(memory->slots[i], &key_bytes);
-        grown.slots[slot_of(&grown, key, key_bytes)] = memory->slots[i];
+        if (memory->hashes[i] == 0) continue;
+        uint32_t at = memory->hashes[i] & (max - 1);
+        while (hashes[at] != 0)
+            at = (at + 1) & (max - 1);
+        hashes[at] = memory->hashes[i];
+        slots[at] = memory->slots[i];
     }
     free(memory->slots);
-    memory->slots = grown.slots;
-    memory->slots_max = grown.slots_max;
+    free(memory->hashes);
+    memory->slots = slots;
+    memory->hashes = hashes;
+    memory->slots_max = max;
     return true;
 }
 
 static bool put_hashed(struct cr_memtable *memory, const struct cr_batch_record *row)
 {
     if (2 * (memory->hashed + 1) > memory->slots_max && !grow_slots(memory)) return false;
-    const uint32_t slot = slot_of(memory, row->key, row->key_bytes);
-    if (memory->slots[slot] != NULL) {
+    const uint32_t hash = hash_of(row->key, row->key_bytes);
+    const uint32_t slot = slot_of(memory, row->key, row->key_bytes, hash);
+    if (memory->hashes[slot] != 0) {
         const struct cr_batch_record old = cr_memtable_row(memory->slots[slot]);
         const enum cr_row_weight weight = memory->weigh(&old);
         if (weight == CR_ROW_FINAL || weight > memory->weigh(row)) return true;
     }
     const uint8_t *copy = copy_row(memory, row);
     if (copy == NULL) return false;
-    memory->hashed += memory->slots[slot] == NULL;
+    memory->hashed += memory->hashes[slot] == 0;
+    memory->hashes[slot] = hash;
     memory->slots[slot] = copy;
     return true;
 }
@@ -159,7 +189,9 @@ const uint8_t *cr_memtable_find(const struct cr_memtable *memory, const uint8_t 
                                 uint32_t key_bytes)
 {
     CR_ASSERT(memory->weigh != NULL);
-    return memory->slots_max == 0 ? NULL : memory->slots[slot_of(memory, key, key_bytes)];
+    if (memory->slots_max == 0) return NULL;
+    const uint32_t slot = slot_of(memory, key, key_bytes, hash_of(key, key_bytes));
+    return memory->hashes[slot] != 0 ? memory->slots[slot] : NULL;
 }
 
 /* ---- in order ---- */
@@ -177,25 +209,65 @@ __attribute__((always_inline)) static inline void fetch_key(const uint8_t *row)
     __builtin_prefetch(row + 64);
 }
 
+/* The first row of a part whose key is >= `key`; `count`: none. */
+static uint32_t find_in_part(const uint8_t *const *rows, uint32_t count, const uint8_t *key,
+                             uint32_t key_bytes)
+{
+    uint32_t before = 0, behind = count;
+    while (before < behind) {
+        const uint32_t middle = before + (behind - before) / 2;
+        uint32_t row_bytes;
+        const uint8_t *row_key = key_of(rows[middle], &row_bytes);
+        if (cr_row_compare(row_key, row_bytes, key, key_bytes) < 0)
+            before = middle + 1;
+        else
+            behind = middle;
+    }
+    return before;
+}
+
+/* Copies the rows of a part that are before `limit`, and returns how many. */
+static uint32_t copy_before(const uint8_t *const *rows, uint32_t count, const uint8_t *limit,
+                            const uint8_t **out)
+{
+    uint32_t known = 0, step = 2 * STREAK, key_bytes;
+    const uint8_t *key = key_of(limit, &key_bytes);
+    for (; step <= count - known && compare_rows(rows[known + step - 1], limit) < 0; step *= 2)
+        known += step;
+    known += find_in_part(rows + known, (uint32_t)cr_min(step, count - known), key, key_bytes);
+    memcpy(out, rows, known * sizeof *rows);
+    return known;
+}
+
 /* Merges two neighbouring parts into `out`, and returns the number of rows. Of rows with the same
  * key the newer one stays. */
 static uint32_t merge_two(const uint8_t *const *rows, uint32_t older, uint32_t newer,
                           const uint8_t **out)
 {
-    uint32_t i = 0, k = 0, count = 0;
+    uint32_t i = 0, k = 0, count = 0, olders = 0, newers = 0;
     while (i < older && k < newer) {
+        if (olders == STREAK) {
+            const uint32_t copied = copy_before(rows + i, older - i, rows[older + k], out + count);
+            i += copied, count += copied, olders = 0;
+            continue;
+        }
+        if (newers == STREAK) {
+            const uint32_t copied = copy_before(rows + older + k, newer - k, rows[i], out + count);
+            k += copied, count += copied, newers = 0;
+            continue;
+        }
         if (i + AHEAD < older) fetch_key(rows[i + AHEAD]);
         if (k + AHEAD < newer) fetch_key(rows[older + k + AHEAD]);
         const int order = compare_rows(rows[i], rows[older + k]);
         out[count++] = order < 0 ? rows[i] : rows[older + k];
         i += order <= 0;
         k += order >= 0;
+        olders = order < 0 ? olders + 1 : 0;
+        newers = order > 0 ? newers + 1 : 0;
     }
-    for (; i < older; i++)
-        out[count++] = rows[i];
-    for (; k < newer; k++)
-        out[count++] = rows[older + k];
-    return count;
+    memcpy(out + count, rows + i, (older - i) * sizeof *rows);
+    memcpy(out + count + older - i, rows + older + k, (newer - k) * sizeof *rows);
+    return count + older - i + newer - k;
 }
 
 static void merge_last(struct ordered *ordered)
@@ -235,7 +307,7 @@ static bool is_merge_due(const struct ordered *ordered)
     const uint32_t count = ordered->parts_count;
     if (count < 2) return false;
     const uint32_t older = ordered->parts[count - 2], newer = ordered->parts[count - 1];
-    return count == PARTS_MAX || (older <= newer && older < PART_ROWS);
+    return count == PARTS_MAX || (older < 2 * newer && older < PART_ROWS);
 }
 
 static bool grow_ordered(struct ordered *ordered)
@@ -251,40 +323,30 @@ static bool grow_ordered(struct ordered *ordered)
     return true;
 }
 
+static uint32_t table_of(const uint8_t *key, uint32_t key_bytes)
+{
+    return key_bytes == 0 ? 0 : (uint32_t)cr_min(key[0], TABLES - 1);
+}
+
 static bool put_ordered(struct cr_memtable *memory, const struct cr_batch_record *row)
 {
-    struct ordered *ordered = &memory->ordered;
+    struct ordered *ordered = &memory->tables[table_of(row->key, row->key_bytes)];
     if (ordered->count == ordered->max && !grow_ordered(ordered)) return false;
     const uint8_t *copy = copy_row(memory, row);
     if (copy == NULL) return false;
+    if (ordered->count == 0 || compare_rows(ordered->rows[ordered->count - 1], copy) >= 0) {
+        while (is_merge_due(ordered))
+            merge_last(ordered);
+        ordered->parts[ordered->parts_count++] = 0;
+    }
     ordered->rows[ordered->count++] = copy;
-    ordered->parts[ordered->parts_count++] = 1;
-    while (is_merge_due(ordered))
-        merge_last(ordered);
+    ordered->parts[ordered->parts_count - 1]++;
     return true;
 }
 
-/* The first row of a part whose key is >= `key`; `count`: none. */
-static uint32_t find_in_part(const uint8_t *const *rows, uint32_t count, const uint8_t *key,
-                             uint32_t key_bytes)
+static const uint8_t *seek_in_table(const struct ordered *ordered, const uint8_t *key,
+                                    uint32_t key_bytes)
 {
-    uint32_t before = 0, behind = count;
-    while (before < behind) {
-        const uint32_t middle = before + (behind - before) / 2;
-        uint32_t row_bytes;
-        const uint8_t *row_key = key_of(rows[middle], &row_bytes);
-        if (cr_row_compare(row_key, row_bytes, key, key_bytes) < 0)
-            before = middle + 1;
-        else
-            behind = middle;
-    }
-    return before;
-}
-
-const uint8_t *cr_memtable_seek(const struct cr_memtable *memory, const uint8_t *key,
-                                uint32_t key_bytes)
-{
-    const struct ordered *ordered = &memory->ordered;
     const uint8_t *best = NULL;
     uint32_t end = ordered->count;
     for (uint32_t i = ordered->parts_count; i > 0; i--) { /* from the newest on */
@@ -297,6 +359,15 @@ const uint8_t *cr_memtable_seek(const struct cr_memtable *memory, const uint8_t 
     return best;
 }
 
+const uint8_t *cr_memtable_seek(const struct cr_memtable *memory, const uint8_t *key,
+                                uint32_t key_bytes)
+{
+    const uint8_t *found = NULL;
+    for (uint32_t i = table_of(key, key_bytes); found == NULL && i < TABLES; i++)
+        found = seek_in_table(&memory->tables[i], key, key_bytes);
+    return found;
+}
+
 /* ---- all ---- */
 
 bool cr_memtable_put(struct cr_memtable *memory, const struct cr_batch_record *row)
@@ -306,7 +377,10 @@ bool cr_memtable_put(struct cr_memtable *memory, const struct cr_batch_record *r
 
 uint32_t cr_memtable_rows(const struct cr_memtable *memory)
 {
-    return memory->hashed + memory->ordered.count;
+    uint32_t count = memory->hashed;
+    for (uint32_t i = 0; i < TABLES; i++)
+        count += memory->tables[i].count;
+    return count;
 }
 
 uint64_t cr_memtable_bytes(const struct cr_memtable *memory)
@@ -323,14 +397,17 @@ uint32_t cr_memtable_sort(struct cr_memtable *memory, const uint8_t **out)
 {
     uint32_t count = 0;
     if (memory->weigh == NULL) {
-        struct ordered copy = memory->ordered; /* `memory` is still being searched */
-        copy.rows = out;
-        memcpy(copy.rows, memory->ordered.rows, copy.count * sizeof *copy.rows);
-        merge_all(&copy);
-        return copy.count;
+        for (uint32_t i = 0; i < TABLES; i++) {
+            struct ordered copy = memory->tables[i]; /* `memory` is still being searched */
+            if (copy.count == 0) continue;
+            copy.rows = memcpy(out + count, copy.rows, copy.count * sizeof *copy.rows);
+            merge_all(&copy);
+            count += copy.count;
+        }
+        return count;
     }
     for (uint32_t i = 0; i < memory->slots_max; i++)
-        if (memory->slots[i] != NULL) out[count++] = memory->slots[i];
+        if (memory->hashes[i] != 0) out[count++] = memory->slots[i];
     CR_ASSERT(count == memory->hashed);
     qsort(out, count, sizeof *out, compare_places);
     return count;

@@ -20,7 +20,9 @@ struct cr_memtable;
 
 /* Without `weigh` the memtable is ordered and all rows are plain. NULL: out of memory. */
 struct cr_memtable *cr_memtable_new(cr_weigh_row *weigh);
-void cr_memtable_free(struct cr_memtable *memory); /* NULL is allowed */
+/* `heir` gets its memory for rows, whose pages would have to be cleared again. NULL is allowed for
+ * both. */
+void cr_memtable_free(struct cr_memtable *memory, struct cr_memtable *heir);
 
 /* Copies the row, unless one with the same key is final or heavier. False: out of memory. */
 CR_MUST_CHECK bool cr_memtable_put(struct cr_memtable *memory, const struct cr_batch_record *row);

@@ -7,15 +7,24 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/prefetch.h"
 #include "os/thread.h"
+#include "store/rows/merge.h"
 
 enum {
     RUNS_MAX = 256,
-    MERGED = 8,           /* neighbouring runs that become one */
-    SAMPLED_BLOCKS = 16,  /* of a run, to estimate how much of it is old */
+    MERGED = CR_MERGED_RUNS_MAX, /* neighbouring runs that become one */
+    SAMPLED_BLOCKS = 16,         /* of a run, to estimate how much of it is old */
     ROWS_FOR_A_STEP = 16, /* a merge of so many takes about as long as one step of a search */
+    MERGED_BETWEEN_LOOKS = 4096, /* rows; then the thread looks for more urgent work */
     NAME_BYTES = 32,
 };
+/* Runs that are being written: of new rows, and by a merge. */
+#define NEW_NAME     "new"
+#define MERGING_NAME "merging"
+/* Merges that searches pay for write at most two memtables, and so many times the bytes of new runs.
+ * Otherwise anybody who may read could wear out the disk. */
+enum { PAID_TIMES_NEW = 8 };
 #define MERGED_BYTES_MAX (UINT64_C(4) << 30)
 
 /* ---- new rows ---- */
@@ -52,6 +61,7 @@ struct cr_rows {
     uint64_t floor;                       /* 0: nothing is pruned */
     bool may_prune;                       /* floor or runs have changed since the last estimate */
     uint64_t wasted_steps;           /* of searches, since the last merge that they have paid for */
+    uint64_t paid_bytes_left;        /* that such merges may write */
     struct cr_store_failure failure; /* of the thread; err CR_OK: none */
 };
 
@@ -77,7 +87,8 @@ static bool parse_name(const char *name, uint32_t *from, uint32_t *to)
 bool cr_rows_is_foreign(const char *name)
 {
     uint32_t from, to;
-    return !parse_name(name, &from, &to) && strcmp(name, "new") != 0;
+    return !parse_name(name, &from, &to) && strcmp(name, NEW_NAME) != 0 &&
+           strcmp(name, MERGING_NAME) != 0;
 }
 
 static void delete_piece(struct cr_rows *rows, struct piece *piece)
@@ -110,11 +121,13 @@ static struct memory *new_memory(const struct cr_rows *rows)
     return NULL;
 }
 
-/* With the lock. NULL is allowed. */
-static void leave_memory(struct memory *memory)
+/* With the lock. NULL is allowed. A memtable that was filled is likely to be followed by another. */
+static void leave_memory(struct cr_rows *rows, struct memory *memory)
 {
     if (memory == NULL || --memory->users > 0) return;
-    cr_memtable_free(memory->table);
+    const bool has_heir =
+        memory != rows->newest && cr_memtable_bytes(memory->table) >= rows->options.memory_bytes;
+    cr_memtable_free(memory->table, has_heir ? rows->newest->table : NULL);
     free(memory);
 }
 
@@ -270,7 +283,7 @@ void cr_rows_cursor_close(struct cr_rows_cursor *cursor)
     for (uint32_t i = 0; i < cursor->count; i++)
         leave_piece(cursor->rows, cursor->pieces[i]);
     for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++)
-        leave_memory(cursor->memories[i]);
+        leave_memory(cursor->rows, cursor->memories[i]);
     cr_thread_unlock(&cursor->rows->thread);
     free(cursor->buffers);
     free(cursor);
@@ -341,18 +354,19 @@ enum cr_err cr_rows_cursor_seek_current(struct cr_rows_cursor *cursor, const uin
 
 /* ---- the thread ---- */
 
-static enum cr_err create_run(struct cr_rows *rows, const struct cr_run_counts *most,
-                              struct cr_run_writer **out, struct cr_store_failure *failure)
+static enum cr_err create_run(struct cr_rows *rows, const char *name,
+                              const struct cr_run_counts *most, struct cr_run_writer **out,
+                              struct cr_store_failure *failure)
 {
     const enum cr_err err =
-        cr_run_create(rows->options.io, rows->folder, "new", &rows->genesis_id, most, out, failure);
+        cr_run_create(rows->options.io, rows->folder, name, &rows->genesis_id, most, out, failure);
     if (err == CR_OK && rows->options.end != NULL) cr_run_keep_ends(*out, rows->options.end);
     return err;
 }
 
 /* Renames a run that was written, and opens it. */
-static enum cr_err name_run(struct cr_rows *rows, uint32_t from, uint32_t to, struct piece **out,
-                            struct cr_store_failure *failure)
+static enum cr_err name_run(struct cr_rows *rows, const char *written, uint32_t from, uint32_t to,
+                            struct piece **out, struct cr_store_failure *failure)
 {
     char name[NAME_BYTES];
     name_of(from, to, name);
@@ -362,7 +376,7 @@ static enum cr_err name_run(struct cr_rows *rows, uint32_t from, uint32_t to, st
     piece->to = to;
     enum cr_err err = CR_OK;
     const struct cr_files *io = rows->options.io;
-    if (io->rename(io->context, rows->folder, "new", name) != 0 ||
+    if (io->rename(io->context, rows->folder, written, name) != 0 ||
         !cr_files_sync_folder(io, rows->folder))
         err = cr_store_fail_errno(failure, "name a new file in", rows->path);
     if (err == CR_OK)
@@ -385,39 +399,44 @@ static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out,
     const uint32_t count = cr_memtable_sort(memory, sorted);
     const bool ordered = rows->options.weigh == NULL;
     const struct cr_run_counts counts = {.rows = count, .filtered = ordered ? 0 : count};
-    enum cr_err err = create_run(rows, &counts, &writer, failure);
+    enum cr_err err = create_run(rows, NEW_NAME, &counts, &writer, failure);
     if (err == CR_OK) {
         bool good = true;
         for (uint32_t i = 0; good && i < count; i++) {
+            cr_prefetch(sorted[cr_min(i + 8, count - 1)], 128);
             const struct cr_batch_record row = cr_memtable_row(sorted[i]);
             good = cr_run_add(writer, &row);
         }
         err = cr_run_finish(writer, failure);
     }
     free(sorted);
-    return err == CR_OK ? name_run(rows, rows->next, rows->next, out, failure) : err;
+    return err == CR_OK ? name_run(rows, NEW_NAME, rows->next, rows->next, out, failure) : err;
 }
 
-static enum cr_row_weight weigh(const struct cr_rows *rows, const struct cr_batch_record *row)
+static void add_piece(struct cr_rows *rows, struct piece *piece)
 {
-    return rows->options.weigh != NULL ? rows->options.weigh(row) : CR_ROW_PLAIN;
+    CR_ASSERT(rows->pieces_count < RUNS_MAX);
+    rows->pieces[rows->pieces_count++] = piece;
 }
 
-/* The cursor with the smallest key. On a tie the heaviest row wins, then the newest. */
-static struct cr_run_cursor *least(const struct cr_rows *rows, struct cr_run_cursor *cursors,
-                                   const bool *open)
+/* With the lock, but releases it. */
+static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
 {
-    struct cr_run_cursor *best = NULL;
-    for (uint32_t i = MERGED; i > 0; i--) {
-        struct cr_run_cursor *cursor = &cursors[i - 1];
-        if (!open[i - 1]) continue;
-        const int order = best == NULL ? -1
-                                       : cr_row_compare(cursor->row.key, cursor->row.key_bytes,
-                                                        best->row.key, best->row.key_bytes);
-        if (order < 0 || (order == 0 && weigh(rows, &cursor->row) > weigh(rows, &best->row)))
-            best = cursor;
-    }
-    return best;
+    struct piece *piece = NULL;
+    cr_thread_unlock(&rows->thread);
+    const enum cr_err err = write_frozen(rows, &piece, failure);
+    cr_thread_lock(&rows->thread);
+    if (err != CR_OK) return err;
+    add_piece(rows, piece);
+    rows->paid_bytes_left =
+        cr_min(rows->paid_bytes_left + PAID_TIMES_NEW * cr_run_bytes(piece->run), MERGED_BYTES_MAX);
+    leave_memory(rows, rows->frozen);
+    rows->frozen = NULL;
+    rows->next++;
+    rows->written_count++;
+    rows->may_prune = true;
+    cr_thread_wake(&rows->thread);
+    return CR_OK;
 }
 
 /* Neighbouring runs that become one. */
@@ -426,34 +445,42 @@ struct merge {
     uint64_t floor; /* 0: all rows stay */
 };
 
-static enum cr_err merge_into(struct cr_rows *rows, const struct merge *plan,
-                              struct cr_run_cursor *cursors, struct cr_run_writer *writer)
+/* New rows do not wait for the end of a merge, which can take a minute. CR_ERR_BUSY: merges end. */
+static enum cr_err look_up_from_merge(struct cr_rows *rows, struct cr_store_failure *failure)
 {
-    bool open[MERGED] = {false};
+    if (atomic_load_explicit(&rows->merges_end, memory_order_relaxed)) return CR_ERR_BUSY;
+    cr_thread_lock(&rows->thread);
+    const bool is_due = rows->frozen != NULL && rows->pieces_count < RUNS_MAX / 2;
+    const enum cr_err err = is_due ? write_some(rows, failure) : CR_OK;
+    cr_thread_unlock(&rows->thread);
+    return err;
+}
+
+static enum cr_err fail_merge(const struct cr_rows *rows, enum cr_err err,
+                              struct cr_store_failure *failure)
+{
+    return cr_store_fail(failure, err, "cannot merge the files in '%s': %s", rows->path,
+                         err == CR_ERR_CORRUPT ? "one is damaged" : cr_err_text(err));
+}
+
+static enum cr_err merge_into(struct cr_rows *rows, uint64_t floor, struct cr_run_merge *runs,
+                              struct cr_run_writer *writer, struct cr_store_failure *failure)
+{
     uint8_t key[CR_ROW_KEY_BYTES_MAX];
     struct cr_batch_record previous = {.key = key};
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const enum cr_err err = cr_run_next(&cursors[i]);
-        if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
-        open[i] = err == CR_OK;
-    }
-    for (;;) {
-        const struct cr_run_cursor *best = least(rows, cursors, open);
-        if (best == NULL) return CR_OK;
-        if (atomic_load_explicit(&rows->merges_end, memory_order_relaxed)) return CR_ERR_BUSY;
-        const bool stays = plan->floor == 0 ||
-                           rows->options.age(&best->row, &previous, plan->floor) != CR_ROW_OBSOLETE;
-        const uint32_t key_bytes = previous.key_bytes = best->row.key_bytes;
-        memcpy(key, best->row.key, key_bytes);
-        if (stays && !cr_run_add(writer, &best->row)) return CR_OK; /* cr_run_finish says why */
-        for (uint32_t i = 0; i < MERGED; i++) {
-            if (!open[i] ||
-                cr_row_compare(cursors[i].row.key, cursors[i].row.key_bytes, key, key_bytes) != 0)
-                continue;
-            const enum cr_err err = cr_run_next(&cursors[i]);
-            if (err != CR_OK && err != CR_ERR_NOT_FOUND) return err;
-            open[i] = err == CR_OK;
-        }
+    const struct cr_batch_record *row = NULL;
+    for (uint64_t count = 0;; count++) {
+        enum cr_err err =
+            count % MERGED_BETWEEN_LOOKS == 0 ? look_up_from_merge(rows, failure) : CR_OK;
+        if (err != CR_OK) return err;
+        err = cr_run_merge_next(runs, &row);
+        if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : fail_merge(rows, err, failure);
+        const bool stays =
+            floor == 0 || rows->options.age(row, &previous, floor) != CR_ROW_OBSOLETE;
+        if (stays && !cr_run_add(writer, row)) return CR_OK; /* cr_run_finish says why */
+        if (floor == 0) continue;
+        previous.key_bytes = row->key_bytes;
+        memcpy(key, row->key, row->key_bytes);
     }
 }
 
@@ -461,35 +488,35 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
                          struct cr_store_failure *failure)
 {
     struct piece *const *pieces = &rows->pieces[plan->first]; /* only this thread changes them */
-    struct cr_run_cursor cursors[MERGED] = {0};
-    struct cr_run_writer *writer;
+    struct cr_run_merge runs = {.weigh = rows->options.weigh};
+    struct cr_run_writer *writer = NULL;
     struct cr_run_counts most = {0};
-    uint8_t *buffers = malloc((size_t)MERGED * CR_RUN_BLOCK_BYTES_MAX);
-    if (buffers == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    for (uint32_t i = 0; i < plan->count; i++) {
-        cursors[i].run = pieces[i]->run;
-        cursors[i].buffer = buffers + (size_t)i * CR_RUN_BLOCK_BYTES_MAX;
-        const struct cr_run_counts counts = cr_run_counts(pieces[i]->run);
-        most.rows += counts.rows;
-        most.filtered += counts.filtered;
+    enum cr_err err = CR_OK;
+    for (; err == CR_OK && runs.count < plan->count; runs.count++) {
+        const struct piece *piece = pieces[runs.count];
+        char name[NAME_BYTES];
+        name_of(piece->from, piece->to, name);
+        err = cr_run_stream_open(piece->run, rows->folder, name, &runs.cursors[runs.count]);
+        most.rows += cr_run_counts(piece->run).rows;
+        most.filtered += cr_run_counts(piece->run).filtered;
     }
-    enum cr_err err = create_run(rows, &most, &writer, failure);
+    err = err == CR_OK ? create_run(rows, MERGING_NAME, &most, &writer, failure)
+                       : fail_merge(rows, err, failure);
     if (err == CR_OK) {
-        err = merge_into(rows, plan, cursors, writer);
-        if (err == CR_OK) {
+        err = merge_into(rows, plan->floor, &runs, writer, failure);
+        if (err == CR_OK)
             err = cr_run_finish(writer, failure);
-        } else {
+        else
             cr_run_give_up(writer);
-            (void)cr_store_fail(failure, err, "a file in '%s' is damaged", rows->path);
-        }
     }
-    free(buffers);
+    for (uint32_t i = 0; i < runs.count; i++)
+        cr_run_stream_close(&runs.cursors[i]);
     if (err != CR_OK) {
-        /* If it stays, the next run is written over it. */
-        (void)cr_files_remove(rows->options.io, rows->folder, "new");
+        /* If it stays, the next start deletes it. */
+        (void)cr_files_remove(rows->options.io, rows->folder, MERGING_NAME);
         return err;
     }
-    return name_run(rows, pieces[0]->from, pieces[plan->count - 1]->to, out, failure);
+    return name_run(rows, MERGING_NAME, pieces[0]->from, pieces[plan->count - 1]->to, out, failure);
 }
 
 /* With the lock: finds MERGED adjacent runs of which none is larger than the others together, and
@@ -523,7 +550,8 @@ static uint32_t count_paid_runs(const struct cr_rows *rows)
         const struct cr_run *run = rows->pieces[rows->pieces_count - 1 - count]->run;
         merged_rows += cr_run_counts(run).rows;
         bytes += cr_run_bytes(run);
-        if (merged_rows > rows->wasted_steps * ROWS_FOR_A_STEP || bytes > MERGED_BYTES_MAX) break;
+        if (merged_rows > rows->wasted_steps * ROWS_FOR_A_STEP || bytes > rows->paid_bytes_left)
+            break;
     }
     return count;
 }
@@ -539,12 +567,6 @@ static bool has_space(const struct cr_rows *rows, uint32_t first, uint32_t count
     return io->free_bytes(io->context, rows->folder) / 2 > bytes;
 }
 
-static void add_piece(struct cr_rows *rows, struct piece *piece)
-{
-    CR_ASSERT(rows->pieces_count < RUNS_MAX);
-    rows->pieces[rows->pieces_count++] = piece;
-}
-
 /* With the lock, but releases it during the merge. */
 static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t count,
                               struct cr_store_failure *failure)
@@ -557,9 +579,9 @@ static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t cou
     cr_thread_unlock(&rows->thread);
     const enum cr_err err = merge(rows, &plan, &merged, failure);
     cr_thread_lock(&rows->thread);
-    if (rows->merges_end && err != CR_OK) return CR_OK; /* the next start merges them */
+    if (err == CR_ERR_BUSY) return CR_OK; /* the next start merges them */
     if (err != CR_OK) return err;
-    /* No other thread changes the list of runs, so `first` is still valid. */
+    /* Runs were only appended meanwhile, so `first` is still valid. */
     rows->pieces[first] = merged;
     rows->pieces_count -= count - 1;
     rows->may_prune = true;
@@ -621,26 +643,11 @@ static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *fai
 static enum cr_err merge_newest(struct cr_rows *rows, uint32_t count,
                                 struct cr_store_failure *failure)
 {
+    for (uint32_t i = rows->pieces_count - count; i < rows->pieces_count; i++)
+        rows->paid_bytes_left -= cr_run_bytes(rows->pieces[i]->run);
     const enum cr_err err = merge_some(rows, rows->pieces_count - count, count, failure);
     rows->wasted_steps = 0;
     return err;
-}
-
-static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
-{
-    struct piece *piece = NULL;
-    cr_thread_unlock(&rows->thread);
-    const enum cr_err err = write_frozen(rows, &piece, failure);
-    cr_thread_lock(&rows->thread);
-    if (err != CR_OK) return err;
-    add_piece(rows, piece);
-    leave_memory(rows->frozen);
-    rows->frozen = NULL;
-    rows->next++;
-    rows->written_count++;
-    rows->may_prune = true;
-    cr_thread_wake(&rows->thread);
-    return CR_OK;
 }
 
 /* With the lock. False: there is nothing to do. */
@@ -846,8 +853,8 @@ static void free_rows(struct cr_rows *rows)
         cr_run_close(rows->pieces[i]->run);
         free(rows->pieces[i]);
     }
-    leave_memory(rows->newest);
-    leave_memory(rows->frozen);
+    leave_memory(rows, rows->frozen);
+    leave_memory(rows, rows->newest);
     if (rows->folder >= 0) cr_files_close(rows->options.io, rows->folder);
     cr_thread_deinit(&rows->thread);
     free(rows->path);
@@ -867,6 +874,7 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     rows->options = *options;
     rows->genesis_id = *genesis_id;
     rows->folder = -1;
+    rows->paid_bytes_left = UINT64_C(2) * options->memory_bytes;
     cr_thread_init(&rows->thread);
     rows->newest = new_memory(rows);
     enum cr_err err =
@@ -874,6 +882,8 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     if (err == CR_OK) err = cr_files_open_folder(options->io, path, &rows->folder, failure);
     if (err == CR_OK) err = list_runs(rows, failure);
     if (err == CR_OK) err = open_runs(rows, failure);
+    if (err == CR_OK && cr_files_has(options->io, rows->folder, MERGING_NAME))
+        (void)cr_files_remove(options->io, rows->folder, MERGING_NAME); /* of a crash */
     if (err == CR_OK && !options->no_thread &&
         !cr_thread_start(&rows->thread, "cr-rows", work, rows))
         err = cr_store_fail(failure, CR_ERR_FULL, "cannot start a thread");

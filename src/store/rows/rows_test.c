@@ -190,6 +190,96 @@ static void damage_is_found(void **state)
     }
 }
 
+/* ---- ordered rows, as the index has them ---- */
+
+enum { RUN_ROWS = 20000 }; /* more than a writer's buffer, and than a window of a merge */
+
+static struct cr_rows *merging; /* NULL: nothing is put during a merge */
+
+static uint64_t never_ends(const struct cr_batch_record *row,
+                           const struct cr_batch_record *previous)
+{
+    (void)row, (void)previous;
+    return UINT64_MAX;
+}
+
+static void put_number(struct cr_rows *rows, uint32_t number, uint8_t version)
+{
+    const uint8_t key[] = {2, (uint8_t)(number >> 16), (uint8_t)(number >> 8), (uint8_t)number};
+    const uint8_t value[VALUE_MAX] = {version};
+    assert_true(cr_rows_put(rows, &(struct cr_batch_record){.kind = CR_BATCH_ROW,
+                                                            .key = key,
+                                                            .key_bytes = sizeof key,
+                                                            .value = value,
+                                                            .value_bytes = sizeof value}));
+}
+
+static int open_and_put(void *context, int folder, const char *name, int flags)
+{
+    if (merging != NULL && strcmp(name, "merging") == 0) {
+        put_number(merging, 0, 9);
+        cr_rows_write_soon(merging);
+    }
+    return test_files->open(context, folder, name, flags);
+}
+
+/* Run r has the numbers from r * RUN_ROWS / 2 on, in ascending stretches of 100. */
+static void a_merge_of_large_runs_lets_new_rows_pass(void **state)
+{
+    (void)state;
+    struct cr_files io = *test_files;
+    const struct cr_rows_options options = {
+        .io = &io, .memory_bytes = 1 << 30, .end = never_ends, .no_thread = true};
+    struct cr_store_failure failure;
+    struct cr_rows *rows;
+    struct cr_rows_cursor *cursor;
+    struct cr_batch_record row;
+    io.open = open_and_put;
+    assert_int_equal(cr_rows_open("rows", &genesis_id, &options, &rows, &failure), CR_OK);
+    for (uint32_t run = 0; run < 8; run++) {
+        for (uint32_t i = 0; i < RUN_ROWS; i++)
+            put_number(rows, run * RUN_ROWS / 2 + (i / 100 * 7700 + i % 100) % RUN_ROWS,
+                       (uint8_t)run);
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    }
+    merging = rows;
+    cr_rows_work(rows);
+    merging = NULL;
+    assert_int_equal(cr_rows_newest_run(rows), 9);
+    assert_int_equal(names_with("rows", ".run").count, 2);
+    assert_int_equal(cr_rows_cursor_open(rows, &cursor), CR_OK);
+    for (uint32_t i = 0; i < 9 * RUN_ROWS / 2; i++) {
+        const uint8_t key[] = {2, (uint8_t)(i >> 16), (uint8_t)(i >> 8), (uint8_t)i};
+        assert_int_equal(cr_rows_cursor_seek(cursor, key, sizeof key, &row), CR_OK);
+        assert_memory_equal(row.key, key, sizeof key);
+        assert_int_equal(row.value[0], i == 0 ? 9 : cr_min(i / (RUN_ROWS / 2), 7));
+    }
+    cr_rows_cursor_close(cursor);
+    cr_rows_close(rows);
+}
+
+/* One large run, then a hundred small ones. After each, searches waste as much as they like. */
+static void searches_cannot_wear_out_the_disk(void **state)
+{
+    (void)state;
+    const struct cr_rows_options options = {
+        .io = test_files, .memory_bytes = 2 << 20, .end = never_ends, .no_thread = true};
+    struct cr_store_failure failure;
+    struct cr_rows *rows;
+    uint32_t rewrites = 0;
+    assert_int_equal(cr_rows_open("rows", &genesis_id, &options, &rows, &failure), CR_OK);
+    for (uint32_t i = 0; i < RUN_ROWS + 100; i++) {
+        put_number(rows, i, 0);
+        if (i + 1 < RUN_ROWS) continue;
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+        cr_rows_note_waste(rows, UINT32_MAX);
+        cr_rows_work(rows);
+        rewrites += i >= RUN_ROWS && names_with("rows", ".run").count == 1;
+    }
+    assert_in_range(rewrites, 8, 12);
+    cr_rows_close(rows);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -198,6 +288,8 @@ int main(void)
         DISK_TEST(a_flush_at_the_end_waits_for_no_merge),
         DISK_TEST(merges_need_room),
         DISK_TEST(damage_is_found),
+        DISK_TEST(a_merge_of_large_runs_lets_new_rows_pass),
+        DISK_TEST(searches_cannot_wear_out_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

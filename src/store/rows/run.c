@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/crc32c.h"
 #include "wire/cursor.h"
 
 /* File: header, blocks, index (one entry for each block), filter, end. */
@@ -17,11 +18,13 @@ enum {
     FILTER_BITS_PER_ROW = 10,                  /* about 1 % false positives */
     FILTER_PROBES = 6,
     BUFFER_BYTES = 1024 * 1024,
+    OVERHANG_BYTES = CR_RUN_BLOCK_BYTES_MAX + CR_FILES_DIRECT_BYTES, /* for a block and its check */
+    WINDOW_BYTES = 512 * 1024,
     PASSED_ROWS_MAX = 1024, /* in one search for a current row */
 };
 
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'R', 'U', 'N'};
-static const uint8_t ends_magic[8] = {'C', 'R', 'E', 'N', 'D', 'S', '0', '1'};
+static const uint8_t ends_magic[8] = {'C', 'R', 'E', 'N', 'D', 'S', '0', '2'};
 
 int cr_row_compare(const uint8_t *a, uint32_t a_bytes, const uint8_t *b, uint32_t b_bytes)
 {
@@ -87,6 +90,24 @@ static void check_of(const struct cr_hash *genesis_id, uint64_t offset, const ui
     memcpy(out, hash.bytes, CR_BATCH_CHECK_BYTES);
 }
 
+/* The index has more bytes than all else that a node derives from a put. A CRC is enough for its
+ * runs, which are synced before they get their names. */
+static void check_of_block(const struct cr_hash *genesis_id, bool has_ends, uint64_t offset,
+                           const uint8_t *bytes, size_t count, uint8_t out[CR_BATCH_CHECK_BYTES])
+{
+    uint32_t sums[CR_CRC_LANES];
+    if (!has_ends) {
+        check_of(genesis_id, offset, bytes, count, out);
+        return;
+    }
+    for (uint32_t i = 0; i < CR_CRC_LANES; i++)
+        sums[i] = ~(uint32_t)(offset >> 32 * (i % 2));
+    cr_crc32c_lanes(sums, genesis_id->bytes, sizeof genesis_id->bytes);
+    cr_crc32c_lanes(sums, bytes, count);
+    for (size_t i = 0; i < CR_CRC_LANES; i++)
+        cr_store_le(out + 4 * i, sums[i], 4);
+}
+
 /* ---- writing ---- */
 
 struct cr_run_writer {
@@ -96,9 +117,7 @@ struct cr_run_writer {
     struct cr_hash genesis_id;
     uint64_t at; /* offset of `buffer` in the file */
     uint8_t *buffer;
-    uint32_t buffered;
-    uint8_t block[CR_RUN_BLOCK_BYTES_MAX];
-    uint32_t block_bytes;
+    uint32_t buffered, block_bytes; /* the block that is not complete follows the buffered bytes */
     uint8_t *index;
     uint32_t blocks, blocks_max;
     uint8_t *filter;
@@ -106,30 +125,42 @@ struct cr_run_writer {
     struct cr_run_counts most;
     cr_end_of_row *end_of; /* not NULL: `filter` has the ends */
     uint64_t block_end;
-    uint8_t previous[CR_ROW_KEY_BYTES_MAX];
-    uint32_t previous_bytes;
+    struct cr_batch_record previous; /* only its key: in the block, or else in `last_key` */
+    uint8_t last_key[CR_ROW_KEY_BYTES_MAX];
     int error; /* errno of the first failure */
 };
 
+static uint8_t *end_of_buffer(const struct cr_run_writer *writer)
+{
+    return writer->buffer + writer->buffered;
+}
+
+/* Few rows of the index are ever read, so its large runs do not get pages of the cache. */
 static void flush(struct cr_run_writer *writer)
 {
-    if (writer->error == 0 && writer->buffered > 0 &&
-        !cr_files_write(writer->io, writer->fd, writer->buffer, writer->buffered, writer->at))
+    const uint32_t count = (uint32_t)cr_min(writer->buffered, BUFFER_BYTES);
+    const bool is_direct = writer->end_of != NULL && count == BUFFER_BYTES;
+    if (writer->error == 0 && !(is_direct ? cr_files_write_direct : cr_files_write)(
+                                  writer->io, writer->fd, writer->buffer, count, writer->at))
         writer->error = errno;
-    writer->at += writer->buffered;
-    writer->buffered = 0;
+    writer->at += count;
+    writer->buffered -= count;
+    memcpy(writer->buffer, writer->buffer + BUFFER_BYTES, writer->buffered);
+}
+
+/* Takes the bytes that were put at the end of the buffer. */
+static void advance(struct cr_run_writer *writer, size_t count)
+{
+    writer->buffered += (uint32_t)count;
+    if (writer->buffered >= BUFFER_BYTES) flush(writer);
 }
 
 static void write_bytes(struct cr_run_writer *writer, const uint8_t *bytes, size_t count)
 {
-    while (count > 0) {
-        const size_t room = BUFFER_BYTES - writer->buffered;
-        const size_t part = count < room ? count : room;
-        memcpy(writer->buffer + writer->buffered, bytes, part);
-        writer->buffered += (uint32_t)part;
-        bytes += part;
-        count -= part;
-        if (writer->buffered == BUFFER_BYTES) flush(writer);
+    for (size_t part; count > 0; bytes += part, count -= part) {
+        part = cr_min(count, OVERHANG_BYTES);
+        memcpy(end_of_buffer(writer), bytes, part);
+        advance(writer, part);
     }
 }
 
@@ -163,7 +194,8 @@ enum cr_err cr_run_create(const struct cr_files *io, int folder, const char *nam
     writer->genesis_id = *genesis_id;
     writer->most = *most;
     writer->filter_bytes = filter_bytes_for(most->filtered);
-    writer->buffer = malloc(BUFFER_BYTES);
+    writer->buffer = aligned_alloc(CR_FILES_DIRECT_BYTES, BUFFER_BYTES + OVERHANG_BYTES);
+    writer->previous.key = writer->last_key;
     writer->filter = calloc(1, writer->filter_bytes);
     CR_ASSERT(strlen(name) < sizeof writer->name);
     memcpy(writer->name, name, strlen(name) + 1);
@@ -191,11 +223,10 @@ void cr_run_keep_ends(struct cr_run_writer *writer, cr_end_of_row *end_of)
 
 static void note_end(struct cr_run_writer *writer, const struct cr_batch_record *row)
 {
-    const struct cr_batch_record previous = {.key = writer->previous,
-                                             .key_bytes = writer->previous_bytes};
-    writer->block_end = cr_max(writer->block_end, writer->end_of(row, &previous));
-    memcpy(writer->previous, row->key, row->key_bytes);
-    writer->previous_bytes = row->key_bytes;
+    writer->block_end = cr_max(writer->block_end, writer->end_of(row, &writer->previous));
+    writer->previous.key =
+        end_of_buffer(writer) + writer->block_bytes + CR_BATCH_RECORD_HEADER_BYTES;
+    writer->previous.key_bytes = row->key_bytes;
 }
 
 static bool grow_index(struct cr_run_writer *writer)
@@ -218,17 +249,20 @@ static void end_block(struct cr_run_writer *writer)
     if (writer->block_bytes == 0) return;
     if (writer->blocks == writer->blocks_max && !grow_index(writer)) {
         writer->error = ENOMEM;
+        writer->block_bytes = 0;
         return;
     }
     if (writer->end_of != NULL) {
         cr_store_le(writer->filter + writer->filter_bytes, writer->block_end, 8);
         writer->filter_bytes += 8;
         writer->block_end = 0;
+        writer->previous.key =
+            memmove(writer->last_key, writer->previous.key, writer->previous.key_bytes);
     }
     struct cr_batch_record first;
     const uint64_t offset = writer->at + writer->buffered;
-    uint8_t check[CR_BATCH_CHECK_BYTES];
-    CR_ASSERT(cr_batch_record_read(writer->block, writer->block_bytes, &first) > 0);
+    uint8_t *block = end_of_buffer(writer);
+    CR_ASSERT(cr_batch_record_read(block, writer->block_bytes, &first) > 0);
     uint8_t *entry = writer->index + (size_t)writer->blocks++ * ENTRY_BYTES;
     memset(entry, 0, ENTRY_BYTES);
     cr_store_le(entry, offset, 8);
@@ -236,9 +270,9 @@ static void end_block(struct cr_run_writer *writer)
     cr_store_le(entry + 12, first.key_bytes, 4);
     memcpy(entry + 16, first.key,
            first.key_bytes < INDEX_KEY_BYTES ? first.key_bytes : INDEX_KEY_BYTES);
-    check_of(&writer->genesis_id, offset, writer->block, writer->block_bytes, check);
-    write_bytes(writer, writer->block, writer->block_bytes);
-    write_bytes(writer, check, sizeof check);
+    check_of_block(&writer->genesis_id, writer->end_of != NULL, offset, block, writer->block_bytes,
+                   block + writer->block_bytes);
+    advance(writer, writer->block_bytes + CR_BATCH_CHECK_BYTES);
     writer->block_bytes = 0;
 }
 
@@ -246,9 +280,9 @@ bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row)
 {
     const uint32_t bytes = cr_batch_record_bytes(row->key_bytes, row->value_bytes);
     CR_ASSERT(row->key_bytes <= CR_ROW_KEY_BYTES_MAX && writer->rows < writer->most.rows);
-    cr_batch_record_write(row, writer->block + writer->block_bytes);
-    writer->block_bytes += bytes;
+    cr_batch_record_write(row, end_of_buffer(writer) + writer->block_bytes);
     if (writer->end_of != NULL) note_end(writer, row);
+    writer->block_bytes += bytes;
     if (writer->rows++ < writer->most.filtered)
         filter_add(writer->filter, writer->filter_bytes, spread(row->key, row->key_bytes));
     if (writer->block_bytes >= CR_RUN_BLOCK_BYTES) end_block(writer);
@@ -276,7 +310,7 @@ enum cr_err cr_run_finish(struct cr_run_writer *writer, struct cr_store_failure 
     const struct cr_hash check = cr_hasher_end(&hasher);
     cr_write_bytes(&cursor, check.bytes, CR_BATCH_CHECK_BYTES);
     write_bytes(writer, end, sizeof end);
-    flush(writer);
+    if (writer->buffered > 0) flush(writer);
     if (writer->error == 0 && !cr_files_sync(writer->io, writer->fd)) writer->error = errno;
     enum cr_err err = CR_OK;
     if (writer->error != 0) {
@@ -414,22 +448,92 @@ static const uint8_t *entry_of(const struct cr_run *run, uint32_t block)
     return run->index + (size_t)block * ENTRY_BYTES;
 }
 
+static bool is_intact(const struct cr_run *run, uint64_t offset, const uint8_t *block,
+                      uint32_t bytes, const uint8_t found[CR_BATCH_CHECK_BYTES])
+{
+    uint8_t check[CR_BATCH_CHECK_BYTES];
+    check_of_block(&run->genesis_id, has_ends(run), offset, block, bytes, check);
+    return memcmp(check, found, sizeof check) == 0;
+}
+
 static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t *buffer,
                               uint32_t *bytes)
 {
     const uint8_t *entry = entry_of(run, block);
     const uint64_t offset = cr_load_le(entry, 8);
-    uint8_t check[CR_BATCH_CHECK_BYTES];
     uint8_t found[CR_BATCH_CHECK_BYTES];
     *bytes = (uint32_t)cr_load_le(entry + 8, 4);
-    if (*bytes > CR_RUN_BLOCK_BYTES_MAX) return CR_ERR_CORRUPT;
+    if (*bytes > CR_RUN_BLOCK_BYTES_MAX || *bytes % 8 != 0) return CR_ERR_CORRUPT;
     enum cr_err err = cr_files_read_all(run->io, run->fd, buffer, *bytes, offset);
     if (err == CR_OK)
         err = cr_files_read_all(run->io, run->fd, found, sizeof found, offset + *bytes);
     if (err != CR_OK) return err;
-    check_of(&run->genesis_id, offset, buffer, *bytes, check);
-    return memcmp(check, found, sizeof check) == 0 ? CR_OK : CR_ERR_CORRUPT;
+    return is_intact(run, offset, buffer, *bytes, found) ? CR_OK : CR_ERR_CORRUPT;
 }
+
+/* ---- reading all of a run ---- */
+
+struct cr_run_window {
+    int fd;
+    uint64_t at; /* in the file */
+    size_t count;
+    _Alignas(CR_FILES_DIRECT_BYTES) uint8_t bytes[WINDOW_BYTES];
+};
+
+enum cr_err cr_run_stream_open(const struct cr_run *run, int folder, const char *name,
+                               struct cr_run_cursor *out)
+{
+    struct cr_run_window *window = aligned_alloc(CR_FILES_DIRECT_BYTES, sizeof *window);
+    *out = (struct cr_run_cursor){.run = run, .window = window};
+    if (window == NULL) return CR_ERR_FULL;
+    window->at = window->count = 0;
+    window->fd = cr_files_open(run->io, folder, name, O_RDONLY);
+    if (window->fd < 0) return cr_files_is_obstacle(errno) ? CR_ERR_UNAVAILABLE : CR_ERR_CORRUPT;
+    if (has_ends(run)) run->io->direct(run->io->context, window->fd, true);
+    return CR_OK;
+}
+
+void cr_run_stream_close(struct cr_run_cursor *cursor)
+{
+    if (cursor->window != NULL && cursor->window->fd >= 0)
+        cr_files_close(cursor->run->io, cursor->window->fd);
+    free(cursor->window);
+}
+
+/* The last bytes of a file are no whole page, and some file systems refuse all direct reads. */
+static enum cr_err move_window(const struct cr_run *run, struct cr_run_window *w, uint64_t offset)
+{
+    const struct cr_files *io = run->io;
+    w->at = offset - offset % CR_FILES_DIRECT_BYTES;
+    w->count = cr_min(WINDOW_BYTES, run->bytes - w->at);
+    if (w->count == WINDOW_BYTES &&
+        cr_files_read(io, w->fd, w->bytes, w->count, w->at) == WINDOW_BYTES)
+        return CR_OK;
+    io->direct(io->context, w->fd, false);
+    return cr_files_read_all(io, w->fd, w->bytes, w->count, w->at);
+}
+
+static enum cr_err find_in_window(struct cr_run_cursor *cursor)
+{
+    const struct cr_run *run = cursor->run;
+    struct cr_run_window *w = cursor->window;
+    const uint8_t *entry = entry_of(run, cursor->block);
+    const uint64_t offset = cr_load_le(entry, 8);
+    const uint32_t bytes = (uint32_t)cr_load_le(entry + 8, 4);
+    if (bytes > CR_RUN_BLOCK_BYTES_MAX || bytes % 8 != 0 || offset > run->bytes)
+        return CR_ERR_CORRUPT;
+    const uint64_t end = offset + bytes + CR_BATCH_CHECK_BYTES;
+    if (end > run->bytes) return CR_ERR_CORRUPT;
+    const bool is_there = offset >= w->at && end <= w->at + w->count;
+    const enum cr_err err = is_there ? CR_OK : move_window(run, w, offset);
+    if (err != CR_OK) return err;
+    cursor->buffer = w->bytes + (offset - w->at);
+    cursor->bytes = bytes;
+    return is_intact(run, offset, cursor->buffer, bytes, cursor->buffer + bytes) ? CR_OK
+                                                                                 : CR_ERR_CORRUPT;
+}
+
+/* ---- searching ---- */
 
 /* Whether the first key of a block is <= `key`. The index has only the beginning of a long key: if
  * that does not decide, the block is read. */
@@ -500,8 +604,9 @@ enum cr_err cr_run_next(struct cr_run_cursor *cursor)
 {
     if (cursor->at == cursor->bytes) {
         if (cursor->block == cursor->run->blocks) return CR_ERR_NOT_FOUND;
-        const enum cr_err err =
-            read_block(cursor->run, cursor->block, cursor->buffer, &cursor->bytes);
+        const enum cr_err err = cursor->window != NULL ? find_in_window(cursor)
+                                                       : read_block(cursor->run, cursor->block,
+                                                                    cursor->buffer, &cursor->bytes);
         if (err != CR_OK) return err;
         cursor->block++;
         cursor->at = 0;

@@ -33,7 +33,7 @@ CR_MUST_CHECK enum cr_err cr_run_create(const struct cr_files *io, int folder, c
                                         const struct cr_run_counts *most,
                                         struct cr_run_writer **out,
                                         struct cr_store_failure *failure);
-/* Before the first row. In place of a filter, the run gets the latest end of each block. */
+/* Before the first row. In place of a filter, the run gets the latest end of each block. Its blocks get the quicker check. */
 void cr_run_keep_ends(struct cr_run_writer *writer, cr_end_of_row *end_of);
 CR_MUST_CHECK bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row);
 /* Writes the rest and syncs the file, but not its folder. Frees the writer in any case. */
@@ -71,8 +71,14 @@ struct cr_run_cursor {
     const struct cr_run *run;
     uint8_t *buffer; /* CR_RUN_BLOCK_BYTES_MAX */
     uint32_t block, at, bytes;
-    struct cr_batch_record row; /* after cr_run_next has returned CR_OK */
+    struct cr_batch_record row;   /* after cr_run_next has returned CR_OK */
+    struct cr_run_window *window; /* of a stream; it has the buffer */
 };
+/* A cursor for cr_run_next alone, which reads large pieces of the run's file. Close it also after
+ * an error. */
+CR_MUST_CHECK enum cr_err cr_run_stream_open(const struct cr_run *run, int folder, const char *name,
+                                             struct cr_run_cursor *out);
+void cr_run_stream_close(struct cr_run_cursor *cursor);
 CR_MUST_CHECK enum cr_err cr_run_next(struct cr_run_cursor *cursor); /* CR_ERR_NOT_FOUND: the end */
 /* Moves forward to the first row whose key is >= `key`. Do not mix with cr_run_next. */
 CR_MUST_CHECK enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key,

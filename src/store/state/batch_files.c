@@ -307,18 +307,18 @@ static enum cr_err begin_file(struct cr_batch_files *files, uint32_t number,
     return fail_at(files, number, "write", failure);
 }
 
-enum { LARGE_PART_BYTES = 256 * 1024 };
+enum { SMALL_PART_BYTES = 4096, LARGE_PART_BYTES = 256 * 1024 };
 
 /* Writes the whole block in which this part ends, unless an earlier part has. The page cache then
  * holds it as one large page, not as many small ones, which saves a third of each read. A large
- * part gets large pages by itself. */
+ * part gets large pages by itself. At a small load, such a page would be dirty again and again. */
 static bool begin_block(const struct cr_batch_files *files, const struct part *part)
 {
     /* Not const, or the program's file would contain it. */
     static uint8_t zeros[CR_BATCH_FILE_BYTES / BLOCKS];
     const uint32_t bytes = files->file_bytes / BLOCKS;
     const uint64_t at = (part->offset + part->count - 1) / bytes * bytes;
-    return at < part->offset || part->count >= LARGE_PART_BYTES ||
+    return at < part->offset || part->count < SMALL_PART_BYTES || part->count >= LARGE_PART_BYTES ||
            cr_files_write(files->io, fd_of(files, part->file), zeros, bytes, at);
 }
 

@@ -330,7 +330,7 @@ void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct c
 
 void cr_state_db_put_tx(struct cr_state_db *db, const struct cr_ledger_tx_result *result)
 {
-    uint8_t bytes[CR_TX_ROW_BYTES_MAX];
+    uint8_t bytes[CR_TX_ROW_BYTES_MAX] __attribute__((uninitialized));
     if (result->result == CR_RESULT_DUPLICATE) return; /* its execution already has a row */
     const struct cr_row_key key = cr_row_key_hash(CR_ROWS_TXS, &result->tx->id);
     cr_state_put_row(db, &key, bytes, cr_row_encode_tx(result, bytes));

@@ -35,6 +35,7 @@ static void start(void)
                                      &node.history, &failure),
                      CR_OK);
     node.index_builder = cr_index_builder_start(node.index, node.history, node.log, node.db);
+    node.handover = cr_handover_new(true, free);
     cr_node_backend(&node, &config.backend);
     assert_int_equal(cr_api_open(&config, &node.api, &failure), CR_OK);
     const struct sockaddr_storage bound = cr_server_address(node.api->server, CR_HTTP_PLAIN);
@@ -47,6 +48,7 @@ static void stop(void)
     cr_index_builder_stop(node.index_builder);
     cr_index_close(node.index);
     cr_history_close(node.history);
+    cr_handover_free(node.handover);
     node.index = NULL;
 }
 

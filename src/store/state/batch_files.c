@@ -307,7 +307,7 @@ static enum cr_err begin_file(struct cr_batch_files *files, uint32_t number,
     return fail_at(files, number, "write", failure);
 }
 
-enum { SMALL_PART_BYTES = 4096, LARGE_PART_BYTES = 256 * 1024 };
+enum { LARGE_PART_BYTES = 256 * 1024 };
 
 /* Writes the whole block in which this part ends, unless an earlier part has. The page cache then
  * holds it as one large page, not as many small ones, which saves a third of each read. A large
@@ -318,7 +318,8 @@ static bool begin_block(const struct cr_batch_files *files, const struct part *p
     static uint8_t zeros[CR_BATCH_FILE_BYTES / BLOCKS];
     const uint32_t bytes = files->file_bytes / BLOCKS;
     const uint64_t at = (part->offset + part->count - 1) / bytes * bytes;
-    return at < part->offset || part->count < SMALL_PART_BYTES || part->count >= LARGE_PART_BYTES ||
+    const bool is_small = part->count < bytes / 256;
+    return at < part->offset || is_small || part->count >= LARGE_PART_BYTES ||
            cr_files_write(files->io, fd_of(files, part->file), zeros, bytes, at);
 }
 

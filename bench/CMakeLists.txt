@@ -29,3 +29,6 @@ if(NOT CR_SANITIZE) # the runtime of a sanitizer intercepts the same calls
 endif()
 
 cr_program(costs SOURCES costs.c USES sim crypto_ossl verify LIBS -Wl,--wrap=RAND_priv_bytes_ex) # of tools/costs
+cr_program(passes SOURCES passes.c USES node LIBS
+    -Wl,--wrap=blake3_compress_in_place,--wrap=blake3_hash_many,--wrap=memcpy,--wrap=memmove,--wrap=__memcpy_chk
+    -Wl,--wrap=pwrite,--wrap=pread,--wrap=fdatasync) # of tools/costs, too

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""etcd and Redis, each with three replicas under a full load of puts."""
+"""etcd and Redis, each with three replicas under a full load."""
 import json
+from base64 import b64encode
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from .experiment import SECONDS, Figures, require, run, wait_for
+from .experiment import SECONDS, Figures, Rows, require, run, wait_for
 from .network import Servers, fetch
 
 
@@ -12,7 +15,9 @@ def figures(puts: float, seconds: float, p50_ms: float, p99_ms: float, cpu_secon
             "CPU for a put, µs": 1e6 * cpu_seconds / puts}
 
 
-def etcd(puts: int) -> Figures:
+@contextmanager
+def etcd_cluster() -> Iterator[tuple[Servers, str]]:
+    """With the address of its leader."""
     def leads(url: str) -> bool:
         status = json.loads(fetch(url + "/v3/maintenance/status", b"{}") or "{}")
         return "leader" in status and bool(status["leader"] == status["header"]["member_id"])
@@ -24,14 +29,63 @@ def etcd(puts: int) -> Figures:
             servers.start(f"n{n}", f"etcd --name n{n} --data-dir {servers.home}/{n} --initial-cluster {cluster} "
                           f"--logger zap --log-level error --listen-client-urls {clients[n]} --advertise-client-urls "
                           f"{clients[n]} --listen-peer-urls {peers[n]} --initial-advertise-peer-urls {peers[n]}")
-        leader = wait_for("etcd has a leader", lambda: [url for url in clients if leads(url)])[0]
-        (servers.home / "load.lua").symlink_to(Path(__file__).with_name("etcd.lua"))
+        yield servers, wait_for("etcd has a leader", lambda: [url for url in clients if leads(url)])[0]
+
+
+def wrk(servers: Servers, script: str, arguments: str) -> tuple[float, float, float, float, float]:
+    """Requests, seconds, p50 and p99 in milliseconds, and the CPU seconds of the servers."""
+    link = servers.home / "load.lua"
+    link.unlink(missing_ok=True)
+    link.symlink_to(Path(__file__).with_name(script))
+    cpu = servers.cpu_seconds()
+    text = run(f"wrk -t1 -d{SECONDS}s --timeout 30s -s {link} {arguments}")
+    requests, errors, us, p50, p99 = map(float, text.split()[-5:])
+    require(requests > 0 and errors == 0, f"requests were refused: {text}")
+    return requests, us / 1e6, p50 / 1000, p99 / 1000, servers.cpu_seconds() - cpu
+
+
+def etcd(puts: int) -> Figures:
+    with etcd_cluster() as (servers, leader):
+        requests, *rest = wrk(servers, "etcd.lua", f"-c{256 if puts == 1 else 32} {leader} -- {puts}")
+        return figures(requests * puts, *rest)
+
+
+def protobuf_field(number: int, value: bytes) -> bytes:
+    """Of less than 16 KiB."""
+    length = [len(value)] if len(value) < 128 else [len(value) % 128 + 128, len(value) // 128]
+    return bytes([number << 3 | 2, *length]) + value
+
+
+def etcd_grpc(puts: int) -> Figures:
+    """h2load sends one body again and again. The revision of etcd shows that it was applied each time."""
+    each = [protobuf_field(1, b"key%013d" % number) + protobuf_field(2, b"v" * 128) for number in range(puts)]
+    message = each[0] if puts == 1 else b"".join(protobuf_field(2, protobuf_field(2, put)) for put in each)
+    with etcd_cluster() as (servers, leader):
+        (servers.home / "body").write_bytes(b"\0" + len(message).to_bytes(4, "big") + message)
         cpu = servers.cpu_seconds()
-        text = run(f"wrk -t1 -c{256 if puts == 1 else 32} -d{SECONDS}s --timeout 30s -s {servers.home}/load.lua "
-                   f"{leader} -- {puts}")
-        requests, errors, us, p50, p99 = map(float, text.split()[-5:])
-        require(requests > 0 and errors == 0, f"etcd has refused requests: {text}")
-        return figures(requests * puts, us / 1e6, p50 / 1000, p99 / 1000, servers.cpu_seconds() - cpu)
+        run(f"h2load -D {SECONDS} -c 4 -m {64 if puts == 1 else 8} -d {servers.home}/body -H te:trailers "
+            f"-H content-type:application/grpc --log-file {servers.home}/times "
+            f"{leader}/etcdserverpb.KV/{'Put' if puts == 1 else 'Txn'}")
+        cpu = servers.cpu_seconds() - cpu
+        us = sorted(int(line.split()[2]) for line in (servers.home / "times").read_text().splitlines())
+        revision = int(json.loads(fetch(leader + "/v3/maintenance/status", b"{}"))["header"]["revision"])
+        require(0 < len(us) < revision, f"etcd has applied {revision - 1} of {len(us)} requests")
+        return figures(len(us) * puts, SECONDS, us[len(us) // 2] / 1000, us[len(us) * 99 // 100] / 1000, cpu)
+
+
+def reads(servers: Servers, url: str, body: str) -> Figures:
+    requests, seconds, p50, p99, cpu = wrk(servers, "read.lua", f"-c32 {url} -- {body}")
+    return {"reads/s": requests / seconds, "p50, ms": p50, "p99, ms": p99, "CPU for a read, µs": 1e6 * cpu / requests}
+
+
+def etcd_reads() -> Rows:
+    key = {"key": b64encode(b"record").decode()}
+    with etcd_cluster() as (servers, leader):
+        put = json.dumps(key | {"value": b64encode(b"v" * 128).decode()})
+        require(fetch(leader + "/v3/kv/put", put.encode()), "etcd has refused the record")
+        for row, is_local in ("etcd", False), ("etcd, serializable", True):
+            body = json.dumps({**key, "serializable": is_local}, separators=(",", ":"))
+            yield row, reads(servers, leader + "/v3/kv/range", body)
 
 
 def redis(puts: int) -> Figures:

@@ -17,8 +17,9 @@ from .runner import WORK, claim_machine
 from .verdicts import PROMISES, exit_code, table
 
 BIN = ROOT / "build/release/bin"
-PEERS = ["etcd-server", "wrk", "redis-server"]
-PACKAGES = {"transactions": PEERS, "batches": PEERS, "breakers": ["linux-perf"], "entries": ["librocksdb-dev"] * FULL}
+PEERS = ["etcd-server", "wrk", "nghttp2-client", "redis-server"]
+PACKAGES = {"transactions": PEERS, "batches": PEERS, "reads": PEERS, "breakers": ["linux-perf"],
+            "entries": ["librocksdb-dev"] * FULL}
 
 
 def prepare(names: list[str]) -> None:

@@ -16,7 +16,7 @@ from typing import TypedDict
 from .experiment import CORES, EXPERIMENTS, FULL, ROOT, Failed, Figures, Unavailable, notes, require, run
 
 WORK = ROOT / "build/report/work"
-DISK_BYTES = (25 if FULL else 5) * 10**9
+DISK_BYTES = (25 if FULL else 10) * 10**9
 ISOLATE = ["setpriv", "--pdeathsig", "KILL", "unshare", *(["--map-root-user"] if os.geteuid() else []),
            "--net", "--pid", "--mount-proc", "--kill-child"]
 

@@ -29,6 +29,14 @@ def four_validators(creto: str, puts: int, bundle: int) -> Figures:
         return figures | {"log for a put, bytes": logged}
 
 
+def many_accounts() -> Figures:
+    with network() as net:
+        cpu = net.cpu_seconds()
+        result = net.load(f"--rate max --clients 4096 --in-flight 1 --txs {8000 * SECONDS}")
+        return peers.figures(result["final"], result["seconds"], result["latency_ms"]["p50"],
+                             result["latency_ms"]["p99"], net.cpu_seconds() - cpu)
+
+
 def beside_others(puts: int) -> Rows:
     yield "Creto", four_validators("bin/creto", puts, 1)
     if "SUITE_ALONE" in os.environ:
@@ -37,7 +45,7 @@ def beside_others(puts: int) -> Rows:
         yield "Creto with Ed25519", four_validators("ed25519/creto", puts, 1)
     except Unavailable as cause:
         notes.append(str(cause))
-    for name, measure in ("etcd", peers.etcd), ("Redis", peers.redis):
+    for name, measure in ("etcd", peers.etcd), ("etcd, gRPC", peers.etcd_grpc), ("Redis", peers.redis):
         try:
             yield name, measure(puts)
         except (Unavailable, Failed) as cause:
@@ -46,9 +54,11 @@ def beside_others(puts: int) -> Rows:
 
 @experiment("Transactions", "system", plots=("puts/s", "CPU for a put, µs"))
 def transactions() -> Rows:
-    """One put in a request, at full load. Creto has 512 transactions open, etcd and Redis 256. Only in the row
+    """One put in a request, at full load. Creto has 512 transactions open, etcd and Redis 256. Only in the rows
     *bundled* does a request carry up to 64 transactions, each with its own signature. CPU is that of all
-    servers; for Creto it includes the check of every transaction after the run. The systems promise different things:
+    servers; for Creto it includes the check of every transaction after the run. The 4,096 accounts have one transaction
+    open each. They are twice as many as a node keeps prepared keys for, and their CPU includes their registration. The
+    systems promise different things:
 
     | | tolerates | a put is acknowledged when | clients sign | between servers |
     |---|---|---|---|---|
@@ -56,12 +66,15 @@ def transactions() -> Rows:
     | etcd, 3 nodes | one crash | two nodes have it on disk | no | not encrypted |
     | Redis, 3 nodes | nothing: a failover loses puts | the primary has it on disk | no | not encrypted |
 
-    etcd gets JSON from `wrk`, which costs it more CPU than gRPC would. Redis has `appendfsync always`, and gets a
-    fixed number of puts from `redis-benchmark`. *Creto with Ed25519* shows the price of post-quantum signatures: it is
-    the same program with libsodium's signatures of 64 bytes, and the same handshakes. That library has neither
-    prepared keys nor batches, which Creto's ML-DSA has. This build is not secure, and only for benchmarks.
+    etcd gets JSON from `wrk`, and gRPC from `h2load`, which writes the same keys each time. Redis has
+    `appendfsync always`, and gets a fixed number of puts from `redis-benchmark`. *Creto with Ed25519* shows the price
+    of post-quantum signatures: it is the same program with libsodium's signatures of 64 bytes, and the same handshakes.
+    That library has neither prepared keys nor batches, which Creto's ML-DSA has. This build is not secure, and only for
+    benchmarks.
     """
     yield "Creto, bundled", four_validators("bin/creto", 1, 64)
+    if "SUITE_ALONE" not in os.environ:
+        yield "Creto, bundled, 4,096 accounts", many_accounts()
     yield from beside_others(1)
 
 

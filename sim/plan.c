@@ -457,8 +457,8 @@ static void make_fork(struct cr_plan *plan, bool masked)
     plan->setup.network_kind %= 2; /* near, so that both get far enough */
     plan->setup.equal_stakes = 1;
     plan->setup.changes = plan->setup.joiner = 0; /* a quorum on each side, to the last node */
-    if (masked && plan->setup.epoch_ms == 0 && plan->setup.epoch_rounds == 0)
-        plan->setup.epoch_rounds = between(&prng, 3, 60);
+    /* An epoch must end during the split. Afterwards both halves may stand still. */
+    if (masked) plan->setup.epoch_rounds = between(&prng, 3, 60);
     plan->setup.liars = 0;
     while ((uint32_t)__builtin_popcount(plan->setup.liars) < plan->nodes_count - 2 * faulty)
         plan->setup.liars |= 1u << cr_prng_below(&prng, plan->nodes_count);

@@ -58,7 +58,13 @@ on_record() {
     all=$(for n in 0 1 2; do recorded $n; done | sort -u)
     [ "$(wc -l <<<"$all")" = 1 ] && [ "$(jq length <<<"$all")" = 1 ]
 }
-act equivocate 0 '' on_record
+forensics() { "$creto" forensics "$@" --genesis "$home/genesis.json"; }
+logs_convict() {
+    forensics "$home/node0" "$home/node1" --json "$@" |
+        jq -e '.conflicting_commit == 0 and (.guilty | length) == 1 and .guilty[0].validator == "node3"' >/dev/null
+}
+# Its first copies may be on record before either log has one.
+act equivocate 0 '' 'on_record && logs_convict'
 check 'equivocate: it is on record at every honest node at the same commit' wait_until 20 on_record
 # Those that are not cut off first.
 act status 0 '' 'everywhere unasked-range'
@@ -87,11 +93,8 @@ act garbage 0 '' 'somewhere bad-frame'
 check 'garbage: the sender is named' wait_until 5 somewhere bad-frame
 check 'no honest node was cut off' eval '! grep -h event=peer-cut "$home"/node[012]/node.log | grep -v validator=node3'
 check 'nobody else is on record' eval '[ "$(recorded 0 | jq length)" = 1 ]'
-forensics() { "$creto" forensics "$@" --genesis "$home/genesis.json"; }
 proof=$home/proof.json
-check 'forensics: logs of running nodes agree, and node 3 has signed twice' eval \
-    'forensics "$home/node0" "$home/node1" --out "$proof" --json | jq -e ".conflicting_commit == 0 and
-        (.guilty | length) == 1 and .guilty[0].validator == \"node3\"" >/dev/null'
+check 'forensics: logs of running nodes agree, and node 3 has signed twice' logs_convict --out "$proof"
 check 'forensics: the proof holds' eval 'forensics "$proof" >/dev/null'
 sed -i 's/"evidence": "\(.*\)./"evidence": "\1/' "$proof"
 check 'forensics: half a proof is none' eval '! forensics "$proof" >/dev/null 2>&1'

@@ -75,7 +75,7 @@ golden: build ## rewrite expected texts, reference pages, tables of the librarie
 	@ops/grafana/dashboards.py ops/grafana
 	@git --no-pager diff --stat -- tests/golden docs/reference clients ops/grafana
 
-report: deps ## measure all promises beside etcd and Redis, into one page; about 15 minutes (FULL=1: hours)
+report: deps ## measure all promises beside etcd and Redis, into one page; about 20 minutes (FULL=1: hours)
 	@tools/report $(ARGS) || [ $$? = 3 ]
 
 bench: build ## measure single parts; one line of JSON per result

@@ -33,8 +33,9 @@ machine.** A put writes 128 bytes under a new key. Clients use plain HTTP, sign 
 the transactions that are due.
 
 A load lasts 3 s in the quick form and 15 s in the full one, or until its signed transactions run out. So it ends
-before compaction and pruning begin, unlike the [minute of full load](#a-minute-of-full-load). Latency counts from the time at which a transaction was due until its final
-answer. After a measured load every node is asked for every transaction, and the nodes' digests are compared."""
+before compaction and pruning begin, unlike the [minute of full load](#a-minute-of-full-load). Latency counts from
+the time at which a transaction was due until its final answer. After a measured load every node is asked for every
+transaction, and the nodes' digests are compared."""
 
 HEAD = """<!doctype html><html lang="en"><meta charset="utf-8"><title>Creto: benchmarks</title>
 <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,"><style>

@@ -26,7 +26,8 @@ struct cr_prepared {
 };
 
 /* Prepares the next transactions of the payload, and returns the number of parts; 0: none was
- * left. Without a team (NULL) it fills one part, else up to CR_TEAM_PARTS_MAX. `ids`: those of the rest, or NULL. */
+ * left. Without a team (NULL) it fills one part, else up to CR_TEAM_PARTS_MAX. `ids`: those of
+ * the rest, or NULL. */
 uint32_t cr_prepare(struct cr_team *team, struct cr_payload *rest, const struct cr_hash *ids,
                     struct cr_prepared *parts);
 

@@ -45,7 +45,7 @@ struct cr_hash cr_tlog_root(const struct cr_tlog *log);
 
 /* The *tip* of a leaf is the root of the largest complete subtree that ends with it. */
 enum { CR_TLOG_MANY = 128 };
-/* Adds 1 to CR_TLOG_MANY leaves of CR_TLOG_LEAF_BYTES, hashed side by side, and tells their tips. */
+/* Adds 1 to CR_TLOG_MANY leaves of CR_TLOG_LEAF_BYTES, hashed side by side. Tells their tips. */
 void cr_tlog_add_many(struct cr_tlog *log, const uint8_t *leaves, uint32_t count,
                       struct cr_hash *tips);
 /* Adds a leaf whose tip is known. That needs no hash. */

@@ -35,7 +35,8 @@ struct cr_commit_walk {
 CR_MUST_CHECK enum cr_err cr_commit_walk(struct cr_commit_walk *walk, uint64_t commit);
 
 /* Visits only the transactions whose operations ran, as items: from the handover if that has the
- * commit, else by a walk, for which `log` and `reader` are set. For the history it fills `visit->commit`. */
+ * commit, else by a walk, for which `log` and `reader` are set. For the history it fills
+ * `visit->commit`. */
 CR_MUST_CHECK enum cr_err cr_commit_walk_items(struct cr_commit_walk *walk,
                                                struct cr_handover *handover,
                                                struct cr_handover_visit *visit);

@@ -41,7 +41,8 @@ static void add_tx(uint32_t position, const uint8_t *its_signature)
                     &(struct cr_tx_place){.vertex.sequence = 9, .number = position - 1});
 }
 
-/* Even commits have an own payload. All are at time 1, with transactions at positions 1 to 3. The second has a movement. */
+/* Even commits have an own payload. All are at time 1, with transactions at positions 1 to 3. The
+ * second has a movement. */
 static bool put(uint64_t index, size_t bytes, const uint8_t *last_signature)
 {
     static const uint8_t movement[CR_MOVEMENT_BYTES] = {5};

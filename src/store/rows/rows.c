@@ -22,8 +22,8 @@ enum {
 /* Runs that are being written: of new rows, and by a merge. */
 #define NEW_NAME     "new"
 #define MERGING_NAME "merging"
-/* Merges that searches pay for write at most two memtables, and so many times the bytes of new runs.
- * Otherwise anybody who may read could wear out the disk. */
+/* Merges that searches pay for write at most two memtables, and so many times the bytes of new
+ * runs. Otherwise anybody who may read could wear out the disk. */
 enum { PAID_TIMES_NEW = 8 };
 #define MERGED_BYTES_MAX (UINT64_C(4) << 30)
 
@@ -121,7 +121,7 @@ static struct memory *new_memory(const struct cr_rows *rows)
     return NULL;
 }
 
-/* With the lock. NULL is allowed. A memtable that was filled is likely to be followed by another. */
+/* With the lock. NULL is allowed. A full memtable is likely to be followed by another. */
 static void leave_memory(struct cr_rows *rows, struct memory *memory)
 {
     if (memory == NULL || --memory->users > 0) return;
@@ -427,6 +427,7 @@ static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *fai
     const enum cr_err err = write_frozen(rows, &piece, failure);
     cr_thread_lock(&rows->thread);
     if (err != CR_OK) return err;
+    CR_ASSERT(piece != NULL);
     add_piece(rows, piece);
     rows->paid_bytes_left =
         cr_min(rows->paid_bytes_left + PAID_TIMES_NEW * cr_run_bytes(piece->run), MERGED_BYTES_MAX);
@@ -541,7 +542,7 @@ static uint32_t find_merge(const struct cr_rows *rows)
     return rows->pieces_count > RUNS_MAX / 2 ? smallest : RUNS_MAX;
 }
 
-/* With the lock: how many of the newest runs can be merged in the time that searches have wasted. */
+/* With the lock: how many of the newest runs can be merged in the time that searches wasted. */
 static uint32_t count_paid_runs(const struct cr_rows *rows)
 {
     uint64_t merged_rows = 0, bytes = 0;

@@ -33,7 +33,8 @@ CR_MUST_CHECK enum cr_err cr_run_create(const struct cr_files *io, int folder, c
                                         const struct cr_run_counts *most,
                                         struct cr_run_writer **out,
                                         struct cr_store_failure *failure);
-/* Before the first row. In place of a filter, the run gets the latest end of each block. Its blocks get the quicker check. */
+/* Before the first row. In place of a filter, the run gets the latest end of each block. Its blocks
+ * get the quicker check. */
 void cr_run_keep_ends(struct cr_run_writer *writer, cr_end_of_row *end_of);
 CR_MUST_CHECK bool cr_run_add(struct cr_run_writer *writer, const struct cr_batch_record *row);
 /* Writes the rest and syncs the file, but not its folder. Frees the writer in any case. */

@@ -566,7 +566,7 @@ static void lists_pay_for_merges(void **state)
     assert_int_equal(names_with("index", ".run").count, 5);
     assert_in_range(count_records(index, NULL, commit, 0), 2000, 2001);
     for (uint32_t tries = 0; count_records(index, NULL, commit, 0) > 10; tries++) {
-        assert_true(tries < 60000);
+        assert_true(tries < 15000);
         usleep(1000);
     }
     cr_index_close(index);

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/contracts/code.h"
+
+#include <string.h>
+
+#include "crypto/hash.h"
+#include "ledger/entry.h"
+#include "ledger/named_entry.h"
+
+enum {
+    CACHE_BYTES = 16 * 1024 * 1024,
+    CACHE_MODULES = 256,
+    NAME_BYTES = CR_HASH_BYTES + 1,
+};
+
+_Static_assert(4 + NAME_BYTES + 4 + CR_CODE_PART_BYTES <= CR_ENTRY_BYTES_MAX, "a part is an entry");
+
+/* ---- in the state ---- */
+
+static struct cr_entry_name name_of(const struct cr_hash *code, uint32_t offset,
+                                    uint8_t bytes[NAME_BYTES])
+{
+    memcpy(bytes, code->bytes, CR_HASH_BYTES);
+    bytes[CR_HASH_BYTES] = (uint8_t)(offset / CR_CODE_PART_BYTES);
+    return (struct cr_entry_name){CR_ENTRY_CODE, bytes, NAME_BYTES};
+}
+
+uint32_t cr_code_bytes(const struct cr_state *state, const struct cr_hash *code)
+{
+    uint8_t name[NAME_BYTES];
+    struct cr_reader body;
+    if (!cr_named_find(state, name_of(code, 0, name), &body)) return 0;
+    const uint64_t count = cr_read_le(&body, 4);
+    return count <= CR_MODULE_BYTES_MAX ? (uint32_t)count : 0;
+}
+
+uint32_t cr_code_read(const struct cr_state *state, const struct cr_hash *code,
+                      uint8_t out[CR_MODULE_BYTES_MAX])
+{
+    const uint32_t count = cr_code_bytes(state, code);
+    for (uint32_t offset = 0; offset < count; offset += CR_CODE_PART_BYTES) {
+        const size_t part_bytes = cr_min(count - offset, CR_CODE_PART_BYTES);
+        uint8_t name[NAME_BYTES];
+        struct cr_reader body;
+        if (!cr_named_find(state, name_of(code, offset, name), &body)) return 0;
+        (void)cr_read_le(&body, 4);
+        const uint8_t *part = cr_read_bytes(&body, part_bytes);
+        if (part == NULL) return 0;
+        memcpy(out + offset, part, part_bytes);
+    }
+    return count;
+}
+
+void cr_code_put(const struct cr_state *state, const uint8_t *module, uint32_t count)
+{
+    const struct cr_hash code = cr_hash_of(module, count);
+    CR_ASSERT(count > 0 && count <= CR_MODULE_BYTES_MAX);
+    if (cr_code_bytes(state, &code) > 0) return;
+    for (uint32_t offset = 0; offset < count; offset += CR_CODE_PART_BYTES) {
+        uint8_t name[NAME_BYTES], bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
+        struct cr_writer entry = cr_named_begin(name_of(&code, offset, name), bytes);
+        cr_write_le(&entry, count, 4);
+        cr_write_bytes(&entry, module + offset, cr_min(count - offset, CR_CODE_PART_BYTES));
+        cr_named_put(state, &entry);
+    }
+}
+
+/* ---- the cache ----
+ * Modules lie one behind the other. A full cache is emptied when none of them runs; until then,
+ * further ones are loaded into the spare memory of their depth. */
+
+struct cr_code_cache {
+    const struct cr_wasm_environment *environment;
+    uint8_t *memory; /* CACHE_BYTES, and room to load one more */
+    size_t bytes_used;
+    uint32_t count;
+    struct cr_hash codes[CACHE_MODULES];
+    const struct cr_wasm_module *modules[CACHE_MODULES];
+    uint8_t *spare[CR_CALL_DEPTH_MAX];
+    uint8_t *module_bytes;
+};
+
+struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena,
+                                         const struct cr_wasm_environment *environment)
+{
+    const size_t load_bytes = cr_wasm_load_bytes(environment->limits, CR_MODULE_BYTES_MAX);
+    struct cr_code_cache *cache = cr_arena_take(arena, 1, sizeof *cache);
+    struct cr_code_cache made = {.environment = environment};
+    made.memory = cr_arena_take_raw(arena, 1, CACHE_BYTES + load_bytes);
+    made.module_bytes = cr_arena_take_raw(arena, 1, CR_MODULE_BYTES_MAX);
+    for (uint32_t depth = 0; depth < CR_CALL_DEPTH_MAX; depth++)
+        made.spare[depth] = cr_arena_take_raw(arena, 1, load_bytes);
+    if (cache) *cache = made;
+    return cache;
+}
+
+bool cr_code_cache_accepts(struct cr_code_cache *cache, const uint8_t *module, uint32_t count)
+{
+    struct cr_wasm_refusal refusal;
+    return count <= CR_MODULE_BYTES_MAX &&
+           cr_wasm_load(cache->environment, module, count, cache->spare[0], &refusal) != NULL;
+}
+
+static bool is_full(const struct cr_code_cache *cache)
+{
+    return cache->count == CACHE_MODULES || cache->bytes_used >= CACHE_BYTES;
+}
+
+const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache,
+                                                const struct cr_state *state,
+                                                const struct cr_hash *code, uint32_t depth)
+{
+    struct cr_wasm_refusal refusal;
+    CR_ASSERT(depth < CR_CALL_DEPTH_MAX);
+    for (uint32_t i = 0; i < cache->count; i++)
+        if (cr_hash_equal(&cache->codes[i], code)) return cache->modules[i];
+    if (is_full(cache) && depth == 0) cache->bytes_used = cache->count = 0;
+
+    const uint32_t count = cr_code_read(state, code, cache->module_bytes);
+    uint8_t *memory = is_full(cache) ? cache->spare[depth] : cache->memory + cache->bytes_used;
+    const struct cr_wasm_module *module =
+        cr_wasm_load(cache->environment, cache->module_bytes, count, memory, &refusal);
+    if (module == NULL || is_full(cache)) return module;
+    cache->codes[cache->count] = *code;
+    cache->modules[cache->count++] = module;
+    cache->bytes_used += (cr_wasm_module_bytes(module) + 63) / 64 * 64;
+    return module;
+}

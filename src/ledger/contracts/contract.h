@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* contract.h: the entries of contracts (docs/spec/contracts.md#entries).
+ *
+ *   CONTRACT 41    name: its id
+ *     code[32] | code_bytes u32 | owner[32] | notice_ms u64 | frozen u8 | due_ms u64
+ *     | unless that is 0: code[32] | owner[32] | notice_ms u64 | freeze u8 | input digest[32]
+ *   CONTRACTS 42   no name: count u64;  name: number u64; id[32]
+ *   PAUSE 45       no name: the ledger time u64 at the end of the last epoch without fuel
+ *
+ * A contract also has an ACCOUNT entry, with the algorithm 0. Pure. */
+#ifndef CR_LEDGER_CONTRACTS_CONTRACT_H
+#define CR_LEDGER_CONTRACTS_CONTRACT_H
+
+#include "ledger/context.h"
+
+enum {
+    CR_CONTRACT_PREFIX_BYTES = 2 * CR_HASH_BYTES + 1, /* of the keys of its records: "ID/" */
+    CR_OWN_KEY_BYTES_MAX = CR_STATE_KEY_BYTES_MAX - CR_CONTRACT_PREFIX_BYTES,
+};
+
+/* How long an announced upgrade can take effect after its notice. */
+#define CR_UPGRADE_WINDOW_MS (7 * CR_DAY_MS)
+
+/* The fields of an UPGRADE that its announcement fixes. */
+struct cr_upgrade {
+    struct cr_hash code, owner; /* zero: it stays */
+    uint64_t notice_ms;         /* or CR_NUMBER_STAYS */
+    bool freezes;
+    struct cr_hash input;
+};
+
+struct cr_contract {
+    struct cr_hash code;
+    uint32_t code_bytes;
+    struct cr_hash owner; /* zero: it never had one */
+    uint64_t notice_ms;
+    bool is_frozen;
+    uint64_t due_ms; /* the ledger time from which `announced` can take effect; 0: there is none */
+    struct cr_upgrade announced;
+};
+
+struct cr_hash cr_contract_id(const struct cr_hash *commit_digest, const struct cr_hash *tx_id,
+                              uint32_t operation);
+/* Whether an upgrade is announced, and has not lapsed. */
+bool cr_contract_has_upgrade(const struct cr_contract *contract, uint64_t now_ms);
+bool cr_contract_read(struct cr_reader *body, struct cr_contract *out);
+
+bool cr_contracts_has(const struct cr_state *state, const struct cr_hash *id);
+/* It leaves out an announcement from before a pause, during which no user could leave. */
+bool cr_contracts_find(const struct cr_state *state, const struct cr_hash *id,
+                       struct cr_contract *out);
+void cr_contracts_put(const struct cr_state *state, const struct cr_hash *id,
+                      const struct cr_contract *contract);
+/* Notes a pause. */
+void cr_contracts_close_epoch(const struct cr_context *context);
+/* Creates its account and its place in the list, too. */
+void cr_contracts_create(const struct cr_context *context, const struct cr_hash *id,
+                         const struct cr_contract *contract);
+/* In the order of their creation, from 0. False: there are not so many. */
+bool cr_contracts_at(const struct cr_state *state, uint64_t number, struct cr_hash *id);
+
+void cr_contract_prefix(const struct cr_hash *id, uint8_t out[CR_CONTRACT_PREFIX_BYTES]);
+/* Whether the key begins with the prefix of a contract. */
+bool cr_contracts_reserve(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes);
+
+#endif

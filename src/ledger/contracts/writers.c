@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ledger/contracts/writers.h"
+
+#include "ledger/named_entry.h"
+
+static struct cr_entry_name name_of(const uint8_t *key, uint32_t key_bytes)
+{
+    return (struct cr_entry_name){CR_ENTRY_WRITER, key, key_bytes};
+}
+
+/* A PUT leaves the entry as it is. The digest tells one in the commit of the GIVE. */
+struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
+                               const struct cr_record *record)
+{
+    struct cr_reader body;
+    if (cr_named_find(state, name_of(key, key_bytes), &body)) {
+        const struct cr_hash writer = cr_read_hash(&body);
+        const uint64_t version = cr_read_le(&body, 8);
+        const struct cr_hash stored = cr_read_hash(&body);
+        const struct cr_hash value = cr_hash_of(record->value, record->value_bytes);
+        if (version == record->version && cr_hash_equal(&stored, &value)) return writer;
+    }
+    const bool is_old =
+        cr_named_find(state, name_of(NULL, 0), &body) && record->version <= cr_read_le(&body, 8);
+    return is_old ? (struct cr_hash){{0}} : record->owner;
+}
+
+void cr_writers_keep(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes)
+{
+    uint8_t bytes[2 * CR_HASH_BYTES + 8];
+    struct cr_writer body = cr_writer_of(bytes, sizeof bytes);
+    struct cr_record record;
+    if (!cr_context_has_contracts(context) ||
+        !cr_ledger_find_record(context->state, key, key_bytes, &record))
+        return;
+    const struct cr_hash writer = cr_writers_find(context->state, key, key_bytes, &record);
+    const struct cr_hash value = cr_hash_of(record.value, record.value_bytes);
+    cr_write_hash(&body, &writer);
+    cr_write_le(&body, context->commit_index, 8);
+    cr_write_hash(&body, &value);
+    cr_named_put_body(context->state, name_of(key, key_bytes), bytes, sizeof bytes);
+}
+
+void cr_writers_forget(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes)
+{
+    if (cr_context_has_contracts(context)) cr_named_erase(context->state, name_of(key, key_bytes));
+}
+
+void cr_writers_begin(const struct cr_context *context)
+{
+    uint8_t body[8];
+    cr_store_le(body, context->commit_index, sizeof body);
+    cr_named_put_body(context->state, name_of(NULL, 0), body, sizeof body);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* writers.h: who has written a record that was given away, so that a contract does not take the
+ * owner of a record for its author (docs/spec/contracts.md#entries).
+ *
+ *   WRITER 44   name: the key of a record; writer[32] | version u64 | digest of the value[32]
+ *               no name: the last commit before protocol 3 u64
+ *
+ * Pure. */
+#ifndef CR_LEDGER_CONTRACTS_WRITERS_H
+#define CR_LEDGER_CONTRACTS_WRITERS_H
+
+#include "ledger/context.h"
+
+/* Of the record under this key. Zero: it is not known. */
+struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
+                               const struct cr_record *record);
+/* Before a GIVE, and when a record is deleted. Both do nothing before protocol 3. */
+void cr_writers_keep(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes);
+void cr_writers_forget(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes);
+/* In the last commit before protocol 3. */
+void cr_writers_begin(const struct cr_context *context);
+
+#endif

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# How a contract in C is built. A Makefile includes this file, and writes:
+#
+#     NAME.wasm: NAME.c $(C_KIT_FILES) | c-toolchain
+#         $(BUILD_C)
+
+CLANG ?= clang
+
+C_KIT       := $(dir $(lastword $(MAKEFILE_LIST)))
+C_KIT_FILES := $(addprefix $(C_KIT),creto.c json.c map.c creto.h host.h kit.mk)
+
+# A call pays for each byte of the module, so it is optimised for size and as a whole. The features are named,
+# so that every version of clang stays within those that the ledger accepts. With a plain -Os, clang would
+# also run any wasm-opt that it finds, which drops the names of the functions.
+WASM_CFLAGS := --target=wasm32 -mcpu=mvp -mbulk-memory -msign-ext -mnontrapping-fptoint \
+    -std=c17 -ffreestanding -nostdlib -Xclang -Os -flto -Wall -Wextra -Wconversion
+
+# The stack lies first, so that an overflow traps and overwrites nothing. Loads cost a quarter if the memory
+# has at most 8 pages. The names of the functions stay, for the messages about traps.
+WASM_LDFLAGS := -Wl,--no-entry,--stack-first,-z,stack-size=32768,--max-memory=524288 \
+    -Wl,--strip-debug,--compress-relocations
+
+BUILD_C = $(CLANG) $(WASM_CFLAGS) -I$(C_KIT) $(WASM_LDFLAGS) -o $@ $(filter %.c,$^)
+
+.PHONY: c-toolchain
+c-toolchain:
+	@command -v $(CLANG) >/dev/null && command -v "$$($(CLANG) -print-prog-name=wasm-ld)" >/dev/null || { \
+	    echo 'A contract in C needs clang 14 or later, and its linker wasm-ld.'; \
+	    echo '  Debian, Ubuntu:  sudo apt-get install clang lld'; \
+	    echo '  Fedora:          sudo dnf install clang lld'; \
+	    echo 'If it has another name: make CLANG=clang-19'; \
+	    exit 1; } >&2

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+// The one node of the EVM chain. There is no fallback: an attacker who can take the honest node down
+// would choose the next one.
+import { readFileSync } from "node:fs";
+import {
+  type Abi,
+  type Address,
+  createPublicClient,
+  createWalletClient,
+  type Hex,
+  http,
+  numberToHex,
+  type PrivateKeyAccount,
+  type PublicClient,
+  type TransactionReceipt,
+  TransactionReceiptNotFoundError,
+} from "viem";
+import { FAILED, Failure, USAGE } from "./errors.js";
+
+/** What the contract in Creto has pinned. */
+export interface Chain {
+  chain_id: number;
+  first_block: Hex;
+  /** Blocks below the newest one. Absent: the tag "finalized" decides. */
+  depth?: number;
+  inbox: Address;
+}
+
+export interface Block {
+  number: number;
+  hash: Hex;
+}
+
+/** The name of an artifact, and where it is deployed. */
+export type Deployed = [string, Address];
+
+/** A file of this package, below dist. */
+export const packaged = (path: string): Buffer =>
+  readFileSync(new URL(`../../../${path}`, import.meta.url));
+
+export function artifact(name: string): { abi: Abi; bytecode: Hex } {
+  return JSON.parse(packaged(`artifacts/${name}.json`).toString());
+}
+
+const ANSWER_MS = 10_000;
+const ANSWER_BYTES_MAX = 10 << 20;
+/** Two bytes for each unit of it still fit a string. */
+const GAS_MAX = 200_000_000;
+
+/** Anybody can buy logs with gas. So the limits of an answer grow with the gas that it covers. */
+function transportOf(url: string, covered = 0n) {
+  const gas = Math.min(Number(covered), GAS_MAX);
+  const timeout = ANSWER_MS + Math.floor(gas / 1000);
+  return http(url, {
+    retryCount: 0,
+    timeout, // it ends with the headers, but a body can be late, too
+    fetchFn: (input, init) => fetch(input, { ...init, signal: AbortSignal.timeout(timeout) }),
+    maxResponseBodySize: ANSWER_BYTES_MAX + 2 * gas,
+  });
+}
+
+export class Evm {
+  readonly reader: PublicClient;
+  readonly #url: string;
+  readonly #transport;
+
+  constructor(url: string) {
+    if (!/^https?:\/\//.test(url)) throw new Failure(USAGE, "--rpc: it is no URL of http or https");
+    this.#url = url;
+    this.#transport = transportOf(url);
+    this.reader = createPublicClient({
+      transport: this.#transport,
+      cacheTime: 0,
+      pollingInterval: 250,
+      ccipRead: false, // a node could name any URL
+    });
+  }
+
+  async block(which: number | "finalized" | "latest"): Promise<Block> {
+    const { number, hash } = await this.reader.getBlock(
+      typeof which === "number" ? { blockNumber: BigInt(which) } : { blockTag: which },
+    );
+    if (!hash || number === null) throw new Error("the EVM node names a block without a hash");
+    return { number: Number(number), hash };
+  }
+
+  async finalBlock(depth?: number): Promise<Block> {
+    if (depth === undefined) return this.block("finalized");
+    return this.block(Math.max(0, (await this.block("latest")).number - depth));
+  }
+
+  #readerFor(gas: bigint): PublicClient {
+    return createPublicClient({ transport: transportOf(this.#url, gas) });
+  }
+
+  /** The transactions that have such logs. An answer for one block cannot be split any further. */
+  async transactionsWith(
+    { address, topics }: { address: Address; topics: (Hex | null)[] },
+    first: number,
+    last: number,
+  ): Promise<Set<Hex>> {
+    const block = first === last && (await this.reader.getBlock({ blockNumber: BigInt(first) }));
+    const logs = await (block ? this.#readerFor(block.gasUsed) : this.reader).request({
+      method: "eth_getLogs",
+      params: [{ address, topics, fromBlock: numberToHex(first), toBlock: numberToHex(last) }],
+    });
+    return new Set(logs.map((each) => each.transactionHash as Hex));
+  }
+
+  async receipt(hash: Hex): Promise<TransactionReceipt | undefined> {
+    const { gasLimit } = await this.reader.getBlock();
+    try {
+      return await this.#readerFor(gasLimit).getTransactionReceipt({ hash });
+    } catch (error) {
+      if (error instanceof TransactionReceiptNotFoundError) return undefined;
+      throw error;
+    }
+  }
+
+  async identity(): Promise<Pick<Chain, "chain_id" | "first_block">> {
+    return { chain_id: await this.reader.getChainId(), first_block: (await this.block(0)).hash };
+  }
+
+  async checkChain(chain: Chain): Promise<void> {
+    const { chain_id, first_block } = await this.identity();
+    if (chain_id !== chain.chain_id || first_block !== chain.first_block)
+      throw new Failure(
+        USAGE,
+        `--rpc: this node has another chain than the bridge (${chain.chain_id})`,
+      );
+  }
+
+  async #included(hash: Hex): Promise<TransactionReceipt> {
+    const receipt = await this.reader.waitForTransactionReceipt({ hash });
+    if (receipt.status === "success") return receipt;
+    throw new Failure(FAILED, `the transaction ${hash} has reverted`);
+  }
+
+  async deploy(payer: PrivateKeyAccount, name: string, args: unknown[]): Promise<Address> {
+    const wallet = createWalletClient({ account: payer, transport: this.#transport });
+    const hash = await wallet.deployContract({ ...artifact(name), args, chain: null });
+    return (await this.#included(hash)).contractAddress as Address;
+  }
+
+  /** Calls a function, and waits for a block with that transaction. */
+  async write(
+    payer: PrivateKeyAccount,
+    [name, address]: Deployed,
+    functionName: string,
+    args: unknown[],
+  ) {
+    const wallet = createWalletClient({ account: payer, transport: this.#transport });
+    const errors = artifact("Inbox").abi.filter(({ type }) => type === "error"); // of a receiver, too
+    const call = { abi: [...artifact(name).abi, ...errors], address, functionName, args };
+    await this.reader.simulateContract({ ...call, account: payer }); // its error names the cause
+    return this.#included(await wallet.writeContract({ ...call, chain: null }));
+  }
+
+  read<T>([name, address]: Deployed, functionName: string, args: unknown[] = []): Promise<T> {
+    const call = { abi: artifact(name).abi, address, functionName, args };
+    return this.reader.readContract(call) as Promise<T>;
+  }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// The contract Inbox.sol, and the messages that it takes (docs/spec/attestors.md).
+import {
+  type Address,
+  concatHex,
+  encodeAbiParameters,
+  type Hex,
+  numberToHex,
+  type PrivateKeyAccount,
+  recoverTypedDataAddress,
+  zeroAddress,
+  zeroHash,
+} from "viem";
+import type { Evm } from "./evm.js";
+
+export interface Message {
+  caller: Hex;
+  id: Hex;
+  receiver: Address;
+  data: Hex;
+}
+
+export interface Sets {
+  number: bigint;
+  size: number;
+  stopped: boolean;
+  nextNumber: bigint;
+  nextFrom: bigint;
+  stops: number;
+}
+
+/** The first byte of the id of the inbox's own messages. */
+export const OWN = { anchor: 1, set: 2, stop: 3 } as const;
+
+export function ownMessage(kind: number, number: number | bigint, data: Hex = "0x"): Message {
+  const id = concatHex([numberToHex(kind, { size: 1 }), numberToHex(number, { size: 31 })]);
+  return { caller: zeroHash, id, receiver: zeroAddress, data };
+}
+
+/** Of an own message. */
+export const partsOfId = (id: Hex) => ({
+  kind: Number(id.slice(0, 4)),
+  number: BigInt(`0x${id.slice(4)}`),
+});
+
+export const encodeSet = (addresses: Address[]): Hex =>
+  encodeAbiParameters([{ type: "address[]" }], [addresses]);
+
+const FIELDS = [
+  { name: "genesis", type: "bytes32" },
+  { name: "set", type: "uint64" },
+  { name: "caller", type: "bytes32" },
+  { name: "id", type: "bytes32" },
+  { name: "receiver", type: "address" },
+  { name: "data", type: "bytes" },
+] as const;
+
+const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
+
+/** viem also recovers forms that the inbox refuses. One of those would spoil a whole quorum. */
+function isCanonical(signature: Hex): boolean {
+  return (
+    /^0x[0-9a-f]{128}1[bc]$/.test(signature) &&
+    BigInt(`0x${signature.slice(66, 130)}`) <= HALF_ORDER
+  );
+}
+
+export class Inbox {
+  constructor(
+    readonly evm: Evm,
+    readonly address: Address,
+    readonly chainId: number,
+    readonly genesis: Hex,
+  ) {}
+
+  static async open(evm: Evm, address: Address): Promise<Inbox> {
+    const genesis = await evm.read<Hex>(["Inbox", address], "genesis");
+    return new Inbox(evm, address, await evm.reader.getChainId(), genesis);
+  }
+
+  read<T>(name: string, args: unknown[] = []): Promise<T> {
+    return this.evm.read<T>(["Inbox", this.address], name, args);
+  }
+
+  write(payer: PrivateKeyAccount, name: string, args: unknown[]) {
+    return this.evm.write(payer, ["Inbox", this.address], name, args);
+  }
+
+  sets(): Promise<Sets> {
+    return this.read<Sets>("sets");
+  }
+
+  isTaken({ caller, id }: Pick<Message, "caller" | "id">): Promise<boolean> {
+    return this.read<boolean>("isTaken", [caller, id]);
+  }
+
+  /** What an attestor of this set signs. */
+  typedData(set: bigint, message: Message) {
+    const { chainId, address: verifyingContract, genesis } = this;
+    return {
+      domain: { name: "Creto inbox", version: "1", chainId, verifyingContract },
+      types: { Message: FIELDS },
+      primaryType: "Message",
+      message: { genesis, set, ...message },
+    } as const;
+  }
+
+  /** Keeps the valid ones, one for each attestor of this set, in the order that the inbox wants. */
+  async order(message: Message, set: bigint, signatures: Hex[]): Promise<Hex[]> {
+    const valid = new Map<string, Hex>();
+    const data = this.typedData(set, message);
+    for (const signature of signatures.filter(isCanonical)) {
+      const signer = await recoverTypedDataAddress({ ...data, signature }).catch(() => zeroAddress);
+      if (await this.read<boolean>("isAttestor", [set, signer]))
+        valid.set(signer.toLowerCase(), signature);
+    }
+    return [...valid].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, signature]) => signature);
+  }
+}

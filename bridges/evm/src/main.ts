@@ -1,0 +1,114 @@
+#!/usr/bin/env node
+// SPDX-License-Identifier: Apache-2.0
+// The command creto-evm (docs/guides/evm.md).
+import { parseArgs } from "node:util";
+import { attest } from "./attest.js";
+import { NodeError, OutcomeOpen } from "./creto.js";
+import { explain, FAILED, Failure, UNKNOWN, USAGE } from "./errors.js";
+import { anchor, deliverSet, message, send, stop } from "./messages.js";
+import { OPTIONS, type Options } from "./options.js";
+import { configuration, makeKey, newBridge } from "./setup.js";
+
+interface Command {
+  /** Its words in capitals, and then its options. */
+  usage: string;
+  meaning: string;
+  run(words: string[], options: Options): Promise<unknown>;
+}
+
+const NODES = "--api URLS --rpc URL";
+const SENDER = "--key FILE [--account ID]";
+const FILTERS = "[--watch FILTER]... [--from BLOCK] [--caller ID]...";
+const GOVERNANCE = "[--depth BLOCKS] [--admin ID] [--as GROUP]";
+const WAIT = "[--timeout SECONDS]";
+
+const COMMANDS: Record<string, Command> = {
+  key: {
+    usage: `FILE ${SENDER}`,
+    meaning: "Make the EVM key of an attestor, and print what the admin needs",
+    run: makeKey,
+  },
+  new: {
+    usage: `FILE --attestor FILE... ${FILTERS} ${GOVERNANCE} --payer FILE ${SENDER} ${NODES}`,
+    meaning: "Deploy the inbox and the contract of a bridge",
+    run: newBridge,
+  },
+  attest: {
+    usage: `BRIDGE --evm-key FILE --state FOLDER --trust FILE [--resume] ${SENDER} ${NODES}`,
+    meaning: "Vote for final events and sign messages, until it is ended",
+    run: attest,
+  },
+  send: {
+    usage: `BRIDGE RECEIVER DATA --id HEX ${WAIT} ${SENDER} ${NODES}`,
+    meaning: "Send a message, and print it with its signatures",
+    run: send,
+  },
+  message: {
+    usage: `BRIDGE CALLER ID ${WAIT} ${NODES}`,
+    meaning: "Print a message that was sent, with its signatures",
+    run: message,
+  },
+  anchor: {
+    usage: `BRIDGE --payer FILE ${WAIT} ${SENDER} ${NODES}`,
+    meaning: "Write the origin of the newest epoch to the EVM chain",
+    run: anchor,
+  },
+  configuration: {
+    usage: `BRIDGE ${FILTERS} [--attestor FILE]... ${NODES}`,
+    meaning: "Print the input of the admin's function configure",
+    run: configuration,
+  },
+  set: {
+    usage: `BRIDGE --payer FILE ${WAIT} ${NODES}`,
+    meaning: "Bring the newest set of attestors to the inbox",
+    run: deliverSet,
+  },
+  stop: {
+    usage: "INBOX --evm-key FILE [--signature HEX]... [--payer FILE] --rpc URL",
+    meaning: "With more than a third of the attestors, stop the inbox",
+    run: stop,
+  },
+};
+
+function help(): string {
+  const lines = Object.entries(COMMANDS).map(
+    ([name, { meaning }]) => `  ${name.padEnd(15)}${meaning}`,
+  );
+  return `usage: creto-evm COMMAND [--help]\n\n${lines.join("\n")}`;
+}
+
+function parse(args: string[]) {
+  try {
+    return parseArgs({ args, options: OPTIONS, allowPositionals: true });
+  } catch (error) {
+    throw new Failure(USAGE, explain(error));
+  }
+}
+
+async function main(args: string[]): Promise<unknown> {
+  const { values, positionals } = parse(args);
+  const [name = "help", ...words] = positionals;
+  if (name === "help") return console.log(help());
+  if (!Object.hasOwn(COMMANDS, name))
+    throw new Failure(USAGE, `no command '${name}'; see: creto-evm help`);
+  const { usage, meaning, run } = COMMANDS[name];
+  if (values.help) return console.log(`usage: creto-evm ${name} ${usage}\n\n${meaning}.`);
+  const known: string[] = usage.match(/(?<=--)[a-z-]+/g) ?? [];
+  const wanted = usage.split(" ").findIndex((word) => !/^[A-Z]+$/.test(word));
+  if (words.length !== wanted || Object.keys(values).some((option) => !known.includes(option)))
+    throw new Failure(USAGE, `usage: creto-evm ${name} ${usage}`);
+  return run(words, values);
+}
+
+function codeOf(error: unknown): number {
+  if (error instanceof Failure) return error.code;
+  return error instanceof NodeError || error instanceof OutcomeOpen ? UNKNOWN : FAILED;
+}
+
+try {
+  await main(process.argv.slice(2));
+} catch (error) {
+  console.error(`creto-evm: ${explain(error)}`);
+  process.exitCode = codeOf(error);
+}
+process.stdout.write("", () => process.exit()); // an attestor that halts still follows events

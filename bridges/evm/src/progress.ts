@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// The folder of an attestor: how far it has come, and all that it has signed.
+import {
+  createReadStream,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { Hex } from "viem";
+import { CONFLICT, Failure, USAGE } from "./errors.js";
+import type { Block } from "./evm.js";
+
+interface Saved {
+  bridge: string;
+  /** Of Creto. */
+  era?: number;
+  /** The newest final block that it has seen. */
+  final?: Block;
+  /** For which it has voted. */
+  set?: number;
+  /** For each filter, as JSON: the last block that is done. */
+  scanned: Record<string, number>;
+}
+
+/** A vote has the block of its event, and a signature the commit of its message. */
+export type Entry = { key: string } & ({ block: number; hash: Hex } | { commit: number });
+
+export class Progress {
+  saved: Saved;
+  readonly #path: string;
+  readonly #journal: string;
+
+  constructor(folder: string, bridge: string) {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    [this.#path, this.#journal] = [join(folder, "progress.json"), join(folder, "signed.jsonl")];
+    this.saved = { bridge, scanned: {} };
+    try {
+      if (existsSync(this.#path))
+        this.saved = { scanned: {}, ...JSON.parse(readFileSync(this.#path, "utf8")) };
+    } catch {
+      throw new Failure(USAGE, `${this.#path} is damaged; name a new folder with --state`);
+    }
+    if (this.saved.bridge !== bridge)
+      throw new Failure(CONFLICT, `--state: ${folder} is that of another bridge`);
+  }
+
+  save(): void {
+    writeFileSync(`${this.#path}.new`, `${JSON.stringify(this.saved)}\n`, { flush: true });
+    renameSync(`${this.#path}.new`, this.#path);
+  }
+
+  /** Before they are sent. The first line end closes a line that a crash has cut. */
+  note(entries: Entry[]): void {
+    const lines = entries.map((entry) => `\n${JSON.stringify(entry)}`).join("");
+    writeFileSync(this.#journal, lines, { flag: "a", flush: true });
+  }
+
+  async *entries(): AsyncGenerator<Entry> {
+    if (!existsSync(this.#journal)) return;
+    for await (const line of createInterface(createReadStream(this.#journal)))
+      if (line.endsWith("}")) yield JSON.parse(line);
+  }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// creto-evm key, creto-evm new, creto-evm configuration
+import { existsSync, writeFileSync } from "node:fs";
+import { blake3 } from "@noble/hashes/blake3.js";
+import { type Address, bytesToHex, zeroAddress } from "viem";
+import { generatePrivateKey } from "viem/accounts";
+import type { Attestor, Status } from "./bridge.js";
+import { type Client, ContractError, type Operation } from "./creto.js";
+import { CONFLICT, FAILED, Failure, NOT_FOUND, USAGE } from "./errors.js";
+import { Evm, packaged } from "./evm.js";
+import { type Filter, parseFilter } from "./filters.js";
+import {
+  addressOf,
+  clientOf,
+  evmKeyOf,
+  hexOf,
+  idOf,
+  needed,
+  numberOf,
+  type Options,
+  readJson,
+  type Sender,
+  senderOf,
+} from "./options.js";
+
+const DAY_MS = 86_400_000;
+const MODULE = "modules/attestors.wasm";
+
+/** Makes the key if the file is new, and prints what the admin needs of an attestor. */
+export async function makeKey([path]: string[], options: Options): Promise<void> {
+  const { account } = await senderOf(options);
+  if (!existsSync(path))
+    writeFileSync(path, `${generatePrivateKey()}\n`, { flag: "wx", mode: 0o600, flush: true });
+  console.log(JSON.stringify({ account, address: evmKeyOf(path).address.toLowerCase() }));
+}
+
+function attestorOf(path: string): Attestor {
+  const { account, address } = readJson(path);
+  return {
+    account: hexOf(String(account), `the account in ${path}`, 32).slice(2),
+    address: addressOf(address, `the address in ${path}`),
+  };
+}
+
+async function filtersOf(options: Options): Promise<Filter[]> {
+  if (!options.watch) return [];
+  const from =
+    options.from === undefined
+      ? (await new Evm(needed(options, "rpc")).block("latest")).number + 1
+      : numberOf(options.from, "--from");
+  return options.watch.map((word) => parseFilter(word, from));
+}
+
+/** Prints the input of the function `configure`. New filters come after those that it has. */
+export async function configuration([word]: string[], options: Options): Promise<void> {
+  const record = await clientOf(options).get(`${idOf(word)}/filters`);
+  if (!record) throw new Failure(NOT_FOUND, `${word} is no bridge of this chain`);
+  const filters = [...JSON.parse(String(record.value)), ...(await filtersOf(options))];
+  console.log(
+    JSON.stringify({
+      filters: options.watch && filters,
+      allow: options.caller?.map(idOf),
+      attestors: options.attestor?.map(attestorOf),
+    }),
+  );
+}
+
+async function submit(client: Client, transaction: Parameters<Client["submit"]>[0]): Promise<void> {
+  const { state, result } = await client.submit(transaction);
+  if (state !== "final") throw new Failure(FAILED, `nothing is proposed: ${result}`);
+}
+
+/** A module does not fit a proposal, so the member stores it first. */
+async function propose(client: Client, { key, account }: Sender, group: string, deploy: Operation) {
+  await submit(
+    client,
+    await client.sign(key, [{ op: "code", module: packaged(MODULE) }], { account }),
+  );
+  const transaction = await client.propose(key, group, [deploy], { account });
+  await submit(client, transaction);
+  return transaction.proposal;
+}
+
+/** What `init` gets, once the inbox has its address. */
+async function planInput(evm: Evm, attestors: Attestor[], options: Options) {
+  const depth = options.depth === undefined ? undefined : numberOf(options.depth, "--depth");
+  const [filters, allow] = [await filtersOf(options), (options.caller ?? []).map(idOf)];
+  const identity = await evm.identity();
+  await evm.finalBlock(depth).catch(() => {
+    throw new Failure(USAGE, "the EVM node knows no block 'finalized'; give --depth");
+  });
+  return (inbox: Address) =>
+    JSON.stringify({ chain: { ...identity, depth, inbox }, attestors, filters, allow });
+}
+
+export async function newBridge([path]: string[], options: Options): Promise<void> {
+  if (existsSync(path)) throw new Failure(CONFLICT, `${path} exists already; name a new file`);
+  const [client, evm] = [clientOf(options), new Evm(needed(options, "rpc"))];
+  const [sender, payer] = [await senderOf(options), evmKeyOf(needed(options, "payer"))];
+  const group = options.as === undefined ? undefined : idOf(options.as);
+  const owner = options.admin === undefined ? (group ?? sender.account) : idOf(options.admin);
+  const attestors = (options.attestor ?? []).map(attestorOf);
+  const inputFor = await planInput(evm, attestors, options);
+  const module = packaged(MODULE);
+  const code = bytesToHex(blake3(module)).slice(2);
+  const deploy = { op: "deploy", code, owner, notice_ms: DAY_MS } as const;
+
+  // The inbox costs gas, so Creto tries all the rest first.
+  const trial = [{ op: "code", module } as const, { ...deploy, input: inputFor(zeroAddress) }];
+  const { result, trace } = await client.dryRun(group ?? sender.account, trial);
+  if (result !== "ok") throw new ContractError(result, trace[0]);
+  const { genesis_id } = await client.read<Status>("/v1/node/status");
+  const inbox = await evm.deploy(payer, "Inbox", [
+    `0x${genesis_id}`,
+    attestors.map(({ address }) => address),
+  ]);
+  console.log(`inbox     ${inbox}`);
+
+  const input = inputFor(inbox);
+  if (group) {
+    const fuel = Math.min(2 * trace[0].fuel_used, 10_000_000);
+    console.log(`proposal  ${await propose(client, sender, group, { ...deploy, input, fuel })}`);
+    console.error(`creto-evm: when it has executed: creto contract show ID --out ${path}`);
+    return;
+  }
+  const { contract } = await client.deploy(sender.key, module, {
+    account: sender.account,
+    owner,
+    input,
+  });
+  console.log(`contract  ${contract}`);
+  writeFileSync(path, `${JSON.stringify({ contract })}\n`, { flag: "wx" });
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Real development nodes on the loopback, from the port EVM_PORT on.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { setTimeout as pause } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
+import { Evm } from "../dist/bridges/evm/src/evm.js";
+
+const folder = fileURLToPath(new URL("..", import.meta.url));
+let nextPort = Number(process.env.EVM_PORT ?? 18545);
+export const takePort = () => nextPort++;
+
+const groups = new Set();
+process.on("exit", () => groups.forEach(kill));
+process.on("SIGTERM", () => process.exit(1));
+
+/** In a process group of its own, because anvil is the child of a script. */
+export function start(program, words, options = {}) {
+  const child = spawn(program, words, { detached: true, stdio: "ignore", ...options });
+  groups.add(child);
+  child.on("exit", () => groups.delete(child));
+  return child;
+}
+
+export function kill(child) {
+  if (groups.delete(child)) process.kill(-child.pid, "SIGKILL");
+}
+
+export async function until(what, condition) {
+  for (const end = Date.now() + 180_000; !(await condition()); await pause(100))
+    assert.ok(Date.now() < end, `never happened: ${what}`);
+}
+
+/** With anvil, a block is final when four others have followed it. With hardhat at once. */
+export async function startChain(kind) {
+  const port = takePort();
+  const words = {
+    anvil: "--host 127.0.0.1 --hardfork osaka --slots-in-an-epoch 2",
+    hardhat: "node --hostname 127.0.0.1 --config test/hardhat.config.cjs",
+  }[kind].split(" ");
+  const env = { ...process.env, CI: "true" }; // so hardhat asks and reports nothing
+  const node = start(`${folder}node_modules/.bin/${kind}`, [...words, "--port", port], {
+    cwd: folder,
+    env,
+  });
+  const url = `http://127.0.0.1:${port}`;
+  const evm = new Evm(url);
+  const ask = (method, ...params) => evm.reader.request({ method, params });
+  await until(`${kind} answers`, () => ask("eth_chainId").catch(() => false));
+
+  async function fund(secret = generatePrivateKey()) {
+    const account = privateKeyToAccount(secret);
+    await ask("hardhat_setBalance", account.address, "0xffffffffffffffffff");
+    return Object.assign(account, { secret });
+  }
+  async function mine(count = 1) {
+    for (let i = 0; i < count; i++) await ask("evm_mine");
+  }
+  async function wait(seconds) {
+    await ask("evm_increaseTime", seconds);
+    await mine();
+  }
+  return { url, evm, ask, fund, mine, wait, stop: () => kill(node) };
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/seal/prover.h"
+
+#include <inttypes.h>
+
+#include "os/clock.h"
+#include "json/tx.h"
+
+enum {
+    PATH_BYTES = 4096,
+    REPLY_BYTES_MAX = 4 << 20,
+    WAIT_SECONDS = 5, /* for the signatures of a receipt */
+    /* A node or a stranger could make these walks endless. */
+    GIVES_MAX = 64,
+    PAGES_MAX = 1000,
+};
+
+#define PRUNED "has pruned the transaction that wrote it"
+
+static enum cr_err blame(struct cr_prover *p, enum cr_err err, const char *text)
+{
+    return cr_client_fail(p->why, err, "%s %s", p->client->pool.nodes[p->node]->url.origin, text);
+}
+
+enum cr_err cr_prove_with_any(struct cr_prover *p, cr_proof *proof, void *context)
+{
+    const struct cr_pool *pool = &p->client->pool;
+    char kept_why[CR_WHY_BYTES] = "the client has no node: add one";
+    struct cr_authors asked = {0};
+    enum cr_err kept = CR_ERR_CONFIG;
+    for (uint32_t count = 0; count < cr_pool_count(pool); count++) {
+        p->node = cr_pool_choose(&p->client->pool, &asked, p->client->favourite);
+        if (p->node == CR_NO_NODE) break;
+        cr_authors_add(&asked, p->node);
+        const enum cr_err err = proof(p, context);
+        if (err == CR_OK) return err;
+        if (count > 0 && (kept != CR_ERR_UNAVAILABLE || err == CR_ERR_UNAVAILABLE)) continue;
+        kept = err;
+        memcpy(kept_why, p->why, sizeof kept_why);
+    }
+    memcpy(p->why, kept_why, sizeof kept_why);
+    return kept;
+}
+
+/* ---- requests ---- */
+
+static void write_path(const char *route, struct cr_state_value key, char out[PATH_BYTES])
+{
+    char *end = mempcpy(out, route, strlen(route));
+    CR_ASSERT(cr_http_escape((const char *)key.bytes, key.count, end, PATH_BYTES / 2));
+}
+
+/* The caller frees *out in any case. */
+static enum cr_err fetch(struct cr_prover *p, const char *path, uint32_t wait_seconds,
+                         struct cr_call **out)
+{
+    const struct cr_question question = {.request = {.method = "GET",
+                                                     .path = path,
+                                                     .wait_seconds = wait_seconds,
+                                                     .reply_bytes_max = REPLY_BYTES_MAX},
+                                         .is_pinned = true,
+                                         .node = p->node};
+    char text[128];
+    *out = cr_ask(p->client, &question);
+    if (*out == NULL) return cr_client_fail(p->why, CR_ERR_FULL, "out of memory");
+    const enum cr_err err = cr_call_wait(*out);
+    if (err != CR_OK)
+        return cr_client_fail(p->why, err == CR_ERR_PERMISSION ? err : CR_ERR_UNAVAILABLE, "%s",
+                              cr_call_error(*out));
+    const int status = (*out)->reply.status;
+    if (status == 200) return CR_OK;
+    if (status == 410) return blame(p, CR_ERR_NOT_FOUND, PRUNED);
+    json_t *problem = cr_call_parse(&(*out)->reply);
+    (void)snprintf(text, sizeof text, "answers %d %s", status, cr_client_result(problem));
+    json_decref(problem);
+    return blame(p, status == 401 || status == 403 ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE, text);
+}
+
+static enum cr_err fetch_json(struct cr_prover *p, const char *path, json_t **out)
+{
+    struct cr_call *call;
+    const enum cr_err err = fetch(p, path, 0, &call);
+    *out = err == CR_OK ? cr_call_parse(&call->reply) : NULL;
+    cr_call_free(call);
+    return err;
+}
+
+static enum cr_err fetch_receipt(struct cr_prover *p, const char *path, struct cr_receipt *out)
+{
+    struct cr_call *call;
+    if (p->trust->chain == NULL)
+        return cr_client_fail(p->why, CR_ERR_CONFIG,
+                              "sealed records need a trust file; 'creto trust new' makes it");
+    enum cr_err err = fetch(p, path, WAIT_SECONDS, &call);
+    if (err == CR_OK) {
+        err = cr_receipt_read(out, call->reply.body, call->reply.body_bytes)
+                  ? cr_receipt_check(out, p->trust)
+                  : CR_ERR_SIGNATURE;
+        if (err != CR_OK)
+            (void)cr_client_fail(p->why, err, "the receipt of %s fails: %s",
+                                 p->client->pool.nodes[p->node]->url.origin, out->why);
+    }
+    cr_call_free(call);
+    if (err != CR_OK || !out->quorum.is_retired) return err;
+    return blame(p, CR_ERR_UNAVAILABLE, "sends a receipt whose signers are retired");
+}
+
+/* ---- records ---- */
+
+static bool is_same(struct cr_state_value a, const uint8_t *bytes, uint32_t count)
+{
+    return a.count == count && (count == 0 || memcmp(a.bytes, bytes, count) == 0);
+}
+
+enum cr_err cr_prove_record(struct cr_prover *p, struct cr_state_value key)
+{
+    const struct cr_receipt *r = &p->record;
+    char path[PATH_BYTES];
+    write_path("/v1/receipts/", key, path);
+    const enum cr_err err = fetch_receipt(p, path, &p->record);
+    if (err != CR_OK) return err;
+    if (r->kind != CR_TREE_OF_STATE || r->has_balance || !is_same(key, r->key.bytes, r->key.count))
+        return blame(p, CR_ERR_SIGNATURE, "sends the receipt of something else");
+    if (r->quorum.kept_commit != UINT64_MAX)
+        return blame(p, CR_ERR_UNAVAILABLE, "sends a receipt from before the last recovery");
+    return CR_OK;
+}
+
+bool cr_is_fresh(uint64_t timestamp_ms)
+{
+    return cr_wall_ms() <= timestamp_ms + CR_FRESH_MS;
+}
+
+/* ---- authors ---- */
+
+static enum cr_err attach_contents(struct cr_prover *p, const char *id)
+{
+    char path[PATH_BYTES], fault[CR_JSON_WHY_BYTES];
+    json_t *answer;
+    (void)snprintf(path, sizeof path, "/v1/transactions/%s/contents", id);
+    const enum cr_err err = fetch_json(p, path, &answer);
+    const json_t *binary = json_object_get(answer, "binary");
+    size_t count = cr_min(json_string_length(binary) / 2, sizeof p->put_bytes);
+    if (!cr_json_read_hex(binary, p->put_bytes, count))
+        count = cr_tx_json_read(json_object_get(answer, "transaction"), p->put_bytes, fault);
+    json_decref(answer);
+    if (err != CR_OK || cr_receipt_attach(&p->put, p->put_bytes, count)) return err;
+    return blame(p, CR_ERR_SIGNATURE, "sends other contents than the receipt has");
+}
+
+static enum cr_err prove_transaction(struct cr_prover *p, const struct cr_hash *id)
+{
+    char path[PATH_BYTES], text[2 * CR_HASH_BYTES + 1];
+    if (p->has_put && cr_hash_equal(&p->put.leaf.id, id)) return CR_OK;
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, text);
+    (void)snprintf(path, sizeof path, "/v1/transactions/%s/receipt", text);
+    enum cr_err err = fetch_receipt(p, path, &p->put);
+    if (err == CR_OK && (p->put.kind != CR_TREE_OF_LOG || !cr_hash_equal(&p->put.leaf.id, id)))
+        err = blame(p, CR_ERR_SIGNATURE, "sends the receipt of something else");
+    if (err == CR_OK && p->put.tx.ops_count == 0) err = attach_contents(p, text);
+    p->has_put = err == CR_OK;
+    return err;
+}
+
+static bool shows_put(const struct cr_prover *p, const struct cr_written *written,
+                      struct cr_hash *author)
+{
+    struct cr_applied put;
+    if (!cr_receipt_find_put(&p->put, written->key, &put) ||
+        !is_same(written->value, put.op.value, put.op.value_bytes))
+        return false;
+    *author = put.account;
+    return true;
+}
+
+static bool shows_give(const struct cr_receipt *r, struct cr_state_value key)
+{
+    struct cr_applied applied;
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace); cr_applied_next(&applied);)
+        if (applied.op.type == CR_OP_GIVE && is_same(key, applied.op.key, applied.op.key_bytes))
+            return true;
+    return false;
+}
+
+struct version {
+    uint64_t commit;
+    struct cr_hash transaction;
+};
+
+/* The newest version before a commit; with 0, the newest of all. */
+static enum cr_err find_version(struct cr_prover *p, struct cr_state_value key, uint64_t before,
+                                struct version *out)
+{
+    char path[PATH_BYTES];
+    json_t *answer;
+    write_path("/v1/history/", key, path);
+    (void)snprintf(path + strlen(path), 16, "?limit=1");
+    if (before > 0) (void)snprintf(path + strlen(path), 32, "&cursor=%" PRIu64, before);
+    enum cr_err err = fetch_json(p, path, &answer);
+    const json_t *version = json_array_get(json_object_get(answer, "versions"), 0);
+    out->commit = cr_client_number(version, "version");
+    if (err == CR_OK && !cr_json_read_hex(json_object_get(version, "transaction"),
+                                          out->transaction.bytes, CR_HASH_BYTES))
+        err = blame(p, CR_ERR_NOT_FOUND, PRUNED);
+    json_decref(answer);
+    return err;
+}
+
+enum cr_err cr_prove_author(struct cr_prover *p, const struct cr_written *written,
+                            struct cr_hash *author)
+{
+    struct version version = {0};
+    enum cr_err err = CR_OK;
+    /* The records of a list often come from one transaction. */
+    if (p->has_put && p->put.leaf.commit_index == written->version && shows_put(p, written, author))
+        return CR_OK;
+    if (written->transaction != NULL)
+        version = (struct version){written->version, *written->transaction};
+    else
+        err = find_version(p, written->key, 0, &version);
+    if (err == CR_OK && version.commit > written->version)
+        err = find_version(p, written->key, written->version + 1, &version);
+    for (uint32_t gives = 0; err == CR_OK; gives++) {
+        err = prove_transaction(p, &version.transaction);
+        const uint64_t commit = p->put.leaf.commit_index;
+        const bool is_then = gives == 0 ? commit == written->version : commit < written->version;
+        if (err != CR_OK || (is_then && shows_put(p, written, author))) return err;
+        if (!is_then || !shows_give(&p->put, written->key) || gives == GIVES_MAX)
+            return blame(p, CR_ERR_SIGNATURE, "shows no transaction that has put this value");
+        err = find_version(p, written->key, version.commit, &version);
+    }
+    return err;
+}
+
+enum cr_err cr_prove_writer(struct cr_prover *p, const struct cr_hash *account)
+{
+    const struct cr_entry_record *record = &p->record.record;
+    const struct cr_written written = {
+        p->record.key, {record->value, record->value_bytes}, record->version, NULL};
+    struct cr_hash author = record->owner;
+    CR_ASSERT(p->record.has_record);
+    const bool is_owner = cr_hash_equal(&record->owner, account);
+    const enum cr_err err = is_owner ? cr_prove_author(p, &written, &author) : CR_OK;
+    if (err != CR_OK ||
+        (cr_hash_equal(&author, account) && p->put.leaf.commit_index == record->version))
+        return err;
+    return cr_client_fail(p->why, CR_ERR_SIGNATURE, "another account has written or given it");
+}
+
+/* ---- without proof ---- */
+
+static void visit_page(const json_t *page, cr_listed_each *each, void *context)
+{
+    const json_t *records = json_object_get(page, "records");
+    uint8_t value[CR_STATE_VALUE_BYTES_MAX];
+    for (size_t i = 0, count; i < json_array_size(records); i++) {
+        const json_t *record = json_array_get(records, i);
+        const char *key = cr_json_word(json_object_get(record, "key"));
+        if (!cr_json_read_bytes(json_object_get(record, "value"), value, sizeof value, &count))
+            continue;
+        each(context, &(struct cr_listed){{value, (uint32_t)count},
+                                          key != NULL ? key : "",
+                                          cr_client_number(record, "version")});
+    }
+}
+
+enum cr_err cr_prover_list(struct cr_prover *p, const char *prefix, const struct cr_hash *owner,
+                           cr_listed_each *each, void *context)
+{
+    char path[PATH_BYTES];
+    write_path("/v1/state?limit=1000&prefix=", cr_text_value(prefix), path);
+    if (owner != NULL)
+        cr_hex_encode(owner->bytes, CR_HASH_BYTES, mempcpy(path + strlen(path), "&owner=", 7));
+    for (uint32_t pages = 0; pages < PAGES_MAX; pages++) {
+        json_t *page;
+        const enum cr_err err = fetch_json(p, path, &page);
+        const char *next = cr_client_text(page, "next");
+        const bool goes_on = next[0] != 0 && cr_client_is_word(next);
+        visit_page(page, each, context);
+        (void)snprintf(path, sizeof path, "/v1/state?limit=1000&cursor=%s", next);
+        json_decref(page);
+        if (!goes_on) return err;
+    }
+    return blame(p, CR_ERR_UNAVAILABLE, "sends a list without end");
+}
+
+enum cr_err cr_prover_peek(struct cr_prover *p, struct cr_state_value key, json_t **out)
+{
+    char path[PATH_BYTES];
+    int status;
+    write_path("/v1/state/", key, path);
+    const struct cr_question question = {
+        .request = {.method = "GET", .path = path, .reply_bytes_max = REPLY_BYTES_MAX}};
+    enum cr_err err = cr_ask_json(p->client, &question, &status, out, p->why);
+    if (err != CR_OK || status == 200) return err;
+    if (status != 404) {
+        err = cr_client_fail(
+            p->why, status == 401 || status == 403 ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
+            "the node answers %d %s", status, cr_client_result(*out));
+    }
+    json_decref(*out);
+    *out = NULL;
+    return err;
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* prover.h: asks one node at a time for records and their receipts, and checks these against a
+ * trust file. A proof takes several requests, and a node can lie in any of them. So a whole proof
+ * is made with one node, and then with the next.
+ *
+ * Errors: CR_ERR_UNAVAILABLE, the node gives no answer or the trust file shows no quorum;
+ * CR_ERR_NOT_FOUND, it has pruned what is needed; CR_ERR_SIGNATURE, its answer is false. */
+#ifndef CR_CLIENT_SEAL_PROVER_H
+#define CR_CLIENT_SEAL_PROVER_H
+
+#include "client/ask.h"
+#include "receipt/sealed.h"
+
+enum { CR_FRESH_MS = 2 * 60 * 1000 };
+
+/* It has more than 300 KB. */
+struct cr_prover {
+    struct cr_client *client;     /* borrowed, like the next */
+    const struct cr_trust *trust; /* `chain` is NULL if there is none */
+    uint32_t node;                /* that is being asked */
+    char why[CR_WHY_BYTES];       /* of the last error */
+
+    struct cr_receipt record; /* of cr_prove_record */
+    struct cr_receipt put;    /* of cr_prove_author */
+    bool has_put;
+    uint8_t put_bytes[CR_TX_BYTES_MAX]; /* of a transaction that is too large for its receipt */
+};
+
+static inline struct cr_state_value cr_text_value(const char *text)
+{
+    return (struct cr_state_value){(const uint8_t *)text, (uint32_t)strlen(text)};
+}
+
+/* Runs a proof with one node after the other, until it succeeds. Else it returns the first error
+ * that says more than CR_ERR_UNAVAILABLE, if there is one. */
+typedef enum cr_err cr_proof(struct cr_prover *prover, void *context);
+CR_MUST_CHECK enum cr_err cr_prove_with_any(struct cr_prover *prover, cr_proof *proof,
+                                            void *context);
+
+/* Sets prover->record to the receipt of a record, or of its absence. */
+CR_MUST_CHECK enum cr_err cr_prove_record(struct cr_prover *prover, struct cr_state_value key);
+/* Whether a receipt with this time is at most CR_FRESH_MS old. */
+bool cr_is_fresh(uint64_t timestamp_ms);
+
+struct cr_written {
+    struct cr_state_value key, value;
+    uint64_t version;
+    const struct cr_hash *transaction; /* NULL: the node's history names it */
+};
+/* Sets prover->put to the receipt of the PUT of this value: in that version, or before a GIVE in
+ * it. */
+CR_MUST_CHECK enum cr_err cr_prove_author(struct cr_prover *prover,
+                                          const struct cr_written *written, struct cr_hash *author);
+/* After cr_prove_record: fails unless `account` has written this version. */
+CR_MUST_CHECK enum cr_err cr_prove_writer(struct cr_prover *prover, const struct cr_hash *account);
+
+/* Calls `each` with the records below a prefix, as the node lists them; nothing is proven. `owner`
+ * may be NULL. */
+struct cr_listed {
+    struct cr_state_value value;
+    const char *key; /* "" if it is no text */
+    uint64_t version;
+};
+typedef void cr_listed_each(void *context, const struct cr_listed *record);
+CR_MUST_CHECK enum cr_err cr_prover_list(struct cr_prover *prover, const char *prefix,
+                                         const struct cr_hash *owner, cr_listed_each *each,
+                                         void *context);
+/* The record as any node shows it; nothing is proven. *out is NULL if there is none. */
+CR_MUST_CHECK enum cr_err cr_prover_peek(struct cr_prover *prover, struct cr_state_value key,
+                                         json_t **out);
+
+#endif

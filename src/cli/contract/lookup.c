@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/contract/lookup.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/shell.h"
+#include "wire/features.h"
+
+int cr_cli_need_contracts(struct cr_urls *urls)
+{
+    uint32_t protocol;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    if (code != CR_EXIT_OK || cr_protocol_has(protocol, CR_FEATURE_CONTRACTS)) return code;
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "contracts need protocol 3, and this chain has protocol %" PRIu32
+                       "; see docs/guides/contracts.md",
+                       protocol);
+}
+
+bool cr_cli_contracts_are_paused(void)
+{
+    json_t *answer = cr_network_ask("/v1/settings");
+    const json_t *rate = json_object_get(json_object_get(answer, "settings"), "fuel_per_second");
+    const bool are_paused = json_is_integer(rate) && json_integer_value(rate) == 0;
+    json_decref(answer);
+    return are_paused;
+}
+
+int cr_cli_contract_id(const char *word, char out[CR_ID_TEXT_BYTES])
+{
+    struct cr_hash id = {{0}};
+    int code = CR_EXIT_OK;
+    if (cr_hex_decode(word, strlen(word), id.bytes, sizeof id.bytes) != CR_OK) {
+        bool is_key = true;
+        const bool exists = access(word, F_OK) == 0;
+        json_t *json = exists ? cr_cli_json_or_key(word, &is_key, &code) : NULL;
+        if (!cr_json_read_hex(json_object_get(json, "contract"), id.bytes, sizeof id.bytes)) {
+            code = cr_cli_fail(exists ? CR_EXIT_USAGE : CR_EXIT_NOT_FOUND,
+                               "%s: %s; name a contract by its id of 64 hexadecimal digits, or by "
+                               "the file of 'creto contract deploy --out'",
+                               word, exists ? "not the file of a contract" : "no such file");
+        }
+        json_decref(json);
+    }
+    cr_hex_encode(id.bytes, sizeof id.bytes, out);
+    return code;
+}
+
+int cr_cli_contract_find(struct cr_urls *urls, const char *word, json_t **out)
+{
+    char path[32 + CR_ID_TEXT_BYTES] = "/v1/contracts/", *id = path + strlen(path);
+    *out = NULL;
+    int code = cr_cli_contract_id(word, id);
+    if (code == CR_EXIT_OK) code = cr_cli_look_up(urls, path, out);
+    if (code != CR_EXIT_OK || *out != NULL) return code;
+    code = cr_cli_need_contracts(urls);
+    if (code != CR_EXIT_OK) return code;
+    return cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract %s; see: %s contract list",
+                       id, cr_shell_program());
+}
+
+int cr_cli_contract_save(const char *path, const char *id)
+{
+    char text[32 + CR_ID_TEXT_BYTES];
+    (void)snprintf(text, sizeof text, "{\"contract\":\"%.64s\"}\n", id);
+    return cr_cli_check_written(path, cr_cli_write_new(path, text));
+}
+
+struct cr_call *cr_cli_code_fetch(const char *hash, bool *is_missing)
+{
+    char path[32 + CR_ID_TEXT_BYTES];
+    struct cr_hash id;
+    const struct cr_question question = {
+        .request = {.method = "GET", .path = path, .reply_bytes_max = CR_TX_BYTES_MAX}};
+    *is_missing = cr_hex_decode(hash, strlen(hash), id.bytes, sizeof id.bytes) != CR_OK;
+    if (*is_missing || cr_network_client() == NULL) return NULL;
+    (void)snprintf(path, sizeof path, "/v1/code/%.64s", hash);
+    struct cr_call *call = cr_ask(cr_network_client(), &question);
+    if (call != NULL && cr_call_wait(call) == CR_OK && cr_call_status(call) == 200) return call;
+    *is_missing = call != NULL && cr_call_status(call) == 404;
+    cr_call_free(call);
+    return NULL;
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* module.h: reads the file of a contract's module, and validates it as the ledger would. */
+#ifndef CR_CLI_CONTRACT_MODULE_H
+#define CR_CLI_CONTRACT_MODULE_H
+
+#include "base/base.h"
+
+/* Prints a failure and returns the exit code. */
+int cr_cli_module_load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *count);
+
+#endif

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto contract query, creto contract show, creto contract list, creto contract code */
+#include <inttypes.h>
+#include <string.h>
+
+#include "cli/contract/lookup.h"
+#include "cli/contract/runs.h"
+#include "cli/query/query.h"
+#include "client/trace.h"
+#include "config/quantity.h"
+
+static struct cr_query query;
+
+/* ---- query ---- */
+
+static int ask_contract(const char *id, json_t **answer)
+{
+    static uint8_t input[CR_CALL_BYTES_MAX];
+    char path[CR_QUERY_PATH_BYTES], why[CR_WHY_BYTES];
+    struct cr_question question;
+    int code = CR_EXIT_OK, status = 0;
+    if (cr_query_question(id, query.words.list[1], path, &question, why) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s': %s", query.words.list[1], why);
+    json_t *given =
+        query.words.count > 2 ? cr_contract_input_read(query.words.list[2], &code) : NULL;
+    question.request.body = input;
+    (void)cr_json_read_bytes(given, input, sizeof input, &question.request.body_bytes);
+    json_decref(given);
+    if (code == CR_EXIT_OK) code = cr_cli_call(&query.urls, &question.request, &status, answer);
+    if (code == CR_EXIT_OK && (status == 404 || status == 405))
+        code = cr_cli_need_contracts(&query.urls);
+    return code == CR_EXIT_OK && status != 200 ? cr_cli_problem(status, *answer) : code;
+}
+
+static int run_query(const struct cr_command *command, int words, char **word)
+{
+    char id[CR_ID_TEXT_BYTES];
+    bool details = false;
+    json_t *answer = NULL;
+    const struct cr_option more[] = {CR_OPT_SWITCH(
+        "details", &details, "with its logs, its fuel and the commit that it has read")};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    code = cr_cli_contract_id(query.words.list[0], id);
+    if (code == CR_EXIT_OK) code = ask_contract(id, &answer);
+    const char *result = cr_client_text(answer, "result");
+    if (code == CR_EXIT_OK && query.json) {
+        cr_cli_print_json(json_incref(answer));
+    } else if (code == CR_EXIT_OK && details) {
+        printf("commit    %" PRIu64 "\n", cr_client_number(answer, "commit_index"));
+        cr_cli_print_logs(answer);
+        cr_cli_print_step(0, answer);
+    } else if (code == CR_EXIT_OK && strcmp(result, "ok") == 0) {
+        cr_cli_print_value(json_object_get(answer, "output"));
+    }
+    (void)cr_cli_printed(); /* before the message */
+    if (code == CR_EXIT_OK && strcmp(result, "ok") != 0) code = cr_cli_fail_run(result, answer, "");
+    json_decref(answer);
+    return code;
+}
+
+/* ---- show ---- */
+
+static void print_notice(const char *label, const json_t *json)
+{
+    char text[CR_QUANTITY_BYTES];
+    printf("%-11s %s\n", label, cr_quantity_text(cr_client_number(json, "notice_ms"), 1000, text));
+}
+
+static void print_upgrade(const json_t *upgrade)
+{
+    char from[CR_UTC_TIME_BYTES], until[CR_UTC_TIME_BYTES];
+    printf("upgrade     announced; it can take effect between about %s and %s\n",
+           cr_utc_time(cr_client_number(upgrade, "from_ms"), from),
+           cr_utc_time(cr_client_number(upgrade, "until_ms"), until));
+    if (json_object_get(upgrade, "code") != NULL)
+        printf("  code      %s\n", cr_client_text(upgrade, "code"));
+    if (json_object_get(upgrade, "owner") != NULL)
+        printf("  owner     %s\n", cr_network_account(cr_client_text(upgrade, "owner")).text);
+    if (json_object_get(upgrade, "notice_ms") != NULL) print_notice("  notice", upgrade);
+    if (json_is_true(json_object_get(upgrade, "freeze"))) printf("  frozen    yes\n");
+}
+
+static void print_contract(const json_t *contract)
+{
+    printf("contract    %s\ncode        %s, %" PRIu64 " bytes\n", cr_client_text(contract, "id"),
+           cr_client_text(contract, "code"), cr_client_number(contract, "code_bytes"));
+    if (json_object_get(contract, "owner") != NULL)
+        printf("owner       %s\n", cr_network_account(cr_client_text(contract, "owner")).text);
+    if (json_is_true(json_object_get(contract, "frozen")))
+        printf("frozen      yes: it never changes\n");
+    else
+        print_notice("notice", contract);
+    printf("balance     %s\ndeployed    in commit %" PRIu64 "\n",
+           cr_network_money(contract, "balance").text, cr_client_number(contract, "deployed_at"));
+    if (json_object_get(contract, "upgrade") != NULL)
+        print_upgrade(json_object_get(contract, "upgrade"));
+    if (cr_cli_contracts_are_paused())
+        printf("paused      like all contracts: the setting fuel_per_second is 0\n");
+}
+
+static int run_show(const struct cr_command *command, int words, char **word)
+{
+    const char *out = NULL;
+    json_t *contract;
+    const struct cr_option more[] = {
+        CR_OPT_TEXT("out", "FILE", &out, "also write a new file that stands for the contract")};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    code = cr_cli_contract_find(&query.urls, query.words.list[0], &contract);
+    if (code == CR_EXIT_OK && out != NULL)
+        code = cr_cli_contract_save(out, cr_client_text(contract, "id"));
+    if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(contract));
+    if (code == CR_EXIT_OK && !query.json) print_contract(contract);
+    json_decref(contract);
+    return code;
+}
+
+/* ---- list ---- */
+
+static void print_line(const json_t *contract)
+{
+    printf("%s  code=%s  balance=%s%s%s\n", cr_client_text(contract, "id"),
+           cr_client_text(contract, "code"), cr_network_money(contract, "balance").text,
+           json_is_true(json_object_get(contract, "frozen")) ? "  frozen" : "",
+           json_object_get(contract, "upgrade") != NULL ? "  upgrade-announced" : "");
+}
+
+static int run_list(const struct cr_command *command, int words, char **word)
+{
+    query.limit = INT64_MAX;
+    const struct cr_option more[] = {cr_cli_limit_option(&query)};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    code = cr_cli_need_contracts(&query.urls);
+    return code == CR_EXIT_OK ? cr_cli_print_pages(&query, "/v1/contracts", "contracts", print_line)
+                              : code;
+}
+
+/* ---- code ---- */
+
+/* An id names a contract or a code. */
+static int find_code(const char *word, char out[CR_ID_TEXT_BYTES])
+{
+    char path[32 + CR_ID_TEXT_BYTES] = "/v1/contracts/";
+    json_t *contract = NULL;
+    int code = cr_cli_contract_id(word, out);
+    memcpy(path + strlen(path), out, CR_ID_TEXT_BYTES);
+    if (code == CR_EXIT_OK) code = cr_cli_look_up(&query.urls, path, &contract);
+    if (code == CR_EXIT_OK && contract == NULL) code = cr_cli_need_contracts(&query.urls);
+    if (contract != NULL)
+        (void)snprintf(out, CR_ID_TEXT_BYTES, "%s", cr_client_text(contract, "code"));
+    json_decref(contract);
+    return code;
+}
+
+static int run_code(const struct cr_command *command, int words, char **word)
+{
+    char hash[CR_ID_TEXT_BYTES];
+    bool is_missing;
+    size_t count;
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
+    if (code >= 0) return code;
+    code = find_code(query.words.list[0], hash);
+    if (code != CR_EXIT_OK) return code;
+    struct cr_call *call = cr_cli_code_fetch(hash, &is_missing);
+    if (is_missing)
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract or code %s", hash);
+    if (call == NULL)
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "no node sends the code %s; try another with --api",
+                           hash);
+    const uint8_t *module = cr_call_body(call, &count);
+    code = cr_cli_save(query.words.list[1], module, count);
+    cr_call_free(call);
+    if (code == CR_EXIT_OK && query.json)
+        cr_cli_print_json(json_pack("{s:s, s:I}", "code", hash, "bytes", (json_int_t)count));
+    if (code == CR_EXIT_OK && !query.json) printf("code  %s  %zu bytes\n", hash, count);
+    return code;
+}
+
+const struct cr_command cr_contract_read_commands[] = {
+    {"contract query", "CONTRACT FUNCTION [INPUT]", run_query,
+     "Run a function without a transaction, and print its output",
+     "  $ creto contract query escrow.json show '{\"deal\":\"7\"}'\n"
+     "\nThe function cannot write, and has no caller. The answer proves nothing.\n",
+     NULL},
+    {"contract show", "CONTRACT", run_show,
+     "Show the code, owner and balance of a contract, and an announced upgrade",
+     "  $ creto contract show 7be1... --out escrow.json\n", NULL},
+    {"contract list", "", run_list, "List the contracts, the oldest first",
+     "  $ creto contract list\n", NULL},
+    {"contract code", "CONTRACT|HASH FILE", run_code, "Download a module into a new file",
+     "  $ creto contract code escrow.json deployed.wasm\n", NULL},
+    {0},
+};

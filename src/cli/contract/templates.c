@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/contract/templates.h"
+
+#include <stddef.h>
+
+#define EMBED(name, file)                                                                         \
+    __asm__(".pushsection .rodata\ncr_" #name ":\n.incbin \"" CR_CONTRACTS_FOLDER "/" file "\"\n" \
+            ".byte 0\n.popsection");                                                              \
+    __attribute__((visibility("hidden"))) extern const char cr_##name[]
+
+EMBED(template_readme, "templates/readme.txt");
+EMBED(template_gitignore, "templates/gitignore.txt");
+EMBED(template_c_make, "templates/c.mk");
+EMBED(template_rust_make, "templates/rust.mk");
+EMBED(template_cargo, "templates/contract.toml");
+
+EMBED(kit_c_creto_h, "kits/c/creto.h");
+EMBED(kit_c_host_h, "kits/c/host.h");
+EMBED(kit_c_creto_c, "kits/c/creto.c");
+EMBED(kit_c_json_c, "kits/c/json.c");
+EMBED(kit_c_map_c, "kits/c/map.c");
+EMBED(kit_c_kit_mk, "kits/c/kit.mk");
+
+EMBED(kit_rust_cargo_toml, "kits/rust/Cargo.toml");
+EMBED(kit_rust_config_toml, "kits/rust/config.toml");
+EMBED(kit_rust_kit_mk, "kits/rust/kit.mk");
+EMBED(kit_rust_lib_rs, "kits/rust/src/lib.rs");
+EMBED(kit_rust_amount_rs, "kits/rust/src/amount.rs");
+EMBED(kit_rust_host_rs, "kits/rust/src/host.rs");
+EMBED(kit_rust_id_rs, "kits/rust/src/id.rs");
+EMBED(kit_rust_json_rs, "kits/rust/src/json.rs");
+EMBED(kit_rust_ledger_rs, "kits/rust/src/ledger.rs");
+EMBED(kit_rust_map_rs, "kits/rust/src/map.rs");
+EMBED(kit_rust_runtime_rs, "kits/rust/src/runtime.rs");
+
+EMBED(example_counter_c, "examples/counter/counter.c");
+EMBED(example_counter_rs, "examples/counter/counter.rs");
+EMBED(example_counter_test, "examples/counter/counter.test");
+EMBED(example_escrow_rs, "examples/escrow/escrow.rs");
+EMBED(example_escrow_test, "examples/escrow/escrow.test");
+EMBED(example_token_c, "examples/token/token.c");
+EMBED(example_token_test, "examples/token/token.test");
+EMBED(example_registry_c, "examples/registry/registry.c");
+EMBED(example_registry_test, "examples/registry/registry.test");
+EMBED(example_swap_c, "examples/swap/swap.c");
+EMBED(example_swap_test, "examples/swap/swap.test");
+
+static const struct cr_template_file c_kit[] = {
+    {"README.md", cr_template_readme}, {".gitignore", cr_template_gitignore},
+    {"Makefile", cr_template_c_make},  {"kit/creto.h", cr_kit_c_creto_h},
+    {"kit/host.h", cr_kit_c_host_h},   {"kit/creto.c", cr_kit_c_creto_c},
+    {"kit/json.c", cr_kit_c_json_c},   {"kit/map.c", cr_kit_c_map_c},
+    {"kit/kit.mk", cr_kit_c_kit_mk},   {0},
+};
+
+static const struct cr_template_file rust_kit[] = {
+    {"README.md", cr_template_readme},
+    {".gitignore", cr_template_gitignore},
+    {"Makefile", cr_template_rust_make},
+    {"Cargo.toml", cr_template_cargo},
+    {"kit/Cargo.toml", cr_kit_rust_cargo_toml},
+    {".cargo/config.toml", cr_kit_rust_config_toml},
+    {"kit/kit.mk", cr_kit_rust_kit_mk},
+    {"kit/src/lib.rs", cr_kit_rust_lib_rs},
+    {"kit/src/amount.rs", cr_kit_rust_amount_rs},
+    {"kit/src/host.rs", cr_kit_rust_host_rs},
+    {"kit/src/id.rs", cr_kit_rust_id_rs},
+    {"kit/src/json.rs", cr_kit_rust_json_rs},
+    {"kit/src/ledger.rs", cr_kit_rust_ledger_rs},
+    {"kit/src/map.rs", cr_kit_rust_map_rs},
+    {"kit/src/runtime.rs", cr_kit_rust_runtime_rs},
+    {0},
+};
+
+static const struct cr_template_file swap_others[] = {
+    {"token.c", cr_example_token_c}, {"registry.c", cr_example_registry_c}, {0}};
+
+const struct cr_template cr_templates[] = {
+    {"counter", "c", "@NAME@.c", cr_example_counter_c, cr_example_counter_test, c_kit, NULL},
+    {"counter", "rust", "src/lib.rs", cr_example_counter_rs, cr_example_counter_test, rust_kit,
+     NULL},
+    {"escrow", "rust", "src/lib.rs", cr_example_escrow_rs, cr_example_escrow_test, rust_kit, NULL},
+    {"token", "c", "@NAME@.c", cr_example_token_c, cr_example_token_test, c_kit, NULL},
+    {"registry", "c", "@NAME@.c", cr_example_registry_c, cr_example_registry_test, c_kit, NULL},
+    {"swap", "c", "@NAME@.c", cr_example_swap_c, cr_example_swap_test, c_kit, swap_others},
+    {0},
+};

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto link get, creto link show, creto link trust, creto link freeze */
+#include <inttypes.h>
+
+#include "cli/contract/send.h"
+#include "cli/link/link.h"
+#include "config/config_text.h"
+#include "config/quantity.h"
+
+static struct cr_link the;
+
+static struct {
+    struct cr_words words, watchers;
+    struct cr_nodes nodes;
+    bool json;
+    struct cr_hash admin;
+} given;
+
+/* -1: go on. Else the exit code. */
+static int open_link(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option list[] = {CR_OPT_JSON(&given.json), CR_OPT_NODES(&given.nodes)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
+    if (code >= 0) return code;
+    code = cr_link_open(&the, given.words.list[0], &given.nodes);
+    return code == CR_EXIT_OK ? -1 : code;
+}
+
+/* ---- get ---- */
+
+/* As of the commit of the status, so that the three reads fit together. */
+static int read_own(const char *kind, const struct cr_record_key *key, json_t **value)
+{
+    const struct cr_record_key whole = cr_link_key(&the, kind, key);
+    char path[64 + 3 * sizeof whole.bytes] = "/v1/state/";
+    json_t *record;
+    cr_record_key_add(&whole, path, sizeof path);
+    (void)snprintf(path + strlen(path), sizeof path - strlen(path), "?at=%" PRIu64, the.read_at);
+    const int code = cr_cli_look_up(&the.home, path, &record);
+    *value = json_incref(json_object_get(record, "value"));
+    json_decref(record);
+    return code;
+}
+
+static int print_import(json_t *at, json_t *value)
+{
+    char age[CR_QUANTITY_BYTES] = "0s";
+    const uint64_t commit = cr_client_number(at, "commit");
+    const uint64_t age_s =
+        (the.time_ms - cr_min(cr_client_number(at, "time_ms"), the.time_ms)) / 1000;
+    if (age_s > 0) (void)cr_quantity_text(age_s, 1000000, age);
+    if (value == NULL) {
+        return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "the source had no such record in commit %" PRIu64 ", %s ago", commit,
+                           age);
+    }
+    if (given.json) {
+        json_object_set(at, "value", value);
+        cr_cli_print_json(json_incref(at));
+        return CR_EXIT_OK;
+    }
+    (void)cr_print_quoted(value);
+    printf("  as of commit %" PRIu64 ", %s ago\n", commit, age);
+    return CR_EXIT_OK;
+}
+
+static int run_get(const struct cr_command *command, int words, char **word)
+{
+    struct cr_record_key key;
+    json_t *text = NULL, *value = NULL;
+    int code = open_link(command, words, word);
+    if (code >= 0) return code;
+    if (the.state != CR_LINK_OPEN) return cr_link_fail_closed(&the);
+    if (!cr_link_read_key(&the, given.words.list[1], &key)) return CR_EXIT_USAGE;
+    code = read_own("at", &key, &text);
+    if (code == CR_EXIT_OK) code = read_own("is", &key, &value);
+    json_t *at = json_loads(cr_client_word(text), 0, NULL);
+    if (code == CR_EXIT_OK && at == NULL) {
+        code = cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "the link has not imported this key, so the source may have it; 'creto "
+                           "link import' finds out");
+    }
+    if (code == CR_EXIT_OK) code = print_import(at, value);
+    json_decref(at);
+    json_decref(value);
+    json_decref(text);
+    return code;
+}
+
+/* ---- show ---- */
+
+static int run_show(const struct cr_command *command, int words, char **word)
+{
+    char period[CR_QUANTITY_BYTES], expiry[CR_UTC_TIME_BYTES];
+    const int code = open_link(command, words, word);
+    if (code >= 0) return code;
+    const json_t *status = the.status, *watchers = json_object_get(status, "watchers");
+    if (given.json) {
+        cr_cli_print_json(json_incref(the.status));
+        return CR_EXIT_OK;
+    }
+    printf("state       %s\ngeneration  %" PRIu64 "\nsource      %s  genesis=%s\nprefix      ",
+           cr_client_text(status, "state"), the.generation, cr_client_text(status, "chain"),
+           cr_client_text(status, "genesis_id"));
+    (void)cr_print_quoted(json_object_get(status, "prefix"));
+    printf("\nepoch       %" PRIu64 ":%s\nperiod      %s\n", the.epoch,
+           cr_client_text(status, "origin"), cr_quantity_text(the.period_ms, 1000, period));
+    if (the.expires_ms > 0) printf("expires     %s\n", cr_utc_time(the.expires_ms, expiry));
+    printf("admin       %s\n", cr_network_account(cr_client_text(status, "admin")).text);
+    for (size_t i = 0; i < json_array_size(watchers); i++)
+        printf("watcher     %s\n", cr_client_word(json_array_get(watchers, i)));
+    return CR_EXIT_OK;
+}
+
+/* ---- trust and freeze ---- */
+
+static json_t *make_call(const char *word, const char *function, struct cr_urls *urls, int *code)
+{
+    json_t *contract;
+    *code = cr_cli_contract_find(urls, word, &contract);
+    if (*code != CR_EXIT_OK) return NULL;
+    (void)cr_json_read_hex(json_object_get(contract, "owner"), given.admin.bytes, CR_HASH_BYTES);
+    json_t *op = json_pack("{s:s, s:O, s:s}", "op", "call", "contract",
+                           json_object_get(contract, "id"), "function", function);
+    json_decref(contract);
+    return op;
+}
+
+static json_t *make_trust(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    struct cr_trusted_epoch trusted;
+    if (!cr_config_parse_epoch(words->list[1], &trusted)) {
+        *code = cr_cli_fail(CR_EXIT_USAGE,
+                            "'%.100s' is not NUMBER:ORIGIN; members of the source see both with "
+                            "'creto epoch show'",
+                            words->list[1]);
+        return NULL;
+    }
+    *code = CR_EXIT_OK;
+    json_t *watchers = given.watchers.count > 0 ? cr_link_watchers(&given.watchers, code) : NULL;
+    json_t *input = json_pack("{s:o, s:o, s:o*}", "epoch", cr_json_number(trusted.number), "origin",
+                              cr_json_id(&trusted.origin), "watchers", watchers);
+    json_t *op = *code == CR_EXIT_OK ? make_call(words->list[0], "trust", urls, code) : NULL;
+    if (op != NULL) cr_cli_set_input(op, input);
+    json_decref(input);
+    return op;
+}
+
+static int run_trust(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option options[] = {CR_OPT_WATCHERS(&given.watchers)};
+    const struct cr_tx_command own = {.options = options,
+                                      .options_count = CR_COUNT_OF(options),
+                                      .make = make_trust,
+                                      .from = &given.admin};
+    return cr_tx_submit_with(command, words, word, &own);
+}
+
+static json_t *make_freeze(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    return make_call(words->list[0], "freeze", urls, code);
+}
+
+static int run_freeze(const struct cr_command *command, int words, char **word)
+{
+    return cr_tx_submit(command, words, word, make_freeze);
+}
+
+const struct cr_command cr_link_commands[] = {
+    {"link get", "LINK KEY", run_get, "Show a record of the source, as the link has it",
+     "  $ creto link get port.json cargo/7\n", NULL},
+    {"link show", "LINK", run_show, "Show what a link trusts, and whether it is open",
+     "  $ creto link show port.json\n", NULL},
+    {"link trust", "LINK NUMBER:ORIGIN", run_trust, "As its admin, open a link at an epoch",
+     "  $ creto link trust port.json 412:9d02...\n\n"
+     "Ask members of the source for the epoch. After a freeze or a recovery, the link forgets all\n"
+     "records, and a relayer imports them again. --watcher replaces the list of watchers.\n",
+     NULL},
+    {"link freeze", "LINK", run_freeze, "As a watcher or the admin, stop a link",
+     "  $ creto link freeze port.json --key watcher.key\n", NULL},
+    {0},
+};

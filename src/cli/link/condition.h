@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* condition.h: --if-linked, which makes a transaction depend on a record of another network. */
+#ifndef CR_CLI_LINK_CONDITION_H
+#define CR_CLI_LINK_CONDITION_H
+
+#include "cli/cli.h"
+
+extern struct cr_linked {
+    const char *word; /* NULL: not given */
+    uint64_t age_ms;  /* 0: any */
+} cr_linked;
+
+#define CR_OPT_IF_LINKED                                                                   \
+    CR_OPT_TEXT("if-linked", "LINK:KEY=VALUE", &cr_linked.word,                            \
+                "only if the link has this record; without =VALUE, only if it is absent"), \
+        CR_OPT_NUMBER("linked-age", "TIME", &cr_linked.age_ms, 1, INT64_MAX,               \
+                      "and only if it was imported at most so long ago", .unit_us = 1000)
+
+/* Adds the call of the link, if the option is given. Prints a failure and returns the exit code. */
+int cr_linked_add_check(json_t *operations);
+
+#endif

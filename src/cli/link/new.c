@@ -1,0 +1,340 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto link new: looks at the source, and deploys the contract. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/contract/send.h"
+#include "cli/link/relay.h"
+#include "config/config_text.h"
+#include "config/genesis/genesis_file.h"
+#include "config/quantity.h"
+#include "ledger/governance/settings.h"
+#include "wire/features.h"
+
+#define PERIOD_PRESET_MS (14 * CR_DAY_MS)
+
+enum {
+    /* Of `advance` with a new table. */
+    FUEL_BASE = 500 * 1000,
+    FUEL_PER_SEAT = 18 * 1000,
+    FUEL_PER_VOTE = 120 * 1000,
+    STRANGERS_SHOWN = 10,
+};
+
+static struct {
+    const char *genesis, *prefix, *trusted, *admin, *module;
+    struct cr_words watchers;
+    struct cr_nodes source;
+    uint64_t period_ms;
+} given;
+
+static struct {
+    struct cr_urls source;
+    struct cr_genesis genesis;
+    struct cr_epoch_chain chain;
+    struct cr_epoch_proof proof;
+    json_t *input;
+} the;
+
+/* ---- the epoch to trust ---- */
+
+static bool try_epoch(uint32_t node, uint64_t epoch, char why[CR_WHY_BYTES])
+{
+    json_t *json = cr_source_epoch(&the.source, node, epoch, &the.proof, why);
+    json_decref(json);
+    if (json == NULL) return false;
+    if (cr_epoch_chain_add(&the.chain, &the.proof)) return true;
+    (void)cr_client_fail(why, CR_OK, "the certificate of epoch %" PRIu64 " proves nothing: %s",
+                         epoch, the.chain.text);
+    return false;
+}
+
+static bool walk(uint32_t node, char why[CR_WHY_BYTES])
+{
+    struct cr_epoch_chain *chain = &the.chain;
+    if (chain->epoch < chain->trusted.number && !try_epoch(node, chain->trusted.number, why))
+        return false;
+    json_t *json = cr_source_get(&the.source, node, "/v1/epochs/latest", why);
+    const uint64_t latest = cr_client_number(json, "epoch");
+    json_decref(json);
+    if (latest == 0) {
+        char cause[CR_WHY_BYTES];
+        memcpy(cause, why, sizeof cause);
+        (void)cr_client_fail(why, CR_OK, "%s. The first epoch must have ended", cause);
+        return false;
+    }
+    if (cr_era_start(latest) > chain->epoch) return try_epoch(node, cr_era_start(latest), why);
+    for (uint64_t stride = latest; stride > 0 && chain->epoch < latest;) {
+        stride = cr_min(stride, latest - chain->epoch);
+        stride = try_epoch(node, chain->epoch + stride, why) ? 2 * stride : stride / 2;
+    }
+    return chain->epoch >= latest;
+}
+
+static int find_epoch(void)
+{
+    char why[CR_WHY_BYTES] = "";
+    bool is_proven = false;
+    cr_epoch_chain_begin(&the.chain, &the.genesis);
+    the.chain.begins_at_trusted = true;
+    if (given.trusted != NULL && !cr_config_parse_epoch(given.trusted, &the.chain.trusted))
+        return cr_cli_fail(CR_EXIT_USAGE, "--trusted: '%.100s' is not NUMBER:ORIGIN",
+                           given.trusted);
+    for (uint32_t node = 0; node < the.source.count; node++)
+        is_proven |= walk(node, why);
+    if (!is_proven)
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "no epoch of the source is proven: %s", why);
+    if (cr_protocol_has(the.chain.committee.protocol, CR_FEATURE_RECEIPTS)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED, "the source needs protocol 2 or later");
+}
+
+/* The most votes are needed if the smallest validators sign. */
+static int check_fuel(void)
+{
+    const struct cr_committee *committee = &the.chain.committee;
+    struct cr_authors signers = {0};
+    uint64_t fuel = FUEL_BASE + (uint64_t)FUEL_PER_SEAT * committee->validators_count;
+    while (cr_committee_stake_of(committee, &signers) < committee->quorum) {
+        uint32_t smallest = 0;
+        uint64_t least = UINT64_MAX;
+        for (uint32_t seat = 0; seat < committee->validators_count; seat++) {
+            const uint64_t stake = the.chain.validators[seat].stake;
+            if (stake == 0 || stake >= least || cr_authors_has(&signers, seat)) continue;
+            smallest = seat;
+            least = stake;
+        }
+        cr_authors_add(&signers, smallest);
+        fuel += FUEL_PER_VOTE;
+    }
+    if (fuel <= CR_FUEL_MAX) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "a quorum of the source can have %" PRIu32 " validators, and a call has "
+                       "not enough fuel to verify them",
+                       cr_authors_count(&signers));
+}
+
+/* ---- the period, and the prefix ---- */
+
+/* Sets *out to a member of the answer, or to NULL if that is 404. All nodes must say the same. */
+static int ask_all(const char *path, const char *member, json_t **out)
+{
+    char why[CR_WHY_BYTES];
+    *out = NULL;
+    for (uint32_t node = 0; node < the.source.count; node++) {
+        const struct cr_question question = {
+            .request = {.method = "GET", .path = path}, .is_pinned = true, .node = node};
+        json_t *answer = NULL;
+        int status = 0;
+        if (cr_ask_json(the.source.client, &question, &status, &answer, why) != CR_OK)
+            return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; each node of --from must answer", why);
+        if (status != 200 && status != 404) return cr_cli_problem(status, answer);
+        json_t *said = status == 200 ? json_object_get(answer, member) : NULL;
+        if (node == 0) *out = json_incref(said);
+        const bool is_same = said == *out || json_equal(said, *out);
+        json_decref(answer);
+        if (!is_same) {
+            return cr_cli_fail(CR_EXIT_UNKNOWN,
+                               "%s and %s answer differently at %s; one is behind, or lies",
+                               the.source.list[0], the.source.list[node], path);
+        }
+    }
+    return CR_EXIT_OK;
+}
+
+/* A validator that signs a false epoch within the period can still be slashed. */
+static int choose_period(void)
+{
+    char most_text[CR_QUANTITY_BYTES], least_text[CR_QUANTITY_BYTES];
+    json_t *settings;
+    const int code = ask_all("/v1/settings", "settings", &settings);
+    const uint64_t most = cr_client_number(settings, "unbonding_ms") / 3 * 2;
+    const uint64_t by_time = cr_client_number(settings, "epoch_ms");
+    const uint64_t by_rounds =
+        cr_client_number(settings, "epoch_rounds") * the.genesis.params.idle_delay_us / 1000;
+    const uint64_t least = 3 * (by_rounds > 0 ? cr_min(by_time, by_rounds) : by_time);
+    json_decref(settings);
+    if (given.period_ms == 0) given.period_ms = cr_min(PERIOD_PRESET_MS, most);
+    if (code != CR_EXIT_OK || (given.period_ms >= least && given.period_ms <= most)) return code;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "--period: it must have three epochs of the source (%s), and at most two "
+                       "thirds of its unbonding_ms (%s)",
+                       cr_quantity_text(least, 1000, least_text),
+                       cr_quantity_text(most, 1000, most_text));
+}
+
+/* Sets `owner` to the contract or account for which the prefix is reserved. */
+static int find_writer(const struct cr_record_key *prefix, char owner[CR_ID_TEXT_BYTES])
+{
+    char path[32 + 3 * sizeof prefix->bytes];
+    json_t *answer = NULL;
+    int code = CR_EXIT_OK;
+    (void)snprintf(owner, CR_ID_TEXT_BYTES, "%s", given.prefix);
+    if (strspn(given.prefix, "0123456789abcdef") == 2 * sizeof(struct cr_hash) &&
+        given.prefix[2 * sizeof(struct cr_hash)] == '/') {
+        (void)snprintf(path, sizeof path, "/v1/contracts/%s", owner);
+        code = ask_all(path, "id", &answer);
+    }
+    if (code == CR_EXIT_OK && answer == NULL) {
+        (void)snprintf(path, sizeof path, "/v1/prefixes/");
+        cr_record_key_add(prefix, path, sizeof path);
+        code = ask_all(path, "owner", &answer);
+        (void)snprintf(owner, CR_ID_TEXT_BYTES, "%s", cr_client_word(answer));
+    }
+    json_decref(answer);
+    if (code != CR_EXIT_OK || answer != NULL) return code;
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "anybody can write below '%s' at the source; have it reserved there with "
+                       "'creto prefix set', or name the prefix of a contract",
+                       given.prefix);
+}
+
+/* `shown` has the keys that an earlier node has listed. */
+static void show_strangers(const json_t *records, const char *owner, json_t *shown)
+{
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(records) && count < STRANGERS_SHOWN; i++) {
+        const json_t *record = json_array_get(records, i);
+        if (strcmp(cr_client_text(record, "owner"), owner) == 0) continue;
+        count++;
+        char *key = json_dumps(json_object_get(record, "key"), JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+        if (key != NULL && json_object_get(shown, key) == NULL) {
+            json_object_set_new(shown, key, json_true());
+            (void)cr_cli_fail(CR_EXIT_OK, "warning: %s can be changed by its owner %s", key,
+                              cr_client_text(record, "owner"));
+        }
+        free(key);
+    }
+}
+
+/* A reservation ends no ownership, and a stranger may have given its record to the owner. */
+static int show_records(const struct cr_record_key *prefix, const char *owner)
+{
+    char path[64 + 3 * sizeof prefix->bytes] = "/v1/state?limit=1000&values=0&prefix=";
+    char why[CR_WHY_BYTES];
+    json_t *shown = json_object();
+    size_t most = 0;
+    int code = CR_EXIT_OK;
+    cr_record_key_add(prefix, path, sizeof path);
+    for (uint32_t node = 0; node < the.source.count && code == CR_EXIT_OK; node++) {
+        json_t *page = cr_source_get(&the.source, node, path, why);
+        if (page == NULL) code = cr_cli_fail(CR_EXIT_UNKNOWN, "%s", why);
+        show_strangers(json_object_get(page, "records"), owner, shown);
+        most = cr_max(most, json_array_size(json_object_get(page, "records")));
+        json_decref(page);
+    }
+    json_decref(shown);
+    if (code != CR_EXIT_OK || most == 0) return code;
+    return cr_cli_fail(CR_EXIT_OK,
+                       "at least %zu records exist already. Anybody may have written those from "
+                       "before the reservation",
+                       most);
+}
+
+/* ---- the command ---- */
+
+static int look_at_source(void)
+{
+    struct cr_record_key prefix;
+    char owner[CR_ID_TEXT_BYTES], origin[CR_ID_TEXT_BYTES], period[CR_QUANTITY_BYTES];
+    if (!cr_record_key_read(given.prefix, false, &prefix)) return CR_EXIT_USAGE;
+    int code = find_epoch();
+    if (code == CR_EXIT_OK) code = check_fuel();
+    if (code == CR_EXIT_OK) code = choose_period();
+    if (code == CR_EXIT_OK) code = find_writer(&prefix, owner);
+    if (code != CR_EXIT_OK) return code;
+    cr_hex_encode(the.chain.committee.origin.bytes, CR_HASH_BYTES, origin);
+    (void)cr_cli_fail(CR_EXIT_OK, "the link trusts %" PRIu64 ":%s, and each epoch for %s",
+                      the.chain.epoch, origin, cr_quantity_text(given.period_ms, 1000, period));
+    (void)cr_cli_fail(CR_EXIT_OK, "new records below its prefix come from %s", owner);
+    return show_records(&prefix, owner);
+}
+
+/* The epoch changes from run to run, so it must not name the pending file. */
+static int amend_link(struct cr_tx_draft *draft)
+{
+    int code = cr_source_open(&given.source, draft->nodes, &the.source);
+    cr_network_use(draft->urls);
+    if (code == CR_EXIT_OK) code = look_at_source();
+    if (code != CR_EXIT_OK) return code;
+    json_object_update_new(the.input, json_pack("{s:o, s:o, s:o}", "period_ms",
+                                                cr_json_number(given.period_ms), "epoch",
+                                                cr_json_number(the.chain.epoch), "origin",
+                                                cr_json_id(&the.chain.committee.origin)));
+    cr_cli_set_input(json_array_get(draft->operations, 0), the.input);
+    return cr_deploy_amend(draft);
+}
+
+/* An installation has it in share/creto, and a checkout in build/contracts. */
+static int find_module(char out[CR_PATH_BYTES_MAX])
+{
+    static const char *const places[] = {"../share/creto/contracts/link.wasm",
+                                         "../../contracts/link.wasm"};
+    char folder[CR_PATH_BYTES_MAX] = "";
+    (void)!readlink("/proc/self/exe", folder, sizeof folder - 1);
+    char *slash = strrchr(folder, '/');
+    if (slash != NULL) *slash = 0;
+    for (size_t i = 0; i < CR_COUNT_OF(places); i++)
+        if (cr_path_join(out, folder, places[i]) && access(out, R_OK) == 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                       "link.wasm is not installed beside this program; name it with --module. In "
+                       "a checkout, 'make -C contracts bridges' builds it");
+}
+
+static json_t *make_link(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    static char module[CR_PATH_BYTES_MAX];
+    struct cr_config_failure failure;
+    json_t *watchers = NULL;
+    (void)urls;
+    if (given.genesis == NULL || given.prefix == NULL || given.source.api == NULL)
+        *code = cr_cli_fail(CR_EXIT_USAGE, "name the source by --genesis, --prefix and --from");
+    else if (cr_genesis_load(given.genesis, &the.genesis, &failure) != CR_OK)
+        *code = cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);
+    else
+        *code = given.module == NULL ? find_module(module) : CR_EXIT_OK;
+    if (*code == CR_EXIT_OK) watchers = cr_link_watchers(&given.watchers, code);
+    if (*code != CR_EXIT_OK) return NULL;
+    the.input = json_pack("{s:o, s:s, s:s, s:o}", "genesis_id", cr_json_id(&the.genesis.id),
+                          "chain", the.genesis.chain, "prefix", given.prefix, "watchers", watchers);
+    if (the.input == NULL) {
+        *code = cr_cli_fail(CR_EXIT_USAGE, "--prefix: it is not UTF-8");
+        return NULL;
+    }
+    json_t *list =
+        cr_deploy_make(given.module ? given.module : module, given.admin, words->list[0], code);
+    if (list != NULL) cr_cli_set_input(json_array_get(list, 0), the.input);
+    return list;
+}
+
+static int run_new(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option options[] = {
+        CR_OPT_TEXT("genesis", "FILE", &given.genesis, "the genesis of the source"),
+        CR_OPT_TEXT("prefix", "PREFIX", &given.prefix,
+                    "its keys that the link takes; reserved, or of a contract"),
+        CR_OPT_SOURCE(&given.source),
+        CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,
+                    "a recent epoch that its members have told you"),
+        CR_OPT_NUMBER("period", "TIME", &given.period_ms, 1, INT64_MAX,
+                      "how long an epoch is trusted; default: up to 14d", .unit_us = 1000),
+        CR_OPT_TEXT("admin", "ACCOUNT", &given.admin, "who owns the link; default: the sender"),
+        CR_OPT_WATCHERS(&given.watchers),
+        CR_OPT_TEXT("module", "FILE", &given.module, "link.wasm; default: the installed one"),
+    };
+    const struct cr_tx_command own = {.options = options,
+                                      .options_count = CR_COUNT_OF(options),
+                                      .make = make_link,
+                                      .amend = amend_link,
+                                      .conclude = cr_deploy_conclude};
+    return cr_tx_submit_with(command, words, word, &own);
+}
+
+const struct cr_command cr_link_new_commands[] = {
+    {"link new", "FILE", run_new, "Deploy a link to another Creto network, the source",
+     "  $ creto link new port.json --genesis port-genesis.json --prefix cargo/ \\\n"
+     "      --from https://a.port.example --as board.json\n\n"
+     "Other commands take the new FILE as a LINK. Then start 'creto link relay'.\n",
+     NULL},
+    {0},
+};

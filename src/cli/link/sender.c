@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* sender.c: the transactions of a relayer. A bundle that exceeds the input of a call lies in
+ * records of the relayer while the call runs. Their names are random, so that nobody can take them
+ * first. */
+#include <stdlib.h>
+#include <sys/random.h>
+
+#include "cli/link/relay.h"
+#include "client/trace.h"
+
+enum {
+    TIMEOUT_MS = 20 * 1000,
+    PART_BYTES = CR_STATE_VALUE_BYTES_MAX,
+    /* With their deletes and the calls they fit a transaction that runs code. */
+    PARTS_BESIDE_CALL = (CR_STEPS_RUN_MAX - 1 - CR_RELAY_CALLS_BEFORE_MAX) / 2,
+    PARTS_PER_TX = 28,
+};
+
+struct parts {
+    char name[CR_STATE_KEY_BYTES_MAX - 3];
+    const uint8_t *bytes;
+    size_t count; /* of bytes */
+};
+
+static json_t *call_of(const struct cr_relay *relay, const char *function, const uint8_t *input,
+                       size_t count)
+{
+    return json_pack("{s:s, s:s, s:s, s:{s:o}}", "op", "call", "contract", relay->link.id,
+                     "function", function, "input", "hex", cr_json_hex(input, count));
+}
+
+json_t *cr_relay_small_call(const struct cr_relay *relay, const char *function,
+                            const uint8_t *bundle, size_t count)
+{
+    uint8_t input[CR_CALL_BYTES_MAX];
+    struct cr_writer out = cr_writer_of(input, sizeof input);
+    cr_write_le(&out, 0, 2); /* no parts, and no name */
+    cr_write_bytes(&out, bundle, count);
+    return call_of(relay, function, input, out.position);
+}
+
+/* ---- one transaction ---- */
+
+static bool await_outcome(struct cr_relay *relay, const struct cr_bytes *tx)
+{
+    struct cr_link *link = &relay->link;
+    struct cr_call_result result;
+    struct cr_call *call;
+    if (cr_client_submit(link->home.client, tx, 1, TIMEOUT_MS, &call) != CR_OK)
+        return cr_link_fail(link, "%s", cr_client_error(link->home.client));
+    const enum cr_err err = cr_call_wait(call);
+    const bool is_final = cr_call_outcome(call, 0, &result) == CR_OUTCOME_FINAL;
+    if (!is_final) {
+        (void)cr_link_fail(link, "the transaction %s is not final: %s", result.id,
+                           err == CR_OK || result.result[0] ? result.result : cr_call_error(call));
+    }
+    cr_call_free(call);
+    return is_final;
+}
+
+/* A dry run that fails before the call has only the name of its result. */
+static bool explain(struct cr_relay *relay)
+{
+    struct cr_link *link = &relay->link;
+    if (strcmp(link->why, "reserved") == 0) {
+        return cr_link_fail(link,
+                            "'%s' is reserved for another account; name a prefix for the "
+                            "relayer's records with --scratch",
+                            relay->scratch);
+    }
+    if (strcmp(link->why, "unknown-account") == 0) {
+        return cr_link_fail(link,
+                            "there is no account %s; run 'creto account register', or name "
+                            "that of this key with --account",
+                            relay->account);
+    }
+    if (strcmp(link->why, "fee-unpaid") == 0)
+        return cr_link_fail(link, "the account %s has too little money for the fee",
+                            relay->account);
+    return false;
+}
+
+/* The dry run that finds the fuel also keeps a call that would fail from costing a fee. */
+bool cr_relay_submit(struct cr_relay *relay, json_t *operations)
+{
+    struct cr_client *client = relay->link.home.client;
+    char *why = relay->link.why, *text = json_dumps(operations, JSON_COMPACT), *fuelled = NULL;
+    struct cr_terms terms;
+    struct cr_bytes tx = {0};
+    json_decref(operations);
+    if (text == NULL) return cr_link_fail(&relay->link, "out of memory");
+    enum cr_err err = cr_client_terms(client, &terms, why);
+    terms.account = relay->account;
+    if (err == CR_OK) err = cr_client_add_fuel(client, relay->key, &terms, text, &fuelled, why);
+    if (err == CR_OK) err = cr_client_sign(relay->key, &terms, fuelled, &tx, why);
+    const bool is_final = err == CR_OK && await_outcome(relay, &tx);
+    free(tx.bytes);
+    free(fuelled);
+    free(text);
+    return is_final || explain(relay);
+}
+
+/* ---- large bundles ---- */
+
+static size_t count_parts(const struct parts *parts)
+{
+    return (parts->count + PART_BYTES - 1) / PART_BYTES;
+}
+
+static json_t *on_part(const char *op, const struct parts *parts, size_t number)
+{
+    return json_pack("{s:s, s:o}", "op", op, "key", json_sprintf("%s%zu", parts->name, number));
+}
+
+static void add_puts(json_t *list, const struct parts *parts, size_t first, size_t most)
+{
+    for (size_t i = first; i < cr_min(first + most, count_parts(parts)); i++) {
+        json_t *put = on_part("put", parts, i);
+        const size_t count = cr_min(parts->count - i * PART_BYTES, PART_BYTES);
+        json_object_set_new(
+            put, "value",
+            json_pack("{s:o}", "hex", cr_json_hex(parts->bytes + i * PART_BYTES, count)));
+        json_array_append_new(list, put);
+    }
+}
+
+static void add_call(const struct cr_relay *relay, json_t *list, const char *function,
+                     const struct parts *parts)
+{
+    uint8_t input[2 + sizeof parts->name];
+    struct cr_writer out = cr_writer_of(input, sizeof input);
+    cr_write_le(&out, count_parts(parts), 1);
+    cr_write_le(&out, strlen(parts->name), 1);
+    cr_write_bytes(&out, parts->name, strlen(parts->name));
+    json_array_append_new(list, call_of(relay, function, input, out.position));
+}
+
+static void add_deletes(json_t *list, const struct parts *parts, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        json_array_append_new(list, on_part("delete", parts, i));
+}
+
+/* Takes `list`. Only a crash meanwhile leaves the records behind. */
+static bool call_in_steps(struct cr_relay *relay, json_t *list, const char *function,
+                          const struct parts *parts)
+{
+    char why[CR_WHY_BYTES];
+    size_t stored = 0;
+    bool is_done = true;
+    while (is_done && stored < count_parts(parts)) {
+        json_t *puts = json_array();
+        add_puts(puts, parts, stored, PARTS_PER_TX);
+        const size_t count = json_array_size(puts);
+        is_done = cr_relay_submit(relay, puts);
+        if (is_done) stored += count;
+    }
+    add_call(relay, list, function, parts);
+    is_done = is_done && cr_relay_submit(relay, json_incref(list));
+    json_decref(list);
+
+    memcpy(why, relay->link.why, sizeof why);
+    if (stored > 0) {
+        json_t *deletes = json_array();
+        add_deletes(deletes, parts, stored);
+        (void)cr_relay_submit(relay, deletes);
+    }
+    return is_done || cr_link_fail(&relay->link, "%s", why);
+}
+
+bool cr_relay_call(struct cr_relay *relay, json_t *before, const char *function,
+                   const struct cr_writer *bundle)
+{
+    struct parts parts = {.bytes = bundle->bytes, .count = bundle->position};
+    uint8_t random[8];
+    char digits[2 * sizeof random + 1];
+    CR_ASSERT(json_array_size(before) <= CR_RELAY_CALLS_BEFORE_MAX);
+    if (2 + parts.count <= CR_CALL_BYTES_MAX) {
+        json_array_append_new(before,
+                              cr_relay_small_call(relay, function, parts.bytes, parts.count));
+        return cr_relay_submit(relay, before);
+    }
+    CR_ASSERT(getrandom(random, sizeof random, 0) == sizeof random);
+    cr_hex_encode(random, sizeof random, digits);
+    (void)snprintf(parts.name, sizeof parts.name, "%.200s%s/", relay->scratch, digits);
+    if (count_parts(&parts) > PARTS_BESIDE_CALL)
+        return call_in_steps(relay, before, function, &parts);
+    add_puts(before, &parts, 0, PARTS_BESIDE_CALL);
+    add_call(relay, before, function, &parts);
+    add_deletes(before, &parts, count_parts(&parts));
+    return cr_relay_submit(relay, before);
+}

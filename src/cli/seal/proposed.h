@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* proposed.h: what a member must know before it approves a new head of a collection. Only the
+ * proposer's own client has checked rule 5 of docs/spec/sealed.md. */
+#ifndef CR_CLI_SEAL_PROPOSED_H
+#define CR_CLI_SEAL_PROPOSED_H
+
+#include "cli/cli.h"
+
+/* `proposal` is that of GET /v1/proposals/{id}. If `prints`, it shows the readers of each head. It
+ * refuses one that hides who knows its secret, and returns the exit code. */
+int cr_cli_check_proposed_heads(const json_t *proposal, bool prints);
+
+#endif

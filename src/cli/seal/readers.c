@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto seal key|new|add|remove|renew|grant: who can open the records of a collection. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/account_word.h"
+#include "cli/seal/put.h"
+
+enum { PROOF_ATTEMPTS = 6, PROOF_PAUSE_US = 200 * 1000 };
+
+static struct {
+    struct cr_seal_words words;
+    struct cr_words readers;
+    const char *out;
+    bool with_history;
+    struct cr_seal_pin pin;
+    struct cr_age_recipient recipient;
+    struct cr_seal_change change;
+    struct cr_seal_head next;
+    struct cr_collection *collection;
+} the;
+
+/* ---- key ---- */
+
+static json_t *make_key(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    char why[CR_WHY_BYTES];
+    (void)urls;
+    if (cr_identities_provide(words->list[0], &the.recipient, why) == CR_OK)
+        return cr_reader_key_put(&(struct cr_hash){{0}}, &the.recipient);
+    *code = cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    return NULL;
+}
+
+static int name_account(json_t *root, struct cr_urls *urls, const struct cr_hash *sender)
+{
+    (void)urls;
+    json_object_update_new(root, cr_reader_key_put(sender, &the.recipient));
+    return CR_EXIT_OK;
+}
+
+static int run_key(const struct cr_command *command, int words, char **word)
+{
+    return cr_tx_submit_with(command, words, word,
+                             &(struct cr_tx_command){.make = make_key, .complete = name_account});
+}
+
+/* ---- what the words say ---- */
+
+static int read_accounts(const struct cr_words *words, uint32_t first, struct cr_hash *out,
+                         uint32_t *count)
+{
+    int code = CR_EXIT_OK;
+    if (words->count - first > CR_SEAL_READERS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "a collection has at most %d readers",
+                           CR_SEAL_READERS_MAX);
+    for (uint32_t i = first; i < words->count && code == CR_EXIT_OK; i++)
+        code = cr_cli_account_of(words->list[i], &out[(*count)++]);
+    return code;
+}
+
+/* The real operations are random. This one stands for them in the name of the pending file. */
+static json_t *describe(const char *verb, int code)
+{
+    const struct cr_seal_change *change = &the.change;
+    if (code != CR_EXIT_OK) return NULL;
+    const struct cr_hash accounts[] = {cr_hash_of(change->added, sizeof change->added),
+                                       cr_hash_of(change->removed, sizeof change->removed)};
+    return json_pack("[{s:s, s:o, s:{s:o}}]", "op", "put", "key",
+                     json_sprintf("%s/.%s", the.pin.name, verb), "value", "hex",
+                     cr_json_hex((const uint8_t *)accounts, sizeof accounts));
+}
+
+static json_t *make_new(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    char why[CR_WHY_BYTES];
+    (void)urls;
+    the.change.is_first = true;
+    if (the.out == NULL || the.readers.count == 0) {
+        *code = cr_cli_fail(CR_EXIT_USAGE, "name the readers and the new file of the collection: "
+                                           "--reader ACCOUNT... --out FILE");
+    } else if (cr_seal_pin_name(&the.pin, words->list[0], why) != CR_OK) {
+        *code = cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    } else {
+        *code = read_accounts(&the.readers, 0, the.change.added, &the.change.added_count);
+    }
+    return describe("seal", *code);
+}
+
+static int load_file(const struct cr_words *words)
+{
+    the.words.file = words->list[0];
+    return cr_cli_pin_load(the.words.file, &the.pin);
+}
+
+static int need_identity(void)
+{
+    if (the.words.identity == NULL) the.words.identity = getenv("CRETO_IDENTITY");
+    if (the.words.identity != NULL) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "--identity FILE is missing, which opens the history");
+}
+
+static json_t *make_add(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    (void)urls;
+    *code = load_file(words);
+    if (*code == CR_EXIT_OK && the.with_history) *code = need_identity();
+    if (*code == CR_EXIT_OK)
+        *code = read_accounts(words, 1, the.change.added, &the.change.added_count);
+    return describe("seal", *code);
+}
+
+static json_t *make_remove(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    (void)urls;
+    *code = load_file(words);
+    if (*code == CR_EXIT_OK)
+        *code = read_accounts(words, 1, the.change.removed, &the.change.removed_count);
+    return describe("seal", *code);
+}
+
+static json_t *make_grant(const struct cr_words *words, struct cr_urls *urls, int *code)
+{
+    the.with_history = true;
+    json_decref(make_add(words, urls, code));
+    return describe("grant", *code);
+}
+
+/* ---- grants of earlier generations ---- */
+
+/* With `last`, it leaves the operations of the last transaction there. */
+static int send_grants(const struct cr_hash *reader, json_t *last)
+{
+    json_t *transactions = json_array();
+    int code = cr_cli_collection_check(the.collection,
+                                       cr_seal_grant(the.collection, reader, transactions));
+    for (size_t i = 0; i < json_array_size(transactions) && code == CR_EXIT_OK; i++) {
+        json_t *operations = json_array_get(transactions, i);
+        if (last != NULL && i + 1 == json_array_size(transactions))
+            json_array_extend(last, operations);
+        else
+            code = cr_tx_send_aside(operations, "the history is not granted yet");
+    }
+    json_decref(transactions);
+    uint32_t lacking = the.collection->current.head.generation;
+    for (uint32_t i = 0; i < the.collection->generations_count; i++)
+        lacking -= the.collection->generations[i].identity != NULL;
+    if (code != CR_EXIT_OK || lacking == 0) return code;
+    return cr_cli_fail(
+        code, "generations that your identity does not open, and cannot grant: %" PRIu32, lacking);
+}
+
+static int amend_grant(struct cr_tx_draft *draft)
+{
+    const int code = cr_cli_collection_open_to_send(draft, the.words, &the.pin, &the.collection);
+    json_array_clear(draft->operations);
+    return code == CR_EXIT_OK ? send_grants(&the.change.added[0], draft->operations) : code;
+}
+
+/* ---- a new generation ---- */
+
+static int amend_change(struct cr_tx_draft *draft)
+{
+    char why[CR_WHY_BYTES], manager[2 * CR_HASH_BYTES + 1];
+    if (the.change.is_first) {
+        the.pin.genesis_id = *draft->genesis_id;
+        the.pin.manager = *draft->sender;
+    }
+    cr_hex_encode(the.pin.manager.bytes, CR_HASH_BYTES, manager);
+    if (!cr_hash_equal(draft->sender, &the.pin.manager))
+        return cr_cli_fail(CR_EXIT_AUTH, "only its manager, account %s, changes the readers of %s",
+                           manager, the.pin.name);
+    int code = cr_cli_collection_open_to_send(draft, the.words, &the.pin, &the.collection);
+    if (code != CR_EXIT_OK) return code;
+    json_t *grants = json_array();
+    json_array_clear(draft->operations);
+    the.change.maker = *draft->signer;
+    code =
+        cr_cli_collection_check(the.collection, cr_seal_change(the.collection, &the.change, grants,
+                                                               draft->operations, &the.next));
+    if (code == CR_EXIT_OK) code = cr_tx_send_aside(grants, "the readers have not changed");
+    json_t *gives = cr_seal_gives(the.collection, draft->signer, grants);
+    if (code == CR_EXIT_OK && gives != NULL)
+        code = cr_tx_send_aside(gives, "the readers have not changed");
+    json_decref(gives);
+    json_decref(grants);
+    const enum cr_err err =
+        code == CR_EXIT_OK && the.out != NULL ? cr_seal_pin_save(the.out, &the.pin, why) : CR_OK;
+    if (err != CR_OK) code = cr_cli_fail(cr_cli_exit_of(err), "%s", why);
+    if (code != CR_EXIT_OK && the.change.is_first && the.collection->remembered.version == 0)
+        (void)cr_cli_collection_forget(&the.pin); /* there is none */
+    return code;
+}
+
+static void print_readers(void)
+{
+    char id[2 * CR_HASH_BYTES + 1], name[CR_KEY_NAME_BYTES];
+    printf("generation %" PRIu32 " of %s\n", the.next.generation, the.pin.name);
+    for (uint32_t i = 0; i < the.next.readers_count; i++) {
+        cr_hex_encode(the.next.readers[i].account.bytes, CR_HASH_BYTES, id);
+        printf("reader     %s  key %s\n", cr_network_account(id).text,
+               cr_seal_key_name(&the.next.readers[i].key_hash, name));
+    }
+    (void)fflush(stdout); /* advice follows on stderr */
+}
+
+/* One node could pretend that a reader was removed. The proof also makes this user remember it. */
+static int prove_next(void)
+{
+    struct cr_collection *c = the.collection;
+    for (uint32_t i = 0; i < PROOF_ATTEMPTS; i++) {
+        (void)usleep(i * PROOF_PAUSE_US);
+        if (cr_seal_prove_head(c, CR_SEAL_MANAGER) == CR_OK &&
+            cr_seal_head_equal(&c->current.head, &the.next))
+            return CR_EXIT_OK;
+    }
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "no receipt shows the new head, so do not rely on it yet; "
+                                        "look at 'creto seal show', also with other nodes");
+}
+
+static int conclude_change(const struct cr_tx_outcome *outcome, int code)
+{
+    if (outcome->result == CR_RESULT_CHECK_FAILED)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "the head or the key of a reader has changed "
+                                             "meanwhile; run the command again");
+    if (code != CR_EXIT_OK) return code;
+    if (outcome->is_executed && (code = prove_next()) != CR_EXIT_OK) return code;
+    if (outcome->prints && the.next.generation > 0) print_readers();
+    if (!outcome->is_executed && the.with_history)
+        return cr_cli_fail(code, "the history is not granted yet: once the account is a reader, "
+                                 "run 'creto seal grant'");
+    if (!outcome->is_executed) return code;
+    for (uint32_t i = 0; the.with_history && i < the.change.added_count && code == CR_EXIT_OK; i++)
+        code = send_grants(&the.change.added[i], NULL);
+    if (code != CR_EXIT_OK)
+        return cr_cli_fail(code, "the readers have changed, but 'creto seal grant' must still give "
+                                 "them the history");
+    if (!the.change.is_first) return code;
+    return cr_cli_fail(code,
+                       "give %s to writers and readers. If all readers lose their secrets, the "
+                       "values are lost: add a reader whose secret stays offline",
+                       the.out);
+}
+
+static int change(const struct cr_command *command, int words, char **word, cr_tx_make *make,
+                  const struct cr_option *options, uint32_t options_count)
+{
+    const struct cr_tx_command own = {.options = options,
+                                      .options_count = options_count,
+                                      .make = make,
+                                      .from = &the.pin.manager,
+                                      .amend = amend_change,
+                                      .conclude = conclude_change};
+    return cr_tx_submit_with(command, words, word, &own);
+}
+
+static int run_new(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option options[] = {
+        CR_OPT_LIST("reader", "ACCOUNT", &the.readers, "one of up to 32; the signer must be one"),
+        CR_OPT_TEXT("out", "FILE", &the.out, "the new file of the collection")};
+    return change(command, words, word, make_new, options, CR_COUNT_OF(options));
+}
+
+static int run_add(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option options[] = {
+        CR_OPT_SWITCH("history", &the.with_history, "also let them open the earlier values"),
+        CR_OPT_IDENTITY(&the.words)};
+    return change(command, words, word, make_add, options, CR_COUNT_OF(options));
+}
+
+static int run_remove(const struct cr_command *command, int words, char **word)
+{
+    return change(command, words, word, make_remove, NULL, 0);
+}
+
+static int run_renew(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option option = CR_OPT_UNPROVEN(&the.words);
+    return change(command, words, word, make_add, &option, 1);
+}
+
+static int run_grant(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option option = CR_OPT_IDENTITY(&the.words);
+    const struct cr_tx_command own = {
+        .options = &option, .options_count = 1, .make = make_grant, .amend = amend_grant};
+    return cr_tx_submit_with(command, words, word, &own);
+}
+
+const struct cr_command cr_seal_readers_commands[] = {
+    {"seal key", "FILE", run_key, "Make the secret of a reader, and publish its public key",
+     "  $ creto seal key b.age --key b.key\n"
+     "\nIf FILE exists, it publishes the key of its last identity. Keep a copy of FILE.\n",
+     NULL},
+    {"seal new", "NAME", run_new, "Begin a collection: the records below NAME/ are sealed",
+     "  $ creto seal new deals/ab --reader a.json --reader b.json --out ab.json\n"
+     "\nThe signer, or the group of --as, becomes its manager.\n",
+     NULL},
+    {"seal add", "FILE ACCOUNT...", run_add, "Let accounts open the values that are sealed later",
+     "  $ creto seal add ab.json c.json --history --identity a.age\n", NULL},
+    {"seal remove", "FILE ACCOUNT...", run_remove, "Keep later values from readers",
+     "  $ creto seal remove ab.json b.json\n"
+     "\nThey can open the earlier values for ever.\n",
+     NULL},
+    {"seal renew", "FILE", run_renew, "Begin a generation with the newest keys of the same readers",
+     "  $ creto seal renew ab.json\n"
+     "\nWriters need this after a recovery, and when the nodes have pruned the last change.\n",
+     NULL},
+    {"seal grant", "FILE ACCOUNT", run_grant, "Let a reader open all that you can open",
+     "  $ creto seal grant ab.json b.json --identity a.age\n"
+     "\nAny reader can run it, for example for one who has lost a secret and made a new one.\n",
+     NULL},
+    {0},
+};

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto seal show|disclose|forget: the commands of sealed records that send nothing. */
+#include <inttypes.h>
+
+#include "cli/query/query.h"
+
+static struct cr_query query;
+
+/* ---- show ---- */
+
+static json_t *head_json(const struct cr_collection *c)
+{
+    const struct cr_seal_head *head = &c->current.head;
+    json_t *readers = json_array();
+    for (uint32_t i = 0; i < head->readers_count; i++) {
+        const struct cr_seal_reader *reader = &head->readers[i];
+        json_array_append_new(
+            readers, json_pack("{s:o, s:s}", "account", cr_json_id(&reader->account), "key",
+                               cr_reader_key_record(&reader->account, &reader->key_hash).text));
+    }
+    return json_pack("{s:s, s:o, s:I, s:o, s:o, s:o}", "name", c->pin.name, "manager",
+                     cr_json_id(&c->pin.manager), "generation", (json_int_t)head->generation, "era",
+                     cr_json_number(head->era), "version", cr_json_number(c->current.version),
+                     "readers", readers);
+}
+
+static void print_head(const json_t *head)
+{
+    const json_t *readers = json_object_get(head, "readers");
+    printf("collection  %s\nmanager     %s\ngeneration  %" PRIu64 ", since commit %" PRIu64 "\n",
+           cr_client_text(head, "name"), cr_network_account(cr_client_text(head, "manager")).text,
+           cr_client_number(head, "generation"), cr_client_number(head, "version"));
+    for (size_t i = 0; i < json_array_size(readers); i++) {
+        const json_t *reader = json_array_get(readers, i);
+        printf("reader      %s  key %s\n",
+               cr_network_account(cr_client_text(reader, "account")).text,
+               strrchr(cr_client_text(reader, "key"), '/') + 1);
+    }
+}
+
+static int run_show(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_seal_words given;
+    const struct cr_option more[] = {CR_OPT_TRUST(&given.trust), CR_OPT_UNPROVEN(&given)};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    given.file = query.words.list[0];
+    code = cr_cli_collection_open(&query.urls, &given, NULL, &query.collection);
+    if (code == CR_EXIT_OK)
+        code = cr_cli_collection_check(query.collection,
+                                       cr_seal_prove_head(query.collection, CR_SEAL_READER));
+    if (code != CR_EXIT_OK) return code;
+    json_t *head = head_json(query.collection);
+    if (query.json)
+        cr_cli_print_json(json_incref(head));
+    else
+        print_head(head);
+    json_decref(head);
+    return code;
+}
+
+/* ---- disclose ---- */
+
+static int save_disclosure(const char *name, const struct cr_unsealed *opened)
+{
+    static struct cr_receipt_order order;
+    static char receipt_path[CR_PATH_BYTES_MAX + 16];
+    char secret_path[CR_PATH_BYTES_MAX + 16], secret[2 * sizeof opened->file_key + 2];
+    (void)snprintf(receipt_path, sizeof receipt_path, "%s.tlog-proof", name);
+    (void)snprintf(secret_path, sizeof secret_path, "%s.secret", name);
+    order.path = receipt_path;
+    order.trust = *query.collection->prover.trust;
+    order.id = &opened->transaction;
+    cr_hex_encode(opened->file_key.bytes, sizeof opened->file_key, secret);
+    memcpy(secret + sizeof secret - 2, "\n", 2);
+    int code = cr_cli_check_free(name, ".secret");
+    if (code == CR_EXIT_OK) code = cr_cli_check_free(name, ".tlog-proof");
+    if (code == CR_EXIT_OK) code = cr_cli_receipt_fetch(&query.urls, &order);
+    if (code == CR_EXIT_OK)
+        code = cr_cli_check_written(secret_path, cr_cli_write_secret(secret_path, secret));
+    if (code != CR_EXIT_OK) return code;
+    if (query.json)
+        cr_cli_print_json(json_pack("{s:o, s:o}", "transaction", cr_json_id(&opened->transaction),
+                                    "sender", cr_json_id(&opened->sender)));
+    return cr_cli_fail(code, "an auditor runs: creto-verify %s --open %s --trust FILE",
+                       receipt_path, secret_path);
+}
+
+static int run_disclose(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_unsealed opened;
+    const char *out = NULL;
+    json_t *record = NULL;
+    const struct cr_option more[] = {
+        CR_OPT_TEXT("out", "NAME", &out, "write NAME.tlog-proof and NAME.secret"),
+        CR_OPT_SEAL(&query.seal),
+        CR_OPT_IDENTITY(&query.seal),
+        CR_OPT_TRUST(&query.seal.trust),
+        CR_OPT_AT(&query),
+        CR_OPT_HEX(&query.hex)};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    if (out == NULL || query.collection == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "name the collection and the files: --seal FILE --out NAME");
+    code = cr_cli_fetch_record(&query, &record);
+    if (code == CR_EXIT_OK) {
+        code = cr_cli_collection_check(
+            query.collection,
+            cr_seal_open_record(query.collection, json_object_get(record, "key"), record, &opened));
+    }
+    json_decref(record);
+    return code == CR_EXIT_OK ? save_disclosure(out, &opened) : code;
+}
+
+/* ---- forget ---- */
+
+static int run_forget(const struct cr_command *command, int words, char **word)
+{
+    struct cr_seal_pin pin;
+    int code = cr_options_read(command, words, word, NULL, 0, &query.words);
+    if (code >= 0) return code;
+    code = cr_cli_pin_load(query.words.list[0], &pin);
+    return code == CR_EXIT_OK ? cr_cli_collection_forget(&pin) : code;
+}
+
+const struct cr_command cr_seal_show_commands[] = {
+    {"seal show", "FILE", run_show, "Show the proven readers of a collection",
+     "  $ creto seal show ab.json --trust trust.json\n", NULL},
+    {"seal disclose", "KEY", run_disclose, "Let an auditor open one record, and verify it",
+     "  $ creto seal disclose deals/ab/17 --seal ab.json --identity a.age --out 17\n"
+     "\nThe secret opens no other record.\n",
+     NULL},
+    {"seal forget", "FILE", run_forget, "Drop what this user remembers of a collection",
+     "  $ creto seal forget ab.json\n"
+     "\nUntil it is used again, plain values below its name are no longer refused.\n",
+     NULL},
+    {0},
+};

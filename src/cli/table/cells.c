@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/table/cells.h"
+
+#include <stdio.h>
+
+#include "cli/table/csv.h"
+#include "json/parse.h"
+
+#define BLANKS " \t\r\n"
+#define DIGITS "0123456789"
+
+/* ---- writing ---- */
+
+void cr_value_add(struct cr_value_text *value, const void *bytes, size_t count)
+{
+    if (count > 0 && value->count + count <= sizeof value->bytes)
+        memcpy(value->bytes + value->count, bytes, count);
+    value->count += count;
+}
+
+void cr_value_add_json(struct cr_value_text *value, const char *text)
+{
+    const size_t count = strlen(text);
+    for (size_t at = 0, end; at < count; at = end) {
+        end = text[at] == '"' ? cr_json_skip_string(text, count, at) : at + 1;
+        if (strchr(BLANKS, text[at]) == NULL) cr_value_add(value, text + at, end - at);
+    }
+}
+
+static void add_string(struct cr_value_text *value, const char *text, size_t count)
+{
+    static const char plain[] = "\"\\\n\t", escaped[] = "\"\\nt";
+    size_t begin = 0;
+    cr_value_add(value, "\"", 1);
+    for (size_t at = 0; at < count; at++) {
+        const uint8_t c = (uint8_t)text[at];
+        if (c >= ' ' && c != '"' && c != '\\') continue;
+        const char *known = memchr(plain, c, sizeof plain - 1);
+        char escape[8];
+        if (known != NULL)
+            (void)snprintf(escape, sizeof escape, "\\%c", escaped[known - plain]);
+        else
+            (void)snprintf(escape, sizeof escape, "\\u%04x", c);
+        cr_value_add(value, text + begin, at - begin);
+        cr_value_add(value, escape, strlen(escape));
+        begin = at + 1;
+    }
+    cr_value_add(value, text + begin, count - begin);
+    cr_value_add(value, "\"", 1);
+}
+
+static void add_name(struct cr_value_text *value, const char *name)
+{
+    cr_value_add(value, value->count == 0 ? "{" : ",", 1);
+    add_string(value, name, strlen(name));
+    cr_value_add(value, ":", 1);
+}
+
+void cr_value_add_cell(struct cr_value_text *value, const char *name, const char *text,
+                       size_t count)
+{
+    add_name(value, name);
+    add_string(value, text, count);
+}
+
+void cr_value_end_object(struct cr_value_text *value)
+{
+    if (value->count == 0) cr_value_add(value, "{", 1);
+    cr_value_add(value, "}", 1);
+}
+
+/* ---- reading ---- */
+
+/* The place of the comma or brace that ends a member. */
+static size_t find_end(const char *text, size_t count, size_t at)
+{
+    for (size_t depth = 0; depth > 0 || (text[at] != ',' && text[at] != '}');) {
+        depth += text[at] == '{' || text[at] == '[';
+        depth -= text[at] == '}' || text[at] == ']';
+        at = text[at] == '"' ? cr_json_skip_string(text, count, at) : at + 1;
+    }
+    return at;
+}
+
+/* jansson keeps the order of the members. */
+json_t *cr_members_as_written(json_t *object, const char *text)
+{
+    const size_t count = strlen(text);
+    json_t *members = json_object();
+    size_t at = 0;
+    for (void *i = json_object_iter(object); i != NULL; i = json_object_iter_next(object, i)) {
+        at = cr_json_skip_string(text, count, at + strcspn(text + at, "\""));
+        const size_t begin = at + strspn(text + at, BLANKS ":");
+        size_t end = at = find_end(text, count, begin);
+        while (strchr(BLANKS, text[end - 1]) != NULL)
+            end--;
+        json_object_set_new_nocheck(members, json_object_iter_key(i),
+                                    json_stringn_nocheck(text + begin, end - begin));
+    }
+    return members;
+}
+
+static bool is_column(const char *name)
+{
+    const size_t count = strlen(name);
+    return count > 0 && cr_cell_is_text(name, count) && strchr(BLANKS, name[0]) == NULL &&
+           strchr(BLANKS, name[count - 1]) == NULL && strcmp(name, CR_KEY_COLUMN) != 0 &&
+           strcmp(name, CR_VALUE_COLUMN) != 0;
+}
+
+json_t *cr_cells_of(struct cr_state_value value, json_t **written)
+{
+    char text[CR_STATE_VALUE_BYTES_MAX + 1];
+    if (written != NULL) *written = NULL;
+    if (value.count == 0 || value.bytes[0] != '{' || memchr(value.bytes, 0, value.count))
+        return NULL;
+    memcpy(text, value.bytes, value.count);
+    text[value.count] = 0;
+    json_t *cells =
+        json_loads(text, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+    json_t *members = cr_members_as_written(cells, text);
+    bool is_row = json_object_size(cells) > 0;
+    for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i)) {
+        const char *name = json_object_iter_key(i);
+        is_row &= is_column(name);
+        if (!json_is_string(json_object_iter_value(i)))
+            json_object_iter_set(cells, i, json_object_get(members, name));
+    }
+    if (is_row && written != NULL) *written = json_incref(members);
+    json_decref(members);
+    if (is_row) return cells;
+    json_decref(cells);
+    return NULL;
+}
+
+/* ---- changes ---- */
+
+/* The digits of a number without the sign "+" and the zeros that do not count; else nothing. */
+static struct cr_state_value significant(const char *text)
+{
+    text += text[0] == '+' || text[0] == '-';
+    size_t count = strspn(text, DIGITS);
+    const bool has_point = text[count] == '.' || text[count] == ',';
+    if (has_point) count += 1 + strspn(text + count + 1, DIGITS);
+    if (count == has_point || text[count] != 0) return (struct cr_state_value){0};
+    while (has_point && text[count - 1] == '0')
+        count--;
+    count -= has_point && strchr(DIGITS, text[count - 1]) == NULL;
+    const size_t zeros = cr_min(strspn(text, "0"), count);
+    return (struct cr_state_value){(const uint8_t *)text + zeros, (uint32_t)(count - zeros)};
+}
+
+/* 007 to 7, 1.50 to 1.5, and a long number to 1.23457E+17 or to its first 15 digits. */
+static bool is_reformatted(const char *old, const char *now)
+{
+    enum { EXACT_DIGITS = 15 };
+    const struct cr_state_value a = significant(old), b = significant(now);
+    if (a.bytes == NULL || (old[0] == '-') != (now[0] == '-')) return false;
+    if (b.bytes == NULL) return strstr(now, "E+") != NULL || strstr(now, "E-") != NULL;
+    if (a.count == b.count && memcmp(a.bytes, b.bytes, a.count) == 0) return true;
+    return a.count > EXACT_DIGITS && a.count == b.count &&
+           memcmp(a.bytes, b.bytes, EXACT_DIGITS - 2) == 0 &&
+           strspn((const char *)b.bytes + EXACT_DIGITS, "0") >= b.count - EXACT_DIGITS;
+}
+
+static void note_change(const char *name, const char *old, const char *now, struct cr_merged *out)
+{
+    out->is_same = false;
+    if (old == NULL || out->reformatted[0] != 0 || !is_reformatted(old, now)) return;
+    (void)snprintf(out->reformatted, sizeof out->reformatted,
+                   "'%.40s' would become '%.40s' in the column %.60s", old, now, name);
+}
+
+void cr_cells_replace(struct cr_state_value old, struct cr_state_value cell, struct cr_merged *out)
+{
+    char was[64], now[64];
+    (void)snprintf(was, sizeof was, "%.*s", (int)old.count, old.bytes);
+    (void)snprintf(now, sizeof now, "%.*s", (int)cell.count, cell.bytes);
+    out->value.count = 0;
+    out->reformatted[0] = 0;
+    cr_value_add(&out->value, cell.bytes, cell.count);
+    note_change("of the value", strlen(was) == old.count && strlen(now) == cell.count ? was : NULL,
+                now, out);
+}
+
+/* An empty cell also stands for a member that the record does not have. */
+void cr_cells_merge(struct cr_state_value old, struct cr_state_value row, bool is_sparse,
+                    struct cr_merged *out)
+{
+    json_t *written, *old_cells = cr_cells_of(old, &written), *cells = cr_cells_of(row, NULL);
+    size_t kept = 0;
+    if (is_sparse && cells == NULL && row.count == strlen("{}")) cells = json_object();
+    out->is_same = old_cells != NULL && cells != NULL;
+    out->value.count = 0;
+    out->reformatted[0] = 0;
+    if (!out->is_same) cr_value_add(&out->value, row.bytes, row.count);
+    const bool merges = out->is_same;
+    for (void *i = json_object_iter(cells); merges && i; i = json_object_iter_next(cells, i)) {
+        const char *name = json_object_iter_key(i);
+        const json_t *cell = json_object_iter_value(i), *was = json_object_get(old_cells, name);
+        if (json_equal(cell, was)) {
+            add_name(&out->value, name);
+            cr_value_add_json(&out->value, json_string_value(json_object_get(written, name)));
+            kept++;
+        } else if (was != NULL || json_string_length(cell) > 0) {
+            cr_value_add_cell(&out->value, name, json_string_value(cell), json_string_length(cell));
+            note_change(name, json_string_value(was), json_string_value(cell), out);
+        }
+    }
+    for (void *i = json_object_iter(old_cells); merges && is_sparse && i;
+         i = json_object_iter_next(old_cells, i)) {
+        const char *name = json_object_iter_key(i);
+        if (json_object_get(cells, name) || json_string_length(json_object_iter_value(i)) > 0)
+            continue;
+        cr_value_add_cell(&out->value, name, "", 0);
+        kept++;
+    }
+    if (merges) cr_value_end_object(&out->value);
+    out->is_same &= kept == json_object_size(old_cells);
+    json_decref(written);
+    json_decref(old_cells);
+    json_decref(cells);
+}

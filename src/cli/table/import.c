@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto import, creto delete --prefix */
+#include "cli/table/import.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/account_word.h"
+#include "cli/passphrase.h"
+#include "cli/signer.h"
+#include "wire/features.h"
+
+enum { CHANGES_SHOWN = 10, ROUNDS_MAX = 5, ROUND_PAUSE_US = 200 * 1000 };
+
+static struct cr_import import;
+static struct {
+    const char *key, *account;
+    bool is_dry, is_sure;
+} given;
+
+#define OPTIONS_OF_BOTH                                                                           \
+    CR_OPT_SWITCH("dry-run", &given.is_dry, "only show all that would change"),                   \
+        CR_OPT_YES(&given.is_sure),                                                               \
+        CR_OPT_TEXT(                                                                              \
+            "key", "FILE", &given.key,                                                            \
+            "the key that signs; default: $CRETO_KEY, or client.key of the local network"),       \
+        CR_OPT_TEXT("account", "ACCOUNT", &given.account, "the account, if its key has changed"), \
+        CR_OPT_PASSPHRASE
+
+static int prepare_signer(void)
+{
+    struct cr_query *query = &import.query;
+    struct cr_public_key public;
+    bool is_local;
+    uint32_t protocol;
+    const char *path = cr_cli_signer(given.key, &query->nodes, &is_local);
+    int code = path != NULL ? cr_cli_secret_key_load(path, &import.key) : CR_EXIT_USAGE;
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(import.key, &public);
+    import.account = cr_public_key_account(&public);
+    if (given.account != NULL) code = cr_cli_account_of(given.account, &import.account);
+    if (code == CR_EXIT_OK) code = cr_cli_chain(&query->urls, &import.chain);
+    if (code == CR_EXIT_OK && is_local)
+        code = cr_cli_check_local_signer(&query->nodes, &import.chain.genesis_id);
+    if (code == CR_EXIT_OK) code = cr_cli_running_protocol(&query->urls, &protocol);
+    import.has_checks = code == CR_EXIT_OK && cr_protocol_has(protocol, CR_FEATURE_REVISED_RULES);
+    return code;
+}
+
+/* With --seal all keys must be in its collection, and without it in none. */
+static int check_collections(void)
+{
+    static struct cr_row_bytes bytes;
+    struct cr_source *source = &import.source;
+    struct cr_collection *collection = import.query.collection;
+    if (collection != NULL && !cr_hash_equal(&collection->pin.genesis_id, &import.chain.genesis_id))
+        return cr_cli_fail(CR_EXIT_USAGE, "the collection is of another chain");
+    if (collection == NULL && !cr_cli_has_used_collections()) return CR_EXIT_OK;
+    for (uint32_t i = 0; i < source->rows.count; i++) {
+        const struct cr_table_row *row = &source->rows.list[i];
+        const int code = cr_sheet_read(&source->rows, row, &bytes);
+        if (code != CR_EXIT_OK) return code;
+        const char *name = cr_cli_find_collection(&import.chain.genesis_id, bytes.key);
+        if (collection != NULL && cr_seal_check_record(collection, bytes.key, 0) != CR_OK)
+            (void)cr_source_refuse(source, row->line, "%s", collection->prover.why);
+        else if (collection == NULL && name != NULL && !row->deletes) {
+            (void)cr_source_refuse(source, row->line,
+                                   "'%s' is in the sealed collection %s: add --seal FILE",
+                                   bytes.key.bytes, name);
+        }
+    }
+    return cr_source_judge(source);
+}
+
+/* ---- what would change ---- */
+
+enum change { NEW, CHANGED, DELETED, UNCHANGED, CHANGES };
+static const char *const change_names[CHANGES] = {"new", "changed", "deleted", "unchanged"};
+
+static enum change change_of(const struct cr_table_row *row)
+{
+    if (row->state == CR_TABLE_UNCHANGED) return UNCHANGED;
+    return row->deletes ? DELETED : row->version == 0 ? NEW : CHANGED;
+}
+
+/* A few of each kind, so that new rows do not hide the deleted ones. */
+static int show_changes(uint64_t counts[CHANGES])
+{
+    static struct cr_row_bytes bytes;
+    struct cr_sheet *rows = &import.source.rows;
+    const uint64_t most = import.query.json ? 0 : given.is_dry ? UINT64_MAX : CHANGES_SHOWN / 2;
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const enum change change = change_of(&rows->list[i]);
+        if (counts[change]++ >= most || change == UNCHANGED) continue;
+        const int code = cr_sheet_read(rows, &rows->list[i], &bytes);
+        if (code != CR_EXIT_OK) return code;
+        json_t *key = cr_record_json(bytes.key.bytes, bytes.key.count);
+        printf("%-8s ", change_names[change]);
+        (void)cr_print_quoted(key);
+        putchar('\n');
+        json_decref(key);
+    }
+    for (enum change change = NEW; change < CHANGES && !import.query.json; change++)
+        printf("%" PRIu64 " %s%s", counts[change], change_names[change],
+               change + 1 < CHANGES ? ", " : "\n");
+    (void)fflush(stdout);
+    if (import.missing > 0 && !import.deletes_missing) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "records below %s that the table does not have: %" PRIu64
+                          "; --delete-missing deletes them",
+                          import.source.prefix, import.missing);
+    }
+    if (import.sealed > 0) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "records that stay because a sealed collection needs them, "
+                          "or because they are unreadable: %" PRIu64,
+                          import.sealed);
+    }
+    if (import.foreign > 0) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "records that belong to other accounts, and stay so: %" PRIu64,
+                          import.foreign);
+    }
+    return CR_EXIT_OK;
+}
+
+static int confirm(uint64_t deleted)
+{
+    char question[64];
+    if (deleted == 0 || given.is_sure) return CR_EXIT_OK;
+    (void)snprintf(question, sizeof question, "Delete %" PRIu64 " record%s?", deleted,
+                   deleted == 1 ? "" : "s");
+    if (cr_cli_confirm(question)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED, "nothing was signed; a script confirms with --yes");
+}
+
+/* ---- writing ---- */
+
+static uint64_t count_rows(enum cr_table_state state)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < import.source.rows.count; i++)
+        count += import.source.rows.list[i].state == state;
+    return count;
+}
+
+static int report_overtaken(void)
+{
+    static struct cr_row_bytes bytes;
+    struct cr_sheet *rows = &import.source.rows;
+    const struct cr_table_row *row = rows->list;
+    while (row->state != CR_TABLE_OVERTAKEN)
+        row++;
+    const int code = cr_sheet_read(rows, row, &bytes);
+    if (code != CR_EXIT_OK) return code;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "records that were changed meanwhile, and are left so: %" PRIu64
+                       ", the first is '%s'. Look at them before you run the command again",
+                       count_rows(CR_TABLE_OVERTAKEN), bytes.key.bytes);
+}
+
+static int write_rows(void)
+{
+    int code = CR_EXIT_OK;
+    for (uint32_t round = 0; code == CR_EXIT_OK && count_rows(CR_TABLE_PENDING) > 0; round++) {
+        if (round == ROUNDS_MAX)
+            return cr_cli_fail(CR_EXIT_CONFLICT, "the records keep changing, or the node lists "
+                                                 "old ones; try again, or name another node");
+        (void)usleep(round * ROUND_PAUSE_US);
+        if (round > 0) code = cr_import_compare_again(&import);
+        if (code == CR_EXIT_OK) code = cr_import_send(&import);
+    }
+    return code == CR_EXIT_OK && count_rows(CR_TABLE_OVERTAKEN) > 0 ? report_overtaken() : code;
+}
+
+static int report(const uint64_t counts[CHANGES], int code)
+{
+    const uint64_t written = count_rows(CR_TABLE_WRITTEN), pending = count_rows(CR_TABLE_PENDING);
+    if (import.query.json) {
+        json_t *json = json_pack("{s:o, s:o}", "written", cr_json_number(written), "transactions",
+                                 cr_json_number(import.transactions));
+        for (enum change change = NEW; change < CHANGES; change++)
+            json_object_set_new(json, change_names[change], cr_json_number(counts[change]));
+        if (code != CR_EXIT_OK) json_object_set_new(json, "exit_code", json_integer(code));
+        cr_cli_print_json(json);
+    } else if (written > 0) {
+        printf("final  rows=%" PRIu64 " transactions=%" PRIu64 "\n", written, import.transactions);
+    }
+    if (code == CR_EXIT_OK || pending == 0) return code;
+    if (code != CR_EXIT_UNKNOWN)
+        return cr_cli_fail(code, "rows that are not written: %" PRIu64, pending);
+    return cr_cli_fail(code,
+                       "rows that are not known to be written: %" PRIu64
+                       "; the same command goes on with them",
+                       pending);
+}
+
+static int run(void)
+{
+    uint64_t counts[CHANGES] = {0};
+    int code = prepare_signer();
+    if (code == CR_EXIT_OK) code = check_collections();
+    if (code == CR_EXIT_OK) code = cr_import_compare(&import);
+    if (code == CR_EXIT_OK) code = show_changes(counts);
+    if (code == CR_EXIT_OK && !given.is_dry) code = confirm(counts[DELETED]);
+    if (code == CR_EXIT_OK) code = report(counts, given.is_dry ? code : write_rows());
+    cr_secret_key_free(import.key);
+    cr_sheet_free(&import.source.rows);
+    return code;
+}
+
+/* ---- the commands ---- */
+
+int cr_cli_delete_prefix(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option more[] = {CR_OPT_PREFIX(&import.deletes_missing),
+                                     CR_OPT_HEX(&import.query.hex), OPTIONS_OF_BOTH};
+    int code = cr_cli_open_query(command, words, word, &import.query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    import.source.name = import.source.prefix = import.query.words.list[0];
+    if (import.source.prefix[0] == 0) return cr_cli_fail(CR_EXIT_USAGE, "the prefix is empty");
+    code = run();
+    if (code != CR_EXIT_OK || import.missing > 0 || import.foreign == 0) return code;
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "none of them is yours; after a change of your key, add --account");
+}
+
+static int run_import(const struct cr_command *command, int words, char **word)
+{
+    struct cr_source *source = &import.source;
+    struct cr_seal_words *seal = &import.query.seal;
+    source->prefix = "";
+    const struct cr_option more[] = {
+        CR_OPT_TEXT("prefix", "TEXT", &source->prefix,
+                    "begins each key; of a file with whole keys, only these are taken"),
+        CR_OPT_LIST("key-column", "NAME", &source->key_columns,
+                    "the column that makes the key; several are joined by /"),
+        CR_OPT_TEXT("value-column", "NAME", &source->value_column,
+                    "the column that is the value; default: all, as a JSON object"),
+        CR_OPT_TEXT("encoding", "NAME", &source->encoding,
+                    "of a table that is neither UTF-8 nor UTF-16, such as windows-1252"),
+        CR_OPT_SWITCH("delete-missing", &import.deletes_missing,
+                      "delete own records below --prefix that the file does not have"),
+        CR_OPT_SWITCH("reformatted", &import.takes_reformatted,
+                      "accept changes such as 007 to 7, or 1.50 to 1.5"),
+        OPTIONS_OF_BOTH,
+        CR_OPT_READER(seal)};
+    int code = cr_cli_open_query(command, words, word, &import.query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    if (import.deletes_missing && source->prefix[0] == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--delete-missing needs --prefix");
+    if (source->value_column != NULL && source->key_columns.count == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--value-column needs --key-column");
+    source->path = import.query.words.list[0];
+    source->value_bytes_max = seal->file ? CR_SEALED_VALUE_BYTES_MAX : CR_STATE_VALUE_BYTES_MAX;
+    code = cr_source_read(source);
+    return code == CR_EXIT_OK ? run() : code;
+}
+
+const struct cr_command cr_import_commands[] = {
+    {"import", "FILE|-", run_import, "Write the rows of a table as records: CSV or JSON Lines",
+     "  $ creto import countries.csv --prefix country/ --key-column code\n"
+     "  $ creto list country/ --csv > edit.csv\n"
+     "  $ creto import edit.csv --prefix country/ --delete-missing\n"
+     "\nIt checks all rows first, and writes only those that differ. So after an interruption,\n"
+     "run it again. It also reads the output of 'creto list' and 'creto export'.\n"
+     "It cannot write for a group.\n",
+     "record import"},
+    {0},
+};

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* read_file.c: opens the file of an import, and finds its format and encoding. */
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+
+#include "base/text.h"
+#include "cli/table/source.h"
+
+enum { HEAD_BYTES = 512 };
+
+static int fail_to_read(const struct cr_source *source)
+{
+    const int number = errno;
+    return cr_cli_fail(cr_cli_exit_of(cr_path_error(number)), "%s: cannot read: %s", source->name,
+                       strerror(number));
+}
+
+/* Its beginning is read several times, so a pipe is copied first. */
+static int open_file(struct cr_source *source, FILE **out)
+{
+    static char block[64 * 1024];
+    const bool is_input = strcmp(source->path, "-") == 0;
+    struct stat status;
+    source->name = is_input ? "standard input" : source->path;
+    FILE *file = *out = is_input ? stdin : fopen(source->path, "re");
+    if (file == NULL || fstat(fileno(file), &status) != 0) return fail_to_read(source);
+    if (S_ISREG(status.st_mode) && !is_input) return CR_EXIT_OK;
+    *out = cr_cli_temporary_file();
+    int code = *out != NULL ? CR_EXIT_OK : CR_EXIT_FAILED;
+    for (size_t count; code == CR_EXIT_OK && (count = fread(block, 1, sizeof block, file)) > 0;) {
+        if (fwrite(block, 1, count, *out) != count || fflush(*out) != 0)
+            code = cr_cli_fail(CR_EXIT_FAILED, "cannot copy %s: %s; TMPDIR names another folder",
+                               source->name, strerror(errno));
+        if (memcmp(block, (char[4]){0}, cr_min(count, 4)) == 0 && count >= 4) break; /* no text */
+    }
+    if (code == CR_EXIT_OK && ferror(file)) code = fail_to_read(source);
+    if (!is_input) (void)fclose(file);
+    if (code != CR_EXIT_OK && *out != NULL) (void)fclose(*out);
+    return code;
+}
+
+static bool is_json(const char *text)
+{
+    text += strspn(text, " \t\n");
+    if (text[0] == '[') text += 1 + strspn(text + 1, " \t\n");
+    return text[0] == '{' && text[1 + strspn(text + 1, " \t\n")] == '"';
+}
+
+static const char *encoding_of(const uint8_t head[2])
+{
+    if ((head[0] == 0xff && head[1] == 0xfe) || (head[0] != 0 && head[1] == 0)) return "UTF-16LE";
+    if ((head[0] == 0xfe && head[1] == 0xff) || (head[0] == 0 && head[1] != 0)) return "UTF-16BE";
+    return "UTF-8";
+}
+
+static int read_file(struct cr_source *source, FILE *file)
+{
+    uint8_t head[HEAD_BYTES] = "  ";
+    char text[CR_TEXT_PLAIN_BYTES(HEAD_BYTES) + 1];
+    rewind(file);
+    const size_t count = fread(head, 1, sizeof head, file);
+    text[cr_text_plain(head, count, text)] = 0;
+    rewind(file);
+    if (memcmp(head, "PK\3\4", 4) == 0 || memcmp(head, "\xd0\xcf\x11\xe0", 4) == 0) {
+        (void)fclose(file);
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s is the file of a spreadsheet, or packed: save it as CSV",
+                           source->name);
+    }
+    if (is_json(text)) return cr_source_read_json(source, file);
+    /* A byte order mark is more reliable than an option that a script has for all files. */
+    const bool is_marked = head[0] >= 0xfe || memcmp(head, "\xef\xbb\xbf", 3) == 0;
+    return cr_source_read_csv(source, file,
+                              source->encoding != NULL && !is_marked ? source->encoding
+                                                                     : encoding_of(head));
+}
+
+int cr_source_read(struct cr_source *source)
+{
+    FILE *file;
+    int code = open_file(source, &file);
+    if (code == CR_EXIT_OK) code = read_file(source, file);
+    if (code == CR_EXIT_OK) code = cr_source_judge(source);
+    if (code == CR_EXIT_OK && source->left_out > 0) {
+        (void)cr_cli_fail(
+            code, "%s: left out %" PRIu64 " rows or operations that write no record%s%s",
+            source->name, source->left_out, source->prefix[0] ? " below " : "", source->prefix);
+    }
+    if (code != CR_EXIT_OK || source->rows.count > 0) return code;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s has no rows to import", source->name);
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/table/write_csv.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/table/csv.h"
+#include "cli/table/rows.h"
+
+static bool is_terminal;
+
+int cr_csv_check_words(const struct cr_csv_words *words, bool is_json)
+{
+    if (words->is_on && is_json) return cr_cli_fail(CR_EXIT_USAGE, "give either --csv or --json");
+    if (words->has_mark && !words->is_on) return cr_cli_fail(CR_EXIT_USAGE, "--bom needs --csv");
+    return CR_EXIT_OK;
+}
+
+static void begin_table(const struct cr_csv_words *words, const char *first_column)
+{
+    is_terminal = isatty(STDOUT_FILENO);
+    if (words->has_mark) fputs("\xef\xbb\xbf", stdout);
+    cr_cell_write(stdout, first_column, strlen(first_column), is_terminal);
+}
+
+/* Any but the first of its row. */
+static void print_cell(const char *text, size_t count)
+{
+    putchar(',');
+    if (count > 0) cr_cell_write(stdout, text, count, is_terminal);
+}
+
+static void print_string(const json_t *string)
+{
+    print_cell(json_string_value(string), json_string_length(string));
+}
+
+/* ---- records ----
+ * The header must have the members of all records, so they are gathered first. */
+
+enum { MEMBERS_MAX = CR_CSV_COLUMNS_MAX - 2 };
+
+struct table {
+    const struct cr_query *query;
+    struct cr_sheet rows;
+    json_t *columns, *known; /* a list of names, and a set of them */
+    bool has_whole_values;
+};
+
+static size_t place_after(const json_t *columns, const char *name)
+{
+    for (size_t i = 0; name != NULL && i < json_array_size(columns); i++)
+        if (strcmp(json_string_value(json_array_get(columns, i)), name) == 0) return i + 1;
+    return json_array_size(columns);
+}
+
+/* A new column follows the one that it follows in this record. False: there would be too many. */
+static bool add_columns(struct table *t, json_t *cells)
+{
+    const char *before = NULL;
+    size_t count = json_array_size(t->columns);
+    for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i))
+        count += json_object_get(t->known, json_object_iter_key(i)) == NULL;
+    if (count > MEMBERS_MAX) return false;
+    for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i)) {
+        const char *name = json_object_iter_key(i);
+        if (json_object_get(t->known, name) == NULL) {
+            json_array_insert_new(t->columns, place_after(t->columns, before), json_string(name));
+            json_object_set_new(t->known, name, json_true());
+        }
+        before = name;
+    }
+    return true;
+}
+
+static int gather(void *context, json_t *record)
+{
+    static uint8_t key[CR_STATE_KEY_BYTES_MAX], bytes[CR_STATE_VALUE_BYTES_MAX];
+    struct table *t = context;
+    size_t key_count = 0, count;
+    struct cr_table_row *row;
+    (void)cr_json_read_bytes(json_object_get(record, "key"), key, sizeof key, &key_count);
+    if (json_object_get(record, "unreadable") != NULL)
+        return cr_cli_fail(CR_EXIT_OK, "warning: '%.*s' is left out, as it is %s", (int)key_count,
+                           key, cr_cli_unreadable(record).text);
+    if (!cr_json_read_bytes(json_object_get(record, "value"), bytes, sizeof bytes, &count)) {
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "the node has pruned the value of '%.*s', so the table would be "
+                           "incomplete; run the command again, or ask an archive node",
+                           (int)key_count, key);
+    }
+    const size_t skipped = t->query->contract ? cr_min(CR_CONTRACT_PREFIX_BYTES, key_count) : 0;
+    const struct cr_state_value value = {bytes, (uint32_t)count};
+    const int code = cr_sheet_set(
+        &t->rows, (struct cr_state_value){key + skipped, (uint32_t)(key_count - skipped)}, value,
+        &row);
+    if (code != CR_EXIT_OK) return code;
+    json_t *cells = cr_cells_of(value, NULL);
+    row->is_of_cells = cells != NULL && add_columns(t, cells);
+    t->has_whole_values |= !row->is_of_cells;
+    json_decref(cells);
+    return code;
+}
+
+static void print_row(const struct table *t, const struct cr_table_row *row,
+                      const struct cr_row_bytes *bytes)
+{
+    json_t *cells = row->is_of_cells ? cr_cells_of(bytes->value, NULL) : NULL;
+    cr_cell_write(stdout, (const char *)bytes->key.bytes, bytes->key.count, is_terminal);
+    for (size_t i = 0; i < json_array_size(t->columns); i++)
+        print_string(json_object_get(cells, json_string_value(json_array_get(t->columns, i))));
+    if (cells == NULL && bytes->value.count == 0 && json_array_size(t->columns) > 0)
+        fputs(",\"hex:\"", stdout); /* not a row of empty cells */
+    else if (t->has_whole_values)
+        print_cell((const char *)bytes->value.bytes, cells == NULL ? bytes->value.count : 0);
+    putchar('\n');
+    json_decref(cells);
+}
+
+static int print_rows(struct table *t, const struct cr_csv_words *words)
+{
+    static struct cr_row_bytes bytes;
+    int code = CR_EXIT_OK;
+    begin_table(words, CR_KEY_COLUMN);
+    for (size_t i = 0; i < json_array_size(t->columns); i++)
+        print_string(json_array_get(t->columns, i));
+    if (t->has_whole_values) print_cell(CR_VALUE_COLUMN, strlen(CR_VALUE_COLUMN));
+    putchar('\n');
+    for (uint32_t i = 0; i < t->rows.count && code == CR_EXIT_OK && !ferror(stdout); i++) {
+        code = cr_sheet_read(&t->rows, &t->rows.list[i], &bytes);
+        if (code == CR_EXIT_OK) print_row(t, &t->rows.list[i], &bytes);
+    }
+    return code;
+}
+
+int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr_csv_words *words)
+{
+    struct table t = {.query = query, .columns = json_array(), .known = json_object()};
+    int code = cr_cli_visit_pages(query, path, "records", gather, &t);
+    if (code == CR_EXIT_OK) code = print_rows(&t, words);
+    cr_sheet_free(&t.rows);
+    json_decref(t.columns);
+    json_decref(t.known);
+    if (code != CR_EXIT_OK || query->unreadable == 0) return code;
+    return cr_cli_fail(CR_EXIT_VERIFICATION, "unreadable values left out: %" PRIu64,
+                       query->unreadable);
+}
+
+/* ---- operations ---- */
+
+const char *const cr_operation_columns[] = {"commit",  "position", "time",  "transaction",
+                                            "account", "op",       "key",   "value",
+                                            "to",      "amount",   "other", NULL};
+
+void cr_csv_begin_operations(const struct cr_csv_words *words)
+{
+    begin_table(words, cr_operation_columns[0]);
+    for (const char *const *name = cr_operation_columns + 1; *name != NULL; name++)
+        print_cell(*name, strlen(*name));
+    putchar('\n');
+}
+
+/* Takes the member out of `op`. */
+static void print_member(json_t *op, const char *name)
+{
+    static char bytes[CR_STATE_VALUE_BYTES_MAX + 1];
+    const json_t *member = json_object_get(op, name);
+    size_t count = 0;
+    if (json_is_integer(member)) {
+        printf(",%" JSON_INTEGER_FORMAT, json_integer_value(member));
+    } else if (cr_json_read_bytes(member, (uint8_t *)bytes, sizeof bytes - 1, &count)) {
+        bytes[count] = 0;
+        print_cell(bytes, count);
+    } else {
+        putchar(',');
+        return;
+    }
+    json_object_del(op, name);
+}
+
+/* In these the member "account" is who has acted. In a GIVE, it is the receiver. */
+static bool is_of_contract(const json_t *op)
+{
+    static const char *const actions[] = {"put", "delete", "transfer", "event", "start"};
+    bool is_action = false;
+    for (size_t i = 0; i < CR_COUNT_OF(actions); i++)
+        is_action |= strcmp(cr_client_text(op, "op"), actions[i]) == 0;
+    return is_action && json_object_get(op, "account") != NULL;
+}
+
+/* `name` is the member for the column "op": a movement has "kind". */
+static void print_operation(const json_t *line, const json_t *original, const char *name)
+{
+    char when[CR_UTC_TIME_BYTES];
+    json_t *op = json_deep_copy(original);
+    const bool names_actor = strcmp(name, "kind") == 0 || is_of_contract(op);
+    printf("%" PRIu64 ",", cr_client_number(line, "commit_index"));
+    if (json_object_get(line, "position")) printf("%" PRIu64, cr_client_number(line, "position"));
+    (void)cr_utc_time(cr_client_number(line, "timestamp_ms"), when);
+    print_cell(when, strlen(when));
+    print_string(json_object_get(line, "id"));
+    if (names_actor)
+        print_member(op, "account");
+    else
+        print_string(json_object_get(line, "account"));
+    print_member(op, name);
+    print_member(op, "key");
+    print_member(op, "value");
+    print_member(op, "to");
+    print_member(op, "amount");
+    char *other = json_object_size(op) > 0 ? json_dumps(op, JSON_COMPACT) : NULL;
+    print_cell(other, other != NULL ? strlen(other) : 0);
+    putchar('\n');
+    free(other);
+    json_decref(op);
+}
+
+void cr_csv_print_operations(const json_t *line)
+{
+    const json_t *operations = json_object_get(line, "operations");
+    const json_t *movements = json_object_get(line, "movements");
+    for (size_t i = 0; i < json_array_size(operations); i++)
+        print_operation(line, json_array_get(operations, i), "op");
+    for (size_t i = 0; i < json_array_size(movements); i++)
+        print_operation(line, json_array_get(movements, i), "kind");
+}

@@ -8,13 +8,18 @@ from ._errors import NodeError, NodeWarning
 from ._expected import Expected
 from ._key import Key, Signer
 from ._nodes import Node
-from ._operations import Operation
+from ._operations import Operation, actor_of
 from ._possession import enrolment, key_change
 from ._receipt import ReceiptError, verify_receipt
-from ._results import Account, Event, Outcome, Proposal, Record, Version
+from ._results import (Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, TraceStep,
+                       Trap, Version)
+from ._seal_guard import SealError
 from ._transaction import Transaction
+from ._trials import ContractError
 from ._trust import Trust
 
-__all__ = ["Account", "AsyncClient", "Client", "Event", "Expected", "Key", "Node", "NodeError", "NodeWarning",
-           "Operation", "Outcome", "OutcomeOpen", "Proposal", "Proven", "ReceiptError", "Record", "Refused",
-           "Signer", "Transaction", "Trust", "Version", "enrolment", "key_change", "verify_receipt"]
+__all__ = ["Account", "AsyncClient", "Client", "Contract", "ContractError", "DryRun", "Event", "Execution",
+           "Expected", "Key", "Node", "NodeError", "NodeWarning", "Operation", "Outcome", "OutcomeOpen",
+           "Proposal", "Proven", "QueryResult", "ReceiptError", "Record", "Refused", "SealError", "Signer",
+           "TraceStep", "Transaction", "Trap", "Trust", "Version", "actor_of", "enrolment", "key_change",
+           "verify_receipt"]

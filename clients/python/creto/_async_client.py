@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from typing import Any, Literal, Self
 
 from ._bytes import Text
+from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
 from ._core import Core
 from ._events import Follower
 from ._http import Stop
@@ -14,7 +15,7 @@ from ._key import Signer
 from ._nodes import Node
 from ._operations import Operation
 from ._reading import Pages
-from ._results import Account, Event, Outcome, Proposal, Record, Version
+from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
 from ._trust import Trust
 
@@ -128,6 +129,48 @@ class AsyncClient:
         """For `async for`. See Client.proposals."""
         return items_of(self._core.proposals())
 
+    async def deploy(self, key: Signer, code: bytes | str, input: Text | bytes = b"", *, owner: str | None = None,
+                     notice_ms: int = DAY_MS, freeze: bool = False, amount: int = 0,
+                     fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
+                     valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+        """See Client.deploy."""
+        intent = intend_deploy(account or key.account, code, owner, notice_ms, freeze, amount)
+        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed))
+
+    async def call(self, key: Signer, contract: str, function: str, input: Text | bytes = b"", *,
+                   amount: int = 0, code: str | None = None,
+                   fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
+                   valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+        """See Client.call."""
+        intent = intend_call(contract, function, code, amount)
+        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed))
+
+    async def upgrade(self, key: Signer, contract: str, code: bytes | str | None = None, input: Text | bytes = b"",
+                      *, owner: str | None = None, notice_ms: int | None = None, freeze: bool = False,
+                      cancel: bool = False,
+                      fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
+                      valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+        """See Client.upgrade."""
+        intent = intend_upgrade(contract, code, owner, notice_ms, freeze, cancel)
+        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed))
+
+    async def execute(self, transaction: Transaction | bytes) -> Execution:
+        """See Client.execute."""
+        return await self._core.execute(transaction)
+
+    async def query(self, contract: str, function: str, input: Text | bytes = b"") -> QueryResult:
+        """See Client.query."""
+        return await self._core.query(contract, function, input)
+
+    async def dry_run(self, account: str, operations: Sequence[Operation], *, independent: bool = False,
+                      once: Text | bytes | None = None) -> DryRun:
+        """See Client.dry_run."""
+        return await self._core.dry_run(account, operations, independent, once)
+
+    async def contract(self, contract: str) -> Contract | None:
+        """See Client.contract."""
+        return await self._core.contract(contract)
+
     async def signed_part(self, tx_id: str) -> bytes:
         """See Client.signed_part."""
         return await self._core.receipts.signed_part(tx_id)
@@ -146,8 +189,9 @@ class AsyncClient:
 
     async def events(self, *, after: str | None = None, prefix: str | Sequence[str] | None = None,
                      account: str | Sequence[str] | None = None, type: str | Sequence[str] | None = None,
-                     result: Literal["ok", "all"] = "ok", stop: Stop | None = None) -> AsyncIterator[Event]:
+                     result: Literal["ok", "all"] = "ok", stop: Stop | None = None,
+                     event: str | Sequence[str] | None = None) -> AsyncIterator[Event]:
         """`events = await client.events()` takes the position; then use `async for`.
         `stop` may also be an asyncio.Event. See Client.events."""
-        filters = {"prefix": prefix, "account": account, "type": type, "result": result}
+        filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result}
         return events_of(await self._core.follow(after, filters, stop))

@@ -32,8 +32,8 @@ def to_text(data: bytes) -> Text:
         return {"hex": data.hex()}
 
 
-def to_plain(file: str | bytes) -> bytes:
-    """A file as it was before mail, editors or Windows changed its encoding, line ends and spaces.
+def decode_file(file: str | bytes) -> str:
+    """The text of a file in UTF-8 or UTF-16.
     Without a byte order mark, the zero byte of the first character reveals the byte order."""
     if not isinstance(file, str):
         is_big = re.match(rb"\xfe\xff|\0[^\0]", file)
@@ -41,7 +41,12 @@ def to_plain(file: str | bytes) -> bytes:
         encoding = "utf-16-be" if is_big else "utf-16-le" if is_little else "utf-8"
         half = len(file) % 2 if is_big or is_little else 0  # which a shell may have added
         file = file[:len(file) - half].decode(encoding, "replace")
-    text = re.sub(r"\r\n?", "\n", file.removeprefix("\ufeff"))
+    return file.removeprefix("\ufeff")
+
+
+def to_plain(file: str | bytes) -> bytes:
+    """A file as it was before mail, editors or Windows changed its encoding, line ends and spaces."""
+    text = re.sub(r"\r\n?", "\n", decode_file(file))
     return re.sub("[\u00a0\u202f\u200b\u3000]", " ", text).encode()
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 from typing import Any, Literal, Self, TypeVar, cast
 
 from ._bytes import Text
+from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
 from ._core import Core
 from ._events import Follower
 from ._http import Stop
@@ -14,7 +15,7 @@ from ._key import Signer
 from ._nodes import Node
 from ._operations import Operation
 from ._reading import Pages
-from ._results import Account, Event, Outcome, Proposal, Record, Version
+from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
 from ._trust import Trust
 
@@ -100,7 +101,8 @@ class Client:
         """Returns a signed transaction, and submits nothing.
 
         The arguments are those of Transaction.sign. By default it is valid for the next 20,000 commits.
-        Raises ValueError for a wrong operation, and NodeError if too few nodes are ready.
+        Raises ValueError for a wrong operation, and NodeError if too few nodes are ready. Raises SealError for
+        a plain put below a sealed collection that this client has opened; so do `submit`, `propose` and `dry_run`.
         """
         return run(self._core.sign(key, operations, valid_until, account, client_id, independent, once))
 
@@ -151,8 +153,8 @@ class Client:
     def read(self, path: str) -> Any:
         """Returns the JSON of any GET route, such as "/v1/validators".
 
-        `agree` applies to records, accounts, outcomes and proposals. Raises NodeError, and ValueError if
-        `path` is not percent-encoded.
+        `agree` applies to records, accounts, contracts, outcomes and proposals. Raises NodeError, and
+        ValueError if `path` is not percent-encoded.
         """
         return run(self._core.read(path))
 
@@ -188,6 +190,106 @@ class Client:
         checked, so call `proposal` before you approve. The iterator raises NodeError."""
         return items_of(self._core.proposals())
 
+    def deploy(self, key: Signer, code: bytes | str, input: Text | bytes = b"", *, owner: str | None = None,
+               notice_ms: int = DAY_MS, freeze: bool = False, amount: int = 0,
+               fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
+               valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+        """Creates a contract, and runs its `init`. In the result, `contract` is its id.
+
+        code: a WebAssembly module, which is sent only if the chain does not have it; or the hash of one.
+        owner: who may upgrade it. Default: the sender.
+        notice_ms: how long an upgrade is announced before it can take effect. Default: a day.
+        freeze: it has no owner, and never changes.
+
+        The other arguments and the errors are those of `call`. Without `once`, each call of this creates
+        another contract.
+
+            contract = client.deploy(key, Path("escrow.wasm").read_bytes())["contract"]
+        """
+        intent = intend_deploy(account or key.account, code, owner, notice_ms, freeze, amount)
+        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed)))
+
+    def call(self, key: Signer, contract: str, function: str, input: Text | bytes = b"", *,
+             amount: int = 0, code: str | None = None,
+             fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
+             valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+        """Calls a function of a contract, and returns its output, the fuel that it has used, and its actions.
+
+        After a dry run it signs the hash of the code that ran and twice the fuel that it used, and submits that.
+
+        input: at most 8,192 bytes.
+        amount: what the caller pays to the contract.
+        code: the hash of the only code that may run. Default: the one that ran in the dry run.
+        fuel: the sender pays for all of it. Default: twice that of the dry run, from 200,000 to 10 M.
+        once, account, valid_until: as in `sign`.
+        on_signed: gets the transaction before it is sent. Store its `bytes` there, and give them to `execute`
+            after a crash. If it raises, nothing is sent.
+
+        Raises ContractError if the dry run or the transaction fails; "check-failed" is that of `once`. Raises
+        OutcomeOpen like `submit`: give its `transaction` to `execute`, because calling this again would sign
+        another one. After ValueError and NodeError nothing was sent.
+
+            output = client.call(key, contract, "open", "7", amount=250)["output"]
+        """
+        intent = intend_call(contract, function, code, amount)
+        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed)))
+
+    def upgrade(self, key: Signer, contract: str, code: bytes | str | None = None, input: Text | bytes = b"",
+                *, owner: str | None = None, notice_ms: int | None = None, freeze: bool = False,
+                cancel: bool = False,
+                fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
+                valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+        """Changes the code, owner or notice of a contract, or freezes it. A new code runs its `migrate`.
+
+        What is left out stays as it is. `cancel` takes back the announced upgrade. If `effect` of the result is
+        "announced", repeat the upgrade after the notice; until then it raises ContractError with "too-early".
+        The other arguments and errors are those of `deploy` and `call`.
+
+            effect = client.upgrade(key, contract, Path("v2.wasm").read_bytes())["effect"]
+        """
+        intent = intend_upgrade(contract, code, owner, notice_ms, freeze, cancel)
+        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed)))
+
+    def execute(self, transaction: Transaction | bytes) -> Execution:
+        """Submits a signed transaction with one deploy, call or upgrade, or its stored bytes, without a dry run.
+
+        So it goes on after OutcomeOpen or a crash, and the transaction executes at most once. Returns as `call`
+        does, also if it has executed before. Raises ContractError if it has failed or expired, OutcomeOpen like
+        `submit`, and ValueError for another transaction.
+
+            output = client.execute(Path("pending.tx").read_bytes())["output"]
+        """
+        return run(self._core.execute(transaction))
+
+    def query(self, contract: str, function: str, input: Text | bytes = b"") -> QueryResult:
+        """Runs a function that only reads, and returns its output. It needs no key, and proves nothing.
+
+        Raises ContractError if the function fails or tries to write; NodeError, for example with the result
+        "no-such-contract"; and ValueError for a malformed id or name.
+
+            output = client.query(contract, "show", "7")["output"]
+        """
+        return run(self._core.query(contract, function, input))
+
+    def dry_run(self, account: str, operations: Sequence[Operation], *, independent: bool = False,
+                once: Text | bytes | None = None) -> DryRun:
+        """Returns what operations of `account` would do now, also if they would fail. Nothing is signed or kept.
+
+        Those of a group run as its proposal would. Operations that lack `fuel` share the most that is allowed.
+        Fuel does not count for the fee and the quota here. The other arguments and the errors are those of `sign`.
+
+            result = client.dry_run(group, [{"op": "call", "contract": contract, "function": "pay"}])["result"]
+        """
+        return run(self._core.dry_run(account, operations, independent, once))
+
+    def contract(self, contract: str) -> Contract | None:
+        """Returns the code, owner, balance and announced upgrade of the contract with this id; None if there is
+        none. Raises ValueError for a malformed id, and NodeError.
+
+            found = client.contract(contract)
+        """
+        return run(self._core.contract(contract))
+
     def signed_part(self, tx_id: str) -> bytes:
         """Returns the signed part of an executed transaction. Above 45,000 bytes, verify_receipt needs
         it. Raises NodeError."""
@@ -210,11 +312,13 @@ class Client:
 
     def events(self, *, after: str | None = None, prefix: str | Sequence[str] | None = None,
                account: str | Sequence[str] | None = None, type: str | Sequence[str] | None = None,
-               result: Literal["ok", "all"] = "ok", stop: Stop | None = None) -> Iterator[Event]:
+               result: Literal["ok", "all"] = "ok", stop: Stop | None = None,
+               event: str | Sequence[str] | None = None) -> Iterator[Event]:
         """Returns an iterator that yields each event once and in order, when two nodes report it.
 
         after: an earlier event_id; "0.0" replays all. By default, events begin at this call.
         prefix, account, type: one value, or several of which any counts.
+        event: likewise, names of events that a contract emits. Any contract can use any name, so give `account`, too.
         result: "all" also takes transactions without an effect.
         stop: a threading.Event. When another thread sets it, the iterator ends.
 
@@ -222,5 +326,5 @@ class Client:
         `after`. The call and the iterator raise NodeError if most nodes refuse the token or the filter, or
         have "pruned" the next event; and "recovered", with `kept_commit`, after a recovery.
         """
-        filters = {"prefix": prefix, "account": account, "type": type, "result": result}
+        filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result}
         return events_of(run(self._core.follow(after, filters, stop)))

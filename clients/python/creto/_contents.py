@@ -6,7 +6,9 @@ from blake3 import blake3
 
 from ._bytes import Reader, Text, demand, digest, to_text
 from ._operations import Operation
+from ._results import TraceStep
 from ._tables import RESULTS
+from ._trace import decode_trace, describe_step, effects_of, split_results
 from ._transaction import decode_signed_part
 
 ACCOUNT, RECORD = 1, 2  # kinds of entries
@@ -24,7 +26,8 @@ class Proven(TypedDict, total=False):
     position: int
     result: str
     account: str
-    operations: list[Operation]  # only those that took effect
+    operations: list[Operation]  # what took effect, with the actions of contracts; see actor_of
+    trace: list[TraceStep]  # a step for each deploy, call and upgrade, also with the message or trap of a failure
     # of a record
     key: Text
     value: Text
@@ -52,30 +55,38 @@ def subject_of(extra: bytes) -> str | bytes:
     return extra[21:53].hex() if extra[0] == 1 else extra[41 + 196:41 + 196 + 32]
 
 
+def field_of_results(extra: bytes) -> bytes:
+    """Of a transaction: the results and the trace."""
+    return Reader(extra[86:]).sized(2)
+
+
 def results_of(extra: bytes) -> bytes:
     """Of a transaction: one for each operation."""
-    return Reader(extra[86:]).sized(2)
+    return split_results(field_of_results(extra))[0]
 
 
 def lacks_transaction(extra: bytes) -> bool:
     """Whether it is about a transaction that is too large for it."""
-    return extra[0] == 1 and len(extra) == 86 + 2 + len(results_of(extra))
+    return extra[0] == 1 and len(extra) == 86 + 2 + len(field_of_results(extra))
 
 
 def read_transaction(extra: Reader, apart: bytes) -> Proven:
     proven = Proven(commit_index=extra.number(), position=extra.number(4),
                     timestamp_ms=extra.number(), id=extra.id(),
                     result=RESULTS.get(extra.number(1), "unknown"))
-    of_results, results = extra.take(32), extra.sized(2)
+    of_results, field = extra.take(32), extra.sized(2)
     demand(extra.rest or apart, "the transaction is too large for its receipt: give its bytes, too")
     demand(not extra.rest or digest(extra.rest).hex() == proven["id"], "they do not fit the leaf")
     tx, _ = decode_signed_part(extra.rest or apart)
-    demand(tx.id == proven["id"] and digest(results) == of_results, "they do not fit the leaf")
+    demand(tx.id == proven["id"] and digest(field) == of_results, "they do not fit the leaf")
     demand(not apart or decode_signed_part(apart)[0].id == tx.id,
            "the given transaction is another one")
-    return {**proven, "state": "final" if proven["result"] == "ok" else "rejected",
-            "account": tx.account,
-            "operations": [op for op, result in zip(tx.operations, results) if result == 0]}
+    results, trace = split_results(field)
+    steps = decode_trace(trace)
+    proven["operations"] = effects_of(tx.operations, results, steps)
+    if steps:
+        proven["trace"] = [describe_step(step, results) for step in steps]
+    return {**proven, "state": "final" if proven["result"] == "ok" else "rejected", "account": tx.account}
 
 
 def state_node(pair: bytes, is_leaf: bool = False) -> bytes:

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, cast
 
 from ._bytes import Text, demand, digest, encode_id, to_bytes
-from ._delivery import add_operations, deliver, outcome_of
+from ._contracts import Intent, Sending, execution_of, find_run, prepare
+from ._delivery import add_operations, add_trace, deliver, outcome_of
 from ._errors import NodeError, most_telling, warn
 from ._events import Follower, query_of
 from ._http import Stop, Transport
@@ -15,10 +16,13 @@ from ._nodes import Node, Nodes
 from ._operations import Operation
 from ._reading import Pages, Reading
 from ._receipt_fetch import Receipts
-from ._results import Account, Outcome, Proposal, Record
+from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, QueryResult, Record
+from ._seal_guard import SealGuard
+from ._steps import read_trace
 from ._subject import path_of_key, percent, with_query
 from ._tokens import TokenFile
 from ._transaction import Transaction, build_signed_part, decode_signed_part
+from ._trials import DryTrial, Query, add_fuel
 from ._trust import Trust
 
 TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
@@ -59,6 +63,15 @@ class Core:
                             None if token_file is None else TokenFile(token_file))
         self._timeout = timeout
         self.receipts = Receipts(self._nodes, trust, on_trust, timeout)
+        self.guard = SealGuard()
+
+    @property
+    def nodes(self) -> Nodes:
+        return self._nodes
+
+    @property
+    def timeout(self) -> float:
+        return self._timeout
 
     # ---- signing ----
 
@@ -95,6 +108,7 @@ class Core:
     async def sign(self, key: Signer, operations: Sequence[Operation], valid_until: int | None = None,
                    account: str | None = None, client_id: str | None = None, independent: bool = False,
                    once: Text | bytes | None = None) -> Transaction:
+        self.guard.check(operations, once)
         if valid_until is not None:
             genesis_id = await self.genesis_id()
         else:
@@ -107,6 +121,7 @@ class Core:
 
     async def propose(self, key: Signer, group: str, operations: Sequence[Operation], account: str | None,
                       independent: bool, once: Text | bytes | None) -> Transaction:
+        self.guard.check(operations, once)
         found = await self.account(encode_id(group).hex())
         if not found or "members" not in found:
             raise ValueError(f"{group} is not a group")
@@ -124,21 +139,60 @@ class Core:
 
     # ---- writing ----
 
-    async def submit_all(self, transactions: Iterable[Transaction | bytes]) -> list[Outcome]:
+    async def submit_all(self, transactions: Iterable[Transaction | bytes], agree: int = 0) -> list[Outcome]:
         decoded = [each if isinstance(each, Transaction) else Transaction.decode(each) for each in transactions]
-        return await deliver(self._nodes, decoded, self._timeout)
+        for transaction in decoded:
+            self.guard.check(transaction.operations)
+        return await deliver(self._nodes, decoded, self._timeout, agree or self._nodes.agree)
 
     async def outcome(self, tx_id: str) -> Outcome | None:
         tx_id = encode_id(tx_id).hex()
         try:
-            answer = await Reading(self._nodes, "/v1/transactions/" + tx_id).run()
+            answer = await Reading(self._nodes, "/v1/transactions/" + tx_id, check=read_trace).run()
         except NodeError as error:
             if error.result == "unknown-transaction":
                 return None
             raise
         if outcome := outcome_of(tx_id, answer):
             add_operations(outcome, answer)
+            add_trace(outcome, answer)
         return outcome
+
+    # ---- contracts ----
+
+    async def run(self, key: Signer, intent: Intent, sending: Sending) -> Execution:
+        demand(not inspect.iscoroutinefunction(sending.on_signed), "on_signed must be a plain function")
+        sender = key.account if sending.account is None else sending.account
+        genesis_id, valid_until = (await self._find_terms() if sending.valid_until is None
+                                   else (await self.genesis_id(), sending.valid_until))
+
+        def encode(operations: Sequence[Operation]) -> bytes:
+            return build_signed_part(operations, genesis_id, valid_until, sender, None, False, sending.once)
+
+        transaction = Transaction.sign(key, await prepare(self._nodes, intent, sending, encode), genesis_id=genesis_id,
+                                       valid_until=valid_until, account=sender, once=sending.once)
+        if sending.on_signed:
+            sending.on_signed(transaction)
+        return await self.execute(transaction)
+
+    async def execute(self, transaction: Transaction | bytes) -> Execution:
+        decoded = transaction if isinstance(transaction, Transaction) else Transaction.decode(transaction)
+        operation = find_run(decoded)
+        return execution_of(operation, (await self.submit_all([decoded]))[0])
+
+    async def query(self, contract: str, function: str, input: Text | bytes) -> QueryResult:
+        return await Query(self._nodes, contract, function, input).fetch()
+
+    async def dry_run(self, account: str, operations: Sequence[Operation], independent: bool,
+                      once: Text | bytes | None) -> DryRun:
+        self.guard.check(operations, once)
+        genesis_id, valid_until = await self._find_terms()
+        signed_part = build_signed_part(add_fuel(operations), genesis_id, valid_until, account, None, independent, once)
+        return await DryTrial(self._nodes, signed_part).fetch()
+
+    async def contract(self, contract: str) -> Contract | None:
+        reading = Reading(self._nodes, "/v1/contracts/" + encode_id(contract).hex())
+        return cast(Contract | None, await reading.find("no-such-contract"))
 
     # ---- reading ----
 

@@ -9,8 +9,10 @@ from typing import Any
 from ._bytes import demand, sized
 from ._errors import Error, NodeError, warn
 from ._http import Request
-from ._nodes import Nodes, Peer, Reply, result_of
+from ._nodes import Nodes, Peer, Reply, canonical, result_of
+from ._operations import runs_code
 from ._results import Outcome
+from ._steps import fits_operations, read_trace
 from ._transaction import Transaction
 
 BATCH_MAX, BATCH_BYTES_MAX = 4096, 1 << 20
@@ -87,6 +89,28 @@ def add_operations(outcome: Outcome, answer: dict[str, Any]) -> bool:
     return True
 
 
+def add_trace(outcome: Outcome, answer: dict[str, Any]) -> None:
+    """Raises ValueError if the trace is malformed."""
+    if "commit_index" in outcome and (trace := read_trace(answer)):
+        outcome["trace"] = trace
+
+
+def take_trace(peer: Peer, tx: Transaction, outcome: Outcome, answer: dict[str, Any]) -> None:
+    """The trace is part of the outcome on which nodes must agree, so one without it does not count."""
+    try:
+        add_trace(outcome, answer)
+        demand(outcome["state"] != "final"
+               or fits_operations(outcome.get("trace", []), tx.operations, outcome.get("operations")),
+               "it does not say what the contracts have done")
+    except ValueError as error:
+        raise NodeError(f"{peer.url}: {error}") from None
+
+
+def has_details(tx: Transaction) -> bool:
+    """Whether its outcome needs the result of each operation, or a trace."""
+    return tx.independent or any(map(runs_code, tx.operations))
+
+
 class Parcel:
     """A transaction, and what the nodes have said about it."""
 
@@ -125,9 +149,9 @@ class Parcel:
 class Delivery:
     """Of as many transactions as fit into one request."""
 
-    def __init__(self, nodes: Nodes, parcels: list[Parcel], timeout: float) -> None:
+    def __init__(self, nodes: Nodes, parcels: list[Parcel], timeout: float, agree: int) -> None:
         self._nodes, self._parcels, self._deadline = nodes, parcels, time.monotonic() + timeout
-        self._half_time = self._deadline - timeout / 2
+        self._agree, self._half_time = agree, self._deadline - timeout / 2
         self._warnings: set[str] = set()
 
     async def _look_up(self, peer: Peer, tx_id: str) -> dict[str, Any]:
@@ -150,14 +174,18 @@ class Delivery:
                 add_operations(outcome, await self._look_up(reply.peer, tx.id))
             if len(outcome.get("operations", [])) != len(tx.operations):
                 raise NodeError(f"{reply.peer.url} does not say which operations have failed")
+        if outcome and "commit_index" in outcome and any(map(runs_code, tx.operations)):
+            if not isinstance(item.get("trace"), list):  # the answer to a large batch has no room for all traces
+                item = await self._look_up(reply.peer, tx.id)
+            take_trace(reply.peer, tx, outcome, item)
         return outcome
 
     def _take_claim(self, parcel: Parcel, reply: Reply[Any], outcome: Outcome) -> None:
         parcel.claims[reply.peer] = outcome
         has_failed = outcome["state"] != "final" or outcome.get("failed")
         # A stale node may have missed a recovery that has undone it.
-        needed = self._nodes.agree_on_failure if has_failed or reply.stale else self._nodes.agree
-        if list(parcel.claims.values()).count(outcome) >= needed:
+        needed = self._nodes.agree_on_failure if has_failed or reply.stale else self._agree
+        if list(map(canonical, parcel.claims.values())).count(canonical(outcome)) >= needed:
             parcel.outcome = outcome
             self._nodes.note_outcome(reply.peer, outcome.get("commit_index", 0))
             self._warnings.add(reply.warning)
@@ -167,7 +195,7 @@ class Delivery:
         now, deadline = time.monotonic(), self._deadline
         if len(self._nodes.all) > 1:
             deadline = min(deadline, now + max((deadline - now) / 2, WAIT_SECONDS + 1.5))
-        query = "?operations=1" if any(parcel.transaction.independent for parcel in parcels) else ""
+        query = "?operations=1" if any(has_details(parcel.transaction) for parcel in parcels) else ""
         body = b"".join(sized(parcel.transaction.bytes, 4) for parcel in parcels)
         return Request("/v1/transactions" + query, WAIT_SECONDS, body, deadline)
 
@@ -239,10 +267,10 @@ def split_into_batches(parcels: list[Parcel]) -> Iterator[list[Parcel]]:
         yield batch
 
 
-async def deliver(nodes: Nodes, transactions: Sequence[Transaction], timeout: float) -> list[Outcome]:
+async def deliver(nodes: Nodes, transactions: Sequence[Transaction], timeout: float, agree: int) -> list[Outcome]:
     parcels = [Parcel(transaction) for transaction in transactions]
     for batch in split_into_batches(parcels):
-        await Delivery(nodes, batch, timeout).run()
+        await Delivery(nodes, batch, timeout, agree).run()
         if any(map(Parcel.is_open, batch)):
             break
     if errors := [parcel.error() for parcel in parcels if not parcel.outcome]:

@@ -79,8 +79,10 @@ def compare(wanted: dict[str, Any], proven: Proven, extra: bytes) -> None:
     sender = proven["account"] if "id" in proven else proven.get("writer")
     account = proven["account"] if state == "balance" else None
     age = int(time.time() - proven["timestamp_ms"] / 1000)
+    # An expected sender must have paid itself: anybody can call a contract that pays.
     paid = sum(op["amount"] for op in proven.get("operations", [])
-               if op["op"] == "transfer" and op["to"] == wanted.get("receiver"))
+               if op["op"] == "transfer" and op["to"] == wanted.get("receiver")
+               and ("sender" not in wanted or op.get("account", sender) == wanted["sender"]))
     demand(state == wanted.get("state", usual), f"its state is {state}")
     demand("id" not in wanted or wanted["id"] == proven.get("id"), "it is not about this id")
     demand(wanted.get("sender", sender) == sender, "it does not show this sender")

@@ -148,7 +148,7 @@ class Nodes:
 
     async def _fetch(self, peer: Peer, request: Request, token: str) -> Response:
         headers = {"Prefer": f"wait={request.wait}"}
-        if request.body:
+        if request.body is not None:
             headers["Content-Type"] = "application/octet-stream"
         if token:
             headers["Authorization"] = "Bearer " + token

@@ -1,25 +1,69 @@
 # SPDX-License-Identifier: Apache-2.0
 """Operations in their binary form (docs/spec/transactions.md)."""
 import re
-from collections.abc import Callable, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Literal, NamedTuple
 
 from ._bytes import Reader, demand, encode_id, little_endian, sized, to_bytes, to_text
 from ._governance import read_profile, read_settings, write_profile, write_settings
-from ._tables import OPERATIONS
+from ._tables import ACTIONS, OPERATIONS
 
 # As in docs/reference/json-operations.md.
 Operation = Mapping[str, Any]
 
 ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"]
+FUEL_MAX = 10_000_000  # of a transaction
+LENGTHS = {"text": (1, 256), "value": (0, 8192), "data": (0, 8192)}  # by the kind of a member
+
+Form = tuple[bytes, list[list[str]]]
 
 
-def parse_form(row: str) -> tuple[bytes, list[list[str]]]:
+def parse_form(row: str) -> Form:
     tag, *members = row.split()
     return bytes.fromhex(tag), [re.split("([:?])", member) for member in members]
 
 
 FORMS = {op: parse_form(row) for op, row in OPERATIONS.items()}
+FORMS_OF_ACTIONS = {op: parse_form(row) for op, row in ACTIONS.items()}
+
+
+def runs_code(operation: Operation) -> bool:
+    return operation.get("op") in ("deploy", "call", "upgrade")
+
+
+def changes_contract(upgrade: Operation) -> bool:
+    return any(upgrade.get(name) for name in ("code", "owner", "freeze")) or "notice_ms" in upgrade
+
+
+def effect_of_run(run: Operation, actions: Sequence[Operation]) -> Literal["done", "announced", "cancelled"]:
+    """An upgrade has the result "ok" also if the contract stays as it is. Then it has no actions."""
+    if actions:
+        return "done"
+    return "announced" if changes_contract(run) else "cancelled"
+
+
+def numbers_of_runs(operations: Sequence[Operation]) -> list[int]:
+    return [number for number, operation in enumerate(operations) if runs_code(operation)]
+
+
+def actor_of(effect: Operation, sender: str) -> str:
+    """Returns who has done an entry of `operations`. `sender` is the `account` of its event or receipt.
+
+    Some operations have a member `account`, too, but there it is the one that they are about.
+
+        is_ours = op["op"] == "transfer" and actor_of(op, event["account"]) == contract
+    """
+    return str(effect.get("account", sender)) if effect["op"] in ACTIONS else sender
+
+
+def check_label(label: object) -> str:
+    demand(isinstance(label, str) and re.fullmatch("[A-Za-z0-9_.-]{1,64}", label),
+           "a name has 1 to 64 letters, digits, '_', '-' and '.'")
+    return str(label)
+
+
+def write_module(module: str | bytes) -> bytes:
+    return sized(bytes.fromhex(module) if isinstance(module, str) else module, 4)
 
 
 def encode_algorithm(name: str) -> bytes:
@@ -70,6 +114,9 @@ KINDS = {
     "flag": Kind(write_flag, lambda r: r.number(1) == 1, bytes(1)),
     "algorithm": Kind(encode_algorithm, read_algorithm),
     "text": Kind(lambda text: sized(to_bytes(text), 2), lambda r: to_text(r.sized(2))),
+    "data": Kind(lambda text: sized(to_bytes(text), 2), lambda r: to_text(r.sized(2))),
+    "label": Kind(lambda label: sized(check_label(label).encode(), 2), lambda r: check_label(to_text(r.sized(2)))),
+    "module": Kind(write_module, lambda r: r.sized(4).hex(), bytes(4)),
     "value": Kind(lambda text: sized(to_bytes(text), 4), lambda r: to_text(r.sized(4))),
     "hex": Kind(lambda text: sized(bytes.fromhex(text), 2), lambda r: r.sized(2).hex()),
     "evidence": Kind(lambda text: sized(bytes.fromhex(text), 4), lambda r: r.sized(4).hex()),
@@ -89,10 +136,14 @@ def has_one_condition(check: Operation) -> bool:
     return given == ["value"] or (len(given) == 1 and bool(check[given[0]]))
 
 
-def encode_member(name: str, kind: str, value: Any) -> bytes:
-    if kind in ("text", "value"):
-        least, most = (0, 8192) if name == "value" else (1, 256)
+def check_length(kind: str, value: Any) -> None:
+    if kind in LENGTHS:
+        least, most = LENGTHS[kind]
         demand(least <= len(to_bytes(value)) <= most, f"it must have {least} to {most} bytes")
+
+
+def encode_member(kind: str, value: Any) -> bytes:
+    check_length(kind, value)
     return KINDS[kind].write(value)
 
 
@@ -110,16 +161,16 @@ def encode_operation(operation: Operation) -> bytes:
         try:
             is_given = name in operation
             demand(is_given or mark == "?", "it is missing")
-            data += encode_member(name, kind, operation[name]) if is_given else KINDS[kind].absent
+            data += encode_member(kind, operation[name]) if is_given else KINDS[kind].absent
         except (ValueError, TypeError, KeyError) as error:
             raise ValueError(f"{name} of {op}: {error}") from error
     return data
 
 
-def decode_operation(reader: Reader) -> Operation:
-    op = next((op for op, (tag, _) in FORMS.items() if reader.rest.startswith(tag)), "")
-    demand(op, "unknown operation; a newer version of this library may know it")
-    tag, members = FORMS[op]
+def read_form(forms: dict[str, Form], reader: Reader, what: str) -> dict[str, Any]:
+    op = next((op for op, (tag, _) in forms.items() if reader.rest.startswith(tag)), "")
+    demand(op, f"unknown {what}; a newer version of this library may know it")
+    tag, members = forms[op]
     reader.take(len(tag))
     operation: dict[str, object] = {"op": op}
     for name, mark, kind in members:
@@ -129,6 +180,19 @@ def decode_operation(reader: Reader) -> Operation:
             operation |= read_profile(reader)
         else:
             operation[name] = KINDS[kind].read(reader)
-    if op == "check" and not has_one_condition(operation):
+    return operation
+
+
+def decode_operation(reader: Reader) -> Operation:
+    operation = read_form(FORMS, reader, "operation")
+    if operation["op"] == "check" and not has_one_condition(operation):
         operation["value"] = ""
     return operation
+
+
+def decode_action(reader: Reader) -> Operation:
+    account, action = reader.id(), read_form(FORMS_OF_ACTIONS, reader, "action")
+    for name, _, kind in FORMS_OF_ACTIONS[action["op"]][1]:
+        if name in action:
+            check_length(kind, action[name])
+    return {**action, "account": account}

@@ -23,13 +23,14 @@ def commit_of(reply: Reply[Any]) -> int:
 
 
 class Reading:
-    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last."""
+    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last.
+    `agree` takes the place of the client's."""
 
     def __init__(self, nodes: Nodes, path: str, wait: int = 0, check: Check | None = None,
-                 is_weak: Check | None = None) -> None:
+                 is_weak: Check | None = None, body: bytes | None = None, agree: int = 0) -> None:
         self._nodes, self._subject = nodes, Subject(path)
-        self._request, self._check, self._is_weak = Request(self._subject.path, wait), check, is_weak
-        self._ages = not self._subject.is_of_node
+        self._request, self._check, self._is_weak = Request(self._subject.path, wait, body), check, is_weak
+        self._ages, self._agree = not self._subject.is_of_node, agree or nodes.agree
         # Of the current round:
         self._current: list[Reply[Any]] = []
         self._reserve: list[Reply[Any]] = []  # stale or weak
@@ -46,17 +47,26 @@ class Reading:
         return (self._subject.is_final and isinstance(reply.content, dict)
                 and reply.content["state"] not in ("final", "rejected", "expired"))
 
-    def _count_needed(self, reply: Reply[Any]) -> int:
-        answer = reply.content
-        if self._subject.is_final and isinstance(answer, dict):
+    def needed_for(self, answer: Any) -> int:
+        """How many nodes must give this answer."""
+        if self._subject.is_final:
             results = answer.get("operations")
             if answer["state"] != "final" or isinstance(results, list) and results.count("ok") < len(results):
                 return self._nodes.agree_on_failure
-        return self._nodes.agree if self._subject.route else 1
+        return self._agree if self._subject.route else 1
+
+    def essence_of(self, answer: Any) -> str:
+        """Equal for nodes that agree."""
+        return self._subject.essence_of(answer)
+
+    def _count_needed(self, reply: Reply[Any]) -> int:
+        if isinstance(reply.content, NodeError):
+            return self._agree if self._subject.route or self._request.body is not None else 1
+        return self.needed_for(reply.content)
 
     def _essence_of(self, reply: Reply[Any]) -> str:
         answer = reply.content
-        return answer.result if isinstance(answer, NodeError) else self._subject.essence_of(answer)
+        return answer.result if isinstance(answer, NodeError) else self.essence_of(answer)
 
     def _take(self, reply: Reply[Any]) -> Reply[Any] | None:
         """Returns the answer if enough nodes have given it now."""

@@ -20,6 +20,15 @@ HOUR = 3600
 UPDATES_MAX = 3  # for one receipt
 
 
+def read_signed_part(tx_id: str, body: bytes) -> bytes:
+    """Reads the answer of GET /v1/transactions/{id}/contents."""
+    answer = json.loads(body)
+    data = bytes.fromhex(answer["binary"]) if "binary" in answer else encode_signed_part(answer["transaction"])
+    decoded, signature = decode_signed_part(data)
+    demand(decoded.id == tx_id.lower(), "it sends another transaction")
+    return data[:len(data) - len(signature.rest)]
+
+
 class Receipts:
     def __init__(self, nodes: Nodes, trust: Trust | None, on_trust: Callable[[str], object] | None,
                  timeout: float) -> None:
@@ -43,16 +52,13 @@ class Receipts:
                 return
         raise ValueError("this client has no trust file")
 
-    async def signed_part(self, tx_id: str) -> bytes:
-        def read(body: bytes) -> bytes:
-            answer = json.loads(body)
-            data = (bytes.fromhex(answer["binary"]) if "binary" in answer
-                    else encode_signed_part(answer["transaction"]))
-            decoded, signature = decode_signed_part(data)
-            demand(decoded.id == tx_id.lower(), "it sends another transaction")
-            return data[:len(data) - len(signature.rest)]
+    async def update_old_trust(self) -> None:
+        if self.trust and time.monotonic() > self._updated_at + HOUR:
+            await self.update_trust()
 
-        return await self._ask_patiently(f"/v1/transactions/{percent(tx_id)}/contents", read, False)
+    async def signed_part(self, tx_id: str) -> bytes:
+        return await self._ask_patiently(f"/v1/transactions/{percent(tx_id)}/contents",
+                                         lambda body: read_signed_part(tx_id, body), False)
 
     async def of_transaction(self, transaction: Transaction | str) -> bytes:
         tx_id, data = ((transaction.lower(), b"") if isinstance(transaction, str)
@@ -84,8 +90,7 @@ class Receipts:
                 steps.append(getattr(error, "step", "format"))
                 raise NodeError(f"a node's receipt fails: {error}", 200, "bad-receipt") from None
 
-        if self.trust and time.monotonic() > self._updated_at + HOUR:
-            await self.update_trust()
+        await self.update_old_trust()
         updates = 0
         while True:
             steps.clear()

@@ -6,6 +6,25 @@ from ._bytes import Text
 from ._operations import Operation
 
 
+class Trap(TypedDict):
+    reason: str  # a label such as "unreachable"
+    text: str
+    code: str  # that was running
+    function: NotRequired[int]  # its index, if one ran
+    name: NotRequired[Text]  # of that function; only dry runs and queries have it, if the module has names
+
+
+class TraceStep(TypedDict):
+    """What one deploy, call or upgrade has done."""
+
+    operation: int  # its number in the transaction, from 0
+    fuel_used: int
+    output: NotRequired[Text]  # if it took effect
+    actions: NotRequired[list[Operation]]  # likewise; the `account` of each is the one that has acted
+    message: NotRequired[Text]  # with the result "contract-failed"
+    trap: NotRequired[Trap]  # with the result "trapped"
+
+
 class Outcome(TypedDict):
     """After "rejected" and "expired" the transaction can never take effect. An independent transaction
     is "final" even if its operations have failed, so look at `failed`."""
@@ -17,6 +36,63 @@ class Outcome(TypedDict):
     position: NotRequired[int]
     operations: NotRequired[list[str]]  # the result of each: if independent, or after "check-failed"
     failed: NotRequired[int]  # how many independent operations have failed
+    # A step for each deploy, call and upgrade. `submit` has it for each final transaction with these.
+    # `outcome` lacks it while the nodes have yet to fetch that part of the history.
+    trace: NotRequired[list[TraceStep]]
+
+
+class Execution(TypedDict):
+    """What a final deploy, call or upgrade has done."""
+
+    id: str  # of the transaction, for `receipt`
+    commit_index: int
+    contract: str
+    effect: Literal["done", "announced", "cancelled"]  # only an upgrade can be other than "done"
+    output: Text
+    fuel_used: int
+    actions: list[Operation]
+
+
+class DryRun(TypedDict):
+    """What a transaction would do now."""
+
+    result: str  # "ok", or why it would be rejected
+    operations: list[str]  # the result of each; empty if the transaction is refused as a whole
+    commit_index: NotRequired[int]  # the state on which it ran
+    trace: list[TraceStep]  # a new contract does not have its real id here
+    logs: list[Text]  # the first 64 lines that the contracts have logged
+
+
+class QueryResult(TypedDict):
+    output: Text
+    fuel_used: int
+    commit_index: int  # the state on which it ran
+    logs: list[Text]
+
+
+class Upgrade(TypedDict):
+    """An announced one: when it can take effect, as estimates, and what would change."""
+
+    from_ms: int
+    until_ms: int
+    input_hash: str
+    code: NotRequired[str]
+    owner: NotRequired[str]
+    notice_ms: NotRequired[int]
+    freeze: NotRequired[bool]
+
+
+class Contract(TypedDict):
+    id: str
+    code: str  # the hash of its module
+    code_bytes: int
+    owner: NotRequired[str]  # absent if it never had one
+    notice_ms: int  # how long an upgrade is announced before it can take effect
+    frozen: bool
+    balance: int
+    deployed_at: int  # a commit
+    commit_index: int  # the state that this shows
+    upgrade: NotRequired[Upgrade]
 
 
 class Record(TypedDict):
@@ -68,6 +144,7 @@ class Account(TypedDict):
     locked: NotRequired[bool]
     change: NotRequired[KeyChange]
     may_leave_from_ms: NotRequired[int]
+    contract: NotRequired[bool]  # it has no key; Client.contract says more
     threshold: NotRequired[int]
     members: NotRequired[list[Member]]
     proposal_ttl_ms: NotRequired[int]
@@ -110,7 +187,7 @@ class Event(TypedDict, total=False):
     position: int
     account: str
     result: str
-    operations: list[Operation]
+    operations: list[Operation]  # what took effect, with the actions of contracts; see actor_of
     digest: str
     transactions: int
     movements: list[dict[str, Any]]  # money that no operation states, such as a fee

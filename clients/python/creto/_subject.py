@@ -23,6 +23,7 @@ ROUTES = [Route("/v1/state", "records"),
           Route("/v1/accounts/([0-9a-fA-F]{64})", "balance", "id"),
           Route("/v1/accounts/([0-9a-fA-F]{64})/transactions", "transactions"),
           Route("/v1/transactions/([0-9a-fA-F]{64})(?:/contents)?", "state", "id", True),
+          Route("/v1/contracts/([0-9a-fA-F]{64})", "code", "id"),
           Route("/v1/proposals", "proposals"),
           Route("/v1/proposals/([0-9a-fA-F]{64})", "state", "id")]
 BREAKS_PATH = re.compile(rb"[\0-\x1f\\]|(\A|/)\.\.?(/|\Z)")
@@ -73,7 +74,12 @@ class Subject:
             demand("at" in answer, "it is too old to read at a commit")
 
     def essence_of(self, answer: Any) -> str:
-        """Equal for nodes that agree. A page of records names its commit, also at the start of `next`."""
+        """Equal for nodes that agree. A contract and a page of records name their commit, the page also at the
+        start of `next`. After a state sync a node may not know yet whether a transaction has a trace."""
+        if self.route and self.route.has == "code":
+            return canonical({**answer, "commit_index": 0})
+        if self.is_final and answer.get("trace") == "unavailable":
+            return canonical({name: value for name, value in answer.items() if name != "trace"})
         if self.route and self.route.has == "records":
             return canonical([answer["records"], str(answer.get("next", "")).partition(".")[1:]])
         return canonical(answer)

@@ -8,7 +8,7 @@ from typing import Any
 from ._bytes import Reader, Text, demand, digest, encode_id, little_endian, sized, to_bytes, to_text
 from ._errors import warn
 from ._key import Signer
-from ._operations import Operation, decode_operation, encode_algorithm, encode_operation
+from ._operations import FUEL_MAX, Operation, decode_operation, encode_algorithm, encode_operation, runs_code
 
 TAG = b"CTX1\1\0"
 COUNT_OF_OPERATIONS = "a transaction has a list of 1 to 1,024 operations, of which `once` takes two"
@@ -99,6 +99,8 @@ def build_signed_part(operations: Sequence[Operation], genesis_id: str, valid_un
         "valid_until_commit": valid_until,
         "mode": "independent" if independent else "atomic",
         "operations": operations})
+    demand(sum(op["fuel"] for op in operations if runs_code(op)) <= FUEL_MAX,
+           "the operations of a transaction declare at most 10,000,000 fuel together")
     warn_of_lost_puts(operations)
     return data
 

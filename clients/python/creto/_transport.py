@@ -34,7 +34,7 @@ def options_of(tls: ssl.SSLContext, proxy: Proxy | None) -> dict[str, Any]:
 
 def build_request(exchange: Exchange, trace: object) -> httpx2.Request:
     timeouts = {"connect": min(PATIENCE, exchange.clock.seconds_left())}
-    return httpx2.Request("POST" if exchange.body else "GET", exchange.url, content=exchange.body,
+    return httpx2.Request("GET" if exchange.body is None else "POST", exchange.url, content=exchange.body,
                           headers={**exchange.headers, "Accept-Encoding": "identity"},
                           extensions={"timeout": timeouts, "trace": trace})
 

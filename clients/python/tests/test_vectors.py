@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
+import base64
 import json
 import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+
+from blake3 import blake3
 
 from creto import Client, Key, NodeError, OutcomeOpen, ReceiptError, Transaction, Trust, verify_receipt
 
@@ -72,6 +75,18 @@ class Vectors(unittest.TestCase):
             with self.subTest(vector["name"]), self.assertRaisesRegex(ReceiptError, message):
                 verify_receipt(vectors["good"]["quorum"]["receipt"].replace(*vector["replace"], 1),
                                json.dumps(vectors["trusts"]["four"] | vector["trust"]))
+
+    def test_traces(self):
+        vectors = load("receipts")
+        good, trust = vectors["good"]["call"]["receipt"], json.dumps(vectors["trusts"]["contracts"])
+        old = good.split()[2]
+        extra = base64.b64decode(old)
+        signed_part = extra[88 + int.from_bytes(extra[86:88], "little"):]
+        for vector in vectors["traces"]:
+            field = bytes.fromhex(vector["results"] + vector["then"] * vector["times"])
+            changed = extra[:54] + blake3(field).digest() + len(field).to_bytes(2, "little") + field + signed_part
+            with self.subTest(vector["name"]), self.assertRaisesRegex(ReceiptError, "^" + vector["step"]):
+                verify_receipt(good.replace(old, base64.b64encode(changed).decode()), trust)
 
     def test_harmless_changes(self):
         vectors = load("receipts")

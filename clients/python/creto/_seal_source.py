@@ -1,0 +1,196 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads records so that one hostile node can neither invent nor hide one. What proves itself is taken from two
+nodes, and everything else needs two nodes that agree."""
+import json
+import re
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeVar, cast
+
+from ._bytes import demand, to_bytes
+from ._core import Core
+from ._errors import NodeError, most_telling
+from ._http import Request
+from ._nodes import Peer
+from ._reading import Reading
+from ._receipt_fetch import UPDATES_MAX
+from ._results import Record
+from ._steps import is_count, is_id, is_text
+from ._subject import Subject, path_of_key, percent, with_query
+
+T = TypeVar("T")
+SHORT_LIST_PAGES_MAX = 64
+EMPTY_PAGES_MAX = 256  # in a row
+AGREED_PAGE_ITEMS = 32  # a node ends a page after 20 ms, so nodes would disagree on long ones
+
+
+def may_pass(error: NodeError) -> bool:
+    """A node that lags may not have a record yet that another one has proven."""
+    return error.is_transient or error.result in ("no-such-key", "no-such-commit")
+
+
+def check_entry(entry: Any) -> None:
+    """A record or a version has no value and no owner if it is pruned or deleted."""
+    has_ids = all(is_id(entry[name]) for name in ("owner", "transaction") if name in entry)
+    demand(is_count(entry["version"]) and entry["version"] > 0 and is_text(entry.get("value", "")) and has_ids,
+           "it sends a malformed record")
+
+
+class Cursor:
+    """The place in a list: `path` asks for the next page, `check` judges that, and `advance` moves behind it."""
+
+    member: str
+    path: str
+
+    def __init__(self) -> None:
+        self.has_ended = False
+        self._empty_pages = 0
+
+    def check(self, page: Any) -> None:
+        demand(isinstance(page[self.member], list) and len(page[self.member]) <= 1000
+               and isinstance(page.get("next", ""), str), "it sends no page of a list")
+        page.pop("first_commit", None)  # nodes differ in how far back their history goes
+
+    def advance(self, page: Any) -> list[Any]:
+        items = list(page[self.member]) if page else []
+        self.has_ended = not page or "next" not in page
+        self._empty_pages = 0 if items else self._empty_pages + 1
+        if self._empty_pages >= EMPTY_PAGES_MAX:
+            raise NodeError("the list does not end", 200, "too-many")
+        return items
+
+
+class Records(Cursor):
+    member = "records"
+
+    def __init__(self, prefix: bytes, query: str = "", limit: int = AGREED_PAGE_ITEMS) -> None:
+        super().__init__()
+        self._route = f"/v1/state?limit={limit}"
+        self.path = f"{self._route}&prefix={percent(prefix)}{query}"
+        self._prefix, self._last = prefix, b""
+
+    def check(self, page: Any) -> None:
+        super().check(page)
+        last = self._last
+        for record in page["records"]:
+            check_entry(record)
+            key = to_bytes(record["key"])
+            demand(key.startswith(self._prefix), "its answer is about something else")
+            demand(key > last, "its records are not in order")
+            last = key
+
+    def advance(self, page: Any) -> list[Any]:
+        records = super().advance(page)
+        self._last = to_bytes(records[-1]["key"]) if records else self._last
+        self.path = "" if self.has_ended else self._route + "&cursor=" + percent(page["next"])
+        return records
+
+
+class Versions(Cursor):
+    """Those before `below`, or all of them."""
+
+    member = "versions"
+
+    def __init__(self, key: bytes, below: int = 0, limit: int = AGREED_PAGE_ITEMS) -> None:
+        super().__init__()
+        self._route = with_query(path_of_key("/v1/history/", key), f"limit={limit}")
+        self._go_below(below)
+
+    def _go_below(self, below: int) -> None:
+        self._below, self.path = below, self._route + (f"&cursor={below}" if below else "")
+
+    def check(self, page: Any) -> None:
+        super().check(page)
+        below = self._below or 1 << 64
+        demand(re.fullmatch("[0-9]{1,19}", page.get("next", "0")), "its cursor is malformed")
+        for entry in page["versions"]:
+            check_entry(entry)
+            demand(entry["version"] < below, "its versions are not in order")
+            below = entry["version"]
+
+    def advance(self, page: Any) -> list[Any]:
+        versions = super().advance(page)
+        if not self.has_ended:
+            self._go_below(versions[-1]["version"] if versions else int(page["next"]))
+        return versions
+
+
+class Source:
+    def __init__(self, core: Core) -> None:
+        self.nodes, self.receipts, self._timeout = core.nodes, core.receipts, core.timeout
+        # How many nodes are enough to have an honest one among them.
+        self.witnesses = min(max(2, self.nodes.agree), len(self.nodes.all))
+
+    # ---- what proves itself ----
+
+    async def _ask_round(self, count: int, attempt: Callable[[Peer], Awaitable[T]]) -> tuple[list[T], list[NodeError]]:
+        results: list[T] = []
+        failures = []
+        for peer in self.nodes.in_turn():
+            if len(results) == count or (results and self.nodes.is_avoided(peer)):
+                break
+            try:
+                results.append(await attempt(peer))
+            except NodeError as error:
+                failures.append(error)
+                peer.demote()
+        return results, failures
+
+    async def gather(self, count: int, attempt: Callable[[Peer], Awaitable[T]]) -> list[T]:
+        """The results of `count` nodes, or of fewer if the others fail. There is at least one."""
+        deadline, updates = time.monotonic() + self._timeout, 0
+        await self.receipts.update_old_trust()
+        while True:
+            results, failures = await self._ask_round(count, attempt)
+            if results:
+                return results
+            pruned = [error for error in failures if error.result == "pruned"]
+            if 2 * len(pruned) > len(failures):
+                raise pruned[0]
+            # New validators may have signed. Their certificate can come some seconds later.
+            if any(error.result == "no-quorum" for error in failures) and updates < UPDATES_MAX:
+                await self.nodes.transport.sleep(updates / 2)
+                await self.receipts.update_trust()
+                updates += 1
+            elif any(map(may_pass, failures)) and time.monotonic() < deadline:
+                await self.nodes.transport.sleep(0.25)
+            else:
+                raise most_telling(failures)
+
+    async def ask(self, peer: Peer, path: str, read: Callable[[bytes], T]) -> T:
+        return (await self.nodes.ask(peer, Request(path, 2), read)).value()
+
+    async def ask_page(self, peer: Peer, cursor: Cursor) -> list[Any]:
+        def read(body: bytes) -> Any:
+            page = json.loads(body)
+            Subject(cursor.path).check(page)
+            cursor.check(page)
+            return page
+
+        return cursor.advance(await self.ask(peer, cursor.path, read))
+
+    async def short_lists(self, prefix: str, query: str = "") -> list[list[Record]]:
+        """The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven."""
+        async def attempt(peer: Peer) -> list[Record]:
+            cursor, records, deadline = Records(prefix.encode(), query, 1000), [], time.monotonic() + self._timeout
+            for _ in range(SHORT_LIST_PAGES_MAX):
+                records += [record for record in await self.ask_page(peer, cursor) if "value" in record]
+                if cursor.has_ended:
+                    return records
+                if time.monotonic() > deadline:
+                    break
+            raise NodeError(f"{peer.url}: its list of {prefix} does not end", 200, "too-many")
+
+        return await self.gather(self.witnesses, attempt)
+
+    # ---- what nodes agree on ----
+
+    async def _find_agreed(self, path: str, check: Callable[[Any], object]) -> Any:
+        return await Reading(self.nodes, path, 2, check, agree=self.nodes.agree_on_failure).find("no-such-key")
+
+    async def get(self, key: bytes, at: int | None = None) -> Record | None:
+        path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")
+        return cast(Record | None, await self._find_agreed(path, check_entry))
+
+    async def fetch_page(self, cursor: Cursor) -> list[Any]:
+        return cursor.advance(await self._find_agreed(cursor.path, cursor.check))

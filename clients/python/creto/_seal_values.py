@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Opens the values of a collection (docs/spec/sealed.md, rules 8 and 9)."""
+from collections import deque
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any, Literal, NotRequired, TypedDict
+
+from ._age import decrypt
+from ._bytes import Text, demand, to_bytes, to_text
+from ._errors import NodeError, warn
+from ._results import Event
+from ._seal_formats import binding_of, unbind
+from ._seal_generations import Generation, Generations
+from ._seal_guard import AGE_HEADER
+from ._seal_heads import Heads
+from ._seal_proofs import Evidence, Put, is_fresh, last_puts
+from ._seal_source import Cursor
+
+Unreadable = Literal[
+    "not-sealed",  # the value is not an age file of the right kind
+    "no-key",  # it is not sealed to a generation that this reader has
+    "damaged",  # its payload does not verify
+    "binding",  # it was sealed for another sender, key or chain; so it may be a copy
+    "no-author",  # the history does not name its PUT
+    "pruned",  # no node has the receipt of its PUT; it may open with `unproven`
+]
+
+
+class SealedValue(TypedDict):
+    """It has one of `value`, `unreadable` and `deleted`."""
+
+    key: Text
+    version: int  # the commit that has made this version of the record
+    value: NotRequired[Text]
+    unreadable: NotRequired[Unreadable]
+    deleted: NotRequired[Literal[True]]
+    sender: NotRequired[str]  # who has put the value; with `unproven` it is only the word of the nodes
+    unproven: NotRequired[Literal[True]]
+
+
+@dataclass(repr=False)
+class Opened:
+    """A value with what its disclosure needs."""
+
+    result: SealedValue
+    file_key: bytes = b""
+    evidence: Evidence | None = None
+
+
+def unwrap_by_any(generations: Iterable[Generation], file: bytes) -> bytes | None:
+    return next(filter(None, (identity._unwrap(file) for _, identity in generations)), None)
+
+
+class Opener:
+    """Opens the values of one call."""
+
+    def __init__(self, heads: Heads, generations: Generations, unproven: bool) -> None:
+        demand(generations.readers, "reading needs identities")
+        self.pins, self.source = heads.pins, heads.proofs.source
+        self._heads, self._generations, self._unproven = heads, generations, unproven
+        self._searched_for = 0  # the newest commit for which this call has looked for new generations and grants
+
+    async def open_record(self, key: bytes, at: int | None) -> Opened | None:
+        if at is not None or self._unproven:
+            shown = await self.source.get(key, at)
+            return await self.open_version(key, shown) if shown else None
+        record = await self._heads.proofs.record(key)
+        if not is_fresh(record["timestamp_ms"]):
+            warn("the newest receipt is over 2 minutes old")
+        return await self.open_version(key, record) if record["state"] == "present" else None
+
+    async def open_event(self, event: Event) -> list[SealedValue]:
+        if event["event"] != "transaction" or not any(self.pins.is_key_of_value(put.key) for put in last_puts(event)):
+            return []
+        tx = event if self._unproven else (await self._heads.proofs.transaction(event["id"])).proven
+        return [(await self._open_put(put, tx["commit_index"])).result
+                for put in last_puts(tx) if self.pins.is_key_of_value(put.key)]
+
+    def _place_of(self, key: bytes, version: int) -> SealedValue:
+        place = SealedValue(key=to_text(key), version=version)
+        return {**place, "unproven": True} if self._unproven else place
+
+    async def open_version(self, key: bytes, entry: Mapping[str, Any]) -> Opened:
+        version = entry["version"]
+        place = self._place_of(key, version)
+        if entry.get("deleted"):
+            return Opened({**place, "deleted": True})
+        if "value" not in entry or "owner" not in entry:
+            return Opened({**place, "unreadable": "pruned"})
+        value = to_bytes(entry["value"])
+        if self._unproven:
+            return await self._open_put(Put(key, value, entry["owner"]), version)
+        try:
+            evidence = await self._heads.proofs.find_put(key, value, version)
+        except NodeError as error:
+            if error.result != "pruned":
+                raise
+            return Opened({**place, "unreadable": "pruned"})
+        author = evidence.author_of(key, value) if evidence else None
+        if not author:
+            return Opened({**place, "unreadable": "no-author"})
+        opened = await self._open_put(Put(key, value, author), version)
+        return Opened(opened.result, opened.file_key, evidence)
+
+    async def _open_put(self, put: Put, version: int) -> Opened:
+        place: SealedValue = {**self._place_of(put.key, version), "sender": put.author}
+        if not AGE_HEADER.match(put.value):
+            return Opened({**place, "unreadable": "not-sealed"})
+        if not (file_key := await self._find_file_key(put.value, version)):
+            return Opened({**place, "unreadable": "no-key"})
+        if (plaintext := decrypt(file_key, put.value)) is None:
+            return Opened({**place, "unreadable": "damaged"})
+        if (value := unbind(plaintext, binding_of(self.pins.genesis_id, put.author, put.key))) is None:
+            return Opened({**place, "unreadable": "binding"})
+        return Opened({**place, "value": to_text(value)}, file_key)
+
+    async def _find_file_key(self, file: bytes, version: int) -> bytes | None:
+        tried = self._generations.newest
+        file_key = unwrap_by_any(tried, file)
+        if file_key or version <= self._searched_for:
+            return file_key
+        head, commit = await self._heads.for_reader(version)
+        found = await self._generations.find(head)
+        self._searched_for = commit
+        return unwrap_by_any((generation for generation in found if generation not in tried), file)
+
+
+class Values:
+    """Opens the records of a list, or the versions of `key`, one at a time."""
+
+    def __init__(self, opener: Opener, cursor: Cursor, key: bytes = b"") -> None:
+        self._opener, self._cursor, self._key = opener, cursor, key
+        self._waiting: deque[Any] = deque()
+
+    async def fetch(self) -> SealedValue | None:
+        """None at the end."""
+        while self._waiting or not self._cursor.has_ended:
+            if not self._waiting:
+                self._waiting += await self._opener.source.fetch_page(self._cursor)
+                continue
+            entry = self._waiting.popleft()
+            key = self._key or to_bytes(entry["key"])
+            if self._opener.pins.is_key_of_value(key):
+                return (await self._opener.open_version(key, entry)).result
+        return None

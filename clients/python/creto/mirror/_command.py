@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The command line of creto-mirror."""
+import argparse
+import logging
+import os
+import re
+import signal
+import ssl
+import threading
+import warnings
+from collections.abc import Sequence
+from contextlib import closing
+from typing import NoReturn
+
+from .._client import Client
+from ._database import Database
+from ._errors import USAGE, Failure, report
+from ._genesis import read_genesis
+from ._mirror import Mirror, Options
+from ._store import Store
+
+LOCAL_NODE = "http://127.0.0.1:7080"
+INTERRUPTED = 130
+STOP_SECONDS = 3
+
+
+class Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        """The messages of argparse quote arguments, and a misplaced one may hold a password."""
+        without_arguments = re.sub(r"(unrecognized arguments|invalid \w+ value|explicit argument).*", r"\1", message,
+                                   flags=re.DOTALL)
+        raise Failure(f"{without_arguments}; see creto-mirror --help", USAGE)
+
+
+def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
+    parser = Parser(prog="creto-mirror", allow_abbrev=False,
+                    description="Copy the records, transactions and payments of a Creto ledger into SQL tables.",
+                    epilog="The page guides/sql.md of the manual describes the tables.")
+    add, environment = parser.add_argument, os.environ.get
+    add("database", metavar="DATABASE", help="a SQLite file, or postgresql://USER@HOST:PORT/DATABASE")
+    add("--once", action="store_true", help="end when caught up; default: follow until stopped")
+    add("--timeout", metavar="SECONDS", type=float, default=30,
+        help="with --once, fail after so long without progress; default 30")
+    add("--genesis", metavar="FILE", help="the genesis.json of the chain, for the opening balances")
+    add("--from-now", action="store_true", help="begin an empty mirror with the current records, without history")
+    add("--api", metavar="URL[,URL]", default=environment("CRETO_API") or LOCAL_NODE,
+        help=f"nodes to ask; default: $CRETO_API, or {LOCAL_NODE}")
+    add("--agree", metavar="N", type=int, default=1,
+        help="how many nodes must agree; an event needs two anyway if several are named")
+    add("--token-file", metavar="FILE", default=environment("CRETO_TOKEN_FILE"),
+        help="lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE")
+    add("--ca-file", metavar="FILE", default=environment("CRETO_CA_FILE"),
+        help="authorities for https; default: $CRETO_CA_FILE, or the system's")
+    add("--cert-file", metavar="FILE", default=environment("CRETO_CERT_FILE"),
+        help="a client certificate with its key; default: $CRETO_CERT_FILE")
+    return parser.parse_args(arguments)
+
+
+def make_tls(ca_file: str | None, cert_file: str | None) -> ssl.SSLContext:
+    option = "--ca-file"
+    try:
+        context = ssl.create_default_context(cafile=ca_file or None)
+        option = "--cert-file"
+        if cert_file:
+            context.load_cert_chain(cert_file)
+        return context
+    except OSError as error:
+        raise Failure(f"cannot read the file of {option}: {error.strerror}", USAGE) from None
+
+
+def open_database(name: str) -> Database:
+    if name.startswith(("postgresql://", "postgres://")):
+        try:
+            from ._postgresql import Postgresql
+        except ImportError:
+            raise Failure("PostgreSQL needs psycopg and libpq: pip install 'psycopg[binary]'", USAGE) from None
+        logging.getLogger("psycopg").addHandler(logging.NullHandler())  # it would repeat the errors that are reported
+        return Postgresql(name)
+    # A mistyped URL or a string like "host=... password=..." must not become the name of a file.
+    if not name or re.match(r"[\w+]{2,}:|\s*\w+\s*=|.*://", name):
+        raise Failure("DATABASE is a SQLite file, or a URL that begins with postgresql://", USAGE)
+    from ._sqlite import Sqlite  # some builds of Python have no sqlite3
+    return Sqlite(name)
+
+
+def run_command(given: argparse.Namespace) -> None:
+    nodes, tls = [url.strip() for url in given.api.split(",")], make_tls(given.ca_file, given.cert_file)
+
+    def make_client(genesis_id: str) -> Client:
+        try:
+            return Client(nodes, genesis_id=genesis_id, agree=given.agree, tls=tls, token_file=given.token_file or None)
+        except (ValueError, OSError) as error:
+            raise Failure(str(error), USAGE) from None
+
+    make_client("").close()  # checks the options before a file is created
+    genesis = read_genesis(given.genesis) if given.genesis else None
+    options = Options(genesis, given.from_now, given.once, given.timeout)
+    with closing(open_database(given.database)) as database:
+        commit = Mirror(Store(database), make_client, options).run()
+    print(f"mirrored up to commit {commit}")
+
+
+def stop_on_signals(code: int) -> None:
+    """The exception closes the database. A driver may swallow it or wait for its server, so a timer ends the
+    process in any case. That is as safe as any crash."""
+    def stop(*signal_and_frame: object) -> None:
+        timer = threading.Timer(STOP_SECONDS, os._exit, [code])
+        timer.daemon = True
+        timer.start()
+        raise SystemExit(code)
+
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, stop)
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Returns the exit code."""
+    warnings.showwarning = lambda message, *rest, **named: report(f"warning: {message}")
+    try:
+        given = parse_arguments(arguments)
+        stop_on_signals(INTERRUPTED if given.once else 0)
+        run_command(given)
+    except Failure as failure:
+        report(failure)
+        return failure.code
+    return 0

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The main loop: follows the ledger, and begins again at the stored position after any disturbance."""
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+from .._client import Client
+from .._errors import DENIALS, NodeError
+from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
+from ._genesis import Genesis
+from ._ledger import Head, follow_commits, read_commit, read_head
+from ._recovery import ERA_EPOCHS, find_last_kept
+from ._rows import time_of
+from ._snapshot import copy_state
+from ._store import Position, Store
+
+RETRY_SECONDS = 0.5
+
+
+class Options(NamedTuple):
+    genesis: Genesis | None
+    from_now: bool
+    once: bool
+    timeout: float  # seconds without progress; only with `once`
+
+
+class Mirror:
+    """`make_client` takes the genesis id, or "" if it is not known yet."""
+
+    def __init__(self, store: Store, make_client: Callable[[str], Client], options: Options) -> None:
+        self._store, self._make_client, self._options = store, make_client, options
+        self._chain = ""
+        self._position = Position(0, 0, 0)
+        self._target: Head | None = None  # where `once` ends
+        self._progress_at = time.monotonic()
+        self._obstacle = ""  # the last one that was reported
+        self._has_begun = False
+
+    def run(self) -> int:
+        """Returns only with `once`: the last commit that is mirrored."""
+        while not self._chain:
+            self._attempt(self._choose_chain)
+        with self._make_client(self._chain) as client:
+            while not self._attempt(lambda: self._catch_up(client)):
+                pass
+        return self._position.commit
+
+    def _attempt(self, step: Callable[[], None]) -> bool:
+        try:
+            step()
+            return True
+        except Overtaken:
+            self._note_progress()
+        except Unavailable as error:
+            self._wait_for(str(error))
+        except NodeError as error:
+            if not error.is_transient:
+                raise self._explain(error) from None
+            self._wait_for(str(error))
+        return False
+
+    def _choose_chain(self) -> None:
+        genesis, stored = self._options.genesis, self._store.find_chain()
+        if stored:
+            self._chain = genesis.id if genesis else stored
+            return
+        with self._make_client(genesis.id if genesis else "") as client:
+            read_head(client)  # a wrong genesis file must not leave tables behind
+            self._chain = client.genesis_id()
+
+    def _open(self, client: Client) -> None:
+        self._position = self._store.open(self._chain)
+        if self._options.from_now and self._position.commit == 0:
+            self._position = copy_state(client, self._store, self._position)
+            self._note_progress()
+        if (genesis := self._options.genesis) and self._position.start == 0:
+            self._store.add_opening_balances(self._position, genesis.balances, time_of(genesis.timestamp_ms))
+        if not self._has_begun and not self._options.once:
+            report(f"following the chain {self._chain[:16]} after commit {self._position.commit}")
+        self._has_begun = True
+
+    def _catch_up(self, client: Client) -> None:
+        self._open(client)
+        # A new era is stored only with its first commits, so that a false report of a recovery does not last.
+        era = self._position.era
+        while True:
+            try:
+                return self._follow(client, era)
+            except NodeError as error:
+                if error.result != "recovered":
+                    raise
+                last = self._position.commit
+                self._roll_back(client, error.kept_commit)
+                if self._position.commit < last:
+                    report(f"the network was recovered: undid the commits {self._position.commit + 1} to {last}")
+                # Recoveries may skip numbers. The nodes report one until this is their era.
+                era += ERA_EPOCHS
+
+    def _follow(self, client: Client, era: int) -> None:
+        if self._options.once and (self._target is None or self._target.era < era):
+            self._target = read_head(client)
+        target = self._target
+        commits = follow_commits(client, Head(era, self._position.commit))
+        while not (target and target.era == era and self._position.commit >= target.commit):
+            if events := next(commits):
+                self._position = self._store.add_commits(self._position, events, era)
+                self._note_progress()
+            else:
+                self._check_timeout("the nodes do not deliver the next commit")
+
+    def _roll_back(self, client: Client, kept_commit: int | None) -> None:
+        def is_on_chain(commit: int) -> bool:
+            return bool(read_commit(client, commit)["digest"] == self._store.get_digest(self._position, commit))
+
+        kept = find_last_kept(self._position, kept_commit, is_on_chain)
+        if kept < self._position.commit:
+            self._position = self._store.roll_back(self._position, kept)
+            self._note_progress()
+
+    def _note_progress(self) -> None:
+        if self._obstacle:
+            report("working again")
+        self._progress_at, self._obstacle = time.monotonic(), ""
+
+    def _check_timeout(self, obstacle: str) -> None:
+        if self._options.once and time.monotonic() > self._progress_at + self._options.timeout:
+            raise Failure(f"no progress for {self._options.timeout:g} s: {obstacle}")
+
+    def _wait_for(self, obstacle: str) -> None:
+        self._check_timeout(obstacle)
+        if obstacle != self._obstacle:
+            report(f"{obstacle}; trying again")
+        self._obstacle = obstacle
+        time.sleep(RETRY_SECONDS)
+
+    def _explain(self, error: NodeError) -> Failure:
+        if error.result == "pruned":
+            database = "mirror into a new database with" if self._position.commit else "add"
+            return Failure(f"the nodes have pruned commits that the mirror needs ({error}). Name an archive node in "
+                           f"--api, or {database} --from-now to begin with the current records", PRUNED)
+        if error.result == "wrong-chain":
+            source = "of --genesis" if self._options.genesis else "that the database mirrors"
+            return Failure(f"{error} than the one {source}", CONFLICT)
+        if error.result in DENIALS:
+            return Failure(f"{error}; give a token with --token-file", DENIED)
+        return Failure(str(error))

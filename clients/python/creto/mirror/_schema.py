@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The tables of a mirror. docs/guides/sql.md describes their columns."""
+from ._database import Database
+from ._errors import CONFLICT, Failure
+
+FORMAT = "creto-mirror 1"
+
+RECORD_COLUMNS = """
+    key {key},
+    value TEXT,
+    owner TEXT,
+    version {integer} NOT NULL,
+    time {time},
+    transaction_id TEXT,
+    key_bytes {bytes} NOT NULL,
+    value_bytes {bytes}"""
+
+TABLES = {
+    "creto_mirror": """
+        format TEXT PRIMARY KEY,
+        genesis_id TEXT NOT NULL,
+        start_commit {integer} NOT NULL,
+        commit_index {integer} NOT NULL,
+        era {integer} NOT NULL""",
+    "creto_commits": """
+        commit_index {integer} PRIMARY KEY,
+        time {time},
+        digest TEXT NOT NULL""",
+    "creto_records": RECORD_COLUMNS + """,
+        PRIMARY KEY (key_bytes)""",
+    "creto_versions": RECORD_COLUMNS + """,
+        deleted BOOLEAN NOT NULL,
+        PRIMARY KEY (key_bytes, version)""",
+    "creto_transactions": """
+        commit_index {integer} NOT NULL,
+        position {integer} NOT NULL,
+        time {time},
+        id TEXT NOT NULL,
+        account TEXT NOT NULL,
+        result TEXT NOT NULL,
+        PRIMARY KEY (commit_index, position)""",
+    "creto_operations": """
+        commit_index {integer} NOT NULL,
+        position {integer} NOT NULL,
+        number {integer} NOT NULL,
+        op TEXT NOT NULL,
+        actor TEXT NOT NULL,
+        details {json} NOT NULL,
+        PRIMARY KEY (commit_index, position, number)""",
+    "creto_payments": """
+        commit_index {integer} NOT NULL,
+        position {integer} NOT NULL,
+        number {integer} NOT NULL,
+        time {time},
+        transaction_id TEXT,
+        kind TEXT NOT NULL,
+        account TEXT NOT NULL,
+        amount {integer} NOT NULL,
+        counterparty TEXT,
+        PRIMARY KEY (commit_index, position, number)""",
+}
+
+INDEXES = {
+    "creto_records_key": "creto_records (key)",
+    "creto_records_owner": "creto_records (owner)",
+    "creto_versions_key": "creto_versions (key)",
+    "creto_versions_version": "creto_versions (version)",
+    "creto_transactions_id": "creto_transactions (id)",
+    "creto_transactions_account": "creto_transactions (account)",
+    # SQLite adds amounts in the order of this index, in which no partial sum overflows.
+    "creto_payments_account": "creto_payments (account, commit_index, position, number)",
+}
+
+VIEWS = {"creto_balances": "SELECT account, sum(amount) AS balance FROM creto_payments GROUP BY account"}
+
+
+def has_mirror(database: Database) -> bool:
+    """False if the tables have yet to be created. Raises Failure if their names are used for something else."""
+    taken = database.list_names() & {*TABLES, *INDEXES, *VIEWS}
+    if not taken:
+        return False
+    has_marker = "creto_mirror" in taken and {"format", "genesis_id"} <= database.list_columns("creto_mirror")
+    if not has_marker or database.execute("SELECT format FROM creto_mirror") != [(FORMAT,)]:
+        raise Failure(f"the database has {min(taken)}, which this version of creto-mirror did not create; "
+                      "nothing was changed. Use another database or schema", CONFLICT)
+    if missing := TABLES.keys() - taken:
+        raise Failure(f"the table {min(missing)} is missing; mirror into a new database or schema", CONFLICT)
+    return True
+
+
+def create_mirror(database: Database, genesis_id: str) -> None:
+    for name, columns in TABLES.items():
+        database.execute(f"CREATE TABLE {name} ({columns.format_map(database.types)})")
+    for name, columns in INDEXES.items():
+        database.execute(f"CREATE INDEX {name} ON {columns}")
+    for name, query in VIEWS.items():
+        database.execute(f"CREATE VIEW {name} AS {query}")
+    database.execute("INSERT INTO creto_mirror VALUES (?, ?, 0, 0, 0)", (FORMAT, genesis_id))

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads and changes the tables. Each change is one database transaction, which also moves the position."""
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from .._results import Event
+from ._database import Database, Row
+from ._errors import CONFLICT, Failure, Overtaken
+from ._rows import Rows, Version
+from ._schema import create_mirror, has_mirror
+
+RECORD = "key, value, owner, version, time, transaction_id, key_bytes, value_bytes"
+COLUMNS = {  # by name, so that users can add columns of their own
+    "creto_commits": "commit_index, time, digest",
+    "creto_records": RECORD,
+    "creto_versions": RECORD + ", deleted",
+    "creto_transactions": "commit_index, position, time, id, account, result",
+    "creto_operations": "commit_index, position, number, op, actor, details",
+    "creto_payments": "commit_index, position, number, time, transaction_id, kind, account, amount, counterparty",
+}
+OR_UPDATE_RECORD = ("ON CONFLICT (key_bytes) DO UPDATE SET "
+                    + ", ".join(f"{column} = excluded.{column}" for column in RECORD.split(", ")))
+KEYS_WRITTEN_AFTER = "SELECT key_bytes FROM creto_versions WHERE version > ?"
+
+
+class Position(NamedTuple):
+    start: int  # the tables have the history after this commit; above 0 only with --from-now
+    commit: int  # the tables show the ledger after this commit
+    era: int
+
+
+class Store:
+    """A change takes the position that it is based on, and raises Overtaken if the database has another one."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def find_chain(self) -> str | None:
+        """The genesis id; None if the database has no mirror yet."""
+        with self._database.transaction():
+            return self._read_chain() if has_mirror(self._database) else None
+
+    def open(self, genesis_id: str) -> Position:
+        """Creates the tables if necessary."""
+        with self._database.transaction():
+            if not has_mirror(self._database):
+                create_mirror(self._database, genesis_id)
+            if (chain := self._read_chain()) != genesis_id:
+                raise Failure(f"the database mirrors the chain {chain[:16]}, not {genesis_id[:16]}; "
+                              "use another database", CONFLICT)
+            return self._read_position()
+
+    def get_digest(self, position: Position, commit: int) -> str:
+        with self._transaction_at(position):
+            (digest,), = self._database.execute("SELECT digest FROM creto_commits WHERE commit_index = ?", (commit,))
+            return str(digest)
+
+    def add_opening_balances(self, position: Position, balances: Mapping[str, int], time: str | None) -> None:
+        """Does nothing if the tables have them already."""
+        with self._transaction_at(position):
+            self._insert("creto_payments", [(0, 0, number, time, None, "genesis", account, amount, None)
+                                            for number, (account, amount) in enumerate(balances.items())],
+                         "ON CONFLICT DO NOTHING")
+
+    def add_snapshot(self, position: Position, commit: Row, era: int, pages: Iterable[list[Version]]) -> Position:
+        """Fills an empty mirror with the records after `commit`, which is a row of creto_commits."""
+        with self._transaction_at(position):
+            # Opening balances would make the sums look complete.
+            self._database.execute("DELETE FROM creto_payments WHERE commit_index = 0")
+            self._insert("creto_commits", [commit])
+            for page in pages:
+                self._write_versions(page, page)
+            return self._write_position(Position(commit[0], commit[0], era))
+
+    def add_commits(self, position: Position, events: Sequence[Event], era: int) -> Position:
+        """`events` are those of the whole commits that follow the position."""
+        with self._transaction_at(position):
+            rows = Rows(self._find_value)
+            for event in events:
+                rows.add_event(event)
+            self._insert("creto_commits", rows.commits)
+            self._insert("creto_transactions", rows.transactions)
+            self._insert("creto_operations", rows.operations)
+            self._insert("creto_payments", rows.payments)
+            self._write_versions(list(rows.versions.values()), list(rows.newest.values()))
+            return self._write_position(Position(position.start, events[-1]["commit_index"], era))
+
+    def roll_back(self, position: Position, kept: int) -> Position:
+        """Undoes all commits after `kept`."""
+        execute = self._database.execute
+        with self._transaction_at(position):
+            execute(f"DELETE FROM creto_records WHERE key_bytes IN ({KEYS_WRITTEN_AFTER})", (kept,))
+            execute(f"""INSERT INTO creto_records ({RECORD}) SELECT {RECORD} FROM creto_versions AS v
+                        WHERE key_bytes IN ({KEYS_WRITTEN_AFTER}) AND NOT deleted AND version = (
+                            SELECT max(version) FROM creto_versions WHERE key_bytes = v.key_bytes AND version <= ?)""",
+                    (kept, kept))
+            if position.start > 0 and execute("SELECT 1 FROM creto_records WHERE value_bytes IS NULL LIMIT 1"):
+                raise Failure("a recovery has brought back a value that was pruned before the mirror began; "
+                              "mirror into a new database", CONFLICT)
+            execute("DELETE FROM creto_versions WHERE version > ?", (kept,))
+            for table in ("creto_commits", "creto_transactions", "creto_operations", "creto_payments"):
+                execute(f"DELETE FROM {table} WHERE commit_index > ?", (kept,))
+            return self._write_position(position._replace(commit=kept))
+
+    @contextmanager
+    def _transaction_at(self, position: Position) -> Iterator[None]:
+        with self._database.transaction():
+            if self._read_position() != position:
+                raise Overtaken
+            yield
+
+    def _read_chain(self) -> str:
+        return str(self._database.execute("SELECT genesis_id FROM creto_mirror")[0][0])
+
+    def _read_position(self) -> Position:
+        return Position(*self._database.execute("SELECT start_commit, commit_index, era FROM creto_mirror")[0])
+
+    def _write_position(self, position: Position) -> Position:
+        self._database.execute("UPDATE creto_mirror SET start_commit = ?, commit_index = ?, era = ?", tuple(position))
+        return position
+
+    def _find_value(self, key: bytes) -> bytes | None:
+        rows = self._database.execute("SELECT value_bytes FROM creto_records WHERE key_bytes = ?", (key,))
+        return rows[0][0] if rows else None
+
+    def _insert(self, table: str, rows: Sequence[Row], on_conflict: str = "") -> None:
+        marks = ", ".join("?" for _ in COLUMNS[table].split(", "))
+        self._database.execute_many(f"INSERT INTO {table} ({COLUMNS[table]}) VALUES ({marks}) {on_conflict}", rows)
+
+    def _write_versions(self, versions: Sequence[Version], newest: Sequence[Version]) -> None:
+        self._insert("creto_versions", [(*version.record_row(), version.deleted) for version in versions])
+        self._insert("creto_records", [version.record_row() for version in newest if not version.deleted],
+                     OR_UPDATE_RECORD)
+        self._database.execute_many("DELETE FROM creto_records WHERE key_bytes = ?",
+                                    [(version.key,) for version in newest if version.deleted])

@@ -13,18 +13,19 @@ import {
 } from "../src/receipt.js";
 import { readTrust, type Trust } from "../src/trust.js";
 import { accountOf, eraOf } from "../src/trust_update.js";
+import { effectLine, failureLines } from "./effects.js";
+import { commitLink, idLink, joined, keyLink, SAFE_DIGITS, validatorLink } from "./links.js";
 import { connect, type Status, type Validators } from "./node.js";
 import {
+  button,
   byId,
   type Content,
-  count,
   facts,
   fill,
-  idLink,
   make,
-  operation,
-  quote,
+  showValue,
   time,
+  units,
   warningLines,
 } from "./view.js";
 
@@ -91,35 +92,37 @@ function show(passed: number, hasFailed: boolean, tone = "", ...verdict: Content
     }),
   );
   byId("verdict").className = tone;
-  byId("verdict").replaceChildren(...verdict);
+  byId("verdict").replaceChildren(...make("div", ...verdict).childNodes);
 }
 
 function describe(proven: Proven | ProvenBalance): Record<string, Content> {
   if (proven.state === "balance")
-    return { Account: idLink(proven.account, 24), Balance: `${count(proven.balance)} units` };
-  if (proven.state === "absent") return { Key: quote(proven.key) };
+    return { Account: idLink(proven.account, SAFE_DIGITS), Balance: units(proven.balance) };
+  if (proven.state === "absent") return { Key: keyLink(proven.key) };
   if (proven.state === "present")
     return {
-      Key: quote(proven.key),
-      Value: quote(proven.value),
-      Owner: idLink(proven.owner),
-      Writer: proven.writer ? idLink(proven.writer) : "not proven",
+      Key: keyLink(proven.key),
+      Value: showValue(proven.value),
+      Owner: idLink(proven.owner, 64),
+      Writer: proven.writer ? idLink(proven.writer, 64) : "not proven",
     };
-  const effects = proven.operations.map((op) => make("p", ...operation(op)));
+  const effects = proven.operations.map(effectLine);
+  const failures = (proven.trace ?? []).flatMap(failureLines);
   const why = proven.state === "final" ? "each operation has failed" : proven.result;
   return {
     Effect: effects.length > 0 ? make("div", ...effects) : `none (${why})`,
-    Id: idLink(proven.id, 24),
-    Sender: idLink(proven.account, 24),
+    Failure: failures.length > 0 ? make("div", ...failures) : "",
+    Id: idLink(proven.id, SAFE_DIGITS),
+    Sender: idLink(proven.account, SAFE_DIGITS),
   };
 }
 
 /** A transaction with independent operations is final even if all of them have failed. */
 function describeFailures(proven: Proven | ProvenBalance, receipt: string | Uint8Array): string {
   if (proven.state !== "final") return "";
-  const all = resultsOf(parseReceipt(receipt).extra).length;
-  const failed = all - proven.operations.length;
-  return failed > 0 ? `, but ${failed} of ${all} operations have failed` : "";
+  const results = resultsOf(parseReceipt(receipt).extra);
+  const failed = results.filter((result) => result !== 0).length;
+  return failed > 0 ? `, but ${failed} of ${results.length} operations have failed` : "";
 }
 
 function showProven(proven: Proven | ProvenBalance, failures: string, warnings: string[]): void {
@@ -136,9 +139,9 @@ function showProven(proven: Proven | ProvenBalance, failures: string, warnings: 
     ...warningLines(warnings),
     facts({
       ...describe(proven),
-      Commit: `${count(proven.commit_index)} at ${time(proven.timestamp_ms)}`,
+      In: commitLink(proven.commit_index, proven.timestamp_ms),
       "Existed by": proven.existed_by_ms ? time(proven.existed_by_ms + 999) : undefined,
-      Signers: proven.signers.sort().join(", "),
+      Signers: joined(proven.signers.sort().map(validatorLink)),
       Warning: proven.retired && RETIRED,
     }),
     make("small", caveat),
@@ -238,6 +241,17 @@ export function checkFromNode(
     if (fileName && transaction) download(`${fileName}.tx`, transaction);
     return { receipt, transaction, warnings };
   });
+}
+
+export function receiptButtons(
+  name: string,
+  fetchReceipt: (node: Client) => Promise<string>,
+): HTMLElement {
+  return make(
+    "p.actions",
+    button("Check receipt", () => checkFromNode(fetchReceipt)),
+    button("Download receipt", () => checkFromNode(fetchReceipt, `${name}.tlog-proof`)),
+  );
 }
 
 /** A file that is sent as a receipt must not be able to replace the trust file. */

@@ -1,23 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 // The live page of a node. It only reads.
 import { takeFiles } from "./check.js";
+import { explore } from "./explore.js";
 import { follow } from "./live.js";
 import { useToken } from "./node.js";
-import { search } from "./search.js";
+import { fragmentOf } from "./place.js";
 import { byId } from "./view.js";
 
 byId("search").onsubmit = (event) => {
   event.preventDefault();
-  history.pushState(null, "", `#${encodeURIComponent(byId<HTMLInputElement>("query").value)}`);
-  search();
+  const fragment = fragmentOf(byId<HTMLInputElement>("query").value);
+  if (fragment !== location.hash) history.pushState(null, "", fragment);
+  explore();
 };
 byId("login").onsubmit = (event) => {
   event.preventDefault();
   useToken(byId<HTMLInputElement>("token").value.trim().split(" ").pop());
-  search();
+  explore();
 };
-window.onhashchange = search;
+// A click on the current tab changes no fragment, but asks for a newer list.
+byId("tabs").onclick = ({ target }) => {
+  if ((target as HTMLAnchorElement).hash === location.hash) explore();
+};
+window.onhashchange = explore;
 
 takeFiles();
-search();
+explore();
 follow();

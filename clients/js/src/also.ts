@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a second receipt adds to the first (docs/spec/receipts.md).
 import { equal, toBytes } from "./bytes.js";
-import { type Balance, type Contents, demand } from "./contents.js";
+import type { Balance, Contents } from "./contents.js";
+import { demand } from "./errors.js";
+import { actorOf } from "./operations.js";
 
 export interface Supported {
   /** The write was signed before this time. */
@@ -15,18 +17,17 @@ export interface Supported {
 
 const DATING_COMMITS = 6;
 
-function puts(
-  tx: Contents | Balance,
-  record: Contents | Balance,
-): tx is Contents & { account: string } {
+/** The account that has put the value of this record in the transaction, if any. */
+function findPutter(tx: Contents | Balance, record: Contents | Balance): string | undefined {
   if (!("operations" in tx) || record.state !== "present" || tx.commit_index > record.version)
-    return false;
-  return tx.operations.some(
+    return undefined;
+  const put = tx.operations.find(
     (op) =>
       op.op === "put" &&
       equal(toBytes(op.key), toBytes(record.key)) &&
       equal(toBytes(op.value), toBytes(record.value)),
   );
+  return put && actorOf(put, tx.account);
 }
 
 export function addSecond(
@@ -35,7 +36,8 @@ export function addSecond(
 ): void {
   const written = first.state === "present" ? first.version : first.commit_index;
   const { commit_index: commit, timestamp_ms: ms } = second;
-  if (!puts(second, first)) {
+  const putter = findPutter(second, first);
+  if (!putter) {
     demand(
       commit >= written + DATING_COMMITS,
       "the second receipt shows no PUT of this record, and is too early to date it",
@@ -43,9 +45,9 @@ export function addSecond(
     first.existed_by_ms = Math.min(ms, first.existed_by_ms ?? ms);
     return;
   }
-  const isOwner = first.state === "present" && first.owner === second.account;
+  const isOwner = first.state === "present" && first.owner === putter;
   if (commit + Number(isOwner) <= (first.put_commit ?? 0)) return;
-  Object.assign(first, { put_by: second.account, put_commit: commit });
+  Object.assign(first, { put_by: putter, put_commit: commit });
   // Somebody else may have put and deleted the same value earlier in that commit.
-  if (isOwner && commit === written) first.writer = second.account;
+  if (isOwner && commit === written) first.writer = putter;
 }

@@ -39,10 +39,14 @@ function decode(file: Uint8Array): string {
   return new TextDecoder(encoding, { ignoreBOM: true }).decode(whole);
 }
 
+/** The text of a file in UTF-8 or UTF-16, without a byte order mark. */
+export function decodeFile(file: string | Uint8Array): string {
+  return (typeof file === "string" ? file : decode(file)).replace(/^\ufeff/, "");
+}
+
 /** A file as it was before mail, editors or Windows changed its encoding, line ends and spaces. */
 export function toPlain(file: string | Uint8Array): string {
-  return (typeof file === "string" ? file : decode(file))
-    .replace(/^\ufeff/, "")
+  return decodeFile(file)
     .replace(/\r\n?/g, "\n")
     .replace(/[\u00a0\u202f\u200b\u3000]/g, " ");
 }

@@ -1,6 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of an application. They follow docs/reference/client-rules.md.
 import { type Text, toBytes, toHex } from "./bytes.js";
+import {
+  type CallOptions,
+  type Code,
+  type DeployOptions,
+  type Execution,
+  executionOf,
+  findRun,
+  type Intent,
+  intendCall,
+  intendDeploy,
+  intendUpgrade,
+  prepare,
+  type RunOptions,
+  type UpgradeOptions,
+} from "./contracts.js";
 import { deliver } from "./delivery.js";
 import { NodeError, Warnings } from "./errors.js";
 import { Follower } from "./events.js";
@@ -12,6 +27,7 @@ import { enrolment, keyChange } from "./possession.js";
 import { findProposal, wrapProposal } from "./proposals.js";
 import { askNodes, orAbsent } from "./reads.js";
 import { ReceiptSource } from "./receipt_source.js";
+import { SealGuard } from "./seal_guard.js";
 import { findChain } from "./status.js";
 import { pathOf, pathOfId, percent, questionOf } from "./subject.js";
 import {
@@ -21,10 +37,12 @@ import {
   type Terms,
   type Transaction,
 } from "./transaction.js";
+import { type DryRun, type QueryResult, query, questionOfDryRun } from "./trials.js";
 import { readTrust, type Trust } from "./trust.js";
 import type {
   Account,
   ClientOptions,
+  Contract,
   EventFilter,
   LedgerEvent,
   LedgerRecord,
@@ -33,6 +51,16 @@ import type {
 } from "./types.js";
 
 type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string };
+
+/** What the entry point creto/sealed uses of a client. */
+export interface Parts {
+  nodes: Nodes;
+  receipts: ReceiptSource;
+  guard: SealGuard;
+  submitAll(transactions: Transaction[], agree: number): Promise<Outcome[]>;
+}
+
+export const PARTS = new WeakMap<Client, Parts>();
 
 /**
  * A client of several nodes, any of which may be down, behind or lying. A call gives the right
@@ -43,6 +71,7 @@ export class Client {
   readonly #nodes: Nodes;
   readonly #receipts: ReceiptSource;
   readonly #timeoutMs: number;
+  readonly #guard = new SealGuard();
   /** Followers that have yet to take their position. */
   readonly #beginners = new Set<Follower>();
 
@@ -65,6 +94,12 @@ export class Client {
       throw new RangeError("agree: N needs 2 N - 1 nodes, and genesisId or trust");
     this.#receipts = new ReceiptSource(this.#nodes, timeoutMs, trust, onTrust);
     this.#timeoutMs = timeoutMs;
+    PARTS.set(this, {
+      nodes: this.#nodes,
+      receipts: this.#receipts,
+      guard: this.#guard,
+      submitAll: (transactions, agree) => this.#submitAll(transactions, agree),
+    });
   }
 
   // ---- writes ----
@@ -78,12 +113,15 @@ export class Client {
    * @returns The transaction. Store its `bytes` before you submit it.
    * @throws TypeError or RangeError if an operation or a term is invalid.
    * @throws NodeError if too few nodes say their height.
+   * @throws SealError for a plain put below a sealed collection that this client has opened. So do
+   * `submit`, `propose` and `dryRun`.
    */
   async sign(
     key: Signer,
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<Transaction> {
+    this.#guard.check(operations, terms.once);
     const transaction = await signTransaction(key, operations, await this.#completeTerms(terms));
     this.#warnOfMistakes(operations, terms);
     return transaction;
@@ -136,8 +174,13 @@ export class Client {
     const decoded = Array.from(transactions, (each) =>
       decodeTransaction(each instanceof Uint8Array ? each : each.bytes),
     );
+    return this.#submitAll(decoded, this.#nodes.agree);
+  }
+
+  async #submitAll(transactions: Transaction[], agree: number): Promise<Outcome[]> {
+    for (const { operations } of transactions) this.#guard.check(operations);
     await Promise.all([...this.#beginners].map((follower) => this.#begin(follower)));
-    return deliver(this.#nodes, decoded, this.#timeoutMs);
+    return deliver(this.#nodes, transactions, this.#timeoutMs, agree);
   }
 
   /**
@@ -241,6 +284,125 @@ export class Client {
     if (!follower.needsPosition) this.#beginners.delete(follower);
   }
 
+  // ---- contracts ----
+
+  /**
+   * Creates a contract, and runs its `init`. The module is sent only if the chain does not have it.
+   * @param key The key of the sender.
+   * @param code A WebAssembly module, or the hash of one that the chain has.
+   * @param options By default the sender owns it, with a notice of a day.
+   * @returns As `call` does. `contract` is the id of the new contract.
+   * @throws As `call` does. Without `once`, each call of this creates another contract.
+   * @example const { contract } = await client.deploy(key, readFileSync("escrow.wasm"));
+   */
+  async deploy(key: Signer, code: Code, options: DeployOptions = {}): Promise<Execution> {
+    return this.#run(key, intendDeploy(options.account ?? key.account, code, options), options);
+  }
+
+  /**
+   * Calls a function of a contract. After a dry run it signs the hash of the code that ran and twice
+   * the fuel that it used, and submits that.
+   * @param key The key of the caller.
+   * @param contract The id of the contract.
+   * @param name The function.
+   * @param options With `once` it takes effect only once, however often it is called.
+   * @returns Its output, the fuel that it has used, and its actions.
+   * @throws ContractError if the dry run or the transaction fails; "check-failed" is that of `once`.
+   * @throws OutcomeOpen or Refused as `submit` does. Give its `transaction` to `execute`: calling
+   * this again would sign another one.
+   * @throws NodeError, TypeError or RangeError as `sign` does. Nothing was sent.
+   * @example const { output } = await client.call(key, contract, "open", { input: "7", amount: 250n });
+   */
+  async call(
+    key: Signer,
+    contract: string,
+    name: string,
+    options: CallOptions = {},
+  ): Promise<Execution> {
+    return this.#run(key, intendCall(contract, name, options), options);
+  }
+
+  /**
+   * Changes the code, owner or notice of a contract, or freezes it. A new code runs its `migrate`.
+   * @param key The key of the owner.
+   * @param contract The id of the contract.
+   * @param options What shall change.
+   * @returns As `call` does. If `effect` is "announced", repeat the upgrade after the notice.
+   * @throws As `call` does; ContractError "too-early" until the notice has passed.
+   * @example const { effect } = await client.upgrade(key, contract, { code: readFileSync("v2.wasm") });
+   */
+  async upgrade(key: Signer, contract: string, options: UpgradeOptions): Promise<Execution> {
+    return this.#run(key, intendUpgrade(contract, options), options);
+  }
+
+  async #run(key: Signer, intent: Intent, options: RunOptions): Promise<Execution> {
+    const { account, validUntil, once } = options;
+    const terms = await this.#completeTerms({ account, validUntil, once });
+    const operations = await prepare(this.#nodes, account ?? key.account, intent, terms);
+    const transaction = await signTransaction(key, operations, terms);
+    await options.onSigned?.(transaction);
+    return this.execute(transaction);
+  }
+
+  /**
+   * Submits a signed deploy, call or upgrade, without a dry run. So it goes on after OutcomeOpen or
+   * a crash, and the transaction executes at most once.
+   * @param transaction One with exactly one of these operations, or its stored bytes.
+   * @returns As `call` does, also if it has executed before.
+   * @throws ContractError if it has failed or expired; OutcomeOpen or Refused as `submit` does.
+   * @example const { output } = await client.execute(readFileSync("pending.tx"));
+   */
+  async execute(transaction: Transaction | Uint8Array): Promise<Execution> {
+    const bytes = transaction instanceof Uint8Array ? transaction : transaction.bytes;
+    const operation = findRun(decodeTransaction(bytes));
+    return executionOf(operation, await this.submit(bytes));
+  }
+
+  /**
+   * Runs a function of a contract that only reads. It needs no key, and proves nothing.
+   * @param contract The id of the contract.
+   * @param name The function.
+   * @param input At most 8,192 bytes.
+   * @returns Its output, and the commit whose state it has read.
+   * @throws ContractError if the function fails, or tries to write.
+   * @throws NodeError as `get` does, or with "no-such-contract"; RangeError for a wrong id or name.
+   * @example const { output } = await client.query(contract, "show", "7");
+   */
+  query(contract: string, name: string, input: Text | Uint8Array = ""): Promise<QueryResult> {
+    return query(this.#nodes, contract, name, input);
+  }
+
+  /**
+   * Shows what operations would do now. Nothing is signed or kept.
+   * @param account The sender. If it is a group, they run as its proposal would.
+   * @param operations As for `sign`. Those that lack `fuel` share the most that is allowed.
+   * Fuel does not count for the fee and the quota here.
+   * @param terms As for `sign`.
+   * @returns The results, the trace and the logs, also of a failure.
+   * @throws NodeError as `get` does; TypeError or RangeError as `sign` does.
+   * @example const { result } = await client.dryRun(group, [{ op: "call", contract, function: "pay" }]);
+   */
+  async dryRun(
+    account: string,
+    operations: Operation[],
+    terms: Partial<Terms> = {},
+  ): Promise<DryRun> {
+    this.#guard.check(operations, terms.once);
+    const all = await this.#completeTerms(terms);
+    return askNodes(this.#nodes, questionOfDryRun(account, operations, all));
+  }
+
+  /**
+   * Reads a contract: its code, owner and balance, and an announced upgrade.
+   * @param id The id of the contract.
+   * @returns Undefined if there is no such contract.
+   * @throws NodeError as `get` does.
+   * @example const isFixed = (await client.contract(id))?.frozen;
+   */
+  contract(id: string): Promise<Contract | undefined> {
+    return orAbsent(this.read<Contract>(pathOfId("contracts", id)), "no-such-contract");
+  }
+
   // ---- groups and keys ----
 
   /**
@@ -286,6 +448,7 @@ export class Client {
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<Transaction & { proposal: string }> {
+    this.#guard.check(operations, terms.once);
     const account = await this.account(group);
     if (!account?.members)
       throw new NodeError(`there is no group ${group}`, 404, "unknown-account", true);

@@ -2,8 +2,11 @@
 // What a receipt is about, checked against its leaf (docs/spec/receipts.md).
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concat, equal, littleEndian, Reader, type Text, toBytes, toHex, toText } from "./bytes.js";
-import type { Operation } from "./operations.js";
+import { demand } from "./errors.js";
+import type { Effect } from "./operations.js";
+import type { TraceStep } from "./steps.js";
 import { RESULTS } from "./tables.js";
+import { decodeTrace, describeStep, effectsOf, splitResults } from "./trace.js";
 import { decodeSignedPart } from "./transaction.js";
 
 export type Contents = { commit_index: number; timestamp_ms: number } & (
@@ -13,8 +16,10 @@ export type Contents = { commit_index: number; timestamp_ms: number } & (
       result: string;
       position: number;
       account: string;
-      /** Only those that took effect. */
-      operations: Operation[];
+      /** What took effect, with the actions of contracts. `actorOf` says who has done each. */
+      operations: Effect[];
+      /** A step for each deploy, call and upgrade, also with the message or trap of a failure. */
+      trace?: TraceStep[];
     }
   | { state: "present"; key: Text; value: Text; owner: string; version: number }
   | { state: "absent"; key: Text }
@@ -28,22 +33,21 @@ export interface Balance {
   timestamp_ms: number;
 }
 
-export function demand(holds: unknown, why: string): asserts holds {
-  if (!holds) throw new Error(why);
-}
-
 export function leafOf(extra: Uint8Array): Uint8Array {
   return extra.subarray(0, extra[0] === 1 ? 86 : 41);
 }
 
+/** Of a transaction: the results and the trace. */
+const fieldOfResults = (extra: Uint8Array) => new Reader(extra.subarray(86)).sized(2);
+
 /** Of a transaction: one for each operation. */
 export function resultsOf(extra: Uint8Array): Uint8Array {
-  return new Reader(extra.subarray(86)).sized(2);
+  return splitResults(fieldOfResults(extra))[0];
 }
 
 /** Whether it is about a transaction that is too large for it. */
 export function lacksTransaction(extra: Uint8Array): boolean {
-  return extra[0] === 1 && extra.length === 86 + 2 + resultsOf(extra).length;
+  return extra[0] === 1 && extra.length === 86 + 2 + fieldOfResults(extra).length;
 }
 
 function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
@@ -54,20 +58,23 @@ function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
     id: extra.id(),
   };
   const result = RESULTS[extra.number(1)] ?? "unknown";
-  const [digest, results] = [extra.take(32), extra.sized(2)];
+  const [digest, field] = [extra.take(32), extra.sized(2)];
   const bytes = extra.rest.length > 0 ? extra.rest : apart;
   demand(bytes, "the transaction is too large for its receipt: give its bytes, too");
   demand(bytes === apart || toHex(blake3(bytes)) === place.id, "they do not fit the leaf");
   const [{ id, account, operations }] = decodeSignedPart(bytes);
-  demand(id === place.id && equal(blake3(results), digest), "they do not fit the leaf");
+  demand(id === place.id && equal(blake3(field), digest), "they do not fit the leaf");
   demand(!apart || decodeSignedPart(apart)[0].id === id, "the given transaction is another one");
+  const [results, trace] = splitResults(field);
+  const steps = decodeTrace(trace);
   const state = result === "ok" ? "final" : "rejected";
   return {
     state,
     ...place,
     result,
     account,
-    operations: operations.filter((_, i) => results[i] === 0),
+    operations: effectsOf(operations, results, steps),
+    ...(trace && { trace: steps.map((step) => describeStep(step, results)) }),
   };
 }
 

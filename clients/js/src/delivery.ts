@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends the same bytes until their outcome is known (docs/guides/payments.md).
 import { canonical, parseJson, sized } from "./bytes.js";
-import { demand } from "./contents.js";
-import { asFailure, isDenial, mostTelling, NodeError } from "./errors.js";
+import { asFailure, demand, isDenial, mostTelling, NodeError } from "./errors.js";
 import { type Answer, type Nodes, type Peer, pause, resultOf } from "./nodes.js";
+import { runsCode } from "./operations.js";
 import {
   hasFailed,
   type Outcome,
@@ -13,6 +13,7 @@ import {
   Refused,
   readOutcome,
 } from "./outcomes.js";
+import { fitsOperations } from "./steps.js";
 import { isIndependent, type Transaction } from "./transaction.js";
 import { wasNotSent } from "./transport.js";
 
@@ -66,12 +67,22 @@ class Parcel {
   }
 }
 
+/** The trace is part of the outcome on which nodes must agree, so one without it does not count. */
+function checkTrace(node: Peer, { operations }: Transaction, outcome: Outcome): Outcome {
+  const { trace = [], ...plain } = outcome;
+  if (!operations.some(runsCode)) return plain;
+  if (outcome.state === "final" && !fitsOperations(trace, operations, outcome.operations))
+    throw new NodeError(`${node.url} does not say what the contracts have done`);
+  return outcome;
+}
+
 /** The delivery of the transactions that fit into one request. */
 class Delivery {
   constructor(
     readonly nodes: Nodes,
     readonly parcels: Parcel[],
     readonly signal: AbortSignal,
+    readonly agree: number,
   ) {}
 
   /** Ends when no outcome can change any more, or at the signal. */
@@ -117,7 +128,9 @@ class Delivery {
     for (const [i, parcel] of batch.entries()) {
       const { outcome, result } = reply.value[i];
       const word = outcome
-        ? await this.#complete(node, parcel.transaction, outcome).catch(asFailure)
+        ? await this.#complete(node, parcel.transaction, outcome)
+            .then((known) => checkTrace(node, parcel.transaction, known))
+            .catch(asFailure)
         : result;
       parcel.mayBeSomewhere ||= outcome !== undefined || !REMEDIES.has(result);
       if (typeof word === "string" || word instanceof NodeError) parcel.words.set(node, word);
@@ -142,6 +155,8 @@ class Delivery {
         throw error;
       });
     }
+    // The answer to a large batch has no room for all traces.
+    if (known.commit_index && !known.trace && operations.some(runsCode)) known = await lookUp();
     const hasResults =
       known.result === "check-failed" || (known.state === "final" && isIndependent(transaction));
     if (!hasResults) {
@@ -159,9 +174,9 @@ class Delivery {
     parcel.words.delete(node);
     parcel.claims.set(node, claim);
     const same = [...parcel.claims].filter(([, each]) => each === claim);
-    const { agree, agreeOnFailure } = this.nodes;
     // A stale node may have missed a recovery that has undone it.
-    if (same.length < (hasFailed(outcome) || stale ? agreeOnFailure : agree)) return;
+    if (same.length < (hasFailed(outcome) || stale ? this.nodes.agreeOnFailure : this.agree))
+      return;
     parcel.outcome = outcome;
     this.nodes.first = same[0][0];
     for (const [other, each] of parcel.claims) other.hasFailed ||= each !== claim;
@@ -199,11 +214,12 @@ export async function deliver(
   nodes: Nodes,
   transactions: Transaction[],
   timeoutMs: number,
+  agree = nodes.agree,
 ): Promise<Outcome[]> {
   const parcels = transactions.map((transaction) => new Parcel(transaction));
   const isOpen = ({ outcome, refusal }: Parcel) => !outcome && !refusal;
   for (const batch of splitIntoBatches(parcels)) {
-    await new Delivery(nodes, batch, AbortSignal.timeout(timeoutMs)).run();
+    await new Delivery(nodes, batch, AbortSignal.timeout(timeoutMs), agree).run();
     if (batch.some(isOpen)) break;
   }
   const outcomes = parcels.map(({ outcome }) => outcome);

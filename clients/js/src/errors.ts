@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a caller is told besides results: the failure of a request, and warnings.
 
+export function demand(holds: unknown, why: string): asserts holds {
+  if (!holds) throw new Error(why);
+}
+
 /** Messages may quote a node, which must not be able to write control characters to a log. */
 export const printable = (text: string) => text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "?");
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Follows the events that enough nodes report (docs/reference/client-rules.md, Events).
 import { canonical, parseJson } from "./bytes.js";
-import { demand } from "./contents.js";
-import { asFailure, mostTelling, NodeError } from "./errors.js";
+import { asFailure, demand, mostTelling, NodeError } from "./errors.js";
 import { type Nodes, type Notes, type Peer, pause } from "./nodes.js";
 import { percent } from "./subject.js";
 import type { EventFilter, LedgerEvent } from "./types.js";

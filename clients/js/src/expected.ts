@@ -3,7 +3,8 @@
 
 import type { Supported } from "./also.js";
 import { littleEndian, type Text, toBytes, toHex } from "./bytes.js";
-import { type Balance, type Contents, demand, resultsOf } from "./contents.js";
+import { type Balance, type Contents, resultsOf } from "./contents.js";
+import { demand } from "./errors.js";
 import { encodeId } from "./operations.js";
 
 export interface Expected {
@@ -102,8 +103,12 @@ export function compare(
   const usual = wanted.account ? "balance" : tx ? "final" : "present";
   const age = Math.floor((Date.now() - contents.timestamp_ms) / 1000);
   let paid = 0n;
-  for (const op of tx?.operations ?? [])
-    if (op.op === "transfer" && op.to === wanted.receiver) paid += BigInt(op.amount);
+  for (const op of tx?.operations ?? []) {
+    if (op.op !== "transfer" || op.to !== wanted.receiver) continue;
+    // An expected sender must have paid itself: anybody can call a contract that pays.
+    const payer = "account" in op ? op.account : tx?.account;
+    if (!wanted.sender || payer === wanted.sender) paid += BigInt(op.amount);
+  }
   demand(contents.state === (wanted.state ?? usual), `its state is ${contents.state}`);
   demand(!wanted.id || wanted.id === tx?.id, "it is not about this id");
   demand(

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 export type { Text } from "./bytes.js";
 export { Client } from "./client.js";
+export type {
+  CallOptions,
+  Code,
+  DeployOptions,
+  Execution,
+  RunOptions,
+  UpgradeOptions,
+} from "./contracts.js";
 export { NodeError } from "./errors.js";
 export type { Expected } from "./expected.js";
 export { Key, type Signer } from "./key.js";
 export type { Node } from "./nodes.js";
-export type { Algorithm, Operation } from "./operations.js";
+export { type Action, type Algorithm, actorOf, type Effect, type Operation } from "./operations.js";
 export { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 export {
   type Proven,
@@ -15,13 +23,17 @@ export {
   type VerifyOptions,
   verifyReceipt,
 } from "./receipt.js";
+export { SealError } from "./seal_guard.js";
+export type { TraceStep, Trap } from "./steps.js";
 export { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";
 export type { TlsOptions } from "./transport.js";
+export { ContractError, type DryRun, type QueryResult } from "./trials.js";
 export type { Trust } from "./trust.js";
 export { trustFromGenesis } from "./trust_update.js";
 export type {
   Account,
   ClientOptions,
+  Contract,
   EventFilter,
   LedgerEvent,
   LedgerRecord,

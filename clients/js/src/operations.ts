@@ -13,16 +13,22 @@ import {
   toText,
 } from "./bytes.js";
 import { readProfile, readSettings, writeProfile, writeSettings } from "./governance.js";
-import { OPERATIONS } from "./tables.js";
+import { ACTIONS, OPERATIONS } from "./tables.js";
 
 export const ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"] as const;
 export type Algorithm = (typeof ALGORITHMS)[number];
 
+/** Of a transaction. */
+export const FUEL_MAX = 10_000_000;
+
 type Data = Text | Uint8Array;
 type Governance = Exclude<
   keyof typeof OPERATIONS,
-  "register" | "transfer" | "put" | "delete" | "check"
+  "register" | "transfer" | "put" | "delete" | "check" | Run["op"]
 >;
+
+/** An operation that runs the code of a contract. */
+export type Run = { op: "deploy" | "call" | "upgrade"; [member: string]: unknown };
 
 /** As in docs/reference/json-operations.md. */
 export type Operation =
@@ -31,16 +37,60 @@ export type Operation =
   | { op: "put"; key: Data; value: Data }
   | { op: "delete"; key: Data }
   | { op: "check"; key: Data; absent?: true; version?: number; value?: Data }
+  | Run
   | { op: Governance; [member: string]: unknown };
 
-const FORMS = Object.entries(OPERATIONS).map(([op, row]) => {
+/** What happens while a contract runs. `account` has acted: the contract, or its caller. */
+export type Action = { account: string } & (
+  | { op: "start"; contract: string; code: string; function?: string }
+  | { op: "transfer"; to: string; amount: bigint }
+  | { op: "put"; key: Text; value: Text }
+  | { op: "delete"; key: Text }
+  | { op: "event"; name: string; data?: Text }
+);
+
+/**
+ * An operation that took effect, or an action. A deploy, call or upgrade has `fuel_used` and
+ * `output`, and its actions follow it. An upgrade also has `effect`, as in an `Execution`. "code" has
+ * `code` and `bytes` in place of the module.
+ */
+export type Effect = Operation | Action;
+
+export const runsCode = (effect: Effect): effect is Run =>
+  ["deploy", "call", "upgrade"].includes(effect.op);
+
+export const changesContract = ({ code, owner, notice_ms, freeze }: Run) =>
+  Boolean(code || owner || freeze) || notice_ms !== undefined;
+
+/** An upgrade has the result "ok" also if the contract stays as it is. Then it has no actions. */
+export function effectOfRun(run: Run, actions: Action[]): "done" | "announced" | "cancelled" {
+  if (actions.length > 0) return "done";
+  return changesContract(run) ? "announced" : "cancelled";
+}
+
+/**
+ * Who has done an entry of `operations`. Some operations have a member `account`, too, but there it
+ * is the one that they are about.
+ * @param effect The entry.
+ * @param sender The `account` of its event or receipt.
+ * @example const isOurs = effect.op === "transfer" && actorOf(effect, event.account) === contract;
+ */
+export function actorOf(effect: Effect, sender: string): string {
+  return effect.op in ACTIONS && "account" in effect ? String(effect.account) : sender;
+}
+
+function parseForm([op, row]: [string, string]) {
   const [tag, ...words] = row.split(" ");
   const members = words.map((word) => {
     const [name, kind] = word.split(/[:?]/);
     return { name, kind, isOptional: word.includes("?") };
   });
   return { op, tag: fromHex(tag), members };
-});
+}
+type Form = ReturnType<typeof parseForm>;
+
+const FORMS = Object.entries(OPERATIONS).map(parseForm);
+const FORMS_OF_ACTIONS = Object.entries(ACTIONS).map(parseForm);
 
 export function encodeId(id: string, bytes = 32): Uint8Array {
   if (id?.length !== 2 * bytes) throw new RangeError(`an id has ${2 * bytes} hexadecimal digits`);
@@ -79,6 +129,15 @@ function writeFlag(flag: boolean): Uint8Array {
   return Uint8Array.of(Number(flag));
 }
 
+export function checkLabel(label: unknown): string {
+  if (typeof label !== "string" || !/^[\w.-]{1,64}$/.test(label))
+    throw new RangeError("a name has 1 to 64 letters, digits, '_', '-' and '.'");
+  return label;
+}
+
+const writeModule = (module: string | Uint8Array) =>
+  sized(module instanceof Uint8Array ? module : fromHex(module), 4);
+
 const writeNumber = (value: number | bigint) => littleEndian(value, 8);
 
 // How to write and read a member, and the bytes that stand for its absence.
@@ -90,6 +149,13 @@ const KINDS: Record<string, [(value: never) => Uint8Array, (reader: Reader) => u
     flag: [writeFlag, (r) => r.number(1) === 1, "00"],
     algorithm: [encodeAlgorithm, (r) => ALGORITHMS[r.number(1) - 1]],
     text: [(text: Data) => sized(toBytes(text), 2), (r) => toText(r.sized(2)), "0000"],
+    data: [(text: Data) => sized(toBytes(text), 2), (r) => toText(r.sized(2)), "0000"],
+    label: [
+      (label: string) => sized(toBytes(checkLabel(label)), 2),
+      (r) => checkLabel(toText(r.sized(2))),
+      "0000",
+    ],
+    module: [writeModule, (r) => toHex(r.sized(4)), "00000000"],
     value: [(text: Data) => sized(toBytes(text), 4), (r) => toText(r.sized(4))],
     hex: [(hex: string) => sized(fromHex(hex), 2), (r) => toHex(r.sized(2)), "0000"],
     evidence: [(hex: string) => sized(fromHex(hex), 4), (r) => toHex(r.sized(4))],
@@ -138,8 +204,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
     try {
       if (given[name] === undefined && isOptional) return fromHex(absent);
       if (given[name] === undefined) throw new TypeError("it is missing");
-      if (kind === "text" || kind === "value")
-        checkLength(name, toBytes(given[name] as Data).length);
+      checkLength(kind, given[name]);
       return write(given[name] as never);
     } catch (cause) {
       throw new TypeError(`${name} of ${op}: ${(cause as Error).message}`, { cause });
@@ -148,8 +213,15 @@ export function encodeOperation(operation: Operation): Uint8Array {
   return concat(form.tag, ...parts);
 }
 
-function checkLength(name: string, length: number): void {
-  const [least, most] = name === "value" ? [0, 8192] : [1, 256];
+const LENGTHS: Record<string, [least: number, most: number]> = {
+  text: [1, 256],
+  value: [0, 8192],
+  data: [0, 8192],
+};
+
+function checkLength(kind: string, value: unknown): void {
+  if (!(kind in LENGTHS)) return;
+  const [[least, most], { length }] = [LENGTHS[kind], toBytes(value as Data)];
   if (length < least || length > most)
     throw new RangeError(`it must have ${least} to ${most} bytes`);
 }
@@ -157,9 +229,13 @@ function checkLength(name: string, length: number): void {
 const exactly = (name: string, value: unknown) =>
   typeof value === "bigint" ? exact(name, value) : value;
 
-export function decodeOperation(reader: Reader): Operation {
-  const form = FORMS.find(({ tag }) => tag.every((byte, i) => byte === reader.rest[i]));
-  if (!form) throw new RangeError("unknown operation; a newer version of this library may know it");
+function findForm(forms: Form[], reader: Reader, what: string): Form {
+  const form = forms.find(({ tag }) => tag.every((byte, i) => byte === reader.rest[i]));
+  if (!form) throw new RangeError(`unknown ${what}; a newer version of this library may know it`);
+  return form;
+}
+
+function readMembersOf(form: Form, reader: Reader): Record<string, unknown> {
   const operation: Record<string, unknown> = { op: form.op };
   reader.take(form.tag.length);
   for (const { name, kind, isOptional } of form.members) {
@@ -169,6 +245,19 @@ export function decodeOperation(reader: Reader): Operation {
     else if (kind === "newcomer") Object.assign(operation, read(reader));
     else operation[name] = exactly(name, read(reader));
   }
-  if (form.op === "check" && !hasOneCondition(operation)) operation.value = "";
+  return operation;
+}
+
+export function decodeOperation(reader: Reader): Operation {
+  const operation = readMembersOf(findForm(FORMS, reader, "operation"), reader);
+  if (operation.op === "check" && !hasOneCondition(operation)) operation.value = "";
   return operation as Operation;
+}
+
+export function decodeAction(reader: Reader): Action {
+  const account = reader.id();
+  const form = findForm(FORMS_OF_ACTIONS, reader, "action");
+  const action = readMembersOf(form, reader);
+  for (const { name, kind } of form.members) if (name in action) checkLength(kind, action[name]);
+  return { ...action, account } as Action;
 }

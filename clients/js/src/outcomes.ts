@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The outcome of a transaction, and the errors that say that it is not known.
 import { canonical, parseJson } from "./bytes.js";
-import { demand } from "./contents.js";
-import { asFailure, NodeError } from "./errors.js";
+import { asFailure, demand, NodeError } from "./errors.js";
 import { type Answer, type Nodes, resultOf } from "./nodes.js";
 import { askNodes, NO_OUTCOME } from "./reads.js";
+import { readTrace, type TraceStep } from "./steps.js";
 import { pathOfId } from "./subject.js";
 import type { Transaction } from "./transaction.js";
 
@@ -20,6 +20,11 @@ export interface Outcome {
   operations?: string[];
   /** How many independent operations have failed. */
   failed: number;
+  /**
+   * A step for each deploy, call and upgrade. `submit` has it for each final transaction with
+   * these. `outcome` lacks it while the nodes have yet to fetch that part of the history.
+   */
+  trace?: TraceStep[];
 }
 
 /** The transaction may have executed, or may still. Submit the same bytes again; sign nothing new. */
@@ -74,7 +79,7 @@ export class Refused extends OutcomeOpen {
 
 export const hasFailed = ({ state, failed }: Outcome) => state !== "final" || failed > 0;
 
-function readLabels(labels: unknown): string[] {
+export function readLabels(labels: unknown): string[] {
   const isLabel = (result: unknown) => typeof result === "string" && resultOf({ result }) !== "";
   demand(Array.isArray(labels) && labels.every(isLabel), "its results are malformed");
   return labels;
@@ -90,7 +95,8 @@ export function outcomeOf(id: string, answer: Answer): Outcome | undefined {
   const hasPlace =
     Number.isInteger(commit_index) && commit_index !== 0 && Number.isInteger(position);
   if (!hasPlace || (state !== "final" && state !== "rejected")) return undefined;
-  const outcome = { id, state, result, commit_index, position, failed: 0 };
+  const trace = readTrace(answer.trace);
+  const outcome = { id, state, result, commit_index, position, failed: 0, ...(trace && { trace }) };
   if (answer.operations === undefined) return outcome;
   const operations = readLabels(answer.operations);
   const failed = state === "final" ? operations.filter((each) => each !== "ok").length : 0;

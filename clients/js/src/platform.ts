@@ -4,7 +4,21 @@
 
 export type Environment = Record<string, string | undefined>;
 
+interface KeyObject {
+  export(options: { format: "der"; type: "spki" }): Uint8Array;
+}
+
 interface Modules {
+  "node:crypto": {
+    createPublicKey(options: { format: "jwk"; key: Record<string, string> }): KeyObject;
+    generateKeyPairSync(type: "x25519"): { publicKey: KeyObject; privateKey: KeyObject };
+    diffieHellman(keys: { publicKey: KeyObject; privateKey: KeyObject }): Uint8Array;
+    createCipheriv(
+      name: "chacha20-poly1305",
+      key: Uint8Array,
+      nonce: Uint8Array,
+    ): { update(bytes: Uint8Array): Uint8Array; final(): Uint8Array; getAuthTag(): Uint8Array };
+  };
   "node:fs": {
     readFileSync(path: string, encoding: "utf8"): string;
     statSync(path: string): { ino: number; size: number; ctimeMs: number; mode: number };

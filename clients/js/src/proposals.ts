@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proposals of groups (docs/spec/groups.md).
 import { fromHex, toHex } from "./bytes.js";
-import { demand } from "./contents.js";
+import { demand } from "./errors.js";
 import type { Nodes } from "./nodes.js";
 import type { Operation } from "./operations.js";
 import { askNodes, orAbsent } from "./reads.js";

@@ -9,6 +9,8 @@ export const NO_OUTCOME = ["received", "unknown-transaction"];
 
 export interface Question<T> {
   path: string;
+  /** With it the request is a POST. */
+  body?: Uint8Array;
   wait?: number;
   /** Takes the body of a success, and throws if it is wrong. */
   read(text: string): T;
@@ -20,6 +22,8 @@ export interface Question<T> {
   patientUntil?: number;
   /** What must be equal for nodes to agree. Without it one answer is enough. */
   gist?(value: T): string;
+  /** Takes the place of the client's `agree`. */
+  agree?: number;
   /** How many nodes must give this answer. Default: `agree`. */
   needed?(value: T): number;
   /** Of answers that agree, the one with the newest commit is taken. */
@@ -72,7 +76,7 @@ class Round<T> {
 
   async #hear(node: Peer): Promise<void> {
     const { question } = this;
-    const agree = question.gist ? this.nodes.agree : 1;
+    const agree = question.gist ? (question.agree ?? this.nodes.agree) : 1;
     try {
       const { value, stale, warning } = await this.nodes.ask(node, question, question.read);
       this.#witnesses.push({

@@ -13,14 +13,8 @@ import {
   toBytes,
   toPlain,
 } from "./bytes.js";
-import {
-  type Balance,
-  type Contents,
-  demand,
-  lacksTransaction,
-  leafOf,
-  readContents,
-} from "./contents.js";
+import { type Balance, type Contents, lacksTransaction, leafOf, readContents } from "./contents.js";
+import { demand } from "./errors.js";
 import { compare, type Expected, readExpected } from "./expected.js";
 import { type Committee, isQuorum, readTrust, type Trust, weigh } from "./trust.js";
 

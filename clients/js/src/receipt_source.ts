@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fetches receipts from the nodes, and keeps the trust file that checks them up to date.
 import { fromHex, parseJson } from "./bytes.js";
-import { demand, lacksTransaction, subjectOf } from "./contents.js";
-import { NodeError } from "./errors.js";
+import { lacksTransaction, subjectOf } from "./contents.js";
+import { demand, NodeError } from "./errors.js";
 import { type Nodes, pause } from "./nodes.js";
 import { askNodes } from "./reads.js";
 import { parseReceipt, prove, ReceiptError } from "./receipt.js";
@@ -12,9 +12,20 @@ import { type Trust, writeTrust } from "./trust.js";
 import { updateTrust } from "./trust_update.js";
 
 const HOUR_MS = 3_600_000;
-const UPDATES_MAX = 3; // for one receipt
+export const UPDATES_MAX = 3; // for one receipt
 
 type Subject = ReturnType<typeof subjectOf>;
+
+/** Reads the answer of GET /v1/transactions/{id}/contents. */
+export function readSignedPart(id: string, text: string): Uint8Array {
+  const { binary, transaction } = parseJson<{ binary?: string; transaction: TransactionJson }>(
+    text,
+  );
+  const bytes = binary ? fromHex(binary) : encodeSignedPart(transaction);
+  const [decoded, signature] = decodeSignedPart(bytes);
+  demand(decoded.id === id.toLowerCase(), "it sends another transaction");
+  return bytes.subarray(0, bytes.length - signature.rest.length);
+}
 
 export class ReceiptSource {
   #update?: Promise<void>;
@@ -35,6 +46,10 @@ export class ReceiptSource {
     return this.#update;
   }
 
+  async updateOldTrust(): Promise<void> {
+    if (this.trust && performance.now() > this.#updatedAt + HOUR_MS) await this.updateTrust();
+  }
+
   async #runUpdate(): Promise<void> {
     const known = this.trust;
     if (!known) throw new TypeError("this client has no trust file");
@@ -44,21 +59,13 @@ export class ReceiptSource {
   }
 
   signedPart(id: string): Promise<Uint8Array> {
-    const read = (text: string) => {
-      const { binary, transaction } = parseJson<{ binary?: string; transaction: TransactionJson }>(
-        text,
-      );
-      const bytes = binary ? fromHex(binary) : encodeSignedPart(transaction);
-      const [decoded, signature] = decodeSignedPart(bytes);
-      demand(decoded.id === id.toLowerCase(), "it sends another transaction");
-      return bytes.subarray(0, bytes.length - signature.rest.length);
-    };
+    const read = (text: string) => readSignedPart(id, text);
     return this.#askPatiently(`${pathOfId("transactions", id)}/contents`, read, true);
   }
 
   /** New validators may have signed it. Their certificate can come some seconds later. */
   async fetch(path: string, wanted: Subject, transaction?: Uint8Array): Promise<string> {
-    if (this.trust && performance.now() > this.#updatedAt + HOUR_MS) await this.updateTrust();
+    await this.updateOldTrust();
     for (let updates = 0; ; updates++) {
       const failures: unknown[] = [];
       const read = (text: string) => this.#check(text, wanted, transaction, failures);

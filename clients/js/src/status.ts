@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a signer must know of the chain: its genesis id, and the last commit for a new transaction.
 import { parseJson, toHex } from "./bytes.js";
-import { demand } from "./contents.js";
-import { asFailure, mostTelling, NodeError } from "./errors.js";
+import { asFailure, demand, mostTelling, NodeError } from "./errors.js";
 import type { Nodes, Notes, Peer } from "./nodes.js";
 import { encodeId } from "./operations.js";
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a GET request is about: how its key travels, and what its answer must name.
 import { canonical, fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
-import { demand } from "./contents.js";
+import { demand } from "./errors.js";
 import type { Answer } from "./nodes.js";
 import type { Question } from "./reads.js";
 
@@ -29,6 +29,7 @@ const ROUTES: Route[] = [
   { form: /^\/v1\/transactions\/(\w{64})(\/contents)?$/, has: "state", names: "id" },
   { form: /^\/v1\/proposals$/, has: "proposals" },
   { form: /^\/v1\/proposals\/(\w{64})$/, has: "state", names: "id" },
+  { form: /^\/v1\/contracts\/(\w{64})$/, has: "code", names: "id" },
   { form: /^\/v1\/validators$/, has: "validators", varies: true },
   { form: /^\/v1\/offences$/, has: "offences", varies: true },
   { form: /^\/v1\/commits$/, has: "commits", varies: true },
@@ -70,8 +71,13 @@ function isNamed(answer: Answer, { names }: Route, name: string, query: string):
   return percent(answer.key as Text) === percent(fromPercent(given ?? name));
 }
 
-/** A page of records names its commit, also at the beginning of `next`. */
-function gistOf(answer: Answer): string {
+/**
+ * A contract and a page of records name their commit, the page also at the beginning of `next`.
+ * After a state sync a node may not know yet whether a transaction has a trace.
+ */
+function gistOf(answer: Answer, route: Route): string {
+  if (route.has === "code") return canonical({ ...answer, commit_index: undefined });
+  if (answer.trace === "unavailable") return canonical({ ...answer, trace: undefined });
   if (!answer.records) return canonical(answer);
   return canonical([answer.records, String(answer.next ?? "").replace(/^\d+/, "")]);
 }
@@ -97,7 +103,7 @@ export function questionOf<T>(path: string): Question<T> {
     path: protectKey(path),
     read,
     isFixed: isOfNode,
-    gist: route && !route.varies ? (value) => gistOf(value as Answer) : undefined,
+    gist: route && !route.varies ? (value) => gistOf(value as Answer, route) : undefined,
     commit: (value) => commitOf(value as Answer),
   };
 }

@@ -12,7 +12,7 @@ export const OPERATIONS = {
   "validator-add": "0601 stake:number profile:newcomer",
   "validator-stake": "0602 stake:number validator:id",
   "validator-standby": "0603 stake:number validator:id",
-  "check": "07 key:text absent?flag version?number value?text",
+  "check": "07 key:text absent?flag version?number value?data",
   "group": "20 salt?hex threshold:number members:members",
   "propose": "21 transaction:hex",
   "approve": "22 proposal:id withdraw?flag",
@@ -35,6 +35,39 @@ export const OPERATIONS = {
   "commission": "36 validator:id account:id share_bps:number",
   "pardon": "37 validator:id",
   "ready": "38 validator:id",
+  "code": "40 module?module",
+  "deploy": "41 code:id owner:id notice_ms:number amount?number fuel:number input?data",
+  "call": "42 contract:id code?id function:label amount?number fuel:number input?data",
+  "upgrade": "43 contract:id code?id owner?id notice_ms?limit freeze?flag fuel:number input?data",
+};
+
+// biome-ignore format: generated
+export const ACTIONS = {
+  "transfer": "02 to:id amount:number",
+  "put": "03 key:text value:value",
+  "delete": "04 key:text",
+  "event": "80 name:label data?data",
+  "start": "81 contract:id code:id function?label",
+};
+
+// biome-ignore format: generated
+export const TRAPS: Record<number, [label: string, text: string]> = {
+  1: ["unreachable", "the code has panicked or aborted"],
+  2: ["out-of-bounds", "an address is outside the memory"],
+  3: ["division-by-zero", "an integer is divided by zero"],
+  4: ["integer-overflow", "a quotient or a converted float does not fit"],
+  5: ["invalid-conversion", "NaN is converted to an integer"],
+  6: ["bad-indirect-call", "a function pointer is null or of another type"],
+  7: ["stack-exhausted", "functions are nested too deeply"],
+  8: ["too-many-pages", "the running contracts need more than 4 MiB"],
+  16: ["bad-key", "an own key has 1 to 191 bytes, any other 1 to 256"],
+  17: ["bad-name", "a name has 1 to 64 letters, digits, '_', '-' and '.'"],
+  18: ["too-long", "a value, input, output or event has at most 8,192 bytes"],
+  19: ["bad-argument", "an amount is negative, or a key for BLAKE3 is not 32 bytes"],
+  20: ["too-many-actions", "a transaction has at most 256 actions, and 32 KiB of actions and outputs"],
+  21: ["too-deep", "calls of contracts nest at most 4 deep"],
+  22: ["reentry", "the contract that is called is running already"],
+  23: ["write-in-query", "a query cannot write, pay or emit; send a call"],
 };
 
 export const RESULTS: Record<number, string> = {
@@ -96,6 +129,18 @@ export const RESULTS: Record<number, string> = {
   73: "nothing-to-claim",
   74: "not-invited",
   75: "expelled",
+  80: "bad-module",
+  81: "no-such-code",
+  82: "no-such-contract",
+  83: "no-such-function",
+  84: "other-code",
+  85: "contract-failed",
+  86: "trapped",
+  87: "out-of-fuel",
+  88: "over-fuel",
+  89: "is-contract",
+  90: "frozen",
+  91: "not-payable",
 };
 
 export const SETTINGS: Record<number, string> = {
@@ -136,4 +181,6 @@ export const SETTINGS: Record<number, string> = {
   51: "emission_ms",
   52: "replace_ms",
   53: "fast_commits",
+  64: "fuel_per_second",
+  65: "deployers",
 };

@@ -18,7 +18,9 @@ import {
   encodeAlgorithm,
   encodeId,
   encodeOperation,
+  FUEL_MAX,
   type Operation,
+  runsCode,
 } from "./operations.js";
 
 const TAG = toBytes("CTX1\x01\0");
@@ -93,6 +95,10 @@ export function encodeUnsigned(account: string, given: Operation[], terms: Terms
   const operations = given.length >= 1 ? addOnce(given, terms) : [];
   if (!(operations.length >= 1 && operations.length <= 1024))
     throw new RangeError("a transaction has a list of 1 to 1,024 operations");
+  if (operations.filter(runsCode).reduce((sum, { fuel }) => sum + Number(fuel), 0) > FUEL_MAX)
+    throw new RangeError(
+      "the operations of a transaction declare at most 10,000,000 fuel together",
+    );
   return encodeSignedPart({
     chain: toHex(encodeId(terms.genesisId).subarray(0, 8)),
     account,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The trust file, which says whose signatures make a quorum (docs/spec/receipts.md).
 import { littleEndian, parseJson, toPlain } from "./bytes.js";
-import { demand } from "./contents.js";
+import { demand } from "./errors.js";
 
 export interface Committee {
   epoch: number;

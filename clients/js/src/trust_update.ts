@@ -12,7 +12,7 @@ import {
   toBytes,
   toHex,
 } from "./bytes.js";
-import { demand } from "./contents.js";
+import { demand } from "./errors.js";
 import type { Nodes, Peer } from "./nodes.js";
 import { encodeId } from "./operations.js";
 import { askNodes } from "./reads.js";

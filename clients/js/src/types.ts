@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the calls of a Client take and return. Members are named as in the JSON of the nodes.
 import type { Text } from "./bytes.js";
-import type { Algorithm, Operation } from "./operations.js";
+import type { Algorithm, Effect, Operation } from "./operations.js";
 import type { TlsOptions } from "./transport.js";
 import type { Trust } from "./trust.js";
 
@@ -74,12 +74,41 @@ export interface Account {
     recovery_from_ms?: number;
   };
   may_leave_from_ms?: number;
+  /** A contract has no key either. `Client.contract` says more about it. */
+  contract?: true;
   /** Of a group: the weight of approvals that executes a proposal. */
   threshold?: number;
   members?: { account: string; weight: number; is_group: boolean }[];
   proposal_ttl_ms?: number;
   /** Later nodes may send further members. */
   [member: string]: unknown;
+}
+
+export interface Contract {
+  id: string;
+  /** The hash of its module. */
+  code: string;
+  code_bytes: number;
+  /** Absent if it never had one. */
+  owner?: string;
+  /** How long an upgrade is announced before it can take effect. */
+  notice_ms: number | bigint;
+  frozen: boolean;
+  balance: bigint;
+  /** A commit. */
+  deployed_at: number;
+  /** The state that this shows. */
+  commit_index: number;
+  /** An announced upgrade: when it can take effect, as estimates, and what would change. */
+  upgrade?: {
+    from_ms: number;
+    until_ms: number;
+    input_hash: string;
+    code?: string;
+    owner?: string;
+    notice_ms?: number | bigint;
+    freeze?: true;
+  };
 }
 
 /** A transaction of a group, which executes when enough members have approved it. */
@@ -110,6 +139,8 @@ export interface EventFilter {
   account?: string | string[];
   /** Names of operations, "transaction", "commit", "epoch" or "movement". Default: all transactions. */
   type?: string | string[];
+  /** Names of events that a contract emits. Any contract can use any name, so give `account`, too. */
+  event?: string | string[];
   result?: "ok" | "all";
   /** An `event_id`; "0.0" replays all. Default, also for null: from the call on. */
   after?: string | null;
@@ -136,7 +167,8 @@ export type LedgerEvent = {
       position: number;
       account: string;
       result: string;
-      operations: Operation[];
+      /** What took effect, with the actions of contracts. `actorOf` says who has done each. */
+      operations: Effect[];
     }
   | { event: "commit"; digest: string; transactions: number }
   | { event: "epoch"; epoch: number }

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
+import { blake3 } from "@noble/hashes/blake3.js";
 import {
   Client,
   decodeTransaction,
@@ -14,11 +15,12 @@ import {
   signTransaction,
   verifyReceipt,
 } from "creto";
-import { fromHex, parseJson } from "../dist/bytes.js";
+import { fromHex, parseJson, sized } from "../dist/bytes.js";
 
 const read = (path) => readFileSync(new URL(`../../../tests/${path}`, import.meta.url));
 const load = (name) => parseJson(read(`vectors/${name}.json`).toString());
-const { trusts, good, bad, harmless, ends, expectations, texts, together } = load("receipts");
+const { trusts, good, bad, harmless, traces, ends, expectations, texts, together } =
+  load("receipts");
 const [anyKey, anyTerms] = [new Key(), { genesisId: "00".repeat(32), validUntil: 1 }];
 
 for (const { algorithm, seed, genesis_id, transaction, id, binary } of load("transactions")) {
@@ -80,6 +82,22 @@ for (const { name, step, says, replace, trust } of bad) {
       { step, message: new RegExp(says) },
     ),
   );
+}
+
+for (const { name, step, results, then, times } of traces) {
+  test(`traces: ${name}`, () => {
+    const [, old] = /extra (.*)/.exec(good.call.receipt);
+    const [extra, field] = [Buffer.from(old, "base64"), fromHex(results + then.repeat(times))];
+    const signedPart = extra.subarray(88 + extra.readUInt16LE(86));
+    const changed = Buffer.concat([
+      extra.subarray(0, 54),
+      blake3(field),
+      sized(field, 2),
+      signedPart,
+    ]);
+    const receipt = good.call.receipt.replace(old, changed.toString("base64"));
+    assert.throws(() => verifyReceipt(receipt, trusts.contracts), { step });
+  });
 }
 
 for (const { name, before, replace, after } of harmless) {

@@ -20,7 +20,10 @@ function expectFit(route, method, status, type, text) {
 test("it has the routes of the node", () => {
   const served = read("src/api/serve.c").match(/(?<=\{"(GET|POST)", ")[^"]+/g);
   const described = Object.keys(paths).map((path) =>
-    path.replace(/{\w+}$/, "").replace("{id}", "*"),
+    path
+      .replace("{id}/query/", "") // its handler reads the rest of the path
+      .replace(/{\w+}$/, "")
+      .replace("{id}", "*"),
   );
   assert.deepEqual(new Set(described), new Set(served));
 });
@@ -30,7 +33,10 @@ test("an answer of each route fits", async () => {
   const { transaction } = await (await fetch(`${urls[0]}/v1/transactions/${id}/contents`)).json();
   const queries = {
     "/v1/events": "?after=0&limit=99&type=commit,transaction",
+    "/v1/accounts/{id}/transactions": "?details=1",
+    "/v1/node/dag": "?edges=1",
     "/v1/commits": "?transactions=1",
+    "/v1/proofs": "?keys=6f70656e617069,00",
     "/v1/tlog/proof": "?index=0&size=2",
   };
   assert.ok(ajv.validate("#/components/schemas/Transaction", transaction));
@@ -38,11 +44,13 @@ test("an answer of each route fits", async () => {
     const values = {
       id: route.includes("accounts") ? key.account : id,
       key: "openapi",
+      digits: id.slice(0, 12),
       epoch: "latest",
       tile: "0/000.p/1",
       file: "page.js",
+      function: "read",
     };
-    const path = route.replace(/{(\w+)}/, (_, name) => values[name]) + (queries[route] ?? "");
+    const path = route.replace(/{(\w+)}/g, (_, name) => values[name]) + (queries[route] ?? "");
     const post = {
       method: "POST",
       headers: { "Content-Type": "application/json" },

@@ -70,7 +70,7 @@ test("the live page", async (context) => {
     await page.keyboard.press("Enter");
     await sees("#found", "page/large/a");
     await page.getByRole("button", { name: "Check receipt" }).click();
-    await sees("#verdict", /^Valid.*1050 units/);
+    await sees("#verdict", /^Valid.*1,050 units/);
     await page.mouse.move(0, 0);
   });
 

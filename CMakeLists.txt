@@ -34,8 +34,8 @@ include(tools/layers.cmake)
 
 # Bytes flow down this list; a layer may include only what stands above it.
 # The pure ones never call the operating system: tools/purity asks the linker.
-set(CR_PURE base crypto wire dag consensus ledger peer core host)
-set(CR_LAYERS ${CR_PURE} os json receipt store net http verify config audit api client node cli)
+set(CR_PURE base crypto wire dag consensus wasm ledger peer core host)
+set(CR_LAYERS ${CR_PURE} os json age receipt store net http verify config audit api client node cli)
 
 enable_testing()
 foreach(layer ${CR_LAYERS})
@@ -54,7 +54,7 @@ if(CR_BENCH_ED25519) # only the target creto works there
 endif()
 
 add_compile_definitions(_GNU_SOURCE)
-foreach(folder sim bench examples tests/byz tests tests/fuzz tests/search)
+foreach(folder sim bench examples tests/byz tests tests/fuzz tests/link tests/search tests/wasm)
     add_subdirectory(${folder})
 endforeach()
 add_dependencies(creto creto-verify)

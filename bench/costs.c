@@ -218,8 +218,10 @@ static void execute_commit(void)
     struct cr_store_failure failure;
     uint8_t verdicts[TXS];
     memset(verdicts, CR_SIG_VALID, sizeof verdicts);
-    const struct cr_ledger_payload payload = {bench.payload, (uint32_t)bench.payload_bytes, TXS,
-                                              verdicts};
+    const struct cr_ledger_payload payload = {.bytes = bench.payload,
+                                              .bytes_count = (uint32_t)bench.payload_bytes,
+                                              .txs_count = TXS,
+                                              .verdicts = verdicts};
     const struct cr_ledger_commit commit = {.index = cr_ledger_head(bench.ledger)->index + 1,
                                             .payloads_count = 1,
                                             .payloads = &payload};

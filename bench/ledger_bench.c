@@ -274,7 +274,10 @@ static void enrol_senders(void)
     if (cr_tx_end(&builder, &id) != CR_OK) abort();
     const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, CR_MLDSA44_SIG_BYTES);
     cr_store_le(bytes, count, 4);
-    const struct cr_ledger_payload payload = {bytes, 4 + (uint32_t)count, 1, bench.verdicts};
+    const struct cr_ledger_payload payload = {.bytes = bytes,
+                                              .bytes_count = 4 + (uint32_t)count,
+                                              .txs_count = 1,
+                                              .verdicts = bench.verdicts};
     const struct cr_ledger_commit commit = {.index = 1, .payloads_count = 1, .payloads = &payload};
     cr_ledger_execute(bench.ledger, &commit);
 }

@@ -3,7 +3,7 @@
 # The deterministic simulator (docs/internals/simulator.md): of what lies below the host, only the store is linked.
 cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_COUNTS)
 cr_layer(sim
-    SOURCES cluster.c node.c node_bars.c node_io.c node_signer.c bar_file.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c clients.c counter.c plan.c plan_text.c
+    SOURCES cluster.c node.c node_bars.c node_io.c node_signer.c bar_file.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c callers.c clients.c counter.c plan.c plan_text.c
         recorder.c trace.c heap.c heartbeats.c memory.c testing.c
         faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/false_lists.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
         checks/accuse.c checks/certs.c checks/check.c checks/copies.c checks/dates.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c checks/service.c
@@ -15,10 +15,13 @@ cr_program(creto-sim SOURCES sim.c options.c report.c run.c shrink.c cover.c cra
 add_subdirectory(nodes)
 
 # cr_sim(name COUNT [--seed FIRST] option...): so many seeds. sim.name has the first sixth of them, and sim.name.rest
-# the others. Sanitizers look at memory, not for the rare seed, so they run only the first.
+# the others. Sanitizers look at memory, not for the rare seed, so they run only the first two seeds.
 function(cr_sim name count)
     cmake_parse_arguments(S "" "--seed" "" --seed 1 ${ARGN})
     math(EXPR sixth "(${count} + 5) / 6")
+    if(CR_SANITIZE AND sixth GREATER 2)
+        set(sixth 2)
+    endif()
     math(EXPR next "${S_--seed} + ${sixth}")
     math(EXPR rest "${count} - ${sixth}")
     cr_test(sim.${name} COMMAND creto-sim --seed ${S_--seed} --count ${sixth} ${S_UNPARSED_ARGUMENTS} TIMEOUT 900)
@@ -47,6 +50,7 @@ set_tests_properties(sim.standbys PROPERTIES PASS_REGULAR_EXPRESSION
     "held, 0 failed.* [1-9][0-9]* +[^ ]+ silent_member_replaced")
 cr_long(sim.standbys)
 cr_sim(counter 15 --scenario counter)
+cr_sim(contracts 6 --scenario contracts --seconds 5)
 cr_sim(gain 12 --scenario gain --nodes 7)
 cr_sim(replace 20 --scenario replace)
 cr_sim(states 12 --scenario states --seconds 5 --twice)

@@ -217,6 +217,7 @@ void cr_sim_clients_on_result(struct cr_sim *sim, uint32_t node,
     if (!tx->final) {
         tx->final = true;
         sim->clients.final_count++;
+        sim->callers.refusals += result->result == CR_RESULT_OVER_FUEL;
         if (tx->counter_client > 0) cr_counter_on_result(sim, tx->counter_client - 1, result);
         const uint64_t latency_us = sim->now_us - tx->submit_us;
         if (tx->submit_us >= sim->plan.faults_until_us &&
@@ -230,6 +231,7 @@ void cr_sim_clients_on_result(struct cr_sim *sim, uint32_t node,
     cr_sim_accuse_on_result(sim, node, result);
     if (!tx->executed) {
         cr_sim_economy_on_result(sim, result);
+        cr_callers_on_result(sim, result);
         tx->executed = true;
         tx->commit_index = result->commit_index;
         tx->position = result->position;

@@ -106,6 +106,7 @@ void cr_cluster_init(struct cr_sim *sim, const struct cr_sim_options *options,
     sim->check.far = plan->scenario->steady && cr_distance_wait_per_100(sim) >= FAR_PER_100;
     cr_operator_init(sim);
     cr_owners_init(sim);
+    cr_callers_init(sim);
     schedule_plan(sim);
 }
 
@@ -146,6 +147,7 @@ static void at_host(struct cr_sim_node *node, const struct cr_happening *happeni
     case CR_HAPPENING_BOOT:
     case CR_HAPPENING_SUBMIT:
     case CR_HAPPENING_COUNT:
+    case CR_HAPPENING_CALL:
     case CR_HAPPENING_BEGIN:
     case CR_HAPPENING_END: break; /* these concern the cluster */
     }
@@ -218,6 +220,7 @@ static void dispatch(struct cr_sim *sim, const struct cr_happening *happening)
         cr_sim_clients_submit(sim, happening->node, happening->number);
         return;
     case CR_HAPPENING_COUNT: cr_counter_attempt(sim, happening->number, happening->node); return;
+    case CR_HAPPENING_CALL: cr_callers_send(sim, happening->node); return;
     case CR_HAPPENING_BEGIN: cr_faults_on_plan(sim, happening->number, true); return;
     case CR_HAPPENING_END: cr_faults_on_plan(sim, happening->number, false); return;
     }
@@ -356,6 +359,7 @@ void cr_cluster_run(struct cr_sim *sim)
     cr_operator_schedule(sim, faults_until_us);
     cr_owners_schedule(sim, faults_until_us);
     cr_counter_schedule(sim);
+    cr_callers_schedule(sim);
     cr_faults_apply(sim); /* starts all nodes */
 
     if (cr_scenario_is_late(sim->plan.scenario)) run_late(sim);

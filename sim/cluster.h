@@ -8,6 +8,7 @@
 #ifndef CR_SIM_CLUSTER_H
 #define CR_SIM_CLUSTER_H
 
+#include "callers.h"
 #include "checks/accuse.h"
 #include "checks/certs.h"
 #include "checks/check.h"
@@ -72,6 +73,7 @@ struct cr_sim {
     struct cr_adversary adversary;
     struct cr_sim_clients clients;
     struct cr_sim_counter counter;
+    struct cr_sim_callers callers;
     struct cr_accusations accusations;
     struct cr_check check;
     struct cr_certs certs;
@@ -79,7 +81,7 @@ struct cr_sim {
     struct cr_calm calm;
     struct cr_sim_economy economy;
     struct cr_gain gain;
-    struct cr_trace trace;
+    struct cr_sim_trace trace;
     struct cr_arrival arrivals[CR_ARRIVALS];
     uint8_t routes[CR_SIM_NODES_MAX][CR_SIM_NODES_MAX]; /* node, peer: twins.h */
     uint32_t hosts_count;

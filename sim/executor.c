@@ -66,14 +66,17 @@ static uint32_t count_epochs(const struct cr_plan *plan)
 static struct cr_ledger *build(struct cr_sim_executor *executor, struct cr_arena *arena)
 {
     const struct cr_plan *plan = &executor->sim->plan;
+    const bool has_contracts = executor->sim->callers.runner != NULL;
     const uint32_t txs = /* each is remembered */
-        plan->setup.txs_count + (plan->counters > 0 ? CR_SIM_COUNTER_TXS_MAX : 0);
+        plan->setup.txs_count + (has_contracts ? CR_SIM_CALLS_MAX : 0) +
+        (plan->counters > 0 ? CR_SIM_COUNTER_TXS_MAX : 0);
     const uint32_t epochs = count_epochs(plan);
     const uint32_t epoch_bytes = EPOCH_BYTES * (1 + executor->sim->nodes_count);
     const struct cr_state_memory_limits limits = {
         .entries_max = ENTRIES_MAX + txs + EPOCH_ENTRIES * epochs,
         .expiries_max = EXPIRIES_MAX + txs,
-        .bytes_max = VALUES_BYTES_MAX + 64 * txs + epoch_bytes * epochs};
+        .bytes_max =
+            VALUES_BYTES_MAX * (has_contracts ? 2u : 1u) + 64 * txs + epoch_bytes * epochs};
     executor->keeper = cr_state_memory_init(arena, &limits);
     executor->host = (struct cr_ledger_host){.context = executor,
                                              .verify = verify,
@@ -81,6 +84,7 @@ static struct cr_ledger *build(struct cr_sim_executor *executor, struct cr_arena
                                              .on_result = on_result,
                                              .newest_protocol = executor->left_by,
                                              .verify_digest = verify_digest};
+    executor->host.runner = cr_callers_runner(executor->sim, executor->node, arena);
     if (executor->keeper) executor->host.state = cr_state_memory_keeper(executor->keeper);
     return cr_ledger_init(arena, executor->sim->genesis, &executor->host);
 }
@@ -173,7 +177,8 @@ static void execute(struct cr_sim_executor *executor, const struct cr_pending_co
         cr_map_prefetch(&executor->disk->vertices, &body->digest); /* for note_places */
         payloads[i] = (struct cr_ledger_payload){.bytes = body->payload,
                                                  .bytes_count = body->payload_bytes,
-                                                 .txs_count = body->payload_count};
+                                                 .txs_count = body->payload_count,
+                                                 .author = body->author};
         if (!known || verdicts_used + body->payload_count > CR_PAYLOAD_TXS_MAX) continue;
         payloads[i].verdicts = verdicts + verdicts_used;
         cr_sim_clients_verdicts(executor->sim, body, verdicts + verdicts_used);

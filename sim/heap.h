@@ -26,6 +26,7 @@ enum cr_happening_kind {
     CR_HAPPENING_COUNT,    /* number: a client of the counter, which turns to the node */
     CR_HAPPENING_BARS_SYNCED,
     CR_HAPPENING_SIGNED, /* number: of the request to the signer */
+    CR_HAPPENING_CALL,   /* a client sends a deploy or a call to the node */
 };
 
 struct cr_happening {

@@ -75,6 +75,8 @@ _Static_assert(CR_FAULTS_END < 128, "a set of kinds is one number");
 #define DOUBTS   (SERVERS | BIT(WITHHOLD) | BIT(FLAP) | BIT(LOSS) | BIT(DELAY) | BIT(RESET))
 #define MINORITY (BIT(MUTE) | BIT(WITHHOLD) | BIT(ONE_LISTENER) | BIT(BRIDGE) | BIT(CRASH) | STALLS)
 #define COUNTER  (CUTS | DEATHS | STALLS | COPIES | BIT(JUNK) | BIT(DUPLICATE) | BIT(DELAY))
+#define CONTRACTS \
+    (DEATHS | DISKS | STALLS | BIT(STATE) | BIT(ISOLATE) | BIT(EQUIVOCATE) | BIT(JUNK))
 #define COLLUSION                                                                             \
     (BIT(COLLUDE) | BIT(LIE_RANGE) | BIT(CRASH) | BIT(POWER) | BIT(CRASH_AT) | BIT(ISOLATE) | \
      BIT(PARTITION) | BIT(LINK) | BIT(LOSS) | BIT(RESET))
@@ -148,6 +150,8 @@ static const struct cr_scenario scenarios[] = {
      true, false, true, CR_EXPECT_HELD},
     {"counter", "64 clients increase one record with conditional writes", COUNTER, true, false,
      false, CR_EXPECT_HELD},
+    {"contracts", "protocol 3: clients deploy and call, while nodes die and disks fail", CONTRACTS,
+     true, false, false, CR_EXPECT_HELD},
     {"gain", "liars try to get more than their share of leader slots and rewards", GAIN, false,
      false, false, CR_EXPECT_HELD},
     {"broken", "more than F stake lies: no fork may go unnoticed",
@@ -227,7 +231,8 @@ static uint32_t draw_liars(const struct cr_plan *plan)
         (faults & ~(LIES | BIT(SPLIT))) == 0 || (faults & LIES) != LIES || plan->scenario->operated;
     const bool lot = cr_prng_below(&prng, 3) == 0;
     /* Without liars a correct node may forget. */
-    const bool lies = faults == ECONOMY || faults == COUNTER ? !lot : lot || meant;
+    const bool lies =
+        faults == ECONOMY || faults == COUNTER || faults == CONTRACTS ? !lot : lot || meant;
     if ((faults & (LIES | BIT(COLLUDE))) == 0 || !lies) return 0;
     uint32_t most = (plan->nodes_count - 1) / 3;
     if (faults & BIT(NO_BARS)) most = 1; /* two could stop the older programs */
@@ -267,6 +272,10 @@ static void draw_protocol(struct cr_plan *plan)
     const bool is_newest = cr_prng_below(&prng, 2) == 1;
     enum start start = (enum start)cr_prng_below(&prng, STARTS);
     uint32_t signal_ms = 1 + (uint32_t)cr_prng_below(&prng, plan->faults_until_us / 2000 + 1);
+    if (scenario->faults == CONTRACTS) {
+        plan->protocol = CR_PROTOCOL_3;
+        return;
+    }
     if (scenario->faults & BIT(OLD_PROGRAM)) {
         start = start == FROM_DRAFT ? FROM_DRAFT : FROM_1;
         signal_ms = 1;

@@ -44,6 +44,7 @@ enum cr_purpose {
     CR_PURPOSE_ABSENCE,        /* by node */
     CR_PURPOSE_SUSPICION,      /* by time and node */
     CR_PURPOSE_ADVERSARY,      /* by plan entry and number of the move */
+    CR_PURPOSE_CALLERS,        /* by transaction */
 };
 
 /* kind, name, entries at most, interval in ms (least, most), value (least, most), what it is */

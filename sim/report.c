@@ -18,6 +18,9 @@ static void add_economy(struct cr_totals *totals, const struct cr_sim *sim)
     totals->counter_runs += sim->counter.sent > 0;
     totals->counter_successes += sim->counter.successes;
     totals->counter_refusals += sim->counter.refusals;
+    totals->contracts += sim->callers.contracts;
+    totals->actions += sim->callers.actions;
+    totals->over_fuel += sim->callers.refusals;
     if (!cr_scenario_is_gain(sim->plan.scenario)) return;
     const enum cr_strategy strategy = cr_strategy_of(sim->seed);
     const struct cr_gain_result gain = cr_gain_result(sim);
@@ -46,6 +49,11 @@ static void print_economy(const struct cr_totals *totals, FILE *out)
     if (totals->counter_runs > 0) {
         fprintf(out, "counter: runs %" PRIu64 ", increased %" PRIu64 ", check-failed %" PRIu64 "\n",
                 totals->counter_runs, totals->counter_successes, totals->counter_refusals);
+    }
+    if (totals->contracts > 0) {
+        fprintf(out,
+                "contracts: deployed %" PRIu64 ", actions %" PRIu64 ", over-fuel %" PRIu64 "\n",
+                totals->contracts, totals->actions, totals->over_fuel);
     }
     for (uint32_t i = 0; i < CR_STRATEGIES; i++) {
         const struct cr_gain_result *most = &totals->gains[i].most;

@@ -16,6 +16,7 @@ struct cr_totals {
     struct cr_core_stats cores; /* totals of rarely used paths */
     struct cr_economy_totals economy;
     uint64_t counter_runs, counter_successes, counter_refusals;
+    uint64_t contracts, actions, over_fuel;
     struct {
         uint64_t runs;
         struct cr_gain_result most;

@@ -13,13 +13,13 @@ enum {
     HASH_EVERY = 4096, /* steps between two hashes of all that the core knows */
 };
 
-static void mix(struct cr_trace *trace, uint64_t value)
+static void mix(struct cr_sim_trace *trace, uint64_t value)
 {
     trace->hash = (trace->hash ^ value) * UINT64_C(0x9e3779b97f4a7c15);
     trace->hash ^= trace->hash >> 29;
 }
 
-static void mix_digest(struct cr_trace *trace, const struct cr_hash *digest)
+static void mix_digest(struct cr_sim_trace *trace, const struct cr_hash *digest)
 {
     mix(trace, cr_load_le(digest->bytes, 8));
 }
@@ -39,7 +39,7 @@ static void print_refs(const struct cr_event *event, char *out, size_t room)
              event->refs_count > 1 ? event->refs_count - 1 : 0);
 }
 
-static void mix_facts(struct cr_trace *trace, const struct cr_event *event)
+static void mix_facts(struct cr_sim_trace *trace, const struct cr_event *event)
 {
     switch (event->kind) {
     case CR_EVENT_RESTORE_HEAD: mix_digest(trace, &event->head->commit_digest); return;
@@ -176,7 +176,7 @@ void cr_trace_step(struct cr_sim_node *node, const struct cr_event *event,
                    const struct cr_effects *ordered)
 {
     struct cr_sim *sim = node->sim;
-    struct cr_trace *trace = &sim->trace;
+    struct cr_sim_trace *trace = &sim->trace;
     char facts[FACTS_BYTES] = "";
     mix(trace, sim->now_us);
     mix(trace, (uint64_t)node->place << 32 | (uint64_t)event->kind);

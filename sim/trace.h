@@ -7,7 +7,7 @@
 
 #include "node.h"
 
-struct cr_trace {
+struct cr_sim_trace {
     bool print;
     uint64_t from_us; /* nothing is printed before */
     uint64_t hash;

@@ -163,6 +163,7 @@ void cr_check_executed(const struct cr_sim_executor *executor)
         agreed->state_root = head->state_root;
         cr_sim_economy_check(executor);
         cr_counter_check(executor);
+        cr_callers_check(executor);
     }
     if (!cr_hash_equal(&agreed->effects_digest, &head->effects_digest)) {
         cr_run_fail("effects of commit %" PRIu64 " are %s at node %" PRIu32 ", %s elsewhere",

@@ -275,7 +275,7 @@ static void check_new_epoch(const struct audit *audit)
 {
     struct cr_sim *sim = audit->sim;
     check_change(audit);
-    if (audit->protocol == CR_PROTOCOL_2) {
+    if (cr_protocol_has(audit->protocol, CR_FEATURE_REVISED_RULES)) {
         check_live_quorum(audit);
         check_removal(audit);
         check_replacement(audit);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "wire/features.h"
 #include "wire/profile.h"
 
 enum { STAKES = 4, TX_BYTES_MAX = 16 * 1024 };
@@ -27,9 +28,10 @@ struct cr_op cr_operator_add_joiner(const struct cr_sim *sim)
 {
     static uint8_t bytes[CR_PROFILE_BYTES_MAX];
     const struct cr_genesis_validator *v = &sim->genesis->validators[sim->nodes_count - 1];
-    struct cr_profile profile = {.consensus_key = v->consensus_key.bytes,
-                                 .transport_key = v->transport_key.bytes,
-                                 .is_long = sim->genesis->protocol == CR_PROTOCOL_2};
+    struct cr_profile profile = {
+        .consensus_key = v->consensus_key.bytes,
+        .transport_key = v->transport_key.bytes,
+        .is_long = cr_protocol_has(sim->genesis->protocol, CR_FEATURE_LONG_PROFILES)};
     memcpy(profile.name, v->name, sizeof profile.name);
     memcpy(profile.address, v->address, sizeof profile.address);
     return (struct cr_op){.type = CR_OP_VALIDATOR,

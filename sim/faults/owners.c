@@ -40,6 +40,11 @@ static struct cr_public_key owner_of(const struct cr_sim *sim, uint32_t node)
 
 /* ---- the genesis ---- */
 
+static bool has_revised_rules(const struct cr_genesis *genesis)
+{
+    return cr_protocol_has(genesis->protocol, CR_FEATURE_REVISED_RULES);
+}
+
 static void set(struct cr_genesis *genesis, const char *name, uint64_t value)
 {
     genesis->settings[genesis->settings_count++] =
@@ -74,7 +79,7 @@ static void init_economy(struct cr_sim *sim, struct cr_prng *prng)
 static bool add_standby(struct cr_sim *sim)
 {
     struct cr_genesis *genesis = sim->genesis;
-    if (sim->plan.setup.joiner != 2 || genesis->protocol != CR_PROTOCOL_2 || !may_votes_move(sim))
+    if (sim->plan.setup.joiner != 2 || !has_revised_rules(genesis) || !may_votes_move(sim))
         return false;
     struct cr_genesis_validator *v = &genesis->validators[genesis->validators_count++];
     v->standby_votes = v->stake;
@@ -87,7 +92,7 @@ void cr_owners_init(struct cr_sim *sim)
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_SETUP, 9);
     struct cr_genesis *genesis = sim->genesis;
     set(genesis, "half_life", cr_setting_named("half_life")->least);
-    if (genesis->protocol == CR_PROTOCOL_2) set(genesis, "fast_commits", sim->plan.fast);
+    if (has_revised_rules(genesis)) set(genesis, "fast_commits", sim->plan.fast);
     if (cr_scenario_is_gain(sim->plan.scenario)) {
         set(genesis, "economy", 1);
         set(genesis, "emission", 1000000);
@@ -96,8 +101,7 @@ void cr_owners_init(struct cr_sim *sim)
     const bool has_standby = add_standby(sim);
     set(genesis, "absent_epochs", may_votes_move(sim) ? DRAW(&prng, 0, 1, 1, 2, 4) : 0);
     if (cr_scenario_is_economy(sim->plan.scenario)) init_economy(sim, &prng);
-    if (genesis->protocol == CR_PROTOCOL_2)
-        set(genesis, "replace_ms", DRAW(&prng, 0, 1000, 1000, 1000));
+    if (has_revised_rules(genesis)) set(genesis, "replace_ms", DRAW(&prng, 0, 1000, 1000, 1000));
     if (!has_standby) return;
     /* The last value of a setting holds. Epochs are so short that absences would jail first. */
     set(genesis, "absent_epochs", 1000);
@@ -128,7 +132,8 @@ static uint64_t draw_value(const struct cr_sim *sim, const struct cr_setting *se
 static const struct cr_setting *draw_setting(const struct cr_sim *sim, struct cr_prng *prng)
 {
     uint32_t count = 0;
-    while (cr_setting_at(count) != NULL)
+    /* A later protocol must not change what a seed draws. */
+    while (cr_setting_at(count) && cr_protocol_reaches(CR_PROTOCOL_2, cr_setting_at(count)->since))
         count++;
     for (;;) {
         const struct cr_setting *setting = cr_setting_at((uint32_t)cr_prng_below(prng, count));

@@ -13,5 +13,6 @@ foreach(source ${sources})
 endforeach()
 if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     cr_test(sim.nodes COMMAND creto-sim-nodes --count 4 --steps 5 TIMEOUT 600)
+    cr_test(sim.nodes_contracts COMMAND creto-sim-nodes --contracts --seed 3 --steps 3 TIMEOUT 300)
     cr_test(sim.nodes_twice COMMAND creto-sim-nodes --seed 100 --steps 2 --twice TIMEOUT 300)
 endif()

@@ -70,7 +70,8 @@ static bool send_answer(struct cr_request *request)
     const struct call *call = request->connection;
     if (cr_threads_process()->is_killed) return false;
     call->reply->status = request->answer.status;
-    call->reply->json = json_loadb(request->answer.body, request->answer.body_count, 0, NULL);
+    call->reply->json =
+        json_loadb(request->answer.body, request->answer.body_count, JSON_ALLOW_NUL, NULL);
     return true;
 }
 

@@ -17,6 +17,7 @@
 #include "store/keys/guard_internal.h"
 #include "store/log/log_internal.h"
 #include "store/state/state_internal.h"
+#include "wire/features.h"
 
 /* So small that a few seconds have segments, saves, merges and compaction. */
 enum { SEGMENT_BYTES = 256 * 1024, ROWS_BYTES = 16 * 1024, SAVED_BYTES = 64 * 1024 };
@@ -31,12 +32,19 @@ struct cr_machine *cr_machine(uint32_t number)
 
 /* ---- the genesis, and the sizes of files ---- */
 
+static uint32_t newest_protocol(void)
+{
+    return cr_world.has_contracts ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
+}
+
 static void make_genesis(void)
 {
     struct cr_config_failure failure;
     snprintf(genesis.chain, sizeof genesis.chain, "simulation");
     genesis.id = cr_hash_of(&cr_world.seed, sizeof cr_world.seed);
-    genesis.protocol = cr_world_is_upgraded() ? CR_PROTOCOL_1 : CR_PROTOCOL_2;
+    genesis.protocol = newest_protocol();
+    if (cr_world_is_upgraded())
+        genesis.protocol = cr_world.has_contracts ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
     genesis.timestamp_ms = CR_WORLD_EPOCH_MS + cr_world.now_us / CR_MS;
     genesis.params = (struct cr_params){.gc_depth = 16,
                                         .round_delay_us = 40 * CR_MS,
@@ -46,7 +54,9 @@ static void make_genesis(void)
                                         .tx_ttl_max = 1024,
                                         .epoch_rounds = 10 + cr_draw(20),
                                         .payload_bytes_max = SEGMENT_BYTES / 2};
-    if (!cr_world_is_upgraded())
+    if (cr_protocol_has(genesis.protocol, CR_FEATURE_CONTRACTS)) /* so low that calls wait */
+        CR_ASSERT(cr_genesis_set(&genesis, "fuel_per_second", 2000000, &failure) == CR_OK);
+    if (cr_protocol_has(genesis.protocol, CR_FEATURE_GOVERNANCE))
         CR_ASSERT(cr_genesis_set(&genesis, "absent_epochs", 0, &failure) == CR_OK);
     for (uint32_t i = 0; i < CR_MACHINES; i++) {
         struct cr_genesis_validator *validator = &genesis.validators[genesis.validators_count++];
@@ -258,7 +268,7 @@ static void configure_node(struct cr_machine *machine)
     config->snapshot_seconds = 1;
     config->recorder_bytes = 0;
     config->workers = 1;
-    config->accept_protocol = CR_PROTOCOL_2;
+    config->accept_protocol = newest_protocol();
     config->api_connections_max = 16;
     config->mempool_txs = config->mempool_txs_per_account = 64;
     config->core_dumps = true;
@@ -278,6 +288,7 @@ static void make_disk(struct cr_machine *machine)
 struct cr_hash cr_machines_start(void)
 {
     environ[0] = NULL; /* it could change the configuration */
+    if (cr_world.has_contracts) CR_ASSERT(setenv("CR_NEXT_PROTOCOL", "1", 1) == 0);
     cr_verifier_use(&cr_stub_verifier);
     make_genesis();
     for (uint32_t i = 0; i < CR_MACHINES; i++) {

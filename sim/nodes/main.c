@@ -14,7 +14,7 @@ enum { EXIT_USAGE = 2, STEPS_MAX = 200 };
 
 struct arguments {
     uint64_t seed, count, steps;
-    bool trace, twice, stop;
+    bool contracts, trace, twice, stop;
 };
 
 static _Noreturn void exit_with_usage(FILE *out, int code)
@@ -23,6 +23,7 @@ static _Noreturn void exit_with_usage(FILE *out, int code)
           "  --seed N    the first seed (1)\n"
           "  --count N   so many seeds in a row (1)\n"
           "  --steps N   losses of data in each run, up to 200 (6)\n"
+          "  --contracts protocol 3: clients also deploy and call\n"
           "  --trace     print the faults and the logs of all nodes\n"
           "  --twice     run each seed twice, and compare the traces\n"
           "  --stop      end at the first seed that fails\n",
@@ -40,17 +41,22 @@ static uint64_t parse_number(const char *text)
 
 static struct arguments parse_arguments(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},  {"count", required_argument, NULL, 'c'},
-        {"steps", required_argument, NULL, 'n'}, {"trace", no_argument, NULL, 't'},
-        {"twice", no_argument, NULL, '2'},       {"stop", no_argument, NULL, 'x'},
-        {"help", no_argument, NULL, 'h'},        {0}};
+    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
+                                            {"count", required_argument, NULL, 'c'},
+                                            {"steps", required_argument, NULL, 'n'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"twice", no_argument, NULL, '2'},
+                                            {"stop", no_argument, NULL, 'x'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {"contracts", no_argument, NULL, 'k'},
+                                            {0}};
     struct arguments arguments = {.seed = 1, .count = 1, .steps = 6};
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
         case 's': arguments.seed = parse_number(optarg); break;
         case 'c': arguments.count = parse_number(optarg); break;
         case 'n': arguments.steps = parse_number(optarg); break;
+        case 'k': arguments.contracts = true; break;
         case 't': arguments.trace = true; break;
         case '2': arguments.twice = true; break;
         case 'x': arguments.stop = true; break;
@@ -72,7 +78,8 @@ static bool run_seed(const struct arguments *arguments, uint64_t seed, struct cr
         cr_world = (struct cr_world){.seed = seed,
                                      .now_us = 100 * CR_SECOND,
                                      .prng = cr_prng_stream(seed, 0, 0),
-                                     .prints_trace = arguments->trace};
+                                     .prints_trace = arguments->trace,
+                                     .has_contracts = arguments->contracts};
         cr_operator_run((uint32_t)arguments->steps);
         *end = cr_world;
         _Exit(EXIT_SUCCESS);
@@ -113,8 +120,9 @@ int main(int argc, char **argv)
         } else {
             failed++;
             fprintf(stderr,
-                    "  replay: creto-sim-nodes --seed 0x%" PRIx64 " --steps %" PRIu64 " --trace\n",
-                    seed, arguments.steps);
+                    "  replay: creto-sim-nodes --seed 0x%" PRIx64 " --steps %" PRIu64
+                    "%s --trace\n",
+                    seed, arguments.steps, arguments.contracts ? " --contracts" : "");
         }
     }
     printf("reached:");

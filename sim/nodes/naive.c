@@ -2,12 +2,13 @@
 #include "naive.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "keys.h"
 #include "store/state/state_internal.h"
 #include "threads.h"
-#include "json/value.h"
+#include "json/trace.h"
 
 enum { TXS_MAX = 1 << 16, COMMITS_MAX = 1 << 19 };
 
@@ -15,10 +16,28 @@ static struct cr_naive_tx txs[TXS_MAX];
 static uint32_t txs_count;
 static const struct cr_naive_tx *last; /* that was executed */
 static struct cr_commit_row commits[COMMITS_MAX];
+static struct rebuilt contracts; /* for their ids and keys */
+static uint64_t created_at[CR_NAIVE_ALL_ACCOUNTS];
+
+uint32_t cr_naive_accounts_count(void)
+{
+    return CR_NAIVE_ACCOUNTS + contracts.count;
+}
+
+uint32_t cr_naive_keys_count(void)
+{
+    return CR_NAIVE_KEYS + contracts.count * SCRIPT_KEYS;
+}
+
+uint64_t cr_naive_created_at(uint32_t account)
+{
+    return created_at[account];
+}
 
 struct cr_hash cr_naive_account(uint32_t account)
 {
     static struct cr_hash ids[CR_NAIVE_ACCOUNTS];
+    if (account >= CR_NAIVE_ACCOUNTS) return contracts.contracts[account - CR_NAIVE_ACCOUNTS].id;
     if (cr_hash_is_zero(&ids[account])) {
         const struct cr_secret_key key = cr_stub_key(CR_ROLE_CLIENT, account);
         ids[account] = cr_public_key_account(&key.public);
@@ -31,7 +50,11 @@ const char *cr_naive_key(uint32_t key)
     static const char *const names[CR_NAIVE_KEYS] = {"a/0", "a/1", "a/10", "a/11", "a/2",  "a/3",
                                                      "a/4", "a/5", "b/0",  "b/1",  "b/10", "b/11",
                                                      "b/2", "b/3", "b/4",  "b/5"};
-    return names[key];
+    static struct rebuilt_key whole[CR_NAIVE_ALL_KEYS];
+    if (key < CR_NAIVE_KEYS) return names[key];
+    const uint32_t own = key - CR_NAIVE_KEYS;
+    whole[key] = rebuilt_key(&contracts.contracts[own / SCRIPT_KEYS], own % SCRIPT_KEYS);
+    return whole[key].text;
 }
 
 const struct cr_naive_tx *cr_naive_add(const struct cr_naive_tx *tx)
@@ -81,21 +104,70 @@ static enum cr_result execute_op(struct cr_naive_tx *tx, const struct cr_naive_o
     if (record->value && record->owner != tx->signer) return CR_RESULT_NOT_OWNER;
     record->writer = tx;
     record->owner = op->type == CR_OP_GIVE ? op->to : tx->signer;
-    if (op->type != CR_OP_GIVE) record->value = op->type == CR_OP_PUT ? op->value : NULL;
+    if (op->type == CR_OP_GIVE) return CR_RESULT_OK;
+    record->value = op->type == CR_OP_PUT ? op->value : NULL;
+    record->value_bytes = (uint32_t)strlen(op->value);
     return CR_RESULT_OK;
 }
 
-static void execute_tx(struct cr_naive_tx *tx, uint64_t commit, uint32_t position)
+static uint32_t number_of(const struct cr_hash *id)
 {
+    for (uint32_t account = 0; account < cr_naive_accounts_count(); account++) {
+        const struct cr_hash known = cr_naive_account(account);
+        if (cr_hash_equal(&known, id)) return account;
+    }
+    cr_world_fail("LEDGER: an action names an account that no script has named");
+}
+
+static void apply_action(struct cr_naive_tx *tx, const struct cr_applied *applied)
+{
+    const struct cr_op *op = &applied->op;
+    const uint32_t actor = number_of(&applied->account);
+    if (op->type == CR_OP_START || op->type == CR_OP_TRANSFER)
+        tx->concerned |= 1u << number_of(&op->to);
+    if (op->type == CR_OP_TRANSFER) {
+        tx->after.balances[actor] -= op->amount;
+        tx->after.balances[number_of(&op->to)] += op->amount;
+    }
+    if (op->type != CR_OP_PUT && op->type != CR_OP_DELETE) return;
+    const uint32_t contract = actor - CR_NAIVE_ACCOUNTS;
+    const uint32_t own = rebuilt_key_number(&contracts.contracts[contract], op->key, op->key_bytes);
+    char *value = op->type == CR_OP_PUT ? cr_world_take(op->value_bytes + 1) : NULL;
+    if (value && op->value_bytes > 0) memcpy(value, op->value, op->value_bytes);
+    tx->after.records[CR_NAIVE_KEYS + contract * SCRIPT_KEYS + own] =
+        (struct cr_naive_record){tx, value, op->value_bytes, actor};
+}
+
+static void apply_trace(struct cr_naive_tx *tx, const struct cr_ledger_tx_result *result)
+{
+    const uint32_t first_new = cr_naive_accounts_count();
+    const char *wrong = rebuilt_follow(&contracts, result);
+    struct cr_applied applied;
+    if (wrong) cr_world_fail("LEDGER: in commit %" PRIu64 " %s", tx->commit, wrong);
+    CR_ASSERT(contracts.count <= CR_NAIVE_CONTRACTS);
+    if (first_new < cr_naive_accounts_count()) created_at[first_new] = tx->commit;
+    cr_world.counts.contracts = contracts.count;
+    cr_world.counts.actions = contracts.actions;
+    tx->result = result->result;
+    tx->trace = cr_json_trace(result->trace, result->ops, result->ops_count);
+    cr_applied_begin(&applied, result->tx, result->ops, result->trace);
+    while (cr_applied_next(&applied))
+        if (applied.number >= CR_FIRST_ACTION) apply_action(tx, &applied);
+}
+
+static void execute_tx(struct cr_naive_tx *tx, const struct cr_ledger_tx_result *result)
+{
+    const uint64_t commit = result->commit_index;
     const struct cr_naive_state *before = cr_naive_state_at(commit);
     if (commit != cr_naive_newest() + 1 || commit > tx->valid_until)
         cr_world_fail("LEDGER: commit %" PRIu64 " executes a transaction out of its time", commit);
     tx->commit = commit;
-    tx->position = position;
+    tx->position = result->position;
     tx->after = *before;
     for (uint32_t i = 0; i < tx->ops_count && tx->result == CR_RESULT_OK; i++)
         tx->result = execute_op(tx, &tx->ops[i]);
     if (tx->result != CR_RESULT_OK) tx->after = *before;
+    if (tx->ops_count == 0) apply_trace(tx, result);
     tx->previous = last;
     last = tx;
 }
@@ -105,7 +177,7 @@ static void check_result(const struct cr_ledger_tx_result *result)
     for (uint32_t i = txs_count; i-- > 0;) {
         struct cr_naive_tx *tx = &txs[i];
         if (!cr_hash_equal(&tx->id, &result->tx->id)) continue;
-        if (tx->commit == 0) execute_tx(tx, result->commit_index, result->position);
+        if (tx->commit == 0) execute_tx(tx, result);
         if (tx->commit == result->commit_index && tx->position == result->position &&
             tx->result == result->result)
             return;
@@ -173,8 +245,9 @@ json_t *cr_naive_outcome(const struct cr_naive_tx *tx)
 static json_t *version_json(const struct cr_naive_record *record)
 {
     const struct cr_hash owner = cr_naive_account(record->owner);
-    return json_pack("{s:I, s:I, s:s*, s:o}", "version", (json_int_t)record->writer->commit,
-                     "timestamp_ms", time_of(record->writer), "value", record->value,
+    json_t *value = record->value ? json_stringn(record->value, record->value_bytes) : NULL;
+    return json_pack("{s:I, s:I, s:o*, s:o}", "version", (json_int_t)record->writer->commit,
+                     "timestamp_ms", time_of(record->writer), "value", value,
                      record->value ? "owner" : "deleted",
                      record->value ? cr_json_id(&owner) : json_true());
 }
@@ -188,10 +261,20 @@ json_t *cr_naive_record(uint32_t key, uint64_t commit)
     return json;
 }
 
+static int compare_keys(const void *a, const void *b)
+{
+    return strcmp(cr_naive_key(*(const uint32_t *)a), cr_naive_key(*(const uint32_t *)b));
+}
+
 json_t *cr_naive_list(const char *prefix, uint32_t owner, uint64_t commit)
 {
     json_t *list = json_array();
-    for (uint32_t key = 0; key < CR_NAIVE_KEYS; key++) {
+    uint32_t keys[CR_NAIVE_ALL_KEYS];
+    for (uint32_t i = 0; i < CR_NAIVE_ALL_KEYS; i++)
+        keys[i] = i;
+    qsort(keys, cr_naive_keys_count(), sizeof keys[0], compare_keys);
+    for (uint32_t i = 0; i < cr_naive_keys_count(); i++) {
+        const uint32_t key = keys[i];
         const struct cr_naive_record *record = &cr_naive_state_at(commit)->records[key];
         if (!record->value || strncmp(cr_naive_key(key), prefix, strlen(prefix)) != 0) continue;
         if (owner == CR_NAIVE_ANYBODY || owner == record->owner)
@@ -219,7 +302,7 @@ static bool concerns(const struct cr_naive_tx *tx, uint32_t account)
         if ((op->type == CR_OP_TRANSFER || op->type == CR_OP_GIVE) && op->to == account)
             return true;
     }
-    return tx->signer == account;
+    return tx->signer == account || (tx->concerned >> account & 1);
 }
 
 json_t *cr_naive_account_txs(uint32_t account)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* naive.h: a ledger of plain arrays that forgets nothing. It learns only the order of transactions
  * and the rows of commits, from the node that executes them first. It computes results, balances
- * and records itself, and fails the run if a node executes anything differently. */
+ * and records itself, and fails the run if a node executes anything differently. It runs no code:
+ * what contracts have done, it rebuilds from the trace of that first execution. */
 #ifndef CR_SIM_NODES_NAIVE_H
 #define CR_SIM_NODES_NAIVE_H
 
 #include <jansson.h>
 
-#include "ledger/ledger.h"
+#include "ledger/testing/rebuilt.h"
 #include "world.h"
 
 enum {
@@ -15,7 +16,10 @@ enum {
     CR_NAIVE_KEYS = 16,
     CR_NAIVE_OPS_MAX = 3,
     CR_NAIVE_BALANCE = 1000,
-    CR_NAIVE_ANYBODY = CR_NAIVE_ACCOUNTS
+    CR_NAIVE_CONTRACTS = 2, /* their accounts and keys follow those of the clients */
+    CR_NAIVE_ALL_ACCOUNTS = CR_NAIVE_ACCOUNTS + CR_NAIVE_CONTRACTS,
+    CR_NAIVE_ALL_KEYS = CR_NAIVE_KEYS + CR_NAIVE_CONTRACTS * SCRIPT_KEYS,
+    CR_NAIVE_ANYBODY = CR_NAIVE_ALL_ACCOUNTS
 };
 
 struct cr_naive_op {
@@ -25,30 +29,36 @@ struct cr_naive_op {
 };
 
 struct cr_naive_state {
-    uint64_t balances[CR_NAIVE_ACCOUNTS];
+    uint64_t balances[CR_NAIVE_ALL_ACCOUNTS];
     struct cr_naive_record {
         const struct cr_naive_tx *writer; /* NULL: it was never written */
         const char *value;                /* NULL: it does not exist */
-        uint32_t owner;
-    } records[CR_NAIVE_KEYS];
+        uint32_t value_bytes, owner;
+    } records[CR_NAIVE_ALL_KEYS];
 };
 
 struct cr_naive_tx {
     struct cr_hash id;
     json_t *json; /* signed */
     uint64_t valid_until;
-    uint32_t signer, ops_count;
+    uint32_t signer, ops_count; /* without operations: it deploys or calls */
     struct cr_naive_op ops[CR_NAIVE_OPS_MAX];
     /* Set when it is executed. */
     uint64_t commit;
     uint32_t position;
     enum cr_result result;
+    json_t *trace;      /* NULL: it has none */
+    uint32_t concerned; /* a bit for each account that a contract has run or paid */
     struct cr_naive_state after;
     const struct cr_naive_tx *previous; /* in the order of execution */
 };
 
 struct cr_hash cr_naive_account(uint32_t account);
-const char *cr_naive_key(uint32_t key); /* in ascending order, below "a/" and "b/" */
+const char *cr_naive_key(uint32_t key); /* those of the clients are below "a/" and "b/" */
+/* With those of the contracts so far. */
+uint32_t cr_naive_accounts_count(void);
+uint32_t cr_naive_keys_count(void);
+uint64_t cr_naive_created_at(uint32_t account); /* a commit; 0: the genesis */
 
 /* Copies a transaction before it is sent. */
 const struct cr_naive_tx *cr_naive_add(const struct cr_naive_tx *tx);

@@ -8,7 +8,7 @@
 #include "readers.h"
 #include "json/tx.h"
 
-enum { PAYERS = 4, LOSE_EVERY = 5, LONG_PAUSE_EVERY = 8 };
+enum { PAYERS = 4, CALLERS = 2, FUEL = 200 * 1000, LOSE_EVERY = 5, LONG_PAUSE_EVERY = 8 };
 
 static struct cr_hash chain;
 static uint32_t running;
@@ -34,10 +34,12 @@ static struct cr_naive_tx draw_payment(void)
     return tx;
 }
 
-static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx)
+/* `others` follow the operations that the naive ledger executes itself. */
+static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx, const struct cr_op *others,
+                                              size_t others_count)
 {
     const struct cr_secret_key key = cr_stub_key(CR_ROLE_CLIENT, tx->signer);
-    uint8_t bytes[4096], signature[CR_SIG_BYTES_MAX];
+    uint8_t bytes[16 * 1024], signature[CR_SIG_BYTES_MAX];
     size_t count;
     struct cr_tx_builder builder;
     tx->valid_until = cr_naive_newest() + (4u << cr_draw(8));
@@ -56,6 +58,8 @@ static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx)
                                             .value = (const uint8_t *)op->value,
                                             .value_bytes = (uint32_t)strlen(op->value)});
     }
+    for (size_t i = 0; i < others_count; i++)
+        cr_tx_add(&builder, &others[i]);
     CR_ASSERT(cr_tx_end(&builder, &tx->id) == CR_OK);
     CR_ASSERT(cr_sign(&key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, tx->id.bytes,
                       CR_HASH_BYTES, signature, &count) == CR_OK);
@@ -88,24 +92,92 @@ static bool send_until_definite(const struct cr_naive_tx *tx)
     return !has_expired;
 }
 
+static void pay(struct cr_naive_tx payment, const struct cr_op *others, size_t others_count)
+{
+    while (!send_until_definite(sign_payment(&payment, others, others_count)))
+        cr_world.counts.expired++;
+    cr_world.counts.payments++;
+    cr_threads_sleep(cr_draw(500 * CR_MS));
+}
+
 static void *run_payer(void *unused)
 {
-    while (!is_stopping) {
-        struct cr_naive_tx payment = draw_payment();
-        while (!send_until_definite(sign_payment(&payment)))
-            cr_world.counts.expired++;
-        cr_world.counts.payments++;
-        cr_threads_sleep(cr_draw(500 * CR_MS));
+    while (!is_stopping)
+        pay(draw_payment(), NULL, 0);
+    running--;
+    return unused;
+}
+
+/* ---- contracts ---- */
+
+static uint32_t count_contracts(void)
+{
+    return cr_naive_accounts_count() - CR_NAIVE_ACCOUNTS;
+}
+
+/* One call in eight traps with all fuel, so that later ones wait for a budget. */
+static void send_script(struct cr_op *ops, size_t count)
+{
+    struct script_cast cast = {CR_NAIVE_ACCOUNTS, count_contracts(), {{{0}}}, {{{0}}}};
+    struct script script = {0};
+    struct cr_op *op = &ops[count - 1];
+    for (uint32_t i = 0; i < cast.accounts_count; i++)
+        cast.accounts[i] = cr_naive_account(i);
+    for (uint32_t i = 0; i < cast.contracts_count; i++)
+        cast.contracts[i] = cr_naive_account(CR_NAIVE_ACCOUNTS + i);
+    op->fuel = cr_draw(8) == 0 ? CR_FUEL_MAX : FUEL;
+    if (op->fuel == CR_FUEL_MAX) DO(&script, DO_TRAP);
+    script_draw(&script, &cr_world.prng, &cast, true, 0);
+    op->amount = cr_draw(4);
+    op->value = script.bytes;
+    op->value_bytes = script.count;
+    pay((struct cr_naive_tx){.signer = cr_draw(CR_NAIVE_ACCOUNTS)}, ops, count);
+    op->value = NULL; /* the script ends here */
+}
+
+static void *run_deployer(void *unused)
+{
+    struct cr_reply reply = {0};
+    while (!is_stopping && cr_member_number(reply.json, "protocol") != CR_PROTOCOL_3) {
+        cr_threads_sleep(100 * CR_MS);
+        cr_http_get(&reply, "/v1/protocol");
+    }
+    json_decref(reply.json);
+    while (!is_stopping && count_contracts() < CR_NAIVE_CONTRACTS) {
+        const struct puppet_module module = puppet_module((int32_t)count_contracts());
+        struct cr_op ops[] = {
+            {.type = CR_OP_CODE, .value = module.bytes, .value_bytes = module.count},
+            {.type = CR_OP_DEPLOY, .other = cr_hash_of(module.bytes, module.count)}};
+        send_script(ops, CR_COUNT_OF(ops));
     }
     running--;
     return unused;
 }
+
+static void *run_caller(void *unused)
+{
+    while (!is_stopping) {
+        struct cr_op op = {.type = CR_OP_CALL, .key = (const uint8_t *)"run", .key_bytes = 3};
+        if (count_contracts() == 0) {
+            cr_threads_sleep(100 * CR_MS);
+            continue;
+        }
+        op.to = cr_naive_account(CR_NAIVE_ACCOUNTS + cr_draw(count_contracts()));
+        send_script(&op, 1);
+    }
+    running--;
+    return unused;
+}
+
+/* ---- all clients ---- */
 
 void cr_payers_start(const struct cr_hash *genesis_id)
 {
     chain = *genesis_id;
     for (; running < PAYERS; running++)
         (void)cr_threads_start(NULL, run_payer, NULL);
+    for (uint32_t i = 0; cr_world.has_contracts && i < 1 + CALLERS; i++, running++)
+        (void)cr_threads_start(NULL, i == 0 ? run_deployer : run_caller, NULL);
 }
 
 void cr_payers_stop(uint64_t until_us)
@@ -119,6 +191,8 @@ void cr_payers_stop(uint64_t until_us)
     }
     for (uint32_t i = 0; i < cr_naive_txs_count(); i++)
         executed += cr_naive_tx(i)->commit > 0;
+    if (cr_world.has_contracts && cr_world.counts.contracts == 0)
+        cr_world_fail("STUCK: no contract was deployed");
     if (executed != cr_world.counts.payments)
         cr_world_fail("ONCE: not each payment was executed exactly once");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* payers.h: clients that pay and write records by the rules of docs/guides/payments.md, Outcomes,
- * while requests and answers get lost. They sign a payment again when a node calls it expired. */
+ * while requests and answers get lost. They sign a payment again when a node calls it expired.
+ * With contracts, one more client deploys puppets, and two call them with random scripts. */
 #ifndef CR_SIM_NODES_PAYERS_H
 #define CR_SIM_NODES_PAYERS_H
 

@@ -84,7 +84,10 @@ bool cr_readers_check_outcome(const struct cr_reply *reply, const struct cr_naiv
         json_object_set_new(reply->json, "state", json_string("expired"));
     else if (reply->status != CR_HTTP_OK && !cr_member_is(reply->json, "state", "expired"))
         fail_answer(reply, reply->json, cr_naive_outcome(tx));
-    return compare_members(reply, reply->json, cr_naive_outcome(tx));
+    json_t *right = cr_naive_outcome(tx);
+    if (tx->trace) json_object_set(right, "trace", tx->trace);
+    if (cr_member_is(reply->json, "trace", "unavailable")) json_object_del(reply->json, "trace");
+    return compare_members(reply, reply->json, right);
 }
 
 /* Nodes need not know a transaction that was never executed. */
@@ -135,7 +138,7 @@ static bool read_commits(struct cr_reply *reply, uint32_t page)
 static bool read_balance(struct cr_reply *reply, uint32_t account)
 {
     cr_http_get(reply, "/v1/accounts/%s", hex_of(cr_naive_account(account)).text);
-    if (!is_answered(reply)) return false;
+    if (reply->executed < cr_naive_created_at(account) || !is_answered(reply)) return false;
     const uint64_t balance = cr_member_number(reply->json, "balance");
     for (uint64_t commit = reply->executed; commit <= cr_naive_newest(); commit++)
         if (cr_naive_state_at(commit)->balances[account] == balance) return true;
@@ -184,8 +187,11 @@ static json_t *read_pages(struct cr_reply *reply, const char *path, const char *
     return NULL;
 }
 
-static bool read_list(struct cr_reply *reply, uint32_t owner)
+/* The subject CR_NAIVE_ACCOUNTS stands for any owner, and the contracts follow it. */
+static bool read_list(struct cr_reply *reply, uint32_t subject)
 {
+    uint32_t owner = subject < CR_NAIVE_ACCOUNTS ? subject : subject - 1;
+    if (subject == CR_NAIVE_ACCOUNTS) owner = CR_NAIVE_ANYBODY;
     static const char *const prefixes[] = {"", "", "a/", "b/1"};
     const char *prefix = prefixes[cr_draw(CR_COUNT_OF(prefixes))];
     char query[100];
@@ -257,12 +263,12 @@ static struct kind kind_of(uint32_t number)
         {read_commits, (uint32_t)(cr_naive_newest() / COMMITS_PER_READ) + 1},
         {read_result, cr_naive_txs_count()},
         {read_contents, cr_naive_txs_count()},
-        {read_balance, CR_NAIVE_ACCOUNTS},
-        {read_record, CR_NAIVE_KEYS},
-        {read_old_record, CR_NAIVE_KEYS},
-        {read_list, CR_NAIVE_ANYBODY + 1},
-        {read_versions, CR_NAIVE_KEYS},
-        {read_account_txs, CR_NAIVE_ACCOUNTS},
+        {read_balance, cr_naive_accounts_count()},
+        {read_record, cr_naive_keys_count()},
+        {read_old_record, cr_naive_keys_count()},
+        {read_list, cr_naive_accounts_count() + 1},
+        {read_versions, cr_naive_keys_count()},
+        {read_account_txs, cr_naive_accounts_count()},
         {send_again, cr_naive_txs_count()},
     };
     return kinds[number];

@@ -27,7 +27,8 @@ enum { CR_MACHINES = 4, CR_LIAR = 1 };
 /* clang-format off */
 #define CR_WORLD_COUNTS(X) \
     X(commits) X(payments) X(expired) X(lost_answers) X(whole_reads) X(partial_reads) X(crashes) \
-    X(lost_disks) X(flips) X(prunings) X(state_syncs) X(backfills) X(lies) X(liars_named)
+    X(lost_disks) X(flips) X(prunings) X(state_syncs) X(backfills) X(lies) X(liars_named) \
+    X(contracts) X(actions)
 /* clang-format on */
 #define CR_WORLD_COUNT_FIELD(name) uint64_t name;
 struct cr_world_counts {
@@ -37,13 +38,13 @@ struct cr_world_counts {
 struct cr_world {
     uint64_t seed, now_us;
     struct cr_prng prng;
-    bool prints_trace;
+    bool prints_trace, has_contracts;
     struct cr_hash trace; /* of all lines */
     struct cr_world_counts counts;
 };
 extern struct cr_world cr_world;
 
-/* Whether the chain begins with protocol 1, and changes to 2. */
+/* Whether the chain begins with protocol 1 and changes to 2; with contracts, from 2 to 3. */
 static inline bool cr_world_is_upgraded(void)
 {
     return cr_world.seed % 4 == 0;

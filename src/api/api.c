@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/dry_run.h"
 #include "api/request.h"
 #include "api/server/server.h"
 
@@ -28,9 +29,9 @@ static enum cr_err fail_for_memory(struct cr_store_failure *failure)
 static bool open_lanes(struct cr_api *api)
 {
     static const char *const names[] = {"cr-api-submit", "cr-api-read", "cr-api-search",
-                                        "cr-api-events"};
-    static const int niceness[] = {0, 5, 10,
-                                   5}; /* on busy processors, consensus goes before reads */
+                                        "cr-api-events", "cr-api-trial"};
+    /* On busy processors, consensus goes before reads. */
+    static const int niceness[] = {0, 5, 10, 5, 10};
     bool are_open = true;
     for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
         struct cr_api_lane *lane = &api->lanes[i];
@@ -81,6 +82,7 @@ void cr_api_close(struct cr_api *api)
     }
     pthread_mutex_destroy(&api->routes_lock);
     free(api->leaves);
+    cr_dry_runs_free(api->dry_runs);
     free(api);
 }
 

@@ -111,6 +111,7 @@ struct cr_node_dag {
     struct cr_node_round {
         uint32_t number;
         struct cr_authors proposed, committed, equivocated; /* committed: as a leader */
+        struct cr_authors parents[CR_VALIDATORS_MAX];       /* by author; in the round before */
     } rounds[CR_ROUNDS_SHOWN];                              /* a ring */
 };
 
@@ -147,6 +148,8 @@ struct cr_submission {
     enum cr_result result; /* out, when REJECTED or EXECUTED */
     uint64_t commit_index; /* out, when EXECUTED: its place in the order */
     uint32_t position;
+    struct cr_hash organisation; /* of a call, for the node's own use; zero: none */
+    uint64_t proposals_fuel;     /* also for the node's own use */
 };
 
 struct cr_text; /* api/text.h */

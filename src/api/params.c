@@ -103,3 +103,16 @@ bool cr_param_id(const struct cr_request *request, const char *prefix, struct cr
 {
     return cr_param_id_between(request, prefix, "", out);
 }
+
+bool cr_param_place(const struct cr_param *param, struct cr_place *out)
+{
+    const char *text = param->text, *number;
+    size_t count = param->count, number_count;
+    uint64_t commit, position;
+    if (!cr_param_part(&text, &count, &number, &number_count) ||
+        !cr_param_number(number, number_count, INT64_MAX >> 28, &commit) ||
+        !cr_param_number(text, count, CR_POSITION_MAX, &position))
+        return false;
+    *out = (struct cr_place){commit, (uint32_t)position};
+    return true;
+}

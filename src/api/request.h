@@ -34,6 +34,7 @@ struct cr_submitted {
     enum cr_submit answer;
     bool malformed;        /* its bytes do not decode: no id */
     bool names_operations; /* the client wants their results */
+    bool shows_trace;
     bool has_time;
     uint64_t timestamp_ms; /* of its commit */
 };
@@ -92,8 +93,9 @@ struct cr_api {
         struct cr_state_reader *reader;
         struct cr_replay *replay; /* made when it is needed, like `leaves` */
     } lanes[CR_WORK_QUEUES];
-    struct cr_leaves *leaves;   /* of the lane for long reads */
-    _Atomic uint32_t followers; /* of events */
+    struct cr_leaves *leaves;     /* of the lane for long reads */
+    struct cr_dry_runs *dry_runs; /* of the lane for trials; made when it is needed */
+    _Atomic uint32_t followers;   /* of events */
     pthread_mutex_t routes_lock;
     struct cr_route_times routes[CR_API_ROUTES_MAX];
     struct cr_waiters *waiters;
@@ -164,6 +166,8 @@ bool cr_param_number(const char *text, size_t count, uint64_t most, uint64_t *ou
 bool cr_param_limit(const struct cr_param *param, uint64_t *out);
 /* Takes the text up to the next dot. False: there is no dot, and the part is the whole text. */
 bool cr_param_part(const char **text, size_t *count, const char **part, size_t *part_count);
+/* Parses "COMMIT.POSITION". */
+bool cr_param_place(const struct cr_param *param, struct cr_place *out);
 
 /* ---- bodies (upload.c) ---- */
 /* Adds to the body, or sets `too_big` or `no_room`. */
@@ -230,8 +234,11 @@ enum cr_served cr_serve_submit(struct cr_request *request); /* also after it was
 cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve_commits,
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_short_status, cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics,
-    cr_serve_protocol, cr_serve_settings, cr_serve_proof, cr_serve_list, cr_serve_account_txs;
+    cr_serve_protocol, cr_serve_settings, cr_serve_proof, cr_serve_proofs, cr_serve_list,
+    cr_serve_account_txs;
 cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial, cr_serve_contents;
+cr_serve cr_serve_latest, cr_serve_ids;
+cr_serve cr_serve_contracts, cr_serve_contract, cr_serve_code, cr_serve_contract_query;
 cr_serve cr_serve_events, cr_serve_dag, cr_serve_page, cr_serve_tx_receipt, cr_serve_record_receipt,
     cr_serve_cosigners, cr_serve_committees, cr_serve_state_head, cr_serve_balance_receipt,
     cr_serve_checkpoint, cr_serve_tile, cr_serve_tlog_proof;
@@ -243,6 +250,8 @@ void cr_request_leave(struct cr_request *request);
 /* ---- reading the state ---- */
 /* The results of its operations, as a list. NULL: not known here. Takes a snapshot itself. */
 json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id);
+/* The same for the steps of its trace. NULL also if it has none. */
+json_t *cr_read_trace(struct cr_request *request, const struct cr_hash *id);
 /* The outcome of a transaction. False: there is none, and the request is answered with *served, or
  * waits for it. Takes a snapshot itself. */
 bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struct cr_tx_row *out,

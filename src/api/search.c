@@ -150,21 +150,33 @@ static bool load_tx(struct cr_search *search, const struct cr_tx_place *place, s
     return cr_tx_decode(bytes, count, tx) == CR_OK;
 }
 
-/* `results` is NULL where the index has shown that the operation took effect. */
-static bool load_operation(const struct cr_tx *tx, const uint8_t *results, const uint8_t *key,
-                           uint32_t key_bytes, const struct cr_version *version, struct cr_op *op)
+/* `item->ops` is NULL where the index has shown that the operation took effect. */
+static bool load_write(const struct cr_history_item *item, const uint8_t *key, uint32_t key_bytes,
+                       const struct cr_version *version, struct cr_write *out)
 {
     struct cr_applied applied;
-    cr_applied_begin(&applied, tx, results);
+    const struct cr_op *op = &applied.op;
+    cr_applied_begin(&applied, &item->tx, item->ops, item->trace);
     if (!cr_applied_seek(&applied, version->operation)) return false;
-    *op = applied.op;
+    *out = (struct cr_write){item->tx.id, applied.account, {op->value, op->value_bytes}};
     return (op->type == CR_OP_PUT || op->type == CR_OP_DELETE) && op->key_bytes == key_bytes &&
            memcmp(op->key, key, key_bytes) == 0;
 }
 
+static bool load_from_log(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                          const struct cr_version *version, struct cr_write *out)
+{
+    struct cr_history_item item = {0};
+    if (!load_tx(search, &version->place, &item.tx)) return false;
+    if (version->operation >= CR_FIRST_ACTION)
+        item.trace = cr_state_reader_trace(search->reader, &item.tx.id, version->value_commit,
+                                           search->trace);
+    return load_write(&item, key, key_bytes, version, out);
+}
+
 /* A place in the log does not tell the position in the commit, so this looks for the last write. */
 static bool load_from_history(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
-                              const struct cr_version *version, struct cr_tx *tx, struct cr_op *op)
+                              const struct cr_version *version, struct cr_write *out)
 {
     struct cr_history_cursor *cursor = &search->cursor;
     const struct cr_history_item *item = &cursor->item;
@@ -172,25 +184,22 @@ static bool load_from_history(struct cr_search *search, const uint8_t *key, uint
     for (uint32_t next = found; version->place.vertex.sequence > 0; next = item->position + 1) {
         if (cr_history_seek(cursor, version->value_commit, next) != CR_OK) return false;
         if (!item->is_tx) break;
-        if (load_operation(&item->tx, item->ops, key, key_bytes, version, op))
-            found = item->position;
+        if (load_write(item, key, key_bytes, version, out)) found = item->position;
     }
     if (cr_history_seek(cursor, version->value_commit, found) != CR_OK || !item->is_tx)
         return false;
-    *tx = item->tx;
-    return load_operation(tx, item->ops, key, key_bytes, version, op);
+    return load_write(item, key, key_bytes, version, out);
 }
 
-bool cr_search_operation(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
-                         const struct cr_version *version, struct cr_tx *tx, struct cr_op *op)
+bool cr_search_write(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                     const struct cr_version *version, struct cr_write *out)
 {
     if (version->value_commit <= search->floor) return false;
     /* Below its floor, a log that has begun anew has other records in the same places. */
     if (version->value_commit > cr_log_floor(search->request->api->config.backend.log).commit &&
-        load_tx(search, &version->place, tx) &&
-        load_operation(tx, NULL, key, key_bytes, version, op))
+        load_from_log(search, key, key_bytes, version, out))
         return true;
-    if (load_from_history(search, key, key_bytes, version, tx, op)) return true;
+    if (load_from_history(search, key, key_bytes, version, out)) return true;
     search->floor = cr_max(search->floor, cr_request_floor(search->request));
     return false;
 }

@@ -22,7 +22,13 @@ struct cr_search {
     struct cr_history_cursor cursor;
     struct cr_vertex vertex;
     uint8_t record[CR_VERTEX_BYTES_MAX]; /* not cleared from here on */
-    uint8_t proposal[CR_PROPOSAL_BYTES_MAX];
+    uint8_t proposal[CR_PROPOSAL_BYTES_MAX], trace[CR_TRACE_BYTES_MAX];
+};
+
+/* A PUT or DELETE, by the sender of a transaction or by a contract. */
+struct cr_write {
+    struct cr_hash tx_id, account;
+    struct cr_state_value value;
 };
 
 /* NULL: the request was answered, with *result. */
@@ -36,8 +42,8 @@ bool cr_search_is_late(const struct cr_search *search);
 /* Reads the operation that wrote the value of a version, valid until the next call on this search.
  * False: it cannot be read, or the version is not above `floor`, which may have risen.
  * */
-bool cr_search_operation(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
-                         const struct cr_version *version, struct cr_tx *tx, struct cr_op *op);
+bool cr_search_write(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                     const struct cr_version *version, struct cr_write *out);
 json_t *cr_search_time_json(struct cr_search *search, uint64_t commit); /* NULL: not known */
 /* Whether the snapshot of the state has this version. */
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,

@@ -22,6 +22,7 @@ static const struct route {
         SHORT,
         LONG, /* reads up to thousands of rows */
         EVENTS,
+        TRIAL, /* runs operations or contracts */
     } work;
     cr_serve *serve;
 } routes[] = {
@@ -29,14 +30,17 @@ static const struct route {
     {"POST", "/v1/transactions/query", false, false, LONG, cr_serve_query},
     {"GET", "/v1/transactions/*/contents", true, true, LONG, cr_serve_contents},
     {"GET", "/v1/transactions/*/receipt", true, true, LONG, cr_serve_tx_receipt},
+    {"GET", "/v1/transactions/latest", false, true, LONG, cr_serve_latest},
     {"GET", "/v1/transactions/", true, false, SHORT, cr_serve_tx},
     {"GET", "/v1/accounts/*/transactions", true, true, LONG, cr_serve_account_txs},
     {"GET", "/v1/accounts/*/receipt", true, true, LONG, cr_serve_balance_receipt},
     {"GET", "/v1/accounts/", true, true, SHORT, cr_serve_account},
+    {"GET", "/v1/ids/", true, true, LONG, cr_serve_ids},
     {"GET", "/v1/organisations/", true, true, SHORT, cr_serve_organisation},
     {"GET", "/v1/prefixes/", true, true, SHORT, cr_serve_prefix},
     {"GET", "/v1/state", false, true, LONG, cr_serve_list},
     {"GET", "/v1/state/", true, true, SHORT, cr_serve_state},
+    {"GET", "/v1/proofs", false, true, LONG, cr_serve_proofs},
     {"GET", "/v1/proofs/", true, true, SHORT, cr_serve_proof},
     {"GET", "/v1/history/", true, true, LONG, cr_serve_history},
     {"GET", "/v1/commits", false, true, LONG, cr_serve_commits},
@@ -54,7 +58,11 @@ static const struct route {
     {"GET", "/v1/settings", false, true, SHORT, cr_serve_settings},
     {"GET", "/v1/proposals", false, true, LONG, cr_serve_proposals},
     {"GET", "/v1/proposals/", true, true, SHORT, cr_serve_proposal},
-    {"POST", "/v1/trials", false, true, LONG, cr_serve_trial},
+    {"POST", "/v1/trials", false, true, TRIAL, cr_serve_trial},
+    {"GET", "/v1/contracts", false, true, LONG, cr_serve_contracts},
+    {"GET", "/v1/contracts/", true, true, SHORT, cr_serve_contract},
+    {"POST", "/v1/contracts/", true, true, TRIAL, cr_serve_contract_query},
+    {"GET", "/v1/code/", true, true, LONG, cr_serve_code},
     {"GET", "/v1/rewards/", true, true, SHORT, cr_serve_rewards},
     {"GET", "/v1/service/", true, true, SHORT, cr_serve_service},
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
@@ -151,6 +159,7 @@ static enum cr_work_queue queue_of(const struct route *route, struct cr_request 
 {
     if (route->work == WRITE) return CR_WORK_TRANSACTIONS;
     if (route->work == EVENTS) return CR_WORK_EVENTS;
+    if (route->work == TRIAL) return CR_WORK_TRIALS;
     /* GET /v1/state/{key}?at=N reads the log, too. */
     const bool is_long =
         route->work == LONG || cr_request_find(request, CR_PARAMETERS, "at").value != NULL;

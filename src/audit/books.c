@@ -87,6 +87,17 @@ static bool read_tx(struct cr_books *books, const json_t *line, struct cr_tx *tx
            cr_json_refuse(books->why, "\"results\" does not fit its operations");
 }
 
+static bool read_trace(struct cr_books *books, const json_t *line, const struct cr_tx *tx,
+                       struct cr_trace *out)
+{
+    const json_t *given = json_object_get(line, "trace");
+    const size_t count = cr_min(json_string_length(given) / 2, sizeof books->trace);
+    *out = (struct cr_trace){books->trace, (uint32_t)count};
+    const bool is_read = !given || (count > 0 && cr_json_read_hex(given, books->trace, count));
+    return (is_read && cr_trace_is_valid(*out, tx)) ||
+           cr_json_refuse(books->why, "\"trace\" does not fit its operations");
+}
+
 static bool read_result(struct cr_books *books, const json_t *line, uint8_t *out)
 {
     const char *given = cr_json_word(json_object_get(line, "result"));
@@ -105,12 +116,13 @@ static bool shows(struct cr_books *books, const json_t *line, const char *name, 
     return is_same || cr_json_refuse(books->why, "\"%s\" is not what its bytes say", name);
 }
 
-static void add_transfers(struct cr_books *books, const struct cr_tx *tx, const uint8_t *results)
+static void add_transfers(struct cr_books *books, const struct cr_tx *tx, const uint8_t *results,
+                          struct cr_trace trace)
 {
     struct cr_applied applied;
-    for (cr_applied_begin(&applied, tx, results); cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, tx, results, trace); cr_applied_next(&applied);) {
         if (applied.op.type != CR_OP_TRANSFER) continue;
-        cr_books_change(books, applied.account, -applied.op.amount);
+        cr_books_change(books, &applied.account, -applied.op.amount);
         cr_books_change(books, &applied.op.to, applied.op.amount);
     }
 }
@@ -120,22 +132,24 @@ static bool add_tx(struct cr_books *books, const json_t *line, struct cr_tlog_le
     uint8_t results[CR_OPS_MAX], bytes[CR_TLOG_LEAF_BYTES];
     uint64_t position;
     struct cr_tx tx = {0};
+    struct cr_trace trace;
     if (!read_number(books, line, "position", &position) ||
         !read_result(books, line, &leaf->result) || !read_tx(books, line, &tx, results) ||
+        !read_trace(books, line, &tx, &trace) ||
         !shows(books, line, "position", cr_json_number((uint32_t)position)) ||
         !shows(books, line, "id", cr_json_id(&tx.id)) ||
         !shows(books, line, "account", cr_json_id(&tx.account)) ||
-        !shows(books, line, "operations", cr_json_effects(&tx, results)) ||
+        !shows(books, line, "operations", cr_json_effects(&tx, results, trace)) ||
         !move_to(books, leaf->commit_index, position))
         return false;
-    add_transfers(books, &tx, results);
+    add_transfers(books, &tx, results, trace);
     if (books->unlogged > 0) {
         books->unlogged--;
         return true;
     }
     leaf->position = (uint32_t)position;
     leaf->id = tx.id;
-    leaf->results = cr_hash_of(results, tx.ops_count);
+    leaf->results = cr_results_digest(results, tx.ops_count, trace);
     cr_tlog_encode(leaf, bytes);
     cr_tlog_add(&books->log, bytes, sizeof bytes);
     return true;
@@ -153,7 +167,7 @@ static bool has_known_members(struct cr_books *books, const json_t *line)
 {
     static const char *const names[] = {"commit_index", "position", "timestamp_ms", "id",
                                         "account",      "result",   "results",      "operations",
-                                        "movements",    "binary"};
+                                        "movements",    "binary",   "trace"};
     size_t known = 0;
     for (size_t i = 0; i < CR_COUNT_OF(names); i++)
         known += json_object_get(line, names[i]) != NULL;

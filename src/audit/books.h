@@ -6,6 +6,7 @@
 
 #include "ledger/genesis.h"
 #include "ledger/tlog.h"
+#include "wire/trace.h"
 #include "json/value.h"
 
 struct cr_books {
@@ -15,7 +16,7 @@ struct cr_books {
     uint64_t movements;
     json_t *balances; /* {ID: N} */
     char why[CR_JSON_WHY_BYTES];
-    uint8_t tx[CR_TX_BYTES_MAX];
+    uint8_t tx[CR_TX_BYTES_MAX], trace[CR_TRACE_BYTES_MAX];
 };
 
 void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, uint64_t unlogged);

@@ -43,6 +43,15 @@ enum {
     CR_BUCKETS_LOG2 = 12,            /* state buckets: 2^12 */
     CR_BUCKETS = 1 << CR_BUCKETS_LOG2,
 
+    /* Contracts (docs/spec/contracts.md). The first four hold for a whole transaction. */
+    CR_FUEL_MAX = 10 * 1000 * 1000,
+    CR_ACTIONS_MAX = 256,
+    CR_ACTIONS_BYTES_MAX = 32 * 1024, /* with the outputs */
+    CR_MODULE_BYTES_MAX = 250 * 1000, /* it fits a transaction, with key and signature */
+    CR_CALL_BYTES_MAX = 8192,         /* of an input, an output or an event */
+    CR_CALL_NAME_BYTES_MAX = 64,      /* of a function or an event */
+    CR_FAILURE_BYTES_MAX = 256,       /* with which a contract fails */
+
     /* Vertices. A header grows with n: fixed part + bitmap + 32 per parent + 38 per old parent. */
     CR_OLD_PARENTS_MAX = CR_VALIDATORS_MAX,
     CR_EVIDENCE_MAX = 4,
@@ -81,6 +90,7 @@ _Static_assert(CR_SYNC_RECORD_BYTES_MAX + CR_VERTEX_BYTES_MAX + 64 <= CR_FRAME_B
                "a vertex fits a sync response beside the record that names it");
 _Static_assert(CR_EVIDENCE_BYTES_MAX + 8 * 1024 < CR_TX_BYTES_MAX,
                "a transaction with the largest evidence fits, its signer's key and signature too");
+_Static_assert(CR_MODULE_BYTES_MAX + 8 * 1024 < CR_TX_BYTES_MAX, "so does the largest module");
 _Static_assert(CR_TX_BYTES_MAX <= CR_PAYLOAD_BYTES_MAX, "a transaction fits a payload");
 
 #endif

@@ -8,28 +8,44 @@ cr_layer(cli
         audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
         audit/replay.c audit/tlog.c audit/trust.c audit/trust_epochs.c audit/trust_keys.c audit/renew.c audit/companions.c audit/reconcile.c json_stream.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
+        contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
+        contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
+        contract/templates.c
+        contract/lookup.c contract/read.c contract/runs.c contract/send.c
         gateway/answers.c gateway/feeds.c gateway/followers.c gateway/forward.c gateway/journal.c
         gateway/signing.c gateway/gateway.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c
+        link/advance.c link/commands.c link/compare.c link/condition.c link/import.c link/link.c link/metrics.c
+        link/new.c link/relay.c link/sender.c link/source.c link/watch.c
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/process.c
-        query/history.c query/operations.c query/protocol.c query/query.c query/rewards.c query/status.c
-        query/transaction.c query/watch.c
+        query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
+        query/status.c query/transaction.c query/watch.c
         recover/abandon.c recover/losses.c recover/recover.c
         repair/findings.c repair/last_copy.c repair/plan.c repair/repair.c repair/stopped.c
+        seal/collections.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
         setup/backup.c setup/backup_home.c setup/backup_manifest.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
         setup/signer_folder.c setup/token.c
+        table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
+        table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
-        tx/file.c tx/offline.c tx/tx_report.c
+        tx/dry_run.c tx/file.c tx/offline.c tx/once.c tx/result.c tx/tx_report.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS options_test.c shell_test.c
         gateway/feeds_test.c help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
-    USES base crypto crypto_ossl wire consensus ledger core os json store config audit client node
+    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client node
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)
+
+# The kits and examples, which contract/templates.c takes into the program as text.
+set(contracts ${CMAKE_SOURCE_DIR}/contracts)
+file(GLOB templates CONFIGURE_DEPENDS ${contracts}/examples/*/* ${contracts}/templates/* ${contracts}/kits/c/*
+    ${contracts}/kits/rust/*.* ${contracts}/kits/rust/src/*)
+set_source_files_properties(contract/templates.c PROPERTIES OBJECT_DEPENDS "${templates}"
+    COMPILE_DEFINITIONS CR_CONTRACTS_FOLDER="${contracts}")

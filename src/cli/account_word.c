@@ -60,6 +60,11 @@ static bool names_new_group(const json_t *json, struct cr_hash *out)
            cr_json_read_hex(json_object_get(json, "group"), out->bytes, CR_HASH_BYTES);
 }
 
+static bool names_contract(const json_t *json, struct cr_hash *out)
+{
+    return cr_json_read_hex(json_object_get(json, "contract"), out->bytes, CR_HASH_BYTES);
+}
+
 int cr_cli_account_of(const char *word, struct cr_hash *out)
 {
     bool is_key;
@@ -78,7 +83,7 @@ int cr_cli_account_of(const char *word, struct cr_hash *out)
     json_t *json = cr_cli_json_or_key(word, &is_key, &code);
     if (json_object_get(json, "threshold") != NULL)
         code = account_of_group(word, json, out);
-    else if (is_key || (json != NULL && !names_new_group(json, out)))
+    else if (is_key || (json != NULL && !names_new_group(json, out) && !names_contract(json, out)))
         code = account_of_key(word, out);
     json_decref(json);
     return code;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
@@ -190,6 +191,17 @@ int cr_cli_check_written(const char *path, enum cr_err err)
     if (err == CR_OK) return CR_EXIT_OK;
     if (err == CR_ERR_EXISTS) return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already", path);
     return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
+}
+
+int cr_cli_check_free(const char *path, const char *ending)
+{
+    char whole[CR_PATH_BYTES_MAX + 8], folder[CR_PATH_BYTES_MAX];
+    enum cr_err err = cr_path_copy(folder, path) ? CR_OK : CR_ERR_TOO_BIG;
+    (void)snprintf(whole, sizeof whole, "%s%s", path, ending);
+    if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
+    if (lstat(whole, &(struct stat){0}) != 0) return cr_cli_check_written(whole, err);
+    return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already; move it away, or name another file",
+                       whole);
 }
 
 int cr_cli_save(const char *path, const void *bytes, size_t count)

@@ -29,6 +29,8 @@
 
 /* Prints "creto: " and the message to stderr; returns `code`. */
 int cr_cli_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Asks on stderr, and reads the answer from stdin. */
+bool cr_cli_confirm(const char *question);
 /* Whether all output was written; a full disk is noticed only here. Prints a failure. */
 bool cr_cli_printed(void);
 /* Call it at the end of a command. If --json is among its words and it failed without printing
@@ -64,7 +66,8 @@ CR_MUST_CHECK enum cr_err cr_cli_write_secret(const char *path, const char *text
 CR_MUST_CHECK enum cr_err cr_cli_replace_file(const char *path, const char *text);
 /* These print a failure and return the exit code. `write` is one of the three above. */
 int cr_cli_check_written(const char *path, enum cr_err err);
-int cr_cli_check_only_name(const char *key_path); /* before a secret is replaced */
+int cr_cli_check_free(const char *path, const char *ending); /* before work for a new file */
+int cr_cli_check_only_name(const char *key_path);            /* before a secret is replaced */
 int cr_cli_save(const char *path, const void *bytes, size_t count); /* a new file */
 int cr_cli_save_json(const char *path, const json_t *json,
                      enum cr_err (*write)(const char *path, const char *text));

@@ -22,15 +22,18 @@ static int fail_in_line(const struct cr_json_stream *s, size_t line, const char 
     return cr_cli_fail(CR_EXIT_USAGE, "%s: line %zu: %s", s->name, line, why);
 }
 
-/* A shell of Windows writes UTF-16 with a byte order mark. */
 int cr_json_stream_open(struct cr_json_stream *s, const char *path)
 {
-    const bool is_input = strcmp(path, "-") == 0;
-    *s = (struct cr_json_stream){.name = is_input ? "standard input" : path,
-                                 .file = is_input ? stdin : fopen(path, "re"),
-                                 .next_line = 1};
+    if (strcmp(path, "-") == 0) return cr_json_stream_take(s, "standard input", stdin);
+    cr_progress("checking %s", path);
+    return cr_json_stream_take(s, path, fopen(path, "re"));
+}
+
+/* A shell of Windows writes UTF-16 with a byte order mark. */
+int cr_json_stream_take(struct cr_json_stream *s, const char *name, FILE *file)
+{
+    *s = (struct cr_json_stream){.name = name, .file = file, .next_line = 1};
     if (s->file == NULL) return fail_to_read(s);
-    if (!is_input) cr_progress("checking %s", path);
     const int first = getc(s->file);
     s->is_wide = first == 0xff || first == 0xfe;
     s->is_big_endian = first == 0xfe;
@@ -47,7 +50,9 @@ void cr_json_stream_close(struct cr_json_stream *s)
     if (s->file != NULL && s->file != stdin) (void)fclose(s->file);
     free(s->bytes);
     s->file = NULL;
+    free(s->text);
     s->bytes = NULL;
+    s->text = NULL;
 }
 
 /* A byte, or a code unit of UTF-16. */
@@ -110,8 +115,9 @@ static json_t *parse_object(struct cr_json_stream *s, int *code)
     }
     const size_t count = cr_text_plain(s->bytes, s->count, text);
     text[count] = 0;
-    json_t *json = cr_json_parse(text, count, JSON_ALLOW_NUL, why);
-    free(text);
+    json_t *json = cr_json_parse(text, count, JSON_ALLOW_NUL | s->flags, why);
+    free(s->text);
+    s->text = text;
     if (json != NULL) return json;
     (void)snprintf(detail, sizeof detail, "in the object that begins here, %s", why);
     *code = fail_in_line(s, s->line, detail);

@@ -19,6 +19,11 @@ void cr_network_use(struct cr_urls *urls)
     nodes = urls;
 }
 
+struct cr_client *cr_network_client(void)
+{
+    return nodes != NULL ? nodes->client : NULL;
+}
+
 enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES])
 {
     json_t *answer;

@@ -32,6 +32,8 @@ struct cr_phrase {
 
 /* Borrows `urls` until the command ends. */
 void cr_network_use(struct cr_urls *urls);
+/* NULL: the command works offline. */
+struct cr_client *cr_network_client(void);
 /* The answer to a GET, or NULL. Prints nothing. */
 json_t *cr_network_ask(const char *path);
 /* The same. False: no node has answered. True and NULL: there is no such thing. */

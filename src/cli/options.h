@@ -88,6 +88,17 @@ struct cr_option {
 int cr_options_read(const struct cr_command *command, int words, char **word,
                     const struct cr_option *list, size_t count, struct cr_words *out);
 
+/* Whether --NAME is among the words. For an option that decides which others there are. */
+static inline bool cr_options_have(int words, char **word, const char *name)
+{
+    for (int i = 0; i < words && strcmp(word[i], "--") != 0; i++) {
+        if (strncmp(word[i], "--", 2) == 0 && strcspn(word[i] + 2, "=") == strlen(name) &&
+            strncmp(word[i] + 2, name, strlen(name)) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Calls `visit` with the options of a command that users are to see. The command does nothing. */
 typedef void cr_options_visit(const struct cr_command *command, const struct cr_option *list,
                               size_t count, void *context);

@@ -35,12 +35,14 @@ void cr_cli_print_json(json_t *json)
     printed = true;
 }
 
-static bool wants_json(int words, char **word)
+bool cr_cli_confirm(const char *question)
 {
-    for (int i = 0; i < words && strcmp(word[i], "--") != 0; i++) {
-        if (strcmp(word[i], "--json") == 0) return true;
-    }
-    return false;
+    char answer[8] = "";
+    (void)fflush(stdout);
+    cr_progress_end();
+    fprintf(stderr, "%s [y/N] ", question);
+    return fgets(answer, sizeof answer, stdin) &&
+           (strcmp(answer, "y\n") == 0 || strcmp(answer, "yes\n") == 0);
 }
 
 bool cr_cli_printed(void)
@@ -57,7 +59,7 @@ int cr_cli_finish(int code, int words, char **word)
     cr_progress_end();
     const bool lost = !cr_cli_printed();
     if (code == CR_EXIT_OK && lost) return CR_EXIT_UNKNOWN; /* the command itself has succeeded */
-    if (code == CR_EXIT_OK || printed || !wants_json(words, word)) return code;
+    if (code == CR_EXIT_OK || printed || !cr_options_have(words, word, "json")) return code;
     if (failure[0] == 0) (void)snprintf(failure, sizeof failure, "failed; see standard error");
     cr_cli_print_json(json_pack("{s:s,s:i}", "error", failure, "exit_code", code));
     return code;

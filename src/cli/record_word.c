@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cli/network.h"
 #include "client/url.h"
 
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out)
@@ -25,6 +26,16 @@ void cr_record_key_add(const struct cr_record_key *key, char *path, size_t path_
 {
     const size_t end = strlen(path);
     CR_ASSERT(cr_http_escape((const char *)key->bytes, key->count, path + end, path_bytes - end));
+}
+
+json_t *cr_record_fetch(const char *route, const struct cr_record_key *key, const char *query)
+{
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32];
+    if (key->count == 0) return NULL;
+    (void)snprintf(path, sizeof path, "/v1/%s/", route);
+    cr_record_key_add(key, path, sizeof path);
+    (void)snprintf(path + strlen(path), sizeof path - strlen(path), "%s", query);
+    return cr_network_ask(path);
 }
 
 json_t *cr_record_json(const uint8_t *bytes, size_t count)
@@ -52,14 +63,20 @@ static int read_file(const char *path, uint8_t *out, size_t *count)
         number == ENOENT ? "; a value that begins with @ is given as -, on standard input" : "");
 }
 
-static bool is_secret_key(const uint8_t *bytes, size_t count)
+bool cr_is_secret_key(const uint8_t *bytes, size_t count)
 {
-    static const char mark[] = "PRIVATE KEY-----";
+    static const char pem[] = "PRIVATE KEY-----", age[] = "AGE-SECRET-KEY-";
     static char text[CR_TEXT_PLAIN_BYTES(CR_STATE_VALUE_BYTES_MAX)];
-    return memmem(text, cr_text_plain(bytes, count, text), mark, sizeof mark - 1) != NULL;
+    if (memchr(bytes, 0, count) != NULL) { /* it may be UTF-16 */
+        count = cr_text_plain(bytes, count, text);
+        bytes = (const uint8_t *)text;
+    }
+    if (memchr(bytes, 'K', count) == NULL) return false; /* an import asks for each row */
+    return memmem(bytes, count, pem, sizeof pem - 1) || memmem(bytes, count, age, sizeof age - 1);
 }
 
-json_t *cr_record_value_read(const char *word, int *code)
+/* `noun` and `holder` are for messages. */
+static json_t *read_value(const char *word, const char *noun, const char *holder, int *code)
 {
     static uint8_t buffer[CR_STATE_VALUE_BYTES_MAX + 1];
     const bool is_file = word[0] == '@' || strcmp(word, "-") == 0;
@@ -68,15 +85,26 @@ json_t *cr_record_value_read(const char *word, int *code)
     *code = is_file ? read_file(word[0] == '@' ? word + 1 : NULL, buffer, &count) : CR_EXIT_OK;
     if (*code != CR_EXIT_OK) return NULL;
     if (count > CR_STATE_VALUE_BYTES_MAX) {
+        *code =
+            cr_cli_fail(CR_EXIT_USAGE,
+                        "the %s is too large: %s has at most %d bytes. Keep the file elsewhere and "
+                        "put its hash, as 'creto file add' does",
+                        noun, holder, CR_STATE_VALUE_BYTES_MAX);
+    } else if (cr_is_secret_key(bytes, count)) {
         *code = cr_cli_fail(
             CR_EXIT_USAGE,
-            "the value is too large: a record has at most %d bytes. Keep the file elsewhere and "
-            "put its hash",
-            CR_STATE_VALUE_BYTES_MAX);
-    } else if (is_secret_key(bytes, count)) {
-        *code = cr_cli_fail(
-            CR_EXIT_USAGE,
-            "the value is a secret key, and every node would show it for ever; nothing was sent");
+            "the %s is a secret key, and every node would show it for ever; nothing was sent",
+            noun);
     }
     return *code == CR_EXIT_OK ? cr_record_json(bytes, count) : NULL;
+}
+
+json_t *cr_record_value_read(const char *word, int *code)
+{
+    return read_value(word, "value", "a record", code);
+}
+
+json_t *cr_contract_input_read(const char *word, int *code)
+{
+    return read_value(word, "input", "that of a contract", code);
 }

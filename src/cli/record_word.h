@@ -16,9 +16,15 @@ struct cr_record_key {
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out);
 /* Appends it to the path of a request, percent-encoded. That takes three times its bytes. */
 void cr_record_key_add(const struct cr_record_key *key, char *path, size_t path_bytes);
+/* The answer to GET /v1/ROUTE/KEY and this query, or NULL. Prints nothing. */
+json_t *cr_record_fetch(const char *route, const struct cr_record_key *key, const char *query);
 /* Text, or {"hex": ...} if the bytes are no text. */
 json_t *cr_record_json(const uint8_t *bytes, size_t count);
+/* Whether a value has the text of a key file or of an identity. It prints nothing. */
+bool cr_is_secret_key(const uint8_t *bytes, size_t count);
 /* The word itself, or the bytes of "@FILE" or of "-", standard input. NULL: it has set *code. */
 json_t *cr_record_value_read(const char *word, int *code);
+/* The same for the input of a contract. */
+json_t *cr_contract_input_read(const char *word, int *code);
 
 #endif

@@ -53,15 +53,19 @@ bool cr_cli_is_person(void)
     return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id)
+bool cr_cli_is_local_chain(const struct cr_nodes *nodes, const struct cr_hash *genesis_id)
 {
     static struct cr_genesis genesis;
     struct cr_config_failure failure;
     char path[CR_PATH_BYTES_MAX];
-    if (find_local(nodes, "genesis.json", path) &&
-        cr_genesis_load(path, &genesis, &failure) == CR_OK &&
-        cr_hash_equal(&genesis.id, genesis_id))
-        return CR_EXIT_OK;
+    return find_local(nodes, "genesis.json", path) &&
+           cr_genesis_load(path, &genesis, &failure) == CR_OK &&
+           cr_hash_equal(&genesis.id, genesis_id);
+}
+
+int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id)
+{
+    if (cr_cli_is_local_chain(nodes, genesis_id)) return CR_EXIT_OK;
     const char *key = cr_cli_signer(NULL, nodes, NULL);
     if (cr_cli_is_person()) {
         return cr_cli_fail(

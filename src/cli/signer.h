@@ -9,6 +9,8 @@
  * it is one). Sets *is_local in the last case; it may be NULL. NULL: there is none, and it has
  * printed that; the exit code is CR_EXIT_USAGE. */
 const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *is_local);
+/* Whether it is the chain of that local network. */
+bool cr_cli_is_local_chain(const struct cr_nodes *nodes, const struct cr_hash *genesis_id);
 /* The key of a local network is not meant for other chains. A person is stopped; a script, which
  * may rely on it, gets a warning. Returns the exit code. */
 int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id);

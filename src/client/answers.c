@@ -44,7 +44,8 @@ uint32_t cr_client_count_failed(const json_t *item)
     return count;
 }
 
-/* Results that are not stored for the id. `over-quota` is one too, but it passes by waiting. */
+/* Results that are not stored for the id. `over-quota` and `over-fuel` are such results too, but
+ * they pass by waiting. */
 static bool is_refusal(const char *result)
 {
     static const char *const labels[] = {"unknown-account", "ttl-too-long",   "bad-signature",

@@ -295,5 +295,6 @@ void cr_call_free(struct cr_call *call)
     move_to(call, NULL);
     if (call->kind->release) call->kind->release(call);
     cr_pool_reply_free(&call->reply);
+    free(call->run);
     free(call);
 }

@@ -54,6 +54,7 @@ struct cr_call {
     struct cr_timer timer;
     bool is_done, has_tried;
     void *user;
+    uint8_t *run; /* from malloc: what the last cr_call_run has returned */
 };
 
 void cr_call_start(struct cr_client *client, struct cr_call *call);

@@ -8,6 +8,7 @@
 #include "client/ask.h"
 #include "client/deliver.h"
 #include "client/follow.h"
+#include "client/trace.h"
 #include "os/clock.h"
 
 void cr_client_defaults(struct cr_client_options *options)
@@ -115,7 +116,7 @@ static enum cr_err read_parcels(const struct cr_bytes *transactions, uint32_t co
                                   "transaction %u cannot be decoded, and none was sent: %s", i,
                                   cr_err_text(err));
         }
-        out[i] = (struct cr_parcel){transactions[i].bytes, transactions[i].count, tx.id};
+        out[i] = cr_parcel_of(&tx, transactions[i].bytes, transactions[i].count);
     }
     return CR_OK;
 }
@@ -151,6 +152,25 @@ enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t t
             "a path begins with '/' and has at most 16 KiB; write spaces and bytes beyond "
             "ASCII as %%XX");
     }
+    *out = cr_ask(client, &question);
+    return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
+}
+
+enum cr_err cr_client_query(struct cr_client *client, const char *contract, const char *function,
+                            const void *input, size_t input_count, uint32_t timeout_ms,
+                            struct cr_call **out)
+{
+    char path[CR_QUERY_PATH_BYTES];
+    struct cr_question question;
+    enum cr_err err = check_nodes(client, out);
+    if (err == CR_OK) err = cr_query_question(contract, function, path, &question, client->why);
+    if (err != CR_OK) return err;
+    if (input_count > CR_CALL_BYTES_MAX)
+        return cr_client_fail(client->why, CR_ERR_TOO_BIG, "an input has at most %d bytes",
+                              CR_CALL_BYTES_MAX);
+    question.request.body = input;
+    question.request.body_bytes = input_count;
+    question.timeout_ms = timeout_ms;
     *out = cr_ask(client, &question);
     return *out ? CR_OK : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
 }

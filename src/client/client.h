@@ -3,7 +3,8 @@
  * connections. See creto-client(3), or docs/guides/clients.md.
  *
  * A client and its calls belong to one thread at a time. They work only inside cr_client_run,
- * cr_call_wait and cr_client_terms. After a failure, `why` has a sentence for people. */
+ * cr_call_wait, cr_client_terms and cr_client_add_fuel. After a failure, `why` has a sentence for
+ * people. */
 #ifndef CR_CLIENT_CLIENT_H
 #define CR_CLIENT_CLIENT_H
 
@@ -171,6 +172,34 @@ const char *cr_call_warning(const struct cr_call *call);
 /* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
 void cr_call_free(struct cr_call *call);
 
+/* ---- contracts ---- */
+
+/* Has a node make a dry run of `operations`, and blocks. *out is the same operations for
+ * cr_client_sign, in which each "deploy", "call" and "upgrade" without "fuel" has twice what it has
+ * used, and at least 200,000. The caller frees it. Nothing is signed. CR_ERR_MISMATCH: they fail
+ * now, and `why` has the result and the contract's message. */
+enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_key *key,
+                               const struct cr_terms *terms, const char *operations, char **out,
+                               char why[CR_WHY_BYTES]);
+/* Runs a function on the newest state of a node, without a transaction. `contract` is its id in
+ * hexadecimal. It is a read: look at cr_call_run, or else at cr_call_status. */
+enum cr_err cr_client_query(struct cr_client *client, const char *contract, const char *function,
+                            const void *input, size_t input_count, uint32_t timeout_ms,
+                            struct cr_call **out);
+
+/* Its pointers are valid until the next run is taken from the same call, or that is freed. */
+struct cr_run {
+    char result[32];   /* "ok", "contract-failed", "trapped" */
+    char contract[65]; /* that an operation has run: after a "deploy", the new id. Else empty */
+    uint64_t fuel_used;
+    const uint8_t *output; /* or the message of "contract-failed"; a zero byte follows it */
+    size_t output_count;
+    const char *json; /* the step with its actions and events, or the answer to the query */
+};
+/* Of an operation of the transaction with this index; of a query with 0 and 0. False: the operation
+ * runs no code, there is no outcome or answer, or the nodes have not confirmed its trace. */
+bool cr_call_run(struct cr_call *call, uint32_t index, uint32_t operation, struct cr_run *out);
+
 /* ---- receipts ---- */
 
 struct cr_receipt_query {
@@ -189,6 +218,84 @@ struct cr_receipt_query {
  * quorum. CR_ERR_CONFIG: an argument is missing or wrong. */
 enum cr_err cr_client_verify(struct cr_client *client, const struct cr_receipt_query *query,
                              char **proven, char why[CR_WHY_BYTES]);
+
+/* The same for a disclosure: `secret` opens one sealed value of the receipt's transaction. The JSON
+ * has it as "disclosed", and an expected key and value are compared with it. */
+enum cr_err cr_client_verify_disclosure(struct cr_client *client,
+                                        const struct cr_receipt_query *query, const char *secret,
+                                        char **proven, char why[CR_WHY_BYTES]);
+
+/* ---- sealed records (docs/guides/sealed.md) ----
+ * These functions block. Accounts are ids in hexadecimal. Operations are JSON for cr_client_sign,
+ * which the caller submits and frees. CR_ERR_UNAVAILABLE: no node gives the proofs now.
+ * CR_ERR_SIGNATURE: the head is false. CR_ERR_UNTRUSTED: the manager must renew it. */
+
+/* Makes the file with a reader's secret, unless it exists. `account` sends the operations, which
+ * publish its key. */
+enum cr_err cr_client_reader_key(const char *identity_file, const char *account, char **operations,
+                                 char why[CR_WHY_BYTES]);
+
+struct cr_collection; /* it borrows a client, which needs a `trust_file` */
+
+struct cr_collection_options {
+    const char *file;          /* of cr_collection_make_file, or of `creto seal new` */
+    const char *identity_file; /* needed only to read and to grant */
+    const char *memory_file;   /* keeps the last proven head for the next start; may be NULL */
+    bool is_unproven;          /* reads without receipts, so that senders are not known */
+};
+/* For a new collection on the chain of the trust file. cr_collection_change gives it readers. */
+enum cr_err cr_collection_make_file(struct cr_client *client, const char *path, const char *name,
+                                    const char *manager, char why[CR_WHY_BYTES]);
+enum cr_err cr_collection_open(struct cr_client *client,
+                               const struct cr_collection_options *options,
+                               struct cr_collection **out, char why[CR_WHY_BYTES]);
+void cr_collection_close(struct cr_collection *collection); /* NULL is allowed */
+
+enum { CR_OPENED_BYTES_MAX = 6453 };
+struct cr_plain_record {
+    const void *key, *value;
+    size_t key_count, value_count;
+};
+/* The operations that put a sealed value. Only `sender` can use them, and should do so at once.
+ * After "check-failed" the readers have changed: seal it again. */
+enum cr_err cr_collection_seal(struct cr_collection *collection, const char *sender,
+                               const struct cr_plain_record *record, char **operations,
+                               char why[CR_WHY_BYTES]);
+
+struct cr_opened {
+    uint8_t value[CR_OPENED_BYTES_MAX + 1]; /* a zero byte follows it */
+    size_t count;
+    char sender[65], transaction[65]; /* of its PUT; empty: not proven */
+    char secret[33];                  /* with the receipt of that transaction, it is a disclosure */
+};
+/* CR_ERR_NOT_FOUND: no such record. CR_ERR_MISMATCH: it is unreadable; `sender` may be set. */
+enum cr_err cr_collection_get(struct cr_collection *collection, const void *key, size_t key_count,
+                              struct cr_opened *out, char why[CR_WHY_BYTES]);
+/* Takes the JSON of a record, a page of a list or a history, or an event. *out, which the caller
+ * frees, is the same with the collection's values opened. Each gets a "sender", and one that does
+ * not open has "unreadable" in place of "value". A list keeps only the collection's values. */
+enum cr_err cr_collection_open_answer(struct cr_collection *collection, const char *answer,
+                                      char **out, char why[CR_WHY_BYTES]);
+
+struct cr_readers_change {
+    const char *maker; /* sends the grants, and must be a reader afterwards */
+    const char *const *added, *const *removed; /* each list ends with NULL, or is NULL */
+    bool is_first;                             /* the collection has no head yet */
+};
+/* Three transactions; each must be final before the next. */
+struct cr_change_operations {
+    char *grants; /* of the maker */
+    char *gives;  /* of the maker, if a group is the manager; else NULL */
+    char *head;   /* of the manager */
+};
+/* Begins a generation. */
+enum cr_err cr_collection_change(struct cr_collection *collection,
+                                 const struct cr_readers_change *change,
+                                 struct cr_change_operations *out, char why[CR_WHY_BYTES]);
+/* The operations that give all generations of this identity to a reader. A transaction takes 100:
+ * call it with `part` 0, 1 and so on, until *operations is NULL. */
+enum cr_err cr_collection_grant(struct cr_collection *collection, const char *reader, uint32_t part,
+                                char **operations, char why[CR_WHY_BYTES]);
 
 /* ---- figures ---- */
 

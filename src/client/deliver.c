@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "client/agree.h"
+#include "client/trace.h"
 
 #define SECOND_US    UINT64_C(1000000)
 #define SLOW_US      (2 * SECOND_US) /* after this long, the next node is tried too */
@@ -14,7 +15,9 @@
 enum { WAIT_SECONDS_MAX = 60, BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 
 /* Bounds of the answer about one transaction, and of the results of its operations. */
-enum { ITEM_BYTES = 512, ITEM_MEMBERS = 12, RESULTS_BYTES = 32 * CR_OPS_MAX };
+enum { ITEM_BYTES = 512, ITEM_MEMBERS = 13, RESULTS_BYTES = 32 * CR_OPS_MAX };
+/* Of the transactions with a trace in a batch, so that its answer stays below 64 MiB. */
+enum { TRACES_MAX = 128 };
 
 struct tx {
     struct cr_parcel parcel;
@@ -59,6 +62,11 @@ static uint32_t wait_seconds(const struct sending *s)
                : 0;
 }
 
+static uint32_t trace_bytes_of(const struct cr_parcel *parcel)
+{
+    return parcel->has_trace ? CR_TRACE_JSON_BYTES_MAX : 0;
+}
+
 static void write_request(const struct sending *s, struct batch *batch, uint32_t node)
 {
     struct cr_http_request *request = &batch->attempt.attempt.request;
@@ -69,13 +77,16 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
         const int count = snprintf(batch->lookup, sizeof batch->lookup, "/v1/transactions/");
         cr_hex_encode(first->parcel.id.bytes, CR_HASH_BYTES, batch->lookup + count);
         batch->count = 1;
-        *request = (struct cr_http_request){
-            .method = "GET", .path = batch->lookup, .reply_bytes_max = ITEM_BYTES + RESULTS_BYTES};
+        *request = (struct cr_http_request){.method = "GET",
+                                            .path = batch->lookup,
+                                            .reply_bytes_max = ITEM_BYTES + RESULTS_BYTES +
+                                                               trace_bytes_of(&first->parcel)};
         return;
     }
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
         reply_bytes += ITEM_BYTES + (uint32_t)cr_min(6 * parcel->count, RESULTS_BYTES);
+        reply_bytes += trace_bytes_of(parcel);
         cr_store_le(at, parcel->count, 4);
         at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
     }
@@ -92,13 +103,14 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
 static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 {
     struct sending *s = (struct sending *)call;
-    uint32_t chosen[BATCH_MAX], count = 0;
+    uint32_t chosen[BATCH_MAX], count = 0, traces = 0;
     size_t bytes = 0;
-    for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX; i++) {
+    for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX && traces < TRACES_MAX; i++) {
         const struct tx *tx = &s->txs[s->cursor];
         if (tx->delivery == CR_DELIVERY_OPEN && !cr_authors_has(&tx->spent, node)) {
             if (count > 0 && bytes + 4 + tx->parcel.count > BATCH_BYTES_MAX) break;
             bytes += 4 + tx->parcel.count;
+            traces += tx->parcel.has_trace;
             chosen[count++] = s->cursor;
         }
         s->cursor = (s->cursor + 1) % s->order.count;
@@ -167,14 +179,16 @@ static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_
     client->favourite_until_us = now_us + FAVOURITE_US;
 }
 
-/* Items are kept, so they must be small. */
-static bool is_flat(json_t *item)
+/* Items are kept, so they must be small. Only a trace is nested. */
+static bool is_flat(json_t *item, const struct tx *tx)
 {
+    const json_t *trace = tx->parcel.has_trace ? json_object_get(item, "trace") : NULL;
     const json_t *results = json_object_get(item, "operations"), *value;
     const char *name;
     json_object_foreach(item, name, value)
     {
-        if (json_is_object(value) || (json_is_array(value) && value != results)) return false;
+        if (json_is_object(value) || (json_is_array(value) && value != results && value != trace))
+            return false;
     }
     for (size_t i = 0; i < json_array_size(results); i++)
         if (i == CR_OPS_MAX || !json_is_string(json_array_get(results, i))) return false;
@@ -232,7 +246,7 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     cr_authors_remove(&tx->doubtful, reply->node);
     tx->may_be_somewhere |= reply->was_cut || json_is_true(json_object_get(item, "published"));
     if (reply->status == 0 || cr_client_is_denial(item)) return;
-    if (!is_flat(item) || !is_about(item, tx)) {
+    if (!is_flat(item, tx) || !is_about(item, tx)) {
         tx->may_be_somewhere = true; /* a proxy may have passed it on */
         cr_call_shun(&s->call, reply->node);
     } else if (is_doubtful(batch, delivery, item)) {
@@ -452,9 +466,19 @@ enum cr_outcome cr_call_outcome(const struct cr_call *call, uint32_t index,
     return outcomes[tx->delivery];
 }
 
-const char *cr_call_operation(const struct cr_call *call, uint32_t index, uint32_t operation)
+bool cr_call_is_delivery(const struct cr_call *call)
+{
+    return call->kind == &kind;
+}
+
+const json_t *cr_delivery_outcome(const struct cr_call *call, uint32_t index)
 {
     const struct tx *tx = tx_of(call, index);
-    const json_t *known = tx->delivery >= CR_DELIVERY_FINAL ? tx->item : NULL;
+    return tx->delivery >= CR_DELIVERY_FINAL ? tx->item : NULL;
+}
+
+const char *cr_call_operation(const struct cr_call *call, uint32_t index, uint32_t operation)
+{
+    const json_t *known = cr_delivery_outcome(call, index);
     return cr_client_word(json_array_get(json_object_get(known, "operations"), operation));
 }

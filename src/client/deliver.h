@@ -13,7 +13,13 @@ struct cr_parcel {
     const uint8_t *bytes; /* the transaction, which is copied */
     size_t count;
     struct cr_hash id;
+    bool has_trace; /* so its outcome may be large */
 };
+static inline struct cr_parcel cr_parcel_of(const struct cr_tx *tx, const uint8_t *bytes,
+                                            size_t count)
+{
+    return (struct cr_parcel){bytes, count, tx->id, tx->has_trace};
+}
 
 struct cr_delivery_order {
     const struct cr_parcel *parcels;
@@ -34,6 +40,9 @@ struct cr_delivery_end {
     char text[400]; /* of OPEN: why the last attempt has failed; may be empty */
 };
 void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_delivery_end *out);
+bool cr_call_is_delivery(const struct cr_call *call);
+/* The answer with the outcome, borrowed. NULL: it is not known. */
+const json_t *cr_delivery_outcome(const struct cr_call *call, uint32_t index);
 /* Blocks, for one transaction. */
 void cr_deliver(struct cr_client *client, const struct cr_delivery_order *order,
                 struct cr_delivery_end *out);

@@ -30,6 +30,7 @@ static const struct meaning meanings[] = {
     {200, "{\"state\":\"unknown\",\"result\":\"unknown-account\"}", CR_DELIVERY_REFUSED},
     {401, "{\"type\":\"urn:creto:problem:bad-signature\"}", CR_DELIVERY_REFUSED},
     {200, "{\"state\":\"unknown\",\"result\":\"overloaded\"}", CR_DELIVERY_OPEN},
+    {200, "{\"state\":\"unknown\",\"result\":\"over-fuel\"}", CR_DELIVERY_OPEN},
     /* answers of version 0.1.0 */
     {200, "{\"state\":\"rejected\",\"result\":\"overloaded\",\"outcome\":\"definite\"}",
      CR_DELIVERY_OPEN},

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "client/credentials.h"
-#include "json/tx_file.h"
+#include "client/fuel.h"
+#include "client/trace.h"
 
 struct cr_client_key {
     struct cr_secret_key *secret;
@@ -13,21 +14,30 @@ struct cr_client_key {
     struct cr_hash account;
 };
 
-enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out, char why[CR_WHY_BYTES])
+struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret)
 {
     struct cr_client_key *key = malloc(sizeof *key);
-    cr_credentials_start_crypto();
-    const enum cr_err err = key ? cr_secret_key_load(path, &key->secret) : CR_ERR_FULL;
-    *out = err == CR_OK ? key : NULL;
-    if (err != CR_OK) {
-        free(key);
-        return cr_client_fail(
-            why, err, "%s: %s; a key is a file of 'creto key new', of this user and with mode 0600",
-            path, cr_err_text(err));
+    if (key == NULL) {
+        cr_secret_key_free(secret);
+        return NULL;
     }
-    cr_secret_key_public(key->secret, &key->public);
+    key->secret = secret;
+    cr_secret_key_public(secret, &key->public);
     key->account = cr_public_key_account(&key->public);
-    return CR_OK;
+    return key;
+}
+
+enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out, char why[CR_WHY_BYTES])
+{
+    struct cr_secret_key *secret;
+    cr_credentials_start_crypto();
+    enum cr_err err = cr_secret_key_load(path, &secret);
+    *out = err == CR_OK ? cr_client_key_of(secret) : NULL;
+    if (*out != NULL) return CR_OK;
+    if (err == CR_OK) err = CR_ERR_FULL;
+    return cr_client_fail(
+        why, err, "%s: %s; a key is a file of 'creto key new', of this user and with mode 0600",
+        path, cr_err_text(err));
 }
 
 void cr_client_key_free(struct cr_client_key *key)
@@ -60,6 +70,17 @@ static bool read_id(const char *word, struct cr_hash *out)
     return cr_hex_decode(word, strlen(word), out->bytes, CR_HASH_BYTES) == CR_OK;
 }
 
+static enum cr_err make_fields(const struct cr_client_key *key, const struct cr_terms *terms,
+                               struct cr_tx *out, char why[CR_WHY_BYTES])
+{
+    *out = (struct cr_tx){.account = key->account, .valid_until_commit = terms->valid_until_commit};
+    if (terms->account && !read_id(terms->account, &out->account))
+        return cr_client_fail(why, CR_ERR_MALFORMED, "an account is 64 hexadecimal digits");
+    memcpy(out->chain, terms->genesis_id, sizeof out->chain);
+    cr_tls_random(out->client_id, sizeof out->client_id);
+    return CR_OK;
+}
+
 static enum cr_err build(const struct cr_client_key *key, struct cr_tx *fields,
                          const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES])
 {
@@ -79,19 +100,77 @@ static enum cr_err build(const struct cr_client_key *key, struct cr_tx *fields,
 enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_terms *terms,
                            const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES])
 {
-    struct cr_tx fields = {.account = key->account,
-                           .valid_until_commit = terms->valid_until_commit};
+    struct cr_tx fields;
     *out = (struct cr_bytes){0};
-    if (terms->account && !read_id(terms->account, &fields.account))
-        return cr_client_fail(why, CR_ERR_MALFORMED, "an account is 64 hexadecimal digits");
-    memcpy(fields.chain, terms->genesis_id, sizeof fields.chain);
-    cr_tls_random(fields.client_id, sizeof fields.client_id);
+    enum cr_err err = make_fields(key, terms, &fields, why);
+    if (err != CR_OK) return err;
     struct cr_bytes built = {.bytes = malloc(CR_TX_BYTES_MAX)};
     if (!built.bytes) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
     const uint8_t *bytes = built.bytes;
-    const enum cr_err err = build(key, &fields, operations, &built, why);
+    err = build(key, &fields, operations, &built, why);
     if (built.count > 0) out->bytes = malloc(built.count);
     if (out->bytes) memcpy(out->bytes, bytes, out->count = built.count);
     free(built.bytes);
     return err != CR_OK || out->bytes ? err : cr_client_fail(why, CR_ERR_FULL, "out of memory");
+}
+
+/* ---- fuel ---- */
+
+/* The caller owns *answer. */
+static enum cr_err ask_for_dry_run(struct cr_client *client, const struct cr_question *question,
+                                   json_t **answer, char why[CR_WHY_BYTES])
+{
+    int status;
+    const enum cr_err err = cr_ask_json(client, question, &status, answer, why);
+    if (err != CR_OK) return err;
+    const char *result = cr_client_result(*answer);
+    if (status != 200) {
+        return cr_client_fail(why, status == 400 ? CR_ERR_MALFORMED : CR_ERR_UNAVAILABLE,
+                              "no node makes the dry run: %d %s", status, result);
+    }
+    if (strcmp(result, "ok") == 0) return CR_OK;
+    (void)cr_client_explain_step(result, cr_client_failed_step(json_object_get(*answer, "trace")),
+                                 why);
+    return CR_ERR_MISMATCH;
+}
+
+static char *write_with_fuel(const struct cr_tx_file *file, const json_t *trace)
+{
+    json_t *amounts = cr_fuel_choose(file, trace);
+    json_t *root = json_pack("{s:s, s:o}", "mode", file->independent ? "independent" : "atomic",
+                             "operations", amounts ? cr_fuel_add(file, amounts) : NULL);
+    char *text = json_dumps(root, JSON_COMPACT);
+    json_decref(root);
+    json_decref(amounts);
+    return text;
+}
+
+enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_key *key,
+                               const struct cr_terms *terms, const char *operations, char **out,
+                               char why[CR_WHY_BYTES])
+{
+    struct cr_tx_file_failure failure;
+    struct cr_tx_file file = {0};
+    struct cr_tx_builder builder;
+    struct cr_question question;
+    struct cr_tx fields;
+    json_t *answer = NULL,
+           *root = cr_tx_file_parse(operations, strlen(operations), read_id, &failure);
+    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
+    enum cr_err err = make_fields(key, terms, &fields, why);
+    if (!root || cr_tx_file_read(root, &file, &failure) != CR_OK)
+        err = cr_client_fail(why, CR_ERR_MALFORMED, "%s", failure.text);
+    if (!bytes) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    if (err == CR_OK) {
+        fields.flags = file.independent ? CR_TX_INDEPENDENT : 0;
+        cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, &fields);
+        err = cr_fuel_question(&file, &key->public, &builder, &question, why);
+    }
+    if (err == CR_OK) err = ask_for_dry_run(client, &question, &answer, why);
+    *out = err == CR_OK ? write_with_fuel(&file, json_object_get(answer, "trace")) : NULL;
+    if (err == CR_OK && !*out) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    json_decref(answer);
+    json_decref(root);
+    free(bytes);
+    return err;
 }

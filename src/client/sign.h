@@ -13,4 +13,7 @@ CR_MUST_CHECK enum cr_err cr_sign_built(const struct cr_secret_key *key, enum cr
                                         struct cr_tx_builder *builder, size_t *count,
                                         char why[CR_WHY_BYTES]);
 
+/* Takes `secret`. NULL: out of memory. */
+struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret);
+
 #endif

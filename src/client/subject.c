@@ -10,9 +10,10 @@
 
 /* The first row that fits a path counts. */
 static const struct cr_read_route {
-    const char *start, *end; /* of the path; the name stands between them */
+    const char *start, *end; /* of the path, around the name. After a last slash, `end` goes on */
     enum { NO_NAME, KEY, ID } name;
-    enum { PROOF, RECEIPT, COMPARABLE, VARYING } answer;
+    /* DATED is comparable but for the commit that it names, and estimates of times. */
+    enum { PROOF, RECEIPT, MODULE, COMPARABLE, DATED, VARYING } answer;
     const char *names, *has; /* members of a success: with the name, and any other; or NULL */
 } routes[] = {
     {"/v1/state", "", NO_NAME, COMPARABLE, NULL, "records"},
@@ -29,6 +30,10 @@ static const struct cr_read_route {
     {"/v1/transactions/", "/receipt", ID, RECEIPT, NULL, NULL},
     {"/v1/proposals", "", NO_NAME, COMPARABLE, NULL, "proposals"},
     {"/v1/proposals/", "", ID, COMPARABLE, "id", "state"},
+    {"/v1/contracts", "", NO_NAME, DATED, NULL, "contracts"},
+    {"/v1/contracts/", "", ID, DATED, "id", "code"},
+    {"/v1/contracts/", "/query/", ID, DATED, NULL, "result"},
+    {"/v1/code/", "", ID, MODULE, NULL, NULL},
     {"/v1/validators", "", NO_NAME, VARYING, NULL, "validators"},
     {"/v1/offences", "", NO_NAME, VARYING, NULL, "offences"},
     {"/v1/commits", "", NO_NAME, VARYING, NULL, "commits"},
@@ -64,12 +69,15 @@ static bool take_name(const struct cr_read_route *route, const struct cr_http_ta
                       struct cr_subject *out)
 {
     const size_t start = strlen(route->start), end = strlen(route->end);
-    if (target->path_count < start + end || memcmp(target->path, route->start, start) != 0 ||
-        memcmp(target->path + target->path_count - end, route->end, end) != 0)
+    const char *slash = memrchr(target->path, '/', target->path_count);
+    const bool goes_on = slash && end > 0 && route->end[end - 1] == '/';
+    const size_t path_count = goes_on ? (size_t)(slash + 1 - target->path) : target->path_count;
+    if (path_count < start + end || memcmp(target->path, route->start, start) != 0 ||
+        memcmp(target->path + path_count - end, route->end, end) != 0)
         return false;
     const struct cr_pair *given = route->name == KEY ? find_parameter(target, "key") : NULL;
     const char *name = given ? given->value : target->path + start;
-    const size_t count = given ? given->value_count : target->path_count - start - end;
+    const size_t count = given ? given->value_count : path_count - start - end;
     if (route->name == NO_NAME) return count == 0;
     out->count = route->name == ID ? CR_HASH_BYTES : count;
     if (route->name == ID) return cr_hex_decode(name, count, out->name, CR_HASH_BYTES) == CR_OK;
@@ -116,7 +124,8 @@ bool cr_subject_varies(const struct cr_subject *subject)
 
 bool cr_subject_is_comparable(const struct cr_subject *subject)
 {
-    return subject->route && subject->route->answer == COMPARABLE;
+    return subject->route &&
+           (subject->route->answer == COMPARABLE || subject->route->answer == DATED);
 }
 
 static bool is_name(const struct cr_subject *subject, const void *bytes, size_t count)
@@ -163,10 +172,32 @@ bool cr_subject_check(const struct cr_subject *subject, const struct cr_credenti
     const struct cr_read_route *route = subject->route;
     if (!route) return true;
     if (route->answer == RECEIPT) return check_receipt(subject, &known->trust, reply, why);
+    if (route->answer == MODULE) {
+        const struct cr_hash hash = cr_hash_of(reply->body ? reply->body : "", reply->body_bytes);
+        return is_name(subject, hash.bytes, CR_HASH_BYTES) ||
+               cr_json_refuse(why, "its module has another hash");
+    }
     if (!route->has) return true; /* it is not JSON */
     return (json_object_get(json, route->has) &&
             (!route->names || is_named(subject, json_object_get(json, route->names)))) ||
            cr_json_refuse(why, "its answer is about something else");
+}
+
+static void remove_dates(json_t *answer)
+{
+    json_object_del(answer, "commit_index");
+    json_object_del(json_object_get(answer, "upgrade"), "from_ms");
+    json_object_del(json_object_get(answer, "upgrade"), "until_ms");
+}
+
+static json_t *without_dates(const json_t *answer)
+{
+    json_t *copy = json_deep_copy(answer);
+    const json_t *contracts = json_object_get(copy, "contracts");
+    remove_dates(copy);
+    for (size_t i = 0; i < json_array_size(contracts); i++)
+        remove_dates(json_array_get(contracts, i));
+    return copy;
 }
 
 /* A page of records names its commit, also at the beginning of `next`. */
@@ -174,6 +205,7 @@ static json_t *without_progress(const struct cr_subject *subject, json_t *answer
 {
     const char *next = strchr(cr_client_text(answer, "next"), '.');
     if (json_object_get(answer, "type")) return json_incref(json_object_get(answer, "type"));
+    if (subject->route->answer == DATED) return without_dates(answer);
     if (!json_object_get(answer, "records") || subject->route->name != NO_NAME)
         return json_incref(answer);
     return json_pack("[O,s]", json_object_get(answer, "records"), next ? next : "");

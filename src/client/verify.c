@@ -7,6 +7,7 @@
 #include "client/call.h"
 #include "os/clock.h"
 #include "receipt/expect.h"
+#include "receipt/sealed.h"
 
 static enum cr_err read_expectation(const char *const *words, struct cr_expectation *out,
                                     char why[CR_WHY_BYTES])
@@ -19,9 +20,16 @@ static enum cr_err read_expectation(const char *const *words, struct cr_expectat
     return cr_client_fail(why, CR_ERR_CONFIG, "%s", fault);
 }
 
+struct verification {
+    const char *secret; /* NULL: nothing is disclosed */
+    struct cr_plaintext plaintext;
+    struct cr_receipt receipt;
+};
+
 static enum cr_err check(const struct cr_receipt_query *query, const struct cr_trust *trust,
-                         const struct cr_expectation *expected, char *text, struct cr_receipt *r)
+                         const struct cr_expectation *expected, char *text, struct verification *v)
 {
+    struct cr_receipt *r = &v->receipt;
     const size_t count = cr_text_plain(query->receipt.bytes, query->receipt.count, text);
     if (!cr_receipt_read(r, text, cr_lines_tidy(text, count)) ||
         (query->transaction.count > 0 &&
@@ -33,6 +41,8 @@ static enum cr_err check(const struct cr_receipt_query *query, const struct cr_t
         (void)cr_json_refuse(r->why, "its transaction is too large for it: pass that, too");
         return CR_ERR_CONFIG;
     }
+    if (v->secret && !cr_receipt_disclose(r, &trust->genesis_id, v->secret, &v->plaintext))
+        return CR_ERR_SIGNATURE;
     if (r->quorum.is_retired && (query->is_strict || expected->texts[CR_EXPECTED_AGE])) {
         (void)cr_json_refuse(r->why, "quorum: " CR_RETIRED_TEXT);
         return CR_ERR_UNAVAILABLE;
@@ -49,8 +59,9 @@ static enum cr_err describe(const struct cr_receipt *receipt, char **out, char w
     return *out ? CR_OK : cr_client_fail(why, CR_ERR_FULL, "out of memory");
 }
 
-enum cr_err cr_client_verify(struct cr_client *client, const struct cr_receipt_query *query,
-                             char **proven, char why[CR_WHY_BYTES])
+enum cr_err cr_client_verify_disclosure(struct cr_client *client,
+                                        const struct cr_receipt_query *query, const char *secret,
+                                        char **proven, char why[CR_WHY_BYTES])
 {
     const struct cr_trust *trust = &client->pool.credentials.trust;
     struct cr_expectation expected = {0};
@@ -58,14 +69,21 @@ enum cr_err cr_client_verify(struct cr_client *client, const struct cr_receipt_q
     if (!trust->chain) return cr_client_fail(why, CR_ERR_CONFIG, "the client has no trust_file");
     enum cr_err err = read_expectation(query->expected, &expected, why);
     if (err != CR_OK) return err;
-    struct cr_receipt *receipt = malloc(sizeof *receipt);
+    struct verification *v = malloc(sizeof *v);
     char *text = malloc(CR_TEXT_PLAIN_BYTES(query->receipt.count) + 1);
-    err = receipt && text ? check(query, trust, &expected, text, receipt) : CR_ERR_FULL;
+    if (v) v->secret = secret;
+    err = v && text ? check(query, trust, &expected, text, v) : CR_ERR_FULL;
     if (err != CR_OK)
-        (void)cr_client_fail(why, err, "%s", receipt && text ? receipt->why : "out of memory");
+        (void)cr_client_fail(why, err, "%s", v && text ? v->receipt.why : "out of memory");
     else if (proven)
-        err = describe(receipt, proven, why);
+        err = describe(&v->receipt, proven, why);
     free(text);
-    free(receipt);
+    free(v);
     return err;
+}
+
+enum cr_err cr_client_verify(struct cr_client *client, const struct cr_receipt_query *query,
+                             char **proven, char why[CR_WHY_BYTES])
+{
+    return cr_client_verify_disclosure(client, query, NULL, proven, why);
 }

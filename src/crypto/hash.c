@@ -107,6 +107,14 @@ struct cr_hash cr_hasher_end(const struct cr_hasher *hasher)
     return hash;
 }
 
+struct cr_hash cr_hash_keyed(const uint8_t key[CR_HASH_BYTES], const void *bytes, size_t count)
+{
+    struct cr_hasher hasher __attribute__((uninitialized));
+    blake3_hasher_init_keyed(&hasher.state, key);
+    cr_hasher_add(&hasher, bytes, count);
+    return cr_hasher_end(&hasher);
+}
+
 static void end_partly(const struct cr_hash_input *input, const uint8_t cv_bytes[CR_HASH_BYTES],
                        struct cr_hash *out)
 {

@@ -21,6 +21,7 @@ void cr_hasher_add_le(struct cr_hasher *hasher, uint64_t value, size_t count);
 struct cr_hash cr_hasher_end(const struct cr_hasher *hasher);
 
 struct cr_hash cr_hash_of(const void *bytes, size_t count);
+struct cr_hash cr_hash_keyed(const uint8_t key[CR_HASH_BYTES], const void *bytes, size_t count);
 
 /* Hashes many independent inputs: out[i] is cr_hash_of(inputs[i]). The library parallelizes only
  * within one input, above 1,024 bytes. This function hashes one input per SIMD lane (8 with AVX2,

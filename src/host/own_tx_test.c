@@ -505,6 +505,37 @@ static void a_member_takes_one_own_transaction_a_second(void **state)
     assert_int_equal(host->view.peers.items[3].score.counts[CR_BLAME_FRAME], 2);
 }
 
+/* The frame of the host, with another operation. The signature is not verified here. */
+static size_t frame_with(struct cr_op op)
+{
+    static const uint8_t signature[CR_MLDSA65_SIG_BYTES];
+    uint8_t *bytes = frame + CR_TX_MESSAGE_HEAD_BYTES;
+    struct cr_tx_builder builder;
+    struct cr_tx fields;
+    assert_int_equal(cr_tx_decode(bytes, frame_bytes - CR_TX_MESSAGE_HEAD_BYTES, &fields), CR_OK);
+    fields.flags = 0;
+    cr_tx_begin(&builder, bytes, sizeof frame - CR_TX_MESSAGE_HEAD_BYTES, &fields);
+    cr_tx_add(&builder, &op);
+    assert_int_equal(cr_tx_end(&builder, &fields.id), CR_OK);
+    frame_bytes = CR_TX_MESSAGE_HEAD_BYTES +
+                  cr_tx_sign_with(&builder, CR_ALG_MLDSA65, signature, sizeof signature);
+    return frame_bytes;
+}
+
+/* Goal: a peer cannot spend the fuel of this node's budget. */
+static void a_member_takes_no_call_from_a_peer(void **state)
+{
+    (void)state;
+    struct cr_op op = {.type = CR_OP_DELETE, .key = (const uint8_t *)"run", .key_bytes = 3};
+    be_absent(SELF);
+    assert_int_equal(run(), 1);
+    host->view.self = 4;
+    assert_int_equal(receive(SELF, frame_with(op)), 1);
+    clock_us += SECOND_US;
+    op.type = CR_OP_CALL;
+    assert_int_equal(receive(SELF, frame_with(op)), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -520,6 +551,7 @@ int main(void)
         cmocka_unit_test_teardown(a_standby_answers_each_alarm_once, tear_down),
         TEST(nothing_is_forwarded_in_protocol_1),
         TEST(a_member_takes_one_own_transaction_a_second),
+        TEST(a_member_takes_no_call_from_a_peer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

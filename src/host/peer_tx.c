@@ -19,10 +19,12 @@ static bool is_within_limit(struct cr_host *host, uint32_t peer, const struct cr
                           now_us);
 }
 
-/* A correct sender may be ahead of this node or behind it, so none of this is a fault. */
+/* A correct sender may be ahead of this node or behind it, so none of this is a fault. A call would
+ * use the budget of this node. */
 static bool is_wanted(const struct cr_host *host, const struct cr_tx *tx)
 {
-    return memcmp(tx->chain, host->config.genesis->id.bytes, CR_TX_CHAIN_BYTES) == 0 &&
+    return !tx->needs_budget &&
+           memcmp(tx->chain, host->config.genesis->id.bytes, CR_TX_CHAIN_BYTES) == 0 &&
            tx->valid_until_commit > host->io.head(host->io.context)->index;
 }
 

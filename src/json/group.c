@@ -20,7 +20,7 @@ bool cr_group_json_read(json_t *json, struct cr_genesis_group *out, char why[CR_
     static const struct cr_json_member members[] = {{"salt", JSON_STRING, false},
                                                     {"threshold", JSON_INTEGER, false},
                                                     {"members", JSON_ARRAY, false}};
-    struct cr_json_op read;
+    struct cr_json_op read __attribute__((uninitialized));
     if (!cr_json_has_only(json, "", members, CR_COUNT_OF(members), why) ||
         !read_operation(json, &read, why))
         return false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Generates the tables of operations, results and settings for the libraries in clients/. The test
- * e2e.operations sends every row through a node, and so checks the tables against the decoder. */
+/* Generates the tables of operations, actions, traps, results and settings for the libraries in
+ * clients/. The test e2e.operations sends every operation through a node, and so checks the tables
+ * against the decoder. */
 #include "base/testing/golden.h"
 
 #include "ledger/governance/settings.h"
@@ -26,14 +27,18 @@ static const char *kind_name(const struct cr_field *field)
 {
     switch (field->kind) {
     case CR_FIELD_TO:
-    case CR_FIELD_OTHER: return "id";
+    case CR_FIELD_OTHER:
+    case CR_FIELD_OWNER: return "id";
+    case CR_FIELD_LABEL: return "label";
+    case CR_FIELD_MODULE: return "module";
+    case CR_FIELD_FUEL:
     case CR_FIELD_AMOUNT:
     case CR_FIELD_NUMBER_0:
     case CR_FIELD_NUMBER_1: return field->may_stay ? "limit" : "number";
     case CR_FIELD_FLAG_0:
     case CR_FIELD_FLAG_1: return "flag";
-    case CR_FIELD_NAME:
-    case CR_FIELD_VALUE: return "text";
+    case CR_FIELD_NAME: return "text";
+    case CR_FIELD_VALUE: return "data";
     case CR_FIELD_PUBLIC_KEY: return "key";
     case CR_FIELD_MEMBERS: return "members";
     case CR_FIELD_PROFILE: return "profile";
@@ -46,19 +51,46 @@ static const char *kind_name(const struct cr_field *field)
 }
 
 /* Both languages write the rows of a table in the same way. */
-static void print_operations(FILE *out, const char *indent)
+static void print_first_operation(FILE *out, const char *indent, size_t index)
 {
-    for (size_t i = 0; i < CR_COUNT_OF(first_operations); i++)
-        fprintf(out, "%s\"%s\": \"%s\",\n", indent, first_operations[i][0], first_operations[i][1]);
+    const char *const *row = first_operations[index];
+    fprintf(out, "%s\"%s\": \"%s\",\n", indent, row[0], row[1]);
+}
+
+static void print_forms(FILE *out, const char *indent, bool of_actions)
+{
     for (uint32_t type = CR_OP_CHECK; type <= UINT8_MAX; type++) {
         const struct cr_op_form *form = cr_op_form_find((enum cr_op_type)type);
-        if (form == NULL) continue;
+        if (form == NULL || cr_op_is_only_action(form->type) != of_actions) continue;
         fprintf(out, "%s\"%s\": \"%02x", indent, form->name, type);
         for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
             const char mark = field->is_optional || field->may_stay ? '?' : ':';
             fprintf(out, " %s%c%s", field->name, mark, kind_name(field));
         }
         fputs("\",\n", out);
+    }
+}
+
+static void print_operations(FILE *out, const char *indent)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(first_operations); i++)
+        print_first_operation(out, indent, i);
+    print_forms(out, indent, false);
+}
+
+/* What a trace can have. The first operations are in the order of their types, from 1. */
+static void print_actions(FILE *out, const char *indent)
+{
+    for (size_t type = CR_OP_TRANSFER; type <= CR_OP_DELETE; type++)
+        print_first_operation(out, indent, type - 1);
+    print_forms(out, indent, true);
+}
+
+static void print_traps(FILE *out, const char *indent)
+{
+    for (uint32_t reason = 0; reason <= UINT8_MAX; reason++) {
+        const char *label = cr_trap_label(reason), *text = cr_trap_text(reason);
+        if (label != NULL) fprintf(out, "%s%u: [\"%s\", \"%s\"],\n", indent, reason, label, text);
     }
 }
 
@@ -83,6 +115,12 @@ static void print_typescript(FILE *out)
           "// biome-ignore format: generated\nexport const OPERATIONS = {\n",
           out);
     print_operations(out, "  ");
+    fputs("};\n\n// biome-ignore format: generated\nexport const ACTIONS = {\n", out);
+    print_actions(out, "  ");
+    fputs("};\n\n// biome-ignore format: generated\n"
+          "export const TRAPS: Record<number, [label: string, text: string]> = {\n",
+          out);
+    print_traps(out, "  ");
     fputs("};\n\nexport const RESULTS: Record<number, string> = {\n", out);
     print_results(out, "  ");
     fputs("};\n\nexport const SETTINGS: Record<number, string> = {\n", out);
@@ -96,6 +134,10 @@ static void print_python(FILE *out)
           "OPERATIONS: dict[str, str] = {\n",
           out);
     print_operations(out, "    ");
+    fputs("}\n\nACTIONS: dict[str, str] = {\n", out);
+    print_actions(out, "    ");
+    fputs("}\n\nTRAPS: dict[int, list[str]] = {\n", out);
+    print_traps(out, "    ");
     fputs("}\n\nRESULTS: dict[int, str] = {\n", out);
     print_results(out, "    ");
     fputs("}\n\nSETTINGS: dict[int, str] = {\n", out);

@@ -2,8 +2,9 @@
 /* op.h: operations in JSON, for files and for HTTP: {"op": NAME, and its fields}. Those of protocol
  * 2 follow wire/op_form.h.
  *
- *   id, salt, proof, transaction   hexadecimal
- *   key, value, prefix             text, or {"hex": ...}
+ *   id, salt, proof, transaction   hexadecimal, and so is a module
+ *   function, name                 text
+ *   key, value, prefix, input      text, or {"hex": ...}
  *   public key                     {"algorithm": "ML-DSA-65", "hex": ...}
  *   profile                        the members of a validator.json; its stake is ignored. Without
  *                                  "address", PROFILE leaves the address as it is
@@ -13,12 +14,13 @@
 #define CR_JSON_OP_H
 
 #include "wire/op_form.h"
+#include "wire/trace.h"
 #include "json/value.h"
 
 /* An operation and the bytes that its views point to. */
 struct cr_json_op {
     struct cr_op op;
-    uint8_t key[CR_STATE_KEY_BYTES_MAX], value[CR_EVIDENCE_BYTES_MAX], proof[CR_SIG_BYTES_MAX];
+    uint8_t key[CR_STATE_KEY_BYTES_MAX], value[CR_TX_BYTES_MAX], proof[CR_SIG_BYTES_MAX];
 };
 
 /* `signer` is NULL if the operation is signed already. Otherwise a person is about to sign it with
@@ -34,8 +36,11 @@ bool cr_op_json_check_protocol(const json_t *json, char why[CR_JSON_WHY_BYTES]);
 
 /* The operations of a transaction, as cr_op_json_read takes them. */
 json_t *cr_json_operations(const struct cr_tx *tx);
-/* Those that have taken effect, by their results. */
-json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results);
+/* Those that have taken effect, by their results. The actions of contracts follow their operation
+ * in the same list, so that a program which looks for transfers finds theirs, too. */
+json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results, struct cr_trace trace);
+/* Like an operation, and with the member "account". */
+json_t *cr_json_action(const struct cr_hash *account, const struct cr_op *action);
 /* The member "op" of an operation, and whether any has this one. */
 const char *cr_op_json_name(const struct cr_op *op);
 bool cr_op_json_is_name(const char *name);

@@ -5,7 +5,7 @@
 #include "wire/profile.h"
 #include "json/tx.h"
 
-enum { FORMS = 22 };
+enum { FORMS = 26 };
 
 static struct cr_json_op parsed;
 static char why[CR_JSON_WHY_BYTES];
@@ -17,7 +17,7 @@ static bool read_op(const json_t *json)
 
 static json_t *hex_of(char digit, size_t bytes)
 {
-    static char text[2 * (CR_PROPOSAL_BYTES_MAX + 1)];
+    static char text[2 * (CR_TX_BYTES_MAX + 1)];
     memset(text, digit, 2 * bytes);
     return json_stringn(text, 2 * bytes);
 }
@@ -29,6 +29,10 @@ static json_t *largest(enum cr_field_kind kind, size_t extra)
     switch (kind) {
     case CR_FIELD_TO: return hex_of('1', CR_HASH_BYTES + extra);
     case CR_FIELD_OTHER: return hex_of('2', CR_HASH_BYTES + extra);
+    case CR_FIELD_OWNER: return hex_of('c', CR_HASH_BYTES + extra);
+    case CR_FIELD_FUEL: return json_integer(CR_FUEL_MAX + (json_int_t)extra);
+    case CR_FIELD_LABEL: return json_string(extra ? "a b" : "a-Z_0.9");
+    case CR_FIELD_MODULE: return hex_of('d', extra ? CR_TX_BYTES_MAX + 1 : CR_PROPOSAL_BYTES_MAX);
     case CR_FIELD_AMOUNT:
     case CR_FIELD_NUMBER_0:
     case CR_FIELD_NUMBER_1: return json_integer(extra ? -1 : INT64_MAX - (kind - CR_FIELD_AMOUNT));
@@ -73,7 +77,7 @@ static void for_each_form(void (*check)(const struct cr_op_form *form, json_t *j
     uint32_t count = 0;
     for (int type = CR_OP_CHECK + 1; type <= UINT8_MAX; type++) {
         const struct cr_op_form *form = cr_op_form_find((enum cr_op_type)type);
-        if (form == NULL) continue;
+        if (form == NULL || cr_op_is_only_action(form->type)) continue;
         json_t *json = json_of(form);
         check(form, json);
         json_decref(json);
@@ -134,7 +138,8 @@ static void check_members(const struct cr_op_form *form, json_t *json)
         json_t *wrong[] = {largest(field->kind, 1), json_null(), json_string(""), json_array()};
         for (size_t i = 0; i < CR_COUNT_OF(wrong); i++) {
             json_object_set_new(json, field->name, wrong[i]);
-            assert_false(read_op(json));
+            if (field->kind == CR_FIELD_VALUE && i == 2) continue; /* a value may be empty */
+            if (read_op(json)) fail_msg("%s takes wrong %s %zu", form->name, field->name, i);
             assert_non_null(strstr(why, field->name));
         }
         json_object_del(json, field->name);

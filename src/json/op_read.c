@@ -126,15 +126,22 @@ static const char *read_bytes(const struct cr_field *field, const json_t *json,
     }
     if (kind == CR_FIELD_VALUE)
         return write_text(json, out) ? NULL : "text or {\"hex\": ...} of at most 8192 bytes";
+    if (kind == CR_FIELD_LABEL) {
+        return json_is_string(json) && write_text(json, out) &&
+                       cr_label_ok(out->bytes, out->position)
+                   ? NULL
+                   : "a name of 1 to 64 letters, digits, '_', '-' and '.'";
+    }
     if (kind == CR_FIELD_PUBLIC_KEY) return read_public_key(json, out);
     if (kind == CR_FIELD_PROFILE) return read_profile(field, json, out);
     if (kind == CR_FIELD_MEMBERS) return read_members(json, out);
     if (kind == CR_FIELD_SETTINGS) return read_settings(json, out);
     if (kind == CR_FIELD_SALT)
         return write_hex(json, CR_GROUP_SALT_BYTES, out) ? NULL : "32 hexadecimal digits";
-    if (kind == CR_FIELD_TO || kind == CR_FIELD_OTHER)
+    if (cr_field_is_id(kind))
         return write_hex(json, CR_HASH_BYTES, out) ? NULL : "an id of 64 hexadecimal digits";
     if (write_hex(json, json_string_length(json) / 2, out)) return NULL;
+    if (kind == CR_FIELD_MODULE) return "1 to 250000 bytes in hexadecimal";
     return kind == CR_FIELD_PROOF ? "a signature in hexadecimal" : "1 to 8192 bytes in hexadecimal";
 }
 
@@ -145,8 +152,9 @@ static const char *read_field(const struct cr_field *field, const json_t *json,
     uint8_t id[CR_HASH_BYTES];
     struct cr_writer writer = cr_writer_of(out->value, CR_PROPOSAL_BYTES_MAX);
     struct cr_field_value value = {0};
-    if (kind == CR_FIELD_TO || kind == CR_FIELD_OTHER) writer = cr_writer_of(id, sizeof id);
-    if (kind == CR_FIELD_NAME || kind == CR_FIELD_SALT)
+    if (cr_field_is_id(kind)) writer = cr_writer_of(id, sizeof id);
+    if (kind == CR_FIELD_MODULE) writer = cr_writer_of(out->value, sizeof out->value);
+    if (kind == CR_FIELD_NAME || kind == CR_FIELD_SALT || kind == CR_FIELD_LABEL)
         writer = cr_writer_of(out->key, sizeof out->key);
     if (kind == CR_FIELD_PROOF) writer = cr_writer_of(out->proof, sizeof out->proof);
     if (kind == CR_FIELD_FLAG_0 || kind == CR_FIELD_FLAG_1) {
@@ -157,6 +165,7 @@ static const char *read_field(const struct cr_field *field, const json_t *json,
     } else if (kind >= CR_FIELD_AMOUNT && kind <= CR_FIELD_NUMBER_1) {
         if (!cr_json_is_count(json)) return "a whole number from 0";
         value.number = (uint64_t)json_integer_value(json);
+        if (kind == CR_FIELD_FUEL && value.number > CR_FUEL_MAX) return "at most 10000000";
     } else {
         const char *expected = read_bytes(field, json, &writer);
         if (expected != NULL) return expected;
@@ -316,11 +325,11 @@ static bool read_evidence(const json_t *json, struct cr_json_op *out, char *why)
 {
     static const char *const names[] = {"op", "hex", NULL};
     const json_t *hex = json_object_get(json, "hex");
-    struct cr_writer writer = cr_writer_of(out->value, sizeof out->value);
+    struct cr_writer writer = cr_writer_of(out->value, CR_EVIDENCE_BYTES_MAX);
     if (!has_only(json, "evidence", names, why)) return false;
     if (!write_hex(hex, json_string_length(hex) / 2, &writer))
         return cr_json_refuse(why, "\"hex\" must be 1 to %zu bytes in hexadecimal",
-                              sizeof out->value);
+                              writer.count_max);
     out->op.type = CR_OP_EVIDENCE;
     out->op.value = out->value;
     out->op.value_bytes = (uint32_t)writer.position;
@@ -373,7 +382,7 @@ bool cr_op_json_read(const json_t *json, const struct cr_public_key *signer, uin
     if (strcmp(name, "validator-add") == 0) return read_validator(json, out, why);
     if (strcmp(name, "evidence") == 0) return read_evidence(json, out, why);
     const struct cr_op_form *form = find_form(name);
-    if (form == NULL) return refuse_name(json, why);
+    if (form == NULL || cr_op_is_only_action(form->type)) return refuse_name(json, why);
     if (!read_form(json, form, signer == NULL, out, why)) return false;
     if (op->type == CR_OP_TRANSFER && op->amount == 0 && signer != NULL)
         return cr_json_refuse(why, "\"amount\" must be above 0");

@@ -54,11 +54,13 @@ static json_t *field_json(enum cr_field_kind kind, const struct cr_field_value *
     const struct cr_reader reader = cr_reader_of(value->bytes, value->count);
     switch (kind) {
     case CR_FIELD_AMOUNT:
+    case CR_FIELD_FUEL:
     case CR_FIELD_NUMBER_0:
     case CR_FIELD_NUMBER_1: return json_integer((json_int_t)value->number);
     case CR_FIELD_FLAG_0:
     case CR_FIELD_FLAG_1: return json_boolean(value->number);
     case CR_FIELD_NAME:
+    case CR_FIELD_LABEL:
     case CR_FIELD_VALUE: return cr_json_bytes(value->bytes, value->count);
     case CR_FIELD_PUBLIC_KEY:
         return json_pack("{s:s, s:o}", "algorithm", cr_alg_name((enum cr_alg)value->bytes[0]),
@@ -69,6 +71,8 @@ static json_t *field_json(enum cr_field_kind kind, const struct cr_field_value *
     case CR_FIELD_SETTINGS: return settings_json(reader);
     case CR_FIELD_TO:
     case CR_FIELD_OTHER:
+    case CR_FIELD_OWNER:
+    case CR_FIELD_MODULE:
     case CR_FIELD_SALT:
     case CR_FIELD_PROPOSAL:
     case CR_FIELD_PROOF: break;
@@ -76,16 +80,22 @@ static json_t *field_json(enum cr_field_kind kind, const struct cr_field_value *
     return cr_json_hex(value->bytes, value->count);
 }
 
+static bool is_absent(enum cr_field_kind kind, const struct cr_field_value *value)
+{
+    static const uint8_t no_id[CR_HASH_BYTES];
+    if (cr_field_is_id(kind)) return memcmp(value->bytes, no_id, sizeof no_id) == 0;
+    return value->number == 0 && value->count == 0;
+}
+
 static json_t *form_json(const struct cr_op_form *form, const struct cr_op *op)
 {
     json_t *json = json_pack("{s:s}", "op", form->name);
     for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
         const struct cr_field_value value = cr_op_field(op, field->kind);
-        const bool is_zero = field->kind == CR_FIELD_OTHER ? cr_hash_is_zero(&op->other)
-                                                           : value.number == 0 && value.count == 0;
-        const bool is_compared = field->kind == CR_FIELD_VALUE && !op->flags[0] && op->amount == 0;
+        const bool is_compared = form->type == CR_OP_CHECK && field->kind == CR_FIELD_VALUE &&
+                                 !op->flags[0] && op->amount == 0;
         if (field->may_stay && value.number == CR_NUMBER_STAYS) continue;
-        if (!field->is_optional || !is_zero || is_compared)
+        if (!field->is_optional || !is_absent(field->kind, &value) || is_compared)
             json_object_set_new(json, field->name, field_json(field->kind, &value));
     }
     return json;
@@ -149,18 +159,55 @@ static json_t *operation_json(const struct cr_op *op)
     return form_json(cr_op_form_find(op->type), op);
 }
 
-json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results)
+json_t *cr_json_action(const struct cr_hash *account, const struct cr_op *action)
+{
+    json_t *json = operation_json(action);
+    json_object_set_new(json, "account", cr_json_id(account));
+    return json;
+}
+
+/* Its result is `ok` also if the contract stays as it is. */
+static const char *upgrade_effect(const struct cr_op *op, const struct cr_step *step)
+{
+    if (step->actions_count > 0) return "done";
+    return cr_upgrade_cancels(op) ? "cancelled" : "announced";
+}
+
+static json_t *effect_json(const struct cr_applied *applied)
+{
+    const struct cr_op *op = &applied->op;
+    const struct cr_step *step = applied->step;
+    if (applied->number >= CR_FIRST_ACTION) return cr_json_action(&applied->account, op);
+    if (op->type == CR_OP_CODE) {
+        const struct cr_hash code = cr_hash_of(op->value, op->value_bytes);
+        return json_pack("{s:s, s:o, s:o}", "op", "code", "code", cr_json_id(&code), "bytes",
+                         cr_json_number(op->value_bytes));
+    }
+    json_t *json = operation_json(op);
+    if (step == NULL) return json;
+    json_object_set_new(json, "fuel_used", cr_json_number(step->fuel_used));
+    json_object_set_new(json, "output", cr_json_bytes(step->output, step->output_bytes));
+    if (op->type == CR_OP_UPGRADE)
+        json_object_set_new(json, "effect", json_string(upgrade_effect(op, step)));
+    return json;
+}
+
+json_t *cr_json_effects(const struct cr_tx *tx, const uint8_t *results, struct cr_trace trace)
 {
     json_t *list = json_array();
     struct cr_applied applied;
-    for (cr_applied_begin(&applied, tx, results); cr_applied_next(&applied);)
-        json_array_append_new(list, operation_json(&applied.op));
+    for (cr_applied_begin(&applied, tx, results, trace); cr_applied_next(&applied);)
+        json_array_append_new(list, effect_json(&applied));
     return list;
 }
 
 json_t *cr_json_operations(const struct cr_tx *tx)
 {
-    return cr_json_effects(tx, NULL);
+    json_t *list = json_array();
+    struct cr_op op;
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        json_array_append_new(list, operation_json(&op));
+    return list;
 }
 
 /* One level only: the proposals within a nested proposal stay hexadecimal. */

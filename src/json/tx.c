@@ -40,7 +40,7 @@ bool cr_tx_json_read_signed_part(const json_t *json, uint8_t *bytes, struct cr_t
 {
     const json_t *list = json_object_get(json, "operations");
     struct cr_tx fields = {0};
-    struct cr_json_op read;
+    struct cr_json_op read __attribute__((uninitialized));
     char inner[CR_JSON_WHY_BYTES];
     if (!read_fields(json, &fields, why)) return false;
     if (json_array_size(list) == 0 || json_array_size(list) > CR_OPS_MAX)
@@ -53,6 +53,8 @@ bool cr_tx_json_read_signed_part(const json_t *json, uint8_t *bytes, struct cr_t
     }
     const enum cr_err err = cr_tx_end(builder, id);
     if (err == CR_ERR_TOO_BIG) return refuse_size(why);
+    if (builder->fuel > CR_FUEL_MAX)
+        return cr_json_refuse(why, "its operations declare more than %d fuel", CR_FUEL_MAX);
     return err == CR_OK ||
            cr_json_refuse(why, "the operations cannot be encoded: %s", cr_err_text(err));
 }

@@ -7,9 +7,27 @@
 #include "json/members.h"
 #include "json/parse.h"
 
-static size_t count_operations(const struct cr_tx_file *file)
+size_t cr_tx_file_count(const struct cr_tx_file *file)
 {
     return json_is_array(file->operations) ? json_array_size(file->operations) : 1;
+}
+
+const json_t *cr_tx_file_at(const struct cr_tx_file *file, size_t index)
+{
+    return json_is_array(file->operations) ? json_array_get(file->operations, index)
+                                           : file->operations;
+}
+
+static bool is_named(const json_t *op, const char *name)
+{
+    const char *word = cr_json_word(json_object_get(op, "op"));
+    return word != NULL && strcmp(word, name) == 0;
+}
+
+bool cr_tx_file_lacks_fuel(const json_t *op)
+{
+    return (is_named(op, "deploy") || is_named(op, "call") || is_named(op, "upgrade")) &&
+           json_object_get(op, "fuel") == NULL;
 }
 
 static uint32_t flags_of(const struct cr_tx_file *file)
@@ -42,7 +60,7 @@ static bool read_root(const json_t *root, struct cr_tx_file *out, char *why)
     const json_t *inner = json_object_get(root, "operations");
     *out = (struct cr_tx_file){.operations = inner != NULL ? inner : root};
     if (inner != NULL && !read_mode(root, out, why)) return false;
-    const size_t count = count_operations(out);
+    const size_t count = cr_tx_file_count(out);
     return (count > 0 && count <= CR_OPS_MAX) || refuse_count(count == 0 ? "no" : "too many", why);
 }
 
@@ -58,9 +76,11 @@ enum cr_err cr_tx_file_read(const json_t *root, struct cr_tx_file *out,
 static bool add_operation(const json_t *json, const struct cr_public_key *signer, uint32_t flags,
                           struct cr_tx_builder *builder, char *why)
 {
-    struct cr_json_op read;
+    struct cr_json_op read __attribute__((uninitialized));
     if (!cr_op_json_read(json, signer, flags, &read, why)) return false;
     cr_tx_add(builder, &read.op);
+    if (builder->fuel > CR_FUEL_MAX)
+        return cr_json_refuse(why, "here the operations declare more than %d fuel", CR_FUEL_MAX);
     return builder->err != CR_ERR_TOO_BIG ||
            cr_json_refuse(why, "here the transaction exceeds %d KiB; split it into several",
                           CR_TX_BYTES_MAX / 1024);
@@ -69,21 +89,13 @@ static bool add_operation(const json_t *json, const struct cr_public_key *signer
 enum cr_err cr_tx_file_add(const struct cr_tx_file *file, const struct cr_public_key *signer,
                            struct cr_tx_builder *builder, struct cr_tx_file_failure *failure)
 {
-    const json_t *list = file->operations;
     char why[CR_JSON_WHY_BYTES];
-    for (size_t i = 0; i < count_operations(file); i++) {
-        const json_t *json = json_is_array(list) ? json_array_get(list, i) : list;
-        if (add_operation(json, signer, flags_of(file), builder, why)) continue;
+    for (size_t i = 0; i < cr_tx_file_count(file); i++) {
+        if (add_operation(cr_tx_file_at(file, i), signer, flags_of(file), builder, why)) continue;
         (void)cr_json_refuse(failure->text, "operation %zu: %s", i, why);
         return CR_ERR_CONFIG;
     }
     return CR_OK;
-}
-
-static bool is_put(const json_t *op)
-{
-    const char *name = cr_json_word(json_object_get(op, "op"));
-    return name != NULL && strcmp(name, "put") == 0;
 }
 
 static bool have_same(const json_t *a, const json_t *b, const char *member)
@@ -105,8 +117,8 @@ bool cr_tx_file_find_overwritten(const struct cr_tx_file *file, size_t *first, s
         *first = (size_t)json_integer_value(place);
         *second = i;
         const json_t *earlier = place ? json_array_get(list, *first) : NULL;
-        is_found = is_put(earlier) && is_put(later) && have_same(earlier, later, "key") &&
-                   !have_same(earlier, later, "value");
+        is_found = is_named(earlier, "put") && is_named(later, "put") &&
+                   have_same(earlier, later, "key") && !have_same(earlier, later, "value");
         json_object_setn_new_nocheck(last, name, json_string_length(text),
                                      json_integer((json_int_t)i));
     }
@@ -160,10 +172,10 @@ static char *write_quoted(const char *text, size_t count, char *out)
 /* `out` holds twice the text and a zero byte. Returns the new length. */
 static size_t quote_values(const char *text, size_t count, char *out)
 {
-    static const char name[] = "\"value\"";
     char *to = out;
     for (size_t at = 0, end; at < count; at = end) {
-        const bool is_value = strncmp(text + at, name, sizeof name - 1) == 0;
+        const bool is_value =
+            strncmp(text + at, "\"value\"", 7) == 0 || strncmp(text + at, "\"input\"", 7) == 0;
         end = text[at] == '"' ? cr_json_skip_string(text, count, at) : at + 1;
         const size_t gap = is_value ? strspn(text + end, " \t\r\n:") : 0;
         const bool is_member = memchr(text + end, ':', gap) != NULL;
@@ -184,7 +196,7 @@ struct parsing {
     cr_account_finder *find_account;
     json_t *values;           /* a list of all that the text has; one, unless it is JSON Lines */
     size_t lines[CR_OPS_MAX]; /* in which they begin */
-    uint8_t bytes[CR_TX_BYTES_MAX];
+    uint8_t bytes[CR_TX_BYTES_MAX], module[CR_TX_BYTES_MAX];
     char quoted[];
 };
 
@@ -215,13 +227,15 @@ static bool find_account(const struct parsing *p, json_t *object, const char *na
                cr_json_refuse(why, "out of memory");
     return cr_json_refuse(
         why,
-        "\"%s\" is neither an account id of 64 hexadecimal digits nor the file of a key or a group",
+        "\"%s\" is neither an account id of 64 hexadecimal digits nor the file of a key, "
+        "group or contract",
         name);
 }
 
 static bool find_accounts(const struct parsing *p, json_t *op, char *why)
 {
-    static const char *const names[] = {"to", "account", "recovery", "owner", "registrar"};
+    static const char *const names[] = {"to",    "account",   "recovery",
+                                        "owner", "registrar", "contract"};
     const json_t *members = json_object_get(op, "members");
     for (size_t i = 0; i < CR_COUNT_OF(names); i++)
         if (!find_account(p, op, names[i], why)) return false;
@@ -230,19 +244,42 @@ static bool find_accounts(const struct parsing *p, json_t *op, char *why)
     return true;
 }
 
-static bool check_operations(struct parsing *p, json_t *root, char *why)
+/* Few languages have BLAKE3 at hand, so a "deploy" may leave out the code that it follows. */
+static void name_code(struct parsing *p, const json_t *before, json_t *op)
+{
+    const json_t *module = json_object_get(before, "module");
+    const size_t count = json_string_length(module) / 2;
+    if (!is_named(op, "deploy") || json_object_get(op, "code") != NULL ||
+        !is_named(before, "code") || count > sizeof p->module ||
+        !cr_json_read_hex(module, p->module, count))
+        return;
+    const struct cr_hash code = cr_hash_of(p->module, count);
+    json_object_set_new(op, "code", cr_json_id(&code));
+}
+
+/* Its fuel may be added later. */
+static bool check_operation(json_t *op, uint32_t flags, struct cr_tx_builder *builder, char *why)
 {
     static const struct cr_public_key signer = {.alg = CR_ALG_MLDSA44};
+    const bool lacks_fuel = cr_tx_file_lacks_fuel(op);
+    if (lacks_fuel) json_object_set_new(op, "fuel", json_integer(0));
+    const bool is_valid = add_operation(op, &signer, flags, builder, why);
+    if (lacks_fuel) json_object_del(op, "fuel");
+    return is_valid;
+}
+
+static bool check_operations(struct parsing *p, json_t *root, char *why)
+{
     struct cr_tx_file file;
     struct cr_tx_builder builder;
     char inner[CR_JSON_WHY_BYTES];
     if (!read_root(root, &file, why)) return false;
     json_t *list = file.operations == root ? root : json_object_get(root, "operations");
     cr_tx_begin(&builder, p->bytes, sizeof p->bytes, &(struct cr_tx){.flags = flags_of(&file)});
-    for (size_t i = 0; i < count_operations(&file); i++) {
+    for (size_t i = 0; i < cr_tx_file_count(&file); i++) {
         json_t *op = json_is_array(list) ? json_array_get(list, i) : list;
-        if (find_accounts(p, op, inner) &&
-            add_operation(op, &signer, flags_of(&file), &builder, inner))
+        if (i > 0) name_code(p, json_array_get(list, i - 1), op);
+        if (find_accounts(p, op, inner) && check_operation(op, flags_of(&file), &builder, inner))
             continue;
         if (root == p->values) return cr_json_refuse(why, "line %zu: %s", p->lines[i], inner);
         return cr_json_refuse(why, "operation %zu: %s", i, inner);

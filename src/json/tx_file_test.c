@@ -43,6 +43,36 @@ static enum cr_err build(const char *text, struct cr_tx *out)
     return CR_OK;
 }
 
+#define ZEROS "0000000000000000000000000000000000000000000000000000000000000000"
+
+static void a_deploy_takes_the_code_before_it_and_json_as_input(void **state)
+{
+    struct cr_tx tx;
+    struct cr_op op;
+    size_t at = 0;
+    const struct cr_hash code = cr_hash_of("\0asm", 4);
+    (void)state;
+    assert_int_equal(
+        build("[{\"op\":\"code\",\"module\":\"0061736d\"},{\"op\":\"deploy\",\"fuel\":9,"
+              "\"owner\":\"" ZEROS "\",\"notice_ms\":0,\"input\":{\"a\": 1.50}}]",
+              &tx),
+        CR_OK);
+    assert_true(cr_tx_op_next(&tx, &at, &op) && cr_tx_op_next(&tx, &at, &op));
+    assert_true(cr_hash_equal(&op.other, &code));
+    assert_int_equal(op.value_bytes, 10);
+    assert_memory_equal(op.value, "{\"a\":1.50}", 10);
+}
+
+/* A file may leave it out, so that a dry run can fill it in. */
+static void nothing_is_signed_without_its_fuel(void **state)
+{
+    struct cr_tx tx;
+    (void)state;
+    assert_int_equal(build("{\"op\":\"call\",\"contract\":\"" ZEROS "\",\"function\":\"f\"}", &tx),
+                     CR_ERR_CONFIG);
+    assert_non_null(strstr(failure.text, "\"fuel\" is missing"));
+}
+
 static void every_operation_is_read(void **state)
 {
     (void)state;
@@ -228,6 +258,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_operation_is_read),
+        cmocka_unit_test(a_deploy_takes_the_code_before_it_and_json_as_input),
+        cmocka_unit_test(nothing_is_signed_without_its_fuel),
         cmocka_unit_test(mode_is_atomic_by_default),
         cmocka_unit_test(mistakes_are_refused),
         cmocka_unit_test(each_line_may_have_an_operation),

@@ -103,3 +103,14 @@ bool cr_json_read_hex(const json_t *text, uint8_t *out, size_t count)
     return hex + digits + strspn(hex + digits, blanks) == end &&
            cr_hex_decode(hex, digits, out, count) == CR_OK;
 }
+
+bool cr_json_read_bytes(const json_t *json, uint8_t *out, size_t count_max, size_t *count)
+{
+    const json_t *hex = json_object_get(json, "hex");
+    const size_t bytes = hex ? json_string_length(hex) / 2 : json_string_length(json);
+    if (!json_is_string(hex ? hex : json) || bytes > count_max) return false;
+    if (hex && !cr_json_read_hex(hex, out, bytes)) return false;
+    if (!hex) memcpy(out, json_string_value(json), bytes);
+    *count = bytes;
+    return true;
+}

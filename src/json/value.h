@@ -32,5 +32,8 @@ bool cr_json_is_count(const json_t *json);
 /* Reads `count` bytes from text in hexadecimal. People paste such text, so blanks around it are
  * allowed. False: it is not hexadecimal, or has another length. */
 bool cr_json_read_hex(const json_t *text, uint8_t *out, size_t count);
+/* The reverse of cr_json_bytes. False: it is neither text nor {"hex": ...}, or has more than
+ * `count_max` bytes. */
+bool cr_json_read_bytes(const json_t *json, uint8_t *out, size_t count_max, size_t *count);
 
 #endif

@@ -2,6 +2,8 @@
 cr_layer(ledger
     SOURCES accounts.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c prepare.c read.c
         result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
+        contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_rules.c
+        contracts/imports.c contracts/runner.c contracts/steps.c contracts/writers.c
         draft/account_rules.c draft/decisions.c draft/elections.c draft/members.c
         epochs/clock.c epochs/eras.c epochs/lost.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c
         governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
@@ -17,6 +19,7 @@ cr_layer(ledger
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c ledger_test.c
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
         summary_test.c tlog_test.c trial_test.c
+        contracts/budgets_test.c contracts/calls_test.c contracts/contract_rules_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         epochs/features_test.c epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c
         epochs/validators_test.c
@@ -27,7 +30,8 @@ cr_layer(ledger
         staking/economy_oracle_test.c staking/invariants_test.c staking/quorum_test.c staking/replacement_test.c
         staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
         tree/subtree_test.c tree/tree_memory_test.c tree/tree_test.c
-    USES base crypto wire)
+    USES base crypto wire wasm)
+target_link_libraries(calls_test PRIVATE cr_crypto_ossl)
 target_link_libraries(economy_oracle_test PRIVATE cr_dep_jansson)
 foreach(test digest_test summary_test economy_oracle_test)
     target_compile_definitions(${test} PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "ledger/contracts/budgets.h"
+#include "ledger/contracts/contract.h"
 #include "ledger/entry.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/named_entry.h"
@@ -88,12 +90,16 @@ static void check_named(const struct cr_state_value *value)
     struct cr_service service;
     struct cr_replacement replacement;
     struct cr_economy economy;
+    struct cr_contract contract;
+    struct cr_budgets budgets;
     const enum cr_err err = cr_named_open(value->bytes, value->count, &name, &body);
     CR_ASSERT(err == CR_OK);
     CR_ASSERT(name.kind != CR_ENTRY_STAKE || cr_stake_read(&body, &stake));
     CR_ASSERT(name.kind != CR_ENTRY_REPLACEMENT || cr_replacement_read(&body, &replacement));
     CR_ASSERT(name.kind != CR_ENTRY_SERVICE || cr_service_read(&body, &service));
     CR_ASSERT(name.kind != CR_ENTRY_ECONOMY || cr_economy_read(&body, &economy));
+    CR_ASSERT(name.kind != CR_ENTRY_CONTRACT || cr_contract_read(&body, &contract));
+    CR_ASSERT(name.kind != CR_ENTRY_BUDGETS || cr_budgets_read(&body, &budgets));
 }
 
 static void check_entry(void *context, const struct cr_hash *key,

@@ -23,7 +23,13 @@ struct cr_context {
     const struct cr_tx *tx;              /* being executed; NULL outside of a transaction */
     struct cr_rule_cache *cache;         /* governance/rule_cache.h */
     struct cr_movement_notes *movements; /* staking/movements.h; may be NULL */
+    uint32_t operation;                  /* the number of the one whose rule runs */
 };
+
+static inline bool cr_context_has_contracts(const struct cr_context *context)
+{
+    return cr_protocol_has((uint32_t)context->settings->rules, CR_FEATURE_CONTRACTS);
+}
 
 /* If it does not return CR_RESULT_OK, the caller undoes its writes. */
 typedef enum cr_result cr_rule(const struct cr_context *context, const struct cr_op *op);

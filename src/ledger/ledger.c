@@ -5,6 +5,7 @@
 
 #include "ledger/accounts.h"
 #include "ledger/check.h"
+#include "ledger/contracts/budgets.h"
 #include "ledger/effects.h"
 #include "ledger/entry.h"
 #include "ledger/epochs/clock.h"
@@ -48,6 +49,9 @@ struct cr_ledger {
     struct cr_context context;             /* of the commit, for the rules of protocol 2 */
     const struct cr_ledger_commit *commit; /* being executed */
     uint32_t position;                     /* of the next transaction in it */
+    uint32_t author;                       /* of the payload in execution */
+    uint64_t fuel_spent;                   /* in the commit so far */
+    struct cr_budgets budgets;             /* between check_budget and run_ops */
     struct cr_public_key signer;           /* of the transaction in execution, once needed */
     struct known known[KNOWN_MAX];         /* by the first byte of the account */
     struct cr_rule_cache cache;
@@ -68,8 +72,7 @@ struct cr_ledger *cr_ledger_init(struct cr_arena *arena, const struct cr_genesis
                                  const struct cr_ledger_host *host)
 {
     struct cr_ledger *ledger = cr_arena_take(arena, 1, sizeof *ledger);
-    cr_journal_init(ledger ? &ledger->ops.journal : NULL, arena,
-                    (size_t)CR_RULE_OPS_MAX * CR_RULE_UNDO_BYTES);
+    cr_ops_init(ledger ? &ledger->ops : NULL, arena);
     if (!ledger) return NULL; /* the arena only measures */
     CR_ASSERT(genesis->params.checkpoint_commits > 0);
     CR_ASSERT(genesis->params.tx_ttl_max <= CR_TX_TTL_MAX);
@@ -439,6 +442,17 @@ static bool may_be_lost(const struct cr_ledger *ledger, const struct cr_tx *tx)
            tx->valid_until_commit <= cr_lost_until(&ledger->host->state);
 }
 
+/* A node executes a closing commit on the thread of its core, which must not wait for long. */
+static enum cr_result check_budget(struct cr_ledger *ledger, const struct cr_tx *tx)
+{
+    if (!tx->needs_budget) return CR_RESULT_OK;
+    if (ledger->settings.fuel_per_second == 0) return CR_RESULT_OVER_FUEL;
+    if (ledger->commit->closing && ledger->fuel_spent >= CR_FUEL_MAX) return CR_RESULT_OVER_FUEL;
+    cr_budgets_get(&ledger->context, &ledger->budgets);
+    return cr_budgets_available(&ledger->budgets, ledger->author) > 0 ? CR_RESULT_OK
+                                                                      : CR_RESULT_OVER_FUEL;
+}
+
 /* CR_RESULT_OK: the operations may run. Cheap checks come first. */
 static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
                             const struct cr_hash *recent_key, enum cr_sig_verdict verdict)
@@ -456,12 +470,27 @@ static enum cr_result admit(struct cr_ledger *ledger, const struct cr_tx *tx,
     const enum cr_result result = check_signature(ledger, tx, verdict);
     if (result != CR_RESULT_OK || !cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
         return result;
+    if (check_budget(ledger, tx) != CR_RESULT_OK) return CR_RESULT_OVER_FUEL;
     struct cr_context context = ledger->context;
     context.tx = tx;
     return cr_rules_admit(&context);
 }
 
 /* ---- execution ---- */
+
+/* After check_budget. No failure gives fuel back, so this is written past the journal. */
+static enum cr_result run_ops(struct cr_ledger *ledger, const struct cr_tx *tx,
+                              const struct cr_hash *records)
+{
+    const enum cr_result result =
+        cr_ops_run(&ledger->ops, &ledger->effects, tx, records, ledger->commit);
+    if (!tx->needs_budget) return result;
+    const uint64_t fuel = cr_fuel_spent(tx, ledger->ops.fuel_used);
+    ledger->fuel_spent += fuel;
+    cr_budgets_take(&ledger->budgets, ledger->author, fuel);
+    cr_budgets_put(&ledger->host->state, &ledger->budgets);
+    return result;
+}
 
 /* Writes the RECENT entry that marks copies of the transaction as duplicates until it expires. */
 static void remember(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_result result,
@@ -485,6 +514,8 @@ static void report_result(const struct cr_ledger *ledger, const struct cr_tx *tx
                           enum cr_result result, bool authentic, const uint8_t *ops)
 {
     const struct cr_ledger_tx_result told = {.tx = tx,
+                                             .trace =
+                                                 ops ? ledger->ops.trace : (struct cr_trace){0},
                                              .commit_index = ledger->commit->index,
                                              .position = ledger->position,
                                              .result = result,
@@ -526,12 +557,14 @@ static void flush_leaves(struct cr_ledger *ledger)
 
 static void add_to_log(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_result result)
 {
+    const struct cr_ops *ops = &ledger->ops;
+    const struct cr_hash results = cr_results_digest(ops->results, tx->ops_count, ops->trace);
     const struct cr_tlog_leaf leaf = {.commit_index = ledger->commit->index,
                                       .position = ledger->position,
                                       .timestamp_ms = ledger->commit->timestamp_ms,
                                       .id = tx->id,
                                       .result = (uint8_t)result,
-                                      .results = cr_hash_of(ledger->ops.results, tx->ops_count)};
+                                      .results = results};
     cr_tlog_encode(&leaf, ledger->leaves[ledger->leaves_count++]);
     if (ledger->leaves_count == CR_TLOG_MANY) flush_leaves(ledger);
 }
@@ -550,7 +583,7 @@ static void conclude(struct cr_ledger *ledger, const struct cr_tx *tx, enum cr_r
 
 /* Executes the proposals that `tx` has brought to their thresholds, and those that these approve.
  * Each one that succeeds takes the next position. The fee of one that fails counts among the
- * movements of the position before. */
+ * movements of the position before. One without a budget stays open. */
 static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
 {
     const uint64_t remembered_until = ledger->commit->index + ledger->settings.tx_ttl_max;
@@ -562,10 +595,10 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
     cr_approved_add(&approved, tx, ledger->ops.results);
     for (uint32_t i = 0; i < CR_EXECUTIONS_MAX; i++) {
         if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
+        if (check_budget(ledger, &proposal) != CR_RESULT_OK) continue;
         const uint32_t earlier_movements = ledger->movements.count;
         enum cr_result result = cr_rules_admit_proposal(&context);
-        if (result == CR_RESULT_OK)
-            result = cr_ops_run(&ledger->ops, &ledger->effects, &proposal, NULL, ledger->commit);
+        if (result == CR_RESULT_OK) result = run_ops(ledger, &proposal, NULL);
         if (result == CR_RESULT_OK) {
             const struct cr_hash recent_key =
                 cr_entry_key(CR_ENTRY_RECENT, proposal.id.bytes, sizeof proposal.id.bytes);
@@ -589,10 +622,9 @@ static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
         return;
     }
 
-    const enum cr_result result =
-        is_too_long(ledger, tx)
-            ? cr_ops_refuse(&ledger->ops, tx, CR_RESULT_VOIDED)
-            : cr_ops_run(&ledger->ops, &ledger->effects, tx, keys->records, ledger->commit);
+    const enum cr_result result = is_too_long(ledger, tx)
+                                      ? cr_ops_refuse(&ledger->ops, tx, CR_RESULT_VOIDED)
+                                      : run_ops(ledger, tx, keys->records);
     conclude(ledger, tx, result, &keys->recent);
     if (tx->needs_protocol_2) execute_proposals(ledger, tx);
     report_movements(ledger, ledger->position, ledger->movements.count);
@@ -622,6 +654,8 @@ static void execute_payload(struct cr_ledger *ledger, uint32_t place,
     struct cr_payload rest =
         cr_payload_begin(payload->bytes, payload->bytes_count, payload->txs_count);
     uint32_t done = 0, parts;
+    CR_ASSERT(payload->author < CR_VALIDATORS_MAX);
+    ledger->author = payload->author;
     while ((parts = cr_prepare(ledger->team, &rest, ids ? ids + done : NULL, ledger->prepared)) >
            0) {
         for (uint32_t i = 0; i < parts; done += ledger->prepared[i++].count)
@@ -667,6 +701,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     CR_ASSERT(commit->index == head->index + 1);
     ledger->commit = commit;
     ledger->position = 0;
+    ledger->fuel_spent = 0;
     ledger->ops.epoch = head->epoch.number;
     ledger->context.commit_index = commit->index;
     if (ledger->epoch_began_ms > 0)
@@ -707,6 +742,16 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     }
     const uint64_t closed = commit->recovery ? commit->recovery->epoch : head->epoch.number;
     if (commit->closing) begin_epoch(ledger, closed + 1, protocols);
+}
+
+int64_t cr_ledger_fuel_available(const struct cr_ledger *ledger, uint32_t seat)
+{
+    struct cr_context context = ledger->context;
+    struct cr_budgets budgets __attribute__((uninitialized));
+    if (ledger->settings.fuel_per_second == 0) return INT64_MIN;
+    context.commit_index = ledger->head.index + 1;
+    cr_budgets_get(&context, &budgets);
+    return cr_budgets_available(&budgets, seat);
 }
 
 void cr_ledger_check(const struct cr_ledger *ledger)

@@ -30,6 +30,7 @@
 #include "wire/epoch_counts.h"
 #include "wire/evidence.h"
 #include "wire/movement.h"
+#include "wire/trace.h"
 #include "wire/tx.h"
 
 /* Result of a transaction or of an operation. Stable numbers: they are hashed and stored. `text` is
@@ -138,7 +139,26 @@
     X(CR_RESULT_NOT_INVITED, 74, "not-invited",                                                   \
       "this chain is closed: the decider must add a validator before it can join")                \
     X(CR_RESULT_EXPELLED, 75, "expelled",                                                         \
-      "the decider has removed the validator, and only a pardon brings it back")
+      "the decider has removed the validator, and only a pardon brings it back")                  \
+    X(CR_RESULT_BAD_MODULE, 80, "bad-module",                                                     \
+      "it is no module that a contract may have; `creto contract check` says why")                \
+    X(CR_RESULT_NO_SUCH_CODE, 81, "no-such-code", "no module with this hash is stored")           \
+    X(CR_RESULT_NO_SUCH_CONTRACT, 82, "no-such-contract", "there is no contract with this id")    \
+    X(CR_RESULT_NO_SUCH_FUNCTION, 83, "no-such-function",                                         \
+      "the contract exports no such function without parameters; init and migrate cannot be"      \
+      " called")                                                                                  \
+    X(CR_RESULT_OTHER_CODE, 84, "other-code",                                                     \
+      "the contract has another code than the call expects; it may have been upgraded")           \
+    X(CR_RESULT_CONTRACT_FAILED, 85, "contract-failed",                                           \
+      "the contract has refused; the trace has its message")                                      \
+    X(CR_RESULT_TRAPPED, 86, "trapped", "the contract has crashed; the trace says where")         \
+    X(CR_RESULT_OUT_OF_FUEL, 87, "out-of-fuel", "the operation needs more fuel than it declares") \
+    X(CR_RESULT_OVER_FUEL, 88, "over-fuel",                                                       \
+      "the validator has used up its fuel, or contracts are paused; try again later")             \
+    X(CR_RESULT_IS_CONTRACT, 89, "is-contract",                                                   \
+      "the account is a contract, which can be paid by a call, and can have no role")             \
+    X(CR_RESULT_FROZEN, 90, "frozen", "the contract is frozen, and never changes")                \
+    X(CR_RESULT_NOT_PAYABLE, 91, "not-payable", "this function of the contract takes no money")
 
 #define CR_RESULTS_ENUM(name, code, label, text) name = (code),
 enum cr_result { CR_RESULTS(CR_RESULTS_ENUM) };
@@ -165,6 +185,7 @@ struct cr_ledger_payload {
     uint32_t bytes_count;
     uint32_t txs_count;
     const uint8_t *verdicts; /* enum cr_sig_verdict per transaction; NULL: all unknown */
+    uint32_t author;         /* the seat of its vertex, whose budget pays for contracts */
 };
 
 struct cr_ledger_commit {
@@ -206,9 +227,12 @@ struct cr_ledger_tx_result {
      * the authentic result. */
     bool authentic;
     uint32_t ops_count;
-    const uint8_t *ops; /* enum cr_result per operation, valid during the call; NULL when the
+    const uint8_t *ops;    /* enum cr_result per operation, valid during the call; NULL when the
                            transaction failed before its operations */
+    struct cr_trace trace; /* valid as long as `ops` */
 };
+
+struct cr_runner; /* ledger/contracts/runner.h */
 
 struct cr_ledger_host {
     struct cr_state state;
@@ -246,6 +270,11 @@ struct cr_ledger_host {
     /* Protocol 2: the transparency log has got the leaves of the next `count` transactions whose
      * operations ran, and has `size` now. `tips` as in cr_tlog_add_many. May be NULL. */
     void (*on_leaves)(void *context, uint64_t size, const struct cr_hash *tips, uint32_t count);
+    /* Borrowed. It must be there if `newest_protocol` or the genesis has contracts. */
+    struct cr_runner *runner;
+    /* A contract has called `log`, with any bytes. May be NULL. */
+    void (*on_log)(void *log_context, const uint8_t *line, uint32_t count);
+    void *log_context;
 };
 
 struct cr_ledger; /* opaque, in the arena */
@@ -268,6 +297,10 @@ uint32_t cr_ledger_protocol(const struct cr_ledger *ledger);
 /* The protocol of the current epoch if the host does not support it, else 0. If nonzero, discard
  * the writes of the last commit: a newer version will execute it again. */
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger);
+
+/* Between two commits: the fuel that this seat could spend in the next one, at least. It may be
+ * below 0. INT64_MIN: contracts are paused, or the protocol has none. */
+int64_t cr_ledger_fuel_available(const struct cr_ledger *ledger, uint32_t seat);
 
 /* ---- deferred checkpoints: protocol 1 ----
  *

@@ -36,7 +36,13 @@ enum cr_named_kind {
     CR_ENTRY_CUSTODY = 37,
     CR_ENTRY_REPLACEMENT = 38,
     CR_ENTRY_LOST = 39, /* from protocol 3 on */
-    CR_NAMED_KINDS_END = 40,
+    CR_ENTRY_CODE = 40,
+    CR_ENTRY_CONTRACT = 41,
+    CR_ENTRY_CONTRACTS = 42,
+    CR_ENTRY_BUDGETS = 43,
+    CR_ENTRY_WRITER = 44,
+    CR_ENTRY_PAUSE = 45,
+    CR_NAMED_KINDS_END = 46,
 };
 
 struct cr_entry_name {

@@ -4,12 +4,21 @@
 #include <string.h>
 
 #include "base/cover.h"
+#include "ledger/contracts/calls.h"
+#include "ledger/contracts/contract_rules.h"
+#include "ledger/contracts/writers.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/admission.h"
 #include "ledger/governance/prefixes.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/rules.h"
 #include "ledger/staking/movements.h"
+
+void cr_ops_init(struct cr_ops *ops, struct cr_arena *arena)
+{
+    cr_journal_init(ops ? &ops->own_journal : NULL, arena,
+                    (size_t)CR_RULE_OPS_MAX * CR_RULE_UNDO_BYTES);
+}
 
 static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
 {
@@ -24,6 +33,7 @@ static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
     case CR_ENTRY_ACCOUNT:
         if (cr_entry_decode_account(value.bytes, value.count, &account) != CR_OK) return;
         slot->balance = account.balance;
+        slot->has_no_key = account.alg == 0;
         break;
     case CR_ENTRY_RECORD:
         if (cr_entry_decode_record(value.bytes, value.count, &record) != CR_OK) return;
@@ -122,6 +132,7 @@ static enum cr_result run_transfer(struct cr_ops *ops, const struct cr_op *op)
     const struct cr_hash key = cr_entry_key(CR_ENTRY_ACCOUNT, op->to.bytes, sizeof op->to.bytes);
     struct cr_ops_slot *to = touch_key(ops, CR_ENTRY_ACCOUNT, &key);
     if (!to->exists) return CR_RESULT_UNKNOWN_RECEIVER;
+    if (to->has_no_key && cr_contracts_has(ops->state, &op->to)) return CR_RESULT_IS_CONTRACT;
     if (to == from || op->amount == 0) return CR_RESULT_OK; /* nothing changes */
     if (op->amount > CR_BALANCE_MAX - to->balance) return CR_RESULT_OVERFLOW;
 
@@ -137,6 +148,7 @@ static enum cr_result run_put(struct cr_ops *ops, const struct cr_op *op)
     struct cr_ops_slot *record = touch_record(ops, op);
     if (record->exists && !record->own) return CR_RESULT_NOT_OWNER;
     if (!record->exists && ops->context) {
+        if (cr_contracts_reserve(ops->state, op->key, op->key_bytes)) return CR_RESULT_RESERVED;
         const enum cr_right right =
             cr_prefixes_right_to_create(ops->context, &ops->tx->account, op->key, op->key_bytes);
         if (right == CR_RIGHT_NONE) return CR_RESULT_RESERVED;
@@ -465,6 +477,7 @@ static void write_custody(const struct cr_ops *ops, const struct cr_ops_slot *sl
 {
     struct cr_context context = *ops->context;
     context.state = state;
+    if (slot->was_deleted) cr_writers_forget(&context, slot->name, slot->name_bytes);
     if (slot->is_in_custody)
         cr_prefixes_begin_custody(&context, slot->name, slot->name_bytes);
     else if (slot->was_deleted)
@@ -514,26 +527,28 @@ static uint32_t count_movements(const struct cr_ops *ops)
 
 static void undo(struct cr_ops *ops, size_t mark, uint32_t movements)
 {
-    cr_journal_undo(&ops->journal, mark);
+    cr_journal_undo(ops->journal, mark);
     if (count_movements(ops) > movements) ops->context->movements->count = movements;
 }
 
 /* Afterwards the state has all that the operation has changed. */
-static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op,
+static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op, uint32_t number,
                                     struct cr_ledger_effects *effects)
 {
     struct cr_context context = *ops->context;
     const struct cr_state *const below = effects->state;
-    const size_t mark = ops->journal.count;
+    const size_t mark = ops->journal->count;
     const uint32_t movements = count_movements(ops);
     cr_rule *const rule = cr_rules_find(&context, op->type);
     context.tx = ops->tx;
-    context.state = effects->state = ops->state = &ops->journal.state;
-    const enum cr_result result = rule ? rule(&context, op) : run(ops, op);
+    context.state = effects->state = ops->state = &ops->journal->state;
+    context.operation = number;
+    enum cr_result result = CR_RESULT_IS_CONTRACT;
+    if (!cr_contracts_are_named(&context, op)) result = rule ? rule(&context, op) : run(ops, op);
     write_slots(ops, effects);
     begin_slots(ops);
     effects->state = below;
-    CR_ASSERT(ops->journal.count - mark <= CR_RULE_UNDO_BYTES);
+    CR_ASSERT(ops->journal->count - mark <= CR_RULE_UNDO_BYTES || cr_op_runs_code(op->type));
     if (result != CR_RESULT_OK) undo(ops, mark, movements);
     cr_rule_cache_expire(context.cache);
     return result;
@@ -548,13 +563,10 @@ static enum cr_result abort_at(struct cr_ops *ops, uint32_t failed, enum cr_resu
     return result;
 }
 
-enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
-                          const struct cr_tx *tx, const struct cr_hash *records,
-                          const struct cr_ledger_commit *commit)
+static enum cr_result run_all(struct cr_ops *ops, struct cr_ledger_effects *effects,
+                              const struct cr_hash *records)
 {
-    begin(ops, effects->state, tx, commit);
-    cr_journal_begin(&ops->journal, effects->state);
-    ops->movements_before = count_movements(ops);
+    const struct cr_tx *tx = ops->tx;
     const bool has_rule = list_records(ops, records);
     if (has_rule && tx->ops_count > CR_RULE_OPS_MAX)
         return abort_at(ops, CR_RULE_OPS_MAX, CR_RESULT_TOO_MANY);
@@ -564,7 +576,8 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
     uint32_t ops_count = 0;
     while (cr_tx_op_next(tx, &position, &op)) {
         CR_ASSERT(ops_count < tx->ops_count);
-        const enum cr_result result = has_rule ? run_journaled(ops, &op, effects) : run(ops, &op);
+        const enum cr_result result =
+            has_rule ? run_journaled(ops, &op, ops_count, effects) : run(ops, &op);
         ops->results[ops_count] = (uint8_t)result;
         if (result != CR_RESULT_OK && !independent) return abort_at(ops, ops_count, result);
         ops_count++;
@@ -578,11 +591,47 @@ enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
     return CR_RESULT_OK;
 }
 
+static void begin_trace(struct cr_ops *ops, const struct cr_tx *tx,
+                        const struct cr_ledger_commit *commit)
+{
+    ops->journal = &ops->own_journal;
+    ops->trace = (struct cr_trace){0};
+    ops->fuel_used = 0;
+    if (!tx->needs_budget) return;
+    struct cr_runner *runner = ops->context->host->runner;
+    CR_ASSERT(runner != NULL);
+    cr_calls_begin_tx(runner, commit);
+    ops->journal = &runner->journal;
+}
+
+static void end_trace(struct cr_ops *ops, const struct cr_tx *tx)
+{
+    if (!tx->has_trace) return;
+    struct cr_steps *steps = &ops->context->host->runner->steps;
+    ops->trace = cr_steps_trace(steps, tx, ops->results);
+    ops->fuel_used = steps->fuel_used;
+}
+
+enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
+                          const struct cr_tx *tx, const struct cr_hash *records,
+                          const struct cr_ledger_commit *commit)
+{
+    begin(ops, effects->state, tx, commit);
+    begin_trace(ops, tx, commit);
+    cr_journal_begin(ops->journal, effects->state);
+    ops->movements_before = count_movements(ops);
+    const enum cr_result result = run_all(ops, effects, records);
+    end_trace(ops, tx);
+    return result;
+}
+
 enum cr_result cr_ops_refuse(struct cr_ops *ops, const struct cr_tx *tx, enum cr_result result)
 {
     CR_ASSERT(ops->slots_count == 0);
     memset(ops->results, CR_RESULT_ABORTED, tx->ops_count);
     ops->results[0] = (uint8_t)result;
+    begin_trace(ops, tx, NULL);
+    end_trace(ops, tx);
     return result;
 }
 

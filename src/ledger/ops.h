@@ -32,6 +32,7 @@ struct cr_ops_slot {
     bool own;             /* RECORD: the owner is the signer */
     bool was_deleted;     /* RECORD: at some point of the transaction */
     bool is_in_custody;   /* RECORD: it needs a CUSTODY entry (governance/prefixes.h) */
+    bool has_no_key;      /* ACCOUNT: a group or a contract */
     uint16_t at;          /* its place in the index */
     uint64_t balance;     /* ACCOUNT */
     const uint8_t *name;  /* RECORD: its key */
@@ -67,11 +68,15 @@ struct cr_ops {
     struct cr_entry_committee next;   /* of the next epoch, once touched */
     const struct cr_context *context; /* borrowed; NULL in protocol 1. Set before each commit */
     uint32_t movements_before;        /* the operations: the fee stays if they fail */
-    struct cr_journal journal;
+    struct cr_journal own_journal, *journal; /* contracts need the larger one of their runner */
+    struct cr_trace trace;                   /* of the last run */
+    uint64_t fuel_used;                      /* the same */
 };
 
-/* Fills ops->results (tx->ops_count of them) and the overlay; returns the transaction's result.
- * `tx` is borrowed until cr_ops_write. `records`: see struct cr_tx_keys. */
+/* Takes the memory of the journal. `ops` is NULL when the arena only measures. */
+void cr_ops_init(struct cr_ops *ops, struct cr_arena *arena);
+/* Fills ops->results (tx->ops_count of them), the trace and the overlay; returns the transaction's
+ * result. `tx` is borrowed until cr_ops_write. `records`: see struct cr_tx_keys. */
 enum cr_result cr_ops_run(struct cr_ops *ops, struct cr_ledger_effects *effects,
                           const struct cr_tx *tx, const struct cr_hash *records,
                           const struct cr_ledger_commit *commit);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/rules.h"
 
+#include "ledger/contracts/contract.h"
+#include "ledger/contracts/contract_rules.h"
+#include "ledger/contracts/writers.h"
 #include "ledger/draft/draft.h"
 #include "ledger/epochs/clock.h"
 #include "ledger/epochs/validators.h"
@@ -18,7 +21,7 @@
 #include "ledger/staking/staking.h"
 #include "wire/features.h"
 
-static cr_rule *const rules[CR_OP_READY + 1] = {
+static cr_rule *const rules[CR_OP_UPGRADE + 1] = {
     [CR_OP_EVIDENCE] = cr_rule_evidence,
     [CR_OP_VALIDATOR] = cr_rule_validator,
     [CR_OP_GROUP] = cr_rule_group,
@@ -43,6 +46,10 @@ static cr_rule *const rules[CR_OP_READY + 1] = {
     [CR_OP_COMMISSION] = cr_rule_commission,
     [CR_OP_PARDON] = cr_rule_pardon,
     [CR_OP_READY] = cr_rule_ready,
+    [CR_OP_CODE] = cr_rule_code,
+    [CR_OP_DEPLOY] = cr_rule_deploy,
+    [CR_OP_CALL] = cr_rule_call,
+    [CR_OP_UPGRADE] = cr_rule_upgrade,
 };
 
 static cr_rule *const draft_rules[CR_COUNT_OF(rules)] = {
@@ -85,11 +92,14 @@ static void upgrade_to_2(const struct cr_context *context, uint32_t earlier)
     cr_draft_leave_keys(context);
 }
 
+/* A chain that somebody governs does not let everybody deploy without a decision. */
 static void upgrade_to_3(const struct cr_context *context)
 {
     const struct cr_settings before = cr_settings_running(context->genesis, context->state);
-    const struct cr_settings settings = cr_settings_carry_over(&before, CR_PROTOCOL_3);
+    struct cr_settings settings = cr_settings_carry_over(&before, CR_PROTOCOL_3);
+    settings.deployers = !cr_hash_is_zero(&settings.decider);
     cr_settings_put_running(context->state, &settings);
+    cr_writers_begin(context);
 }
 
 void cr_rules_upgrade(const struct cr_context *context, uint32_t earlier, uint32_t next)
@@ -128,6 +138,7 @@ void cr_rules_close_epoch(const struct cr_context *context, const struct cr_epoc
         at_end.now_ms = cr_clock_close_epoch(context, counts->rounds);
         cr_decider_close_epoch(&at_end);
         cr_proposals_expire(&at_end);
+        cr_contracts_close_epoch(&at_end);
         cr_staking_close_epoch(&at_end, counts);
     }
     cr_settings_advance(context->state);
@@ -156,6 +167,8 @@ static struct terms find_terms(const struct cr_context *context)
 
 enum cr_result cr_rules_judge(const struct cr_context *context)
 {
+    if (context->tx->needs_budget && context->settings->fuel_per_second == 0)
+        return CR_RESULT_OVER_FUEL;
     const struct terms terms = find_terms(context);
     struct cr_account account __attribute__((uninitialized));
     if (terms.result != CR_RESULT_OK || terms.fee == 0) return terms.result;

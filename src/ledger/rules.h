@@ -22,7 +22,8 @@ void cr_rules_end_commit(const struct cr_context *context);
 /* After that, in a closing commit: fixes all that holds in the next epoch. */
 void cr_rules_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts);
 
-/* What cr_rules_admit would return. It only reads, and needs no host. */
+/* What cr_rules_admit would return, or that contracts are paused. It only reads, and needs no
+ * host. */
 enum cr_result cr_rules_judge(const struct cr_context *context);
 /* After the signature of a transaction was verified. Unless it returns CR_RESULT_OK, it has written
  * nothing, and the id of the transaction stays usable. */

@@ -83,6 +83,11 @@ uint32_t cr_state_memory_entries(const struct cr_state_memory *memory)
     return (uint32_t)cr_tree_entries(memory->tree);
 }
 
+size_t cr_state_memory_bytes(const struct cr_state_memory *memory)
+{
+    return (size_t)(memory->blocks_used - 1) * BLOCK_BYTES;
+}
+
 /* ---- blocks: memory for values ---- */
 
 static uint32_t class_of(uint32_t count)

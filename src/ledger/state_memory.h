@@ -27,6 +27,8 @@ void cr_state_memory_clear(struct cr_state_memory *memory);
 /* The backend interface; `memory` must outlive it. */
 struct cr_state cr_state_memory_keeper(struct cr_state_memory *memory);
 uint32_t cr_state_memory_entries(const struct cr_state_memory *memory);
+/* How much of `bytes_max` has been taken. Freed memory still counts. */
+size_t cr_state_memory_bytes(const struct cr_state_memory *memory);
 
 /* The top digest of the state tree (docs/spec/state-tree.md). */
 struct cr_hash cr_state_memory_top(struct cr_state_memory *memory);

@@ -15,6 +15,7 @@
 
 #include "base/prng.h"
 #include "crypto/hash.h"
+#include "ledger/contracts/runner.h"
 #include "ledger/governance/settings.h"
 #include "ledger/ledger.h"
 #include "ledger/state_memory.h"
@@ -22,7 +23,7 @@
 
 enum {
     WORLD_TXS_MAX = 4096,
-    WORLD_OPS_MAX = 64 * 1024,
+    WORLD_OPS_MAX = 1024 * 1024,
     WORLD_BYTES_MAX = 16 * 1024 * 1024,
     WORLD_ACCOUNTS = 4, /* in the genesis; test_key(4) and above are not registered */
     WORLD_VALIDATORS = 3,
@@ -39,8 +40,9 @@ struct world_result {
     uint32_t position;
     enum cr_result result;
     bool authentic;
-    uint32_t ops_count; /* 0 when none ran */
-    const uint8_t *ops; /* in ops_kept */
+    uint32_t ops_count;    /* 0 when none ran */
+    const uint8_t *ops;    /* in ops_kept */
+    struct cr_trace trace; /* the same */
 };
 
 struct world {
@@ -55,6 +57,7 @@ struct world {
     uint32_t payload_bytes;
     uint32_t txs_count;
     uint8_t verdicts[WORLD_TXS_MAX];
+    uint32_t author;                  /* of all payloads */
     bool closing;                     /* it ends the epoch */
     const struct cr_commit *recovery; /* by this record */
     struct cr_epoch_counts counts;    /* for all closing commits */
@@ -141,6 +144,13 @@ static inline void world_on_result(void *context, const struct cr_ledger_tx_resu
     kept->ops = memcpy(world->ops_kept + world->ops_kept_count, result->ops, result->ops_count);
     kept->ops_count = result->ops_count;
     world->ops_kept_count += result->ops_count;
+    if (result->trace.count == 0) return;
+    assert_true(cr_trace_is_valid(result->trace, result->tx));
+    assert_true(WORLD_OPS_MAX - world->ops_kept_count >= result->trace.count);
+    kept->trace.bytes =
+        memcpy(world->ops_kept + world->ops_kept_count, result->trace.bytes, result->trace.count);
+    kept->trace.count = result->trace.count;
+    world->ops_kept_count += result->trace.count;
 }
 
 static inline void world_fill_genesis(struct cr_genesis *genesis)
@@ -170,6 +180,7 @@ static inline void world_take(struct world *world, struct cr_arena *arena)
         .entries_max = 20000, .expiries_max = 20000, .bytes_max = 32 * 1024 * 1024};
     world->memory = cr_state_memory_init(arena, &limits);
     if (world->memory) world->host.state = cr_state_memory_keeper(world->memory);
+    world->host.runner = cr_runner_init(arena);
     world->ledger = cr_ledger_init(arena, &world->genesis, &world->host);
 }
 
@@ -450,7 +461,8 @@ static inline void world_commit(struct world *world)
     const struct cr_ledger_payload payload = {.bytes = world->payload,
                                               .bytes_count = world->payload_bytes,
                                               .txs_count = world->txs_count,
-                                              .verdicts = world->verdicts};
+                                              .verdicts = world->verdicts,
+                                              .author = world->author};
     world_commit_payloads(world, world->txs_count > 0 ? 1 : 0, &payload);
 }
 

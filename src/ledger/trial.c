@@ -3,15 +3,17 @@
 
 #include <string.h>
 
+#include "ledger/contracts/calls.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
 #include "ledger/rules.h"
 
 /* Only a transaction with rules writes while it runs. An operation replaces entries of at most
- * CR_RULE_UNDO_BYTES, and writes less than twice that; an undo writes the old ones again. */
+ * CR_RULE_UNDO_BYTES, and writes less than twice that; an undo writes the old ones again. That
+ * also holds for the actions of one transaction, but each operation that fails can repeat them. */
 enum {
-    WRITES_MAX = 2 * 32 * (CR_RULE_OPS_MAX + 1),
-    BYTES_MAX = 3 * CR_RULE_UNDO_BYTES * (CR_RULE_OPS_MAX + 1),
+    WRITES_MAX = 2 * 32 * (CR_RULE_OPS_MAX + 1) + 4 * CR_ACTIONS_MAX,
+    BYTES_MAX = 3 * CR_RULE_UNDO_BYTES * (CR_RULE_OPS_MAX + 1) + 2 * CR_ACTIONS_UNDO_BYTES,
 };
 
 struct write {
@@ -26,6 +28,7 @@ struct cr_trial {
     uint32_t writes_count;
     uint8_t *bytes;
     size_t bytes_count;
+    bool is_full; /* then it is like a backend that has failed */
     struct cr_rule_cache cache;
     struct cr_ledger_effects effects;
     struct cr_ops ops;
@@ -34,6 +37,7 @@ struct cr_trial {
 static bool get(void *context, const struct cr_hash *key, struct cr_state_value *out)
 {
     const struct cr_trial *trial = context;
+    if (trial->is_full) return false;
     for (uint32_t i = trial->writes_count; i-- > 0;) {
         if (!cr_hash_equal(&trial->writes[i].key, key)) continue;
         *out = trial->writes[i].value;
@@ -45,7 +49,8 @@ static bool get(void *context, const struct cr_hash *key, struct cr_state_value 
 static void put(void *context, const struct cr_hash *key, const uint8_t *bytes, uint32_t count)
 {
     struct cr_trial *trial = context;
-    CR_ASSERT(trial->writes_count < WRITES_MAX && count <= BYTES_MAX - trial->bytes_count);
+    trial->is_full |= trial->writes_count == WRITES_MAX || count > BYTES_MAX - trial->bytes_count;
+    if (trial->is_full) return;
     const uint8_t *copy = bytes ? memcpy(trial->bytes + trial->bytes_count, bytes, count) : NULL;
     trial->writes[trial->writes_count++] = (struct write){*key, {copy, count}};
     trial->bytes_count += count;
@@ -60,28 +65,49 @@ struct cr_trial *cr_trial_init(struct cr_arena *arena)
 {
     struct cr_trial *trial = cr_arena_take(arena, 1, sizeof *trial);
     uint8_t *bytes = cr_arena_take_raw(arena, 1, BYTES_MAX);
-    cr_journal_init(trial ? &trial->ops.journal : NULL, arena,
-                    (size_t)CR_RULE_OPS_MAX * CR_RULE_UNDO_BYTES);
+    cr_ops_init(trial ? &trial->ops : NULL, arena);
     if (!trial) return NULL; /* the arena only measures */
     trial->state = (struct cr_state){.context = trial, .get = get, .put = put, .erase = erase};
     trial->bytes = bytes;
     return trial;
 }
 
-enum cr_result cr_trial_run(struct cr_trial *trial, const struct cr_context *context,
-                            const uint8_t **results)
+/* A client declares the most fuel to find out how much it needs, and may not afford that. */
+static enum cr_result admit(struct cr_context context)
 {
-    const struct cr_ledger_commit commit = {.index = context->commit_index,
-                                            .digest = context->tx->id};
-    struct cr_context own = *context;
-    trial->below = context->state;
-    own.state = trial->effects.state = &trial->state;
-    own.cache = &trial->cache;
-    cr_rule_cache_expire(own.cache);
-    *results = NULL;
-    const enum cr_result admitted = cr_rules_admit_proposal(&own);
-    if (admitted != CR_RESULT_OK) return admitted;
-    trial->ops.context = &own;
-    *results = trial->ops.results;
-    return cr_ops_run(&trial->ops, &trial->effects, context->tx, NULL, &commit);
+    struct cr_tx tx = *context.tx;
+    if (cr_hash_is_zero(&tx.account)) return CR_RESULT_OK;
+    tx.fuel = 0;
+    context.tx = &tx;
+    return tx.signature ? cr_rules_admit(&context) : cr_rules_admit_proposal(&context);
+}
+
+void cr_trial_run(struct cr_trial *trial, const struct cr_view *view,
+                  struct cr_ledger_tx_result *out)
+{
+    struct cr_context context = view->context;
+    const struct cr_ledger_commit commit = {.index = context.commit_index,
+                                            .digest = context.tx->id,
+                                            .timestamp_ms = view->timestamp_ms};
+    trial->below = context.state;
+    context.state = trial->effects.state = &trial->state;
+    context.cache = &trial->cache;
+    cr_rule_cache_expire(context.cache);
+    *out = (struct cr_ledger_tx_result){.tx = context.tx, .result = admit(context)};
+    if (out->result != CR_RESULT_OK) return;
+    trial->ops.context = &context;
+    out->result = cr_ops_run(&trial->ops, &trial->effects, context.tx, NULL, &commit);
+    trial->ops.context = NULL;
+    if (trial->is_full) {
+        out->result = CR_RESULT_TOO_MANY;
+        return;
+    }
+    out->ops_count = context.tx->ops_count;
+    out->ops = trial->ops.results;
+    out->trace = trial->ops.trace;
+}
+
+const struct cr_state *cr_trial_state(const struct cr_trial *trial)
+{
+    return &trial->state;
 }

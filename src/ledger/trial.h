@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trial.h: executes the transaction of a proposal on top of a state that stays as it is. So a
- * member learns before it proposes what the last approval would bring about. Pure. */
+/* trial.h: executes a transaction on top of a state that stays as it is: a dry run, the trial of a
+ * proposal, or a query of a contract. Fuel counts for no budget, fee or quota. Pure. */
 #ifndef CR_LEDGER_TRIAL_H
 #define CR_LEDGER_TRIAL_H
 
 #include "base/arena.h"
-#include "ledger/context.h"
+#include "ledger/view.h"
 
 struct cr_trial;
 
-/* About 4 MiB, of which a trial touches little. NULL when the arena only measures. */
+/* About 10 MiB, of which a trial touches little. NULL when the arena only measures. */
 struct cr_trial *cr_trial_init(struct cr_arena *arena);
-/* Call it once. `context` is that of a view (view.h) with `tx` and `host`, whose state is not used.
- * The transaction has at most CR_PROPOSAL_BYTES_MAX bytes and fits the protocol. *results: one for
- * each operation, in the trial; NULL if none has run. */
-enum cr_result cr_trial_run(struct cr_trial *trial, const struct cr_context *context,
-                            const uint8_t **results);
+
+/* Call it once. The context of the view has `tx` and `host`, whose state is not used. The
+ * transaction fits the protocol. It is a proposal if it has no signature, and a query if its
+ * account is zero; a signature is not verified. Sets `result`, `ops` and `trace` of *out, whose
+ * views are valid until the trial or the runner is used again. CR_RESULT_TOO_MANY without `ops`: it
+ * writes more than a trial can hold. */
+void cr_trial_run(struct cr_trial *trial, const struct cr_view *view,
+                  struct cr_ledger_tx_result *out);
+/* The state after the rules have run, for the modules that a CODE has stored. */
+const struct cr_state *cr_trial_state(const struct cr_trial *trial);
 
 #endif

@@ -13,7 +13,7 @@ static enum cr_result try_out(const struct world *world, const struct draft *dra
     struct cr_arena arena;
     struct cr_view view;
     struct cr_tx tx;
-    const uint8_t *found;
+    struct cr_ledger_tx_result outcome;
     state.put = NULL;
     state.erase = NULL;
     assert_int_equal(cr_tx_decode_unsigned(draft->bytes, draft->count, &tx), CR_OK);
@@ -24,10 +24,10 @@ static enum cr_result try_out(const struct world *world, const struct draft *dra
     (void)cr_trial_init(&arena);
     void *memory = aligned_alloc(64, arena.bytes_used);
     cr_arena_init(&arena, memory, arena.bytes_used);
-    const enum cr_result result = cr_trial_run(cr_trial_init(&arena), &view.context, &found);
-    if (found != NULL) memcpy(results, found, tx.ops_count);
+    cr_trial_run(cr_trial_init(&arena), &view, &outcome);
+    if (outcome.ops != NULL) memcpy(results, outcome.ops, tx.ops_count);
     free(memory);
-    return result;
+    return outcome.result;
 }
 
 /* Each prefix needs the one before it, so the operations must see each other's writes. */

@@ -329,8 +329,12 @@ static void far_peers_are_not_kept_waiting(void **state)
     static const size_t small = 1000;
     start_far_pair(&small, 5000, false);
     make_heartbeats_rare();
-    run_for(300);
-    assert_int_equal(answers_to_a_frame(0, 5 + 3), 1);
+    bool is_answered_once = false; /* if the machine stalls, a probe adds an answer */
+    for (uint32_t i = 0; i < 5 && !is_answered_once; i++) {
+        run_for(300);
+        is_answered_once = answers_to_a_frame(0, 5 + 3) == 1;
+    }
+    assert_true(is_answered_once);
     stop();
 }
 

@@ -23,7 +23,7 @@ cr_layer(node
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
         receipts/collector_test.c receipts/key_exchange_test.c signer/keyring_test.c
         upkeep/forecast_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
-    USES base crypto crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
+    USES base crypto wasm crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 # host_io_test is the network.

@@ -3,8 +3,10 @@
  * state of the node. */
 #include <string.h>
 
+#include "ledger/contracts/budgets.h"
 #include "ledger/epochs/lost.h"
 #include "ledger/epochs/validators.h"
+#include "ledger/governance/admission.h"
 #include "ledger/rules.h"
 #include "ledger/view.h"
 #include "node/node_internal.h"
@@ -157,6 +159,10 @@ static void check_accounts(struct cr_node *node, struct cr_submission *list, uin
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
         view.context.tx = list[i].tx;
         const enum cr_result result = cr_rules_judge(&view.context);
+        list[i].proposals_fuel = cr_fuel_of_proposals(&view.context);
+        if (list[i].tx->needs_budget || list[i].proposals_fuel > 0)
+            list[i].organisation =
+                cr_admission_organisation(view.context.state, &list[i].tx->account);
         if (result == CR_RESULT_OK) continue;
         list[i].answer = CR_SUBMIT_REJECTED;
         list[i].result = result;
@@ -220,7 +226,9 @@ static void count_refused(struct cr_node *node, uint32_t refused)
 
 static enum cr_submit take(struct cr_mempool *mempool, struct cr_submission *s)
 {
-    const enum cr_err err = cr_mempool_add(mempool, s->tx, s->bytes);
+    const struct cr_hash *party =
+        cr_hash_is_zero(&s->organisation) ? &s->tx->account : &s->organisation;
+    const enum cr_err err = cr_mempool_add_for(mempool, s->tx, s->bytes, party, s->proposals_fuel);
     if (err == CR_OK) return CR_SUBMIT_RECEIVED;
     if (err == CR_ERR_EXISTS) return CR_SUBMIT_PENDING;
     if (err != CR_ERR_TOO_BIG) return CR_SUBMIT_FULL;

@@ -86,7 +86,7 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .last = vertex->own && may_linger(node, body->ref.round),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
-    if (!vertex->is_draft) cr_monitor_on_vertex(&node->monitor, &body->ref, false);
+    if (!vertex->is_draft) cr_monitor_on_vertex(&node->monitor, &body->ref, &body->parents);
     cr_body_take(&node->bodies, vertex->body);
     CR_ASSERT(cr_disk_put(node->disk, &item)); /* cr_node_has_room reserves room for a step */
 }
@@ -245,7 +245,7 @@ static void read_conflict(void *context, uint32_t body, uint32_t other)
     struct cr_net_block *blocks[2];
     struct cr_host_conflict conflict = {.author = cr_body_get(&node->bodies, body)->ref.author};
     for (uint32_t i = 0; i < 2; i++) {
-        cr_monitor_on_vertex(&node->monitor, &cr_body_get(&node->bodies, bodies[i])->ref, true);
+        cr_monitor_on_conflict(&node->monitor, &cr_body_get(&node->bodies, bodies[i])->ref);
         blocks[i] = cr_body_read(&node->bodies, bodies[i]);
         if (!blocks[i]) continue;
         conflict.rounds[i] = cr_body_get(&node->bodies, bodies[i])->ref.round;
@@ -426,6 +426,7 @@ static bool begin_epoch(void *context, uint32_t known, const struct cr_core_conf
     node->monitor.measures.dag = (struct cr_node_dag){0};
     node->bodies.bytes_max = view->memory.bytes;
     cr_mempool_begin_epoch(node->mempool, view->committee.protocol, view->params.payload_bytes_max);
+    cr_executor_set_seat(node->executor, view->self);
     cr_recorder_begin(node->recorder, view->core, config);
     return true;
 }

@@ -17,6 +17,7 @@
 #include "core/core_internal.h"
 #include "host/host.h"
 #include "host/wall_clock.h"
+#include "ledger/contracts/code.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/genesis.h"
 #include "ledger/governance/allowance.h"
@@ -42,6 +43,14 @@ static const struct limit {
     uint64_t value;
     const char *words; /* how the document says it, if not by the number */
 } limits[] = {
+    {"CR_ACTIONS_BYTES_MAX", CR_ACTIONS_BYTES_MAX, NULL},
+    {"CR_ACTIONS_MAX", CR_ACTIONS_MAX, NULL},
+    {"CR_CALL_BYTES_MAX", CR_CALL_BYTES_MAX, NULL},
+    {"CR_CALL_DEPTH_MAX", CR_CALL_DEPTH_MAX, NULL},
+    {"CR_CALL_NAME_BYTES_MAX", CR_CALL_NAME_BYTES_MAX, NULL},
+    {"CR_FAILURE_BYTES_MAX", CR_FAILURE_BYTES_MAX, NULL},
+    {"CR_FUEL_MAX", CR_FUEL_MAX, NULL},
+    {"CR_MODULE_BYTES_MAX", CR_MODULE_BYTES_MAX, NULL},
     {"CR_ADDRESS_BYTES_MAX", CR_ADDRESS_BYTES_MAX, NULL},
     {"CR_ALLOWANCE", CR_ALLOWANCE, NULL},
     {"CR_ALLOWANCE_MS", CR_ALLOWANCE_MS / 60000, NULL},

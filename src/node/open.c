@@ -23,6 +23,7 @@
 #include "store/backup/backup.h"
 #include "store/history/merge.h"
 #include "store/repair/parts.h"
+#include "wasm/wasm.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
 
@@ -281,6 +282,11 @@ static int open_parts(struct cr_node *node)
     if (!node->payload_scratch || !node->submitted || !node->record_scratch || !node->mempool ||
         !node->keycache)
         return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    if (!cr_wasm_self_test()) {
+        return cr_node_refuse(CR_EXIT_FAILED, "self-test",
+                              "floats of this processor or build do not follow IEEE 754, so "
+                              "contracts would get other results here; use an official build");
+    }
     const struct cr_executor_config config = {.genesis = node->genesis,
                                               .db = node->db,
                                               .log = node->log,

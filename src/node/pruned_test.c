@@ -18,8 +18,9 @@ static struct cr_node node;
 static struct cr_store_failure failure;
 static struct sockaddr_in address;
 static bool skipping;
-static bool is_silent;     /* the builder of the index is not told of executions */
-static char answer[16384]; /* with ' in place of " */
+static uint32_t duplicates; /* in the next commit, whose row does not count them */
+static bool is_silent;      /* the builder of the index is not told of executions */
+static char answer[16384];  /* with ' in place of " */
 
 /* ---- the node ---- */
 
@@ -107,9 +108,10 @@ static void log_commit(uint32_t index)
 {
     const struct cr_commit_row row = {.index = index,
                                       .timestamp_ms = index + 7000,
-                                      .txs_count = world->txs_count,
+                                      .txs_count = world->txs_count - duplicates,
                                       .position = world_log_commit(world, node.log, node.db)};
     cr_state_db_put_commit(node.db, &row);
+    duplicates = 0;
 }
 
 static void execute(void)
@@ -497,6 +499,142 @@ static void an_index_of_the_state_never_passes_for_the_whole_history(void **stat
     has("'value':'old'");
 }
 
+/* ---- lists and searches of the live page ---- */
+
+static const char *first_digits(struct cr_hash id, uint32_t digits)
+{
+    static char path[256];
+    snprintf(path, sizeof path, "%s", with_id("/v1/ids/", id, ""));
+    path[strlen("/v1/ids/") + digits] = 0;
+    return path;
+}
+
+/* Follows the cursors, and returns the places as "COMMIT.POSITION ...". */
+static const char *list_latest(const char *query)
+{
+    static char places[256];
+    char path[128], cursor[48] = "";
+    const char *next;
+    size_t count = 0;
+    places[0] = 0;
+    do {
+        snprintf(path, sizeof path, "/v1/transactions/latest?%s%s", query, cursor);
+        get(path, "'transactions':");
+        for (const char *at = answer; (at = strstr(at, "'commit_index':")) != NULL; at++) {
+            unsigned commit, position;
+            /* NOLINTNEXTLINE(cert-err34-c): the numbers are compared below */
+            assert_int_equal(sscanf(at, "'commit_index':%u,'position':%u", &commit, &position), 2);
+            count +=
+                (size_t)snprintf(places + count, sizeof places - count, "%u.%u ", commit, position);
+        }
+        next = strstr(answer, "'next':'");
+        if (next)
+            snprintf(cursor, sizeof cursor, "&cursor=%.*s", (int)strcspn(next + 8, "'"), next + 8);
+    } while (next);
+    return places;
+}
+
+/* Commit 1 has duplicates, so its positions exceed its number of transactions. Commit 2 is empty.
+ * Pages of any size give the same list, from the log and from the history. */
+static void the_latest_transactions_come_newest_first(void **state)
+{
+    static const char all[] = "3.0 1.5 1.4 1.3 1.0 ";
+    const struct payment paid = sign_payment(2);
+    (void)state;
+    assert_string_equal(list_latest("limit=1"), "");
+    for (uint32_t i = 0; i < 3; i++)
+        tx_raw(world, paid.framed + 4, paid.count - 4);
+    for (uint32_t i = 0; i < 3; i++) {
+        tx_begin(world, i / 2, 0);
+        tx_put(world, "a", (const char *[]){"first", "second", "of another owner"}[i]);
+        tx_end(world);
+    }
+    duplicates = 2;
+    execute();
+    execute();
+    write_record("b", "last");
+    for (uint32_t turn = 0; turn < 2; turn++) {
+        assert_string_equal(list_latest("limit=1"), all);
+        assert_string_equal(list_latest("limit=2"), all);
+        assert_string_equal(list_latest("limit=100"), all);
+        assert_string_equal(list_latest("after=1"), "3.0 ");
+        get("/v1/transactions/latest?limit=1&cursor=2.0", "'position':5");
+        has_no("'position':4");
+        if (turn > 0) break;
+        save_history();
+        prune();
+    }
+    get("/v1/transactions/latest?cursor=9.0", "no-such-commit");
+    get("/v1/transactions/latest?cursor=0.0", "malformed");
+    get("/v1/transactions/latest?cursor=1", "malformed");
+}
+
+static void the_latest_transactions_end_at_the_floor(void **state)
+{
+    (void)state;
+    write_record("a", "forgotten");
+    prune();
+    write_record("a", "kept");
+    assert_string_equal(list_latest("limit=1"), "2.0 ");
+    has("'first_commit':2");
+    get("/v1/transactions/latest?cursor=1.1", PRUNED);
+}
+
+static void an_account_lists_details_on_request(void **state)
+{
+    const struct payment paid = sign_payment(2);
+    struct cr_tx tx;
+    (void)state;
+    assert_int_equal(cr_tx_decode(paid.framed + 4, paid.count - 4, &tx), CR_OK);
+    order(&paid);
+    get(with_id("/v1/accounts/", tx.account, "/transactions"), "'state':'final'");
+    has_no("'amount'");
+    get(with_id("/v1/accounts/", tx.account, "/transactions?details=1"), "'amount':5");
+    save_history();
+    prune();
+    get(with_id("/v1/accounts/", tx.account, "/transactions?details=1"), "'amount':5");
+}
+
+/* Odd and even numbers of digits; rows in memory, in runs, and those of the history. */
+static void first_digits_find_an_id(void **state)
+{
+    const struct payment paid = sign_payment(2);
+    struct cr_id_prefix old = {.least = paid.id, .digits = 8};
+    struct cr_hash other = paid.id;
+    struct cr_state_reader *reader;
+    struct cr_tx tx;
+    (void)state;
+    assert_int_equal(cr_tx_decode(paid.framed + 4, paid.count - 4, &tx), CR_OK);
+    order(&paid);
+    for (uint32_t digits = 8; digits <= 64; digits += 7) {
+        call(first_digits(paid.id, digits), NULL, 0);
+        has(with_id("{'transactions':['", paid.id, "'],'accounts':[]}"));
+        call(first_digits(tx.account, digits), NULL, 0);
+        has(with_id("{'transactions':[],'accounts':['", tx.account, "']}"));
+    }
+    for (uint32_t digit = 0; digit < 16; digit++) {
+        other.bytes[4] = (uint8_t)(digit << 4);
+        call(first_digits(other, 9), NULL, 0);
+        assert_int_equal(strstr(answer, "'transactions':[]") == NULL,
+                         digit == paid.id.bytes[4] >> 4);
+    }
+    get(first_digits(paid.id, 7), "malformed");
+    get("/v1/ids/0123456z", "malformed");
+    save_history();
+    prune();
+    stop();
+    start();
+    call(first_digits(paid.id, 8), NULL, 0);
+    has(with_id("{'transactions':['", paid.id, "'],"));
+    assert_int_equal(cr_state_reader_open(node.db, &reader), CR_OK);
+    while (cr_history_check(node.history, reader, UINT64_MAX, &failure) == CR_OK)
+        continue; /* this makes the rows of the history */
+    cr_state_reader_close(reader);
+    memset(old.least.bytes + 4, 0, CR_HASH_BYTES - 4);
+    assert_int_equal(cr_history_complete_tx(node.history, &old), CR_OK);
+    assert_true(old.count == 1 && cr_hash_equal(&old.ids[0], &paid.id));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -511,6 +649,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(versions_outlive_the_log, begin, end),
         cmocka_unit_test_setup_teardown(an_index_of_the_state_never_passes_for_the_whole_history,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(the_latest_transactions_come_newest_first, begin, end),
+        cmocka_unit_test_setup_teardown(the_latest_transactions_end_at_the_floor, begin, end),
+        cmocka_unit_test_setup_teardown(an_account_lists_details_on_request, begin, end),
+        cmocka_unit_test_setup_teardown(first_digits_find_an_id, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tx_message_io.c: the message TRANSACTION in a real node (wire/tx_message.h). */
+#include "ledger/contracts/budgets.h"
+#include "ledger/view.h"
 #include "node/node_internal.h"
 #include "wire/features.h"
 #include "wire/tx_message.h"
@@ -13,6 +15,24 @@ void cr_node_send_frame(void *context, uint32_t peer, const uint8_t *frame, size
     cr_net_block_give(block);
 }
 
+/* The host has refused calls. A proposal with one would also use the budget of this node. */
+static bool approves_a_call(const struct cr_node *node, const struct cr_tx *tx)
+{
+    struct cr_ledger_head head;
+    struct cr_view view;
+    if (!tx->needs_protocol_2 ||
+        !cr_protocol_has(node->view->committee.protocol, CR_FEATURE_CONTRACTS))
+        return false;
+    if (cr_state_reader_begin(node->reader) != CR_OK) return true;
+    bool approves = true;
+    if (cr_state_reader_head(node->reader, &head)) {
+        cr_view_init(&view, node->genesis, cr_state_reader_state(node->reader), &head, 0);
+        view.context.tx = tx;
+        approves = cr_fuel_of_proposals(&view.context) > 0;
+    }
+    return cr_state_reader_end(node->reader) != CR_OK || approves;
+}
+
 /* The signature is verified here, on the main loop: the host passes on few transactions per second
  * and peer, and the lock of the API's path may be held for a whole batch. */
 void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes)
@@ -20,14 +40,15 @@ void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes
     struct cr_node *node = context;
     enum cr_sig_verdict verdict = CR_SIG_UNKNOWN;
     if (!atomic_load_explicit(&node->accepting, memory_order_acquire) ||
-        node->space >= CR_SPACE_REFUSES)
+        node->space >= CR_SPACE_REFUSES || approves_a_call(node, tx))
         return;
     cr_keycache_verify(node->keycache, node->reader, tx, 1, &verdict);
     if (verdict == CR_SIG_VALID) (void)!cr_mempool_add(node->mempool, tx, bytes);
 }
 
 /* A node that has lost its votes cannot propose what it has taken from clients. It sends each
- * member one of these transactions, in turn, until they have results. */
+ * member one of these transactions, in turn, until they have results. Members take no calls from
+ * it, since these would use their budgets. */
 void cr_node_hand_over(struct cr_node *node)
 {
     const struct cr_host_view *view = node->view;
@@ -37,6 +58,7 @@ void cr_node_hand_over(struct cr_node *node)
         !cr_protocol_has(view->committee.protocol, CR_FEATURE_FORWARDING) || view->halted)
         return;
     const struct cr_hash own = cr_public_key_account(&node->own_key); /* the host sends those */
+    cr_mempool_drop_calls(node->mempool);
     cr_mempool_stats(node->mempool, &mempool);
     for (uint32_t i = 0; i < cr_min(mempool.waiting, view->committee.validators_count); i++) {
         const uint32_t peer = node->next_receiver++ % view->committee.validators_count;

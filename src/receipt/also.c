@@ -14,18 +14,22 @@ static bool is_same(const uint8_t *a, size_t a_count, const uint8_t *b, size_t b
     return a_count == b_count && (a_count == 0 || memcmp(a, b, a_count) == 0);
 }
 
-bool cr_receipt_puts(const struct cr_receipt *tx, const struct cr_receipt *record)
+bool cr_receipt_puts(const struct cr_receipt *tx, const struct cr_receipt *record,
+                     struct cr_hash *by)
 {
     struct cr_applied applied;
     if (tx->kind != CR_TREE_OF_LOG || !record->has_record ||
         tx->leaf.commit_index > record->record.version)
         return false;
-    for (cr_applied_begin(&applied, &tx->tx, tx->results.bytes); cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, &tx->tx, tx->results.bytes, tx->trace);
+         cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
         if (op->type == CR_OP_PUT &&
             is_same(op->key, op->key_bytes, record->key.bytes, record->key.count) &&
-            is_same(op->value, op->value_bytes, record->record.value, record->record.value_bytes))
+            is_same(op->value, op->value_bytes, record->record.value, record->record.value_bytes)) {
+            if (by) *by = applied.account;
             return true;
+        }
     }
     return false;
 }
@@ -33,9 +37,10 @@ bool cr_receipt_puts(const struct cr_receipt *tx, const struct cr_receipt *recor
 bool cr_receipt_add(struct cr_receipt *r, const struct cr_receipt *other)
 {
     const struct cr_moment moment = cr_receipt_moment(other);
-    if (cr_receipt_puts(other, r)) {
-        const bool is_owner = cr_hash_equal(&other->tx.account, &r->record.owner);
-        if (moment.commit + is_owner > r->put_commit) r->put_by = other->tx.account;
+    struct cr_hash by;
+    if (cr_receipt_puts(other, r, &by)) {
+        const bool is_owner = cr_hash_equal(&by, &r->record.owner);
+        if (moment.commit + is_owner > r->put_commit) r->put_by = by;
         r->put_commit = cr_max(r->put_commit, moment.commit);
     } else if (moment.commit >= cr_receipt_dating_commit(r)) {
         if (r->existed_by_ms == 0 || moment.timestamp_ms < r->existed_by_ms)

@@ -2,9 +2,11 @@
 /* describe.c: says what a receipt proves, for programs and for people. */
 #include <inttypes.h>
 
+#include "age/age.h"
 #include "receipt/receipt.h"
 #include "json/op.h"
 #include "json/print.h"
+#include "json/trace.h"
 
 /* A later protocol may have more. */
 static const char *label_of(uint8_t result)
@@ -22,12 +24,13 @@ const char *cr_receipt_state(const struct cr_receipt *r)
 
 static json_t *tx_json(const struct cr_receipt *r)
 {
-    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:o, s:o, s:o}", "state", cr_receipt_state(r), "id",
-                     cr_json_id(&r->leaf.id), "result", label_of(r->leaf.result), "commit_index",
-                     cr_json_number(r->leaf.commit_index), "position", (json_int_t)r->leaf.position,
-                     "timestamp_ms", cr_json_number(r->leaf.timestamp_ms), "account",
-                     cr_json_id(&r->tx.account), "operations",
-                     cr_json_effects(&r->tx, r->results.bytes));
+    return json_pack("{s:s, s:o, s:s, s:o, s:I, s:o, s:o, s:o, s:o*}", "state", cr_receipt_state(r),
+                     "id", cr_json_id(&r->leaf.id), "result", label_of(r->leaf.result),
+                     "commit_index", cr_json_number(r->leaf.commit_index), "position",
+                     (json_int_t)r->leaf.position, "timestamp_ms",
+                     cr_json_number(r->leaf.timestamp_ms), "account", cr_json_id(&r->tx.account),
+                     "operations", cr_json_effects(&r->tx, r->results.bytes, r->trace), "trace",
+                     cr_json_trace(r->trace, r->results.bytes, r->results.count));
 }
 
 static json_t *balance_json(const struct cr_receipt *r)
@@ -52,6 +55,14 @@ static json_t *record_json(const struct cr_receipt *r)
     return json;
 }
 
+static json_t *disclosed_json(const struct cr_receipt *r)
+{
+    const struct cr_disclosed *d = &r->disclosed;
+    return json_pack("{s:o, s:o, s:o}", "key", cr_json_bytes(d->key.bytes, d->key.count), "value",
+                     cr_json_bytes(d->value.bytes, d->value.count), "sender",
+                     cr_json_id(&d->sender));
+}
+
 json_t *cr_receipt_json(const struct cr_receipt *r)
 {
     json_t *json = r->kind == CR_TREE_OF_LOG ? tx_json(r) : record_json(r), *names = json_array();
@@ -64,6 +75,7 @@ json_t *cr_receipt_json(const struct cr_receipt *r)
         json_object_set_new(json, "put_commit", cr_json_number(r->put_commit));
     }
     if (cr_receipt_has_writer(r)) json_object_set_new(json, "writer", cr_json_id(&r->put_by));
+    if (r->disclosed.key.count > 0) json_object_set_new(json, "disclosed", disclosed_json(r));
     if (r->existed_by_ms > 0)
         json_object_set_new(json, "existed_by_ms", cr_json_number(r->existed_by_ms));
     if (r->quorum.is_retired) json_object_set_new(json, "retired", json_true());
@@ -85,23 +97,85 @@ static void print_members(json_t *object)
     putchar('\n');
 }
 
+static void print_operation(const char *indent, json_t *op)
+{
+    printf("%s%s", indent, json_string_value(json_object_get(op, "op")));
+    print_members(op);
+}
+
+static void print_step(const struct cr_receipt *r, uint32_t operation)
+{
+    struct cr_step step;
+    if (!cr_trace_find(r->trace, operation, &step)) return;
+    json_t *json = cr_json_step(&step, r->results.bytes[operation]);
+    const json_t *actions = json_object_get(json, "actions");
+    for (size_t i = 0; i < json_array_size(actions); i++)
+        print_operation("    ", json_array_get(actions, i));
+    if (actions != NULL && step.actions_count == 0) puts("    " CR_UPGRADE_WITHOUT_START);
+    json_object_del(json, "operation");
+    json_object_del(json, "actions");
+    fputs("   ", stdout);
+    print_members(json);
+    json_decref(json);
+}
+
+/* A module stands for itself by its hash. */
+static void shorten_module(json_t *op, const struct cr_op *code)
+{
+    const struct cr_hash hash = cr_hash_of(code->value, code->value_bytes);
+    json_object_del(op, "module");
+    json_object_set_new(op, "code", cr_json_id(&hash));
+}
+
+/* Beside a disclosed value, the other sealed ones stand for themselves by their size. */
+static void open_value(const struct cr_disclosed *disclosed, json_t *op, const struct cr_op *put)
+{
+    const size_t intro = strlen(CR_AGE_INTRO);
+    if (put->value_bytes < intro || memcmp(put->value, CR_AGE_INTRO, intro) != 0) return;
+    json_object_del(op, "value");
+    if (put->value == disclosed->ciphertext.bytes) {
+        json_object_set_new(op, "sealed",
+                            cr_json_bytes(disclosed->value.bytes, disclosed->value.count));
+    } else {
+        json_object_set_new(op, "undisclosed_bytes", json_integer(put->value_bytes));
+    }
+}
+
+/* A contract has put it, so it is none of the operations. */
+static void print_disclosed_action(const struct cr_receipt *r)
+{
+    if (r->disclosed.key.count == 0 || cr_hash_equal(&r->disclosed.sender, &r->tx.account)) return;
+    json_t *json = disclosed_json(r);
+    fputs("  disclosed", stdout);
+    print_members(json);
+    json_decref(json);
+}
+
 static void print_tx(const struct cr_receipt *r)
 {
     char id[2 * CR_HASH_BYTES + 1], when[CR_UTC_TIME_BYTES];
     json_t *operations = cr_json_operations(&r->tx);
+    struct cr_op decoded;
+    size_t position = 0;
     cr_hex_encode(r->leaf.id.bytes, CR_HASH_BYTES, id);
     printf("%s  tx=%s  commit=%" PRIu64 " pos=%" PRIu32 "  %s\n", cr_receipt_state(r), id,
            r->leaf.commit_index, r->leaf.position, cr_utc_time(r->leaf.timestamp_ms, when));
-    for (size_t i = 0; i < json_array_size(operations); i++) {
+    for (uint32_t i = 0; cr_tx_op_next(&r->tx, &position, &decoded); i++) {
         json_t *op = json_array_get(operations, i);
+        if (decoded.type == CR_OP_CODE) shorten_module(op, &decoded);
+        if (decoded.type == CR_OP_PUT && r->disclosed.key.count > 0)
+            open_value(&r->disclosed, op, &decoded);
         if (r->results.bytes[i] != CR_RESULT_OK)
             printf("  WITHOUT EFFECT (%s):", label_of(r->results.bytes[i]));
-        printf("  %s", json_string_value(json_object_get(op, "op")));
-        print_members(op);
+        print_operation("  ", op);
+        print_step(r, i);
         if (json_object_get(op, "transaction") || json_object_get(op, "proposal"))
             puts("    only the proposal's own receipt shows that it has executed");
     }
     json_decref(operations);
+    for (uint32_t i = 0; r->tx.ops_count == 0 && i < r->results.count; i++)
+        print_step(r, i);
+    print_disclosed_action(r);
     cr_hex_encode(r->tx.account.bytes, CR_HASH_BYTES, id);
     printf("  sent by account %s\n", id);
 }

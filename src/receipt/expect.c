@@ -92,16 +92,21 @@ static bool is_text(const char *text, const uint8_t *bytes, size_t count)
     return !text || (strlen(text) == count && (count == 0 || memcmp(text, bytes, count) == 0));
 }
 
-/* Of a transaction, the last operation on the key counts. */
+/* Of a transaction, the last operation on the key counts; of a disclosure, the opened value. */
 static bool has_record(const struct cr_receipt *r, const char *key, const char *value)
 {
     struct cr_applied applied;
     bool has = false;
+    if (r->disclosed.key.count > 0) {
+        return is_text(key, r->disclosed.key.bytes, r->disclosed.key.count) &&
+               is_text(value, r->disclosed.value.bytes, r->disclosed.value.count);
+    }
     if (r->kind == CR_TREE_OF_STATE) {
         return !r->has_balance && is_text(key, r->key.bytes, r->key.count) &&
                (r->has_record ? is_text(value, r->record.value, r->record.value_bytes) : !value);
     }
-    for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
+         cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
         if ((op->type == CR_OP_PUT || op->type == CR_OP_DELETE) &&
             is_text(key, op->key, op->key_bytes))
@@ -110,14 +115,19 @@ static bool has_record(const struct cr_receipt *r, const char *key, const char *
     return has;
 }
 
-static uint64_t paid_to(const struct cr_receipt *r, const struct cr_hash *receiver)
+/* An expected sender must have paid itself: anybody can call a contract that pays. */
+static uint64_t paid_to(const struct cr_receipt *r, const struct cr_expectation *expected)
 {
     struct cr_applied applied;
     uint64_t sum = 0;
     if (r->kind == CR_TREE_OF_STATE) return 0;
-    for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
+         cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
-        if (op->type == CR_OP_TRANSFER && cr_hash_equal(&op->to, receiver) &&
+        if (expected->texts[CR_EXPECTED_SENDER] &&
+            !cr_hash_equal(&applied.account, &expected->sender))
+            continue;
+        if (op->type == CR_OP_TRANSFER && cr_hash_equal(&op->to, &expected->receiver) &&
             __builtin_add_overflow(sum, op->amount, &sum))
             return UINT64_MAX;
     }
@@ -147,7 +157,7 @@ bool cr_receipt_meets(struct cr_receipt *r, const struct cr_expectation *expecte
     const char *key = texts[CR_EXPECTED_KEY];
     const uint64_t then_ms = cr_receipt_moment(r).timestamp_ms;
     const uint64_t age_s = now_ms > then_ms ? (now_ms - then_ms) / 1000 : 0;
-    const uint64_t paid = paid_to(r, &expected->receiver);
+    const uint64_t paid = paid_to(r, expected);
     if (strcmp(state, texts[CR_EXPECTED_STATE] ? texts[CR_EXPECTED_STATE] : usual) != 0)
         return cr_json_refuse(r->why, "expected: its state is %s", state);
     if (texts[CR_EXPECTED_ID] && !(is_tx && cr_hash_equal(&r->leaf.id, &expected->id)))

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto-verify: checks a receipt offline. It has no network, no storage and no OpenSSL. */
+/* creto-verify: checks a receipt offline. It has no network and no storage, and uses OpenSSL only
+ * for the ciphers of --open. */
 #include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 #include "os/clock.h"
 #include "os/exit.h"
 #include "receipt/expect.h"
+#include "receipt/sealed.h"
 #include "json/parse.h"
 #include "json/print.h"
 
@@ -17,7 +19,7 @@ enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64, ALSO_MAX = 8 };
 static const char usage[] =
     "Check the receipt of a transaction, record or balance, offline.\n\n"
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
-    "                    [--also RECEIPT]... [--transaction FILE] [--json]\n\n"
+    "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--json]\n\n"
     "  --trust FILE         made by 'creto trust new'\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, receiver, amount (in\n"
     "                       units), account (of a balance), age (at most, in seconds), state\n"
@@ -25,13 +27,14 @@ static const char usage[] =
     "  --strict             refuse it if its signers are retired; --expect age does so, too\n"
     "  --also RECEIPT       FILE.date proves by when it existed, FILE.put who wrote a record\n"
     "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
+    "  --open FILE          the secret of 'creto seal disclose': also show that sealed value\n"
     "  --json               print what is proven as JSON\n\n"
     "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
     "1: it proves something else than is expected. 4: the receipt is false.\n"
     "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
 
 static struct {
-    const char *receipt, *trust, *transaction, *also[ALSO_MAX];
+    const char *receipt, *trust, *transaction, *secret, *also[ALSO_MAX];
     uint32_t also_count;
     bool json, expects, is_strict;
     struct cr_expectation expected;
@@ -118,20 +121,18 @@ static json_t *read_trust(struct cr_trust *out)
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
-                                            {"transaction", required_argument, NULL, 'x'},
-                                            {"json", no_argument, NULL, 'j'},
-                                            {"version", no_argument, NULL, 'v'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"expect", required_argument, NULL, 'e'},
-                                            {"strict", no_argument, NULL, 's'},
-                                            {"also", required_argument, NULL, 'a'},
-                                            {0}};
+    static const struct option options[] = {
+        {"trust", required_argument, NULL, 't'}, {"transaction", required_argument, NULL, 'x'},
+        {"json", no_argument, NULL, 'j'},        {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},        {"expect", required_argument, NULL, 'e'},
+        {"strict", no_argument, NULL, 's'},      {"also", required_argument, NULL, 'a'},
+        {"open", required_argument, NULL, 'o'},  {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
         case 't': given.trust = optarg; break;
         case 'x': given.transaction = optarg; break;
+        case 'o': given.secret = optarg; break;
         case 'e':
             given.expects = true;
             if (!cr_expectation_add(&given.expected, optarg, why))
@@ -182,6 +183,15 @@ static void check_receipt(const char *path, struct file tx, const struct cr_trus
     free(text.bytes);
 }
 
+static void disclose(struct cr_receipt *receipt, const struct cr_trust *trust)
+{
+    static struct cr_plaintext plaintext;
+    const struct file secret = read_text(given.secret, 1);
+    if (!cr_receipt_disclose(receipt, &trust->genesis_id, (const char *)secret.bytes, &plaintext))
+        fail(CR_EXIT_VERIFICATION, given.secret, receipt->why);
+    free(secret.bytes);
+}
+
 int main(int count, char **word)
 {
     static const struct cr_verifier verifier = {"scalar", 1, prepare, forget, verify};
@@ -198,6 +208,7 @@ int main(int count, char **word)
         if (!cr_receipt_add(&receipt, &other))
             fail(CR_EXIT_VERIFICATION, given.also[i], receipt.why);
     }
+    if (given.secret) disclose(&receipt, &trust);
     if (given.is_strict && receipt.quorum.is_retired)
         fail(CR_EXIT_UNKNOWN, given.receipt, "quorum: " CR_RETIRED_TEXT);
     if (given.expects && !cr_receipt_meets(&receipt, &given.expected, cr_wall_ms()))

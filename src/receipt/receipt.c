@@ -6,6 +6,8 @@
 _Static_assert(CR_ENTRY_BYTES_MAX + CR_STATE_PROOF_BYTES_MAX + 1024 <= CR_RECEIPT_EXTRA_BYTES_MAX,
                "a record fits with its key and summary");
 
+_Static_assert(1 + (int)CR_TRACE_BYTES_MAX <= (int)CR_RECEIPT_TX_BYTES_MAX, "a trace always fits");
+
 /* ---- writing ---- */
 
 static void write_field(struct cr_writer *out, struct cr_state_value field)
@@ -15,12 +17,16 @@ static void write_field(struct cr_writer *out, struct cr_state_value field)
 }
 
 void cr_receipt_claim_tx(struct cr_receipt_claim *out, const uint8_t leaf[CR_TLOG_LEAF_BYTES],
-                         const struct cr_tx *tx, const uint8_t *results)
+                         const struct cr_tx *tx, const uint8_t *results, struct cr_trace trace)
 {
+    const size_t trace_bytes = trace.count > 0 ? 1 + (size_t)trace.count : 0;
     struct cr_writer extra = cr_writer_of(out->extra, sizeof out->extra);
     cr_write_bytes(&extra, leaf, CR_TLOG_LEAF_BYTES);
-    write_field(&extra, (struct cr_state_value){results, tx->ops_count});
-    if (cr_tx_signed_bytes(tx) <= CR_RECEIPT_TX_BYTES_MAX)
+    cr_write_le(&extra, tx->ops_count + trace_bytes, 2);
+    cr_write_bytes(&extra, results, tx->ops_count);
+    if (trace.count > 0) cr_write_le(&extra, CR_TRACE_MARK, 1);
+    cr_write_bytes(&extra, trace.bytes, trace.count);
+    if (trace_bytes + cr_tx_signed_bytes(tx) <= CR_RECEIPT_TX_BYTES_MAX)
         cr_write_bytes(&extra, cr_tx_bytes(tx), cr_tx_signed_bytes(tx));
     out->extra_count = extra.position;
 }
@@ -82,8 +88,19 @@ bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes, size_t 
     const bool is_read = cr_tx_decode_unsigned(bytes, count, &receipt->tx) == CR_OK ||
                          cr_tx_decode(bytes, count, &receipt->tx) == CR_OK;
     return (is_read && cr_hash_equal(&receipt->tx.id, &receipt->leaf.id) &&
-            receipt->tx.ops_count == receipt->results.count) ||
+            receipt->tx.ops_count == receipt->results.count &&
+            cr_trace_is_valid(receipt->trace, &receipt->tx)) ||
            cr_json_refuse(receipt->why, "contents: the transaction is not that of the leaf");
+}
+
+static bool split_results(struct cr_receipt *out)
+{
+    const uint8_t *mark = memchr(out->results.bytes, CR_TRACE_MARK, out->results.count);
+    if (mark == NULL) return true;
+    const uint32_t count = (uint32_t)(mark - out->results.bytes);
+    out->trace = (struct cr_trace){mark + 1, out->results.count - count - 1};
+    out->results.count = count;
+    return out->trace.count > 0 && cr_trace_is_valid(out->trace, NULL);
 }
 
 static bool read_tx(struct cr_reader *extra, struct cr_receipt *out)
@@ -92,7 +109,7 @@ static bool read_tx(struct cr_reader *extra, struct cr_receipt *out)
     const struct cr_state_value tx = read_view(extra, extra->count - extra->position);
     if (extra->bad) return false;
     const struct cr_hash results = cr_hash_of(out->results.bytes, out->results.count);
-    return cr_hash_equal(&results, &out->leaf.results) &&
+    return cr_hash_equal(&results, &out->leaf.results) && split_results(out) &&
            (tx.count == 0 || cr_receipt_attach(out, tx.bytes, tx.count)) && !out->tx.signature;
 }
 

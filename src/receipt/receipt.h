@@ -9,7 +9,8 @@
 #include "receipt/trust.h"
 
 enum {
-    CR_RECEIPT_TX_BYTES_MAX = 45000, /* a larger one is not in it: other tools limit their lines */
+    CR_RECEIPT_TX_BYTES_MAX =
+        45000, /* with its trace, or it is left out: other tools limit lines */
     CR_RECEIPT_EXTRA_BYTES_MAX = CR_TLOG_LEAF_BYTES + 2 + CR_OPS_MAX + CR_RECEIPT_TX_BYTES_MAX,
     /* So many commits after a write, the time is safe (docs/spec/proposing.md 4.7). A recovery
      * commit may be among them. */
@@ -33,11 +34,18 @@ struct cr_receipt_entry {
 
 /* Both set `extra`. */
 void cr_receipt_claim_tx(struct cr_receipt_claim *out, const uint8_t leaf[CR_TLOG_LEAF_BYTES],
-                         const struct cr_tx *tx, const uint8_t *results);
+                         const struct cr_tx *tx, const uint8_t *results, struct cr_trace trace);
 void cr_receipt_claim_entry(struct cr_receipt_claim *out, const struct cr_summary *summary,
                             const struct cr_receipt_entry *entry);
 /* The signed tree head follows it. */
 void cr_receipt_claim_write(struct cr_writer *out, const struct cr_receipt_claim *claim);
+
+/* A sealed value that cr_receipt_disclose has opened. */
+struct cr_disclosed {
+    struct cr_state_value key; /* count 0: there is none */
+    struct cr_state_value ciphertext, value;
+    struct cr_hash sender;
+};
 
 /* Its views point into `claim`, and into the arguments of the functions below. */
 struct cr_receipt {
@@ -48,8 +56,10 @@ struct cr_receipt {
     enum cr_tree_kind kind;
     /* of a transaction */
     struct cr_tlog_leaf leaf;
-    struct cr_state_value results;
+    struct cr_state_value results; /* of the operations */
+    struct cr_trace trace;
     struct cr_tx tx; /* ops_count 0: it is not in the receipt */
+    struct cr_disclosed disclosed;
     /* of a record or a balance */
     struct cr_summary summary;
     struct cr_state_value key;
@@ -78,8 +88,10 @@ CR_MUST_CHECK enum cr_err cr_receipt_check(struct cr_receipt *receipt,
 /* ---- also.c: a second receipt ---- */
 /* The first commit that dates this one. */
 uint64_t cr_receipt_dating_commit(const struct cr_receipt *receipt);
-/* Whether the transaction has put this value, no later than the record's version. */
-bool cr_receipt_puts(const struct cr_receipt *tx, const struct cr_receipt *record);
+/* Whether the transaction has put this value, no later than the record's version. *by, which may
+ * be NULL, is its sender or a contract. */
+bool cr_receipt_puts(const struct cr_receipt *tx, const struct cr_receipt *record,
+                     struct cr_hash *by);
 /* Both have been checked. False: the other one adds nothing. */
 CR_MUST_CHECK bool cr_receipt_add(struct cr_receipt *receipt, const struct cr_receipt *other);
 /* Whether `put_by` has written this very version. */

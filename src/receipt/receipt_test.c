@@ -8,7 +8,7 @@
 
 static struct cr_receipt receipt;
 static struct cr_trust trust;
-static char text[32 * 1024];
+static char text[80 * 1024];
 
 static const json_t *choose(const json_t *all, const char *name)
 {
@@ -94,6 +94,56 @@ static void bad_receipts_fail_at_their_step(void **state)
         assert_false(verifies(strlen(text)));
         assert_memory_equal(receipt.why, step, strlen(step));
         assert_non_null(strstr(receipt.why, vector_text(vector, "says")));
+    }
+    json_decref(all);
+}
+
+static void write_hex(struct cr_writer *out, const char *hex)
+{
+    uint8_t bytes[256];
+    const size_t count = strlen(hex) / 2;
+    assert_true(count <= sizeof bytes);
+    assert_int_equal(cr_hex_decode(hex, 2 * count, bytes, count), CR_OK);
+    cr_write_bytes(out, bytes, count);
+}
+
+/* The receipt `call` with other results, and with their hash at the end of its leaf. */
+static void replace_results(const json_t *all, const json_t *vector)
+{
+    static struct cr_receipt_claim claim;
+    enum { RESULTS_AT = CR_TLOG_LEAF_BYTES + 2 };
+    const char *head = strstr(vector_text(choose(all, "call"), "receipt"), "\n\n") + 2;
+    assert_true(verifies(strlen(text)));
+    claim = receipt.claim;
+    struct cr_writer extra = {claim.extra, sizeof claim.extra, RESULTS_AT};
+    write_hex(&extra, vector_text(vector, "results"));
+    for (json_int_t i = 0; i < json_integer_value(json_object_get(vector, "times")); i++)
+        write_hex(&extra, vector_text(vector, "then"));
+    const size_t count = extra.position - RESULTS_AT;
+    cr_write_bytes(&extra, cr_tx_bytes(&receipt.tx), cr_tx_signed_bytes(&receipt.tx));
+    claim.extra_count = extra.position;
+
+    const struct cr_hash hash = cr_hash_of(claim.extra + RESULTS_AT, count);
+    extra.position = CR_TLOG_LEAF_BYTES - CR_HASH_BYTES;
+    cr_write_hash(&extra, &hash);
+    cr_write_le(&extra, count, 2);
+    struct cr_writer out = cr_writer_of((uint8_t *)text, sizeof text);
+    cr_receipt_claim_write(&out, &claim);
+    cr_write_bytes(&out, head, strlen(head) + 1);
+}
+
+static void malformed_traces_fail_though_they_fit_their_leaf(void **state)
+{
+    (void)state;
+    json_t *all = vectors_load("receipts"), *traces = json_object_get(all, "traces");
+    assert_true(json_array_size(traces) > 0);
+    for (size_t i = 0; i < json_array_size(traces); i++) {
+        const json_t *vector = json_array_get(traces, i);
+        const char *step = vector_text(vector, "step");
+        replace_results(all, vector);
+        assert_false(verifies(strlen(text)));
+        if (strncmp(receipt.why, step, strlen(step)) != 0)
+            fail_msg("%s: %s", vector_text(vector, "name"), receipt.why);
     }
     json_decref(all);
 }
@@ -193,6 +243,40 @@ static void receipts_meet_only_what_they_prove(void **state)
     json_decref(all);
 }
 
+/* Anybody can call a contract that pays out the money of others. */
+static void a_payment_by_a_contract_is_not_one_by_its_caller(void **state)
+{
+    (void)state;
+    static const uint8_t results[] = {CR_RESULT_OK};
+    const struct cr_hash caller = {{1}}, contract = {{2}}, shop = {{3}};
+    uint8_t bytes[256], actions[128], trace[256];
+    struct cr_writer action = cr_writer_of(actions, sizeof actions);
+    struct cr_writer step = cr_writer_of(trace, sizeof trace);
+    struct cr_tx_builder builder;
+    cr_action_write(&action, &contract,
+                    &(struct cr_op){.type = CR_OP_TRANSFER, .to = shop, .amount = 7});
+    cr_step_write(&step, &(struct cr_step){.actions_count = 1,
+                                           .actions = cr_reader_of(actions, action.position)});
+    memset(&receipt, 0, sizeof receipt);
+    cr_tx_begin(&builder, bytes, sizeof bytes, &(struct cr_tx){.account = caller});
+    cr_tx_add(&builder, &(struct cr_op){.type = CR_OP_CALL,
+                                        .to = contract,
+                                        .key = (const uint8_t *)"release",
+                                        .key_bytes = 7});
+    assert_int_equal(cr_tx_end(&builder, &receipt.leaf.id), CR_OK);
+    assert_int_equal(cr_tx_decode_unsigned(bytes, builder.bytes_count, &receipt.tx), CR_OK);
+    receipt.kind = CR_TREE_OF_LOG;
+    receipt.results.bytes = results;
+    receipt.results.count = sizeof results;
+    receipt.trace = (struct cr_trace){trace, (uint32_t)step.position};
+
+    json_t *members = json_pack("{s:o, s:i}", "receiver", cr_json_id(&shop), "amount", 7);
+    assert_string_equal(judge(members), "meets");
+    json_object_set_new(members, "sender", cr_json_id(&caller));
+    assert_string_equal(judge(members), "differs");
+    json_decref(members);
+}
+
 static void load_text(const json_t *all, const char *name, struct cr_receipt *out)
 {
     const char *whole = vector_text(json_object_get(all, "texts"), name);
@@ -233,10 +317,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_right_bytes_verify),
         cmocka_unit_test(bad_receipts_fail_at_their_step),
+        cmocka_unit_test(malformed_traces_fail_though_they_fit_their_leaf),
         cmocka_unit_test(harmless_changes_change_nothing),
         cmocka_unit_test(a_damaged_trust_file_names_its_member),
         cmocka_unit_test(keys_prove_nothing_after_their_committee),
         cmocka_unit_test(receipts_meet_only_what_they_prove),
+        cmocka_unit_test(a_payment_by_a_contract_is_not_one_by_its_caller),
         cmocka_unit_test(second_receipts_add_only_what_they_prove),
     };
     cr_verifier_use(&cr_verifier_openssl);

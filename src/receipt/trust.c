@@ -3,10 +3,19 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/name.h"
 
 #define ADVICE "run 'creto trust update', or else 'creto receipt renew'"
+
+uint64_t cr_trust_era(const struct cr_trust *trust)
+{
+    const json_t *newest = cr_trust_committee(trust, cr_trust_count(trust) - 1);
+    const char *signer = json_object_iter_key(json_object_iter(json_object_get(newest, "stakes")));
+    const char *slash = signer != NULL ? strrchr(signer, '/') : NULL;
+    return slash != NULL ? strtoull(slash + 1, NULL, 10) : 0;
+}
 
 void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1])
 {

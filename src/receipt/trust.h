@@ -25,6 +25,8 @@ bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WH
 /* The committees of all eras, oldest first. */
 size_t cr_trust_count(const struct cr_trust *trust);
 json_t *cr_trust_committee(const struct cr_trust *trust, size_t i);
+/* The epoch of the last recovery that it knows, or 0. */
+uint64_t cr_trust_era(const struct cr_trust *trust);
 /* The validator's name in a signer of a trust file. */
 void cr_trust_name_of(const char *signer, char out[CR_NAME_BYTES_MAX + 1]);
 /* The stake that a committee needs, and in *total all of it. */

@@ -24,15 +24,16 @@ static void expect_applied(const uint8_t *results, uint32_t mask)
     const struct cr_tx tx = make_transfers();
     struct cr_applied applied;
     uint32_t seen = 0;
-    for (cr_applied_begin(&applied, &tx, results); cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, &tx, results, (struct cr_trace){0});
+         cr_applied_next(&applied);) {
         assert_int_equal(applied.op.amount, applied.number);
-        assert_true(cr_hash_equal(applied.account, &tx.account));
+        assert_true(cr_hash_equal(&applied.account, &tx.account));
         assert_int_equal(seen >> applied.number, 0);
         seen |= 1u << applied.number;
     }
     assert_int_equal(seen, mask);
     for (uint32_t number = 0; number <= OPS; number++) {
-        cr_applied_begin(&applied, &tx, results);
+        cr_applied_begin(&applied, &tx, results, (struct cr_trace){0});
         assert_int_equal(cr_applied_seek(&applied, number), mask >> number & 1);
     }
 }

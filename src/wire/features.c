@@ -10,7 +10,7 @@ enum {
                HAS(AGREED_LIMITS) | HAS(FORWARDING),
     OF_2 = OF_DRAFT | HAS(REVISED_RULES) | HAS(RECEIPTS) | HAS(REPLACEMENT) | HAS(GENESIS_OWNERS) |
            HAS(LONG_PROFILES),
-    OF_3 = OF_2 | HAS(VOIDING),
+    OF_3 = OF_2 | HAS(VOIDING) | HAS(CONTRACTS),
 };
 
 static const struct {

@@ -28,7 +28,8 @@ enum {
     X(REPLACEMENT)    /* a standby replaces a silent member */                                 \
     X(GENESIS_OWNERS) /* a genesis can name the owners of validators */                        \
     X(LONG_PROFILES)  /* keys of validators name their algorithm; an address can be omitted */ \
-    X(VOIDING) /* a transaction that a recovery has lost, and that cannot execute, is voided */
+    X(VOIDING)        /* a lost transaction that cannot execute after a recovery is voided */  \
+    X(CONTRACTS)      /* ledger/contracts/, and traces in the results */
 
 #define CR_FEATURE_ENUM(name) CR_FEATURE_##name,
 enum cr_feature { CR_FEATURES(CR_FEATURE_ENUM) CR_FEATURES_COUNT };

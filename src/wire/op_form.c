@@ -45,6 +45,20 @@ static const struct cr_op_form forms[] = {
      {NEEDS("validator", TO), NEEDS("account", OTHER), NEEDS("share_bps", AMOUNT)}},
     {CR_OP_PARDON, "pardon", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
     {CR_OP_READY, "ready", CR_PROTOCOL_2, {NEEDS("validator", TO)}},
+    {CR_OP_CODE, "code", CR_PROTOCOL_3, {MAY("module", MODULE)}},
+    /* With an owner of zeros the contract is frozen. */
+    {CR_OP_DEPLOY, "deploy", CR_PROTOCOL_3,
+     {NEEDS("code", OTHER), NEEDS("owner", OWNER), NEEDS("notice_ms", NUMBER_0),
+      MAY("amount", AMOUNT), NEEDS("fuel", FUEL), MAY("input", VALUE)}},
+    {CR_OP_CALL, "call", CR_PROTOCOL_3,
+     {NEEDS("contract", TO), MAY("code", OTHER), NEEDS("function", LABEL), MAY("amount", AMOUNT),
+      NEEDS("fuel", FUEL), MAY("input", VALUE)}},
+    {CR_OP_UPGRADE, "upgrade", CR_PROTOCOL_3,
+     {NEEDS("contract", TO), MAY("code", OTHER), MAY("owner", OWNER), STAYS("notice_ms", NUMBER_0),
+      MAY("freeze", FLAG_0), NEEDS("fuel", FUEL), MAY("input", VALUE)}},
+    {CR_OP_EVENT, "event", CR_PROTOCOL_3, {NEEDS("name", LABEL), MAY("data", VALUE)}},
+    {CR_OP_START, "start", CR_PROTOCOL_3,
+     {NEEDS("contract", TO), NEEDS("code", OTHER), MAY("function", LABEL)}},
 };
 /* clang-format on */
 
@@ -64,44 +78,56 @@ const struct cr_op_form *cr_op_form_named(const char *name)
 
 /* ---- fields ---- */
 
+_Static_assert((int)CR_CALL_BYTES_MAX == (int)CR_STATE_VALUE_BYTES_MAX, "both are CR_FIELD_VALUE");
+
 struct cr_field_value cr_op_field(const struct cr_op *op, enum cr_field_kind kind)
 {
     switch (kind) {
     case CR_FIELD_TO: return (struct cr_field_value){0, op->to.bytes, CR_HASH_BYTES};
     case CR_FIELD_OTHER: return (struct cr_field_value){0, op->other.bytes, CR_HASH_BYTES};
+    case CR_FIELD_OWNER: return (struct cr_field_value){0, op->owner.bytes, CR_HASH_BYTES};
     case CR_FIELD_AMOUNT: return (struct cr_field_value){.number = op->amount};
+    case CR_FIELD_FUEL: return (struct cr_field_value){.number = op->fuel};
     case CR_FIELD_NUMBER_0: return (struct cr_field_value){.number = op->numbers[0]};
     case CR_FIELD_NUMBER_1: return (struct cr_field_value){.number = op->numbers[1]};
     case CR_FIELD_FLAG_0: return (struct cr_field_value){.number = op->flags[0]};
     case CR_FIELD_FLAG_1: return (struct cr_field_value){.number = op->flags[1]};
     case CR_FIELD_NAME:
+    case CR_FIELD_LABEL:
     case CR_FIELD_SALT: return (struct cr_field_value){0, op->key, op->key_bytes};
     case CR_FIELD_PUBLIC_KEY:
     case CR_FIELD_PROFILE:
     case CR_FIELD_MEMBERS:
     case CR_FIELD_SETTINGS:
     case CR_FIELD_VALUE:
+    case CR_FIELD_MODULE:
     case CR_FIELD_PROPOSAL: return (struct cr_field_value){0, op->value, op->value_bytes};
     case CR_FIELD_PROOF: return (struct cr_field_value){0, op->proof, op->proof_bytes};
     }
     CR_UNREACHABLE();
 }
 
+static void set_id(struct cr_hash *id, const struct cr_field_value *value)
+{
+    CR_ASSERT(value->bytes != NULL && value->count == CR_HASH_BYTES);
+    memcpy(id->bytes, value->bytes, CR_HASH_BYTES);
+}
+
 void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_field_value *value)
 {
     const uint8_t *bytes = value->count > 0 ? value->bytes : NULL;
     switch (kind) {
-    case CR_FIELD_TO:
-    case CR_FIELD_OTHER:
-        CR_ASSERT(bytes != NULL && value->count == CR_HASH_BYTES);
-        memcpy(kind == CR_FIELD_TO ? &op->to : &op->other, bytes, CR_HASH_BYTES);
-        return;
+    case CR_FIELD_TO: set_id(&op->to, value); return;
+    case CR_FIELD_OTHER: set_id(&op->other, value); return;
+    case CR_FIELD_OWNER: set_id(&op->owner, value); return;
     case CR_FIELD_AMOUNT: op->amount = value->number; return;
+    case CR_FIELD_FUEL: op->fuel = value->number; return;
     case CR_FIELD_NUMBER_0: op->numbers[0] = value->number; return;
     case CR_FIELD_NUMBER_1: op->numbers[1] = value->number; return;
     case CR_FIELD_FLAG_0: op->flags[0] = value->number != 0; return;
     case CR_FIELD_FLAG_1: op->flags[1] = value->number != 0; return;
     case CR_FIELD_NAME:
+    case CR_FIELD_LABEL:
     case CR_FIELD_SALT:
         op->key = bytes;
         op->key_bytes = value->count;
@@ -111,6 +137,7 @@ void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_
     case CR_FIELD_MEMBERS:
     case CR_FIELD_SETTINGS:
     case CR_FIELD_VALUE:
+    case CR_FIELD_MODULE:
     case CR_FIELD_PROPOSAL:
         op->value = bytes;
         op->value_bytes = value->count;
@@ -122,14 +149,21 @@ void cr_op_set_field(struct cr_op *op, enum cr_field_kind kind, const struct cr_
     }
 }
 
-static bool is_id(enum cr_field_kind kind)
+bool cr_label_ok(const uint8_t *bytes, size_t count)
 {
-    return kind <= CR_FIELD_OTHER;
+    if (count == 0 || count > CR_CALL_NAME_BYTES_MAX) return false;
+    for (size_t i = 0; i < count; i++) {
+        const uint8_t c = bytes[i];
+        const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        if (!is_letter && (c < '0' || c > '9') && c != '_' && c != '-' && c != '.') return false;
+    }
+    return true;
 }
 
 /* The bytes of a number or flag, or of the length before any other field but an id. */
 static size_t number_bytes(enum cr_field_kind kind)
 {
+    if (kind == CR_FIELD_MODULE) return 4;
     return kind <= CR_FIELD_NUMBER_1 ? 8 : kind <= CR_FIELD_FLAG_1 ? 1 : 2;
 }
 
@@ -152,7 +186,9 @@ static bool is_valid(const struct cr_field *field, const struct cr_field_value *
     if (has_length(field->kind) && count == 0) return field->is_optional;
     switch (field->kind) {
     case CR_FIELD_TO:
-    case CR_FIELD_OTHER: return true;
+    case CR_FIELD_OTHER:
+    case CR_FIELD_OWNER: return true;
+    case CR_FIELD_FUEL: return value->number <= CR_FUEL_MAX;
     case CR_FIELD_AMOUNT:
     case CR_FIELD_NUMBER_0:
     case CR_FIELD_NUMBER_1:
@@ -171,6 +207,8 @@ static bool is_valid(const struct cr_field *field, const struct cr_field_value *
     case CR_FIELD_PROPOSAL: return count <= UINT16_MAX; /* the ledger refuses a long one */
     case CR_FIELD_VALUE: return count <= CR_STATE_VALUE_BYTES_MAX;
     case CR_FIELD_PROOF: return count <= CR_SIG_BYTES_MAX;
+    case CR_FIELD_LABEL: return cr_label_ok(value->bytes, count);
+    case CR_FIELD_MODULE: return count <= CR_TX_BYTES_MAX; /* the ledger refuses a long one */
     }
     CR_UNREACHABLE();
 }
@@ -201,8 +239,9 @@ enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *rea
                             struct cr_op *op)
 {
     for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
-        struct cr_field_value value = {.count = is_id(field->kind) ? CR_HASH_BYTES : 0};
-        if (!is_id(field->kind)) value.number = cr_read_le(reader, number_bytes(field->kind));
+        struct cr_field_value value = {.count = cr_field_is_id(field->kind) ? CR_HASH_BYTES : 0};
+        if (!cr_field_is_id(field->kind))
+            value.number = cr_read_le(reader, number_bytes(field->kind));
         if (has_length(field->kind)) value.count = (uint32_t)value.number;
         value.bytes = cr_read_bytes(reader, value.count);
         if (value.bytes == NULL) return CR_ERR_TRUNCATED;
@@ -218,7 +257,7 @@ size_t cr_op_form_bytes(const struct cr_op_form *form, const struct cr_op *op)
     for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
         const struct cr_field_value value = cr_op_field(op, field->kind);
         if (!is_valid(field, &value)) return 0;
-        bytes += value.count + (is_id(field->kind) ? 0 : number_bytes(field->kind));
+        bytes += value.count + (cr_field_is_id(field->kind) ? 0 : number_bytes(field->kind));
     }
     return do_fields_agree(form, op) ? bytes : 0;
 }
@@ -228,7 +267,7 @@ void cr_op_form_write(const struct cr_op_form *form, const struct cr_op *op,
 {
     for (const struct cr_field *field = form->fields; field->name != NULL; field++) {
         const struct cr_field_value value = cr_op_field(op, field->kind);
-        if (!is_id(field->kind)) {
+        if (!cr_field_is_id(field->kind)) {
             cr_write_le(writer, has_length(field->kind) ? value.count : value.number,
                         number_bytes(field->kind));
         }

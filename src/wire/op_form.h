@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* op_form.h: the operations of protocol 2 as one table, which decoder, encoder and JSON follow.
+/* op_form.h: the operations from protocol 2 on as one table, which decoder, encoder and JSON
+ * follow.
  *
  * The body of such an operation is its fields in order: an id has 32 bytes, a number is a u64 below
- * 2^63, a flag is a u8 of 0 or 1, and any other field is `bytes u16 | bytes`. An optional field
- * that is absent is zeros, or has no bytes. A number that may stay as it is has all bits set then.
- * Pure. */
+ * 2^63, a flag is a u8 of 0 or 1, and any other field is `bytes u16 | bytes`; a module has a u32
+ * there. An optional field that is absent is zeros, or has no bytes. A number that may stay as it
+ * is has all bits set then. Pure. */
 #ifndef CR_WIRE_OP_FORM_H
 #define CR_WIRE_OP_FORM_H
 
@@ -18,7 +19,7 @@ enum {
     CR_SETTING_BYTES = 2 + 8,
     CR_OP_SETTINGS_MAX = 64,
     CR_PROPOSAL_BYTES_MAX = 8192,
-    CR_OP_FIELDS_MAX = 6,
+    CR_OP_FIELDS_MAX = 7,
 };
 
 #define CR_NUMBER_STAYS UINT64_MAX
@@ -27,7 +28,9 @@ enum {
 enum cr_field_kind {
     CR_FIELD_TO = 1,     /* to: an id */
     CR_FIELD_OTHER,      /* other: an id */
+    CR_FIELD_OWNER,      /* owner: an id */
     CR_FIELD_AMOUNT,     /* amount */
+    CR_FIELD_FUEL,       /* fuel: at most CR_FUEL_MAX */
     CR_FIELD_NUMBER_0,   /* numbers[0] */
     CR_FIELD_NUMBER_1,   /* numbers[1] */
     CR_FIELD_FLAG_0,     /* flags[0] */
@@ -41,6 +44,8 @@ enum cr_field_kind {
     CR_FIELD_PROPOSAL,   /* value: the signed part of a transaction, not looked into */
     CR_FIELD_VALUE,      /* value: that of a record */
     CR_FIELD_PROOF,      /* proof: a signature that shows possession of a key */
+    CR_FIELD_LABEL,      /* key: the name of a function or an event */
+    CR_FIELD_MODULE,     /* value: of WebAssembly, not looked into */
 };
 
 struct cr_field {
@@ -56,6 +61,14 @@ struct cr_op_form {
     enum cr_protocol since; /* the first protocol that has it */
     struct cr_field fields[CR_OP_FIELDS_MAX + 1];
 };
+
+static inline bool cr_field_is_id(enum cr_field_kind kind)
+{
+    return kind <= CR_FIELD_OWNER;
+}
+
+/* 1 to CR_CALL_NAME_BYTES_MAX letters, digits, '_', '-' and '.'. */
+bool cr_label_ok(const uint8_t *bytes, size_t count);
 
 /* NULL: not an operation of this table. */
 const struct cr_op_form *cr_op_form_find(enum cr_op_type type);
@@ -92,5 +105,12 @@ void cr_op_public_key(const struct cr_op *op, struct cr_public_key *out);
 #define CR_POSSESSION_CONTEXT_BYTES (sizeof CR_POSSESSION_CONTEXT - 1)
 struct cr_hash cr_possession_digest(const struct cr_hash *genesis_id, uint32_t protocol,
                                     enum cr_op_type purpose, const struct cr_hash *holder);
+
+/* An UPGRADE that changes no field takes back the announced one. */
+static inline bool cr_upgrade_cancels(const struct cr_op *op)
+{
+    return cr_hash_is_zero(&op->other) && cr_hash_is_zero(&op->owner) &&
+           op->numbers[0] == CR_NUMBER_STAYS && !op->flags[0];
+}
 
 #endif

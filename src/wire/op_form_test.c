@@ -228,7 +228,16 @@ static void each_operation_has_its_first_protocol(void **state)
         const bool of_draft = (type >= 32 && type <= 42) || (type >= 48 && type <= 55);
         const bool is_new = type == 7 || type == 43 || type == 44 || type == 56;
         struct cr_op op = {.type = (enum cr_op_type)type};
-        assert_int_equal(cr_op_form_find(op.type) != NULL, of_draft || is_new);
+        if (type >= 64 && type <= 67) {
+            op.key = (const uint8_t *)"f";
+            op.key_bytes = 1;
+            assert_true(build(&op, 0));
+            assert_int_equal(cr_tx_check_in(CR_PROTOCOL_2, bytes, count), CR_ERR_MALFORMED);
+            assert_int_equal(cr_tx_check_in(CR_PROTOCOL_3, bytes, count), CR_OK);
+            continue;
+        }
+        const bool is_action = type == 128 || type == 129;
+        assert_int_equal(cr_op_form_find(op.type) != NULL, of_draft || is_new || is_action);
         if (!of_draft && !is_new) {
             assert_false(build(&op, 0));
             assert_true(build(&(struct cr_op){.type = CR_OP_CLAIM}, 0));

@@ -29,6 +29,7 @@ struct op_view {
     const uint8_t *to;
     bool is_standby;
     uint32_t since; /* its first protocol; 0: all have it */
+    uint32_t fuel;
 };
 
 static enum cr_err read_register(struct cr_reader *reader, struct op_view *op)
@@ -104,8 +105,11 @@ __attribute__((noinline)) static enum cr_err check_form(struct cr_reader *reader
     op.type = view->type;
     const struct cr_op_form *form = cr_op_form_find(op.type);
     const enum cr_err err = cr_op_form_read(form, reader, &op);
-    if (err == CR_OK) view->since = cr_op_first_protocol(form, &op);
-    return err;
+    if (err != CR_OK) return err;
+    view->since = cr_op_first_protocol(form, &op);
+    if (cr_op_runs_code(op.type)) view->fuel = (uint32_t)op.fuel;
+    if (op.type == CR_OP_CODE) view->value_bytes = op.value_bytes;
+    return CR_OK;
 }
 
 /* On CR_OK the caller must still check the reader for truncation. */
@@ -165,13 +169,25 @@ static enum cr_err read_fixed(struct cr_reader *reader, struct cr_tx *tx)
 /* A condition that guards nothing is a mistake of the client. */
 static bool fits_mode(enum cr_op_type type, uint64_t flags)
 {
+    if (cr_op_is_only_action(type)) return false;
     return type != CR_OP_CHECK || (flags & CR_TX_INDEPENDENT) == 0;
+}
+
+/* False: the transaction declares too much fuel. */
+static bool add_fuel(struct cr_tx *tx, const struct op_view *op)
+{
+    tx->fuel += op->fuel;
+    tx->has_trace |= cr_op_runs_code(op->type);
+    tx->needs_budget |= tx->has_trace || op->type == CR_OP_CODE;
+    if (op->type == CR_OP_CODE) tx->module_bytes += op->value_bytes;
+    return tx->fuel <= CR_FUEL_MAX;
 }
 
 static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
 {
     tx->ops = reader->bytes + reader->position;
-    tx->needs_protocol_2 = tx->is_beyond_draft = false;
+    tx->needs_protocol_2 = tx->is_beyond_draft = tx->has_trace = tx->needs_budget = false;
+    tx->fuel = tx->module_bytes = 0;
     tx->first_protocol = CR_PROTOCOL_1;
     /* Each operation tells where the next begins, so their cache misses would not overlap. */
     const size_t ahead = cr_min(reader->count - reader->position, (size_t)tx->ops_count * 128);
@@ -181,7 +197,7 @@ static enum cr_err read_ops(struct cr_reader *reader, struct cr_tx *tx)
         const enum cr_err err = read_op(reader, &op);
         if (err != CR_OK) return err;
         if (op.since == 0) continue;
-        if (!fits_mode(op.type, tx->flags)) return CR_ERR_MALFORMED;
+        if (!fits_mode(op.type, tx->flags) || !add_fuel(tx, &op)) return CR_ERR_MALFORMED;
         if (cr_protocol_reaches(op.since, tx->first_protocol)) tx->first_protocol = op.since;
         tx->needs_protocol_2 = true;
         tx->is_beyond_draft = !cr_protocol_is_draft(tx->first_protocol);
@@ -248,18 +264,55 @@ enum cr_err cr_tx_decode_known(const uint8_t *bytes, size_t count, const struct 
     return read_tx(bytes, count, out);
 }
 
-enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count, struct cr_tx *out)
+/* Everything but the id. */
+static enum cr_err read_unsigned(const uint8_t *bytes, size_t count, struct cr_tx *tx)
 {
     if (count > CR_TX_BYTES_MAX) return CR_ERR_TOO_BIG;
     struct cr_reader reader = cr_reader_of(bytes, count);
-    struct cr_tx tx = {.bytes_count = (uint32_t)count};
-    enum cr_err err = read_fixed(&reader, &tx);
-    if (err == CR_OK) err = read_ops(&reader, &tx);
-    if (err == CR_OK) err = cr_reader_end(&reader);
+    *tx = (struct cr_tx){.bytes_count = (uint32_t)count};
+    enum cr_err err = read_fixed(&reader, tx);
+    if (err == CR_OK) err = read_ops(&reader, tx);
+    return err == CR_OK ? cr_reader_end(&reader) : err;
+}
+
+enum cr_err cr_tx_decode_unsigned(const uint8_t *bytes, size_t count, struct cr_tx *out)
+{
+    struct cr_tx tx;
+    const enum cr_err err = read_unsigned(bytes, count, &tx);
     if (err != CR_OK) return err;
     tx.id = cr_hash_of(bytes, count);
     *out = tx;
     return CR_OK;
+}
+
+/* Each proposal within this one has a head of its own, which bounds their number. One that does not
+ * decode never executes. */
+static uint64_t fuel_of_proposal(const uint8_t *bytes, size_t count)
+{
+    struct cr_hash_input open[CR_PROPOSAL_BYTES_MAX / FIXED_BYTES] = {{bytes, count}};
+    struct cr_op op __attribute__((uninitialized));
+    uint64_t fuel = 0;
+    for (size_t left = count <= CR_PROPOSAL_BYTES_MAX; left > 0;) {
+        const struct cr_hash_input next = open[--left];
+        struct cr_tx tx;
+        if (read_unsigned(next.bytes, next.count, &tx) != CR_OK) continue;
+        fuel += tx.fuel;
+        for (size_t position = 0; cr_tx_op_next(&tx, &position, &op);) {
+            if (op.type != CR_OP_PROPOSE || op.value_bytes < FIXED_BYTES) continue;
+            CR_ASSERT(left < CR_COUNT_OF(open));
+            open[left++] = (struct cr_hash_input){op.value, op.value_bytes};
+        }
+    }
+    return fuel;
+}
+
+uint64_t cr_tx_proposed_fuel(const struct cr_tx *tx)
+{
+    struct cr_op op __attribute__((uninitialized));
+    uint64_t fuel = 0;
+    for (size_t position = 0; tx->needs_protocol_2 && cr_tx_op_next(tx, &position, &op);)
+        if (op.type == CR_OP_PROPOSE) fuel += fuel_of_proposal(op.value, op.value_bytes);
+    return fuel;
 }
 
 const uint8_t *cr_tx_bytes(const struct cr_tx *tx)
@@ -304,24 +357,35 @@ static void fill_op(const struct op_view *op, struct cr_op *out)
     memcpy(out->register_key.bytes, op->key, op->key_bytes);
 }
 
+__attribute__((always_inline)) static inline enum cr_err read_whole_op(struct cr_reader *reader,
+                                                                       struct cr_op *out)
+{
+    const size_t begin = reader->position;
+    struct op_view op;
+    const enum cr_err err = read_op(reader, &op);
+    if (err != CR_OK) return err;
+    fill_op(&op, out);
+    if (op.type < CR_OP_CHECK) return CR_OK;
+    reader->position = begin + 1;
+    return cr_op_form_read(cr_op_form_find(op.type), reader, out);
+}
+
+enum cr_err cr_op_read(struct cr_reader *reader, struct cr_op *out)
+{
+    return read_whole_op(reader, out);
+}
+
 bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out)
 {
     CR_ASSERT(*position <= tx->ops_bytes);
     if (*position == tx->ops_bytes) return false;
     struct cr_reader reader = cr_reader_of(tx->ops, tx->ops_bytes);
     reader.position = *position;
-    struct op_view op;
-    enum cr_err err = read_op(&reader, &op);
+    const enum cr_err err = read_whole_op(&reader, out);
     /* Where the next ones begin if they are as long as this one. */
     const size_t ahead = reader.position + 3 * (reader.position - *position);
     if (ahead < tx->ops_bytes) cr_prefetch(tx->ops + ahead, cr_min(tx->ops_bytes - ahead, 48));
     CR_ASSERT(err == CR_OK); /* cr_tx_decode has checked every operation */
-    fill_op(&op, out);
-    if (op.type >= CR_OP_CHECK) {
-        reader.position = *position + 1;
-        err = cr_op_form_read(cr_op_form_find(op.type), &reader, out);
-        CR_ASSERT(err == CR_OK);
-    }
     *position = reader.position;
     return true;
 }
@@ -362,13 +426,14 @@ static bool is_profile(const struct cr_op *op)
            profile.address[0] != 0;
 }
 
-/* Encoded length; 0 when the operation is outside its limits. */
-static size_t op_bytes(const struct cr_op *op)
+size_t cr_op_bytes(const struct cr_op *op)
 {
     const bool has_key = op->key_bytes >= 1 && op->key_bytes <= CR_STATE_KEY_BYTES_MAX;
-    const size_t register_bytes = cr_alg_key_bytes(op->register_key.alg);
     switch (op->type) {
-    case CR_OP_REGISTER: return register_bytes > 0 ? 1 + 1 + 2 + register_bytes : 0;
+    case CR_OP_REGISTER: {
+        const size_t key_bytes = cr_alg_key_bytes(op->register_key.alg);
+        return key_bytes > 0 ? 1 + 1 + 2 + key_bytes : 0;
+    }
     case CR_OP_TRANSFER: return 1 + CR_HASH_BYTES + 8;
     case CR_OP_PUT:
         if (!has_key || op->value_bytes > CR_STATE_VALUE_BYTES_MAX) return 0;
@@ -389,15 +454,14 @@ static size_t op_bytes(const struct cr_op *op)
     return 0;
 }
 
-static void write_op(struct cr_writer *writer, const struct cr_op *op)
+void cr_op_write(struct cr_writer *writer, const struct cr_op *op)
 {
-    const uint32_t register_bytes = cr_alg_key_bytes(op->register_key.alg);
     cr_write_le(writer, op->type, 1);
     switch (op->type) {
     case CR_OP_REGISTER:
         cr_write_le(writer, op->register_key.alg, 1);
-        cr_write_le(writer, register_bytes, 2);
-        cr_write_bytes(writer, op->register_key.bytes, register_bytes);
+        cr_write_le(writer, cr_alg_key_bytes(op->register_key.alg), 2);
+        cr_write_bytes(writer, op->register_key.bytes, cr_alg_key_bytes(op->register_key.alg));
         return;
     case CR_OP_TRANSFER:
         cr_write_hash(writer, &op->to);
@@ -429,18 +493,20 @@ static void write_op(struct cr_writer *writer, const struct cr_op *op)
         return;
     case CR_OPS_OF_PROTOCOL_2: cr_op_form_write(cr_op_form_find(op->type), op, writer); return;
     }
-    CR_UNREACHABLE(); /* op_bytes rejects unknown types */
+    CR_UNREACHABLE(); /* cr_op_bytes rejects unknown types */
 }
 
 void cr_tx_add(struct cr_tx_builder *builder, const struct cr_op *op)
 {
-    const size_t count = op_bytes(op);
-    if (builder->err == CR_OK && (count == 0 || builder->ops_count == CR_OPS_MAX ||
-                                  !fits_mode(op->type, cr_load_le(builder->bytes + AT_FLAGS, 2))))
+    const size_t count = cr_op_bytes(op);
+    if (count > 0 && cr_op_runs_code(op->type)) builder->fuel += op->fuel;
+    if (builder->err == CR_OK &&
+        (count == 0 || builder->ops_count == CR_OPS_MAX || builder->fuel > CR_FUEL_MAX ||
+         !fits_mode(op->type, cr_load_le(builder->bytes + AT_FLAGS, 2))))
         builder->err = CR_ERR_MALFORMED;
     if (!has_room(builder, count)) return;
     struct cr_writer writer = cr_writer_of(builder->bytes + builder->bytes_count, count);
-    write_op(&writer, op);
+    cr_op_write(&writer, op);
     CR_ASSERT(writer.position == count);
     builder->bytes_count += count;
     builder->ops_count++;

@@ -13,7 +13,7 @@
  *   EVIDENCE 5  bytes u32, 1..CR_EVIDENCE_BYTES_MAX | evidence (wire/evidence.h, not looked into)
  *   VALIDATOR 6 action u8 | stake u64, below 2^63 | ADD 1: profile (wire/profile.h)
  *               | STAKE 2, and in protocol 2 STANDBY 3: validator[32], its id
- *   7 and up     protocol 2: wire/op_form.h
+ *   7 and up     later protocols: wire/op_form.h
  * The id is BLAKE3 of the signed part: resending is harmless. `chain` is the first 8 bytes of the
  * genesis id. The signature is over the 32 bytes of the id, FIPS 204 context "creto/tx/1".
  */
@@ -68,17 +68,39 @@ enum cr_op_type {
     CR_OP_COMMISSION,
     CR_OP_PARDON,
     CR_OP_READY,
+    /* Protocol 3: docs/spec/contracts.md. */
+    CR_OP_CODE = 64,
+    CR_OP_DEPLOY,
+    CR_OP_CALL,
+    CR_OP_UPGRADE,
+    /* Actions of contracts. Only a trace has them (wire/trace.h). */
+    CR_OP_EVENT = 128,
+    CR_OP_START,
 };
 
-/* For a switch that treats all operations of protocol 2 alike: `case CR_OPS_OF_PROTOCOL_2:`. */
+/* For a switch that treats all operations from protocol 2 on alike:
+ * `case CR_OPS_OF_PROTOCOL_2:`. */
 /* clang-format off */
 #define CR_OPS_OF_PROTOCOL_2                                                                    \
     CR_OP_GROUP: case CR_OP_PROPOSE: case CR_OP_APPROVE: case CR_OP_KEY: case CR_OP_PROFILE:    \
     case CR_OP_SETTINGS: case CR_OP_DECIDER: case CR_OP_QUOTA: case CR_OP_ENROL:                \
     case CR_OP_PREFIX: case CR_OP_GIVE: case CR_OP_JOIN: case CR_OP_BOND: case CR_OP_UNBOND:    \
     case CR_OP_WITHDRAW: case CR_OP_UNJAIL: case CR_OP_CLAIM: case CR_OP_COMMISSION:            \
-    case CR_OP_PARDON: case CR_OP_CHECK: case CR_OP_LEAVE: case CR_OP_RELEASE: case CR_OP_READY
+    case CR_OP_PARDON: case CR_OP_CHECK: case CR_OP_LEAVE: case CR_OP_RELEASE: case CR_OP_READY: \
+    case CR_OP_CODE: case CR_OP_DEPLOY: case CR_OP_CALL: case CR_OP_UPGRADE: case CR_OP_EVENT:  \
+    case CR_OP_START
 /* clang-format on */
+
+static inline bool cr_op_is_only_action(enum cr_op_type type)
+{
+    return type == CR_OP_EVENT || type == CR_OP_START;
+}
+
+/* These declare fuel, and have a step in the trace of their transaction. */
+static inline bool cr_op_runs_code(enum cr_op_type type)
+{
+    return type == CR_OP_DEPLOY || type == CR_OP_CALL || type == CR_OP_UPGRADE;
+}
 
 enum cr_validator_action {
     CR_VALIDATOR_ADD = 1,
@@ -103,6 +125,8 @@ struct cr_op {
     bool flags[2]; /* VALIDATOR: flags[0] is the action STANDBY */
     const uint8_t *proof;
     uint32_t proof_bytes;
+    struct cr_hash owner;
+    uint64_t fuel;
 };
 
 /* A decoded transaction: views into the bytes given to cr_tx_decode. */
@@ -123,6 +147,10 @@ struct cr_tx {
     bool needs_protocol_2;   /* it is malformed in an epoch of protocol 1 */
     bool is_beyond_draft;    /* and in one of the draft */
     uint32_t first_protocol; /* that has all its operations; the two flags follow from it */
+    uint32_t fuel;           /* that its operations declare; at most CR_FUEL_MAX */
+    uint32_t module_bytes;   /* of its CODE operations */
+    bool has_trace;          /* an operation runs code */
+    bool needs_budget;       /* an operation runs or stores code */
 };
 
 /* Decodes one transaction that fills `bytes` exactly and checks the form of every operation. `out`
@@ -147,6 +175,9 @@ static inline size_t cr_tx_signed_bytes(const struct cr_tx *tx)
     return (size_t)(tx->ops - cr_tx_bytes(tx)) + tx->ops_bytes;
 }
 
+/* The fuel that its proposals declare, also those within proposals. */
+uint64_t cr_tx_proposed_fuel(const struct cr_tx *tx);
+
 /* cr_tx_decode for up to CR_TX_MANY transactions, with the ids hashed in one batch. out[i] is
  * undefined where good[i] is false. */
 enum { CR_TX_MANY = 64 };
@@ -158,6 +189,11 @@ void cr_tx_decode_many(const struct cr_hash_input *views, uint32_t count, struct
  * other field that does not belong to the type becomes zero. */
 bool cr_tx_op_next(const struct cr_tx *tx, size_t *position, struct cr_op *out);
 
+/* One operation by itself, also an action. Reading fills `out` as cr_tx_op_next does. */
+CR_MUST_CHECK enum cr_err cr_op_read(struct cr_reader *reader, struct cr_op *out);
+size_t cr_op_bytes(const struct cr_op *op); /* 0: it is outside its limits */
+void cr_op_write(struct cr_writer *writer, const struct cr_op *op);
+
 /* The signed part is built in the caller's buffer: begin, then every operation, then end. The first
  * failure (no room in the buffer, or beyond the size of a transaction; an operation that would not
  * decode) leaves the builder unusable, and cr_tx_end reports it. */
@@ -167,6 +203,7 @@ struct cr_tx_builder {
     size_t bytes_count;
     uint32_t ops_count;
     enum cr_err err;
+    uint64_t fuel;
 };
 
 /* Uses only chain, account, client_id, valid_until_commit and flags of `fields`. */
@@ -174,7 +211,8 @@ void cr_tx_begin(struct cr_tx_builder *builder, uint8_t *bytes, size_t bytes_max
                  const struct cr_tx *fields);
 void cr_tx_add(struct cr_tx_builder *builder, const struct cr_op *op);
 /* Closes the signed part and gives its id, to be signed. CR_ERR_TOO_BIG, CR_ERR_MALFORMED (no
- * operations or too many, an unknown flag, an operation outside its limits or its mode). */
+ * operations or too many, an unknown flag, an operation outside its limits or its mode, too much
+ * fuel). */
 CR_MUST_CHECK enum cr_err cr_tx_end(struct cr_tx_builder *builder, struct cr_hash *id);
 /* Appends the signature after a successful cr_tx_end; returns the length of the whole transaction,
  * 0 when it does not fit or the length of the signature is not the algorithm's. */

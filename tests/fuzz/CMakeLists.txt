@@ -29,9 +29,13 @@ cr_fuzz(commit_fuzz wire)
 cr_fuzz(message_fuzz wire)
 cr_fuzz(mldsa_fuzz crypto RUNS 2000) # unit.crypto_ossl.verify has 20,000 of its own
 cr_fuzz(schedule_fuzz consensus)
+cr_fuzz(wasm_load_fuzz wasm)
+cr_fuzz(wasm_run_fuzz wasm RUNS 4000) # each may clear pages and run twice
 cr_fuzz(entry_fuzz ledger)
 cr_fuzz(state_proof_fuzz ledger)
 cr_fuzz(trial_fuzz ledger RUNS 4000) # each reads 128 seats
+cr_fuzz(contract_fuzz ledger RUNS 1000) # each starts a chain
+cr_fuzz(trace_fuzz json)
 cr_fuzz(event_fuzz core)
 cr_fuzz(range_fuzz core)
 cr_fuzz(bar_fuzz core RUNS 2000) # each clears a bar
@@ -68,8 +72,11 @@ cr_fuzz(signer_fuzz node RUNS 4000)
 cr_fuzz(manifest_fuzz cli)
 cr_fuzz(export_fuzz cli RUNS 4000)
 cr_fuzz(proof_file_fuzz cli)
+cr_fuzz(contract_script_fuzz cli)
 cr_fuzz(quantity_fuzz config)
 cr_fuzz(pending_fuzz client RUNS 4000)
 cr_fuzz(tx_file_fuzz json)
+cr_fuzz(sealed_fuzz client)
+cr_fuzz(table_fuzz cli RUNS 4000) # each makes files
 
-cr_program(fuzz_seeds SOURCES seeds.c operation_seeds.c USES wire consensus core store)
+cr_program(fuzz_seeds SOURCES seeds.c contract_seeds.c operation_seeds.c USES wire consensus core json receipt store)

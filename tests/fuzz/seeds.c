@@ -513,12 +513,9 @@ static void put_state_proofs(void)
 }
 
 /* Two commits with one transaction, as a provider's answer and as a piece. */
-static void put_history(void)
+static void put_history(struct cr_history_item item, const char *answer, const char *stored)
 {
-    static const uint8_t results[2];
-    struct cr_prng prng = cr_prng_stream(1, 7, 2);
     char path[] = "/tmp/creto-seeds.XXXXXX", name[CR_PIECE_NAME_BYTES];
-    struct cr_history_item item = {.commit = 1, .timestamp_ms = 5, .is_tx = true, .ops = results};
     struct cr_store_failure failure;
     struct cr_summaries chain;
     CR_ASSERT(mkdtemp(path) != NULL);
@@ -526,19 +523,32 @@ static void put_history(void)
         .io = &cr_files_system, .fd = open(path, O_RDONLY), .path = path};
     cr_summaries_begin(&chain, &(struct cr_ledger_head){0});
     struct cr_piece_writer *piece = cr_piece_create(&folder, "new", &chain);
-    CR_ASSERT(cr_tx_decode(bytes, make_tx(&prng, CR_OP_PUT, 2, bytes), &item.tx) == CR_OK);
     cr_piece_add(piece, &item);
     cr_piece_add(piece,
                  &(struct cr_history_item){.commit = 1, .state_root = {{1}}, .txs_count = 2});
     cr_piece_add(piece, &(struct cr_history_item){.commit = 2, .effects = {{1}}});
     cr_store_le(bytes, (uint64_t)piece->block.out.position << 32, 8);
     memcpy(bytes + 8, piece->block.out.bytes, piece->block.out.position);
-    put("history_fuzz", "answer", 8 + piece->block.out.position);
+    put("history_fuzz", answer, 8 + piece->block.out.position);
     CR_ASSERT(cr_piece_finish(piece, &failure) == CR_OK);
     cr_piece_writer_free(piece);
     cr_piece_name((struct cr_commit_range){1, 2}, name);
-    put("history_fuzz", "piece", take_file(path, name));
+    put("history_fuzz", stored, take_file(path, name));
     CR_ASSERT(close(folder.fd) == 0 && rmdir(path) == 0);
+}
+
+static void put_histories(void)
+{
+    static const uint8_t results[2];
+    const struct cr_ledger_tx_result call = cr_seeds_contract_result();
+    struct cr_prng prng = cr_prng_stream(1, 7, 2);
+    struct cr_history_item item = {.commit = 1, .timestamp_ms = 5, .is_tx = true, .ops = results};
+    CR_ASSERT(cr_tx_decode(bytes, make_tx(&prng, CR_OP_PUT, 2, bytes), &item.tx) == CR_OK);
+    put_history(item, "answer", "piece");
+    item.tx = *call.tx;
+    item.ops = call.ops;
+    item.trace = call.trace;
+    put_history(item, "answer-with-trace", "piece-with-trace");
 }
 
 int main(int argc, char **argv)
@@ -567,7 +577,8 @@ int main(int argc, char **argv)
     put_schedule("counts", CR_PROTOCOL_2);
     put_profile();
     put_state_proofs();
-    put_history();
+    put_histories();
+    cr_seeds_write_contracts();
     cr_seeds_write_operations();
     return EXIT_SUCCESS;
 }

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 
+#include "ledger/contracts/runner.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/state_memory.h"
 #include "ledger/trial.h"
@@ -26,16 +27,6 @@ struct chain {
 };
 
 static struct chain chains[CHAINS];
-
-static void replace_marks(const struct chain *chain, uint8_t *bytes, size_t count)
-{
-    const struct cr_hash mark = trial_mark(0);
-    for (size_t at = 0; at + CR_HASH_BYTES <= count; at++) {
-        if (memcmp(bytes + at, mark.bytes, CR_HASH_BYTES - 1) != 0) continue;
-        memcpy(bytes + at, chain->ids[bytes[at + CR_HASH_BYTES - 1]].bytes, CR_HASH_BYTES);
-        at += CR_HASH_BYTES - 1;
-    }
-}
 
 /* ---- the host ---- */
 
@@ -112,7 +103,7 @@ static struct cr_op propose(const struct chain *chain, uint32_t group, const str
     trial_begin(&builder, bytes, group);
     cr_tx_add(&builder, op);
     const size_t count = trial_end(&builder);
-    replace_marks(chain, bytes, count);
+    trial_replace_marks(chain->ids, IDS, bytes, count);
     return (struct cr_op){.type = CR_OP_PROPOSE, .value = bytes, .value_bytes = (uint32_t)count};
 }
 
@@ -251,6 +242,7 @@ static void take_chain(struct chain *chain, struct cr_arena *arena)
         .entries_max = 4096, .expiries_max = 4096, .bytes_max = 8 << 20};
     struct cr_state_memory *memory = cr_state_memory_init(arena, &limits);
     if (memory) chain->host.state = cr_state_memory_keeper(memory);
+    chain->host.runner = cr_runner_init(arena);
     chain->ledger = cr_ledger_init(arena, &chain->genesis, &chain->host);
 }
 
@@ -291,18 +283,20 @@ static uint32_t try_proposal(const struct chain *chain, uint8_t *bytes, size_t c
     const struct cr_state state = {.context = chain->host.state.context,
                                    .get = chain->host.state.get};
     const struct cr_op op = {.value = bytes, .value_bytes = (uint32_t)count};
-    const uint8_t *results;
+    struct cr_ledger_tx_result outcome;
     struct cr_view view;
     struct cr_group group;
     struct cr_tx tx;
-    replace_marks(chain, bytes, count);
+    trial_replace_marks(chain->ids, IDS, bytes, count);
     cr_view_init(&view, &chain->genesis, &state, cr_ledger_head(chain->ledger), 0);
     view.context.host = &chain->host;
     view.context.tx = &tx;
     if (!cr_approvals_decode(&view.context, &op, &tx) ||
         !cr_groups_find(&view.context, &tx.account, &group))
         return 0;
-    const enum cr_result result = cr_trial_run(new_trial(), &view.context, &results);
+    cr_trial_run(new_trial(), &view, &outcome);
+    const enum cr_result result = outcome.result;
+    const uint8_t *results = outcome.ops;
     if (results == NULL || (tx.flags & CR_TX_INDEPENDENT)) return 0;
     uint32_t passed = 0;
     while (passed < tx.ops_count &&

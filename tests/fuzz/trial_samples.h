@@ -31,6 +31,17 @@ static inline struct cr_hash trial_mark(uint32_t id)
     return mark;
 }
 
+static inline void trial_replace_marks(const struct cr_hash *ids, uint32_t ids_count,
+                                       uint8_t *bytes, size_t count)
+{
+    const struct cr_hash mark = trial_mark(0);
+    for (size_t at = 0; at + CR_HASH_BYTES <= count; at++) {
+        if (memcmp(bytes + at, mark.bytes, CR_HASH_BYTES - 1) != 0) continue;
+        memcpy(bytes + at, ids[bytes[at + CR_HASH_BYTES - 1] % ids_count].bytes, CR_HASH_BYTES);
+        at += CR_HASH_BYTES - 1;
+    }
+}
+
 static const struct trial_sample {
     const char *name;
     enum cr_op_type type;

@@ -15,8 +15,12 @@ from samples import OPERATIONS, make_samples
 
 CONVERTS = re.compile(r"\bcr_(op_json_\w+|json_operations\w*|json_effects|tx_json\w*|tx_file_add|"
                       r"cli_print_operations|receipt_json|receipt_print)\(")
-# These show the receipt of a record, or that of the one put of `creto file add`.
-ONLY_RECORDS = {"src/cli/audit/proof.c", "src/cli/tx/file.c"}
+# These show the receipt of a record, or that of the one put of `creto file add`, or look for a sealed put.
+ONLY_RECORDS = {"src/cli/audit/proof.c", "src/cli/tx/file.c", "src/client/seal/prover.c"}
+# This one sees only operations that lack their fuel, and each sample has it.
+ONLY_DRY_RUNS = {"src/client/fuel.c"}
+# This one repeats one operation as a load, which contract_history.sh tries.
+ONLY_LOADS = {"src/cli/bench/bench.c"}
 
 
 def check_that_no_way_is_missing():
@@ -24,7 +28,8 @@ def check_that_no_way_is_missing():
                if path.parent.name != "json" and not path.name.endswith("_test.c")]
     found = [path for path in sources if CONVERTS.search(path.read_text())] + list(ROOT.glob("clients/*"))
     named = {source for way in ways_in.WAYS + ways_out.WAYS for source in way.sources}
-    expect({str(path.relative_to(ROOT)) for path in found} - named - ONLY_RECORDS, set())
+    excepted = ONLY_RECORDS | ONLY_DRY_RUNS | ONLY_LOADS
+    expect({str(path.relative_to(ROOT)) for path in found} - named - excepted, set())
 
 
 def chosen(ways):
@@ -46,7 +51,7 @@ def main():
     # Sent has seen that all ways give the same operations. Only a proposal differs: it has no signature.
     transactions = sent[ways_in.online] + sent[ways_in.proposal]
     took_effect = {tx.op["op"] for tx in transactions if tx.effects}
-    assert {"transfer", "put", "delete", "settings"} <= took_effect < OPERATIONS.keys(), took_effect
+    assert {"transfer", "put", "delete", "settings", "code"} <= took_effect < OPERATIONS.keys(), took_effect
     for way in chosen(ways_out.WAYS):
         for tx in transactions:
             way(tx)

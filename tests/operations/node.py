@@ -18,8 +18,10 @@ def expect(got, wanted):
 
 
 def expect_shown(text, value):
-    """Output for people has each text and number of an operation, and the name of each flag."""
-    if isinstance(value, dict):
+    """Output for people has each text and number of an operation, and the name of each flag. A module is too long."""
+    if isinstance(value, dict) and "module" in value:
+        expect_shown(text, [value["op"], f"{len(value['module']) // 2} bytes"])
+    elif isinstance(value, dict):
         expect_shown(text, [name if member is True else member for name, member in value.items()])
     elif isinstance(value, list):
         for item in value:
@@ -68,6 +70,15 @@ def way(ways, *sources):
     return add
 
 
+def find_code(id, commit, module):
+    """The hash that the event of this transaction names. The node must have the module under it."""
+    events = request(f"{URL}/v1/events?after={commit - 1}&type=code&limit=1")["events"]
+    expect(events[0]["data"]["id"], id)
+    code = events[0]["data"]["operations"][0]["code"]
+    expect(OPENER.open(f"{URL}/v1/code/{code}", timeout=30).read(), module)
+    return code
+
+
 class Sent:
     """An executed transaction, which must have this one operation."""
 
@@ -79,4 +90,9 @@ class Sent:
         self.commit = answer["commit_index"]
         self.is_proposal = answer.get("proposal", False)
         self.is_final = answer["result"] == "ok"
+        self.shown = op
         self.effects = [op] if answer["operations"] == ["ok"] else []
+        if op["op"] == "code" and "module" in op:  # lists of effects have its hash and its length
+            module = bytes.fromhex(op["module"])
+            self.shown = {"op": "code", "code": find_code(id, self.commit, module)}
+            self.effects = [{**self.shown, "bytes": len(module)}]

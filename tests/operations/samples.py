@@ -11,6 +11,7 @@ from node import ROOT, URL, request
 
 OPERATIONS = runpy.run_path(ROOT / "clients/python/creto/_tables.py")["OPERATIONS"]
 numbers = itertools.count(1001)  # so that no member can pass for another one
+MODULE = "0061736d01000000" "000300"  # valid with two more bytes, those of a custom section without a name
 
 
 @functools.cache
@@ -27,6 +28,7 @@ def make_value(op, name, kind, shop):
         "profile": lambda: {member: load("node1/validator.json")[member]
                             for member in ("name", "address", "consensus_key", "transport_key")},
         "settings": lambda: {"fee_kib": number},
+        "notice_ms": lambda: 987,  # people see longer ones with seconds
         "prefix": lambda: "shop/",
     }
     by_kind = {
@@ -35,6 +37,9 @@ def make_value(op, name, kind, shop):
         "limit": number,
         "flag": True,
         "text": "größe",
+        "data": "maß",
+        "label": f"name-{number}",
+        "module": f"{MODULE}{number:04x}",
         "value": {"hex": f"ff{number:04x}"},
         "hex": f"{number:032x}",
         "evidence": f"{number:064x}",

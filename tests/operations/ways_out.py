@@ -69,7 +69,7 @@ def fetch_receipt(tx):
 def receipt(tx):
     verify = functools.partial(run, "creto-verify", fetch_receipt(tx), "--trust", "trust.json")
     text = verify()
-    expect_shown(text, tx.op)
+    expect_shown(text, tx.shown)
     expect("WITHOUT EFFECT" in text, not tx.effects)
     expect(json.loads(verify("--json"))["operations"], tx.effects)
 

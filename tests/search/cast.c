@@ -84,7 +84,7 @@ struct cr_profile profile_of(const struct history *h, struct identity identity)
 {
     struct cr_profile profile = {.consensus_key = key_numbered(identity.consensus)->bytes,
                                  .transport_key = key_numbered(identity.transport)->bytes,
-                                 .is_long = is_protocol(h, CR_PROTOCOL_2)};
+                                 .is_long = has_revised_rules(h)};
     snprintf(profile.name, sizeof profile.name, "v%u", identity.name);
     if (identity.address > 0 || !profile.is_long)
         snprintf(profile.address, sizeof profile.address, "h%u:7000", identity.address);

@@ -30,8 +30,15 @@ struct cr_hash any_member(struct history *h, const struct cr_hash *group)
     return found.members[pick(h, found.count)].account;
 }
 
+struct cr_hash any_contract(struct history *h)
+{
+    const struct rebuilt *all = &h->rebuilt;
+    return all->count > 0 ? all->contracts[pick(h, all->count)].id : any_person(h);
+}
+
 struct cr_hash any_account(struct history *h)
 {
+    if (h->rebuilt.count > 0 && one_in(h, 5)) return any_contract(h);
     const struct cr_hash validators = cr_validators_group();
     const uint32_t choice = draw(h, 8);
     struct cr_hash account = {{0}};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* describe.c: a history as text. k7 is key 7 or its account, v7 the validator that began
- * with it, g12 a group, and p3 a proposal. */
+ * with it, g12 a group, c2 a contract, and p3 a proposal. */
 #include "tests/search/search.h"
 
 const char *const record_keys[RECORDS] = {"a/x", "a/b/y", "b/z", "plain"};
@@ -39,7 +39,8 @@ struct name name_of(const struct history *h, const struct cr_hash *account)
         if (cr_hash_equal(&h->persons[i].id, account)) return numbered('g', i);
     for (uint32_t i = 0; i < h->attempts_count; i++)
         if (cr_hash_equal(&h->attempts[i].id, account)) return numbered('p', i);
-    return (struct name){"unknown"};
+    const uint32_t contract = rebuilt_find(&h->rebuilt, account);
+    return contract < h->rebuilt.count ? numbered('c', contract) : (struct name){"unknown"};
 }
 
 /* ---- operations ---- */
@@ -73,17 +74,21 @@ static void add_field(const struct history *h, struct line *line, const struct c
                       const struct cr_field *field)
 {
     const struct cr_field_value value = cr_op_field(op, field->kind);
-    const struct cr_hash *id = field->kind == CR_FIELD_TO ? &op->to : &op->other;
-    const bool is_id = field->kind == CR_FIELD_TO || field->kind == CR_FIELD_OTHER;
+    const struct cr_hash *id = field->kind == CR_FIELD_TO      ? &op->to
+                               : field->kind == CR_FIELD_OWNER ? &op->owner
+                                                               : &op->other;
+    const bool is_id = id != &op->other || field->kind == CR_FIELD_OTHER;
     const bool is_absent = is_id ? cr_hash_is_zero(id) : value.number == 0 && value.count == 0;
     struct cr_tx inner;
     if ((field->is_optional && is_absent) || field->kind == CR_FIELD_PROOF ||
         value.number == CR_NUMBER_STAYS)
         return;
     add(line, " %s=", field->name);
-    if (is_id) {
+    if (is_id && strcmp(field->name, "code") == 0) {
+        add(line, "%02x..", id->bytes[0]);
+    } else if (is_id) {
         add(line, "%s", name_of(h, id).text);
-    } else if (field->kind == CR_FIELD_NAME) {
+    } else if (field->kind == CR_FIELD_NAME || field->kind == CR_FIELD_LABEL) {
         add(line, "%.*s", (int)value.count, (const char *)value.bytes);
     } else if (field->kind == CR_FIELD_SALT) {
         const struct cr_hash group = cr_groups_id(op);
@@ -168,6 +173,8 @@ void note_result(const struct history *h, const struct cr_ledger_tx_result *resu
         add(&line, "%s", h->holders[key] == HOSTILE ? "hostile " : "");
     }
     add_tx(h, &line, tx);
+    if (tx->needs_budget)
+        add(&line, " (seat %u, uses %" PRIu64 ")", h->world->author, cr_trace_fuel(result->trace));
     const bool is_by_op = result->ops != NULL && result->result == CR_RESULT_OK;
     note(h, "  %s -> %s", line.text,
          cr_result_label(is_by_op ? (enum cr_result)result->ops[tx->ops_count - 1]

@@ -203,9 +203,10 @@ void start_chain(struct history *h)
     const bool changes_over = h->plan->protocol == CR_PROTOCOL_2 && first < CR_COUNT_OF(protocols);
     const uint64_t balance = balances[draw(h, CR_COUNT_OF(balances))];
     genesis->protocol = changes_over ? protocols[first] : h->plan->protocol;
+    if (plans_contracts(h) && first < 2) genesis->protocol = CR_PROTOCOL_2;
     world->host.verify = verify_marked;
     world->host.verify_vertex = verify_by_key;
-    world->host.newest_protocol = CR_PROTOCOL_2;
+    world->host.newest_protocol = plans_contracts(h) ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
     world->unchecked = true;
 
     note(h, "genesis");
@@ -218,7 +219,8 @@ void start_chain(struct history *h)
         add_roles(h);
     add_settings(h);
     const struct cr_prng rest = h->prng; /* the owners do not change what else a seed draws */
-    if (genesis->protocol == CR_PROTOCOL_2 && one_in(h, 3)) add_owners(h, hostile_seats);
+    if (cr_protocol_has(genesis->protocol, CR_FEATURE_GENESIS_OWNERS) && one_in(h, 3))
+        add_owners(h, hostile_seats);
     h->prng = rest;
     cr_ledger_start_genesis(world->ledger);
     h->net.agreed_ms = genesis->timestamp_ms;

@@ -29,7 +29,7 @@ void note(const struct history *h, const char *format, ...)
 
 bool is_judged(const struct history *h)
 {
-    return is_protocol(h, h->plan->protocol);
+    return is_protocol(h, h->plan->protocol) || (plans_contracts(h) && has_revised_rules(h));
 }
 
 void violate(struct history *h, enum oracle oracle, const char *format, ...)
@@ -60,9 +60,30 @@ void refresh_view(struct history *h)
                                                   : *settings;
 }
 
+static void take_ledger(struct world *world, struct cr_arena *arena)
+{
+    world->host.runner = cr_runner_init(arena);
+    world->ledger = cr_ledger_init(arena, &world->genesis, &world->host);
+}
+
+static void restart(struct world *world)
+{
+    static void *memory;
+    const struct cr_ledger_head head = *world_head(world);
+    struct cr_arena arena;
+    cr_arena_init_measure(&arena);
+    take_ledger(world, &arena);
+    if (memory == NULL) memory = aligned_alloc(64, arena.bytes_used);
+    assert_non_null(memory);
+    cr_arena_init(&arena, memory, arena.bytes_used);
+    take_ledger(world, &arena);
+    cr_ledger_start_at(world->ledger, &head);
+}
+
 void commit_now(struct history *h)
 {
     struct world *world = h->world;
+    if (h->plan->restarts && world_head(world)->index % 2 == 1) restart(world);
     /* The fixture adds this to a time of its own; the difference may wrap. */
     world->waited_ms = h->net.agreed_ms - (1000 + 10 * (world_head(world)->index + 1));
     open_books(h);

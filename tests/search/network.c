@@ -112,7 +112,7 @@ static void report_for_node(struct history *h, uint32_t seat)
     if (cr_stake_is_barred(&stake)) {
         if (stake.jailed_for == CR_VIOLATION_ABSENT && !stake.is_tombstoned)
             send_report(h, key, &op);
-    } else if (is_protocol(h, CR_PROTOCOL_2) && net->votes.stake[seat] == 0 &&
+    } else if (has_revised_rules(h) && net->votes.stake[seat] == 0 &&
                cr_votes_members(&net->votes) < CR_VALIDATORS_LEAST &&
                cr_rules_next_votes(&h->world->genesis, state_of(h), epoch_of(h), &next, &goals) &&
                goals.goal[seat] > 0) {
@@ -174,7 +174,8 @@ void finish_epoch(struct history *h, enum pace next)
     for (uint32_t seat = 0; seat < net->votes.count; seat++)
         if (net->nodes[seat].runs) report_for_node(h, seat);
     const struct cr_silence silence = raise_alarm(h);
-    for (uint32_t seat = 0; seat < net->votes.count && h->signals && !is_judged(h); seat++)
+    const bool signals = h->signals && !is_protocol(h, h->plan->protocol);
+    for (uint32_t seat = 0; seat < net->votes.count && signals; seat++)
         if (net->nodes[seat].runs && net->votes.stake[seat] > 0)
             add_signal(h, net->nodes[seat].identity.consensus);
     pass_rounds(h, 1, 0);

@@ -4,8 +4,6 @@
 #include "ledger/governance/prefixes.h"
 #include "tests/search/search.h"
 
-typedef struct cr_hash maker(struct history *h, enum side side, struct action *a);
-
 static uint64_t balance_at(const struct history *h, const struct cr_hash *id)
 {
     struct cr_account account;
@@ -64,6 +62,7 @@ static struct cr_hash make_record(struct history *h, enum side side, struct acti
     struct cr_op *op = &a->op;
     op->key = (const uint8_t *)record_keys[i];
     op->key_bytes = (uint32_t)strlen(record_keys[i]);
+    if (h->rebuilt.count > 0 && one_in(h, 3)) name_contract_key(h, a, false);
     if (op->type == CR_OP_PUT) {
         op->value = a->value;
         op->value_bytes = one_in(h, 8) ? sizeof a->value : draw(h, 2);
@@ -82,6 +81,7 @@ static struct cr_hash make_prefix(struct history *h, enum side side, struct acti
     const char *prefix = prefixes[draw(h, CR_COUNT_OF(prefixes))];
     a->op.key = (const uint8_t *)prefix;
     a->op.key_bytes = (uint32_t)strlen(prefix);
+    if (h->rebuilt.count > 0 && one_in(h, 3)) name_contract_key(h, a, true);
     a->op.to = trusted_account(h, side);
     return owner_of_prefix(h, a->op.key, a->op.key_bytes - draw(h, 2));
 }
@@ -128,11 +128,12 @@ static struct cr_hash make_leave(struct history *h, enum side side, struct actio
 
 static struct cr_hash make_quota(struct history *h, enum side side, struct action *a)
 {
-    const uint64_t stays = is_protocol(h, CR_PROTOCOL_2) ? CR_NUMBER_STAYS : 1000;
+    const uint64_t stays = has_revised_rules(h) ? CR_NUMBER_STAYS : 1000;
     (void)side;
     a->op.to = any_account(h);
     a->op.amount = one_in(h, 3) ? 0 : any_amount(h, 4);
     a->op.numbers[0] = one_in(h, 4) ? any_amount(h, 20000) : INT64_MAX;
+    if (plans_contracts(h) && one_in(h, 2)) a->op.numbers[0] = 50000;
     a->op.numbers[1] = one_in(h, 4) ? stays : any_amount(h, 8);
     return h->view.settings.registrar;
 }
@@ -218,6 +219,8 @@ static struct cr_hash make_settings(struct history *h, enum side side, struct ac
         draw_bound(h, setting, &wanted);
     wanted.economy |= next.economy | one_in(h, 6);
     if (wanted.economy && one_in(h, 4)) wanted.fee_operation = 1;
+    if (plans_contracts(h) && one_in(h, 3)) wanted.deployers = one_in(h, 4);
+    if (plans_contracts(h) && one_in(h, 3)) wanted.fuel_per_second = draw(h, 4) * UINT64_C(100000);
     remove_conflicts(h, &wanted);
     for (uint32_t i = 0; (setting = cr_setting_at(i)) != NULL; i++) {
         const uint64_t value = cr_setting_get(&wanted, setting);
@@ -385,11 +388,15 @@ static maker *const makers[OP_TYPES_END] = {
     [CR_OP_UNBOND] = make_stake,      [CR_OP_WITHDRAW] = make_stake,
     [CR_OP_UNJAIL] = make_stake,      [CR_OP_CLAIM] = make_stake,
     [CR_OP_COMMISSION] = make_stake,  [CR_OP_PARDON] = make_pardon,
-    [CR_OP_READY] = make_ready,
+    [CR_OP_READY] = make_ready,       [CR_OP_CODE] = make_code,
+    [CR_OP_DEPLOY] = make_deploy,     [CR_OP_CALL] = make_call,
+    [CR_OP_UPGRADE] = make_upgrade,
 };
 
-bool is_op_type(uint32_t type)
+bool is_op_type(uint32_t protocol, uint32_t type)
 {
+    if (cr_op_is_only_action((enum cr_op_type)type)) return false;
+    if (type >= CR_OP_CODE && !cr_protocol_has(protocol, CR_FEATURE_CONTRACTS)) return false;
     const bool exists = (type >= CR_OP_REGISTER && type <= CR_OP_VALIDATOR) ||
                         cr_op_form_find((enum cr_op_type)type) != NULL;
     CR_ASSERT(!exists || (type < OP_TYPES_END && makers[type] != NULL));
@@ -411,10 +418,20 @@ void send_random(struct history *h, enum side side, enum cr_op_type type)
     } else if (choice == 1 || (choice < 8 && !can_act(h, side, &r.sender))) {
         r.sender = own_account(h, side);
     } else if (choice == 15) {
-        for (second.op.type = 0; !is_op_type(second.op.type);)
-            second.op.type = (enum cr_op_type)draw(h, OP_TYPES_END);
+        const uint32_t end = plans_contracts(h) ? OP_TYPES_END : CR_OP_READY + 1;
+        for (second.op.type = 0; !is_op_type(h->plan->protocol, second.op.type);)
+            second.op.type = (enum cr_op_type)draw(h, end);
+        CR_ASSERT(makers[second.op.type] != NULL);
         (void)makers[second.op.type](h, side, &second);
         r.second = &second.op;
+    } else if (choice >= 12 && plans_contracts(h) && cr_op_runs_code(type)) {
+        second.op.type = CR_OP_CALL;
+        (void)make_call(h, side, &second);
+        r.second = &second.op;
+        r.flags = one_in(h, 2) ? CR_TX_INDEPENDENT : 0;
     }
+    if (type == CR_OP_DEPLOY) r.copies %= 2;
+    if (h->rebuilt.count > 0 && side == HOSTILE && one_in(h, 32))
+        impersonate(h, any_contract(h), r.op);
     (void)act(h, &r);
 }

@@ -12,6 +12,7 @@
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/organisations.h"
 #include "ledger/testing/accounts.h"
+#include "ledger/testing/rebuilt.h"
 #include "ledger/testing/staking.h"
 #include "ledger/view.h"
 
@@ -29,6 +30,12 @@
     X(ONCE, "once")           /* a proposal has one attempt */                            \
     X(RECORD, "record")       /* a record is taken only by its keeper */                  \
     X(BYSTANDER, "bystander") /* what an operation does not name stays */                 \
+    X(TRACES, "traces")       /* they rebuild what contracts own */                       \
+    X(ROLE, "role")           /* no operation gives one to a contract */                  \
+    X(UPGRADE, "upgrade")     /* only by the owner, after the notice, unless frozen */    \
+    X(FUEL, "fuel")           /* the budgets bound what is used */                        \
+    X(SHARE, "share")         /* no seat can use up the share of another one */           \
+    X(RESTART, "restart")     /* it changes no digest */                                  \
     X(GUARDIAN, "guardian")   /* a lock works, and beats a thief */                       \
     X(DECIDE, "decide")       /* the honest side can change a setting */                  \
     X(PROPOSE, "propose")     /* a member can get back its places for proposals */        \
@@ -56,7 +63,8 @@ enum {
     KEEPERS_MAX = 32,
     HABITS_MAX = 3,
     FREE_TRANSACTIONS = 32, /* of an account in an epoch */
-    OP_TYPES_END = CR_OP_READY + 1,
+    OP_TYPES_END = CR_OP_UPGRADE + 1,
+    MODULES = 3, /* puppets with different hashes */
     LINE_BYTES = 1024,
 };
 
@@ -64,6 +72,7 @@ struct plan {
     uint32_t seed;
     uint32_t protocol; /* whose rules are judged; a history may begin with an earlier one */
     bool is_printed;
+    bool restarts; /* a new ledger with an empty cache executes every other commit */
     bool omits[PARTS];
 };
 
@@ -76,6 +85,7 @@ struct person {
     uint32_t free_count;                     /* the same */
     uint64_t used_ms;                        /* as an organisation: its last transaction */
     uint64_t counted_since_ms, counted_work; /* and its ordinary ones under the present quota */
+    uint64_t counted_bytes;                  /* of those that declare fuel */
 };
 
 /* A validator's profile, by numbers. */
@@ -110,7 +120,26 @@ struct network {
 struct attempt {
     struct cr_hash id, group;
     uint64_t expires_ms;
-    bool has_ended;
+    bool has_ended, needs_budget;
+    uint64_t most_fuel, least_fuel; /* what it takes from the budgets, if it traps */
+};
+
+/* What the operations so far promise about a contract. */
+struct terms {
+    struct cr_hash code, owner;
+    uint64_t notice_ms;
+    bool is_frozen, has_announced;
+    uint64_t announced_ms;
+    struct cr_op announced; /* without its input */
+    struct cr_hash input;
+};
+
+/* Bounds for the budgets, as differences to full ones. */
+struct fuel_bounds {
+    uint64_t clock_us, commit;           /* of the last refill; 0: there was none */
+    cr_u128 of_all;                      /* all seats together have used at least so much */
+    cr_u128 at_least[CR_VALIDATORS_MAX]; /* a seat, if it got all refills */
+    cr_u128 at_most[CR_VALIDATORS_MAX];  /* a seat, if it got only its share, and had no pool */
 };
 
 struct kept_record {
@@ -142,6 +171,9 @@ struct focus {
 struct tally {
     uint64_t transactions, epochs, changeovers, replaced, reconciled, undecided;
     uint64_t successes[OP_TYPES_END];
+    uint64_t results[CR_RESULTS_END]; /* of transactions and operations */
+    uint64_t actions, nested_calls, proposed_calls, noticed_upgrades;
+    uint64_t spared_seats;        /* have run a contract while another seat was out of fuel */
     uint64_t passed[ORACLES_END]; /* trials */
 };
 
@@ -158,7 +190,7 @@ struct history {
     struct cr_view view;
     struct cr_settings promised; /* the running settings, with all periods as times */
     struct network net;
-    bool signals; /* the nodes are ready for protocol 2 */
+    bool signals; /* the nodes are ready for the protocol of the plan */
 
     uint32_t keys_count, persons_count;
     enum side holders[KEYS_MAX];
@@ -179,6 +211,10 @@ struct history {
     uint64_t ended_ms[ATTEMPTS_MAX]; /* by epoch */
     uint64_t first_punishable, takeover_due_ms;
     bool has_appointed; /* the deciding account has sent DECIDER in this epoch */
+    struct rebuilt rebuilt;
+    struct terms terms[REBUILT_CONTRACTS_MAX];
+    struct fuel_bounds fuel;
+    uint64_t refused_ms; /* 1 + the time at which the last seat got over-fuel */
 };
 
 /* ---- history.c: draws, the printed history, and its end ---- */
@@ -188,7 +224,7 @@ bool one_in(struct history *h, uint32_t count);
 /* The draws for one part of a history, which do not depend on the other parts. */
 void begin_part(struct history *h, uint32_t part);
 __attribute__((format(printf, 2, 3))) void note(const struct history *h, const char *format, ...);
-/* Whether the running epoch has the protocol that is judged. */
+/* Whether the running epoch has the protocol of the plan, or protocol 2 on the way to it. */
 bool is_judged(const struct history *h);
 /* Ends the history. In an epoch that is not judged it returns. */
 __attribute__((format(printf, 3, 4))) void violate(struct history *h, enum oracle oracle,
@@ -212,6 +248,17 @@ static inline uint64_t epoch_of(const struct history *h)
 static inline bool is_protocol(const struct history *h, uint32_t protocol)
 {
     return h->net.votes.protocol == protocol;
+}
+
+static inline bool has_revised_rules(const struct history *h)
+{
+    return cr_protocol_has(h->net.votes.protocol, CR_FEATURE_REVISED_RULES);
+}
+
+/* Other histories must not draw anything for contracts: their digests are frozen. */
+static inline bool plans_contracts(const struct history *h)
+{
+    return cr_protocol_has(h->plan->protocol, CR_FEATURE_CONTRACTS);
 }
 
 static inline uint64_t faulty_of(const struct cr_entry_committee *votes)
@@ -260,10 +307,25 @@ void open_books(struct history *h);
 void book_transfer(const struct cr_hash *sender, const struct cr_op *op);
 void close_books(struct history *h);
 
+/* ---- watch_contracts.c, watch_fuel.c: the oracles of protocol 3 ---- */
+
+/* For a transaction or proposal whose operations ran. */
+void watch_contracts(struct history *h, const struct cr_ledger_tx_result *result);
+/* After a commit. With `reads_all` it also looks for unknown records. */
+void check_contracts(struct history *h, bool reads_all);
+/* What the sender pays for: also the fuel of its proposals, and of those within them. */
+uint64_t declared_fuel(const struct cr_tx *tx);
+void note_proposed_fuel(struct attempt *attempt, const struct cr_op *propose);
+void watch_fuel(struct history *h, const struct cr_ledger_tx_result *result);
+/* The ledger shows no trace of a proposal that fails. */
+void watch_failed_fuel(struct history *h, const struct attempt *attempt, enum cr_result result);
+
 /* ---- watch_tx.c, watch_epoch.c: the oracles that only look ---- */
 
 /* Executes the one transaction that the world has been given. */
 void watch_commit(struct history *h);
+/* For the next commit, which has only signals. They use the quotas of their nodes. */
+void watch_signals(struct history *h);
 /* Executes the closing commit, and moves the model of the nodes on to the next epoch. */
 void watch_closing(struct history *h);
 void read_nodes(struct history *h); /* the second part alone, for the genesis */
@@ -297,6 +359,8 @@ void add_setting(struct action *a, const struct cr_setting *setting, uint64_t va
  * of the transaction, or what has kept it from running. CR_RESULT_ABORTED: too few approve. */
 enum cr_result act(struct history *h, const struct request *request);
 enum cr_result act_honestly(struct history *h, struct cr_hash sender, const struct cr_op *op);
+/* The hostile side signs and proposes for an account whose keys it does not have. */
+void impersonate(struct history *h, struct cr_hash account, const struct cr_op *op);
 /* Returns whether each withdrawal was executed. */
 bool withdraw_proposals(struct history *h, const struct cr_hash *proposer);
 /* A transaction of a node: REGISTER, and `op` unless that is NULL. */
@@ -332,9 +396,20 @@ struct cr_hash any_member(struct history *h, const struct cr_hash *group);
 uint32_t any_seat(struct history *h);
 uint32_t own_seat(struct history *h, enum side side);
 
-/* ---- operations.c ---- */
+struct cr_hash any_contract(struct history *h); /* an account while there is none */
 
-bool is_op_type(uint32_t type); /* fails for an operation that the search does not know */
+/* ---- contracts.c, operations.c ---- */
+
+/* Fills in the fields, and returns the account that has the right to send it. */
+typedef struct cr_hash maker(struct history *h, enum side side, struct action *a);
+maker make_code, make_deploy, make_call, make_upgrade;
+/* Stores each module and deploys it, as a careful author does. */
+void deploy_first_contracts(struct history *h);
+/* Sets the key to one below the prefix of a contract, or to that prefix. */
+void name_contract_key(struct history *h, struct action *a, bool is_prefix);
+
+/* Fails for an operation of this protocol that the search does not know. */
+bool is_op_type(uint32_t protocol, uint32_t type);
 void send_random(struct history *h, enum side side, enum cr_op_type type);
 
 /* ---- theft.c ---- */

@@ -2,11 +2,18 @@
 /* search_test.c: the search for faults in the rules (docs/internals/search.md).
  *
  *   CR_SEEDS=N          so many histories of protocol 2
- *   CR_SEED=N           prints one, shrunk if it has a violation; draft-N: one of protocol 1003
+ *   CR_CONTRACT_SEEDS=N so many of protocol 3 and no others; A-B: the seeds from A to below B
+ *   CR_SEED=N           prints one, shrunk if it has a violation; draft-N: one of protocol 1003;
+ *                       contracts-N: one of protocol 3
  *   CR_DRAFT_SEEDS=N    lists the violations in so many histories of protocol 1003 */
 #include "tests/search/search.h"
 
-enum { SEEDS = 200, BOUNDS = 2 * 64 /* two for each id of a setting */ };
+enum {
+    SEEDS = 200,
+    CONTRACT_SEEDS = 40,
+    RESTARTS_EVERY = 8,
+    BOUNDS = 2 * 128 /* two for each id of a setting */
+};
 
 static struct history history;
 static struct tally tally;
@@ -57,7 +64,8 @@ static uint32_t count_unmet_pairs(void)
 
 /* ---- histories ---- */
 
-static enum oracle run_history(const struct plan *plan)
+/* Returns a digest of all its commits. */
+static struct cr_hash run_once(const struct plan *plan)
 {
     struct history *const h = &history;
     memset(h, 0, sizeof *h);
@@ -68,15 +76,36 @@ static enum oracle run_history(const struct plan *plan)
         start_chain(h);
         run_steps(h);
         cr_ledger_check(h->world->ledger);
-        if (is_protocol(h, CR_PROTOCOL_2)) note_bounds(&h->view.settings);
+        if (is_protocol(h, CR_PROTOCOL_2) && !plans_contracts(h)) note_bounds(&h->view.settings);
         if (run_account_trials(h)) run_seat_trials(h);
+        check_contracts(h, true);
         cr_ledger_check(h->world->ledger);
     }
     const struct cr_ledger_head *head = world_head(h->world);
     const struct cr_hash parts[] = {digests, head->effects_digest, head->epoch.committee};
     digests = cr_hash_of(parts, sizeof parts);
+    const struct cr_hash own = cr_hash_of(&parts[1], 2 * sizeof parts[1]);
     world_close(h->world);
-    return h->violated;
+    return own;
+}
+
+/* Some histories with contracts run a second time, with restarts. */
+static enum oracle run_history(const struct plan *plan)
+{
+    static struct plan again;
+    const struct cr_hash digest = run_once(plan);
+    if (history.violated != ORACLE_NONE || !plans_contracts(&history) ||
+        plan->seed % RESTARTS_EVERY != 0)
+        return history.violated;
+    const struct tally counted = tally;
+    again = *plan;
+    again.restarts = true;
+    again.is_printed = false;
+    const struct cr_hash other = run_once(&again);
+    tally = counted;
+    if (cr_hash_equal(&digest, &other)) return history.violated;
+    snprintf(history.reason, sizeof history.reason, "restarts change the digests");
+    return history.violated = ORACLE_RESTART;
 }
 
 /* The reason of the last violation, without its numbers. */
@@ -131,7 +160,7 @@ static void expect_reach(uint32_t seeds)
     static const enum oracle trials[] = {ORACLE_GUARDIAN, ORACLE_DECIDE,  ORACLE_ADMIT,
                                          ORACLE_WITHDRAW, ORACLE_REPLACE, ORACLE_EXPEL};
     for (uint32_t type = 0; type <= UINT8_MAX; type++)
-        if (is_op_type(type) && tally.successes[type] == 0)
+        if (is_op_type(CR_PROTOCOL_2, type) && tally.successes[type] == 0)
             fail_msg("operation %u has never succeeded", type);
     for (size_t i = 0; i < CR_COUNT_OF(trials); i++)
         assert_true(tally.passed[trials[i]] > seeds / 4);
@@ -163,6 +192,46 @@ static void histories_of_protocol_2_break_no_principle(void **state)
         expect_hash(&digests, "7255f4fffb5e63f64d0deffa0e560a1baab91e4bb166a723d8e2491cc5c2734e");
 }
 
+static void expect_reach_of_contracts(void)
+{
+    static const enum cr_result results[] = {
+        CR_RESULT_BAD_MODULE,       CR_RESULT_NO_SUCH_CODE, CR_RESULT_NO_SUCH_CONTRACT,
+        CR_RESULT_NO_SUCH_FUNCTION, CR_RESULT_OTHER_CODE,   CR_RESULT_CONTRACT_FAILED,
+        CR_RESULT_TRAPPED,          CR_RESULT_OUT_OF_FUEL,  CR_RESULT_OVER_FUEL,
+        CR_RESULT_IS_CONTRACT,      CR_RESULT_FROZEN,       CR_RESULT_NOT_PAYABLE};
+    for (size_t i = 0; i < CR_COUNT_OF(results); i++)
+        if (tally.results[results[i]] == 0)
+            fail_msg("%s never occurs", cr_result_label(results[i]));
+    assert_true(tally.changeovers > 0 && tally.nested_calls > 0 && tally.proposed_calls > 0);
+    assert_true(tally.noticed_upgrades > 0 && tally.spared_seats > 0);
+}
+
+/* The state is the text of CR_CONTRACT_SEEDS, or NULL. */
+static void histories_with_contracts_break_no_principle(void **state)
+{
+    struct plan plan = {.protocol = CR_PROTOCOL_3};
+    char *wanted = *state, *dash = wanted ? strchr(wanted, '-') : NULL;
+    uint32_t violations = 0;
+    if (dash != NULL) *dash = 0;
+    const uint32_t first = dash ? read_number(wanted) : 0;
+    const uint32_t end = wanted ? read_number(dash ? dash + 1 : wanted) : CONTRACT_SEEDS;
+    tally = (struct tally){0};
+    for (plan.seed = first; plan.seed < end; plan.seed++) {
+        if (run_history(&plan) == ORACLE_NONE) continue;
+        printf("CR_SEED=contracts-%u %s: %s\n", plan.seed, oracle_label(history.violated),
+               history.reason);
+        violations++;
+    }
+    printf("%u histories, %" PRIu64 " transactions, %" PRIu64 " changeovers; %" PRIu64
+           " deploys, %" PRIu64 " calls, %" PRIu64 " nested, %" PRIu64 " in proposals, %" PRIu64
+           " actions, %" PRIu64 " upgrades after a notice, %" PRIu64 " over-fuel\n",
+           end - first, tally.transactions, tally.changeovers, tally.successes[CR_OP_DEPLOY],
+           tally.successes[CR_OP_CALL], tally.nested_calls, tally.proposed_calls, tally.actions,
+           tally.noticed_upgrades, tally.results[CR_RESULT_OVER_FUEL]);
+    assert_int_equal(violations, 0);
+    if (end - first >= CONTRACT_SEEDS) expect_reach_of_contracts();
+}
+
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS
  * lists them, and only reading a history tells which fault it has. */
 static void the_faults_of_the_draft_are_found(void **state)
@@ -191,11 +260,16 @@ static void the_faults_of_the_draft_are_found(void **state)
 
 static void one_history_is_printed(void **state)
 {
-    static const char draft[] = "draft-";
+    static const struct {
+        const char *prefix;
+        uint32_t protocol;
+    } kinds[] = {{"draft-", CR_PROTOCOL_DRAFT}, {"contracts-", CR_PROTOCOL_3}, {"", CR_PROTOCOL_2}};
     const char *text = *state;
-    const bool is_draft = strncmp(text, draft, strlen(draft)) == 0;
-    const struct plan plan = {.seed = read_number(text + (is_draft ? strlen(draft) : 0)),
-                              .protocol = is_draft ? CR_PROTOCOL_DRAFT : CR_PROTOCOL_2};
+    size_t i = 0;
+    while (strncmp(text, kinds[i].prefix, strlen(kinds[i].prefix)) != 0)
+        i++;
+    const struct plan plan = {.seed = read_number(text + strlen(kinds[i].prefix)),
+                              .protocol = kinds[i].protocol};
     if (print_history(plan) != ORACLE_NONE) fail_msg("%s", history.reason);
 }
 
@@ -213,12 +287,17 @@ int main(void)
     const struct CMUnitTest replay[] = {cmocka_unit_test_prestate(one_history_is_printed, seed)};
     const struct CMUnitTest list[] = {
         cmocka_unit_test_prestate(violations_of_the_draft_are_listed, draft_seeds)};
+    char *contract_seeds = getenv("CR_CONTRACT_SEEDS");
+    const struct CMUnitTest contracts[] = {
+        cmocka_unit_test_prestate(histories_with_contracts_break_no_principle, contract_seeds)};
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(histories_of_protocol_2_break_no_principle),
+        cmocka_unit_test(histories_with_contracts_break_no_principle),
         cmocka_unit_test(the_faults_of_the_draft_are_found),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (seed != NULL) return cmocka_run_group_tests(replay, NULL, NULL);
     if (draft_seeds != NULL) return cmocka_run_group_tests(list, NULL, NULL);
+    if (contract_seeds != NULL) return cmocka_run_group_tests(contracts, NULL, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -83,6 +83,10 @@ static enum cr_result send_with(struct history *h, const struct request *r, uint
     struct cr_hash id;
     if (!build(h, r, 0, &builder, &id) || !sign_and_add(h, &builder, key))
         return CR_RESULT_MALFORMED;
+    /* The hostile side sends through the last seat, so that it runs out of fuel. */
+    if (plans_contracts(h))
+        h->world->author =
+            r->side == HOSTILE ? h->net.votes.count - 1 : draw(h, h->net.votes.count);
     watch_commit(h);
     return h->world->results_count > 0 ? h->world->results[0].result : CR_RESULT_MALFORMED;
 }
@@ -100,9 +104,24 @@ void add_signal(struct history *h, uint32_t key)
     struct cr_tx_builder builder;
     const uint64_t until =
         cr_signal_valid_until(h->view.settings.tx_ttl_max, world_head(h->world)->index);
-    (void)cr_signal_build(&h->world->genesis, key_numbered(key), CR_PROTOCOL_2, until, &builder,
+    (void)cr_signal_build(&h->world->genesis, key_numbered(key), h->plan->protocol, until, &builder,
                           tx_bytes);
     (void)sign_and_add(h, &builder, key);
+}
+
+void impersonate(struct history *h, struct cr_hash account, const struct cr_op *op)
+{
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    struct cr_tx_builder builder = {.bytes = bytes, .bytes_max = sizeof bytes};
+    struct request r = {.side = HOSTILE, .sender = account, .op = op};
+    struct cr_hash id;
+    (void)send_with(h, &r, FIRST_HOSTILE);
+    if (!build(h, &r, PROPOSAL_TTL, &builder, &id)) return;
+    const struct cr_op proposal = {
+        .type = CR_OP_PROPOSE, .value = bytes, .value_bytes = (uint32_t)builder.bytes_count};
+    r.sender = account_of_key(FIRST_HOSTILE);
+    r.op = &proposal;
+    (void)act(h, &r);
 }
 
 static enum cr_result act_with_key(struct history *h, const struct request *r, uint32_t key)
@@ -146,8 +165,9 @@ static enum cr_result outcome_of(const struct history *h, const struct cr_hash *
 static void publish_proposal(struct history *h, const struct request *r,
                              const struct cr_op *proposal, const struct cr_hash *id)
 {
-    if (h->attempts_count < ATTEMPTS_MAX)
-        h->attempts[h->attempts_count++] = (struct attempt){.id = *id, .group = r->sender};
+    struct attempt attempt = {.id = *id, .group = r->sender};
+    note_proposed_fuel(&attempt, proposal);
+    if (h->attempts_count < ATTEMPTS_MAX) h->attempts[h->attempts_count++] = attempt;
     if (r->side != HONEST) return;
     memcpy(h->focus.proposal, proposal->value, proposal->value_bytes);
     h->focus.proposal_bytes = proposal->value_bytes;
@@ -207,7 +227,7 @@ static void publish_op(struct focus *focus, const struct cr_op *op)
     if (type == CR_OP_KEY || type == CR_OP_LEAVE) focus->account = op->to;
     if (type == CR_OP_KEY && op->value != NULL) focus->key = number_of_key(op->value + 1);
     if (type == CR_OP_PROFILE || (type == CR_OP_VALIDATOR && op->value == NULL) ||
-        type > CR_OP_JOIN)
+        (type > CR_OP_JOIN && type < CR_OP_CODE))
         focus->validator = op->to;
     if ((type == CR_OP_PROFILE || type == CR_OP_VALIDATOR || type == CR_OP_JOIN) &&
         op->value != NULL && cr_profile_decode(op->value, op->value_bytes, &profile) == CR_OK)

@@ -23,7 +23,9 @@ uint64_t draw_setting(struct history *h, const struct cr_setting *setting)
 
 void draw_bound(struct history *h, const struct cr_setting *setting, struct cr_settings *settings)
 {
-    /* A setting that is added to protocol 2 must not change the histories of the draft. */
+    /* A setting that is added to a protocol must not change the histories of earlier ones. */
+    if (!cr_protocol_reaches(CR_PROTOCOL_2, setting->since) && !cr_settings_know(settings, setting))
+        return;
     if (cr_settings_are_draft(settings) && setting->id > cr_setting_named("emission_ms")->id)
         return;
     uint64_t value = one_in(h, 2) ? setting->least : setting->most;

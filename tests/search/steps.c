@@ -26,13 +26,19 @@ static struct mix draw_mix(struct history *h)
 {
     struct mix mix = {0};
     for (uint32_t step = 0; step < STEPS_END; step++)
-        if ((step >= OP_TYPES_END || is_op_type(step)) && one_in(h, 2))
+        if ((step >= OP_TYPES_END || is_op_type(h->plan->protocol, step)) && one_in(h, 2))
             mix.weights[step] = one_in(h, 4) ? 8 : 2;
     mix.weights[STEP_OUTAGE] /= 4;
     mix.weights[STEP_EPOCH] += 12;
     mix.weights[STEP_STOP] *= 2;
     mix.weights[STEP_THEFT] += 2;
     mix.weights[STEP_HABIT] += 2;
+    if (!plans_contracts(h)) return mix;
+    mix.weights[STEP_WAIT] += 4;
+    mix.weights[CR_OP_CODE] += 2;
+    mix.weights[CR_OP_DEPLOY] += 6;
+    mix.weights[CR_OP_CALL] += 24;
+    mix.weights[CR_OP_UPGRADE] += 12;
     return mix;
 }
 
@@ -60,7 +66,8 @@ static void run_habits(struct history *h)
     h->sweep = 0;
     for (uint32_t i = 0; i < h->habits_count; i++) {
         h->prng = h->habits[i];
-        send_random(h, HOSTILE, types[draw(h, CR_COUNT_OF(types))]);
+        const bool calls = plans_contracts(h) && one_in(h, 4);
+        send_random(h, HOSTILE, calls ? CR_OP_CALL : types[draw(h, CR_COUNT_OF(types))]);
     }
     h->prng = prng;
     h->sweep = sweep;
@@ -122,6 +129,18 @@ static void take_step(struct history *h, uint32_t step)
     if (step == STEP_HABIT && h->habits_count < HABITS_MAX) h->habits[h->habits_count++] = h->prng;
 }
 
+/* The way to protocol 3, if the deciding account can take it, and the first contracts. */
+static void begin_contracts(struct history *h)
+{
+    struct action a = {.op.type = CR_OP_SETTINGS};
+    if (!is_protocol(h, CR_PROTOCOL_3)) {
+        add_setting(&a, cr_setting_named("protocol"), CR_PROTOCOL_3);
+        (void)act_honestly(h, h->view.settings.decider, &a.op);
+        wait_for_epoch(h);
+    }
+    deploy_first_contracts(h);
+}
+
 void run_steps(struct history *h)
 {
     static const enum cr_op_type set_up[] = {CR_OP_ENROL,    CR_OP_ENROL,   CR_OP_KEY,
@@ -131,12 +150,15 @@ void run_steps(struct history *h)
     begin_part(h, PARTS + 1);
     const struct mix mix = draw_mix(h);
     const uint32_t count = 2 * SET_UP_STEPS + draw(h, STEPS_MAX - 2 * SET_UP_STEPS);
-    const uint32_t upgrade_at = draw(h, count);
+    uint32_t upgrade_at = draw(h, count);
+    if (plans_contracts(h)) upgrade_at = is_protocol(h, CR_PROTOCOL_3) ? 0 : upgrade_at / 2;
     for (uint32_t i = 0; i < count; i++) {
-        h->signals = h->plan->protocol == CR_PROTOCOL_2 && i >= upgrade_at;
+        h->signals = !cr_protocol_is_draft(h->plan->protocol) && i >= upgrade_at;
         if (h->plan->omits[i]) continue;
         begin_part(h, i);
-        if (i < SET_UP_STEPS)
+        if (plans_contracts(h) && i == upgrade_at)
+            begin_contracts(h);
+        else if (i < SET_UP_STEPS)
             send_random(h, HONEST, set_up[draw(h, CR_COUNT_OF(set_up))]);
         else
             take_step(h, draw_step(h, &mix));

@@ -115,6 +115,17 @@ static bool push_decimals(struct history *h, void *context)
     return false;
 }
 
+static bool push_protocol(struct history *h, void *context)
+{
+    struct action a = {.op.type = CR_OP_SETTINGS};
+    (void)context;
+    if (is_protocol(h, h->plan->protocol)) return true;
+    h->signals = true;
+    add_setting(&a, cr_setting_named("protocol"), h->plan->protocol);
+    (void)decide(h, &a.op);
+    return false;
+}
+
 /* A new epoch renews what the honest side has used of its own allowance. */
 static void try_lock(struct history *h)
 {
@@ -201,5 +212,7 @@ bool run_account_trials(struct history *h)
     if (cr_hash_is_zero(&h->view.settings.decider)) return false;
     uint64_t decimals = (h->view.settings.token_decimals + 1) % 9;
     pursue(h, ORACLE_DECIDE, "change a setting", push_decimals, &decimals);
+    if (!is_protocol(h, h->plan->protocol))
+        pursue(h, ORACLE_DECIDE, "change the protocol", push_protocol, NULL);
     return true;
 }

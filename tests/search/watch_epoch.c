@@ -179,7 +179,7 @@ void watch_closing(struct history *h)
 {
     const struct ended ended = {h->promised, economy_of(h->world), epoch_of(h)};
     h->world->closing = true;
-    h->world->host.on_result = NULL; /* it has only signals */
+    watch_signals(h);
     commit_now(h);
     h->tally->epochs++;
     const uint32_t broken =
@@ -193,6 +193,7 @@ void watch_closing(struct history *h)
     check_unbonding(h, &ended);
     check_takeover(h, &ended);
     check_theft(h);
+    check_contracts(h, false);
     for (uint32_t seat = 0; seat < h->net.votes.count; seat++)
         check_jail(h, &ended, seat);
     renew_counts(h, &ended);

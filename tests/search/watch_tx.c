@@ -7,6 +7,8 @@ enum {
     FREE_REPORTS_PER_SEAT = 3,
     FREE_BYTES = 16 * 1024, /* the reports of this search are smaller, too */
     FREE_RENEWAL_MS = 10 * 60 * 1000,
+    FUEL_PER_BYTE = 16,
+    FUEL_PER_OPERATION = 2000,
     SENDERS_MAX = 1 + CR_EXECUTIONS_MAX,
 };
 
@@ -17,11 +19,11 @@ static struct sighting {
     struct cr_hash senders[SENDERS_MAX];
     uint32_t touched_count;
     struct attempt *touched[SENDERS_MAX * 2];
-    uint64_t fee;            /* of the signed transaction, by the settings */
-    uint64_t work_fee;       /* of the ordinary transactions and proposals */
-    uint32_t bytes;          /* of the signed transaction; 0: it was refused, or made its account */
-    bool is_suspended;       /* its organisation has a quota of 0 */
-    uint64_t named_settings; /* bits by id */
+    uint64_t fee;           /* of the signed transaction, by the settings */
+    uint64_t work_fee;      /* of the ordinary transactions and proposals */
+    uint32_t bytes;         /* of the signed transaction; 0: it was refused, or made its account */
+    bool is_suspended;      /* its organisation has a quota of 0 */
+    cr_u128 named_settings; /* bits by id */
     bool names_registrar;
 } seen;
 
@@ -50,6 +52,7 @@ static void set_owner(struct history *h, struct kept_record *record, const struc
 static void watch_record(struct history *h, const struct cr_hash *sender, const struct cr_op *op)
 {
     uint32_t i = 0;
+    if (op->key_bytes >= REBUILT_PREFIX_BYTES) return; /* the oracle `traces` judges it */
     while (strlen(record_keys[i]) != op->key_bytes ||
            memcmp(record_keys[i], op->key, op->key_bytes) != 0)
         i++;
@@ -123,6 +126,7 @@ static void note_failures(struct history *h)
             proposal.last_result == CR_RESULT_OK)
             continue;
         attempt->has_ended = true;
+        watch_failed_fuel(h, attempt, proposal.last_result);
         note(h, "    %s fails: %s", name_of(h, &attempt->id).text,
              cr_result_label(proposal.last_result));
     }
@@ -179,7 +183,7 @@ static void watch_settings(const struct cr_op *op)
 {
     for (uint32_t at = 0; at < op->value_bytes; at += CR_SETTING_BYTES) {
         const struct cr_setting *setting = cr_setting_find((uint32_t)cr_load_le(op->value + at, 2));
-        seen.named_settings |= UINT64_C(1) << setting->id | UINT64_C(1) << setting->successor;
+        seen.named_settings |= (cr_u128)1 << setting->id | (cr_u128)1 << setting->successor;
     }
 }
 
@@ -202,13 +206,13 @@ static void watch_op(struct history *h, const struct cr_hash *sender, const stru
     if (type == CR_OP_TRANSFER) book_transfer(sender, op);
     if (type == CR_OP_PROPOSE || type == CR_OP_APPROVE) watch_approval(h, op);
     if (type == CR_OP_PROFILE || type == CR_OP_READY || type == CR_OP_UNJAIL ||
-        type == CR_OP_PARDON || (type == CR_OP_VALIDATOR && !is_protocol(h, CR_PROTOCOL_2)))
+        type == CR_OP_PARDON || (type == CR_OP_VALIDATOR && !has_revised_rules(h)))
         watch_seat(h, sender, op);
     if (type == CR_OP_EVIDENCE) watch_evidence(h, op);
     if (type == CR_OP_DECIDER) watch_decider(h, sender, op);
     if (type == CR_OP_SETTINGS) watch_settings(op);
     if (type == CR_OP_KEY && op->flags[0] && cr_hash_equal(&op->to, &h->view.settings.decider)) {
-        seen.named_settings = UINT64_MAX; /* its lock drops its decisions */
+        seen.named_settings = ~(cr_u128)0; /* its lock drops its decisions */
         seen.names_registrar = true;
     }
     if (type == CR_OP_KEY || type == CR_OP_LEAVE) watch_ward(h, sender, op);
@@ -230,15 +234,26 @@ static bool is_work(const struct cr_tx *tx)
         CR_OP_TRANSFER, CR_OP_PUT,     CR_OP_DELETE, CR_OP_CHECK, CR_OP_ENROL,     CR_OP_PREFIX,
         CR_OP_GIVE,     CR_OP_RELEASE, CR_OP_JOIN,   CR_OP_BOND,  CR_OP_COMMISSION};
     struct cr_op op;
+    if (tx->needs_budget) return true;
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
         for (size_t i = 0; i < CR_COUNT_OF(types); i++)
             if (op.type == types[i]) return true;
     return false;
 }
 
-static void count_work(struct history *h, struct person *organisation, const struct cr_quota *quota)
+static uint64_t paid_fuel(const struct history *h, const struct cr_tx *tx)
 {
-    if (organisation->counted_work++ == 0) organisation->counted_since_ms = h->net.now_ms;
+    return tx->signature != NULL && is_protocol(h, CR_PROTOCOL_3) ? declared_fuel(tx) : 0;
+}
+
+static void count_work(struct history *h, struct person *organisation, const struct cr_quota *quota,
+                       uint64_t fuel)
+{
+    if (organisation->counted_work++ == 0) {
+        organisation->counted_since_ms = h->net.now_ms;
+        organisation->counted_bytes = 0;
+    }
+    organisation->counted_bytes += fuel / FUEL_PER_BYTE;
     const uint64_t windows =
         (h->net.now_ms - organisation->counted_since_ms) / h->promised.quota_window_ms + 2;
     if (organisation->counted_work > (cr_u128)quota->transactions * windows) {
@@ -246,6 +261,29 @@ static void count_work(struct history *h, struct person *organisation, const str
                 name_of(h, &organisation->id).text, organisation->counted_work,
                 quota->transactions);
     }
+    if (organisation->counted_bytes > (cr_u128)quota->bytes * windows ||
+        fuel / FUEL_PER_BYTE > quota->bytes)
+        violate(h, ORACLE_QUOTA, "%s has declared more fuel than a quota of %" PRIu64 " bytes buys",
+                name_of(h, &organisation->id).text, quota->bytes);
+}
+
+static struct person *find_payer(struct history *h, const struct cr_tx *tx)
+{
+    const struct cr_hash enroller = cr_organisations_of(state_of(h), &tx->account);
+    return find_person(h, cr_hash_is_zero(&enroller) ? &tx->account : &enroller);
+}
+
+static void on_signal(void *context, const struct cr_ledger_tx_result *result)
+{
+    (void)context;
+    struct person *payer = find_payer(seen.h, result->tx);
+    if (payer != NULL && result->authentic) payer->used_ms = seen.h->net.now_ms;
+}
+
+void watch_signals(struct history *h)
+{
+    seen.h = h;
+    h->world->host.on_result = on_signal;
 }
 
 static void watch_quota(struct history *h, const struct cr_ledger_tx_result *result)
@@ -253,16 +291,16 @@ static void watch_quota(struct history *h, const struct cr_ledger_tx_result *res
     const struct cr_tx *tx = result->tx;
     const struct cr_settings *settings = &h->view.settings;
     const struct cr_enrolment enrolment = cr_organisations_enrolment(state_of(h), &tx->account);
-    const struct cr_hash enroller = cr_organisations_of(state_of(h), &tx->account);
     struct person *former = find_person(h, &enrolment.organisation);
-    struct person *payer = find_person(h, cr_hash_is_zero(&enroller) ? &tx->account : &enroller);
+    struct person *payer = find_payer(h, tx);
     struct cr_organisation entry;
     if (former != NULL && enrolment.left_at == result->commit_index)
         former->used_ms = h->net.now_ms;
     if (payer == NULL || !cr_organisations_find(state_of(h), &payer->id, &entry)) return;
+    const uint64_t fuel = paid_fuel(h, tx);
     const bool is_suspended = entry.quota.transactions == 0 || entry.quota.bytes == 0;
     if (result->result == CR_RESULT_OVER_QUOTA && !is_suspended &&
-        tx->bytes_count <= entry.quota.bytes &&
+        tx->bytes_count + fuel / FUEL_PER_BYTE <= entry.quota.bytes &&
         h->net.now_ms >= payer->used_ms + h->promised.quota_window_ms)
         violate(h, ORACLE_QUOTA, "%s is over its quota, and has sent nothing for %" PRIu64 " ms",
                 name_of(h, &payer->id).text, h->net.now_ms - payer->used_ms);
@@ -273,19 +311,20 @@ static void watch_quota(struct history *h, const struct cr_ledger_tx_result *res
         enrolment.left_at == result->commit_index)
         return;
     if (tx->signature != NULL) seen.is_suspended = is_suspended;
-    if (is_judged(h) && is_work(tx)) count_work(h, payer, &entry.quota);
+    if (is_judged(h) && (is_work(tx) || fuel > 0)) count_work(h, payer, &entry.quota, fuel);
 }
 
 static void watch_price(const struct history *h, const struct cr_tx *tx)
 {
     const struct cr_settings *settings = &h->view.settings;
-    uint64_t fee = tx->ops_count * settings->fee_operation;
+    const uint64_t fuel = paid_fuel(h, tx), bytes = tx->bytes_count + fuel / FUEL_PER_BYTE;
+    uint64_t fee = (tx->ops_count + fuel / FUEL_PER_OPERATION) * settings->fee_operation;
     if (tx->signature != NULL && cr_accounts_has(state_of(h), &tx->account)) {
-        fee += settings->fee_transaction + (tx->bytes_count + 1023) / 1024 * settings->fee_kib;
+        fee += settings->fee_transaction + (bytes + 1023) / 1024 * settings->fee_kib;
         seen.fee = fee;
         seen.bytes = tx->bytes_count;
     }
-    if (is_work(tx)) seen.work_fee += fee;
+    if (is_work(tx) || fuel > 0) seen.work_fee += fee;
 }
 
 static void check_price(struct history *h, uint64_t paid)
@@ -347,7 +386,10 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     world_on_result(context, result);
     note_result(h, result);
     watch_quota(h, result);
+    watch_fuel(h, result);
+    h->tally->results[result->result]++;
     if (!result->authentic) return;
+    watch_contracts(h, result);
     if (h->theft.stage == THEFT_LOCKED && cr_hash_equal(&tx->account, &h->theft.victim) &&
         h->holders[number_of_key(tx->signature + 1)] == HOSTILE)
         violate(h, ORACLE_GUARDIAN, "the thief acts for %s after the lock",
@@ -371,6 +413,7 @@ void watch_commit(struct history *h)
     note_failures(h);
     check_price(h, economy_of(world).fees - fees);
     check_records(h);
+    check_contracts(h, false);
     check_balances(h);
     check_settings(h, &before);
 }

@@ -2,29 +2,43 @@
 /* account_txs.c: the transactions that an account has signed or received. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 
 #include "api/search.h"
 
-/* Parses a cursor "COMMIT.POSITION". The list is newest first and continues after that position. */
-static bool read_place(const struct cr_param *param, uint64_t *commit, uint64_t *position)
+static bool add_details(void *context, const struct cr_history_item *item)
 {
-    const char *text = param->text, *number;
-    size_t count = param->count, number_count;
-    *commit = INT64_MAX >> 28;
-    *position = 0;
-    if (text == NULL) return true;
-    return cr_param_part(&text, &count, &number, &number_count) &&
-           cr_param_number(number, number_count, INT64_MAX >> 28, commit) &&
-           cr_param_number(text, count, CR_POSITION_MAX, position);
+    if (item->is_tx) json_object_update_new(context, cr_executed_json(item));
+    return false;
 }
 
-static enum cr_served answer_txs(struct cr_search *search, const struct cr_hash *account,
-                                 uint64_t commit, uint64_t position, uint64_t limit)
+/* With `replay`, it also has the members of its event, unless its commit cannot be read. */
+static json_t *tx_json(struct cr_search *search, struct cr_replay *replay,
+                       const struct cr_account_tx *tx)
+{
+    json_t *json =
+        json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i}", "id", cr_json_id(&tx->id), "state",
+                  cr_state_of_result(tx->result), "result", cr_result_label(tx->result),
+                  "commit_index", (json_int_t)tx->commit, "timestamp_ms",
+                  cr_search_time_json(search, tx->commit), "position", (int)tx->position);
+    if (!json || !replay) return json;
+    json_t *details = json_object();
+    const struct cr_place place = {tx->commit, tx->position};
+    if (cr_replay_commit(replay, place, add_details, details) == CR_ERR_EXISTS &&
+        json_equal(json_object_get(details, "id"), json_object_get(json, "id")))
+        json_object_update(json, details);
+    json_decref(details);
+    return json;
+}
+
+/* The list is newest first, and continues before the place `before`. */
+static enum cr_served answer_txs(struct cr_search *search, struct cr_replay *replay,
+                                 const struct cr_hash *account, struct cr_place before,
+                                 uint64_t limit)
 {
     json_t *list = json_array();
-    struct cr_account_tx tx = {.commit = commit, .position = (uint32_t)position};
-    if (commit > search->newest) tx = (struct cr_account_tx){.commit = search->newest + 1};
+    struct cr_account_tx tx = {.commit = before.commit, .position = before.position};
+    if (before.commit > search->newest) tx = (struct cr_account_tx){.commit = search->newest + 1};
     enum cr_err err = CR_OK;
     bool more = true;
     while (err == CR_OK && more && json_array_size(list) < limit) {
@@ -35,12 +49,7 @@ static enum cr_served answer_txs(struct cr_search *search, const struct cr_hash 
                                       first ? CR_POSITION_MAX : tx.position - 1, &tx);
         if (err == CR_OK && tx.commit <= search->floor) err = CR_ERR_NOT_FOUND;
         if (err != CR_OK) break;
-        more = cr_search_add(
-            search, list,
-            json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i}", "id", cr_json_id(&tx.id), "state",
-                      cr_state_of_result(tx.result), "result", cr_result_label(tx.result),
-                      "commit_index", (json_int_t)tx.commit, "timestamp_ms",
-                      cr_search_time_json(search, tx.commit), "position", (int)tx.position));
+        more = cr_search_add(search, list, tx_json(search, replay, &tx));
     }
     json_t *json = json_pack("{s:o}", "transactions", list);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
@@ -55,26 +64,48 @@ static enum cr_served answer_txs(struct cr_search *search, const struct cr_hash 
     return cr_search_answer(search, json);
 }
 
+static enum cr_served answer_details(struct cr_search *search, const struct cr_hash *account,
+                                     struct cr_place before, uint64_t limit)
+{
+    const struct cr_api_backend *backend = &search->request->api->config.backend;
+    struct cr_replay *replay = calloc(1, sizeof *replay);
+    if (!replay) return CR_NOT_SERVED;
+    replay->cursor.history = backend->history;
+    replay->walk.log = backend->log;
+    replay->walk.reader = search->reader;
+    const enum cr_served result = answer_txs(search, replay, account, before, limit);
+    cr_history_cursor_close(&replay->cursor);
+    free(replay);
+    return result;
+}
+
 enum cr_served cr_serve_account_txs(struct cr_request *request)
 {
-    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}};
-    uint64_t limit, commit, position;
+    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "details"}};
+    const struct cr_param *cursor = &params[1], *details = &params[2];
+    struct cr_place before = {.commit = INT64_MAX >> 28};
+    uint64_t limit, with_details = 0;
     struct cr_hash account;
     enum cr_served result;
     if (!cr_param_id_between(request, "/v1/accounts/", "/transactions", &account))
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
-        !cr_param_limit(&params[0], &limit) || !read_place(&params[1], &commit, &position))
-        return cr_answer_malformed(request, "the parameters are 'limit', from 1 to 1000, and "
-                                            "'cursor', which is the 'next' of an answer");
+        !cr_param_limit(&params[0], &limit) || (cursor->text && !cr_param_place(cursor, &before)) ||
+        (details->text && !cr_param_number(details->text, details->count, 1, &with_details))) {
+        return cr_answer_malformed(request,
+                                   "the parameters are 'limit', from 1 to 1000, 'details', 0 "
+                                   "or 1, and 'cursor', which is the 'next' of an answer");
+    }
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
-    if (params[1].text != NULL && commit > search->newest)
-        result = cr_search_too_early(search, commit); /* this node may miss older ones too */
-    else if (search->floor > 0 && commit <= search->floor)
+    if (cursor->text != NULL && before.commit > search->newest)
+        result = cr_search_too_early(search, before.commit); /* this node may miss older ones too */
+    else if (search->floor > 0 && before.commit <= search->floor)
         result = cr_answer_pruned(request, search->floor + 1);
+    else if (with_details)
+        result = answer_details(search, &account, before, limit);
     else
-        result = answer_txs(search, &account, commit, position, limit);
+        result = answer_txs(search, NULL, &account, before, limit);
     cr_search_close(search);
     return result;
 }

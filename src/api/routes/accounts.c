@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/routes/groups.h"
+#include "ledger/contracts/contract.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/organisations.h"
 #include "ledger/governance/prefixes.h"
@@ -73,7 +74,10 @@ enum cr_served cr_serve_account(struct cr_request *request)
         cr_read_view(request, &view) && cr_ledger_find_account(view.context.state, &id, &account);
     json_t *keys = found ? keys_json(&view, &id, &account.key) : NULL;
     json_t *json = found ? account_json(&id, &account) : NULL;
-    if (found && account.key.alg == 0) cr_json_add_group(&view, &id, json);
+    if (found && cr_contracts_has(view.context.state, &id))
+        json_object_set_new(json, "contract", json_true());
+    else if (found && account.key.alg == 0)
+        cr_json_add_group(&view, &id, json);
     if (found) json_object_update_new(json, keys);
     if (!cr_read_end(request)) {
         json_decref(json);

@@ -59,6 +59,14 @@ static bool add_type(struct cr_event_filter *f, const char *text, size_t count)
                                      strcmp(type, "movement") == 0);
 }
 
+static bool add_event(struct cr_event_filter *f, const char *text, size_t count)
+{
+    if (f->events_count == CR_FILTER_VALUES_MAX || !cr_label_ok((const uint8_t *)text, count))
+        return false;
+    memcpy(f->events[f->events_count++], text, count);
+    return true;
+}
+
 static const struct parameter {
     const char *name;
     bool (*add)(struct cr_event_filter *filter, const char *text, size_t count);
@@ -75,6 +83,7 @@ static const struct parameter {
     {"type", add_type, true,
      "'type' has up to 8 of: transaction, commit, epoch, movement, and names of operations, "
      "such as put"},
+    {"event", add_event, true, "'event' has up to 8 names of events that contracts emit"},
 };
 
 static bool add_values(struct cr_event_filter *filter, const struct parameter *p, const char *at,
@@ -94,7 +103,8 @@ const char *cr_event_filter_add(struct cr_event_filter *filter, const struct cr_
                    ? NULL
                    : p->form;
     }
-    return "the parameters are 'after', 'ids', 'prefix', 'account', 'type', 'result' and 'limit'";
+    return "the parameters are 'after', 'ids', 'prefix', 'account', 'type', 'event', 'result' "
+           "and 'limit'";
 }
 
 /* ---- matching ---- */
@@ -123,12 +133,23 @@ static bool has_prefix(const struct cr_event_filter *f, const struct cr_op *op)
     return f->prefixes_count == 0;
 }
 
+static bool has_event(const struct cr_event_filter *f, const struct cr_op *op)
+{
+    for (uint32_t i = 0; op->type == CR_OP_EVENT && i < f->events_count; i++) {
+        if (strlen(f->events[i]) == op->key_bytes &&
+            memcmp(f->events[i], op->key, op->key_bytes) == 0)
+            return true;
+    }
+    return f->events_count == 0;
+}
+
 static bool has_account(const struct cr_event_filter *f, const struct cr_applied *applied)
 {
     const struct cr_op *op = &applied->op;
     for (const struct cr_hash *id = f->accounts; id < f->accounts + f->accounts_count; id++) {
-        const bool is_named = cr_hash_equal(id, &op->to) || cr_hash_equal(id, &op->other);
-        if (cr_hash_equal(id, applied->account) || (is_named && !cr_hash_is_zero(id))) return true;
+        const bool is_named = cr_hash_equal(id, &op->to) || cr_hash_equal(id, &op->other) ||
+                              cr_hash_equal(id, &op->owner);
+        if (cr_hash_equal(id, &applied->account) || (is_named && !cr_hash_is_zero(id))) return true;
     }
     return f->accounts_count == 0;
 }
@@ -155,10 +176,10 @@ bool cr_event_filter_takes(const struct cr_event_filter *f, const struct cr_hist
     struct cr_applied applied;
     const bool moves = has_movement(f, tx->movements);
     if (moves && cr_event_filter_names(f, "movement")) return true; /* a rejected one pays a fee */
-    cr_applied_begin(&applied, &tx->tx, f->with_rejected ? NULL : tx->ops);
+    cr_applied_begin(&applied, &tx->tx, f->with_rejected ? NULL : tx->ops, tx->trace);
     while (cr_applied_next(&applied)) {
-        if (has_type(f, &applied.op) && has_prefix(f, &applied.op) &&
-            (moves || has_account(f, &applied)))
+        if (has_type(f, &applied.op) && has_prefix(f, &applied.op) && has_event(f, &applied.op) &&
+            ((moves && f->events_count == 0) || has_account(f, &applied)))
             return true;
     }
     return false;

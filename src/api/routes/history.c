@@ -10,14 +10,13 @@
 static json_t *given_json(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                           const struct cr_version *version)
 {
-    struct cr_tx tx;
-    struct cr_op op;
-    const bool has_value = cr_search_operation(search, key, key_bytes, version, &tx, &op);
+    struct cr_write write;
+    const bool has_value = cr_search_write(search, key, key_bytes, version, &write);
     if (!has_value && version->value_commit > search->floor) return NULL;
     return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit,
                      "timestamp_ms", cr_search_time_json(search, version->commit), "value",
-                     has_value ? cr_json_bytes(op.value, op.value_bytes) : NULL, "owner",
-                     cr_json_id(&version->given_to), "given", true, "transaction",
+                     has_value ? cr_json_bytes(write.value.bytes, write.value.count) : NULL,
+                     "owner", cr_json_id(&version->given_to), "given", true, "transaction",
                      cr_json_id(&version->given_by_tx));
 }
 
@@ -25,20 +24,19 @@ static json_t *given_json(struct cr_search *search, const uint8_t *key, uint32_t
 static json_t *version_json(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                             const struct cr_version *version)
 {
-    struct cr_tx tx;
-    struct cr_op op;
+    struct cr_write write;
     if (!cr_hash_is_zero(&version->given_to) && version->commit > search->floor)
         return given_json(search, key, key_bytes, version);
-    if (!cr_search_operation(search, key, key_bytes, version, &tx, &op)) return NULL;
+    if (!cr_search_write(search, key, key_bytes, version, &write)) return NULL;
     json_t *json = json_pack("{s:I, s:o*}", "version", (json_int_t)version->commit, "timestamp_ms",
                              cr_search_time_json(search, version->commit));
     if (version->deleted) {
         json_object_set_new(json, "deleted", json_true());
     } else {
-        json_object_set_new(json, "value", cr_json_bytes(op.value, op.value_bytes));
-        json_object_set_new(json, "owner", cr_json_id(&tx.account));
+        json_object_set_new(json, "value", cr_json_bytes(write.value.bytes, write.value.count));
+        json_object_set_new(json, "owner", cr_json_id(&write.account));
     }
-    json_object_set_new(json, "transaction", cr_json_id(&tx.id));
+    json_object_set_new(json, "transaction", cr_json_id(&write.tx_id));
     return json;
 }
 

@@ -61,7 +61,26 @@ static char state_of(const struct cr_node_dag *dag, uint32_t number, uint32_t se
     return number > dag->decided ? ' ' : 'm';
 }
 
-static json_t *seat_json(const struct cr_node_activity *a, uint32_t first, uint32_t seat)
+/* For each round, a hexadecimal number whose bit n says that seat n is a parent. */
+static json_t *parents_json(const struct cr_node_activity *a, uint32_t first, uint32_t seat)
+{
+    json_t *list = json_array();
+    for (uint32_t number = first; number < first + CR_ROUNDS_SHOWN; number++) {
+        const struct cr_node_round *round = &a->dag.rounds[number % CR_ROUNDS_SHOWN];
+        const uint64_t *words = round->parents[seat].words;
+        char digits[CR_VALIDATORS_MAX / 4];
+        size_t count = 0;
+        for (uint32_t i = (a->seats_count + 3) / 4; i-- > 0;) {
+            const uint64_t bits = round->number == number ? words[i / 16] >> (i % 16 * 4) : 0;
+            digits[count++] = "0123456789abcdef"[bits & 15];
+        }
+        json_array_append_new(list, json_stringn(digits, count));
+    }
+    return list;
+}
+
+static json_t *seat_json(const struct cr_node_activity *a, uint32_t first, uint32_t seat,
+                         bool with_edges)
 {
     const char *why = cr_authors_has(&a->absent, seat) ? "absent"
                       : cr_authors_has(&a->bad, seat)  ? "bad"
@@ -69,15 +88,18 @@ static json_t *seat_json(const struct cr_node_activity *a, uint32_t first, uint3
     char states[CR_ROUNDS_SHOWN + 1] = "";
     for (uint32_t i = 0; i < CR_ROUNDS_SHOWN; i++)
         states[i] = state_of(&a->dag, first + i, seat);
-    return json_pack("{s:s, s:I, s:I, s:I, s:s*, s:s}", "name", a->seats[seat].name, "last_round",
-                     (json_int_t)a->dag.last_round[seat], "slots_committed",
+    return json_pack("{s:s, s:I, s:I, s:I, s:s*, s:s, s:o*}", "name", a->seats[seat].name,
+                     "last_round", (json_int_t)a->dag.last_round[seat], "slots_committed",
                      (json_int_t)a->seats[seat].slots_committed, "slots_skipped",
-                     (json_int_t)a->seats[seat].slots_skipped, "suspended", why, "rounds", states);
+                     (json_int_t)a->seats[seat].slots_skipped, "suspended", why, "rounds", states,
+                     "parents", with_edges ? parents_json(a, first, seat) : NULL);
 }
 
 enum cr_served cr_serve_dag(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
+    const struct cr_pair edges = cr_request_find(request, CR_PARAMETERS, "edges");
+    const bool with_edges = edges.value && edges.value_count == 1 && edges.value[0] == '1';
     struct cr_node_activity a = {0};
     uint32_t last = CR_ROUNDS_SHOWN;
     json_t *seats = json_array();
@@ -86,7 +108,7 @@ enum cr_served cr_serve_dag(struct cr_request *request)
         last = cr_max32(last, a.dag.last_round[seat]);
     const uint32_t first = last - CR_ROUNDS_SHOWN + 1;
     for (uint32_t seat = 0; seat < a.seats_count; seat++)
-        json_array_append_new(seats, seat_json(&a, first, seat));
+        json_array_append_new(seats, seat_json(&a, first, seat, with_edges));
     return cr_answer_json(request, CR_HTTP_OK,
                           json_pack("{s:I, s:I, s:o, s:I, s:I, s:I}", "epoch", (json_int_t)a.epoch,
                                     "first_round", (json_int_t)first, "validators", seats,

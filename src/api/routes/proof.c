@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* proof.c: a record with the proof that it is in the state, or that there is none. */
+/* proof.c: records with the proof that they are in the state, or that there are none. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/request.h"
 #include "ledger/entry.h"
 #include "ledger/summary.h"
+
+enum { KEYS_MAX = 64 };
 
 struct proven {
     struct cr_summary summary;
@@ -34,39 +36,49 @@ static bool prove(struct cr_state_reader *reader, const struct cr_hash *key, str
     return true;
 }
 
-static json_t *proven_json(const struct cr_request *request, const struct proven *proven,
-                           const uint8_t *key, size_t key_bytes)
+static json_t *commit_json(const struct cr_request *request, const struct proven *proven)
 {
     const struct cr_genesis *genesis = request->api->config.backend.genesis;
     const struct cr_hash effects = cr_summary_digest(&proven->summary);
     uint8_t summary[CR_SUMMARY_BYTES];
     cr_summary_encode(&proven->summary, summary);
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:o}", "genesis_id", cr_json_id(&genesis->id),
-                     "commit_index", (json_int_t)proven->summary.index, "effects_digest",
-                     cr_json_id(&effects), "entry",
-                     proven->has_entry ? cr_json_hex(proven->entry.bytes, proven->entry.count)
-                                       : json_null(),
-                     "proof", cr_json_hex(proven->proof, proven->proof_bytes), "summary",
-                     cr_json_hex(summary, sizeof summary), "key", cr_json_bytes(key, key_bytes));
+    return json_pack("{s:o, s:I, s:o, s:o}", "genesis_id", cr_json_id(&genesis->id), "commit_index",
+                     (json_int_t)proven->summary.index, "effects_digest", cr_json_id(&effects),
+                     "summary", cr_json_hex(summary, sizeof summary));
 }
 
-enum cr_served cr_serve_proof(struct cr_request *request)
+static json_t *proof_json(const struct proven *proven, struct cr_state_value key)
 {
-    struct cr_state_value name;
-    if (!cr_param_key(request, "/v1/proofs/", &name))
-        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed", CR_KEY_FORM);
-    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, name.bytes, name.count);
+    const struct cr_state_value *entry = &proven->entry;
+    return json_pack("{s:o, s:o, s:o}", "key", cr_json_bytes(key.bytes, key.count), "entry",
+                     proven->has_entry ? cr_json_hex(entry->bytes, entry->count) : json_null(),
+                     "proof", cr_json_hex(proven->proof, proven->proof_bytes));
+}
+
+/* All in one snapshot. Unless `is_list`, the members of the only proof join those of the commit. */
+static enum cr_served serve(struct cr_request *request, const struct cr_state_value *names,
+                            uint32_t count, bool is_list)
+{
     struct proven *proven = calloc(1, sizeof *proven);
     if (!proven || !cr_read_begin(request)) {
         free(proven);
         return CR_NOT_SERVED;
     }
-    const bool is_provable = prove(request->reader, &key, proven);
-    json_t *json =
-        proven->proof_bytes > 0 ? proven_json(request, proven, name.bytes, name.count) : NULL;
-    const bool good = cr_read_end(request);
+    json_t *list = json_array();
+    bool is_provable = true;
+    for (uint32_t i = 0; i < count && is_provable; i++) {
+        const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, names[i].bytes, names[i].count);
+        is_provable = prove(request->reader, &key, proven);
+        if (proven->proof_bytes > 0) json_array_append_new(list, proof_json(proven, names[i]));
+    }
+    json_t *json = json_array_size(list) == count ? commit_json(request, proven) : NULL;
+    if (is_list)
+        json_object_set(json, "proofs", list);
+    else
+        json_object_update(json, json_array_get(list, 0));
+    json_decref(list);
     free(proven);
-    if (!good) {
+    if (!cr_read_end(request)) {
         json_decref(json);
         return CR_NOT_SERVED;
     }
@@ -74,4 +86,32 @@ enum cr_served cr_serve_proof(struct cr_request *request)
     return refuse(request, CR_HTTP_NOT_FOUND, "no-proof",
                   "the newest commit has the rules of protocol 1, whose digests prove no single "
                   "record");
+}
+
+enum cr_served cr_serve_proof(struct cr_request *request)
+{
+    struct cr_state_value name;
+    if (!cr_param_key(request, "/v1/proofs/", &name))
+        return refuse(request, CR_HTTP_BAD_REQUEST, "malformed", CR_KEY_FORM);
+    return serve(request, &name, 1, false);
+}
+
+enum cr_served cr_serve_proofs(struct cr_request *request)
+{
+    struct cr_param keys = {.name = "keys"};
+    struct cr_state_value names[KEYS_MAX];
+    uint8_t bytes[KEYS_MAX][CR_STATE_KEY_BYTES_MAX];
+    uint32_t count = 0;
+    bool is_read = cr_request_params(request, &keys, 1) && keys.text != NULL;
+    for (size_t at = 0; is_read && at <= keys.count; count++) {
+        const char *text = keys.text + at, *comma = memchr(text, ',', keys.count - at);
+        const size_t digits = comma != NULL ? (size_t)(comma - text) : keys.count - at;
+        is_read = count < KEYS_MAX && digits > 0 && digits / 2 <= sizeof bytes[0] &&
+                  cr_hex_decode(text, digits, bytes[count], digits / 2) == CR_OK;
+        if (is_read) names[count] = (struct cr_state_value){bytes[count], (uint32_t)digits / 2};
+        at += digits + 1;
+    }
+    if (is_read) return serve(request, names, count, true);
+    return refuse(request, CR_HTTP_BAD_REQUEST, "malformed",
+                  "the only parameter is 'keys': 1 to 64 keys in hexadecimal, with commas");
 }

@@ -132,7 +132,10 @@ static bool add_transaction(void *context, const struct cr_history_item *item)
     json_object_set_new(json, "binary", cr_json_hex(cr_tx_bytes(&item->tx), item->tx.bytes_count));
     if (has_failure(item))
         json_object_set_new(json, "results", cr_json_hex(item->ops, item->tx.ops_count));
+    if (item->trace.count > 0)
+        json_object_set_new(json, "trace", cr_json_hex(item->trace.bytes, item->trace.count));
     json_array_append_new(page->transactions, json);
+    page->bytes += (size_t)5 * item->trace.count;
     page->bytes += (size_t)3 * item->tx.bytes_count + (size_t)64 * item->tx.ops_count;
     return true;
 }

@@ -61,7 +61,7 @@ static enum cr_err prove_tx(struct cr_leaves *leaves, void *context)
     if (!cr_hash_equal(&item.tx.id, &t->id) || before.size >= tree->log_size)
         return CR_ERR_MISMATCH;
     cr_history_item_leaf(&item, leaf);
-    cr_receipt_claim_tx(&t->claim, leaf, &item.tx, item.ops);
+    cr_receipt_claim_tx(&t->claim, leaf, &item.tx, item.ops, item.trace);
     err = cr_leaves_prove(leaves, &before, tree->log_size, &t->claim.path);
     if (err != CR_OK) return err;
     const struct cr_hash hash = cr_tlog_hash_leaf(leaf, sizeof leaf);

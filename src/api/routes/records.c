@@ -63,13 +63,11 @@ static bool read_cursor(const char *text, size_t count, struct list *out)
 /* False: the request is malformed. */
 static bool read_list(struct cr_request *request, struct list *out, uint64_t *limit)
 {
-    struct cr_param params[] = {{.name = "limit"},
-                                {.name = "cursor"},
-                                {.name = "prefix"},
-                                {.name = "owner"},
-                                {.name = "values"}};
+    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "prefix"},
+                                {.name = "owner"}, {.name = "values"}, {.name = "at"}};
     uint64_t values = 1;
     const struct cr_param *cursor = &params[1], *prefix = &params[2], *owner = &params[3];
+    const struct cr_param *at = &params[5];
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], limit))
         return false;
@@ -77,10 +75,11 @@ static bool read_list(struct cr_request *request, struct list *out, uint64_t *li
         return false;
     out->without_values = values == 0;
     if (cursor->text != NULL) {
-        return prefix->text == NULL && owner->text == NULL &&
+        return prefix->text == NULL && owner->text == NULL && at->text == NULL &&
                read_cursor(cursor->text, cursor->count, out);
     }
     out->commit = UINT64_MAX; /* the newest */
+    if (at->text && !cr_param_number(at->text, at->count, INT64_MAX, &out->commit)) return false;
     if (prefix->text != NULL) {
         if (prefix->count > CR_STATE_KEY_BYTES_MAX) return false;
         memcpy(out->prefix.bytes, prefix->text, prefix->count);
@@ -98,11 +97,10 @@ static json_t *record_json(struct cr_search *search, const struct cr_index_key *
     struct cr_record record;
     /* The state usually still has this version, and is faster to read than the log. */
     if (!cr_search_current(search, key->bytes, count, version, &record)) {
-        struct cr_tx tx;
-        struct cr_op op;
-        if (!cr_search_operation(search, key->bytes, count, version, &tx, &op)) return NULL;
+        struct cr_write write;
+        if (!cr_search_write(search, key->bytes, count, version, &write)) return NULL;
         record = (struct cr_record){
-            .owner = tx.account, .value = op.value, .value_bytes = op.value_bytes};
+            .owner = write.account, .value = write.value.bytes, .value_bytes = write.value.count};
         if (!cr_hash_is_zero(&version->given_to)) record.owner = version->given_to;
     }
     return json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key->bytes, count), "value",
@@ -174,9 +172,9 @@ enum cr_served cr_serve_list(struct cr_request *request)
     if (!read_list(request, &list, &limit)) {
         return cr_answer_malformed(
             request,
-            "the parameters are 'prefix', 'owner' (an account id) and 'limit', from 1 to "
-            "1000; or 'cursor', which is the 'next' of an answer, and 'limit'. Both may have "
-            "'values=0'");
+            "the parameters are 'prefix', 'owner' (an account id), 'at' (a commit) and 'limit', "
+            "from 1 to 1000; or 'cursor', which is the 'next' of an answer, and 'limit'. Both may "
+            "have 'values=0'");
     }
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;

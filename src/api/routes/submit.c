@@ -47,8 +47,9 @@ static void hand_over(struct cr_request *request, const struct cr_tx *txs,
     for (uint32_t i = 0; i < count; i++) {
         if (request->submitted[i].malformed) continue;
         /* Released clients leave no room for them in the answer to a batch. */
-        request->submitted[i].names_operations =
-            (txs[i].flags & CR_TX_INDEPENDENT) && (count == 1 || (wish && strcmp(wish, "1") == 0));
+        const bool has_room = count == 1 || (wish && strcmp(wish, "1") == 0);
+        request->submitted[i].names_operations = has_room && (txs[i].flags & CR_TX_INDEPENDENT);
+        request->submitted[i].shows_trace = has_room && txs[i].has_trace;
         list[good++] = (struct cr_submission){
             .tx = &txs[i], .bytes = views[i].bytes, .result = CR_RESULT_MALFORMED};
     }
@@ -155,9 +156,16 @@ static void describe(struct cr_request *request, const struct cr_submitted *subm
             (void)fprintf(out, ",\"timestamp_ms\":%" PRId64, (int64_t)submitted->timestamp_ms);
         (void)fprintf(out, ",\"position\":%" PRIu32, wait->position);
     }
-    const bool may_have_failed = submitted->names_operations && wait->commit_index > 0;
+    const bool may_have_failed =
+        (submitted->names_operations || submitted->shows_trace) && wait->commit_index > 0;
     if (wait->done && (may_have_failed || wait->result == CR_RESULT_CHECK_FAILED))
         write_member(out, "operations", cr_read_op_results(request, &wait->id));
+    if (wait->done && submitted->shows_trace && wait->commit_index > 0) {
+        /* A batch of calls could have an answer of a hundred megabytes. */
+        const bool fits = ftell(out) < CR_BODY_BYTES_MAX;
+        write_member(out, "trace",
+                     fits ? cr_read_trace(request, &wait->id) : json_string("unavailable"));
+    }
 }
 
 static enum cr_served answer_results(struct cr_request *request)
@@ -194,7 +202,8 @@ static unsigned status_of_rejection(enum cr_result result)
     if (result == CR_RESULT_BAD_SIGNATURE) return CR_HTTP_UNAUTHORIZED;
     if (result == CR_RESULT_MALFORMED || result == CR_RESULT_NEEDS_PROTOCOL)
         return CR_HTTP_BAD_REQUEST;
-    if (result == CR_RESULT_OVER_QUOTA) return CR_HTTP_TOO_MANY_REQUESTS;
+    if (result == CR_RESULT_OVER_QUOTA || result == CR_RESULT_OVER_FUEL)
+        return CR_HTTP_TOO_MANY_REQUESTS;
     return CR_HTTP_UNPROCESSABLE_CONTENT;
 }
 
@@ -223,8 +232,8 @@ static enum cr_served answer_single(struct cr_request *request)
                                  why_unavailable(request, &status));
     }
     if (s->answer == CR_SUBMIT_REJECTED || is_turned_away(s)) {
-        problem.retry_after = s->wait->result == CR_RESULT_OVER_QUOTA ? 1 : 0;
         problem.status = status_of_rejection(s->wait->result);
+        problem.retry_after = problem.status == CR_HTTP_TOO_MANY_REQUESTS;
         problem.label = cr_result_label(s->wait->result);
         problem.title = "The transaction is rejected";
         return cr_answer_problem(request, &problem, "%s", cr_result_text(s->wait->result));

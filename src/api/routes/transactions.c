@@ -7,6 +7,7 @@
 #include "api/request.h"
 #include "store/history/commit_walk.h"
 #include "json/movements.h"
+#include "json/trace.h"
 #include "json/tx.h"
 
 enum {
@@ -46,14 +47,59 @@ json_t *cr_read_op_results(struct cr_request *request, const struct cr_hash *id)
     return cr_read_end(request) && found ? op_results_json(&tx.row) : NULL;
 }
 
+static bool has_contracts(struct cr_request *request)
+{
+    const struct cr_settings settings = cr_settings_running(request->api->config.backend.genesis,
+                                                            cr_state_reader_state(request->reader));
+    return cr_protocol_has((uint32_t)settings.rules, CR_FEATURE_CONTRACTS);
+}
+
+/* Without the transaction, a node cannot tell whether it had a trace. */
+static json_t *old_trace_json(struct cr_request *request, const struct cr_tx_row *row)
+{
+    struct cr_history_cursor cursor = {.history = request->api->config.backend.history};
+    const struct cr_history_item *item = &cursor.item;
+    const bool found = cr_history_seek(&cursor, row->commit_index, row->position) == CR_OK &&
+                       item->is_tx && item->position == row->position;
+    json_t *json = found ? cr_json_trace(item->trace, item->ops, item->tx.ops_count)
+                         : json_string("unavailable");
+    cr_history_cursor_close(&cursor);
+    return json;
+}
+
+/* NULL: it has none. The floor is read last, because pruning may go on meanwhile. */
+static json_t *trace_json(struct cr_request *request, const struct cr_hash *id,
+                          const struct cr_tx_row *row)
+{
+    struct cr_log *log = request->api->config.backend.log;
+    uint8_t bytes[CR_TRACE_BYTES_MAX] __attribute__((uninitialized));
+    if (row->ops_results_count == 0) return NULL;
+    const struct cr_trace trace =
+        cr_state_reader_trace(request->reader, id, row->commit_index, bytes);
+    if (trace.count > 0) return cr_json_trace(trace, row->ops, row->ops_results_count);
+    const bool is_old = log != NULL && row->commit_index <= cr_log_floor(log).commit;
+    return is_old && has_contracts(request) ? old_trace_json(request, row) : NULL;
+}
+
+json_t *cr_read_trace(struct cr_request *request, const struct cr_hash *id)
+{
+    struct cr_tx_lookup tx;
+    if (!cr_read_begin(request)) return NULL;
+    json_t *json = look_up(request, id, &tx) ? trace_json(request, id, &tx.row) : NULL;
+    if (cr_read_end(request)) return json;
+    json_decref(json);
+    return NULL;
+}
+
 static json_t *row_json(struct cr_request *request, const struct cr_hash *id,
                         const struct cr_tx_row *row)
 {
-    return json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i, s:s, s:o*}", "id", cr_json_id(id), "state",
-                     cr_state_of_result(row->result), "result", cr_result_label(row->result),
-                     "commit_index", (json_int_t)row->commit_index, "timestamp_ms",
-                     cr_commit_time_json(request, row->commit_index), "position",
-                     (int)row->position, "outcome", "definite", "operations", op_results_json(row));
+    return json_pack("{s:o, s:s, s:s, s:I, s:o*, s:i, s:s, s:o*, s:o*}", "id", cr_json_id(id),
+                     "state", cr_state_of_result(row->result), "result",
+                     cr_result_label(row->result), "commit_index", (json_int_t)row->commit_index,
+                     "timestamp_ms", cr_commit_time_json(request, row->commit_index), "position",
+                     (int)row->position, "outcome", "definite", "operations", op_results_json(row),
+                     "trace", trace_json(request, id, row));
 }
 
 static enum cr_served answer_unknown(struct cr_request *request, const struct cr_hash *id)
@@ -132,12 +178,13 @@ bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struc
 
 json_t *cr_executed_json(const struct cr_history_item *item)
 {
-    return json_pack(
-        "{s:I, s:i, s:o, s:o, s:I, s:s, s:o, s:o*}", "commit_index", (json_int_t)item->commit,
-        "position", (int)item->position, "id", cr_json_id(&item->tx.id), "account",
-        cr_json_id(&item->tx.account), "timestamp_ms", (json_int_t)item->timestamp_ms, "result",
-        cr_result_label(item->result), "operations", cr_json_effects(&item->tx, item->ops),
-        "movements", cr_json_movements(item->movements));
+    return json_pack("{s:I, s:i, s:o, s:o, s:I, s:s, s:o, s:o*}", "commit_index",
+                     (json_int_t)item->commit, "position", (int)item->position, "id",
+                     cr_json_id(&item->tx.id), "account", cr_json_id(&item->tx.account),
+                     "timestamp_ms", (json_int_t)item->timestamp_ms, "result",
+                     cr_result_label(item->result), "operations",
+                     cr_json_effects(&item->tx, item->ops, item->trace), "movements",
+                     cr_json_movements(item->movements));
 }
 
 enum cr_served cr_serve_query(struct cr_request *request)

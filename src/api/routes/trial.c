@@ -1,70 +1,91 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trial.c: POST /v1/trials: what the transaction of a proposal would do if it were executed now. */
-#include "ledger/trial.h"
-
-#include <stdlib.h>
-
-#include "api/request.h"
+/* trial.c: POST /v1/trials: what a transaction or a proposal would do if it were executed now. */
+#include "api/dry_run.h"
+#include "ledger/accounts.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/approvals.h"
 #include "wire/features.h"
 
-static json_t *result_json(enum cr_result result, const uint8_t *results, uint32_t count)
+static json_t *refusal_json(enum cr_result result)
 {
-    json_t *list = json_array();
-    for (uint32_t i = 0; results != NULL && i < count; i++)
-        json_array_append_new(list, json_string(cr_result_label((enum cr_result)results[i])));
-    return json_pack("{s:s, s:o}", "result", cr_result_label(result), "operations", list);
+    return json_pack("{s:s, s:[]}", "result", cr_result_label(result), "operations");
 }
 
-/* NULL: out of memory. */
-static json_t *run(const struct cr_context *context)
+/* Modules do not count for the length: a member stores them first, but not for a dry run. */
+static bool can_be_proposed(const struct cr_context *context, const struct cr_tx *tx)
 {
-    struct cr_arena arena;
-    const uint8_t *results;
-    cr_arena_init_measure(&arena);
-    (void)cr_trial_init(&arena);
-    void *memory = aligned_alloc(64, arena.bytes_used);
-    if (memory == NULL) return NULL;
-    cr_arena_init(&arena, memory, arena.bytes_used);
-    const enum cr_result result = cr_trial_run(cr_trial_init(&arena), context, &results);
-    json_t *json = result_json(result, results, context->tx->ops_count);
-    free(memory);
-    return json;
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    struct cr_tx_builder builder;
+    struct cr_op op;
+    struct cr_tx unused;
+    cr_tx_begin(&builder, bytes, sizeof bytes, tx);
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);) {
+        if (op.type == CR_OP_CODE && op.value_bytes > 0) op.value_bytes = 1;
+        cr_tx_add(&builder, &op);
+    }
+    if (cr_tx_end(&builder, &unused.id) != CR_OK) return false;
+    const struct cr_op propose = {.value = bytes, .value_bytes = (uint32_t)builder.bytes_count};
+    return cr_approvals_decode(context, &propose, &unused);
 }
 
 static json_t *try_proposal(struct cr_request *request, struct cr_view *view,
                             const struct cr_tx *tx)
 {
-    const struct cr_op propose = {.value = request->body,
-                                  .value_bytes = (uint32_t)request->body_count};
-    struct cr_context context = view->context;
+    struct cr_group group;
+    if (!can_be_proposed(&view->context, tx)) return refusal_json(CR_RESULT_BAD_PROPOSAL);
+    if (!cr_groups_find(&view->context, &tx->account, &group))
+        return refusal_json(CR_RESULT_NOT_MEMBER);
+    return cr_dry_run(request, view, tx);
+}
+
+/* Fee and quota count the signature that it will have. */
+static json_t *try_signed(struct cr_request *request, struct cr_view *view, struct cr_tx tx)
+{
+    struct cr_public_key key;
+    struct cr_op first;
+    bool is_first;
+    if (memcmp(tx.chain, view->context.genesis->id.bytes, CR_TX_CHAIN_BYTES) != 0)
+        return refusal_json(CR_RESULT_WRONG_CHAIN);
+    if (!cr_accounts_find_key(view->context.state, &tx.account, &key, &is_first)) {
+        (void)cr_tx_op_next(&tx, &(size_t){0}, &first);
+        if (first.type != CR_OP_REGISTER) return refusal_json(CR_RESULT_UNKNOWN_ACCOUNT);
+        key = first.register_key;
+        const struct cr_hash own = cr_public_key_account(&key);
+        if (!cr_hash_equal(&own, &tx.account)) return refusal_json(CR_RESULT_UNKNOWN_ACCOUNT);
+    }
+    if (key.alg == 0) return refusal_json(CR_RESULT_IS_CONTRACT);
+    tx.signature = request->body; /* it is not read */
+    tx.bytes_count += 1 + 2 + cr_alg_sig_bytes(key.alg);
+    return cr_dry_run(request, view, &tx);
+}
+
+/* Before protocol 3, only proposals are tried. */
+static json_t *try_tx(struct cr_request *request, struct cr_view *view, const struct cr_tx *tx)
+{
+    const struct cr_context *context = &view->context;
     struct cr_entry_committee committee;
     struct cr_group group;
-    struct cr_tx unused;
-    context.host = &request->api->config.backend.trials;
-    context.tx = tx;
-    if (!cr_validators_stakes(context.genesis, context.state, view->epoch.number, &committee))
+    if (!cr_validators_stakes(context->genesis, context->state, view->epoch.number, &committee))
         return NULL;
     if (!cr_protocol_has(committee.protocol, CR_FEATURE_GOVERNANCE) ||
         !cr_tx_fits_protocol(tx, committee.protocol))
-        return result_json(CR_RESULT_NEEDS_PROTOCOL, NULL, 0);
-    if (!cr_approvals_decode(&context, &propose, &unused))
-        return result_json(CR_RESULT_BAD_PROPOSAL, NULL, 0);
-    if (!cr_groups_find(&context, &tx->account, &group))
-        return result_json(CR_RESULT_NOT_MEMBER, NULL, 0);
-    return run(&context);
+        return refusal_json(CR_RESULT_NEEDS_PROTOCOL);
+    if (!cr_context_has_contracts(context) || cr_groups_find(context, &tx->account, &group))
+        return try_proposal(request, view, tx);
+    return try_signed(request, view, *tx);
 }
 
 enum cr_served cr_serve_trial(struct cr_request *request)
 {
     struct cr_view view;
     struct cr_tx tx;
+    enum cr_served served;
     if (request->body_count == 0 ||
         cr_tx_decode_unsigned(request->body, request->body_count, &tx) != CR_OK)
         return cr_answer_malformed(request, "the body must be the signed part of a transaction");
+    if (!cr_dry_run_admit(request, &served)) return served;
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    json_t *json = cr_read_view(request, &view) ? try_proposal(request, &view, &tx) : NULL;
+    json_t *json = cr_read_view(request, &view) ? try_tx(request, &view, &tx) : NULL;
     if (cr_read_end(request) && json != NULL) return cr_answer_json(request, CR_HTTP_OK, json);
     json_decref(json);
     return CR_NOT_SERVED;

@@ -55,7 +55,7 @@ void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order
     the.order.puts = &order->receipt;
     the.order.is_optional = true;
     if (cr_cli_receipt_fetch(urls, &the.order) == CR_EXIT_OK &&
-        cr_receipt_puts(&the.order.receipt, &order->receipt))
+        cr_receipt_puts(&the.order.receipt, &order->receipt, NULL))
         CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
 }
 

@@ -133,6 +133,17 @@ static int get_receipt(struct cr_query *query, struct cr_receipt_order *order)
     return code;
 }
 
+static int check_owner(const struct cr_query *query, const struct claim *claim)
+{
+    char owner[2 * CR_HASH_BYTES + 1];
+    struct cr_entry_record record;
+    if (!claim->has_entry ||
+        cr_entry_decode_record(claim->entry.bytes, claim->entry.count, &record) != CR_OK)
+        return CR_EXIT_OK;
+    cr_hex_encode(record.owner.bytes, CR_HASH_BYTES, owner);
+    return cr_cli_check_owner(query, owner);
+}
+
 static int run_proof_get(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
@@ -143,14 +154,18 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
         CR_OPT_TEXT("out", "FILE", &out, "write it into a new file"),
         CR_OPT_TEXT("receipt", "FILE", &order.path,
                     "write a receipt instead, which a quorum has signed"),
-        CR_OPT_DATED(&order.is_dated), CR_OPT_TRUST(&order.trust_flag), CR_OPT_HEX(&query.hex)};
+        CR_OPT_DATED(&order.is_dated),
+        CR_OPT_TRUST(&order.trust_flag),
+        CR_OPT_HEX(&query.hex),
+        CR_OPT_CONTRACT(&query)};
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/proofs/";
     json_t *json = NULL;
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    if (!cr_record_key_read(query.words.list[0], query.hex, &claim.key)) return CR_EXIT_USAGE;
+    if (!cr_cli_read_key(&query, &claim.key)) return CR_EXIT_USAGE;
     if (order.path && out) return cr_cli_fail(CR_EXIT_USAGE, "give either --receipt or --out");
     order.key = &claim.key;
+    order.owner = query.contract != NULL ? query.contract_id : NULL;
     if (order.path || order.is_dated) return get_receipt(&query, &order);
     cr_record_key_add(&claim.key, path, sizeof path);
     code = cr_cli_get_json(&query.urls, path, &json);
@@ -158,6 +173,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
     /* The proof must be for the key that was asked for, whichever the node names. */
     json_object_set_new(json, "key", cr_record_json(claim.key.bytes, claim.key.count));
     code = check_claim(json, "the node's answer", &claim);
+    if (code == CR_EXIT_OK) code = check_owner(&query, &claim);
     if (code == CR_EXIT_OK && out)
         code = cr_cli_save_proof(out, json, "proof verify", "--effects DIGEST");
     if (code == CR_EXIT_OK && query.json)

@@ -3,9 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config/text_file.h"
@@ -39,17 +37,6 @@ int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct c
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, out->why);
 }
 
-static int check_free(const char *path, const char *ending)
-{
-    char whole[CR_PATH_BYTES_MAX + 8], folder[CR_PATH_BYTES_MAX];
-    enum cr_err err = cr_path_copy(folder, path) ? CR_OK : CR_ERR_TOO_BIG;
-    (void)snprintf(whole, sizeof whole, "%s%s", path, ending);
-    if (err == CR_OK && access(dirname(folder), W_OK | X_OK) != 0) err = cr_path_error(errno);
-    if (lstat(whole, &(struct stat){0}) != 0) return cr_cli_check_written(whole, err);
-    return cr_cli_fail(CR_EXIT_CONFLICT, "%s exists already; move it away, or name another file",
-                       whole);
-}
-
 int cr_cli_receipt_prepare(struct cr_receipt_order *order)
 {
     int code;
@@ -57,9 +44,19 @@ int cr_cli_receipt_prepare(struct cr_receipt_order *order)
         return cr_cli_fail(CR_EXIT_USAGE, "--dated needs a file for the receipt");
     (void)cr_cli_trust_load(order->trust_flag, false, &order->trust, &code);
     if (code != CR_EXIT_OK || order->path == NULL) return code;
-    code = check_free(order->path, "");
-    if (code == CR_EXIT_OK && order->key != NULL) code = check_free(order->path, CR_PUT_ENDING);
-    return code == CR_EXIT_OK && order->is_dated ? check_free(order->path, CR_DATE_ENDING) : code;
+    code = cr_cli_check_free(order->path, "");
+    if (code == CR_EXIT_OK && order->key != NULL)
+        code = cr_cli_check_free(order->path, CR_PUT_ENDING);
+    return code == CR_EXIT_OK && order->is_dated ? cr_cli_check_free(order->path, CR_DATE_ENDING)
+                                                 : code;
+}
+
+static bool has_other_owner(const struct cr_receipt_order *order)
+{
+    char owner[2 * CR_HASH_BYTES + 1];
+    if (order->owner == NULL || !order->receipt.has_record) return false;
+    cr_hex_encode(order->receipt.record.owner.bytes, CR_HASH_BYTES, owner);
+    return strcmp(owner, order->owner) != 0;
 }
 
 static bool is_ordered(const struct cr_receipt_order *order)
@@ -67,7 +64,7 @@ static bool is_ordered(const struct cr_receipt_order *order)
     const struct cr_receipt *r = &order->receipt;
     if (order->state ==
             (r->leaf.result == CR_RESULT_OK ? CR_DELIVERY_REJECTED : CR_DELIVERY_FINAL) ||
-        (order->puts != NULL && r->tx.ops_count > 0 && !cr_receipt_puts(r, order->puts)))
+        (order->puts != NULL && r->tx.ops_count > 0 && !cr_receipt_puts(r, order->puts, NULL)))
         return false;
     if (order->id != NULL)
         return r->kind == CR_TREE_OF_LOG && cr_hash_equal(&r->leaf.id, order->id);
@@ -107,6 +104,10 @@ static int judge(struct cr_receipt_order *order, struct cr_reader text)
     (void)cr_json_refuse(receipt->why,
                          "it is about something else, shows another outcome, or has no signatures");
     if (!is_ordered(order) || !has_signatures(receipt->signatures)) return CR_EXIT_VERIFICATION;
+    if (has_other_owner(order)) {
+        (void)cr_json_refuse(receipt->why, "the record does not belong to the contract");
+        return CR_EXIT_VERIFICATION;
+    }
     if (cr_receipt_moment(receipt).commit < order->commit_least) {
         (void)cr_json_refuse(receipt->why, "the chain has not reached commit %" PRIu64,
                              order->commit_least);

@@ -28,6 +28,7 @@ struct cr_receipt_order {
     /* What it must show. */
     enum cr_delivery state;        /* CR_DELIVERY_OPEN: any */
     const struct cr_receipt *puts; /* the PUT of this record; may be NULL */
+    const char *owner;             /* of the record, if it exists; in hexadecimal. May be NULL */
     uint64_t commit_least;
     bool is_optional; /* it is not printed if no node has it */
 

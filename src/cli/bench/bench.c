@@ -10,6 +10,7 @@
 
 #include "os/clock.h"
 #include "os/machine.h"
+#include "json/op.h"
 
 enum {
     MAX_TXS_PER_SECOND = 2000, /* closed loop: transactions to sign in advance for each second */
@@ -50,6 +51,36 @@ static int read_keys(const char *text, struct cr_bench_plan *plan)
     return CR_EXIT_OK;
 }
 
+static int read_operation(const char *path, struct cr_bench_plan *plan)
+{
+    static struct cr_json_op read;
+    char why[CR_JSON_WHY_BYTES];
+    int code = CR_EXIT_OK;
+    json_t *json = cr_cli_load_json(path, &code);
+    if (json == NULL) return code;
+    const bool ok = cr_op_json_read(json, NULL, 0, &read, why);
+    json_decref(json);
+    if (!ok) return cr_cli_fail(CR_EXIT_USAGE, "--operation: %s", why);
+    plan->operation = &read.op;
+    plan->op_bytes = read.op.value_bytes;
+    return CR_EXIT_OK;
+}
+
+static int read_key(const char *path, struct cr_bench *out)
+{
+    static struct cr_hash seed;
+    struct cr_secret_key *key = NULL;
+    struct cr_public_key public;
+    const int code = cr_cli_secret_key_load(path, &key);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(key, &public);
+    const bool fits = public.alg == CR_ALG_MLDSA44 && cr_secret_key_seed(key, &seed);
+    cr_secret_key_free(key);
+    out->key_seed = &seed;
+    if (fits) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "--key: %s is no ML-DSA-44 key of 'creto key new'", path);
+}
+
 /* Computes how many transactions to sign, and whether they fit into memory. */
 static int size_plan(struct cr_bench_plan *plan)
 {
@@ -84,7 +115,7 @@ static int size_plan(struct cr_bench_plan *plan)
 
 static struct cr_bench bench;
 static struct cr_nodes nodes;
-static const char *keys, *rate = "100";
+static const char *keys, *key_path, *operation_path, *rate = "100";
 static bool json;
 
 static const struct cr_option list[] = {
@@ -103,6 +134,10 @@ static const struct cr_option list[] = {
                   "after N transactions a client writes its first records again; default: never"),
     CR_OPT_TEXT("keys", "N[k|M]", &keys,
                 "each put writes one of so many records, at random; default: a new one"),
+    CR_OPT_TEXT("operation", "FILE", &operation_path,
+                "send this operation, such as a call, in place of each put"),
+    CR_OPT_TEXT("key", "FILE", &key_path,
+                "all clients sign with this registered key; default: with new ones"),
     CR_OPT_NUMBER("in-flight", "N", &bench.plan.in_flight, 1, 4096,
                   "with --rate max: open per client; default 32"),
     CR_OPT_NUMBER("txs", "N", &bench.plan.txs_count, 1, 10000000,
@@ -130,6 +165,8 @@ static int read_plan(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     code = read_rate(rate, &bench.plan.rate);
     if (code == CR_EXIT_OK && keys != NULL) code = read_keys(keys, &bench.plan);
+    if (code == CR_EXIT_OK && operation_path) code = read_operation(operation_path, &bench.plan);
+    if (code == CR_EXIT_OK && key_path) code = read_key(key_path, &bench);
     if (code == CR_EXIT_OK) code = size_plan(&bench.plan);
     nodes.client.tcp_per_node = (uint32_t)bench.plan.connections;
     nodes.client.connections_max = UINT32_MAX;

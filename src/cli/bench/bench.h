@@ -32,6 +32,7 @@ struct cr_bench_plan {
     uint64_t keys;      /* records of all clients, which they write at random; 0: no limit */
     uint64_t txs_count; /* transactions to sign */
     bool sign_live;
+    const struct cr_op *operation; /* in place of each put; NULL: puts */
 };
 
 enum cr_bench_state {
@@ -65,6 +66,7 @@ struct cr_bench {
     struct cr_client_chain chain;
     uint8_t run_id[8];               /* in every transaction */
     uint8_t secret[32];              /* never sent: the keys of the clients are derived from it */
+    const struct cr_hash *key_seed;  /* of a registered key for all clients; NULL: none */
     struct cr_bench_client *clients; /* plan.clients */
     struct cr_bench_tx *txs; /* plan.txs_count; transaction i belongs to client i % clients */
 
@@ -84,7 +86,8 @@ struct cr_bench {
 /* ---- bench_sign.c ---- */
 /* Bytes of one transaction with its length prefix. 0: it exceeds CR_TX_BYTES_MAX. */
 uint64_t cr_bench_tx_bytes(const struct cr_bench_plan *plan);
-/* Creates and registers the clients' accounts. Prints a failure and returns the exit code. */
+/* Creates and registers the clients' accounts, unless they have `key_seed`. Prints a failure and
+ * returns the exit code. */
 int cr_bench_register(struct cr_bench *bench);
 /* Starts the signers; join waits for them. False: out of threads, or signing failed. */
 bool cr_bench_sign_start(struct cr_bench *bench);

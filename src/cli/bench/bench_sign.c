@@ -61,7 +61,7 @@ static void client_seed(struct cr_bench *bench, uint32_t client)
     cr_hasher_add(&hasher, tag, sizeof tag);
     cr_hasher_add(&hasher, bench->secret, sizeof bench->secret);
     cr_hasher_add_le(&hasher, client, 4);
-    const struct cr_hash seed = cr_hasher_end(&hasher);
+    const struct cr_hash seed = bench->key_seed ? *bench->key_seed : cr_hasher_end(&hasher);
     memcpy(bench->clients[client].seed, seed.bytes, sizeof bench->clients[client].seed);
 }
 
@@ -125,6 +125,10 @@ static bool make_tx(struct signer *signer, uint64_t index)
     uint8_t value[CR_STATE_VALUE_BYTES_MAX + 8];
     for (uint64_t op_index = 0; op_index < bench->plan.ops_per_tx; op_index++) {
         char key[KEY_TEXT_BYTES];
+        if (bench->plan.operation != NULL) {
+            cr_tx_add(&builder, bench->plan.operation);
+            continue;
+        }
         for (uint64_t at = 0; at < bench->plan.op_bytes; at += 8)
             cr_store_le(value + at, cr_prng_next(&prng), 8);
         const struct cr_op op = {.type = CR_OP_PUT,
@@ -295,6 +299,7 @@ int cr_bench_register(struct cr_bench *bench)
     int code = CR_EXIT_OK;
     for (uint32_t i = 0; i < count; i++)
         client_seed(bench, i);
+    if (bench->key_seed != NULL) return CR_EXIT_OK;
     for (uint32_t i = 0; code == CR_EXIT_OK && i < count; i += REGISTER_BATCH)
         code = register_some(bench, i, count - i < REGISTER_BATCH ? count - i : REGISTER_BATCH);
     return code;

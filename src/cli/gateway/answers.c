@@ -138,7 +138,7 @@ void cr_gateway_await(struct cr_forward *forward, struct cr_call *call,
 void cr_gateway_answer_read(struct cr_forward *forward)
 {
     static const char *const types[] = {"application/json", "application/problem+json",
-                                        "application/octet-stream"};
+                                        "application/octet-stream", "application/wasm"};
     const struct cr_pool_reply *reply = &forward->call->reply;
     const char *named = cr_http_head_find(&reply->head, "Content-Type"), *type = "text/plain";
     for (size_t i = 0; named && i < CR_COUNT_OF(types); i++)

@@ -46,7 +46,7 @@ static uint32_t read_json(const struct cr_forward *forward, struct cr_parcel *ou
     struct cr_tx tx;
     if (cr_tx_json_parse((const char *)forward->body, forward->body_count, bytes, &tx, why) == 0)
         return 0;
-    *out = (struct cr_parcel){forward->body, forward->body_count, tx.id};
+    *out = cr_parcel_of(&tx, forward->body, forward->body_count);
     return 1;
 }
 
@@ -62,7 +62,7 @@ static uint32_t read_batch(const struct cr_forward *forward, struct cr_parcel *o
            cr_payload_next(&batch, &bytes, &bytes_count)) {
         struct cr_tx tx = {0};
         (void)!cr_tx_decode(bytes, bytes_count, &tx);
-        out[count++] = (struct cr_parcel){bytes, bytes_count, tx.id};
+        out[count++] = cr_parcel_of(&tx, bytes, bytes_count);
     }
     if (count > 0 && !batch.reader.bad && batch.reader.position == forward->body_count)
         return count;

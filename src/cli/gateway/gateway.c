@@ -4,8 +4,10 @@
 
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/signalfd.h>
 
+#include "cli/contract/lookup.h"
 #include "cli/nodes.h"
 #include "cli/passphrase.h"
 #include "http/tcp_listener.h"
@@ -15,6 +17,7 @@ enum { CONNECTIONS_MAX = 4096, RENEWAL_US = 1000 * 1000 };
 
 static struct {
     const char *callers, *key, *account, *journal;
+    struct cr_words contracts;
     struct cr_renewal renewal; /* of `callers` */
     uint64_t renewed_us;
 } given;
@@ -166,6 +169,27 @@ static int serve(struct cr_gateway *gateway, const char *address)
     return code;
 }
 
+static int read_contracts(struct cr_gateway *gateway)
+{
+    char id[CR_ID_TEXT_BYTES];
+    if (given.contracts.count > 0 && !given.key)
+        return cr_cli_fail(CR_EXIT_USAGE, "--contract needs --key");
+    if (given.contracts.count > CR_GATEWAY_CONTRACTS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--contract: more than %d of them",
+                           CR_GATEWAY_CONTRACTS_MAX);
+    for (uint32_t i = 0; i < given.contracts.count; i++) {
+        if (strcmp(given.contracts.list[i], "any") == 0) {
+            gateway->calls_any = true;
+            continue;
+        }
+        const int code = cr_cli_contract_id(given.contracts.list[i], id);
+        if (code != CR_EXIT_OK) return code;
+        uint8_t *bytes = gateway->contracts[gateway->contracts_count++].bytes;
+        CR_ASSERT(cr_hex_decode(id, strlen(id), bytes, CR_HASH_BYTES) == CR_OK);
+    }
+    return CR_EXIT_OK;
+}
+
 static int open_files(struct cr_gateway *gateway)
 {
     if (given.key && (!given.callers || !given.journal)) {
@@ -207,6 +231,8 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
                     "its account, if the key of that has changed"),
         CR_OPT_TEXT("journal", "FILE", &given.journal,
                     "keeps what it has signed; is made if need be"),
+        CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
+                    "also sign calls of this contract; 'any': of all, and deployments"),
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,
                     "pass over nodes that send a false receipt"),
         CR_OPT_HTTP3(&nodes),
@@ -217,6 +243,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     code = cr_cli_urls(&nodes, &urls);
     gateway.client = urls.client;
     if (code == CR_EXIT_OK) urls.client->pool.on_renewal = report_renewal;
+    if (code == CR_EXIT_OK) code = read_contracts(&gateway);
     if (code == CR_EXIT_OK) code = open_files(&gateway);
     cr_progress_end();
     if (code == CR_EXIT_OK) code = serve(&gateway, address);

@@ -20,6 +20,8 @@
 
 enum { CR_CALLERS = 1024 }; /* hashes of host and token that are told apart */
 
+enum { CR_GATEWAY_CONTRACTS_MAX = 64 };
+
 struct cr_gateway {
     struct cr_client *client;
     bool is_public;
@@ -29,6 +31,10 @@ struct cr_gateway {
     uint64_t due_us[CR_CALLERS]; /* when the time for its large operations is paid off */
     struct cr_followers *followers;
     struct cr_gateway_signer *signer; /* NULL: it signs nothing */
+    /* Which contracts it calls. With any, it also deploys. */
+    bool calls_any;
+    uint32_t contracts_count;
+    struct cr_hash contracts[CR_GATEWAY_CONTRACTS_MAX];
 };
 
 struct cr_forward {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signing.c: POST /v1/operations. An Idempotency-Key leads to one transaction, which is in the
  * journal before any node sees it. A repeated request sends the same bytes, or gets the stored
- * outcome. Only a transaction that has expired is replaced. */
+ * outcome. Only a transaction that has expired is replaced. Fuel that a request leaves out is
+ * found by a dry run, and the journal keeps it. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +13,9 @@
 #include "cli/gateway/gateway.h"
 #include "cli/gateway/journal.h"
 #include "cli/tx/tx_report.h"
+#include "client/fuel.h"
 #include "client/sign.h"
+#include "client/trace.h"
 #include "json/tx_file.h"
 
 enum { KEY_BYTES_MAX = 255, GRACE_US = 4 * 1000 * 1000 };
@@ -34,7 +37,7 @@ struct cr_signing {
     struct cr_client_chain chain;
     json_t *entry; /* as the journal has it; NULL: none */
     uint64_t deadline_us;
-    bool has_signed;
+    bool has_signed, has_trace;
 };
 
 /* The entry that names the account and the chain of all others. */
@@ -124,10 +127,12 @@ static void answer_outcome(struct cr_forward *forward, json_t *outcome)
     } else {
         const char *label = cr_client_result(outcome);
         const enum cr_result result = cr_tx_result_named(label);
-        send_problem(
-            forward,
-            cr_gateway_problem(422, label, result != CR_RESULT_OK ? cr_result_text(result) : label),
-            outcome);
+        const json_t *step = cr_client_failed_step(json_object_get(outcome, "trace"));
+        char text[CR_WHY_BYTES];
+        const char *detail = step                     ? cr_client_explain_step(label, step, text)
+                             : result != CR_RESULT_OK ? cr_result_text(result)
+                                                      : label;
+        send_problem(forward, cr_gateway_problem(422, label, detail), outcome);
     }
 }
 
@@ -157,33 +162,59 @@ static void refuse_for_journal(struct cr_forward *forward, const char *fault)
 
 /* ---- the transaction ---- */
 
-/* The id follows from the request and `valid_until`. So the same transaction can be signed again,
- * also by a new key of the account. */
-static struct cr_hash build(struct cr_gateway_signer *signer, const struct cr_signing *s,
-                            uint64_t valid_until, struct cr_tx_builder *builder)
+static void begin(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                  uint64_t valid_until, struct cr_tx_builder *builder)
 {
     struct cr_tx fields = {.account = signer->account,
                            .valid_until_commit = valid_until,
                            .flags = s->file.independent ? CR_TX_INDEPENDENT : 0};
-    struct cr_tx_file_failure failure;
-    struct cr_hash id = {{0}};
     memcpy(fields.chain, s->chain.chain, sizeof fields.chain);
     memcpy(fields.client_id, s->name.bytes, sizeof fields.client_id);
     cr_tx_begin(builder, signer->bytes, sizeof signer->bytes, &fields);
-    if (cr_tx_file_add(&s->file, &signer->public, builder, &failure) == CR_OK) {
+}
+
+/* `fuel` has the amounts that the request leaves out (client/fuel.h). */
+static bool add_operations(const struct cr_gateway_signer *signer, const struct cr_signing *s,
+                           const json_t *fuel, struct cr_tx_builder *builder,
+                           struct cr_tx_file_failure *failure)
+{
+    json_t *fuelled = cr_fuel_is_missing(&s->file) ? cr_fuel_add(&s->file, fuel) : NULL;
+    const struct cr_tx_file file = {fuelled ? fuelled : s->file.operations, s->file.independent};
+    const bool is_added = cr_tx_file_add(&file, &signer->public, builder, failure) == CR_OK;
+    json_decref(fuelled);
+    return is_added;
+}
+
+/* The id follows from the request, and "valid_until" and "fuel" of its entry. So the same
+ * transaction can be signed again, also by a new key of the account. */
+static struct cr_hash build(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                            const json_t *entry, struct cr_tx_builder *builder)
+{
+    struct cr_tx_file_failure failure;
+    struct cr_hash id = {{0}};
+    begin(signer, s, cr_client_number(entry, "valid_until"), builder);
+    if (add_operations(signer, s, json_object_get(entry, "fuel"), builder, &failure)) {
         struct cr_tx_builder ended = *builder;
         (void)!cr_tx_end(&ended, &id); /* signing reports a failure */
     }
     return id;
 }
 
-static json_t *new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s)
+static uint64_t valid_until_of(const struct cr_signing *s)
+{
+    return cr_min(cr_client_valid_until(&s->chain), INT64_MAX);
+}
+
+/* `fuel` may be NULL. */
+static json_t *new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s, json_t *fuel)
 {
     struct cr_tx_builder builder;
-    const uint64_t valid_until = cr_min(cr_client_valid_until(&s->chain), INT64_MAX);
-    const struct cr_hash id = build(signer, s, valid_until, &builder);
-    return json_pack("{s:o, s:o, s:I}", "request", cr_json_id(&s->request), "id", cr_json_id(&id),
-                     "valid_until", (json_int_t)valid_until);
+    json_t *entry = json_pack("{s:o, s:I, s:O*}", "request", cr_json_id(&s->request), "valid_until",
+                              (json_int_t)valid_until_of(s), "fuel", fuel);
+    const struct cr_hash id = build(signer, s, entry, &builder);
+    if (json_object_set_new(entry, "id", cr_json_id(&id)) == 0) return entry;
+    json_decref(entry);
+    return NULL;
 }
 
 static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
@@ -191,7 +222,8 @@ static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_
 {
     struct cr_tx_builder builder;
     out->bytes = signer->bytes;
-    out->id = build(signer, s, cr_client_number(s->entry, "valid_until"), &builder);
+    out->has_trace = s->has_trace;
+    out->id = build(signer, s, s->entry, &builder);
     if (!has_hash(s->entry, "id", &out->id))
         return cr_client_fail(why, CR_ERR_MISMATCH, "the journal has another transaction for it");
     return cr_sign_built(signer->key, signer->public.alg, &builder, &out->count, why);
@@ -223,10 +255,10 @@ static void send_entry(struct cr_forward *forward, bool sent_before)
     cr_gateway_await(forward, cr_delivery_start(forward->gateway->client, &order), take_outcome);
 }
 
-static void sign_anew(struct cr_forward *forward)
+static void sign_anew(struct cr_forward *forward, json_t *fuel)
 {
     struct cr_gateway_signer *signer = forward->gateway->signer;
-    const char *fault = store(signer, forward->signing, new_entry(signer, forward->signing));
+    const char *fault = store(signer, forward->signing, new_entry(signer, forward->signing, fuel));
     forward->signing->has_signed = true;
     if (fault)
         refuse_for_journal(forward, fault);
@@ -283,7 +315,7 @@ static void take_outcome(struct cr_forward *forward)
     if (end.delivery == CR_DELIVERY_FINAL || end.delivery == CR_DELIVERY_REJECTED)
         keep_outcome(forward, &end);
     else if (end.delivery == CR_DELIVERY_EXPIRED && !forward->signing->has_signed)
-        sign_anew(forward);
+        sign_anew(forward, json_object_get(forward->signing->entry, "fuel"));
     else if (strcmp(label, "pruned") == 0 && json_object_get(forward->signing->entry, "outcome"))
         ask_for_recovery(forward);
     else if (refusal != CR_RESULT_OK) /* such as unknown-account: it may still execute */
@@ -336,6 +368,74 @@ static bool still_holds(const struct cr_signing *s, const json_t *outcome)
            cr_client_number(s->entry, "era") == s->chain.era;
 }
 
+/* ---- the dry run ---- */
+
+/* Nothing is signed. The rejection is stored like any other, so the key keeps its answer. */
+static void keep_failed_dry_run(struct cr_forward *forward, const json_t *answer)
+{
+    struct cr_signing *s = forward->signing;
+    json_t *outcome =
+        json_pack("{s:s, s:s, s:s, s:b, s:O*, s:O*}", "state", "rejected", "result",
+                  cr_client_result(answer), "outcome", "definite", "dry_run", true, "operations",
+                  json_object_get(answer, "operations"), "trace", json_object_get(answer, "trace"));
+    json_t *entry = json_pack("{s:o, s:o}", "request", cr_json_id(&s->request), "outcome", outcome);
+    const char *fault = store(forward->gateway->signer, s, entry);
+    if (fault)
+        refuse_for_journal(forward, fault);
+    else
+        answer_outcome(forward, outcome);
+}
+
+static void sign_with_fuel(struct cr_forward *forward, const json_t *trace)
+{
+    json_t *fuel = cr_fuel_choose(&forward->signing->file, trace);
+    if (fuel)
+        sign_anew(forward, fuel);
+    else
+        answer_open(forward, "unavailable", "out of memory");
+    json_decref(fuel);
+}
+
+/* Whether the cause may go away, as that of unknown-account does. */
+static bool may_pass(enum cr_result result, const json_t *answer)
+{
+    return cr_delivery_judge(200, answer) != CR_DELIVERY_OPEN || result == CR_RESULT_OVER_QUOTA ||
+           result == CR_RESULT_OVER_FUEL;
+}
+
+static void take_dry_run(struct cr_forward *forward)
+{
+    const struct cr_call *call = forward->call;
+    json_t *answer = cr_call_status(call) == 200 ? cr_call_parse(&call->reply) : NULL;
+    const char *label = cr_client_result(answer);
+    const enum cr_result result = cr_tx_result_named(label);
+    if (strcmp(label, "ok") == 0)
+        sign_with_fuel(forward, json_object_get(answer, "trace"));
+    else if (result == CR_RESULT_OK) {
+        answer_open(forward, "unavailable",
+                    answer ? "the dry run has no result" : cr_call_error(call));
+    } else if (may_pass(result, answer) || cr_pool_reply_staleness(&call->reply)) {
+        answer_open(forward, label, cr_result_text(result));
+    } else {
+        keep_failed_dry_run(forward, answer);
+    }
+    json_decref(answer);
+}
+
+static void ask_for_dry_run(struct cr_forward *forward)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    const struct cr_signing *s = forward->signing;
+    struct cr_tx_builder builder;
+    struct cr_question question;
+    char why[CR_WHY_BYTES];
+    begin(signer, s, valid_until_of(s), &builder);
+    if (cr_fuel_question(&s->file, &signer->public, &builder, &question, why) == CR_OK)
+        cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_dry_run);
+    else
+        answer_open(forward, "unavailable", why);
+}
+
 static void take_status(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
@@ -354,8 +454,10 @@ static void take_status(struct cr_forward *forward)
     if (fault) refuse_for_journal(forward, fault);
     if (fault || !read_entry(forward)) return;
     json_t *outcome = json_object_get(s->entry, "outcome");
-    if (!s->entry)
-        sign_anew(forward);
+    if (!s->entry && cr_fuel_is_missing(&s->file))
+        ask_for_dry_run(forward);
+    else if (!s->entry)
+        sign_anew(forward, NULL);
     else if (outcome && still_holds(s, outcome))
         answer_outcome(forward, outcome);
     else
@@ -378,6 +480,24 @@ static bool is_everyday(const struct cr_op *op)
            op->type == CR_OP_DELETE || op->type == CR_OP_CHECK || op->type == CR_OP_GIVE;
 }
 
+/* A contract can grant such a power, too, so the operator chooses the contracts. Returns why the
+ * operation is not signed, or NULL. */
+static const char *find_objection(const struct cr_gateway *gateway, const struct cr_op *op)
+{
+    if (op->type == CR_OP_CALL) {
+        for (uint32_t i = 0; i < gateway->contracts_count; i++)
+            if (cr_hash_equal(&gateway->contracts[i], &op->to)) return NULL;
+        return gateway->calls_any ? NULL
+                                  : "this gateway calls only the contracts of its --contract";
+    }
+    if (op->type == CR_OP_CODE || op->type == CR_OP_DEPLOY)
+        return gateway->calls_any ? NULL : "a gateway deploys only with --contract any";
+    return is_everyday(op)
+               ? NULL
+               : "a gateway signs only register, transfer, put, delete, check and give, "
+                 "and with --contract also call, code and deploy";
+}
+
 /* False: the request is answered. */
 static bool read_operations(struct cr_forward *forward)
 {
@@ -393,7 +513,7 @@ static bool read_operations(struct cr_forward *forward)
     cr_tx_begin(&builder, signer->bytes, sizeof signer->bytes - CR_SIG_BYTES_MAX - 3,
                 &(struct cr_tx){.account = signer->account,
                                 .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
-    is_valid = is_valid && cr_tx_file_add(&s->file, &signer->public, &builder, &failure) == CR_OK;
+    is_valid = is_valid && add_operations(signer, s, NULL, &builder, &failure);
     if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
                      cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))
         is_valid = cr_json_refuse(failure.text, "these operations do not make a transaction");
@@ -403,13 +523,14 @@ static bool read_operations(struct cr_forward *forward)
     }
     if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
         forward->warning = "two operations put the same key; only the later value is kept";
-    for (size_t position = 0; is_valid && cr_tx_op_next(&tx, &position, &op);)
-        is_valid = is_everyday(&op);
-    if (!is_valid) {
-        cr_gateway_refuse(forward, 403, "forbidden",
-                          "a gateway signs only register, transfer, put, delete, check and give");
-    }
-    return is_valid;
+    s->has_trace = tx.has_trace;
+    if (cr_fuel_is_missing(&s->file)) /* that is another request than one with the fuel 0 */
+        s->request = cr_hash_of(s->request.bytes, sizeof s->request.bytes);
+    const char *objection = NULL;
+    for (size_t position = 0; !objection && cr_tx_op_next(&tx, &position, &op);)
+        objection = find_objection(forward->gateway, &op);
+    if (objection) cr_gateway_refuse(forward, 403, "forbidden", objection);
+    return !objection;
 }
 
 /* The draft of the IETF puts it in quotes, and most programs do not. False: it is not valid. */

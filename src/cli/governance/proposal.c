@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/query/query.h"
+#include "cli/seal/proposed.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
 #include "json/op.h"
@@ -27,6 +28,8 @@ static void print_line(const json_t *proposal)
     if (strcmp(cr_client_text(proposal, "state"), "expired") == 0) printf("  expired");
     const char *name = cr_client_text(json_array_get(operations, 0), "name");
     if (name[0] != 0) printf("  name=%s", name);
+    const char *function = cr_client_text(json_array_get(operations, 0), "function");
+    if (function[0] != 0) printf("  function=%s", function);
     printf("%s%s\n", failure[0] != 0 ? "  failed=" : "", failure);
 }
 
@@ -81,7 +84,7 @@ static void print_proposal(const json_t *proposal)
                cr_network_commit(approval, "commit_index").text);
     }
     json_t *status = cr_proposing_results(proposal);
-    cr_cli_print_operations(proposal, json_object_get(status, "operations"));
+    cr_cli_print_operations(proposal, status);
     json_decref(status);
 }
 
@@ -124,6 +127,7 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
     code = check_contents(proposal, query.words.list[0]);
     if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(proposal));
     if (code == CR_EXIT_OK && !query.json) print_proposal(proposal);
+    if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, !query.json);
     json_decref(proposal);
     return code;
 }
@@ -133,14 +137,23 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
 static bool withdraws;
 static const char *approved;
 
+static int check_heads(const char *id)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", id);
+    json_t *proposal = cr_network_ask(path);
+    const int code = cr_cli_check_proposed_heads(proposal, false);
+    json_decref(proposal);
+    return code;
+}
+
 static json_t *make_approve(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     const char *id = approved = words->list[0];
     (void)urls;
-    if (cr_cli_is_id(id))
-        return json_pack("{s:s, s:s, s:b}", "op", "approve", "proposal", id, "withdraw", withdraws);
-    *code = refuse_id(id);
-    return NULL;
+    *code = !cr_cli_is_id(id) ? refuse_id(id) : withdraws ? CR_EXIT_OK : check_heads(id);
+    if (*code != CR_EXIT_OK) return NULL;
+    return json_pack("{s:s, s:s, s:b}", "op", "approve", "proposal", id, "withdraw", withdraws);
 }
 
 /* The last member of a vote often comes after its threshold. */

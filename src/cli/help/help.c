@@ -10,18 +10,16 @@
 
 void cr_help_overview(FILE *out)
 {
-    fputs("usage: creto COMMAND [options]\n"
-          "A post-quantum, Byzantine fault tolerant, replicated ledger.\n",
+    fputs("usage: creto COMMAND [options]  "
+          "(a post-quantum, Byzantine fault tolerant ledger)\n",
           out);
     for (const struct cr_subject *subject = cr_subjects; subject->word != NULL; subject++) {
-        if (subject->job != NULL) fprintf(out, "%s\n", subject->job);
+        if (subject->job != NULL && subject != cr_subjects) fprintf(out, "%s\n", subject->job);
         fprintf(out, "  %-13s %s\n", subject->word, cr_subject_meaning(subject));
     }
     fprintf(out,
-            "  help COMMAND  Explain a command, or list the verbs of a noun such as tx\n"
-            "  help options  Shared options, CRETO_API, CRETO_KEY, times, amounts, exit codes\n"
-            "  completion    Print the completion for bash, zsh or fish\n"
-            "To begin: %s localnet up\n",
+            "  help COMMAND  Explain it; 'help options' has CRETO_API, CRETO_KEY, exit codes\n"
+            "To begin: %s localnet up. For bash, zsh or fish: creto completion\n",
             cr_shell_program());
 }
 

@@ -6,49 +6,18 @@
 
 #include "cli/account_word.h"
 #include "cli/query/query.h"
+#include "cli/table/write_csv.h"
 
-enum { PAGE_MAX = 1000, PATH_MAX_BYTES = 8192, VALUE_COLUMNS = 16 };
+enum { VALUE_COLUMNS = 16 };
 
-struct cr_option cr_cli_limit_option(struct cr_query *query)
+/* A sealed one is followed by its sender. Returns the bytes printed. */
+static int print_value(const json_t *item)
 {
-    return (struct cr_option)CR_OPT_NUMBER("limit", "N", &query->limit, 1, INT64_MAX,
-                                           "how many at most; default: all");
-}
-
-int cr_cli_print_pages(struct cr_query *query, const char *path, const char *list,
-                       void (*print)(const json_t *item))
-{
-    static char page[PATH_MAX_BYTES];
-    char next[PATH_MAX_BYTES / 2] = "";
-    uint64_t left = query->limit;
-    do {
-        json_t *answer = NULL;
-        /* A cursor takes the place of the other parameters. */
-        const int path_count = (int)(next[0] != 0 ? strcspn(path, "?") : strlen(path));
-        (void)snprintf(page, sizeof page, "%.*s%climit=%" PRIu64 "%s%s", path_count, path,
-                       memchr(path, '?', (size_t)path_count) != NULL ? '&' : '?',
-                       left < PAGE_MAX ? left : PAGE_MAX, next[0] != 0 ? "&cursor=" : "", next);
-        const int code = cr_cli_get_json(&query->urls, page, &answer);
-        if (code != CR_EXIT_OK) return code;
-        const json_t *items = json_object_get(answer, list);
-        for (size_t i = 0; i < json_array_size(items); i++, left--) {
-            json_t *item = json_array_get(items, i);
-            if (query->json)
-                cr_cli_print_json(json_incref(item));
-            else
-                print(item);
-        }
-        (void)snprintf(next, sizeof next, "%s", cr_client_text(answer, "next"));
-        const uint64_t first = cr_client_number(answer, "first_commit");
-        if (next[0] == 0 && first > 1) {
-            fprintf(stderr,
-                    "creto: the history of this node begins with commit %" PRIu64
-                    "; an archive node may have more\n",
-                    first);
-        }
-        json_decref(answer);
-    } while (next[0] != 0 && left > 0);
-    return CR_EXIT_OK;
+    if (json_object_get(item, "unreadable") != NULL)
+        return printf("(%s)", cr_cli_unreadable(item).text);
+    const int width = (int)cr_print_quoted(json_object_get(item, "value"));
+    const char *sender = cr_client_text(item, "sender");
+    return width + (sender[0] != 0 ? printf("  sent by %s", sender) : 0);
 }
 
 static void print_version(const json_t *version)
@@ -62,7 +31,7 @@ static void print_version(const json_t *version)
     else if (json_is_true(json_object_get(version, "given")))
         width = printf("given to %s", cr_client_text(version, "owner"));
     else
-        width = (int)cr_print_quoted(json_object_get(version, "value"));
+        width = print_value(version);
     printf("%*s  %s\n", width < VALUE_COLUMNS ? VALUE_COLUMNS - width : 0, "",
            cr_utc_time(cr_client_number(version, "timestamp_ms"), when));
 }
@@ -71,7 +40,8 @@ static int run_history(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {cr_cli_limit_option(&query), CR_OPT_HEX(&query.hex)};
+    const struct cr_option more[] = {cr_cli_limit_option(&query), CR_OPT_HEX(&query.hex),
+                                     CR_OPT_CONTRACT(&query), CR_OPT_READER(&query.seal)};
     const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
@@ -88,29 +58,64 @@ static void print_record(const json_t *record)
     if (json_is_true(json_object_get(record, "pruned")))
         printf("(changed meanwhile; the earlier value is pruned)");
     else
-        (void)cr_print_quoted(json_object_get(record, "value"));
+        (void)print_value(record);
     putchar('\n');
+}
+
+static void print_own_record(const json_t *record)
+{
+    struct cr_record_key key = {0};
+    json_t *own = json_deep_copy(record);
+    (void)cr_json_read_bytes(json_object_get(record, "key"), key.bytes, sizeof key.bytes,
+                             &key.count);
+    if (key.count > CR_CONTRACT_PREFIX_BYTES) {
+        json_object_set_new(own, "key",
+                            cr_record_json(key.bytes + CR_CONTRACT_PREFIX_BYTES,
+                                           key.count - CR_CONTRACT_PREFIX_BYTES));
+    }
+    print_record(own);
+    json_decref(own);
+}
+
+static int write_list_path(struct cr_query *query, char *path, size_t path_bytes)
+{
+    static char whole_collection[CR_STATE_KEY_BYTES_MAX + 1];
+    char owner[2 * CR_HASH_BYTES + 1];
+    if (query->collection != NULL && query->words.count == 0) {
+        (void)snprintf(whole_collection, sizeof whole_collection, "%s/",
+                       query->collection->pin.name);
+        query->words.list[query->words.count++] = whole_collection;
+    }
+    (void)snprintf(path, path_bytes, "/v1/state?prefix=");
+    if (!cr_cli_add_key(query, path, path_bytes) ||
+        (query->owner != NULL && cr_cli_account_hex(query->owner, owner) != CR_EXIT_OK))
+        return CR_EXIT_USAGE;
+    const size_t end = strlen(path);
+    if (query->owner != NULL) (void)snprintf(path + end, path_bytes - end, "&owner=%s", owner);
+    return cr_cli_add_at(query, '&', path, path_bytes);
 }
 
 static int run_list(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
+    static struct cr_csv_words csv;
     query.limit = INT64_MAX;
     const struct cr_option more[] = {
         cr_cli_limit_option(&query),
-        CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "only records of this account")};
-    const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+        CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "only records of this account"),
+        CR_OPT_AT(&query),
+        CR_OPT_CSV(&csv),
+        CR_OPT_CONTRACT(&query),
+        CR_OPT_READER(&query.seal)};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 2 * CR_HASH_BYTES + 64] = "/v1/state?prefix=";
-    char owner[2 * CR_HASH_BYTES + 1];
-    if (query.words.count == 1 &&
-        !cr_cli_add_key(&query, path, sizeof path - (size_t)2 * CR_HASH_BYTES - 16))
-        return CR_EXIT_USAGE;
-    if (query.owner != NULL && cr_cli_account_hex(query.owner, owner) != CR_EXIT_OK)
-        return CR_EXIT_USAGE;
-    const size_t end = strlen(path);
-    if (query.owner != NULL) (void)snprintf(path + end, sizeof path - end, "&owner=%s", owner);
-    return cr_cli_print_pages(&query, path, "records", print_record);
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 2 * CR_HASH_BYTES + 96];
+    code = cr_csv_check_words(&csv, query.json);
+    if (code == CR_EXIT_OK) code = write_list_path(&query, path, sizeof path);
+    if (code != CR_EXIT_OK) return code;
+    if (csv.is_on) return cr_cli_print_table(&query, path, &csv);
+    return cr_cli_print_pages(&query, path, "records",
+                              query.contract != NULL ? print_own_record : print_record);
 }
 
 /* ---- tx list ---- */
@@ -141,7 +146,10 @@ const struct cr_command cr_history_commands[] = {
      "List what an account has signed or received, the newest first",
      "  $ creto tx list fc6a... --limit 10\n", NULL},
     {"list", "[PREFIX]", run_list, "List the records whose keys begin with PREFIX",
-     "  $ creto list invoice/ --owner fc6a...\n", "record list"},
+     "  $ creto list invoice/ --owner fc6a...\n"
+     "  $ creto list invoice/ --at 2026-12-31 --csv > invoices.csv\n"
+     "\nA day means its end in UTC.\n",
+     "record list"},
     {"history", "KEY", run_history, "List the versions of a record, the newest first",
      "  $ creto history invoice/42 --limit 10\n", "record history"},
     {0},

@@ -10,11 +10,19 @@
 #include "cli/query/query.h"
 #include "cli/signer.h"
 
+static int find_contract(struct cr_query *query)
+{
+    json_t *contract;
+    const int code = cr_cli_contract_find(&query->urls, query->contract, &contract);
+    json_decref(contract);
+    return code == CR_EXIT_OK ? cr_cli_contract_id(query->contract, query->contract_id) : code;
+}
+
 int cr_cli_open_query(const struct cr_command *command, int words, char **word,
                       struct cr_query *query, const struct cr_option *more, size_t more_count)
 {
     const struct cr_option shared[] = {CR_OPT_JSON(&query->json), CR_OPT_NODES(&query->nodes)};
-    struct cr_option list[20];
+    struct cr_option list[24];
     CR_ASSERT(more_count + CR_COUNT_OF(shared) <= CR_COUNT_OF(list));
     for (size_t i = 0; i < more_count; i++)
         list[i] = more[i];
@@ -23,6 +31,9 @@ int cr_cli_open_query(const struct cr_command *command, int words, char **word,
                                &query->words);
     if (code >= 0) return code;
     code = cr_cli_urls(&query->nodes, &query->urls);
+    if (code == CR_EXIT_OK && query->contract != NULL) code = find_contract(query);
+    if (code == CR_EXIT_OK)
+        code = cr_cli_collection_open_to_read(&query->urls, &query->seal, &query->collection);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
@@ -44,10 +55,8 @@ static bool is_plain(const json_t *value)
     return text != NULL;
 }
 
-/* Text as it is, {"hex": ...} as bytes. On a terminal all but plain text is quoted. */
-static void print_value(const json_t *record)
+void cr_cli_print_value(const json_t *value)
 {
-    const json_t *value = json_object_get(record, "value");
     if (!is_plain(value) && isatty(STDOUT_FILENO)) {
         (void)cr_print_quoted(value);
         putchar('\n');
@@ -69,6 +78,8 @@ static void print_value(const json_t *record)
 
 static void print_details(const json_t *record)
 {
+    if (json_object_get(record, "sender") != NULL)
+        printf("sender   %s\n", cr_network_account(cr_client_text(record, "sender")).text);
     printf("owner    %s\nversion  %" PRIu64 "\nwritten  in %s\nvalue    ",
            cr_network_account(cr_client_text(record, "owner")).text,
            cr_client_number(record, "version"), cr_network_commit(record, "version").text);
@@ -76,47 +87,104 @@ static void print_details(const json_t *record)
     putchar('\n');
 }
 
+bool cr_cli_read_key(const struct cr_query *query, struct cr_record_key *out)
+{
+    out->count = 0;
+    if (query->words.count > 0 && !cr_record_key_read(query->words.list[0], query->hex, out))
+        return false;
+    if (query->contract == NULL) return true;
+    if (out->count > sizeof out->bytes - CR_CONTRACT_PREFIX_BYTES) {
+        (void)cr_cli_fail(CR_EXIT_USAGE, "the key of a contract has 1 to %zu bytes",
+                          sizeof out->bytes - CR_CONTRACT_PREFIX_BYTES);
+        return false;
+    }
+    memmove(out->bytes + CR_CONTRACT_PREFIX_BYTES, out->bytes, out->count);
+    memcpy(out->bytes, query->contract_id, CR_CONTRACT_PREFIX_BYTES - 1);
+    out->bytes[CR_CONTRACT_PREFIX_BYTES - 1] = '/';
+    out->count += CR_CONTRACT_PREFIX_BYTES;
+    return true;
+}
+
 bool cr_cli_add_key(const struct cr_query *query, char *path, size_t path_bytes)
 {
     struct cr_record_key key;
-    if (!cr_record_key_read(query->words.list[0], query->hex, &key)) return false;
+    if (!cr_cli_read_key(query, &key)) return false;
     cr_record_key_add(&key, path, path_bytes);
     return true;
+}
+
+int cr_cli_check_owner(const struct cr_query *query, const char *owner)
+{
+    if (query->contract == NULL || strcmp(owner, query->contract_id) == 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION,
+                       "the record belongs to '%s', so the contract has not written it", owner);
+}
+
+int cr_cli_open_answer(struct cr_query *query, json_t *answer)
+{
+    if (query->collection == NULL) return CR_EXIT_OK;
+    return cr_cli_collection_check(
+        query->collection, cr_seal_open_answer(query->collection, answer, &query->unreadable));
+}
+
+struct cr_unreadable cr_cli_unreadable(const json_t *item)
+{
+    const char *sender = cr_client_text(item, "sender");
+    struct cr_unreadable out;
+    (void)snprintf(out.text, sizeof out.text, "unreadable: %s%s%s",
+                   cr_client_text(item, "unreadable"), sender[0] ? "; sent by account " : "",
+                   sender);
+    return out;
+}
+
+int cr_cli_fetch_record(struct cr_query *query, json_t **out)
+{
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 64] = "/v1/state/";
+    struct cr_record_key key;
+    *out = NULL;
+    if (!cr_cli_read_key(query, &key)) return CR_EXIT_USAGE;
+    cr_record_key_add(&key, path, sizeof path - 32);
+    struct cr_collection *collection = query->collection;
+    const struct cr_state_value name = {key.bytes, (uint32_t)key.count};
+    if (collection != NULL && query->at == NULL)
+        return cr_cli_collection_check(collection, cr_seal_fetch(collection, name, out));
+    int code = cr_cli_add_at(query, '?', path, sizeof path);
+    if (code == CR_EXIT_OK && collection != NULL)
+        code = cr_cli_collection_check(collection, cr_seal_check_record(collection, name, 0));
+    if (code == CR_EXIT_OK) code = cr_cli_get_json(&query->urls, path, out);
+    if (code == CR_EXIT_OK && query->at != NULL && json_object_get(*out, "at") == NULL) {
+        code = cr_cli_fail(CR_EXIT_FAILED, "this node has version 0.1 and knows only the newest "
+                                           "value: name another one with --api");
+    }
+    return code == CR_EXIT_OK ? cr_cli_check_owner(query, cr_client_text(*out, "owner")) : code;
 }
 
 static int run_get(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     bool details = false;
-    query.at = UINT64_MAX;
     const struct cr_option more[] = {
-        CR_OPT_NUMBER("at", "N", &query.at, 0, INT64_MAX, "as it was after commit N"),
+        CR_OPT_AT(&query),
         CR_OPT_SWITCH("details", &details, "with its owner, version and time"),
         CR_OPT_HEX(&query.hex),
+        CR_OPT_CONTRACT(&query),
+        CR_OPT_READER(&query.seal),
     };
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 64] = "/v1/state/";
-    if (!cr_cli_add_key(&query, path, sizeof path - 32)) return CR_EXIT_USAGE;
-    void (*print)(const json_t *record) = details ? print_details : print_value;
-    if (query.at == UINT64_MAX) return cr_cli_show(&query.urls, path, query.json, print);
-    const size_t end = strlen(path);
-    (void)snprintf(path + end, sizeof path - end, "?at=%" PRIu64, query.at);
-    json_t *record = NULL;
-    code = cr_cli_get_json(&query.urls, path, &record);
-    if (code != CR_EXIT_OK) return code;
-    if (json_object_get(record, "at") == NULL) {
-        json_decref(record);
-        return cr_cli_fail(CR_EXIT_FAILED, "this node has version 0.1 and knows only the newest "
-                                           "value: name another one with --api");
-    }
-    if (query.json) {
-        cr_cli_print_json(record);
-        return CR_EXIT_OK;
-    }
-    print(record);
+    json_t *record;
+    code = cr_cli_fetch_record(&query, &record);
+    if (code == CR_EXIT_OK) code = cr_cli_open_answer(&query, record);
+    if (code == CR_EXIT_OK && query.collection != NULL && !json_object_get(record, "value"))
+        code = cr_cli_fail(CR_EXIT_VERIFICATION, "the value is %s", cr_cli_unreadable(record).text);
+    if (code == CR_EXIT_OK && query.json)
+        cr_cli_print_json(json_incref(record));
+    else if (code == CR_EXIT_OK && details)
+        print_details(record);
+    else if (code == CR_EXIT_OK)
+        cr_cli_print_value(json_object_get(record, "value"));
     json_decref(record);
-    return CR_EXIT_OK;
+    return code;
 }
 
 /* ---- account ---- */
@@ -163,6 +231,8 @@ static void print_account(const json_t *account)
     printf("account     %s\n", cr_network_account(cr_client_text(account, "id")).text);
     if (json_object_get(account, "members") != NULL)
         print_rule(account);
+    else if (json_is_true(json_object_get(account, "contract")))
+        printf("contract    yes; 'creto contract show' has its code and owner\n");
     else
         printf("algorithm   %s\n", cr_client_text(account, "algorithm"));
     printf("balance     %s\nregistered  %s\n", cr_network_money(account, "balance").text,

@@ -61,8 +61,8 @@ static int show_epoch(const struct cr_command *command, int words, char **word,
     const char *epoch = query.words.count > 0 ? query.words.list[0] : NULL;
     if (epoch == NULL)
         (void)snprintf(path, sizeof path, "/v1/%s/latest", route);
-    else if (cr_quantity_read(epoch, strlen(epoch), 0, &query.at) && query.at > 0)
-        (void)snprintf(path, sizeof path, "/v1/%s/%" PRIu64, route, query.at);
+    else if (cr_quantity_read(epoch, strlen(epoch), 0, &query.from) && query.from > 0)
+        (void)snprintf(path, sizeof path, "/v1/%s/%" PRIu64, route, query.from);
     else
         return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not the number of an epoch", epoch);
     return cr_cli_show(&query.urls, path, query.json, print);

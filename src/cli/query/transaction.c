@@ -35,7 +35,7 @@ static void print_contents(const json_t *answer)
            cr_client_number(answer, "position"),
            cr_network_account(cr_client_text(answer, "account")).text,
            is_proposal ? ", by a proposal" : "");
-    cr_cli_print_operations(tx, json_object_get(answer, "operations"));
+    cr_cli_print_operations(tx, answer);
     const json_t *movements = json_object_get(answer, "movements");
     for (size_t i = 0; i < json_array_size(movements); i++) {
         const json_t *movement = json_array_get(movements, i);

@@ -11,13 +11,15 @@
 #include "base/text.h"
 #include "cli/account_word.h"
 #include "cli/query/query.h"
+#include "cli/table/write_csv.h"
 #include "client/follow.h"
 
 enum { PATH_BYTES = 8192, POSITION_BYTES = 64, WAIT_S = 5 };
 
 static struct {
     struct cr_query query;
-    struct cr_words prefixes, accounts, types;
+    struct cr_csv_words csv;
+    struct cr_words prefixes, accounts, types, events;
     const char *after, *position;
     bool with_rejected, with_epoch_ends, has_place, is_cut_off;
     struct cr_event_id last; /* of the last event */
@@ -87,11 +89,29 @@ static int add_filter(const char *name, const struct cr_words *values)
         const char *value = values == &the.accounts ? id : values->list[i];
         const int code = value == id ? cr_cli_account_hex(values->list[i], id) : CR_EXIT_OK;
         if (code != CR_EXIT_OK) return code;
+        const bool is_own = values == &the.prefixes && the.query.contract != NULL;
         size_t end = strlen(the.path);
-        if (end + 16 + 3 * strlen(value) > sizeof the.path)
+        if (end + 16 + CR_CONTRACT_PREFIX_BYTES + 3 * strlen(value) > sizeof the.path)
             return cr_cli_fail(CR_EXIT_USAGE, "--%s: too long, or too many", name);
-        end += (size_t)snprintf(the.path + end, sizeof the.path - end, "&%s=", name);
+        end += (size_t)snprintf(the.path + end, sizeof the.path - end, "&%s=%s%s", name,
+                                is_own ? the.query.contract_id : "", is_own ? "/" : "");
         CR_ASSERT(cr_http_escape(value, strlen(value), the.path + end, sizeof the.path - end));
+    }
+    return CR_EXIT_OK;
+}
+
+/* It waits for the proofs, as it does for events. */
+static int open_values(json_t *line)
+{
+    struct cr_collection *collection = the.query.collection;
+    for (bool is_told = false; collection != NULL; is_told = true) {
+        json_t *copy = json_deep_copy(line);
+        const enum cr_err err = cr_seal_open_answer(collection, copy, &the.query.unreadable);
+        if (err == CR_OK) json_object_update(line, copy);
+        json_decref(copy);
+        if (err != CR_ERR_UNAVAILABLE) return cr_cli_collection_check(collection, err);
+        if (!is_told) (void)cr_cli_fail(CR_EXIT_OK, "%s (trying again)", collection->prover.why);
+        (void)sleep(1);
     }
     return CR_EXIT_OK;
 }
@@ -106,6 +126,11 @@ static int print_page(const struct cr_follow_page *page)
             json_pack("{s:s, s:s, s:s}", "event", cr_client_text(event, "event"), "event_id",
                       cr_client_text(event, "id"), "resume", cr_event_id_write(id, resume));
         json_object_update_missing(line, json_object_get(event, "data"));
+        const int failure = open_values(line);
+        if (failure != CR_EXIT_OK) {
+            json_decref(line);
+            return failure;
+        }
         is_printing = true;
         cr_cli_print_json(line);
         const int code = ferror(stdout) ? CR_EXIT_UNKNOWN : keep_position(id.place, id.era);
@@ -177,12 +202,16 @@ static int run_watch(const struct cr_command *command, int words, char **word)
                     "only if this one sends it, or is named in it"),
         CR_OPT_LIST("type", "NAME", &the.types,
                     "an operation such as put; or transaction, commit, epoch, movement"),
+        CR_OPT_LIST("event", "NAME", &the.events, "only if a contract emits this event"),
+        CR_OPT_TEXT("contract", "CONTRACT", &the.query.contract,
+                    "as --account; --prefix is then without its id"),
         CR_OPT_SWITCH("rejected", &the.with_rejected, "also transactions that had no effect"),
         CR_OPT_TEXT("after", "ID", &the.after,
                     "begin after this event; 0.0: with the first. Default: now"),
         CR_OPT_TEXT("position", "FILE", &the.position,
                     "keeps the id of the last line; the next run goes on there"),
         CR_OPT_NUMBER("limit", "N", &the.query.limit, 1, INT64_MAX, "end after so many events"),
+        CR_OPT_READER(&the.query.seal),
     };
     the.query.limit = UINT64_MAX;
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
@@ -193,9 +222,13 @@ static int run_watch(const struct cr_command *command, int words, char **word)
                            the.after);
     (void)snprintf(the.path, sizeof the.path, "limit=1000&result=%s",
                    the.with_rejected ? "all" : "ok");
+    if (the.query.contract != NULL && the.accounts.count > 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "give either --contract or --account");
+    if (the.query.contract != NULL) the.accounts.list[the.accounts.count++] = the.query.contract_id;
     code = add_filter("prefix", &the.prefixes);
     if (code == CR_EXIT_OK) code = add_filter("account", &the.accounts);
     if (code == CR_EXIT_OK) code = add_filter("type", &the.types);
+    if (code == CR_EXIT_OK) code = add_filter("event", &the.events);
     if (code == CR_EXIT_OK && the.position != NULL) code = open_position();
     cr_progress_end();
     return code == CR_EXIT_OK ? follow() : code;
@@ -203,13 +236,23 @@ static int run_watch(const struct cr_command *command, int words, char **word)
 
 /* ---- export ---- */
 
+/* Takes the line. */
+static void print_line(json_t *line)
+{
+    if (the.csv.is_on)
+        cr_csv_print_operations(line);
+    else
+        cr_cli_print_json(json_incref(line));
+    json_decref(line);
+}
+
 static void print_epoch_end(const json_t *commit)
 {
     json_t *movements = json_object_get(commit, "movements");
     if (movements == NULL) return;
-    cr_cli_print_json(json_pack("{s:O?, s:O?, s:O}", "commit_index",
-                                json_object_get(commit, "index"), "timestamp_ms",
-                                json_object_get(commit, "timestamp_ms"), "movements", movements));
+    print_line(json_pack("{s:O?, s:O?, s:O}", "commit_index", json_object_get(commit, "index"),
+                         "timestamp_ms", json_object_get(commit, "timestamp_ms"), "movements",
+                         movements));
 }
 
 /* Returns the place after the page. */
@@ -220,7 +263,7 @@ static struct cr_place print_commits(const json_t *page, struct cr_place next)
         const json_t *list = json_object_get(json_array_get(commits, i), "transaction_list");
         if (list == NULL) return next;
         for (size_t k = 0; k < json_array_size(list); k++)
-            cr_cli_print_json(json_incref(json_array_get(list, k)));
+            print_line(json_incref(json_array_get(list, k)));
         if (the.with_epoch_ends) print_epoch_end(json_array_get(commits, i));
     }
     const uint32_t position = (uint32_t)cr_client_number(page, "next_position");
@@ -250,11 +293,14 @@ static int run_export(const struct cr_command *command, int words, char **word)
         CR_OPT_NUMBER("from", "N", &next.commit, 1, INT64_MAX, "the first commit; default: 1"),
         CR_OPT_NUMBER("to", "N", &last, 1, INT64_MAX, "the last commit; default: the newest"),
         CR_OPT_SWITCH("epoch-ends", &the.with_epoch_ends,
-                      "also a line for the money that the end of an epoch moves")};
+                      "also a line for the money that the end of an epoch moves"),
+        CR_OPT_CSV(&the.csv)};
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     if (last > 0 && last < next.commit) return cr_cli_fail(CR_EXIT_USAGE, "--to is before --from");
-    code = last == 0 ? find_newest(&last) : CR_EXIT_OK;
+    code = cr_csv_check_words(&the.csv, the.query.json);
+    if (code == CR_EXIT_OK && last == 0) code = find_newest(&last);
+    if (code == CR_EXIT_OK && the.csv.is_on) cr_csv_begin_operations(&the.csv);
     while (code == CR_EXIT_OK && next.commit <= last && !ferror(stdout)) {
         const struct cr_place from = next;
         json_t *page;
@@ -278,9 +324,13 @@ static int run_export(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_watch_commands[] = {
     {"watch", "", run_watch, "Print transactions as they execute, as lines of JSON",
      "  $ creto watch --prefix invoice/ --position watch.position\n"
+     "  $ creto watch --contract escrow.json --event released\n"
      "\nEach filter may be given 8 times. If a node fails, it goes on at the next one.\n",
      NULL},
     {"export", "", run_export, "Print all executed transactions, as lines of JSON",
-     "  $ creto export > ledger.jsonl\n", NULL},
+     "  $ creto export > ledger.jsonl\n"
+     "  $ creto export --csv > ledger.csv\n"
+     "\nA table has a row for each operation that took effect, and for each fee or reward.\n",
+     NULL},
     {0},
 };

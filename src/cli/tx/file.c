@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto file add|check|erase: a keyed hash in the ledger; the file and its key stay outside. */
+/* creto file add|check|compare|erase: a keyed hash in the ledger; the file and its key stay
+ * outside. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
+#include <stdlib.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/audit/receipts.h"
+#include "cli/query/query.h"
+#include "cli/seal/put.h"
 #include "cli/tx/tx.h"
 #include "crypto/openssl.h"
 #include "store/files.h"
@@ -127,15 +131,21 @@ static json_t *make_put(const struct cr_words *words, struct cr_urls *urls, int 
     if (*code == CR_EXIT_OK && has_key)
         *code = check_unchanged("; add the new version under another file name");
     if (*code != CR_EXIT_OK) return NULL;
-    return json_pack("{s:s, s:o, s:s}", "op", "put", "key",
-                     cr_record_json(record.bytes, record.count), "value", the.value);
+    json_t *put = json_pack("{s:s, s:o, s:s}", "op", "put", "key",
+                            cr_record_json(record.bytes, record.count), "value", the.value);
+    if (cr_sealed_put.file == NULL) return put;
+    char *with_key = json_dumps(the.key_file, JSON_COMPACT); /* so that readers can check it */
+    json_object_set_new(put, "value", json_string(with_key));
+    free(with_key);
+    return json_pack("[o]", put);
 }
 
 static int run_file_add(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit_with(
-        command, words, word,
-        &(struct cr_tx_command){.make = make_put, .receipt = the.receipt_path});
+    const struct cr_option option = CR_OPT_SEAL(&cr_sealed_put);
+    const struct cr_tx_command own = cr_sealed_put_add_hooks(
+        words, word, (struct cr_tx_command){&option, 1, make_put, .receipt = the.receipt_path});
+    return cr_tx_submit_with(command, words, word, &own);
 }
 
 /* ---- check ---- */
@@ -150,7 +160,8 @@ static bool has_value(const struct cr_receipt *r)
     struct cr_applied applied;
     if (r->kind == CR_TREE_OF_STATE)
         return r->has_record && is_value(r->record.value, r->record.value_bytes);
-    for (cr_applied_begin(&applied, &r->tx, r->results.bytes); cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
+         cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
         if (op->type == CR_OP_PUT && is_value(op->value, op->value_bytes)) return true;
     }
@@ -178,9 +189,12 @@ static int check_receipt(const char *path, const struct cr_trust *trust, struct 
                            strerror(errno));
     }
     int code = cr_cli_receipt_load(path, trust, out);
-    if (code == CR_EXIT_OK && !has_value(out))
-        return cr_cli_fail(CR_EXIT_VERIFICATION, "%s does not show that this file was recorded",
+    if (code == CR_EXIT_OK && !has_value(out)) {
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "%s does not show that this file was recorded; if its record is "
+                           "sealed, run 'creto file compare'",
                            path);
+    }
     if (code != CR_EXIT_OK) return code;
     add_companion(path, CR_PUT_ENDING, trust, out);
     add_companion(path, CR_DATE_ENDING, trust, out);
@@ -208,6 +222,38 @@ static int run_file_check(const struct cr_command *command, int words, char **wo
         cr_cli_print_json(cr_receipt_json(&receipt));
     else if (code == CR_EXIT_OK)
         cr_receipt_print(&receipt);
+    return code;
+}
+
+/* ---- compare ---- */
+
+static int run_file_compare(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_query query;
+    static struct cr_unsealed opened;
+    char sender[2 * CR_HASH_BYTES + 1];
+    struct cr_record_key key;
+    const struct cr_option more[] = {CR_OPT_READER(&query.seal)};
+    int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
+    if (code >= 0) return code;
+    if (query.collection == NULL) return cr_cli_fail(CR_EXIT_USAGE, "--seal FILE is missing");
+    if (!cr_record_key_read(query.words.list[1], false, &key)) return CR_EXIT_USAGE;
+    code = cr_cli_collection_check(
+        query.collection,
+        cr_seal_get(query.collection, (struct cr_state_value){key.bytes, (uint32_t)key.count},
+                    &opened));
+    if (code != CR_EXIT_OK) return code;
+    name_files(query.words.list[0]);
+    the.key_file = json_loadb((const char *)opened.value.bytes, opened.value.count, 0, NULL);
+    if (!cr_json_read_hex(json_object_get(the.key_file, "hmac_key"), the.key.bytes, sizeof the.key))
+        return cr_cli_fail(CR_EXIT_VERIFICATION, "the record is not one of 'creto file add'");
+    code = check_unchanged(", or is another file");
+    cr_hex_encode(opened.sender.bytes, CR_HASH_BYTES, sender);
+    const char *role = query.seal.is_unproven ? "owner" : "sender";
+    if (code == CR_EXIT_OK && query.json)
+        cr_cli_print_json(json_pack("{s:s}", role, sender));
+    else if (code == CR_EXIT_OK)
+        printf("the record is of this file; its %s is account %s\n", role, sender);
     return code;
 }
 
@@ -259,6 +305,11 @@ const struct cr_command cr_file_commands[] = {
     {"file check", "FILE", run_file_check, "Prove offline that this file was recorded, and when",
      "  $ creto file check contract.pdf --trust trust.json\n"
      "\nExit code 4: it has changed. 3: it was erased.\n",
+     NULL},
+    {"file compare", "FILE KEY", run_file_compare,
+     "Check a file against the record of 'creto file add --seal'",
+     "  $ creto file compare contract.pdf deals/ab/18 --seal ab.json --identity b.age\n"
+     "\nExit code 4: it is another file.\n",
      NULL},
     {"file erase", "FILE", run_file_erase,
      "Delete a file and its key: nobody can match the record any more",

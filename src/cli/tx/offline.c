@@ -36,6 +36,7 @@ static int build(const json_t *root)
     struct cr_public_key key = {0};
     enum cr_err err = cr_tx_file_read(root, &file, &failure);
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", the.words.list[0], failure.text);
+    if (cr_cli_check_sealed(&the.genesis.id, &file) != CR_EXIT_OK) return CR_EXIT_USAGE;
     if (registers(file.operations) && cr_cli_public_key_load(the.account, &key) != CR_EXIT_OK) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
@@ -112,7 +113,7 @@ static int check_protocols(const char *path)
 /* It shows the bytes that are signed, and not the file. */
 static int confirm(void)
 {
-    char id[2 * CR_HASH_BYTES + 1], answer[8] = "";
+    char id[2 * CR_HASH_BYTES + 1];
     json_t *json = cr_tx_json(&the.tx);
     cr_hex_encode(the.tx.id.bytes, CR_HASH_BYTES, id);
     printf("transaction %s\nchain       %s\nsender      %s\nvalid until commit %" PRIu64 "\n", id,
@@ -120,11 +121,7 @@ static int confirm(void)
     cr_cli_print_operations(json, NULL);
     json_decref(json);
     if (!cr_cli_printed()) return CR_EXIT_FAILED;
-    if (the.yes) return CR_EXIT_OK;
-    fputs("Sign it? [y/N] ", stderr);
-    if (fgets(answer, sizeof answer, stdin) &&
-        (strcmp(answer, "y\n") == 0 || strcmp(answer, "yes\n") == 0))
-        return CR_EXIT_OK;
+    if (the.yes || cr_cli_confirm("Sign it?")) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_FAILED, "nothing was signed; a script confirms with --yes");
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/contract/runs.h"
 #include "cli/shell.h"
 #include "json/members.h"
 
@@ -33,11 +34,12 @@ enum role {
     DECIDER,
     REGISTRAR,
     VALIDATORS,
-    OWNER,        /* of the validator that the operation names */
-    ACCOUNT,      /* that it names */
-    RECOVERY,     /* of that account */
-    ORGANISATION, /* the same */
-    APPROVER,     /* a member of the group of the proposal that it names */
+    OWNER,          /* of the validator that the operation names */
+    ACCOUNT,        /* that it names */
+    RECOVERY,       /* of that account */
+    ORGANISATION,   /* the same */
+    CONTRACT_OWNER, /* of the contract that it names */
+    APPROVER,       /* a member of the group of the proposal that it names */
 };
 
 static const struct right {
@@ -62,6 +64,7 @@ static const struct right {
     {"unjail", {OWNER}},
     {"claim", {OWNER}},
     {"commission", {OWNER}},
+    {"upgrade", {CONTRACT_OWNER}},
     {"approve", {APPROVER}},
 };
 
@@ -130,6 +133,7 @@ static struct cr_hash owner_in(const json_t *answer, const json_t *op)
 static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, struct cr_hash *out)
 {
     const struct cr_hash proposal = id_of(op, "proposal"), account = id_of(op, "account");
+    const struct cr_hash contract = id_of(op, "contract");
     char path[PATH_BYTES];
     json_t *answer = NULL;
     int code = CR_EXIT_OK;
@@ -150,6 +154,10 @@ static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, s
     case ORGANISATION:
         code = cr_cli_look_up(urls, path_of("accounts", &account, path), &answer);
         *out = id_of(answer, role == RECOVERY ? "recovery" : "organisation");
+        break;
+    case CONTRACT_OWNER:
+        code = cr_cli_look_up(urls, path_of("contracts", &contract, path), &answer);
+        *out = id_of(answer, "owner");
         break;
     case APPROVER:
         code = cr_cli_look_up(urls, path_of("proposals", &proposal, path), &answer);
@@ -337,7 +345,8 @@ json_t *cr_proposing_results(const json_t *proposal)
     char path[PATH_BYTES];
     const struct cr_hash id = id_of(proposal, "id");
     if (strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
-        strcmp(cr_client_text(proposal, "mode"), "independent") != 0)
+        (strcmp(cr_client_text(proposal, "mode"), "independent") != 0 &&
+         !cr_cli_runs_code(json_object_get(proposal, "operations"))))
         return NULL;
     json_t *status = cr_network_ask(path_of("transactions", &id, path));
     if (status == NULL)
@@ -374,4 +383,24 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
         proposal = fetch_proposal(tx, &id);
     }
     return proposal;
+}
+
+bool cr_proposing_waits_for_fuel(const json_t *proposal)
+{
+    const json_t *operations = json_object_get(proposal, "operations");
+    bool needs_fuel = cr_cli_runs_code(operations);
+    for (size_t i = 0; i < json_array_size(operations); i++)
+        needs_fuel |= strcmp(cr_client_text(json_array_get(operations, i), "op"), "code") == 0;
+    return needs_fuel && strcmp(cr_client_text(proposal, "state"), "open") == 0 &&
+           cr_client_number(proposal, "weight") >= cr_client_number(proposal, "threshold");
+}
+
+bool cr_proposing_has_approved(const json_t *proposal, const struct cr_hash *account)
+{
+    const json_t *approvals = json_object_get(proposal, "approvals");
+    for (size_t i = 0; i < json_array_size(approvals); i++) {
+        const struct cr_hash approver = id_of(json_array_get(approvals, i), "account");
+        if (cr_hash_equal(&approver, account)) return true;
+    }
+    return false;
 }

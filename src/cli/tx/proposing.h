@@ -38,8 +38,12 @@ struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step
  * what became of it; with the "state" "gone" if it was withdrawn or has expired. NULL: there is
  * none. Prints nothing. */
 json_t *cr_proposing_follow(const struct cr_tx *tx);
-/* Of an executed proposal with independent operations, which may have failed: its status as a
- * transaction. NULL for other proposals. */
+/* Of an executed proposal with independent operations, which may have failed, or with a trace: its
+ * status as a transaction. NULL for other proposals. */
 json_t *cr_proposing_results(const json_t *proposal);
+/* Whether it is open although it has enough approvals, because it has met `over-fuel`. Then the
+ * next approval executes it, also one of a member that has approved it before. */
+bool cr_proposing_waits_for_fuel(const json_t *proposal);
+bool cr_proposing_has_approved(const json_t *proposal, const struct cr_hash *account);
 
 #endif

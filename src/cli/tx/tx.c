@@ -9,14 +9,18 @@
 
 #include "cli/account_word.h"
 #include "cli/audit/receipts.h"
+#include "cli/contract/lookup.h"
 #include "cli/passphrase.h"
+#include "cli/seal/collections.h"
 #include "cli/shell.h"
 #include "cli/signer.h"
+#include "cli/tx/dry_run.h"
 #include "cli/tx/interrupt.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/trial.h"
 #include "cli/tx/tx.h"
 #include "cli/tx/tx_report.h"
+#include "client/fuel.h"
 #include "client/pending.h"
 #include "client/sign.h"
 #include "config/quantity.h"
@@ -29,6 +33,8 @@ enum {
     TIMEOUT_PRESET_S = 30,
     ATTEMPT_US = 500 * 1000, /* send for at least so long */
     LOCK_RETRY_US = 20 * 1000,
+    APPROVAL_PAUSE_US = 100 * 1000, /* the first one; it doubles */
+    APPROVAL_PAUSE_MAX_US = 3200 * 1000,
 };
 
 enum { WITHOUT_FILE = -1, LOOK_AGAIN = -2 }; /* in place of an exit code */
@@ -41,7 +47,7 @@ struct submit {
     uint64_t ttl, ttl_ms, valid_until, timeout_s; /* 0: not given */
     bool registers, again, json, is_strict;
     bool keeps; /* saved in a file until the outcome is known */
-    bool folder_given, key_is_local;
+    bool folder_given, key_is_local, is_dry;
     char name[CR_PENDING_NAME_BYTES];
     struct cr_words words;
     struct cr_urls urls;
@@ -52,12 +58,15 @@ struct submit {
     struct cr_hash from; /* the sender of the operations; zero: an earlier run has signed them */
     struct cr_client_chain chain;
     uint64_t begin_us;
+    uint32_t further_approvals;
     struct cr_tx fields;
     struct cr_pending pending;
     struct cr_receipt_order receipt;
     size_t bytes_count;
     uint8_t bytes[CR_TX_BYTES_MAX];
 };
+
+static struct submit running; /* a process runs one command */
 
 enum { OWN_OPTIONS_MAX = 8 };
 
@@ -155,6 +164,18 @@ static int set_client_id(struct submit *s)
     return cr_cli_fail(CR_EXIT_USAGE, "--id: not 16 bytes in hexadecimal");
 }
 
+/* Whether the user has asked for a transaction that the same command makes again. */
+static bool is_exact(const struct submit *s)
+{
+    return s->client_id != NULL && s->valid_until > 0;
+}
+
+/* Whether the operations are completed by what the nodes say. */
+static bool depends_on_state(const struct submit *s)
+{
+    return s->own->amend != NULL || cr_fuel_is_missing(&s->sender.file);
+}
+
 /* ---- signing ---- */
 
 static int sign(struct submit *s, struct cr_tx_builder *builder)
@@ -184,28 +205,6 @@ static const uint8_t *sign_again(struct submit *s, struct cr_tx *tx)
     return s->bytes;
 }
 
-static int build(struct submit *s)
-{
-    struct cr_tx_builder builder;
-    struct cr_tx_file_failure failure;
-    struct cr_group_path path;
-    s->fields.valid_until_commit =
-        s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
-    s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
-    s->sender.signer = s->fields.account;
-    int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
-    if (code != CR_EXIT_OK) return code;
-    const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
-    s->from = fields.account;
-    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
-    if (cr_tx_file_add(&s->sender.file, &s->public, &builder, &failure) != CR_OK)
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
-    if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);
-    if (code == CR_EXIT_OK) code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
-    if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
-    return code == CR_EXIT_OK ? sign(s, &builder) : code;
-}
-
 /* ---- sending ---- */
 
 static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *bytes,
@@ -213,14 +212,83 @@ static void deliver(struct submit *s, const struct cr_tx *tx, const uint8_t *byt
 {
     const uint64_t least_us = cr_now_us() + ATTEMPT_US;
     const uint64_t until_us = s->begin_us + s->timeout_s * 1000000;
-    const struct cr_delivery_order order = {
-        .parcels = &(struct cr_parcel){bytes, tx->bytes_count, tx->id},
-        .count = 1,
-        .deadline_us = cr_max(until_us, least_us),
-        .received_ok_us = strcmp(s->wait, "final") != 0 ? s->begin_us : 0,
-        .sent_before = sent_before};
+    const struct cr_parcel parcel = cr_parcel_of(tx, bytes, tx->bytes_count);
+    const struct cr_delivery_order order = {.parcels = &parcel,
+                                            .count = 1,
+                                            .deadline_us = cr_max(until_us, least_us),
+                                            .received_ok_us =
+                                                strcmp(s->wait, "final") != 0 ? s->begin_us : 0,
+                                            .sent_before = sent_before};
     cr_progress("waiting for the outcome of the transaction");
     cr_deliver(s->urls.client, &order, end);
+}
+
+/* Sends operations of the signer in a transaction of their own, and waits for the outcome. */
+static int send_aside(struct submit *s, const json_t *op, struct cr_delivery_end *end)
+{
+    static uint8_t bytes[CR_TX_BYTES_MAX];
+    struct cr_tx_file_failure failure;
+    struct cr_tx_builder builder;
+    struct cr_tx tx = s->fields;
+    char why[CR_WHY_BYTES];
+    size_t count;
+    tx.flags = 0;
+    tx.valid_until_commit = s->chain.commit_index + cr_client_fit_ttl(&s->chain, CR_TTL_PRESET);
+    cr_tx_begin(&builder, bytes, sizeof bytes, &tx);
+    if (cr_tx_file_add(&(struct cr_tx_file){.operations = op}, &s->public, &builder, &failure) !=
+        CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    if (cr_sign_built(s->key, s->public.alg, &builder, &count, why) != CR_OK)
+        return cr_cli_fail(CR_EXIT_FAILED, "%s: %s", s->subject, why);
+    CR_ASSERT(cr_tx_decode(bytes, count, &tx) == CR_OK); /* made by this command */
+    const char *wait = s->wait;
+    s->wait = "final";
+    deliver(s, &tx, bytes, false, end);
+    s->wait = wait;
+    return CR_EXIT_OK;
+}
+
+static bool waits_for_approval(const json_t *proposal, const struct cr_tx *tx)
+{
+    return cr_proposing_waits_for_fuel(proposal) &&
+           cr_proposing_has_approved(proposal, &tx->account);
+}
+
+static bool send_approval(struct submit *s, const json_t *proposal)
+{
+    struct cr_delivery_end end = {0};
+    json_t *op =
+        json_pack("{s:s, s:s}", "op", "approve", "proposal", cr_client_text(proposal, "id"));
+    (void)!getrandom(s->fields.client_id, CR_TX_CLIENT_ID_BYTES, 0); /* a new transaction */
+    (void)send_aside(s, op, &end);
+    s->further_approvals++;
+    json_decref(end.item);
+    json_decref(op);
+    return end.delivery == CR_DELIVERY_FINAL;
+}
+
+/* A due proposal that has met `over-fuel` stays open until its next approval. During a pause that
+ * would only cost a fee. */
+static void approve_again(struct submit *s, const struct cr_tx *tx)
+{
+    const uint64_t until_us = s->begin_us + s->timeout_s * 1000000;
+    bool goes_on = strcmp(s->wait, "final") == 0;
+    for (uint64_t pause_us = APPROVAL_PAUSE_US; goes_on && cr_now_us() + pause_us < until_us;
+         pause_us = cr_min(2 * pause_us, APPROVAL_PAUSE_MAX_US)) {
+        json_t *proposal = cr_proposing_follow(tx);
+        goes_on = waits_for_approval(proposal, tx);
+        if (goes_on) {
+            cr_progress("the proposal waits for fuel");
+            (void)usleep((useconds_t)pause_us);
+            goes_on = cr_cli_contracts_are_paused() || send_approval(s, proposal);
+        }
+        json_decref(proposal);
+    }
+    if (s->further_approvals == 0) return;
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "the proposal had found no fuel; further approvals sent, each with the "
+                      "usual fee: %" PRIu32,
+                      s->further_approvals);
 }
 
 /* Without its receipt the outcome is not closed, so the same command goes on with it. */
@@ -248,19 +316,22 @@ static int add_receipt(struct submit *s, const struct cr_tx *tx, const struct cr
 
 static int report(struct submit *s, const struct cr_tx *tx, const struct cr_delivery_end *end)
 {
+    if (end->delivery == CR_DELIVERY_FINAL) approve_again(s, tx);
     const bool is_new = !cr_hash_is_zero(&s->from);
     const struct cr_hash *named = s->as != NULL ? &s->sender.as : &tx->account;
     struct cr_tx_outcome outcome = {.sender = is_new ? &s->from : named, .prints = !s->json};
-    int code = cr_tx_report(&(struct cr_tx_report){.tx = tx,
-                                                   .operations = s->sender.file.operations,
-                                                   .outcome = &outcome,
-                                                   .end = end,
-                                                   .latency_us = cr_now_us() - s->begin_us,
-                                                   .json = s->json,
-                                                   .received_ok = strcmp(s->wait, "final") != 0,
-                                                   .is_strict = s->is_strict,
-                                                   .kept = s->pending.fd >= 0,
-                                                   .nodes = &s->nodes});
+    int code =
+        cr_tx_report(&(struct cr_tx_report){.tx = tx,
+                                            .operations = s->sender.file.operations,
+                                            .outcome = &outcome,
+                                            .end = end,
+                                            .latency_us = cr_now_us() - s->begin_us,
+                                            .json = s->json,
+                                            .received_ok = strcmp(s->wait, "final") != 0,
+                                            .is_strict = s->is_strict,
+                                            .kept = s->pending.fd >= 0,
+                                            .may_differ = depends_on_state(s) && !is_exact(s),
+                                            .nodes = &s->nodes});
     outcome.is_executed &= is_new;
     code = add_receipt(s, tx, end, code);
     return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied
@@ -289,10 +360,7 @@ static int judge_registration(const struct cr_delivery_end *end)
 static int register_account(struct submit *s)
 {
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/";
-    const struct cr_op op = {.type = CR_OP_REGISTER, .register_key = s->public};
-    struct cr_tx_builder builder;
-    struct cr_delivery_end end;
-    struct cr_tx tx;
+    struct cr_delivery_end end = {0};
     json_t *answer = NULL;
     cr_hex_encode(s->fields.account.bytes, CR_HASH_BYTES, path + strlen(path));
     int code = cr_cli_look_up(&s->urls, path, &answer);
@@ -300,29 +368,131 @@ static int register_account(struct submit *s)
     json_decref(answer);
     if (code != CR_EXIT_OK || exists) return code;
 
-    s->fields.flags = 0;
-    s->fields.valid_until_commit =
-        s->chain.commit_index + cr_client_fit_ttl(&s->chain, CR_TTL_PRESET);
-    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &s->fields);
-    cr_tx_add(&builder, &op);
-    code = sign(s, &builder);
-    if (code != CR_EXIT_OK) return code;
-    CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
-    const char *wait = s->wait;
-    s->wait = "final";
-    deliver(s, &tx, s->bytes, false, &end);
-    s->wait = wait;
-    code = judge_registration(&end);
+    json_t *op = json_pack("{s:s}", "op", "register");
+    code = send_aside(s, op, &end);
+    if (code == CR_EXIT_OK) code = judge_registration(&end);
+    json_decref(op);
     json_decref(end.item);
     return code;
 }
 
+/* ---- the transaction ---- */
+
+struct cr_hash cr_tx_keyed_hash(const void *bytes, size_t count)
+{
+    const struct cr_hash purpose = {"creto/pending/1"};
+    struct cr_hash key;
+    CR_ASSERT(cr_secret_key_derive(running.key, &purpose, &key) == CR_OK);
+    return cr_hash_keyed(key.bytes, bytes, count);
+}
+
+int cr_tx_send_aside(const json_t *operations, const char *otherwise)
+{
+    struct cr_delivery_end end = {0};
+    int code = send_aside(&running, operations, &end);
+    const char *result = cr_client_result(end.item);
+    if (code == CR_EXIT_OK && end.is_denied) {
+        code = cr_network_fail(CR_ERR_PERMISSION, end.text);
+    } else if (code == CR_EXIT_OK && end.delivery != CR_DELIVERY_FINAL) {
+        cr_tx_explain(result);
+        code = cr_cli_fail(end.delivery == CR_DELIVERY_OPEN ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED,
+                           "%s: %s", otherwise, result[0] != 0 ? result : end.text);
+    }
+    json_decref(end.item);
+    return code;
+}
+
+/* A module does not fit a proposal, so the member stores it first. */
+static int amend(struct submit *s, bool is_proposal, json_t *operations)
+{
+    struct cr_tx_draft draft = {.operations = operations,
+                                .urls = &s->urls,
+                                .nodes = &s->nodes,
+                                .sender = &s->from,
+                                .signer = &s->fields.account,
+                                .genesis_id = &s->chain.genesis_id,
+                                .trust_flag = s->receipt.trust_flag,
+                                .is_local = cr_cli_is_local_chain(&s->nodes, &s->chain.genesis_id),
+                                .is_exact = is_exact(s)};
+    int code = s->own->amend(&draft);
+    if (code == CR_EXIT_OK && draft.code != NULL && is_proposal && !s->is_dry) {
+        code =
+            cr_tx_send_aside(draft.code, "the module is not stored yet, and nothing was proposed");
+    } else if (draft.code != NULL) {
+        json_array_insert(operations, 0, draft.code);
+    }
+    json_decref(draft.code);
+    return code;
+}
+
+/* Makes a dry run if the user wants one, or has left out fuel. Replaces *operations. */
+static int try_and_add_fuel(struct submit *s, const struct cr_tx *fields, bool is_proposal,
+                            json_t **operations)
+{
+    const struct cr_tx_file file = {*operations, s->sender.file.independent};
+    const bool lacks_fuel = cr_fuel_is_missing(&file);
+    struct cr_tx_builder builder;
+    json_t *answer = NULL;
+    if (!lacks_fuel && !s->is_dry) return CR_EXIT_OK;
+    if (is_exact(s) && !s->is_dry) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--id with --valid-until repeats a transaction only if its fuel is the "
+                           "same: name the fuel, which --dry-run measures");
+    }
+    int code = lacks_fuel && s->own->amend == NULL ? cr_cli_need_contracts(&s->urls) : CR_EXIT_OK;
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, fields);
+    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, &file, &s->public, &builder, &answer);
+    if (code == CR_EXIT_OK)
+        code = s->is_dry ? cr_dry_run_show(answer, s->json) : cr_dry_run_check(answer, is_proposal);
+    const struct cr_tx_outcome outcome = {
+        .result = cr_tx_result_named(cr_client_text(answer, "result")), .sender = &s->from};
+    if (code == CR_EXIT_FAILED && s->own->conclude != NULL) code = s->own->conclude(&outcome, code);
+    json_t *amounts = cr_fuel_choose(&file, json_object_get(answer, "trace"));
+    json_t *fuelled = cr_fuel_add(&file, amounts);
+    json_decref(*operations);
+    *operations = fuelled;
+    json_decref(amounts);
+    json_decref(answer);
+    return code;
+}
+
+/* With --dry-run it signs nothing. */
+static int build(struct submit *s)
+{
+    struct cr_tx_builder builder;
+    struct cr_tx_file_failure failure;
+    struct cr_group_path path;
+    s->fields.valid_until_commit =
+        s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
+    s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
+    s->sender.signer = s->fields.account;
+    int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
+    s->from = fields.account;
+    json_t *operations = json_deep_copy(s->sender.file.operations);
+    if (s->own->amend != NULL) code = amend(s, path.count > 0, operations);
+    if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &fields, path.count > 0, &operations);
+    const struct cr_tx_file file = {operations, s->sender.file.independent};
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (code == CR_EXIT_OK && cr_tx_file_add(&file, &s->public, &builder, &failure) != CR_OK)
+        code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    json_decref(operations);
+    if (code != CR_EXIT_OK || s->is_dry) return code;
+    if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);
+    if (code == CR_EXIT_OK) code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
+    if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
+    return code == CR_EXIT_OK ? sign(s, &builder) : code;
+}
+
 /* ---- the file of an earlier run ---- */
 
+/* A contract can pay, so running one counts as a payment. */
 static bool is_payment(const json_t *op)
 {
     const char *name = cr_client_text(op, "op");
-    return strcmp(name, "transfer") == 0 || strcmp(name, "bond") == 0 ||
+    return strcmp(name, "call") == 0 || strcmp(name, "deploy") == 0 ||
+           strcmp(name, "transfer") == 0 || strcmp(name, "bond") == 0 ||
            strcmp(name, "unbond") == 0;
 }
 
@@ -471,10 +641,15 @@ static int resume(struct submit *s, const json_t *root)
             code = cr_cli_fail(CR_EXIT_CONFLICT,
                                "an earlier run of this command has made this %s, and nothing "
                                "was sent now; to %s once more, run it with --new",
-                               proposes ? "proposal" : "payment", proposes ? "propose" : "pay");
+                               proposes       ? "proposal"
+                               : tx.has_trace ? "transaction"
+                                              : "payment",
+                               proposes       ? "propose"
+                               : tx.has_trace ? "send it"
+                                              : "pay");
         } else if (code != CR_EXIT_UNKNOWN && !end.is_denied) {
             if (outcome == NULL) finish(s, &end);
-            if (!is_reopened && !is_first) fputs(NOTHING_NEW, stderr);
+            if (!is_reopened && !is_first && s->further_approvals == 0) fputs(NOTHING_NEW, stderr);
         }
     }
     json_decref(end.item);
@@ -623,6 +798,7 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
     code = cr_cli_chain(&s->urls, &s->chain);
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
+    if (code == CR_EXIT_OK) code = cr_cli_check_sealed(&s->chain.genesis_id, &s->sender.file);
     if (code == CR_EXIT_OK && (s->receipt.path != NULL || s->receipt.is_dated))
         code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
@@ -631,6 +807,7 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
         s->ttl = cr_client_fit_ttl(&s->chain,
                                    by_time > 0 ? cr_min(by_time, CR_TX_TTL_MAX) : CR_TTL_PRESET);
     memcpy(s->fields.chain, s->chain.chain, sizeof s->fields.chain);
+    if (s->is_dry) return build(s);
     if (s->registers) code = register_account(s);
     return code == CR_EXIT_OK ? go_on(s, root) : code;
 }
@@ -638,26 +815,27 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own)
 {
-    static struct submit s;
-    s.own = own;
-    s.wait = "final";
-    s.timeout_s = TIMEOUT_PRESET_S;
-    s.pending.fd = -1;
-    int code = read_options(command, words, word, own, &s);
+    struct submit *s = &running;
+    s->own = own;
+    s->wait = "final";
+    s->timeout_s = TIMEOUT_PRESET_S;
+    s->pending.fd = -1;
+    int code = read_options(command, words, word, own, s);
     if (code >= 0) return code;
-    json_t *root = own->make(&s.words, &s.urls, &code);
+    s->is_dry = own->is_dry != NULL && *own->is_dry;
+    json_t *root = own->make(&s->words, &s->urls, &code);
     if (root == NULL) return code;
-    if (s.receipt.path == NULL) s.receipt.path = own->receipt;
-    if (own->from != NULL) s.sender.from = *own->from;
-    if (s.key_path == NULL && own->key != NULL && own->key[0] != 0) {
-        s.key_path = own->key;
-        s.registers = true;
+    if (s->receipt.path == NULL) s->receipt.path = own->receipt;
+    if (own->from != NULL) s->sender.from = *own->from;
+    if (s->key_path == NULL && own->key != NULL && own->key[0] != 0) {
+        s->key_path = own->key;
+        s->registers = true;
     }
-    s.begin_us = cr_now_us();
-    code = run(&s, own, root);
-    cr_pending_close(&s.pending);
+    s->begin_us = cr_now_us();
+    code = run(s, own, root);
+    cr_pending_close(&s->pending);
     json_decref(root);
-    cr_secret_key_free(s.key);
+    cr_secret_key_free(s->key);
     return code;
 }
 
@@ -668,7 +846,11 @@ int cr_tx_submit(const struct cr_command *command, int words, char **word, cr_tx
 
 static int run_tx_submit(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit(command, words, word, read_file);
+    static bool is_dry;
+    const struct cr_option option = CR_OPT_DRY_RUN(&is_dry);
+    const struct cr_tx_command own = {
+        .options = &option, .options_count = 1, .make = read_file, .is_dry = &is_dry};
+    return cr_tx_submit_with(command, words, word, &own);
 }
 
 const struct cr_command cr_tx_commands[] = {
@@ -683,6 +865,7 @@ const struct cr_command cr_tx_commands[] = {
      "  {\"op\":\"check\",\"key\":K,\"version\":N}  or \"value\":V, or \"absent\":true;\n"
      "                                      unless it holds, nothing is executed\n"
      "  {\"op\":\"transfer\",\"to\":HEX,\"amount\":N}\n"
+     "  {\"op\":\"call\",\"contract\":HEX,\"function\":F,\"input\":V}\n"
      "  {\"op\":\"register\"}\n"
      "  {\"op\":\"validator-stake\",\"validator\":HEX,\"stake\":N}\n"
      "  {\"op\":\"validator-add\", and what a validator.json has}\n",

@@ -14,6 +14,19 @@ int cr_tx_submit(const struct cr_command *command, int words, char **word, cr_tx
 
 enum { CR_TX_NEEDS_OWN_KEY = -1 }; /* the `key` of the command signs, whatever the options say */
 
+/* The operations of a command that is about to sign them. */
+struct cr_tx_draft {
+    json_t *operations; /* a list */
+    json_t *code;       /* may be set to a CODE that must come before them; it is taken over */
+    struct cr_urls *urls;
+    const struct cr_nodes *nodes; /* the options that name them */
+    const struct cr_hash *sender; /* the signer's account, or a group */
+    const struct cr_hash *signer, *genesis_id;
+    const char *trust_flag;
+    bool is_local; /* the chain is the local network */
+    bool is_exact; /* --id and --valid-until promise the same bytes: add nothing that can change */
+};
+
 /* A command with options of its own. */
 struct cr_tx_command {
     const struct cr_option *options; /* besides those of `tx submit`; at most 8 */
@@ -25,6 +38,10 @@ struct cr_tx_command {
     /* May be NULL. Adds to the operations what depends on their sender: the signer's account, or
      * the group of --as. Prints a failure and returns the exit code, or CR_TX_NEEDS_OWN_KEY. */
     int (*complete)(json_t *root, struct cr_urls *urls, const struct cr_hash *sender);
+    /* May be NULL. Adds what depends on the state of the chain, and so must not name the pending
+     * file. It is not called for a retry. Prints a failure and returns the exit code. */
+    int (*amend)(struct cr_tx_draft *draft);
+    const bool *is_dry; /* may be NULL. The value of an own option --dry-run */
     /* May be NULL. The value of an own option --home, whose node is asked as with the shared
      * one. */
     const char *const *home;
@@ -41,5 +58,11 @@ struct cr_tx_command {
 };
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own);
+
+/* For `complete`: a hash that only the owner of the signing key can compute. */
+struct cr_hash cr_tx_keyed_hash(const void *bytes, size_t count);
+/* For `amend` and `conclude`: the signer sends operations in a transaction of their own, and waits
+ * until it is final. If it is not, it prints `otherwise` and the reason. Returns the exit code. */
+int cr_tx_send_aside(const json_t *operations, const char *otherwise);
 
 #endif

@@ -167,7 +167,7 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     struct cr_client_chain chain;
     const int chain_code = check_chain(tx, urls, &chain);
     if (chain_code != CR_EXIT_OK) return chain_code;
-    const struct cr_parcel parcel = {kept->pending.bytes, tx->bytes_count, tx->id};
+    const struct cr_parcel parcel = cr_parcel_of(tx, kept->pending.bytes, tx->bytes_count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,
                                             .deadline_us = begin_us + kept->timeout_s * 1000000,

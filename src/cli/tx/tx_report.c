@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/contract/runs.h"
 #include "cli/shell.h"
 #include "cli/tx/proposing.h"
-#include "ledger/ledger.h"
+#include "client/trace.h"
+#include "json/op.h"
 
 enum { FEW = 8 }; /* operations, which a reader can tell apart without help */
 
@@ -52,44 +54,6 @@ static void name_first_failure(const json_t *item, const json_t *operations)
     }
 }
 
-/* What the user of a command can do about a result. It continues the text of the result. */
-static const char *way_out(enum cr_result result)
-{
-    switch (result) {
-    case CR_RESULT_UNKNOWN_ACCOUNT:
-        return " (--register), or after a change of its key name it with --account";
-    case CR_RESULT_BAD_SIGNATURE:
-        return "; if the account has a new key, sign with that and name the account with --account";
-    case CR_RESULT_KNOWN_KEY:
-        return ". To sign with the new key of an account, name the account with --account";
-    case CR_RESULT_UNKNOWN_RECEIVER:
-        return "; its holder registers it with: creto account register";
-    case CR_RESULT_NEEDS_PROTOCOL: return "; see who is ready for it: creto protocol show";
-    case CR_RESULT_NOT_OPERATOR: return "; 'creto validator list' names the decider";
-    case CR_RESULT_NOT_INVITED:
-        return ": 'creto validator add FILE'. Has it joined already? See: creto validator list";
-    case CR_RESULT_ZERO_AMOUNT: return ", or all money of the validator is leaving already";
-    case CR_RESULT_BAD_GROUP: return "; or a change does not come from a member of that group";
-    default: return "";
-    }
-}
-
-enum cr_result cr_tx_result_named(const char *label)
-{
-    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
-        const char *known = cr_result_label((enum cr_result)number);
-        if (known != NULL && strcmp(known, label) == 0) return (enum cr_result)number;
-    }
-    return CR_RESULT_OK;
-}
-
-void cr_tx_explain(const char *label)
-{
-    const enum cr_result result = cr_tx_result_named(label);
-    if (result != CR_RESULT_OK)
-        fprintf(stderr, "creto: %s%s\n", cr_result_text(result), way_out(result));
-}
-
 const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
                       char out[CR_TX_ASK_BYTES])
 {
@@ -120,6 +84,10 @@ static void print_next_step(const struct cr_tx_report *r, const char *id, const 
         fputs("       run the same command again: it sends the same transaction, which executes "
               "once at most\n",
               stderr);
+    } else if (r->may_differ) {
+        fprintf(stderr,
+                "       do not repeat the command, which could run it twice; ask:\n       %s\n",
+                cr_tx_ask(&r->tx->id, r->nodes, ask));
     } else {
         fprintf(stderr,
                 "       run the same command again with --id %s --valid-until %" PRIu64
@@ -158,6 +126,58 @@ static const char *state_of(const struct cr_delivery_end *end)
     if (end->delivery == CR_DELIVERY_EXPIRED) return "expired";
     if (end->delivery != CR_DELIVERY_OPEN) return state;
     return strcmp(state, "received") == 0 ? state : "unknown";
+}
+
+/* ---- contracts ---- */
+
+/* `holder` is the outcome of a transaction, or a proposal that has ended. It has no trace in the
+ * second case, or if the nodes that have confirmed it differ in that. */
+static const json_t *find_trace(json_t *holder, const char *id)
+{
+    char path[32 + 2 * CR_HASH_BYTES];
+    if (json_is_array(json_object_get(holder, "trace"))) return json_object_get(holder, "trace");
+    (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);
+    json_t *status = cr_network_ask(path);
+    json_object_set(holder, "trace", json_object_get(status, "trace"));
+    json_decref(status);
+    return json_object_get(holder, "trace");
+}
+
+struct runs {
+    const json_t *trace; /* NULL: no code has run, or no node says what it has done */
+    json_t *description; /* of cr_cli_describe_runs */
+    bool is_missing;     /* code has taken effect, and no node says how */
+};
+
+static struct runs find_runs(const struct cr_tx_report *r, const char *id, json_t *proposal)
+{
+    const char *state = cr_client_text(proposal, "state");
+    const bool is_final = r->end->delivery == CR_DELIVERY_FINAL;
+    json_t *operations = NULL;
+    struct runs runs = {0};
+    if (r->tx->has_trace && (is_final || r->end->delivery == CR_DELIVERY_REJECTED)) {
+        operations = cr_json_operations(r->tx);
+        runs.trace = find_trace(r->end->item, id);
+    } else if (strcmp(state, "executed") == 0 &&
+               cr_cli_runs_code(json_object_get(proposal, "operations"))) {
+        operations = json_incref(json_object_get(proposal, "operations"));
+        runs.trace = find_trace(proposal, cr_client_text(proposal, "id"));
+    }
+    runs.description = cr_cli_describe_runs(operations, runs.trace);
+    runs.is_missing = is_final && operations != NULL && !json_is_array(runs.trace);
+    json_decref(operations);
+    return runs;
+}
+
+/* In independent mode a step can fail in a transaction with the result "ok". */
+static void explain_result(const char *result, const json_t *trace)
+{
+    const json_t *step = cr_client_failed_step(trace);
+    const char *label = json_object_get(step, "trap") != NULL ? "trapped" : "contract-failed";
+    if (step != NULL)
+        (void)cr_cli_fail_run(label, step, "");
+    else
+        cr_tx_explain(result);
 }
 
 /* ---- groups ---- */
@@ -230,6 +250,12 @@ static int advise_on_proposal(const json_t *proposal, bool is_strict)
         json_decref(status);
         return code;
     }
+    if (cr_proposing_waits_for_fuel(proposal)) {
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "the proposal has enough approvals, but the validators have no fuel for "
+                           "it now; run the same command again, or: %s proposal approve %s",
+                           cr_shell_program(), id);
+    }
     if (missing_weight(proposal) > 0 || failure[0] == 0) {
         fprintf(stderr, "creto: not executed yet; members approve it by: %s proposal approve %s\n",
                 cr_shell_program(), id);
@@ -245,7 +271,7 @@ static int advise_on_proposal(const json_t *proposal, bool is_strict)
 /* ---- the report ---- */
 
 static void print_json(const struct cr_tx_report *r, const char *id, const char *client_id,
-                       json_t *effect)
+                       json_t *effect, const struct runs *runs)
 {
     json_t *json = json_pack("{s:s, s:s}", "id", id, "state", state_of(r->end));
     const char *outcome = exit_of(r) == CR_EXIT_UNKNOWN ? "unknown" : "definite";
@@ -254,6 +280,7 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
     const json_t *proposal = json_object_get(effect, "proposal");
     if (proposal != NULL && json_object_get(proposal, "state") == NULL) outcome = "unknown";
     json_object_update(json, effect);
+    json_object_update(json, runs->description);
     json_object_set_new(json, "outcome", json_string(outcome));
     json_object_set_new(json, "client_id", json_string(client_id));
     json_object_set_new(json, "valid_until_commit",
@@ -336,17 +363,34 @@ static int judge_final(const struct cr_tx_report *r)
         "no node says which of its operations have failed; run the same command again");
 }
 
+static void print_line(const struct cr_tx_report *r, const char *id)
+{
+    const json_t *item = r->end->item;
+    const char *result = cr_client_text(item, "result");
+    char when[CR_UTC_TIME_BYTES];
+    printf("%s  tx=%s", state_of(r->end), id);
+    if (json_object_get(item, "commit_index") != NULL) {
+        printf("  commit=%" PRIu64 " pos=%" PRIu64, cr_client_number(item, "commit_index"),
+               cr_client_number(item, "position"));
+    }
+    if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
+    printf("  latency=%" PRIu64 "ms", r->latency_us / 1000);
+    if (cr_utc_time(cr_client_number(item, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
+    putchar('\n');
+    cr_tx_print_operations(item);
+}
+
 int cr_tx_report(const struct cr_tx_report *r)
 {
     const json_t *item = r->end->item;
     const char *result = cr_client_text(item, "result");
-    char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1],
-        when[CR_UTC_TIME_BYTES];
+    char id[2 * CR_HASH_BYTES + 1], client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
     cr_hex_encode(r->tx->id.bytes, CR_HASH_BYTES, id);
     cr_hex_encode(r->tx->client_id, CR_TX_CLIENT_ID_BYTES, client_id);
     add_operations(r, id);
     json_t *effect = describe_effect(r);
-    const json_t *proposal = json_object_get(effect, "proposal");
+    json_t *proposal = json_object_get(effect, "proposal");
+    const struct runs runs = find_runs(r, id, proposal);
     const bool is_executed =
         r->end->delivery == CR_DELIVERY_FINAL &&
         (proposal == NULL || strcmp(cr_client_text(proposal, "state"), "executed") == 0);
@@ -355,26 +399,20 @@ int cr_tx_report(const struct cr_tx_report *r)
         r->outcome->result =
             cr_tx_result_named(has_failed ? cr_client_text(proposal, "last_result") : result);
         r->outcome->is_executed = is_executed;
+        (void)snprintf(r->outcome->contract, sizeof r->outcome->contract, "%s",
+                       cr_client_text(runs.description, "contract"));
     }
     if (r->json) {
-        print_json(r, id, client_id, effect);
+        print_json(r, id, client_id, effect, &runs);
     } else {
-        printf("%s  tx=%s", state_of(r->end), id);
-        if (json_object_get(item, "commit_index") != NULL) {
-            printf("  commit=%" PRIu64 " pos=%" PRIu64, cr_client_number(item, "commit_index"),
-                   cr_client_number(item, "position"));
-        }
-        if (result[0] != 0 && strcmp(result, "ok") != 0) printf("  result=%s", result);
-        printf("  latency=%" PRIu64 "ms", r->latency_us / 1000);
-        if (cr_utc_time(cr_client_number(item, "timestamp_ms"), when)[0] != 0) printf("  %s", when);
-        putchar('\n');
-        cr_tx_print_operations(item);
+        print_line(r, id);
         print_effect(effect);
+        cr_cli_print_runs(runs.description, runs.trace);
     }
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
     const bool printed = cr_cli_printed();
     int code = printed ? exit_of(r) : CR_EXIT_UNKNOWN;
-    cr_tx_explain(result);
+    explain_result(result, runs.trace);
     if (code == CR_EXIT_UNKNOWN || r->end->is_denied)
         print_next_step(r, id, client_id, printed);
     else if (result[0] == 0 && code != CR_EXIT_OK)
@@ -384,6 +422,14 @@ int cr_tx_report(const struct cr_tx_report *r)
         code = proposal != NULL ? advise_on_proposal(proposal, r->is_strict) : judge_final(r);
     if (code == CR_EXIT_OK && is_executed && !r->json)
         say_from_when(proposal != NULL ? json_object_get(proposal, "operations") : r->operations);
+    cr_cli_explain_notice(json_object_get(runs.description, "upgrade"));
+    if (code == CR_EXIT_OK && runs.is_missing) {
+        code = cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "it has taken effect, but no node says what its contracts have done; %s",
+                           r->kept ? "run the same command again, which sends nothing new"
+                                   : "do not repeat the command, but use 'creto tx show'");
+    }
+    json_decref(runs.description);
     json_decref(effect);
     return code;
 }

@@ -5,8 +5,8 @@
 
 #include "cli/requests.h"
 #include "cli/shell.h"
+#include "cli/tx/result.h"
 #include "client/deliver.h"
-#include "ledger/ledger.h"
 
 enum { CR_TX_ASK_BYTES = 5 * CR_SHELL_WORD_BYTES + 160 };
 
@@ -16,35 +16,33 @@ const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
 
 /* A definite outcome, which has been printed. */
 struct cr_tx_outcome {
-    enum cr_result result;        /* also of a proposal that has failed */
-    const struct cr_hash *sender; /* of the operations: the signer's account, or a group */
-    bool is_executed;             /* by this run; false also for a proposal that is open */
-    bool prints;                  /* the output is text, so more lines may follow */
+    enum cr_result result;                /* also of a proposal that has failed */
+    const struct cr_hash *sender;         /* of the operations: the signer's account, or a group */
+    bool is_executed;                     /* by this run; false also for a proposal that is open */
+    bool prints;                          /* the output is text, so more lines may follow */
+    char contract[2 * CR_HASH_BYTES + 1]; /* that it has deployed, or empty */
 };
 
 struct cr_tx_report {
     const struct cr_tx *tx;
     const struct cr_delivery_end *end;
     const json_t *operations;      /* one or a list, as the user gave them; may be NULL */
-    struct cr_tx_outcome *outcome; /* gets its result and is_executed; may be NULL */
+    struct cr_tx_outcome *outcome; /* gets what is known here; may be NULL */
     uint64_t latency_us;
     bool json;                    /* print one object instead of a line */
     bool received_ok;             /* the user only waits until a node has it */
     bool is_strict;               /* one independent operation that fails is a failure */
     bool kept;                    /* it is in a file: the same command continues with it */
+    bool may_differ;              /* signed again with the same id, it may be another one */
     const struct cr_nodes *nodes; /* as the user has named them */
 };
 /* Returns the exit code. */
 int cr_tx_report(const struct cr_tx_report *report);
 
-/* Explains a result to people, on stderr; its label is for programs. */
-void cr_tx_explain(const char *label);
 /* A line for each operation of a result that has failed. */
 void cr_tx_print_operations(const json_t *item);
 /* Of a final transaction: says how many independent operations have failed. Returns the exit
  * code. */
 int cr_tx_judge_operations(const json_t *item, bool is_strict);
-/* CR_RESULT_OK also for a label that this program does not know. */
-enum cr_result cr_tx_result_named(const char *label);
 
 #endif

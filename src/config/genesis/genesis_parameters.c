@@ -100,6 +100,9 @@ enum cr_err cr_genesis_set(struct cr_genesis *genesis, const char *name, uint64_
     if (!cr_protocol_has(genesis->protocol, CR_FEATURE_GOVERNANCE))
         return cr_genesis_fail(failure, CR_ERR_CONFIG,
                                "%s is a setting of protocol 2; leave out --protocol 1", name);
+    if (!cr_settings_know(&(struct cr_settings){.rules = genesis->protocol}, setting))
+        return cr_genesis_fail(failure, CR_ERR_CONFIG, "%s is a setting of protocol %u", name,
+                               setting->since);
     set_extra(genesis, setting->id, value);
     return CR_OK;
 }

@@ -188,6 +188,7 @@ static void a_chain_goes_on_to_protocol_3(void **state)
     assert_int_equal(protocol_of(world, 4), CR_PROTOCOL_3);
     assert_int_equal(cr_ledger_unknown_protocol(world->ledger), 0);
     expected.rules = expected.protocol = CR_PROTOCOL_3;
+    expected.fuel_per_second = cr_setting_named("fuel_per_second")->preset;
     const struct cr_settings settings = cr_settings_next(&world->genesis, &world->host.state);
     assert_memory_equal(&settings, &expected, sizeof settings);
     close_with(world, MEMBERS, 4);

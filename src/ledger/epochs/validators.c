@@ -142,6 +142,34 @@ struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_hash *setti
     return cr_hasher_end(&hasher);
 }
 
+static void write_text(struct cr_writer *out, const char *text)
+{
+    cr_write_le(out, strlen(text), 1);
+    cr_write_bytes(out, text, strlen(text));
+}
+
+static void write_key(struct cr_writer *out, const struct cr_public_key *key)
+{
+    cr_write_le(out, key->alg, 1);
+    cr_write_bytes(out, key->bytes, CR_MLDSA65_KEY_BYTES);
+}
+
+void cr_validators_write(struct cr_writer *out, uint32_t protocol, const struct cr_hash *settings,
+                         const struct cr_genesis_validator *validators, uint32_t count)
+{
+    cr_write_bytes(out, "CVT3", 4);
+    cr_write_le(out, protocol, 4);
+    cr_write_hash(out, settings);
+    cr_write_le(out, count, 2);
+    for (const struct cr_genesis_validator *v = validators; v < validators + count; v++) {
+        write_text(out, v->name);
+        write_text(out, v->address);
+        cr_write_le(out, v->stake, 8);
+        write_key(out, &v->consensus_key);
+        write_key(out, &v->transport_key);
+    }
+}
+
 bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_state *state,
                            uint64_t epoch, struct cr_hash *out)
 {

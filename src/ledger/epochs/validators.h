@@ -17,6 +17,7 @@
 
 #include "ledger/entry.h"
 #include "ledger/ledger.h"
+#include "wire/cursor.h"
 
 enum { CR_VALIDATORS_LEAST = 4 }; /* a committee may not shrink below this: F would be 0 */
 
@@ -42,6 +43,9 @@ uint32_t cr_validators_list(const struct cr_genesis *genesis, const struct cr_st
 /* `settings` is not read in protocol 1. */
 struct cr_hash cr_validators_hash(uint32_t protocol, const struct cr_hash *settings,
                                   const struct cr_genesis_validator *validators, uint32_t count);
+/* The bytes that it hashes from protocol 2 on. */
+void cr_validators_write(struct cr_writer *out, uint32_t protocol, const struct cr_hash *settings,
+                         const struct cr_genesis_validator *validators, uint32_t count);
 /* cr_validators_hash of an epoch's table in the state; false if unknown. */
 bool cr_validators_hash_of(const struct cr_genesis *genesis, const struct cr_state *state,
                            uint64_t epoch, struct cr_hash *out);

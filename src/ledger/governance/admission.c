@@ -2,6 +2,7 @@
 #include "ledger/governance/admission.h"
 
 #include "ledger/accounts.h"
+#include "ledger/contracts/budgets.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/governance/seats.h"
@@ -12,7 +13,8 @@ bool cr_result_leaves_id_usable(enum cr_result result)
     return result == CR_RESULT_BAD_SIGNATURE || result == CR_RESULT_UNKNOWN_ACCOUNT ||
            result == CR_RESULT_TTL_TOO_LONG || result == CR_RESULT_NOT_ADMITTED ||
            result == CR_RESULT_ACCOUNT_LOCKED || result == CR_RESULT_OVER_QUOTA ||
-           result == CR_RESULT_ABOVE_QUOTA || result == CR_RESULT_FEE_UNPAID;
+           result == CR_RESULT_ABOVE_QUOTA || result == CR_RESULT_FEE_UNPAID ||
+           result == CR_RESULT_OVER_FUEL;
 }
 
 /* ---- cached entries ---- */
@@ -27,6 +29,13 @@ static void read_organisation(const struct cr_state *state, struct cr_cached_acc
         sender->organisation = enrolment.organisation;
     else if (cr_organisations_find(state, &sender->id, &own))
         sender->organisation = sender->id;
+}
+
+struct cr_hash cr_admission_organisation(const struct cr_state *state, const struct cr_hash *id)
+{
+    struct cr_cached_account account = {.id = *id};
+    read_organisation(state, &account);
+    return account.organisation;
 }
 
 static const struct cr_cached_account *get_sender(const struct cr_context *context,
@@ -111,13 +120,18 @@ enum cr_result cr_admission_check_sender(const struct cr_context *context)
     return get_sender(context, context->tx)->is_locked ? CR_RESULT_ACCOUNT_LOCKED : CR_RESULT_OK;
 }
 
+static uint64_t quota_bytes_of(const struct cr_context *context)
+{
+    return context->tx->bytes_count + cr_fuel_declared(context) / CR_FUEL_PER_BYTE;
+}
+
 /* A quota of 0 is a suspension, which somebody will end. */
 static enum cr_result judge_usage(const struct cr_context *context, const struct cr_hash *id)
 {
     const struct cr_organisation *organisation = &get_organisation(context, id)->entry;
     const struct cr_usage usage = cr_usage_at(&organisation->usage, context);
     const struct cr_quota *quota = &organisation->quota;
-    const uint32_t bytes = context->tx->bytes_count;
+    const uint64_t bytes = quota_bytes_of(context);
     if (usage.transactions < quota->transactions && usage.bytes + bytes <= quota->bytes)
         return CR_RESULT_OK;
     return quota->bytes > 0 && bytes > quota->bytes ? CR_RESULT_ABOVE_QUOTA : CR_RESULT_OVER_QUOTA;
@@ -161,7 +175,7 @@ void cr_admission_count(const struct cr_context *context)
     struct cr_cached_organisation *cached = get_organisation(context, &sender->organisation);
     cached->entry.usage = cr_usage_at(&cached->entry.usage, context);
     cached->entry.usage.transactions++;
-    cached->entry.usage.bytes += context->tx->bytes_count;
+    cached->entry.usage.bytes += quota_bytes_of(context);
     cached->is_dirty = true;
 }
 

@@ -21,5 +21,7 @@ void cr_admission_end_commit(const struct cr_context *context);
 
 /* Whether a transaction that was refused with this result may still be executed later. */
 bool cr_result_leaves_id_usable(enum cr_result result);
+/* The organisation whose quota the account uses; zero: there is none. */
+struct cr_hash cr_admission_organisation(const struct cr_state *state, const struct cr_hash *id);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ledger/accounts.h"
+#include "ledger/contracts/writers.h"
 #include "ledger/governance/groups.h"
 #include "ledger/governance/rule_cache.h"
 
@@ -270,5 +271,6 @@ enum cr_result cr_rule_give(const struct cr_context *context, const struct cr_op
     const struct cr_hash *sender = &context->tx->account;
     const struct cr_hash keeper = find_keeper(context, op->key, op->key_bytes, sender);
     put_custody(context->state, op->key, op->key_bytes, &keeper);
+    cr_writers_keep(context, op->key, op->key_bytes);
     return cr_prefixes_give(context, op, cr_hash_equal(&keeper, sender));
 }

@@ -60,7 +60,9 @@
     X(half_life_ms, 50, 1000, CR_YEAR_MS, CR_DAY_MS / 4, 2, 0)                  \
     X(emission_ms, 51, 1, CR_YEAR_MS, 0, 2, 0)                                  \
     X(replace_ms, 52, 0, CR_SILENCE_MS_MAX, 30000, 2, 0)                        \
-    X(fast_commits, 53, 0, 1, 1, 2, 0)
+    X(fast_commits, 53, 0, 1, 1, 2, 0)                                          \
+    X(fuel_per_second, 64, 0, 100000000, 50000000, 3, 0)                        \
+    X(deployers, 65, 0, 1, 0, 3, 0)
 
 enum {
     CR_SETTINGS_OF_PARAMS = 8, /* the first rows: `protocol`, and those of struct cr_params */

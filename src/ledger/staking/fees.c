@@ -2,6 +2,7 @@
 #include "ledger/staking/fees.h"
 
 #include "ledger/accounts.h"
+#include "ledger/contracts/budgets.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/economy.h"
 
@@ -17,9 +18,11 @@ uint64_t cr_fees_of(const struct cr_context *context)
 {
     const struct cr_settings *settings = context->settings;
     const struct cr_tx *tx = context->tx;
-    const uint64_t kib = ((uint64_t)tx->bytes_count + 1023) / 1024;
     if (!settings->economy || is_new_account(context)) return 0;
-    return settings->fee_transaction + tx->ops_count * settings->fee_operation +
+    const uint64_t fuel = cr_fuel_declared(context);
+    const uint64_t operations = tx->ops_count + fuel / CR_FUEL_PER_OPERATION;
+    const uint64_t kib = (tx->bytes_count + fuel / CR_FUEL_PER_BYTE + 1023) / 1024;
+    return settings->fee_transaction + operations * settings->fee_operation +
            kib * settings->fee_kib;
 }
 

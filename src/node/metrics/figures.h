@@ -29,6 +29,7 @@ struct cr_node_figures {
     struct cr_executor_stats executor;
     struct cr_node_counters counters;
     uint64_t body_bytes, body_bytes_max, bodies_read;
+    uint32_t calls; /* in the mempool */
     struct cr_measures measures;
     struct cr_node_peer_figures {
         struct cr_peer_score score;

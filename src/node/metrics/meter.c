@@ -225,7 +225,8 @@ void cr_meter_add_result(struct cr_meter *meter, const struct cr_ledger_tx_resul
     struct cr_op op __attribute__((uninitialized));
     size_t position = 0;
     for (uint32_t i = 0; result->ops && cr_tx_op_next(result->tx, &position, &op); i++)
-        if (op.type >= CR_OP_EVIDENCE) count_op(meter, &op, (enum cr_result)result->ops[i]);
+        if (op.type >= CR_OP_EVIDENCE && op.type < CR_OP_CODE)
+            count_op(meter, &op, (enum cr_result)result->ops[i]);
 }
 
 static void move(struct cr_series *to, struct cr_series *from, size_t length)

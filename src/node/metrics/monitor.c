@@ -17,14 +17,25 @@ static struct cr_node_round *find_round(struct cr_node_dag *dag, uint32_t number
     return round->number == number ? round : NULL;
 }
 
-void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex, bool conflicts)
+static struct cr_node_round *note_vertex(struct cr_node_dag *dag, const struct cr_ref *vertex)
 {
-    struct cr_node_dag *dag = &monitor->measures.dag;
     struct cr_node_round *round = find_round(dag, vertex->round);
     dag->last_round[vertex->author] = cr_max32(dag->last_round[vertex->author], vertex->round);
-    if (!round) return;
-    if (conflicts) cr_authors_add(&round->equivocated, vertex->author);
-    cr_authors_add(&round->proposed, vertex->author);
+    if (round) cr_authors_add(&round->proposed, vertex->author);
+    return round;
+}
+
+void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex,
+                          const struct cr_authors *parents)
+{
+    struct cr_node_round *round = note_vertex(&monitor->measures.dag, vertex);
+    if (round) round->parents[vertex->author] = *parents;
+}
+
+void cr_monitor_on_conflict(struct cr_monitor *monitor, const struct cr_ref *vertex)
+{
+    struct cr_node_round *round = note_vertex(&monitor->measures.dag, vertex);
+    if (round) cr_authors_add(&round->equivocated, vertex->author);
 }
 
 static void note_leaders(struct cr_node_dag *dag, const struct cr_commit *commit)

@@ -27,7 +27,9 @@ struct cr_monitor {
     } proposed[CR_ROUND_WINDOW]; /* own vertices of this epoch, by round */
 };
 
-void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex, bool conflicts);
+void cr_monitor_on_vertex(struct cr_monitor *monitor, const struct cr_ref *vertex,
+                          const struct cr_authors *parents);
+void cr_monitor_on_conflict(struct cr_monitor *monitor, const struct cr_ref *vertex);
 void cr_monitor_add_counters(struct cr_core_stats *sum, const struct cr_core_stats *more);
 void cr_monitor_before_step(struct cr_node *node);
 void cr_monitor_after_step(void *context, const struct cr_event *event,

@@ -346,6 +346,9 @@ static void gather_figures(struct cr_node *node, struct cr_node_figures *f)
     cr_node_compare_clocks(node, &f->core, f->ahead_ms, f->status.wrong_clocks,
                            sizeof f->status.wrong_clocks);
     cr_monitor_add_counters(&f->core, &node->monitor.ended);
+    struct cr_mempool_stats mempool;
+    cr_mempool_stats(node->mempool, &mempool);
+    f->calls = mempool.calls;
     f->counters = node->counters;
     f->body_bytes = node->bodies.bytes_used;
     f->body_bytes_max = node->bodies.bytes_max;

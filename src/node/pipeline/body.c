@@ -3,8 +3,10 @@
 
 #include <stdlib.h>
 
+#include "ledger/contracts/budgets.h"
 #include "ledger/ledger.h"
 #include "wire/message.h"
+#include "wire/payload.h"
 
 enum { LARGE_PAYLOAD_BYTES = 32 * 1024 };
 
@@ -133,6 +135,7 @@ static void describe(struct cr_body *body, const struct cr_vertex *vertex, uint3
     const struct cr_header *header = &vertex->header;
     body->ref =
         (struct cr_ref){.round = header->round, .author = header->author, .digest = vertex->digest};
+    body->parents = header->parents;
     body->payload_bytes = header->payload_bytes;
     body->payload_count = header->payload_count;
     body->payload_offset = 1 + vertex_bytes - header->payload_bytes;
@@ -265,4 +268,29 @@ struct cr_body cr_body_lend(struct cr_bodies *bodies, uint32_t body)
     else if (item->payload_count > 0)
         bodies->reads_total++;
     return *item;
+}
+
+static bool approves(const struct cr_tx *tx)
+{
+    struct cr_op op __attribute__((uninitialized));
+    for (size_t position = 0; tx->needs_protocol_2 && cr_tx_op_next(tx, &position, &op);)
+        if (op.type == CR_OP_PROPOSE || op.type == CR_OP_APPROVE) return true;
+    return false;
+}
+
+uint64_t cr_body_fuel_max(const struct cr_body *body)
+{
+    static const struct cr_hash no_id;
+    const uint8_t *bytes;
+    uint32_t count;
+    uint64_t fuel = 0;
+    if (body->payload_count == 0) return 0;
+    if (body->block == NULL) return CR_FUEL_MAX; /* it is only in the log */
+    struct cr_payload payload = cr_payload_begin(body->block->bytes + body->payload_offset,
+                                                 body->payload_bytes, body->payload_count);
+    for (struct cr_tx tx; cr_payload_next(&payload, &bytes, &count);) {
+        if (cr_tx_decode_known(bytes, count, &no_id, &tx) != CR_OK) continue;
+        fuel += approves(&tx) ? CR_FUEL_MAX : cr_fuel_spent(&tx, tx.fuel);
+    }
+    return fuel;
 }

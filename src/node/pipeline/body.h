@@ -22,7 +22,8 @@ struct cr_body {
     uint32_t older, newer;      /* neighbours in the cache; `older` also links unused items */
     struct cr_net_block *block; /* type u8, encoded vertex; NULL: only in the log */
     struct cr_ref ref;
-    uint32_t payload_offset; /* offset in the block */
+    struct cr_authors parents; /* of the round before */
+    uint32_t payload_offset;   /* offset in the block */
     uint32_t payload_bytes;
     uint32_t payload_count;
     uint8_t *verdicts;   /* an enum cr_sig_verdict for each transaction; NULL: not verified */
@@ -33,6 +34,9 @@ struct cr_body {
     bool is_head;        /* cr_body_strip was called */
     struct cr_log_position position; /* sequence 0: not in the log yet */
 };
+
+/* The most fuel that the payload can use, also by the proposals that it approves. */
+uint64_t cr_body_fuel_max(const struct cr_body *body);
 
 #define CR_BODY_NONE UINT32_MAX
 

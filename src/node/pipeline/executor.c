@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "audit/manifest.h"
+#include "ledger/contracts/runner.h"
 #include "ledger/epochs/protocol.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/prepare.h"
@@ -23,6 +24,7 @@ enum {
     RUN_US = 20 * 1000,   /* after this a run begins no further commit: timers and sockets wait */
     EXPIRED_PER_RUN = 1024,
     LARGE_RUN_BYTES = 128 * 1024, /* of payloads; less is not worth waking the thread */
+    LARGE_RUN_FUEL = 500 * 1000,  /* about a millisecond */
     RUN_BYTES = 4 * 1024 * 1024, /* a run takes no further commit: its payloads cannot be evicted */
     HANG_US =
         1000 * 1000, /* then the main loop waits, so that its watchdog sees a disk that hangs */
@@ -47,6 +49,7 @@ struct running {
     struct cr_vertex vertex;                /* scratch */
     struct cr_log_position place;           /* of the vertex whose payload is running */
     uint32_t first_position, next_position; /* of that payload, and of the next one */
+    bool is_own;                            /* its author is this node */
     bool failed;                            /* a payload could not be read */
 };
 
@@ -56,6 +59,7 @@ struct run {
     bool is_in_background, takes_checkpoint;
     uint64_t start_us;
     uint64_t planned, count; /* commits from `first` on; of these, the executed ones */
+    uint32_t seat;
     struct cr_meter *meter;
     enum cr_err err;
     struct cr_store_failure failure;
@@ -69,6 +73,7 @@ struct cr_executor {
     struct running running;
     struct cr_api *api;
     struct cr_meter *meter;
+    uint32_t seat;
     void *arena_memory;
     struct cr_ledger *ledger;
     struct cr_ledger_host host;
@@ -149,24 +154,34 @@ static void hand_over_tx(const struct cr_executor *e, const struct cr_ledger_tx_
     cr_handover_add(e->config.handover, result, &place);
 }
 
+static void note_result(struct cr_executor *e, const struct cr_ledger_tx_result *result)
+{
+    if (!room_for_result(e)) return;
+    e->results[e->results_count++] = (struct cr_api_result){.id = result->tx->id,
+                                                            .commit_index = result->commit_index,
+                                                            .position = result->position,
+                                                            .result = result->result};
+}
+
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
 {
     struct cr_executor *e = context;
     e->stats.results[result->result]++;
     e->stats.operations += result->ops_count;
     if (e->run.meter) cr_meter_add_result(e->run.meter, result);
-    if (result->result == CR_RESULT_DUPLICATE) return;
+    if (result->result == CR_RESULT_DUPLICATE) {
+        if (e->running.is_own) note_result(e, result); /* a peer has sent it too late */
+        return;
+    }
     e->txs_in_commit++;
     if (result->authentic) hand_over_tx(e, result);
+    e->stats.fuel_used += cr_trace_fuel(result->trace);
+    if (result->result == CR_RESULT_OVER_FUEL && !e->running.is_own) return;
     if (is_definite(result))
         cr_state_db_put_tx(e->config.db, result);
     else if (!cr_mempool_has_copy(e->config.mempool, result->tx))
         return; /* else it leaves the mempool, and its client can sign or send it again */
-    if (!room_for_result(e)) return;
-    e->results[e->results_count++] = (struct cr_api_result){.id = result->tx->id,
-                                                            .commit_index = result->commit_index,
-                                                            .position = result->position,
-                                                            .result = result->result};
+    note_result(e, result);
 }
 
 static void on_movements(void *context, const struct cr_ledger_commit *commit, uint32_t position,
@@ -195,6 +210,7 @@ static bool read_body(struct cr_executor *e, const struct cr_body *body,
 {
     if (body->payload_count == 0) return true;
     e->running.place = body->position;
+    e->running.is_own = body->ref.author == e->run.seat;
     e->running.first_position = e->running.next_position;
     e->running.next_position += body->payload_count;
     const struct cr_net_block *block = body->block;
@@ -203,7 +219,8 @@ static bool read_body(struct cr_executor *e, const struct cr_body *body,
     *out = (struct cr_ledger_payload){.bytes = block->bytes + body->payload_offset,
                                       .bytes_count = body->payload_bytes,
                                       .txs_count = body->payload_count,
-                                      .verdicts = body->verdicts};
+                                      .verdicts = body->verdicts,
+                                      .author = body->ref.author};
     return true;
 }
 
@@ -221,7 +238,8 @@ static bool read_logged(struct cr_executor *e, const struct cr_log_position *pos
         return false;
     *out = (struct cr_ledger_payload){.bytes = vertex->payload,
                                       .bytes_count = vertex->header.payload_bytes,
-                                      .txs_count = vertex->header.payload_count};
+                                      .txs_count = vertex->header.payload_count,
+                                      .author = vertex->header.author};
     return true;
 }
 
@@ -242,15 +260,23 @@ static bool read_payload(void *context, uint32_t place, struct cr_ledger_payload
     return read;
 }
 
+static struct cr_ledger *init_ledger(struct cr_executor *e, struct cr_arena *arena)
+{
+    if (cr_protocol_has(e->config.newest_protocol, CR_FEATURE_CONTRACTS) ||
+        cr_protocol_has(e->config.genesis->protocol, CR_FEATURE_CONTRACTS))
+        e->host.runner = cr_runner_init(arena);
+    return cr_ledger_init(arena, e->config.genesis, &e->host);
+}
+
 static struct cr_ledger *make_ledger(struct cr_executor *e)
 {
     struct cr_arena arena;
     cr_arena_init_measure(&arena);
-    cr_ledger_init(&arena, e->config.genesis, &e->host);
+    (void)init_ledger(e, &arena);
     e->arena_memory = aligned_alloc(64, arena.bytes_used);
     if (!e->arena_memory) return NULL;
     cr_arena_init(&arena, e->arena_memory, arena.bytes_used);
-    return cr_ledger_init(&arena, e->config.genesis, &e->host);
+    return init_ledger(e, &arena);
 }
 
 /* The preview of 0.2.0 would take a state of protocol 2 for damaged, and condemn it. It refuses a
@@ -304,6 +330,7 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
     struct cr_executor *e = calloc(1, sizeof *e);
     if (!e) return NULL;
     e->config = *config;
+    e->seat = e->run.seat = CR_VALIDATORS_MAX;
     e->host = (struct cr_ledger_host){.context = e,
                                       .verify = verify,
                                       .verify_vertex = verify_vertex,
@@ -363,6 +390,11 @@ void cr_executor_free(struct cr_executor *e)
 void cr_executor_set_api(struct cr_executor *e, struct cr_api *api)
 {
     e->api = api;
+}
+
+void cr_executor_set_seat(struct cr_executor *e, uint32_t seat)
+{
+    e->seat = seat;
 }
 
 void cr_executor_set_meter(struct cr_executor *e, struct cr_meter *meter)
@@ -566,17 +598,33 @@ static void expire(struct cr_executor *e)
             .tx = &tx, .commit_index = index, .result = CR_RESULT_EXPIRED};
         cr_state_db_put_tx(e->config.db, &result);
         e->stats.results[CR_RESULT_EXPIRED]++;
-        if (!room_for_result(e)) continue;
-        e->results[e->results_count++] =
-            (struct cr_api_result){.id = tx.id, .commit_index = index, .result = CR_RESULT_EXPIRED};
+        note_result(e, &result);
     }
 }
 
+static void measure_fuel(struct cr_executor *e)
+{
+    if (e->host.runner == NULL || e->run.seat == CR_VALIDATORS_MAX ||
+        !cr_mempool_wants_fuel(e->config.mempool))
+        return;
+    const int64_t available = cr_ledger_fuel_available(e->ledger, e->run.seat);
+    cr_mempool_set_fuel(e->config.mempool, available);
+    e->stats.fuel_available = available == INT64_MIN ? 0 : available;
+}
+
+/* A call without a budget goes on waiting, and so does its client. A duplicate is no outcome. */
 static void publish(struct cr_executor *e)
 {
-    for (uint32_t i = 0; i < e->results_count; i++)
+    uint32_t count = 0;
+    for (uint32_t i = e->results_count; i-- > 0;) /* each goes to the front of its queue */
+        if (e->results[i].result == CR_RESULT_OVER_FUEL)
+            cr_mempool_retry(e->config.mempool, &e->results[i].id);
+    for (uint32_t i = 0; i < e->results_count; i++) {
+        if (e->results[i].result == CR_RESULT_OVER_FUEL) continue;
         cr_mempool_remove(e->config.mempool, &e->results[i].id);
-    if (e->api && e->results_count > 0) cr_api_final(e->api, e->results, e->results_count);
+        if (e->results[i].result != CR_RESULT_DUPLICATE) e->results[count++] = e->results[i];
+    }
+    if (e->api && count > 0) cr_api_final(e->api, e->results, count);
     e->results_count = 0;
 }
 
@@ -653,22 +701,36 @@ static enum cr_err execute_ready(struct cr_executor *e, uint64_t ready, uint64_t
 
 /* ---- a run ---- */
 
+/* Adds the fuel of a commit to that of its run. */
+static bool may_use_much_fuel(const struct cr_executor *e, const struct pending *p, uint64_t *fuel)
+{
+    if (!cr_protocol_has(cr_ledger_protocol(e->ledger), CR_FEATURE_CONTRACTS)) return false;
+    for (uint32_t i = 0; i < p->bodies_count && *fuel < LARGE_RUN_FUEL; i++)
+        *fuel += cr_body_fuel_max(&p->lent[i]);
+    return *fuel >= LARGE_RUN_FUEL;
+}
+
 /* Takes ready commits. True: they are for the background. The end of an epoch never is: the main
- * loop must not read a state whose epoch its head does not have. */
+ * loop must not read a state whose epoch its head does not have. So the ledger limits its fuel, and
+ * large commits before it are a run of their own. */
 static bool plan_run(struct cr_executor *e)
 {
     const uint64_t ready = count_ready(e);
-    uint64_t bytes = 0;
-    bool closes = false;
+    uint64_t bytes = 0, fuel = 0;
+    bool closes = false, has_fuel = false;
     while (e->run.planned < ready && bytes < RUN_BYTES) {
-        struct pending *p = &e->pending[(e->first + e->run.planned++) % CR_EXECUTOR_COMMITS_MAX];
+        struct pending *p = &e->pending[(e->first + e->run.planned) % CR_EXECUTOR_COMMITS_MAX];
+        if (p->commit.closing && e->run.planned > 0 && (has_fuel || bytes >= LARGE_RUN_BYTES))
+            break;
+        e->run.planned++;
         for (uint32_t i = 0; i < p->bodies_count; i++) {
             p->lent[i] = cr_body_lend(e->config.bodies, p->bodies[i]);
             bytes += p->lent[i].payload_bytes;
         }
+        if (bytes < LARGE_RUN_BYTES) has_fuel = may_use_much_fuel(e, p, &fuel);
         closes = p->commit.closing;
     }
-    return e->background != NULL && bytes >= LARGE_RUN_BYTES && !closes;
+    return e->background != NULL && (bytes >= LARGE_RUN_BYTES || has_fuel) && !closes;
 }
 
 static void execute_run(void *context)
@@ -681,6 +743,7 @@ static void execute_run(void *context)
     if (run->err == CR_OK) run->err = execute_ready(e, run->planned, &run->count, &run->failure);
     if (run->err != CR_OK) return;
     expire(e);
+    measure_fuel(e);
     run->err = end_execution(e, &run->failure);
 }
 
@@ -716,6 +779,7 @@ enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_sto
     run->is_in_background = plan_run(e);
     if (run->planned == 0 && !run->takes_checkpoint) return CR_OK;
     run->start_us = cr_now_us();
+    run->seat = e->seat;
     run->meter = run->is_in_background ? &e->tally : e->meter;
     if (!run->is_in_background) {
         execute_run(e);

@@ -5,8 +5,9 @@
  * is in the log and the workers have verified its clients' signatures. The record need not be
  * durable, because the vertices that make the commit final are durable at their authors. One
  * database transaction executes all ready commits. Then clients, mempool and core (EXECUTED) get
- * the results. A run is short; the next turn of the main loop continues. Large runs go to a thread
- * of their own, which shares them with the workers. Only the main loop calls these functions.
+ * the results. A run is short; the next turn of the main loop continues. Large runs, and those with
+ * much fuel, go to a thread of their own, which shares them with the workers. Only the main loop
+ * calls these functions.
  *
  * Checkpoints are hashed in a thread of their own (node/pipeline/checkpoint.h), except during
  * recovery. Those that are due meanwhile are left out; only the last commit of an epoch waits. */
@@ -55,6 +56,8 @@ void cr_executor_work_alone(struct cr_executor *executor);
 bool cr_executor_is_busy(const struct cr_executor *executor);
 /* Sets the API that receives results. NULL: none. */
 void cr_executor_set_api(struct cr_executor *executor, struct cr_api *api);
+/* The seat of this node, whose budget of fuel the mempool learns. CR_VALIDATORS_MAX: none. */
+void cr_executor_set_seat(struct cr_executor *executor, uint32_t seat);
 /* Sets the meter that counts operations and ends of epochs. NULL: none. */
 void cr_executor_set_meter(struct cr_executor *executor, struct cr_meter *meter);
 
@@ -96,6 +99,8 @@ const struct cr_ledger_head *cr_executor_head(const struct cr_executor *executor
 struct cr_executor_stats {
     uint64_t results[CR_RESULTS_END];
     uint64_t operations;
+    uint64_t fuel_used;
+    int64_t fuel_available;        /* for this node's seat, as of the last time that it mattered */
     uint64_t evidence;             /* vertices and epoch votes verified for evidence */
     struct cr_histogram commit_us; /* duration of runs */
     uint64_t checkpoint_us;        /* duration of the last checkpoint */

@@ -135,6 +135,47 @@ static void many_empty_commits_do_not_wait(void **state)
         assert_int_equal(put(0, false), i % 17 != 0);
 }
 
+/* Queues a commit with the transactions that the world has not executed yet. */
+static void put_payload(void)
+{
+    const uint32_t handle = cr_body_new(&bodies, world->payload_bytes);
+    struct cr_body *body = cr_body_get(&bodies, handle);
+    struct cr_disk_item logged;
+    body->payload_bytes = world->payload_bytes;
+    body->payload_count = world->txs_count;
+    body->verdicts = malloc(sizeof world->verdicts);
+    CR_ASSERT(body->verdicts != NULL);
+    memcpy(body->verdicts, world->verdicts, sizeof world->verdicts);
+    memcpy(body->block->bytes, world->payload, world->payload_bytes);
+    put_body(handle, false);
+    while (!cr_disk_take(disk, &logged))
+        (void)sched_yield();
+}
+
+/* A peer may send a transaction that has executed already. Unless it leaves the mempool, the node
+ * takes itself for impaired. */
+static void a_duplicate_leaves_the_mempool(void **state)
+{
+    (void)state;
+    struct cr_tx tx;
+    bool executed, is_carried;
+    tx_begin(world, 0, 0);
+    tx_put_bytes(world, "key", "value", 5);
+    world->verdicts[0] = CR_SIG_VALID;
+    tx_end(world);
+    const uint8_t *bytes = world->payload + 4;
+    assert_int_equal(cr_tx_decode(bytes, world->payload_bytes - 4, &tx), CR_OK);
+    cr_mempool_begin_epoch(config.mempool, CR_PROTOCOL_2, 1 << 20);
+    cr_executor_set_seat(executor, 0);
+    for (uint32_t i = 0; i < 2; i++) {
+        assert_int_equal(cr_mempool_add(config.mempool, &tx, bytes), CR_OK);
+        put_payload();
+        assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);
+        assert_true(executed);
+        assert_false(cr_mempool_find(config.mempool, &tx.id, &is_carried));
+    }
+}
+
 /* ---- large commits ---- */
 
 enum keys { ANY_KEYS, ONE_KEY, ONE_BRANCH, KINDS_OF_KEYS };
@@ -166,20 +207,9 @@ static void put_large_commit(enum keys keys, struct cr_prng *prng)
         world->verdicts[i] = i % 13 == 0 ? CR_SIG_INVALID : CR_SIG_VALID;
         tx_end(world);
     }
-    const uint32_t handle = cr_body_new(&bodies, world->payload_bytes);
-    struct cr_body *body = cr_body_get(&bodies, handle);
-    struct cr_disk_item logged;
-    body->payload_bytes = world->payload_bytes;
-    body->payload_count = world->txs_count;
-    body->verdicts = malloc(sizeof world->verdicts);
-    CR_ASSERT(body->verdicts != NULL);
-    memcpy(body->verdicts, world->verdicts, sizeof world->verdicts);
-    memcpy(body->block->bytes, world->payload, world->payload_bytes);
-    put_body(handle, false);
+    put_payload();
     world->unchecked = true;
     world_commit(world);
-    while (!cr_disk_take(disk, &logged))
-        (void)sched_yield();
 }
 
 static void execute_with(uint32_t workers_count)
@@ -216,6 +246,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_empty_commit_waits_for_the_chores, begin, end),
         cmocka_unit_test_setup_teardown(transactions_and_ends_of_epochs_do_not_wait, begin, end),
         cmocka_unit_test_setup_teardown(many_empty_commits_do_not_wait, begin, end),
+        cmocka_unit_test_setup_teardown(a_duplicate_leaves_the_mempool, begin, end),
         cmocka_unit_test_setup_teardown(threads_change_no_digest, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

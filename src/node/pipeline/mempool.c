@@ -5,9 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ledger/contracts/budgets.h"
 #include "os/clock.h"
 
 #define NONE UINT32_MAX
+
+enum {
+    PLAIN = 0,         /* the queue of all but calls */
+    CALL_QUEUES = 256, /* parties with the same hash share one */
+    SHARE = 3,         /* a queue grows up to so many times the room that is left for calls */
+};
 
 struct entry {
     struct cr_hash id;
@@ -16,11 +23,30 @@ struct entry {
     uint64_t arrived_us;
     uint8_t *bytes; /* owned; NULL: the entry is unused */
     uint32_t bytes_count;
+    uint32_t queue;
+    uint32_t fuel;           /* the most that it can take from the budget */
     uint32_t carrier;        /* the vertex that carries it; NONE: it is waiting */
     uint32_t next, previous; /* neighbours in the list of waiting or unused entries */
-    uint32_t older, newer;   /* neighbours among all, by arrival */
+    uint32_t older, newer;   /* neighbours among all but calls, by arrival */
     uint32_t id_next;        /* next entry in the bucket of the id */
     uint32_t account_next;   /* next entry in the bucket of the account */
+};
+
+struct queue {
+    uint32_t first, last;
+    uint32_t count;  /* of its calls, waiting or carried */
+    uint64_t bytes;  /* the same */
+    uint64_t served; /* fuel. The queue of calls with the least goes next */
+};
+
+struct calls {
+    uint32_t count, waiting;
+    uint64_t bytes;
+    int64_t available; /* in the budget, before the carried ones */
+    uint64_t carried_fuel;
+    uint64_t served; /* of the queue that went last: one that was empty has saved nothing */
+    uint64_t seed;   /* senders cannot choose their queue */
+    bool go_first;   /* the last payload had no room for one */
 };
 
 struct cr_mempool {
@@ -29,7 +55,9 @@ struct cr_mempool {
     uint32_t count, waiting;
     uint64_t bytes;
     uint64_t oldest_valid_until; /* lower bound: no transaction expires before this commit */
-    uint32_t first, last, free_first;
+    struct queue queues[1 + CALL_QUEUES];
+    struct calls calls;
+    uint32_t free_first;
     uint32_t oldest, newest;
     uint64_t final_bytes_total;
     uint32_t buckets_mask;
@@ -55,7 +83,10 @@ struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits)
         buckets *= 2;
     m->limits = *limits;
     m->buckets_mask = buckets - 1;
-    m->first = m->last = m->oldest = m->newest = NONE;
+    m->oldest = m->newest = NONE;
+    for (size_t i = 0; i < CR_COUNT_OF(m->queues); i++)
+        m->queues[i].first = m->queues[i].last = NONE;
+    m->calls = (struct calls){.available = 1, .seed = cr_now_us()};
     m->oldest_valid_until = UINT64_MAX;
     pthread_mutex_init(&m->lock, NULL);
     m->entries = calloc(limits->txs_max, sizeof m->entries[0]);
@@ -105,24 +136,47 @@ static uint32_t count_of_account(const struct cr_mempool *m, const struct cr_has
 static void link_waiting(struct cr_mempool *m, uint32_t i, bool front)
 {
     struct entry *e = &m->entries[i];
+    struct queue *queue = &m->queues[e->queue];
+    if (e->carrier != NONE) m->calls.carried_fuel -= e->fuel;
+    queue->served = cr_max(queue->served, m->calls.served);
     e->carrier = NONE;
-    e->previous = front ? NONE : m->last;
-    e->next = front ? m->first : NONE;
+    e->previous = front ? NONE : queue->last;
+    e->next = front ? queue->first : NONE;
     if (e->previous != NONE) m->entries[e->previous].next = i;
     if (e->next != NONE) m->entries[e->next].previous = i;
-    if (front || m->first == NONE) m->first = i;
-    if (!front || m->last == NONE) m->last = i;
+    if (front || queue->first == NONE) queue->first = i;
+    if (!front || queue->last == NONE) queue->last = i;
     m->waiting++;
+    m->calls.waiting += e->queue != PLAIN;
 }
 
 static void unlink_waiting(struct cr_mempool *m, uint32_t i)
 {
     const struct entry *e = &m->entries[i];
+    struct queue *queue = &m->queues[e->queue];
     if (e->previous != NONE) m->entries[e->previous].next = e->next;
     if (e->next != NONE) m->entries[e->next].previous = e->previous;
-    if (m->first == i) m->first = e->next;
-    if (m->last == i) m->last = e->previous;
+    if (queue->first == i) queue->first = e->next;
+    if (queue->last == i) queue->last = e->previous;
     m->waiting--;
+    m->calls.waiting -= e->queue != PLAIN;
+}
+
+static uint32_t queue_of(const struct cr_mempool *m, const struct cr_hash *party)
+{
+    struct cr_hash salted = *party;
+    cr_store_le(salted.bytes, cr_load_le(party->bytes, 8) ^ m->calls.seed, 8);
+    return 1 + (uint32_t)cr_hash_of(&salted, sizeof salted).bytes[0] % CALL_QUEUES;
+}
+
+static bool has_room_for_call(const struct cr_mempool *m, const struct queue *queue,
+                              const struct cr_tx *tx)
+{
+    const uint64_t count_max = m->limits.txs_max / 2, bytes_max = m->limits.bytes_max / 2;
+    if (m->calls.count == 0) return true;
+    if (m->calls.count >= count_max || m->calls.bytes + tx->bytes_count > bytes_max) return false;
+    return queue->count < SHARE * (count_max - m->calls.count) &&
+           queue->bytes < SHARE * (bytes_max - m->calls.bytes);
 }
 
 /* Bytes in a payload, with the length prefix. */
@@ -131,7 +185,8 @@ static size_t framed_bytes(uint32_t tx_bytes)
     return 4 + (size_t)tx_bytes;
 }
 
-static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8_t *bytes)
+static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8_t *bytes,
+                       const struct cr_hash *party, uint64_t proposals_fuel)
 {
     if (framed_bytes(tx->bytes_count) > m->limits.payload_bytes_max) return CR_ERR_TOO_BIG;
     if (!cr_tx_fits_protocol(tx, m->limits.protocol)) return CR_ERR_VERSION;
@@ -139,6 +194,8 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
     if (m->free_first == NONE || m->count == m->limits.txs_max) return CR_ERR_FULL;
     if (tx->bytes_count > m->limits.bytes_max - m->bytes) return CR_ERR_FULL;
     if (count_of_account(m, &tx->account) >= m->limits.txs_per_account_max) return CR_ERR_FULL;
+    const uint32_t queue = tx->needs_budget || proposals_fuel > 0 ? queue_of(m, party) : PLAIN;
+    if (queue != PLAIN && !has_room_for_call(m, &m->queues[queue], tx)) return CR_ERR_FULL;
     uint8_t *copy = malloc(tx->bytes_count);
     if (!copy) return CR_ERR_FULL;
     memcpy(copy, bytes, tx->bytes_count);
@@ -154,13 +211,24 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
                         .arrived_us = cr_now_us(),
                         .bytes = copy,
                         .bytes_count = tx->bytes_count,
+                        .carrier = NONE,
                         .older = m->newest,
                         .newer = NONE,
                         .id_next = *id_bucket,
                         .account_next = *account_bucket};
     *id_bucket = *account_bucket = i;
-    *(m->newest != NONE ? &m->entries[m->newest].newer : &m->oldest) = i;
-    m->newest = i;
+    if (queue != PLAIN) {
+        e->queue = queue;
+        e->fuel =
+            (uint32_t)(cr_fuel_spent(tx, tx->fuel) + proposals_fuel) + 1; /* no turn is free */
+        m->calls.count++;
+        m->calls.bytes += tx->bytes_count;
+        m->queues[queue].count++;
+        m->queues[queue].bytes += tx->bytes_count;
+    } else {
+        *(m->newest != NONE ? &m->entries[m->newest].newer : &m->oldest) = i;
+        m->newest = i;
+    }
     link_waiting(m, i, false);
     m->count++;
     m->bytes += tx->bytes_count;
@@ -179,9 +247,19 @@ static void discard(struct cr_mempool *m, uint32_t i)
     while (*link != i)
         link = &m->entries[*link].account_next;
     *link = e->account_next;
-    *(e->older != NONE ? &m->entries[e->older].newer : &m->oldest) = e->newer;
-    *(e->newer != NONE ? &m->entries[e->newer].older : &m->newest) = e->older;
-    if (e->carrier == NONE) unlink_waiting(m, i);
+    if (e->queue == PLAIN) {
+        *(e->older != NONE ? &m->entries[e->older].newer : &m->oldest) = e->newer;
+        *(e->newer != NONE ? &m->entries[e->newer].older : &m->newest) = e->older;
+    } else {
+        m->calls.count--;
+        m->calls.bytes -= e->bytes_count;
+        m->queues[e->queue].count--;
+        m->queues[e->queue].bytes -= e->bytes_count;
+    }
+    if (e->carrier == NONE)
+        unlink_waiting(m, i);
+    else
+        m->calls.carried_fuel -= e->fuel;
     m->count--;
     m->bytes -= e->bytes_count;
     free(e->bytes);
@@ -204,8 +282,14 @@ void cr_mempool_begin_epoch(struct cr_mempool *m, uint32_t protocol, uint32_t pa
 
 enum cr_err cr_mempool_add(struct cr_mempool *m, const struct cr_tx *tx, const uint8_t *bytes)
 {
+    return cr_mempool_add_for(m, tx, bytes, &tx->account, 0);
+}
+
+enum cr_err cr_mempool_add_for(struct cr_mempool *m, const struct cr_tx *tx, const uint8_t *bytes,
+                               const struct cr_hash *party, uint64_t proposals_fuel)
+{
     pthread_mutex_lock(&m->lock);
-    const enum cr_err err = add(m, tx, bytes);
+    const enum cr_err err = add(m, tx, bytes, party, proposals_fuel);
     pthread_mutex_unlock(&m->lock);
     return err;
 }
@@ -240,36 +324,79 @@ bool cr_mempool_has_copy(struct cr_mempool *m, const struct cr_tx *tx)
     return has;
 }
 
+/* ---- payloads ---- */
+
+struct filling {
+    struct cr_mempool_carrier carrier;
+    uint8_t *payload;
+    size_t bytes;
+    uint32_t txs_count;
+    uint64_t now_us;
+};
+
+/* Moves the first transaction of a queue into the payload. False: it cannot. */
+static bool carry(struct cr_mempool *m, const struct queue *queue, struct filling *f)
+{
+    const uint32_t i = queue->first;
+    if (i == NONE || f->txs_count == CR_PAYLOAD_TXS_MAX) return false;
+    struct entry *e = &m->entries[i];
+    if (framed_bytes(e->bytes_count) > f->carrier.bytes_max - f->bytes) return false;
+    if (e->arrived_us > f->carrier.arrived_us_max) return false;
+    unlink_waiting(m, i);
+    e->carrier = f->carrier.round;
+    m->calls.carried_fuel += e->fuel;
+    cr_histogram_add(&m->delays.proposed_us, f->now_us - e->arrived_us);
+    cr_store_le(f->payload + f->bytes, e->bytes_count, 4);
+    memcpy(f->payload + f->bytes + 4, e->bytes, e->bytes_count);
+    f->bytes += framed_bytes(e->bytes_count);
+    f->txs_count++;
+    return true;
+}
+
+static struct queue *next_in_turn(struct cr_mempool *m)
+{
+    struct queue *next = NULL;
+    for (struct queue *queue = m->queues + 1; queue <= m->queues + CALL_QUEUES; queue++)
+        if (queue->first != NONE && (next == NULL || queue->served < next->served)) next = queue;
+    CR_ASSERT(next != NULL);
+    return next;
+}
+
+/* False: one is left that the budget would cover. */
+static bool carry_calls(struct cr_mempool *m, struct filling *f)
+{
+    while (m->calls.waiting > 0 && m->calls.available > (int64_t)m->calls.carried_fuel) {
+        struct queue *queue = next_in_turn(m);
+        const uint32_t fuel = m->entries[queue->first].fuel;
+        if (!carry(m, queue, f)) return false;
+        m->calls.served = queue->served;
+        queue->served += fuel;
+    }
+    return true;
+}
+
 size_t cr_mempool_take(struct cr_mempool *m, struct cr_mempool_carrier carrier, uint8_t *payload,
                        uint32_t *txs_count)
 {
-    size_t filled = 0;
-    *txs_count = 0;
+    struct filling filling = {.carrier = carrier};
+    filling.payload = payload;
     CR_ASSERT(carrier.round != NONE);
     pthread_mutex_lock(&m->lock);
-    const uint64_t now_us = cr_now_us();
-    while (m->first != NONE && *txs_count < CR_PAYLOAD_TXS_MAX) {
-        const uint32_t i = m->first;
-        struct entry *e = &m->entries[i];
-        if (framed_bytes(e->bytes_count) > carrier.bytes_max - filled) break;
-        if (e->arrived_us > carrier.arrived_us_max) break;
-        unlink_waiting(m, i);
-        e->carrier = carrier.round;
-        cr_histogram_add(&m->delays.proposed_us, now_us - e->arrived_us);
-        cr_store_le(payload + filled, e->bytes_count, 4);
-        memcpy(payload + filled + 4, e->bytes, e->bytes_count);
-        filled += framed_bytes(e->bytes_count);
-        ++*txs_count;
-    }
+    filling.now_us = cr_now_us();
+    if (m->calls.go_first) (void)carry_calls(m, &filling);
+    while (carry(m, &m->queues[PLAIN], &filling))
+        continue;
+    m->calls.go_first = !carry_calls(m, &filling) && !m->calls.go_first;
     pthread_mutex_unlock(&m->lock);
-    return filled;
+    *txs_count = filling.txs_count;
+    return filling.bytes;
 }
 
 size_t cr_mempool_rotate(struct cr_mempool *m, const struct cr_hash *except, uint8_t *out)
 {
     size_t count = 0;
     pthread_mutex_lock(&m->lock);
-    const uint32_t i = m->first;
+    const uint32_t i = m->queues[PLAIN].first;
     if (i != NONE) {
         const struct entry *e = &m->entries[i];
         if (!cr_hash_equal(&e->account, except)) count = e->bytes_count;
@@ -296,11 +423,46 @@ void cr_mempool_remove(struct cr_mempool *m, const struct cr_hash *id)
     const uint32_t i = find(m, id);
     if (i != NONE) {
         cr_histogram_add(&m->delays.final_us, cr_now_us() - m->entries[i].arrived_us);
-        m->final_bytes_total += m->entries[i].bytes_count;
+        if (m->entries[i].queue == PLAIN) m->final_bytes_total += m->entries[i].bytes_count;
         discard(m, i);
     }
     pthread_mutex_unlock(&m->lock);
 }
+
+/* ---- calls ---- */
+
+void cr_mempool_set_fuel(struct cr_mempool *m, int64_t available)
+{
+    pthread_mutex_lock(&m->lock);
+    m->calls.available = available;
+    pthread_mutex_unlock(&m->lock);
+}
+
+bool cr_mempool_wants_fuel(struct cr_mempool *m)
+{
+    pthread_mutex_lock(&m->lock);
+    const bool wants = m->calls.count > 0 || m->calls.available < 2 * (int64_t)CR_BUDGET_MAX;
+    pthread_mutex_unlock(&m->lock);
+    return wants;
+}
+
+void cr_mempool_retry(struct cr_mempool *m, const struct cr_hash *id)
+{
+    pthread_mutex_lock(&m->lock);
+    const uint32_t i = find(m, id);
+    if (i != NONE && m->entries[i].carrier != NONE) link_waiting(m, i, true);
+    pthread_mutex_unlock(&m->lock);
+}
+
+void cr_mempool_drop_calls(struct cr_mempool *m)
+{
+    pthread_mutex_lock(&m->lock);
+    while (m->calls.waiting > 0)
+        discard(m, next_in_turn(m)->first);
+    pthread_mutex_unlock(&m->lock);
+}
+
+/* ---- expiry and figures ---- */
 
 static uint32_t expire(struct cr_mempool *m, uint64_t index, struct cr_mempool_expired *out,
                        uint32_t max)
@@ -335,9 +497,10 @@ void cr_mempool_stats(struct cr_mempool *m, struct cr_mempool_stats *out)
 {
     pthread_mutex_lock(&m->lock);
     *out = (struct cr_mempool_stats){
-        .txs = m->count,
-        .waiting = m->waiting,
-        .bytes = m->bytes,
+        .txs = m->count - m->calls.count,
+        .waiting = m->waiting - (m->calls.available == INT64_MIN ? m->calls.waiting : 0),
+        .calls = m->calls.count,
+        .bytes = m->bytes - m->calls.bytes,
         .final_bytes_total = m->final_bytes_total,
         .oldest_us = m->oldest != NONE ? m->entries[m->oldest].arrived_us : UINT64_MAX};
     pthread_mutex_unlock(&m->lock);

@@ -5,7 +5,11 @@
  * until some vertex with it is executed, until it expires, or until the vertex is dropped without a
  * commit. Entries, bytes and entries for each account are limited: a full mempool refuses
  * transactions and never grows. It is thread-safe: API threads add, and the main loop takes, under
- * one lock. */
+ * one lock.
+ *
+ * A *call* is a transaction that needs the budget of fuel, or approves a proposal that does. Calls
+ * wait apart, so that the others pass them, and have at most half of the room. Their senders take
+ * turns, by the fuel that they declare. A vertex takes only as many as the budget should cover. */
 #ifndef CR_NODE_PIPELINE_MEMPOOL_H
 #define CR_NODE_PIPELINE_MEMPOOL_H
 
@@ -35,6 +39,11 @@ void cr_mempool_begin_epoch(struct cr_mempool *mempool, uint32_t protocol,
  * CR_ERR_TOO_BIG: it fits into no payload; CR_ERR_VERSION: it needs a later protocol. */
 CR_MUST_CHECK enum cr_err cr_mempool_add(struct cr_mempool *mempool, const struct cr_tx *tx,
                                          const uint8_t *bytes);
+/* The same, and calls with the same `party` share their turn. Without one it is the account.
+ * `proposals_fuel` is as cr_fuel_of_proposals returns it. */
+CR_MUST_CHECK enum cr_err cr_mempool_add_for(struct cr_mempool *mempool, const struct cr_tx *tx,
+                                             const uint8_t *bytes, const struct cr_hash *party,
+                                             uint64_t proposals_fuel);
 bool cr_mempool_find(struct cr_mempool *mempool, const struct cr_hash *id, bool *carried);
 bool cr_mempool_has_account(struct cr_mempool *mempool, const struct cr_hash *account);
 /* Whether the mempool has this transaction with the same signature. */
@@ -51,12 +60,22 @@ struct cr_mempool_carrier {
 size_t cr_mempool_take(struct cr_mempool *mempool, struct cr_mempool_carrier carrier,
                        uint8_t *payload, uint32_t *txs_count);
 /* Makes the first waiting transaction the last, and copies it to `out`, which has room for any.
- * Returns its length; 0: none waits, or it is of the account `except`. */
+ * Returns its length; 0: none waits, or it is of the account `except`. It passes over calls. */
 size_t cr_mempool_rotate(struct cr_mempool *mempool, const struct cr_hash *except, uint8_t *out);
 /* The carrier was dropped without a commit: its transactions wait again, before all others. */
 void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
 /* Removes a transaction that has a result, or was refused by the ledger. */
 void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
+
+/* ---- calls ---- */
+/* As cr_ledger_fuel_available returns it. Until the first time, one call fits. */
+void cr_mempool_set_fuel(struct cr_mempool *mempool, int64_t available);
+/* Whether that is worth computing again: there are calls, or the budget was not full. */
+bool cr_mempool_wants_fuel(struct cr_mempool *mempool);
+/* A call that a vertex of this node has carried got `over-fuel`: it waits again. */
+void cr_mempool_retry(struct cr_mempool *mempool, const struct cr_hash *id);
+/* Forgets the waiting ones, so that their clients turn to another node. */
+void cr_mempool_drop_calls(struct cr_mempool *mempool);
 
 struct cr_mempool_expired {
     struct cr_hash id;
@@ -67,8 +86,10 @@ struct cr_mempool_expired {
 uint32_t cr_mempool_expire(struct cr_mempool *mempool, uint64_t index,
                            struct cr_mempool_expired *out, uint32_t max);
 
+/* Calls wait for fuel, which is no sign of overload. So only `calls` and `waiting` count them; the
+ * latter not during a pause. */
 struct cr_mempool_stats {
-    uint32_t txs, waiting;
+    uint32_t txs, waiting, calls;
     uint64_t bytes;
     uint64_t oldest_us;         /* when the oldest one arrived; UINT64_MAX: there is none */
     uint64_t final_bytes_total; /* of those that were removed with a result */

@@ -2,6 +2,9 @@
 #include "base/testing/unit.h"
 
 #include "base/prng.h"
+#include "ledger/contracts/budgets.h"
+#include "ledger/testing/contracts.h"
+#include "ledger/view.h"
 #include "node/pipeline/mempool.h"
 #include "os/clock.h"
 #include "wire/commit.h"
@@ -264,9 +267,196 @@ static void the_oldest_transaction_is_known(void **state)
     cr_mempool_free(m);
 }
 
+/* ---- calls ---- */
+
+enum { FUEL = 1000, FRAMED = 4 + TX_BYTES };
+
+static const struct cr_mempool_limits wide = {.txs_max = 64,
+                                              .txs_per_account_max = 64,
+                                              .bytes_max = UINT64_C(64) * TX_BYTES,
+                                              .payload_bytes_max = FRAMED};
+
+/* Each call has an account of its own. */
+static enum cr_err add_call(struct cr_mempool *m, uint8_t id, uint8_t party)
+{
+    uint8_t bytes[TX_BYTES];
+    struct cr_tx tx = tx_of(id, id, 10);
+    tx.needs_budget = true;
+    tx.fuel = FUEL;
+    memset(bytes, id, sizeof bytes);
+    return cr_mempool_add_for(m, &tx, bytes, &(struct cr_hash){{party}}, 0);
+}
+
+/* The ids in the next payload with room for so many, as a text. */
+static const char *take_ids(struct cr_mempool *m, uint32_t room)
+{
+    static char ids[65];
+    uint8_t payload[64 * FRAMED];
+    uint32_t count;
+    (void)cr_mempool_take(m, carrier(1, (size_t)room * FRAMED), payload, &count);
+    for (size_t i = 0; i < count; i++)
+        ids[i] = (char)payload[i * FRAMED + 4];
+    ids[count] = 0;
+    return ids;
+}
+
+static void calls_wait_for_their_budget_and_others_pass_them(void **state)
+{
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&wide);
+    struct cr_mempool_stats stats;
+    for (uint8_t id = 'a'; id <= (uint8_t)'d'; id++)
+        assert_int_equal(add_call(m, id, 1), CR_OK);
+    cr_mempool_stats(m, &stats);
+    assert_true(stats.calls == 4 && stats.bytes == 0 && stats.oldest_us == UINT64_MAX);
+    assert_int_equal(add(m, 'P', 1, 10), CR_OK);
+    cr_mempool_set_fuel(m, FUEL + FUEL / 2);
+    assert_string_equal(take_ids(m, 8), "Pab");
+    assert_string_equal(take_ids(m, 8), "");
+
+    const struct cr_tx a = tx_of('a', 0, 0), b = tx_of('b', 0, 0);
+    cr_mempool_remove(m, &a.id);
+    cr_mempool_retry(m, &b.id);
+    cr_mempool_set_fuel(m, INT64_MIN);
+    assert_int_equal(waiting(m), 0); /* a pause needs no rounds */
+    cr_mempool_set_fuel(m, 1);
+    assert_string_equal(take_ids(m, 8), "b");
+    cr_mempool_drop_calls(m);
+    assert_int_equal(waiting(m), 0);
+    cr_mempool_free(m);
+}
+
+/* Party 1 sends calls from many accounts. Of eight other parties, those that have not got its queue
+ * by chance go next. */
+static void a_flood_of_calls_takes_one_turn(void **state)
+{
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&wide);
+    for (uint8_t id = 1; id <= 16; id++)
+        assert_int_equal(add_call(m, id, 1), CR_OK);
+    for (uint8_t id = 'a'; id < (uint8_t)('a' + 8); id++)
+        assert_int_equal(add_call(m, id, id), CR_OK);
+    assert_int_equal(add(m, 'P', 1, 10), CR_OK);
+    cr_mempool_set_fuel(m, INT32_MAX);
+    uint32_t others = 0;
+    for (const char *id = take_ids(m, 1 + 9); *id != 0; id++)
+        others += *id >= 'a';
+    assert_true(others >= 5); /* fewer needs four collisions among 256 queues */
+    cr_mempool_free(m);
+}
+
+/* Waiting calls use no quota, so one organisation can send any number of them. */
+static void no_party_fills_the_room_of_calls(void **state)
+{
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&wide);
+    uint32_t others = 0;
+    for (uint8_t id = 1; add_call(m, id, 1) == CR_OK; id++)
+        continue;
+    for (uint8_t id = 'a'; id < (uint8_t)('a' + 8); id++)
+        others += add_call(m, id, id) == CR_OK;
+    assert_true(others >= 5); /* fewer needs four collisions among 256 queues */
+    for (uint8_t id = 128; id < 192; id++)
+        (void)add_call(m, id, id);
+    assert_int_equal(waiting(m), wide.txs_max / 2);
+    cr_mempool_free(m);
+}
+
+static void full_payloads_starve_neither_kind(void **state)
+{
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&wide);
+    cr_mempool_set_fuel(m, INT32_MAX);
+    for (uint8_t i = 0; i < 3; i++) {
+        assert_int_equal(add_call(m, 'a' + i, 1), CR_OK);
+        assert_int_equal(add(m, 'P' + i, 1, 10), CR_OK);
+    }
+    for (const char *expected = "PaQbRc"; *expected != 0; expected++)
+        assert_int_equal(take_ids(m, 1)[0], *expected);
+    cr_mempool_free(m);
+}
+
+/* ---- with a ledger ---- */
+
+static void submit(struct world *world, struct cr_mempool *m, uint32_t person, struct cr_op op)
+{
+    struct cr_view view;
+    struct cr_tx tx;
+    const struct cr_tx fields = tx_fields(world, person, 1000);
+    tx_begin_with(world, test_key(person).alg, &fields);
+    cr_tx_add(&world->builder, &op);
+    tx_end(world);
+    assert_int_equal(cr_tx_decode(world->payload + 4, world->payload_bytes - 4, &tx), CR_OK);
+    cr_view_init(&view, &world->genesis, &world->host.state, world_head(world), 0);
+    view.context.tx = &tx;
+    const uint64_t fuel = cr_fuel_of_proposals(&view.context);
+    assert_int_equal(cr_mempool_add_for(m, &tx, world->payload + 4, &tx.account, fuel), CR_OK);
+    world_forget_commit(world);
+}
+
+/* Executes the next vertex of seat 0. Returns how many calls have succeeded. */
+static uint32_t run_vertex(struct world *world, struct cr_mempool *m)
+{
+    uint32_t calls = 0;
+    cr_mempool_set_fuel(m, cr_ledger_fuel_available(world->ledger, 0));
+    world->payload_bytes = (uint32_t)cr_mempool_take(m, carrier(1, WORLD_BYTES_MAX), world->payload,
+                                                     &world->txs_count);
+    world_commit(world);
+    for (uint32_t i = 0; i < world->results_count; i++) {
+        const struct world_result *result = &world->results[i];
+        if (result->result == CR_RESULT_OVER_FUEL)
+            cr_mempool_retry(m, &result->id);
+        else
+            cr_mempool_remove(m, &result->id);
+        calls += result->result == CR_RESULT_OK && result->trace.count > 0;
+    }
+    return calls;
+}
+
+/* Set up: a group of one burns all the fuel of a node, by a PROPOSE or an APPROVE in each round.
+ * Must hold: the small calls of another client get their turns. */
+static void proposals_do_not_pass_the_calls_of_others(void **state)
+{
+    enum { ROUNDS = 120, FLOODER = 3 };
+    const struct cr_mempool_limits roomy = {1024, 1024, 1 << 24, 1 << 20, CR_PROTOCOL_3};
+    struct script traps = {0};
+    struct cr_hash open = {{0}};
+    uint32_t calls = 0;
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&roomy);
+    struct world *world = contracts_world_new();
+    world->genesis.params.tx_ttl_max = 1000;
+    cr_ledger_start_genesis(world->ledger);
+    world->unchecked = true;
+    const struct cr_genesis_group rule = rule_of(1, FLOODER, 1);
+    const struct cr_hash id = deploy_puppet(world), group = create_group(world, &rule);
+    DO(&traps, DO_TRAP);
+    struct cr_op burn = op_call(id, &traps), small = op_call(id, &nothing);
+    burn.fuel = CR_FUEL_MAX;
+    small.fuel = 20000;
+    for (uint32_t round = 0; round < ROUNDS; round++) {
+        const struct draft draft = draft_of(world, group, burn);
+        struct cr_group_proposal proposal;
+        const bool is_open = cr_proposals_find(&world->host.state, &open, &proposal) &&
+                             proposal.last_result == CR_RESULT_OK;
+        submit(world, m, FLOODER, is_open ? op_approve(open, false) : op_propose(&draft));
+        if (!is_open) open = draft.id;
+        if (round >= 10) submit(world, m, CALLER, small);
+        calls += run_vertex(world, m);
+    }
+    assert_in_range(calls, ROUNDS / 2, ROUNDS);
+    world_close(world);
+    cr_mempool_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(proposals_do_not_pass_the_calls_of_others),
+        cmocka_unit_test(no_party_fills_the_room_of_calls),
+        cmocka_unit_test(calls_wait_for_their_budget_and_others_pass_them),
+        cmocka_unit_test(a_flood_of_calls_takes_one_turn),
+        cmocka_unit_test(full_payloads_starve_neither_kind),
         cmocka_unit_test(the_oldest_transaction_is_known),
         cmocka_unit_test(full_mempool_refuses_transactions),
         cmocka_unit_test(a_copy_has_the_same_signature),

@@ -37,12 +37,13 @@ bool cr_summaries_are_whole(const struct cr_summaries *chain)
 
 void cr_history_item_leaf(const struct cr_history_item *item, uint8_t out[CR_TLOG_LEAF_BYTES])
 {
+    const struct cr_hash results = cr_results_digest(item->ops, item->tx.ops_count, item->trace);
     const struct cr_tlog_leaf leaf = {.commit_index = item->commit,
                                       .position = item->position,
                                       .timestamp_ms = item->timestamp_ms,
                                       .id = item->tx.id,
                                       .result = (uint8_t)item->result,
-                                      .results = cr_hash_of(item->ops, item->tx.ops_count)};
+                                      .results = results};
     cr_tlog_encode(&leaf, out);
 }
 
@@ -176,6 +177,10 @@ static void write_tx(struct cr_block_writer *block, const struct cr_history_item
     cr_write_le(&block->out, item->tx.bytes_count, 4);
     cr_write_bytes(&block->out, cr_tx_bytes(&item->tx), item->tx.bytes_count);
     cr_write_bytes(&block->out, item->ops, item->tx.ops_count);
+    CR_ASSERT(item->tx.has_trace == (item->trace.count > 0));
+    if (!item->tx.has_trace) return;
+    cr_write_le(&block->out, item->trace.count, 2);
+    cr_write_bytes(&block->out, item->trace.bytes, item->trace.count);
 }
 
 /* The results follow only if all transactions of the commit ran and are in this block. */
@@ -235,7 +240,10 @@ static bool read_tx(struct cr_reader *in, uint32_t flags, struct cr_history_item
                                                 : cr_tx_decode(bytes, count, &out->tx);
     out->result = (enum cr_result)result;
     out->ops = cr_read_bytes(in, out->tx.ops_count);
-    return err == CR_OK;
+    if (err != CR_OK || !out->tx.has_trace) return err == CR_OK;
+    out->trace.count = (uint32_t)cr_read_le(in, 2);
+    out->trace.bytes = cr_read_bytes(in, out->trace.count);
+    return !in->bad && cr_trace_is_valid(out->trace, &out->tx);
 }
 
 static bool read_end(struct cr_block_reader *block, uint32_t flags, struct cr_history_item *out)

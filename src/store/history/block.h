@@ -9,8 +9,8 @@
 
 enum {
     CR_BLOCK_BYTES = 64 * 1024, /* a block ends with the item that reaches this */
-    CR_BLOCK_BYTES_MAX =
-        CR_BLOCK_BYTES + CR_TX_BYTES_MAX + CR_OPS_MAX + CR_MOVEMENTS_BYTES_MAX + 64,
+    CR_BLOCK_BYTES_MAX = CR_BLOCK_BYTES + CR_TX_BYTES_MAX + CR_OPS_MAX + CR_TRACE_BYTES_MAX +
+                         CR_MOVEMENTS_BYTES_MAX + 64,
     CR_POSITION_MAX = (1 << 28) - 1, /* of a transaction in its commit */
 };
 
@@ -29,7 +29,8 @@ struct cr_history_item {
     struct cr_tx tx; /* a proposal has no signature */
     uint32_t position;
     enum cr_result result;
-    const uint8_t *ops;    /* their results */
+    const uint8_t *ops; /* their results */
+    struct cr_trace trace;
     struct cr_log_tip tip; /* only from the executor; it is not stored */
 
     struct cr_hash digest;

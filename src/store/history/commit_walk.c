@@ -36,7 +36,9 @@ enum cr_err cr_commit_walk_item(struct cr_commit_walk *walk, const struct cr_tx 
     if (walk->has_movements)
         out->movements =
             cr_state_reader_movements(walk->reader, &walk->digest, walk->position, walk->movements);
-    return CR_OK;
+    if (!tx->has_trace) return CR_OK;
+    out->trace = cr_state_reader_trace(walk->reader, &tx->id, walk->commit, walk->trace);
+    return cr_trace_is_valid(out->trace, tx) ? CR_OK : CR_ERR_CORRUPT;
 }
 
 struct cr_movements cr_commit_walk_closing_movements(struct cr_commit_walk *walk,

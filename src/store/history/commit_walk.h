@@ -23,7 +23,7 @@ struct cr_commit_walk {
     uint32_t position;     /* of the transaction that is visited */
     struct cr_hash digest; /* of the commit */
     bool has_movements;    /* the same */
-    uint8_t movements[CR_MOVEMENTS_BYTES_MAX];
+    uint8_t movements[CR_MOVEMENTS_BYTES_MAX], trace[CR_TRACE_BYTES_MAX];
     struct cr_tx_row row;
     struct cr_vertex vertex;
     struct cr_approved approved;

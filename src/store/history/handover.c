@@ -17,8 +17,8 @@ struct handed_tx {
     struct cr_log_position vertex;
     uint32_t number, position;
     enum cr_result result;
-    uint32_t outcome_at; /* the results of its operations, then its movements */
-    uint32_t movements_count;
+    uint32_t outcome_at; /* the results of its operations, its trace, then its movements */
+    uint32_t trace_bytes, movements_count;
     struct cr_log_tip tip;
 };
 
@@ -147,8 +147,10 @@ void cr_handover_add(struct cr_handover *h, const struct cr_ledger_tx_result *re
                            .number = place->number,
                            .position = result->position,
                            .result = result->result,
-                           .outcome_at = (uint32_t)entry->outcomes_bytes};
+                           .outcome_at = (uint32_t)entry->outcomes_bytes,
+                           .trace_bytes = result->trace.count};
     add_outcome(entry, result->ops, result->tx->ops_count);
+    if (result->trace.count > 0) add_outcome(entry, result->trace.bytes, result->trace.count);
 }
 
 void cr_handover_add_tips(struct cr_handover *h, uint64_t size, const struct cr_hash *tips,
@@ -236,8 +238,9 @@ static enum cr_err visit_txs(const struct entry *entry, const struct cr_handover
         item.position = handed->position;
         item.result = handed->result;
         item.ops = entry->outcomes + handed->outcome_at;
+        item.trace = (struct cr_trace){item.ops + item.tx.ops_count, handed->trace_bytes};
         item.movements =
-            (struct cr_movements){item.ops + item.tx.ops_count, handed->movements_count};
+            (struct cr_movements){item.trace.bytes + item.trace.count, handed->movements_count};
         item.tip = handed->tip;
         place.vertex = handed->vertex;
         place.number = handed->number;

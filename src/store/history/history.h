@@ -86,6 +86,9 @@ struct cr_tx_lookup {
 void cr_history_look_up(struct cr_history *history, struct cr_state_reader *reader,
                         const struct cr_hash *id, uint64_t valid_until_commit,
                         struct cr_tx_lookup *out);
+/* Adds the ids of transactions in the pieces. */
+CR_MUST_CHECK enum cr_err cr_history_complete_tx(struct cr_history *history,
+                                                 struct cr_id_prefix *prefix);
 
 /* Once, before other threads use the history: sets aside pieces that do not lead to the state, such
  * as those of a branch that a recovery has abandoned. `reader` has no snapshot. */

@@ -220,3 +220,38 @@ void cr_history_look_up(struct cr_history *h, struct cr_state_reader *reader,
     if (err == CR_ERR_NOT_FOUND)
         out->floor = floor == 0 ? 0 : cr_min(out->floor, floor + CR_TX_TTL_MAX + 1);
 }
+
+/* ---- the first digits of an id ---- */
+
+/* A row may be of another id with the same first bytes, or of a piece that was deleted. */
+static enum cr_err add_candidate(struct cr_history *h, const uint8_t key[KEY_BYTES],
+                                 struct cr_id_prefix *prefix)
+{
+    struct cr_history_cursor cursor = {.history = h};
+    const enum cr_err err = cr_history_seek(&cursor, load_be(key + PREFIX_BYTES, COMMIT_BYTES),
+                                            (uint32_t)load_be(key + PIECE_KEY_BYTES, 4));
+    if (err == CR_OK && cursor.item.is_tx) (void)cr_id_prefix_add(prefix, cursor.item.tx.id.bytes);
+    cr_history_cursor_close(&cursor);
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}
+
+enum cr_err cr_history_complete_tx(struct cr_history *h, struct cr_id_prefix *prefix)
+{
+    const size_t shared = cr_min(prefix->digits / 2, PREFIX_BYTES);
+    struct cr_rows_cursor *cursor = NULL;
+    struct cr_batch_record row;
+    uint8_t key[KEY_BYTES + 1] = {0};
+    copy_prefix(key, &prefix->least);
+    pthread_mutex_lock(&h->ids_lock);
+    enum cr_err err = h->ids ? cr_rows_cursor_open(h->ids, &cursor) : CR_ERR_IO;
+    for (uint32_t i = 0; err == CR_OK && i < 2 * CR_PREFIX_IDS_MAX; i++) {
+        err = cr_rows_cursor_seek(cursor, key, sizeof key, &row);
+        if (err == CR_ERR_CORRUPT) h->ids_are_damaged = true;
+        if (err != CR_OK || row.key_bytes != KEY_BYTES || memcmp(row.key, key, shared) != 0) break;
+        memcpy(key, row.key, KEY_BYTES);
+        err = add_candidate(h, key, prefix);
+    }
+    cr_rows_cursor_close(cursor);
+    pthread_mutex_unlock(&h->ids_lock);
+    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+}

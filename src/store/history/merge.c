@@ -157,6 +157,7 @@ static bool is_same_item(const struct cr_history_item *a, const struct cr_histor
                cr_hash_equal(&a->state_root, &b->state_root);
     return a->position == b->position && a->result == b->result &&
            are_same_bytes(a->ops, a->tx.ops_count, b->ops, b->tx.ops_count) &&
+           are_same_bytes(a->trace.bytes, a->trace.count, b->trace.bytes, b->trace.count) &&
            are_same_bytes(cr_tx_bytes(&a->tx), a->tx.bytes_count, cr_tx_bytes(&b->tx),
                           b->tx.bytes_count);
 }

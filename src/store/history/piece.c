@@ -9,6 +9,7 @@
 enum {
     VERSION = 1,
     VERSION_WITH_MOVEMENTS = 2,
+    VERSION_WITH_CONTRACTS = 3, /* and perhaps with movements */
     CHECK_BYTES = 16,
     HEADER_FIELDS = 8 + 4 + CR_HASH_BYTES + 8 + 8 + 8 + 4,
     HEADER_BYTES = HEADER_FIELDS + CHECK_BYTES,
@@ -140,6 +141,7 @@ void cr_piece_add(struct cr_piece_writer *w, const struct cr_history_item *item)
     cr_subtrees_add(&w->subtrees, &w->chain, item);
     cr_block_add(&w->block, &w->chain, item);
     w->has_movements |= item->movements.count > 0;
+    w->has_contracts |= item->is_tx && item->tx.needs_budget;
     w->position = item->is_tx ? item->position + 1 : 0;
     if (w->block.out.position >= CR_BLOCK_BYTES) end_block(w);
 }
@@ -160,7 +162,8 @@ enum cr_err cr_piece_finish(struct cr_piece_writer *w, struct cr_store_failure *
     end_block(w);
     struct cr_writer out = cr_writer_of(header, sizeof header);
     cr_write_bytes(&out, magic, sizeof magic);
-    cr_write_le(&out, w->has_movements ? VERSION_WITH_MOVEMENTS : VERSION, 4);
+    const uint32_t version = w->has_movements ? VERSION_WITH_MOVEMENTS : VERSION;
+    cr_write_le(&out, w->has_contracts ? VERSION_WITH_CONTRACTS : version, 4);
     cr_write_hash(&out, &w->folder->genesis_id);
     cr_write_le(&out, range.first, 8);
     cr_write_le(&out, range.last, 8);
@@ -228,8 +231,8 @@ static enum cr_err read_directory(struct cr_piece *p)
     if (err != CR_OK) return err;
     struct cr_reader in = cr_reader_of(header + sizeof magic, HEADER_FIELDS - sizeof magic);
     const uint64_t version = cr_read_le(&in, 4);
-    p->has_movements = version == VERSION_WITH_MOVEMENTS;
-    if (version != VERSION && !p->has_movements) return CR_ERR_VERSION;
+    p->has_movements = version != VERSION;
+    if (version < VERSION || version > VERSION_WITH_CONTRACTS) return CR_ERR_VERSION;
     const struct cr_hash genesis_id = cr_read_hash(&in);
     if (!cr_hash_equal(&genesis_id, &p->folder->genesis_id)) return CR_ERR_MISMATCH;
     if (cr_read_le(&in, 8) != p->range.first || cr_read_le(&in, 8) != p->range.last)

@@ -49,7 +49,7 @@ struct cr_piece_writer {
     uint32_t position; /* no transaction before this one follows in the commit */
     uint8_t *directory;
     uint32_t blocks;
-    bool has_movements;
+    bool has_movements, has_contracts;
     struct cr_subtrees subtrees;
     struct cr_block_writer block; /* position 0: none is begun */
 };

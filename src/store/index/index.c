@@ -217,7 +217,8 @@ bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *r
     struct cr_applied applied;
     CR_ASSERT(result->tx != NULL && result->ops != NULL && result->position <= CR_POSITION_MAX);
     bool done = put_account(index, result, &result->tx->account);
-    for (cr_applied_begin(&applied, result->tx, result->ops); done && cr_applied_next(&applied);) {
+    for (cr_applied_begin(&applied, result->tx, result->ops, result->trace);
+         done && cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
         const struct cr_version version = {.commit = result->commit_index,
                                            .deleted = op->type == CR_OP_DELETE,
@@ -225,8 +226,8 @@ bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *r
                                            .operation = applied.number};
         index->deletions += version.deleted;
         if (op->type == CR_OP_PUT || op->type == CR_OP_DELETE)
-            done = put_version(index, applied.account, op, &version);
-        else if (op->type == CR_OP_TRANSFER)
+            done = put_version(index, &applied.account, op, &version);
+        else if (op->type == CR_OP_TRANSFER || op->type == CR_OP_START || op->type == CR_OP_UPGRADE)
             done = put_account(index, result, &op->to);
         else if (op->type == CR_OP_GIVE)
             done = put_given(index, result, op) && put_account(index, result, &op->to);
@@ -627,4 +628,21 @@ enum cr_err cr_index_account_tx(struct cr_index_search *search, const struct cr_
     memcpy(out->id.bytes, row.value, CR_HASH_BYTES);
     out->result = (enum cr_result)row.value[CR_HASH_BYTES];
     return CR_OK;
+}
+
+enum cr_err cr_index_complete_account(struct cr_index_search *search, struct cr_id_prefix *prefix)
+{
+    struct row_key key = begin_key(ROWS_ACCOUNTS, &prefix->least);
+    for (;;) {
+        struct cr_batch_record row;
+        struct cr_hash account;
+        const enum cr_err err = seek(search, &key, 1, ACCOUNT_TX_BYTES, &row);
+        if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+        if (row.key_bytes != 1 + CR_HASH_BYTES + ORDER_BYTES) return CR_ERR_CORRUPT;
+        if (!cr_id_prefix_add(prefix, row.key + 1)) return CR_OK;
+        memcpy(account.bytes, row.key + 1, CR_HASH_BYTES);
+        key = begin_key(ROWS_ACCOUNTS, &account);
+        add_order(&key, 0);
+        add_bytes(&key, (const uint8_t[]){0}, 1); /* after all rows of this account */
+    }
 }

@@ -67,7 +67,7 @@ struct cr_version {
     uint64_t commit; /* 0: there was no record with this key */
     bool deleted;
     struct cr_tx_place place;
-    uint32_t operation; /* of the transaction, from 0 */
+    uint32_t operation; /* its number in the transaction, as in wire/applied.h */
     /* `place` and `operation` are those of the PUT or DELETE of this commit. It differs from
      * `commit` only after a GIVE. 0: pruned. */
     uint64_t value_commit;
@@ -104,5 +104,8 @@ struct cr_account_tx {
 CR_MUST_CHECK enum cr_err cr_index_account_tx(struct cr_index_search *search,
                                               const struct cr_hash *account, uint64_t commit,
                                               uint32_t position, struct cr_account_tx *out);
+/* Adds the accounts that have such a transaction. */
+CR_MUST_CHECK enum cr_err cr_index_complete_account(struct cr_index_search *search,
+                                                    struct cr_id_prefix *prefix);
 
 #endif

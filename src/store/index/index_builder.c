@@ -47,7 +47,8 @@ static enum cr_err put_item(void *index, const struct cr_history_item *item,
                                                .commit_index = item->commit,
                                                .position = item->position,
                                                .result = item->result,
-                                               .ops = item->ops};
+                                               .ops = item->ops,
+                                               .trace = item->trace};
     const bool done = cr_index_put_tx(index, &result, place) &&
                       cr_index_put_movements(index, &result, item->movements);
     return done ? CR_OK : CR_ERR_FULL;

@@ -203,6 +203,29 @@ static int compare_rows(const uint8_t *a, const uint8_t *b)
     return cr_row_compare(a_key, a_bytes, b_key, b_bytes);
 }
 
+struct cr_memtable_mark cr_memtable_mark(const struct cr_memtable *memory)
+{
+    return (struct cr_memtable_mark){memory->chunks, memory->chunks ? memory->chunks->bytes : 0};
+}
+
+const uint8_t *cr_memtable_scan(struct cr_memtable_mark mark, const uint8_t *key,
+                                uint32_t key_bytes)
+{
+    const uint8_t *first = NULL;
+    for (const struct chunk *chunk = mark.chunk; chunk != NULL; chunk = chunk->before) {
+        const uint32_t bytes = chunk == mark.chunk ? mark.bytes : chunk->bytes;
+        for (uint32_t at = 0; at < bytes;) {
+            const uint8_t *place = chunk->data + at;
+            const struct cr_batch_record row = cr_memtable_row(place);
+            if (cr_row_compare(row.key, row.key_bytes, key, key_bytes) >= 0 &&
+                (first == NULL || compare_rows(place, first) < 0))
+                first = place;
+            at += cr_batch_record_bytes(row.key_bytes, row.value_bytes);
+        }
+    }
+    return first;
+}
+
 __attribute__((always_inline)) static inline void fetch_key(const uint8_t *row)
 {
     __builtin_prefetch(row);

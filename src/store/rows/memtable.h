@@ -33,6 +33,17 @@ const uint8_t *cr_memtable_find(const struct cr_memtable *memory, const uint8_t 
 const uint8_t *cr_memtable_seek(const struct cr_memtable *memory, const uint8_t *key,
                                 uint32_t key_bytes);
 
+/* The rows that an unordered memtable has at one moment. */
+struct cr_memtable_mark {
+    const void *chunk;
+    uint32_t bytes;
+};
+struct cr_memtable_mark cr_memtable_mark(const struct cr_memtable *memory);
+/* Like cr_memtable_seek, but it reads all rows of the mark, also overridden ones. It needs no lock,
+ * because rows never move or change. */
+const uint8_t *cr_memtable_scan(struct cr_memtable_mark mark, const uint8_t *key,
+                                uint32_t key_bytes);
+
 /* An upper bound on the number of rows. */
 uint32_t cr_memtable_rows(const struct cr_memtable *memory);
 uint64_t cr_memtable_bytes(const struct cr_memtable *memory); /* of all rows that were put */

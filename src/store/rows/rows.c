@@ -238,7 +238,8 @@ enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key, uint32_t key_
 
 struct cr_rows_cursor {
     struct cr_rows *rows;
-    struct memory *memories[2]; /* the newest first; NULL: there is none */
+    struct memory *memories[2];       /* the newest first; NULL: there is none */
+    struct cr_memtable_mark marks[2]; /* of each, if the rows are unordered */
     struct piece *pieces[RUNS_MAX];
     struct cr_run_cursor runs[RUNS_MAX]; /* of each piece; the newest last */
     uint32_t count;
@@ -255,8 +256,11 @@ enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **ou
     cr_thread_lock(&rows->thread);
     cursor->memories[0] = rows->newest;
     cursor->memories[1] = rows->frozen;
-    for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++)
-        if (cursor->memories[i] != NULL) cursor->memories[i]->users++;
+    for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++) {
+        if (cursor->memories[i] == NULL) continue;
+        cursor->memories[i]->users++;
+        cursor->marks[i] = cr_memtable_mark(cursor->memories[i]->table);
+    }
     cursor->count = rows->pieces_count;
     for (uint32_t i = 0; i < cursor->count; i++) {
         cursor->pieces[i] = rows->pieces[i];
@@ -308,6 +312,16 @@ static bool is_before(const struct cr_batch_record *row, const struct cr_batch_r
            cr_row_compare(row->key, row->key_bytes, other->key, other->key_bytes) < 0;
 }
 
+static const uint8_t *seek_in_memory(struct cr_rows_cursor *cursor, uint32_t which,
+                                     const uint8_t *key, uint32_t key_bytes)
+{
+    if (cursor->rows->options.weigh) return cr_memtable_scan(cursor->marks[which], key, key_bytes);
+    cr_thread_lock(&cursor->rows->thread);
+    const uint8_t *found = cr_memtable_seek(cursor->memories[which]->table, key, key_bytes);
+    cr_thread_unlock(&cursor->rows->thread);
+    return found;
+}
+
 /* `commit`: of cr_rows_cursor_seek_current; NULL: all rows count. */
 static enum cr_err seek(struct cr_rows_cursor *cursor, const uint8_t *key, uint32_t key_bytes,
                         const uint64_t *commit, struct cr_batch_record *out)
@@ -318,9 +332,7 @@ static enum cr_err seek(struct cr_rows_cursor *cursor, const uint8_t *key, uint3
     *out = (struct cr_batch_record){0};
     for (uint32_t i = 0; i < CR_COUNT_OF(cursor->memories); i++) {
         if (cursor->memories[i] == NULL) continue;
-        cr_thread_lock(&cursor->rows->thread);
-        const uint8_t *found = cr_memtable_seek(cursor->memories[i]->table, key, key_bytes);
-        cr_thread_unlock(&cursor->rows->thread);
+        const uint8_t *found = seek_in_memory(cursor, i, key, key_bytes);
         if (found == NULL) continue;
         const struct cr_batch_record row = cr_memtable_row(found);
         if (is_before(&row, out)) *out = row;

@@ -45,7 +45,8 @@ CR_MUST_CHECK bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_recor
 CR_MUST_CHECK enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key, uint32_t key_bytes,
                                        uint8_t *buffer, struct cr_batch_record *out);
 
-/* ---- ordered rows: as they were when the cursor was opened, and perhaps newer ones ---- */
+/* ---- cursors: the rows as they were when it was opened, and perhaps newer ones ----
+ * Of unordered rows only the keys count, and each seek reads all rows that are in memory. */
 
 struct cr_rows_cursor;
 /* CR_ERR_FULL: out of memory. */

@@ -74,6 +74,22 @@ static void compare_all(struct cr_rows *rows)
     }
 }
 
+/* A cursor finds the keys of unordered rows, also of those in memory. */
+static void seek_some(struct cr_rows *rows)
+{
+    for (uint32_t key = 0; key < KEYS; key += 97) {
+        struct cr_rows_cursor *cursor;
+        struct cr_batch_record row;
+        uint8_t name[8];
+        cr_store_le(name, key * UINT64_C(0x9e3779b97f4a7c15), sizeof name);
+        assert_int_equal(cr_rows_cursor_open(rows, &cursor), CR_OK);
+        const bool is_found = cr_rows_cursor_seek(cursor, name, 6, &row) == CR_OK &&
+                              memcmp(row.key, name, sizeof name) == 0;
+        assert_int_equal(is_found, model[key].is_there);
+        cr_rows_cursor_close(cursor);
+    }
+}
+
 /* Everything that was put is found, in memory, in runs, after merges and after a restart. */
 static void rows_are_found_again(void **state)
 {
@@ -85,6 +101,7 @@ static void rows_are_found_again(void **state)
     for (uint32_t turn = 0; turn < 40; turn++) {
         put_some(rows, &prng, 700);
         if (turn % 8 == 0) compare_all(rows);
+        seek_some(rows);
         if (turn % 10 != 9) continue;
         assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
         cr_rows_close(rows);

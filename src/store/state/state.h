@@ -15,6 +15,7 @@
 
 #include "ledger/ledger.h"
 #include "ledger/state_proof.h"
+#include "store/id_prefix.h"
 #include "store/log/log.h"
 #include "wire/commit.h"
 
@@ -178,11 +179,17 @@ bool cr_state_reader_commit(struct cr_state_reader *reader, uint64_t index,
                             struct cr_commit_row *out);
 bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id,
                         struct cr_tx_row *out);
+/* Adds the ids of the transactions that have a row, which may be newer than the snapshot. */
+void cr_state_reader_complete_tx(struct cr_state_reader *reader, struct cr_id_prefix *prefix);
 /* Copies them to `out`. The list is empty if there are none. */
 struct cr_movements cr_state_reader_movements(struct cr_state_reader *reader,
                                               const struct cr_hash *commit_digest,
                                               uint32_t position,
                                               uint8_t out[CR_MOVEMENTS_BYTES_MAX]);
+/* Likewise the trace of a transaction of this commit. It is empty if there is none, or if it is
+ * pruned. */
+struct cr_trace cr_state_reader_trace(struct cr_state_reader *reader, const struct cr_hash *tx_id,
+                                      uint64_t commit, uint8_t out[CR_TRACE_BYTES_MAX]);
 bool cr_state_reader_vertex(struct cr_state_reader *reader, const struct cr_hash *digest,
                             struct cr_log_position *out);
 

@@ -23,6 +23,7 @@ enum cr_row_table {
     CR_ROWS_VERTICES,    /* by digest */
     CR_ROWS_HEADS,       /* by index, big-endian */
     CR_ROWS_MOVEMENTS,   /* by the digest of the commit, and a position */
+    CR_ROWS_TRACES,      /* by the id of the transaction, and a part */
 };
 
 enum {
@@ -34,6 +35,8 @@ enum {
     CR_COMMIT_ROW_BYTES_MAX = CR_COMMIT_ROW_BYTES + 1, /* with movements */
     CR_TX_ROW_HEAD_BYTES = 8 + 4 + 1 + 2 + 2,
     CR_TX_ROW_BYTES_MAX = CR_TX_ROW_HEAD_BYTES + CR_OPS_MAX,
+    CR_TRACE_ROW_HEAD_BYTES = 8 + 2,
+    CR_TRACE_PART_BYTES = 8192,
 };
 
 struct cr_row_key {
@@ -43,6 +46,7 @@ struct cr_row_key {
 struct cr_row_key cr_row_key_number(enum cr_row_table table, uint64_t number);
 struct cr_row_key cr_row_key_hash(enum cr_row_table table, const struct cr_hash *hash);
 struct cr_row_key cr_row_key_movements(const struct cr_hash *commit_digest, uint32_t position);
+struct cr_row_key cr_row_key_trace(const struct cr_hash *tx_id, uint32_t offset);
 enum cr_row_weight cr_row_weigh(const struct cr_batch_record *row);
 cr_age_of_row cr_row_age;
 

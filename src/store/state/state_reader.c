@@ -237,6 +237,24 @@ bool cr_state_reader_tx(struct cr_state_reader *reader, const struct cr_hash *id
            out->commit_index <= reader->head.index;
 }
 
+void cr_state_reader_complete_tx(struct cr_state_reader *reader, struct cr_id_prefix *prefix)
+{
+    struct cr_rows_cursor *cursor = NULL;
+    struct cr_batch_record row;
+    uint8_t key[1 + CR_HASH_BYTES + 1] = {CR_ROWS_TXS}; /* with the last byte: after an id */
+    memcpy(key + 1, prefix->least.bytes, CR_HASH_BYTES);
+    enum cr_err err = cr_rows_cursor_open(reader->db->rows, &cursor);
+    for (uint32_t count = sizeof key - 1; err == CR_OK; count = sizeof key) {
+        err = cr_rows_cursor_seek(cursor, key, count, &row);
+        if (err != CR_OK || row.key_bytes != sizeof key - 1 || row.key[0] != CR_ROWS_TXS ||
+            !cr_id_prefix_add(prefix, row.key + 1))
+            break;
+        memcpy(key, row.key, row.key_bytes);
+    }
+    cr_rows_cursor_close(cursor);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) fail(reader, err);
+}
+
 struct cr_movements cr_state_reader_movements(struct cr_state_reader *reader,
                                               const struct cr_hash *commit_digest,
                                               uint32_t position,
@@ -251,6 +269,28 @@ struct cr_movements cr_state_reader_movements(struct cr_state_reader *reader,
     if (!decoded(reader, cr_reader_end(&in) == CR_OK) || !list.bytes)
         return (struct cr_movements){0};
     return (struct cr_movements){memcpy(out, list.bytes, cr_movements_bytes(list)), list.count};
+}
+
+struct cr_trace cr_state_reader_trace(struct cr_state_reader *reader, const struct cr_hash *tx_id,
+                                      uint64_t commit, uint8_t out[CR_TRACE_BYTES_MAX])
+{
+    uint32_t offset = 0, count;
+    do {
+        struct cr_state_value value;
+        const struct cr_row_key key = cr_row_key_trace(tx_id, offset);
+        if (!find_row(reader, &key, &value)) return (struct cr_trace){0};
+        struct cr_reader in = cr_reader_of(value.bytes, value.count);
+        if (cr_read_le(&in, 8) != commit) return (struct cr_trace){0};
+        count = (uint32_t)cr_read_le(&in, 2);
+        if (!decoded(reader, offset < count && count <= CR_TRACE_BYTES_MAX))
+            return (struct cr_trace){0};
+        const size_t part_bytes = cr_min(count - offset, CR_TRACE_PART_BYTES);
+        const uint8_t *part = cr_read_bytes(&in, part_bytes);
+        if (!decoded(reader, cr_reader_end(&in) == CR_OK) || !part) return (struct cr_trace){0};
+        memcpy(out + offset, part, part_bytes);
+        offset += CR_TRACE_PART_BYTES;
+    } while (offset < count);
+    return (struct cr_trace){out, count};
 }
 
 bool cr_state_reader_vertex(struct cr_state_reader *reader, const struct cr_hash *digest,

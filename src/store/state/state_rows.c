@@ -27,6 +27,13 @@ struct cr_row_key cr_row_key_movements(const struct cr_hash *commit_digest, uint
     return key;
 }
 
+struct cr_row_key cr_row_key_trace(const struct cr_hash *tx_id, uint32_t offset)
+{
+    struct cr_row_key key = cr_row_key_hash(CR_ROWS_TRACES, tx_id);
+    key.bytes[key.count - 1] = (uint8_t)(offset / CR_TRACE_PART_BYTES);
+    return key;
+}
+
 bool cr_tx_row_is_placeholder(const struct cr_tx_row *row)
 {
     return row->ops_results_count > 0 && row->result == CR_RESULT_DUPLICATE;

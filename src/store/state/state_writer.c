@@ -328,12 +328,28 @@ void cr_state_db_put_root(struct cr_state_db *db, uint64_t index, const struct c
     cr_state_db_put_commit(db, &row);
 }
 
+static void put_trace(struct cr_state_db *db, const struct cr_ledger_tx_result *result)
+{
+    const struct cr_trace trace = result->trace;
+    for (uint32_t offset = 0; offset < trace.count; offset += CR_TRACE_PART_BYTES) {
+        uint8_t bytes[CR_TRACE_ROW_HEAD_BYTES + CR_TRACE_PART_BYTES] __attribute__((uninitialized));
+        struct cr_writer row = cr_writer_of(bytes, sizeof bytes);
+        const struct cr_row_key key = cr_row_key_trace(&result->tx->id, offset);
+        cr_write_le(&row, result->commit_index, 8);
+        cr_write_le(&row, trace.count, 2);
+        cr_write_bytes(&row, trace.bytes + offset,
+                       cr_min(trace.count - offset, CR_TRACE_PART_BYTES));
+        cr_state_put_row(db, &key, bytes, row.position);
+    }
+}
+
 void cr_state_db_put_tx(struct cr_state_db *db, const struct cr_ledger_tx_result *result)
 {
     uint8_t bytes[CR_TX_ROW_BYTES_MAX] __attribute__((uninitialized));
     if (result->result == CR_RESULT_DUPLICATE) return; /* its execution already has a row */
     const struct cr_row_key key = cr_row_key_hash(CR_ROWS_TXS, &result->tx->id);
     cr_state_put_row(db, &key, bytes, cr_row_encode_tx(result, bytes));
+    put_trace(db, result);
 }
 
 void cr_state_db_put_movements(struct cr_state_db *db, const struct cr_ledger_commit *commit,

@@ -148,6 +148,10 @@ cr_sample_field(struct cr_prng *prng, const struct cr_field *field, bool is_new,
     switch (field->kind) {
     case CR_FIELD_TO: return (struct cr_field_value){0, other, CR_HASH_BYTES};
     case CR_FIELD_OTHER: return (struct cr_field_value){0, other + 1, CR_HASH_BYTES};
+    case CR_FIELD_OWNER: return (struct cr_field_value){0, other + 2, CR_HASH_BYTES};
+    case CR_FIELD_FUEL: return (struct cr_field_value){.number = few * 1000};
+    case CR_FIELD_LABEL: return (struct cr_field_value){0, (const uint8_t *)"a.b_", few};
+    case CR_FIELD_MODULE: return (struct cr_field_value){0, other, few};
     case CR_FIELD_AMOUNT:
     case CR_FIELD_NUMBER_0:
     case CR_FIELD_NUMBER_1:

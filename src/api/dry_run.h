@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* dry_run.h: runs transactions and queries for clients, on a snapshot of the state. The fuel is
+ * limited for each client and for all together, because nobody pays for it. Only the lane for
+ * trials uses this. */
+#ifndef CR_API_DRY_RUN_H
+#define CR_API_DRY_RUN_H
+
+#include "api/request.h"
+
+struct cr_dry_runs;
+void cr_dry_runs_free(struct cr_dry_runs *runs); /* NULL is allowed */
+
+/* False: the client has used up its fuel, or there is no memory. The request is answered then, with
+ * *served. */
+bool cr_dry_run_admit(struct cr_request *request, enum cr_served *served);
+/* Afterwards, between cr_read_begin and cr_read_end: runs `tx` as cr_trial_run does. Returns
+ * `result`, `operations` and `commit_index`, and `trace` and `logs` if it has any. */
+json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struct cr_tx *tx);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/tx/result.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const char *cr_tx_way_out(enum cr_result result)
+{
+    switch (result) {
+    case CR_RESULT_UNKNOWN_ACCOUNT:
+        return " (--register), or after a change of its key name it with --account";
+    case CR_RESULT_BAD_SIGNATURE:
+        return "; if the account has a new key, sign with that and name the account with --account";
+    case CR_RESULT_KNOWN_KEY:
+        return ". To sign with the new key of an account, name the account with --account";
+    case CR_RESULT_UNKNOWN_RECEIVER:
+        return "; its holder registers it with: creto account register";
+    case CR_RESULT_NEEDS_PROTOCOL: return "; see who is ready for it: creto protocol show";
+    case CR_RESULT_NOT_OPERATOR: return "; 'creto validator list' names the decider";
+    case CR_RESULT_NOT_INVITED:
+        return ": 'creto validator add FILE'. Has it joined already? See: creto validator list";
+    case CR_RESULT_ZERO_AMOUNT: return ", or all money of the validator is leaving already";
+    case CR_RESULT_BAD_GROUP: return "; or a change does not come from a member of that group";
+    case CR_RESULT_NO_SUCH_FUNCTION:
+        return "; 'creto contract check' lists the functions of a module";
+    case CR_RESULT_OUT_OF_FUEL: return "; a transaction can have up to 10000000 (--fuel)";
+    case CR_RESULT_OTHER_CODE: return "; see its code by: creto contract show";
+    default: return "";
+    }
+}
+
+enum cr_result cr_tx_result_named(const char *label)
+{
+    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
+        const char *known = cr_result_label((enum cr_result)number);
+        if (known != NULL && strcmp(known, label) == 0) return (enum cr_result)number;
+    }
+    return CR_RESULT_OK;
+}
+
+void cr_tx_explain(const char *label)
+{
+    const enum cr_result result = cr_tx_result_named(label);
+    if (result != CR_RESULT_OK)
+        fprintf(stderr, "creto: %s%s\n", cr_result_text(result), cr_tx_way_out(result));
+}

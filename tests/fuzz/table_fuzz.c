@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "file.h"
+
+#include "cli/table/csv.h"
+#include "cli/table/source.h"
+
+/* The input as one cell: it is written without a formula, and read back unchanged. */
+static void check_cell(const uint8_t *bytes, size_t count)
+{
+    static char text[CR_STATE_VALUE_BYTES_MAX + 1], written[2 * sizeof text + 16];
+    static struct cr_csv csv;
+    memcpy(text, bytes, count);
+    text[count] = 0;
+    FILE *file = fmemopen(written, sizeof written, "w+");
+    fputs("k,", file);
+    cr_cell_write(file, text, count, count % 2 == 0);
+    CR_ASSERT(cr_csv_open(&csv, file, "UTF-8"));
+    cr_csv_rewind(&csv, ',');
+    CR_ASSERT(cr_csv_next(&csv) && csv.written_count == 2);
+    struct cr_cell *cell = &csv.cells[1];
+    CR_ASSERT(cell->count == 0 || strchr("=+@\t\r", cell->text[0]) == NULL);
+    CR_ASSERT(cr_cell_restore(cell) && cell->count == count &&
+              memcmp(cell->text, text, count) == 0);
+    cr_csv_close(&csv);
+    (void)fclose(file);
+}
+
+/* The input as a record: if it is a row, it is equal to itself. */
+static void check_record(struct cr_state_value value)
+{
+    static struct cr_merged merged;
+    json_t *cells = cr_cells_of(value, NULL);
+    cr_cells_merge(value, value, value.count % 2 == 1, &merged);
+    CR_ASSERT(merged.is_same == (cells != NULL));
+    json_decref(cells);
+}
+
+/* The input as a file, with and without a key column: it has rows, or is refused. */
+static void check_file(const char *path, uint32_t key_columns)
+{
+    static struct cr_source source;
+    source = (struct cr_source){.path = path, .prefix = "", .value_bytes_max = 200};
+    source.key_columns.list[0] = "code";
+    source.key_columns.count = key_columns;
+    CR_ASSERT(cr_source_read(&source) != CR_EXIT_OK || source.rows.count > 0);
+    cr_sheet_free(&source.rows);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
+{
+    static struct fuzz_file file;
+    const uint32_t count = (uint32_t)cr_min(bytes_count, CR_STATE_VALUE_BYTES_MAX);
+    const char *path = fuzz_file_set(&file, bytes, bytes_count);
+    FILE *const said = stderr;
+    if (count > 0) check_cell(bytes, count);
+    check_record((struct cr_state_value){bytes, count});
+    stderr = fuzz_nowhere();
+    check_file(path, 0);
+    check_file(path, 1);
+    stderr = said;
+    return 0;
+}

@@ -24,7 +24,7 @@ test: build ## run the quick tests (PRESET=...; ARGS="-R name" chooses among all
 	@tools/run-tests $(PRESET) $(or $(ARGS),-LE long)
 
 test-long: build ## run the other tests: more seeds, coverage, slow end-to-end tests, released versions
-	@tools/deps --test
+	@tools/deps --contracts
 	@tools/run-tests $(PRESET) -L long $(ARGS)
 
 test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root
@@ -67,6 +67,19 @@ demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards,
 	@tools/build release creto creto-byz
 	@tools/demo-economy $(ARGS)
 
+demo-contracts: deps ## a token in C is deployed, called and proven by a receipt; needs clang and lld; ends by itself
+	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
+	@tools/build release creto
+	@tools/demo-contracts
+
+demo-bridges: deps ## a link between two networks, and an escrow on anvil; installs clang and npm packages; ends by itself
+	@echo 'demo: building build/bin/creto and creto-evm; the first time this takes some minutes'
+	@tools/build release creto
+	@tools/deps --test
+	@tools/evm
+	@$(MAKE) -s -C contracts bridges
+	@tools/demo-bridges
+
 sim: build ## all scenarios and crash points, some minutes; one run: make sim SEED=42
 	@$(if $(SEED),build/$(PRESET)/bin/creto-sim --scenario $(SCENARIO) --seed $(SEED) $(ARGS),tools/sim $(PRESET))
 
@@ -103,4 +116,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test test-long test-ops check localnet demo demo-faults demo-economy sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test test-long test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

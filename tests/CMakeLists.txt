@@ -34,15 +34,27 @@ if(NOT CR_SANITIZE) # these link or preload code without sanitizers
 endif()
 
 cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_input books catch_up commit_under_load
-    conditions connections consortium crash damage debug_mldsa disk_full economy epoch_counts epochs everyday gateway
-    gateway_recovery gateway_signing greedy groups halt help history http key_twice kill_all kill_one localnet
+    conditions connections consortium contracts crash damage debug_mldsa disk_full economy epoch_counts epochs everyday
+    gateway gateway_recovery gateway_signing greedy groups halt help history http key_twice kill_all kill_one localnet
     lying_api maintenance metrics mistakes names operations owners partition pay_once preview proofs protocol_1
     protocol_3 pruned receipts recover replace resources retry rotation rows saved_files second_attempt
     second_validator service settings staking state_sync stored trusted_epoch validators)
 
 # Each of these takes about 30 s or more.
-cr_e2e(LONG SCRIPTS byzantine draft flood kept_history last_copy lying_server manual old_age operator protocol
-    repair rotation_away signer signers years)
+cr_e2e(LONG SCRIPTS byzantine contract_history draft flood kept_history last_copy lying_server manual old_age operator
+    protocol repair rotation_away signer signers years)
+
+# The day of a contract's author, without a node. The kits need Rust and npm.
+cr_e2e(SCRIPTS contract_scripts)
+cr_e2e(LONG SCRIPTS contract_kits)
+
+cr_e2e(SCRIPTS tables)
+if(NOT CR_SANITIZE) # it preloads a clock
+    cr_e2e(LONG SCRIPTS sealed)
+endif()
+
+# Bridges.
+cr_e2e(LONG SCRIPTS link evm)
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)

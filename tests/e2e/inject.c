@@ -10,6 +10,8 @@
  *   clock-s      the wall clock is so far ahead, or behind if the number is negative
  *   cut-ports    datagrams to these ports are lost
  *
+ * $INJECT_FOLDER names the folder for other commands.
+ *
  * The last two are read at most every POLL_MS: opening a file for each reading of the clock or each
  * datagram would distort benchmarks. */
 #include <dlfcn.h>
@@ -40,6 +42,8 @@ __attribute__((constructor)) static void open_folder(int count, char **words)
     *(void **)&real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
     *(void **)&real_statvfs = dlsym(RTLD_NEXT, "statvfs");
     if (count > 3 && strcmp(words[1], "start") == 0) folder = open(words[3], O_PATH | O_CLOEXEC);
+    const char *named = getenv("INJECT_FOLDER");
+    if (named != NULL) folder = open(named, O_PATH | O_CLOEXEC);
 }
 
 /* Returns whether the file exists. If it does not, the text is empty. */

@@ -9,6 +9,7 @@
 . "$(dirname "$0")/lib.sh"
 cd "${CRETO_ROOT:?set it to the folder of the sources}" || exit 1
 unset XDG_DATA_HOME CRETO_API CRETO_KEY CRETO_TRUST CRETO_NODE_HOME MAKEFLAGS MAKELEVEL
+export PATH=$PWD/.deps/rust/bin:$PATH RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup} # for the contracts
 
 steady() { # takes out what differs from run to run: times, numbers of commits and rounds, process ids
     sed -E 's/[0-9-]{10}T[0-9:]{8}Z/TIME/g; s/(latency=|ready in |after )[0-9][0-9.hms]*/\1N/

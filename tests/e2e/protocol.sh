@@ -99,5 +99,8 @@ check 'in protocol 1 no certificate can be skipped' fails_with 4 'of epoch 4, an
 check_crashes
 lose_data 2
 must 'a node that has lost its data comes back' come_back 2
-check 'it has executed both protocols again' has_history 2
+# On a slow machine it is so far behind that it takes a snapshot, and fetches the history afterwards.
+has_first_commit() { [ "$(field "$1" .first_commit)" = 1 ]; }
+check 'it gets all commits' wait_until 60 has_first_commit 2
+check 'it has the history of both protocols again' has_history 2
 check 'to the same state' executes_alike 2

@@ -24,7 +24,7 @@ check 'its vectors' works npm test
 check 'the OpenAPI file has no warning' works npx redocly lint --config test/redocly.yaml ../../docs/openapi.json
 must 'the package is built' works npm pack --pack-destination "$home"
 cd "$home" || exit 1
-must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz
+must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz age-encryption@0.3.1
 cp -r "$py" source
 check 'Python: types' works "$python" -m mypy --strict source/creto
 must 'the wheel is built' works "$python" -m pip wheel --no-index --no-deps --no-build-isolation ./source
@@ -32,6 +32,8 @@ must 'and installs' works "$python" -m pip install --no-index --no-deps --target
 check 'its vectors' works "$python" -m unittest discover "$py/tests"
 
 PYTHON=$python check 'every operation passes both libraries' works "$CRETO_ROOT/tests/e2e/operations.sh" --libraries
+check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
+check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
 
 umask 077
 mkdir net && cd net && outer=$home home=$PWD || exit 1
@@ -64,6 +66,7 @@ check 'the liar makes no command pay twice' works at put lied about --receipt li
     --api "$LIAR,$NODES"
 check 'and hides no event' contains "$(at watch --prefix lied --after 0 --limit 1 --api "$LIAR,$NODES")" about
 
+check 'the views and lists of the live page' live explore
 check 'the live page' live page
 check 'the OpenAPI file' live openapi
 check 'streams of events' live events

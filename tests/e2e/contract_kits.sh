@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# The kits and examples are built from source, and pass their scripts. Then a user makes new contracts outside the
+# checkout, and tests them. It needs the compilers of `tools/deps --contracts`, and no node.
+. "$(dirname "$0")/lib.sh"
+
+root=${CRETO_ROOT:?set it to the checkout}
+examples=$root/contracts/examples
+modules=$home/modules
+PATH=$CRETO_BIN_DIR:$root/.deps/rust/bin:$PATH
+unset MAKEFLAGS RUSTFLAGS
+cd "$home" || exit
+
+passes() { works creto contract test --modules "$@"; } # passes FOLDER SCRIPT
+memory_of() { # memory_of MODULE: its first pages, and whether it stops growing at 8
+    node -e 'const module = new WebAssembly.Module(fs.readFileSync(process.argv[1]));
+        const { memory } = new WebAssembly.Instance(module, { creto1: new Proxy({}, { get: () => () => 0 }) }).exports;
+        const first = memory.grow(0);
+        memory.grow(8 - first);
+        try { memory.grow(1); } catch { console.log(`${first} to 8`); }' "$1"
+}
+
+# ---- the examples ----
+must 'all examples are built' works make -C "$root/contracts" OUT="$modules"
+check 'rustfmt and clippy find nothing' works make -C "$root/contracts" OUT="$modules" lint
+for name in counter escrow token registry swap; do
+    check "the $name passes its script" passes "$modules" "$examples/$name/$name.test"
+done
+for language in rust assemblyscript; do
+    mkdir $language && cp "$modules/counter-$language.wasm" $language/counter.wasm
+    check "so does the counter in $language" passes $language "$examples/counter/counter.test"
+done
+for name in token escrow counter-assemblyscript; do
+    check "the $name has a page, and at most 8" equal "$(memory_of "$modules/$name.wasm")" '1 to 8'
+done
+check 'the token has less than 8 KiB' test "$(wc -c <"$modules/token.wasm")" -lt 8192
+
+# ---- each function of the kits ----
+# A transaction of the vectors has a key of ML-DSA-44, and ends with the signature of its id.
+signed=$(jq -r '.[0] | .transaction.operations[0].key + .binary[-4840:] + .id' "$root/tests/vectors/transactions.json")
+cat "$root/tests/contracts/probe.test" - >probe.test <<TXT
+query probe verify hex:$signed
+query probe verify hex:${signed}00
+expect message forged
+TXT
+cp "$modules/probe-rust.wasm" rust/probe.wasm
+check 'the C kit passes the probe' passes "$modules" probe.test
+check 'the Rust kit passes the probe' passes rust probe.test
+
+printf '%s\n' 'account a' 'a: deploy probe probe.wasm' 'query probe recurse {"depth":32}' >trap.test
+check 'a trap names its function in C' \
+    fails_with 1 'out-of-bounds in overflow_stack' creto contract test --modules "$modules" trap.test
+check 'and in Rust' fails_with 1 'out-of-bounds in probe::overflow_stack' creto contract test --modules rust trap.test
+printf '%s\n' 'account a' 'a: deploy probe probe.wasm' 'query probe panic abc' 'expect message "3 bytes"' >panic.test
+check 'a panic fails with its message' passes rust panic.test
+
+# ---- new contracts ----
+new_passes() { works creto contract new "$@" && works make -C "$1" test; } # new_passes NAME OPTION...
+check 'a new escrow passes' new_passes escrow --language rust
+check 'a new contract in Rust passes' new_passes 1st-try --language rust
+check 'a new contract in C passes' new_passes test --language c
+check 'a new swap passes' new_passes market --example swap
+sed -i 's/TEXT("count")), 1)/TEXT("count")), 2)/' test/test.c
+check 'a changed contract is built again, and fails' fails_with 2 'expected the output 1, but got 2' make -C test test

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: events of an EVM chain arrive once each and none is false; messages, anchors and sets go out; no sequence pays
+# both sides of an escrow (docs/guides/evm.md).
+# Method: creto-evm is installed from its tarball. anvil and hardhat are the chains, and Creto has one validator. The
+# tests are in bridges/evm/test.
+. "$(dirname "$0")/lib.sh"
+package=$CRETO_ROOT/bridges/evm
+cd "$home" || exit 1
+idle_ms=50
+export CR_NEXT_PROTOCOL=1 XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
+export CRETO_TRUST=$home/trust.json EVM_PORT=$((api_port + 10))
+PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_ROOT/.deps/node/bin:$CRETO_BIN_DIR:$PATH
+node_test() { works timeout 600 node --test-reporter=spec "$package/test/$1.test.js"; }
+
+must 'the package is built, and installs' works "$CRETO_ROOT/tools/evm"
+check 'lint and types' works npm run --prefix "$package" check
+for name in attestors judge; do
+    check "the rules of $name.wasm" \
+        works "$creto" contract test "$CRETO_ROOT/contracts/attestors/$name.test" --modules "$package/dist/modules"
+done
+check 'the inbox and the escrow' node_test contracts
+must 'a validator comes up' up 1 --epoch-rounds 40
+works "$creto" trust new --home "$home"
+check 'attestors beside anvil and hardhat' node_test bridge
+localnet down
+works make -C "$CRETO_ROOT/contracts" bridges
+DEMO_API_PORT=$api_port DEMO_P2P_PORT=$p2p_port check 'the demo ends as it says' works "$CRETO_ROOT/tools/demo-bridges"

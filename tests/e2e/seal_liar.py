@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: Apache-2.0
+"""seal_liar.py NODE-URL PORT: a proxy for sealed.sh that passes on reads and writes.
+
+Each line of the file `lies` is a part of a path, and either a status or the file that is sent in place of the answer.
+"""
+import http.client
+import http.server
+import pathlib
+import sys
+
+
+class Proxy(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def answer(self):
+        node = http.client.HTTPConnection(sys.argv[1].removeprefix("http://"))
+        sent = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        node.request(self.command, self.path, sent, dict(self.headers))
+        true = node.getresponse()
+        status, body = true.status, true.read()
+        headers = {name: value for name, value in true.getheaders() if name.lower() != "content-length"}
+        for part, lie in map(str.split, pathlib.Path("lies").read_text().splitlines()):
+            if part in self.path and lie.isdigit():
+                status, body = int(lie), b'{"type":"urn:creto:problem:pruned"}'
+            elif part in self.path:
+                status, body = 200, pathlib.Path(lie).read_bytes()
+        self.send_response(status)
+        for name, value in {**headers, "Content-Length": len(body)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_GET = do_POST = answer
+
+
+http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Proxy).serve_forever()

@@ -1,0 +1,109 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: creto-mirror copies the ledger into SQLite and PostgreSQL exactly once (docs/guides/sql.md).
+# Method: two nodes of protocol 3 with fees, and a cluster of PostgreSQL in a temporary folder. On each database one
+# mirror runs all the time, and a second one is killed again and again. The network is recovered three times.
+. "$(dirname "$0")/../e2e/lib.sh"
+python=$CRETO_ROOT/.deps/python/bin/python
+export CRETO_API CR_NEXT_PROTOCOL=1 PYTHONPATH=$CRETO_ROOT/clients/python PYTHONPYCACHEPREFIX=$CRETO_ROOT/build/pycache
+export XDG_STATE_HOME=$home XDG_DATA_HOME=$home
+unset "${!PG@}" PYTHONDONTWRITEBYTECODE CRETO_TOKEN_FILE CRETO_CA_FILE CRETO_CERT_FILE
+CRETO_API=$(url 0)
+umask 077
+cd "$home" || exit 1
+at() { "$creto" "$@" --home "$home"; }
+on() { works "$creto" "${@:2}" --home "node$1"; }
+live() { works timeout 300 "$python" "$CRETO_ROOT/clients/python/tests/live_mirror.py" "$@"; }
+once() { timeout 300 "$python" -m creto.mirror --once --timeout 120 "$@"; }
+
+# ---- PostgreSQL, which refuses to run as root ----
+pg_bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
+pg_home=$(mktemp -d /tmp/creto-pg.XXXXXX) pg_port=$((api_port + 9)) password=s3cret-word as_owner=()
+echo $password >"$pg_home/password"
+[ "$(id -u)" != 0 ] || { chown -R nobody "$pg_home"; as_owner=(setpriv --reuid nobody --regid nogroup --clear-groups); }
+pg() { works env -C "$pg_home" "${as_owner[@]}" "$pg_bin/$1" -D data "${@:2}"; }
+pg_start() { pg pg_ctl start -l log -o "-p $pg_port -h 127.0.0.1 -k '' -c fsync=off"; }
+also_ended() { pg pg_ctl stop -m immediate >/dev/null; rm -rf "$pg_home"; }
+server=127.0.0.1:$pg_port
+PG=postgresql://mirror:$password@$server/postgres
+sql() { "$pg_bin/psql" "$PG" -XqAtc "$1"; }
+must 'a cluster is made' pg initdb -U mirror --pwfile password -A scram-sha-256 -E UTF8 --no-locale --no-sync
+must 'and starts' pg_start
+
+# ---- crashes ----
+idle_ms=200
+must 'two nodes come up' up 2 --epoch-rounds 60 --set economy=1,vote_value=1000,fee_transaction=7,fee_operation=1
+group=$("$creto" group id --threshold 1 --member client.key --json | jq -r .id)
+"$python" "$CRETO_ROOT/tests/interop/till.py" till.wasm 0
+followers=()
+follow() {
+    "$python" -m creto.mirror "$1" --genesis genesis.json 2>>followers.log &
+    started+=($!) followers+=($!)
+}
+follow ledger.db
+follow "$PG"
+must 'a group is made' works at group new --threshold 1 --member client.key
+must 'all kinds of transactions execute' live fill "$group"
+must 'further mirrors are killed under load' live crash ledger.db "$PG"
+must 'PostgreSQL crashes, and comes back' eval 'pg pg_ctl stop -m immediate &&
+    wait_until 30 grep -q "PostgreSQL: .*trying again" followers.log && pg_start'
+must 'both databases agree with the node' live compare ledger.db "$PG"
+check 'operations of contracts can be queried' equal \
+    "$(sql "SELECT details->>'name', details->'data'->>'hex' FROM creto_operations WHERE op = 'event'")" \
+    'added|666972737400'
+
+# ---- recoveries ----
+recover() { # recover BACKUP [OPTION...]
+    localnet down
+    rm -rf node{0,1}/data m.json
+    on 0 backup restore "$1" && on 0 recover new m.json "${@:2}" || return
+    local trusted step
+    trusted=$("$creto" recover show m.json --home node0 | awk '$1 == "recovery" {print $2}')
+    for step in sign apply; do
+        on 0 recover $step m.json --trusted "$trusted" && on 1 recover $step m.json --trusted "$trusted" || return
+    done
+    start_network 2
+}
+must 'two backups are made between writes' eval \
+    'on 0 backup new older && live change between && on 0 backup new newer && live change lost'
+must 'a mirror begins after both' works once late.db --from-now
+must 'another one is switched off' eval 'live reach ledger.db "$PG" && sqlite3 ledger.db ".backup off.db"'
+must 'the network goes back to the older backup' eval 'recover older && live change second-era'
+check 'the running mirrors undo what was lost' live compare ledger.db "$PG"
+check 'and say so' contains "$(<followers.log)" 'undid the commits'
+check 'the mirror that began later cannot' fails_with 7 'with which this mirror began' once late.db
+must 'the next recovery abandons that era for the newer backup' eval 'recover newer --number 3 && live change third-era'
+check 'the running mirrors notice the other branch' live compare ledger.db "$PG"
+must 'a mirror begins before the next backup' eval 'works once early.db --from-now && on 0 backup new last'
+must 'and gets writes after it' eval 'live change lost-again && works once early.db'
+export CRETO_STORAGE_KEEP_BYTES=0 # node 1 then does not fetch the old commits
+must 'a third recovery loses these' eval 'recover last && live change fourth-era'
+follow off.db
+check 'all agree with the node, also the mirror that was off' live compare off.db ledger.db "$PG"
+
+# ---- pruned history ----
+check 'a node without history cannot serve a mirror' fails_with 5 'Name an archive' once early.db --api "$(url 1)"
+check 'but a further node can' eval 'works once early.db --api "$(urls 1 0)" && live records early.db'
+sql 'CREATE SCHEMA pruned'
+in_schema=$PG?options=-csearch_path%3Dpruned
+check 'a new mirror is told the way out' fails_with 5 'add --from-now' once "$in_schema" --api "$(url 1)"
+check 'which works' works once "$in_schema" --api "$(url 1)" --from-now
+check 'also for later writes' eval 'live change after && works once "$in_schema" && live records "$in_schema"'
+
+# ---- refusals ----
+MIRROR_POSTGRESQL=$PG check 'the tests with made-up events pass in PostgreSQL, too' \
+    works "$python" "$CRETO_ROOT/clients/python/tests/test_mirror.py" Tables
+sqlite3 early.db "UPDATE creto_mirror SET genesis_id = '$(printf %064d 1)'"
+check 'a database of another chain is refused' fails_with 7 'another chain' once early.db
+check 'a wrong password is named' fails_with 1 'password authentication failed' once "${PG/$password/${password}2}"
+check 'no password is in the log' eval '! grep $password followers.log'
+kill "${followers[@]}"
+for pid in "${followers[@]}"; do check 'SIGTERM ends a mirror' wait "$pid"; done
+
+# ---- the guide. tests/e2e/manual.sh leaves its transcripts out, because they need this Python ----
+localnet down
+mkdir bin && printf '#!/bin/sh\nexec "%s" -m creto.mirror --api %s "$@"\n' "$python" "$(url 0)" >bin/creto-mirror
+chmod +x bin/creto-mirror
+sed 's/^```shell-session/```console/' "$CRETO_ROOT/docs/guides/sql.md" >sql.md
+check 'the guide is true' works env -u CR_NEXT_PROTOCOL -u CRETO_STORAGE_KEEP_BYTES PATH="$home/bin:$PATH" \
+    "$CRETO_ROOT/tests/e2e/manual.sh" "$home/sql.md"

@@ -23,6 +23,8 @@ BIN = Path(os.environ["CRETO_BIN_DIR"]).resolve()
 MIB = 1 << 20
 LOG_BYTES = 64 * MIB
 WRITES_PER_SECOND = 5
+CALL_SHARE = 0.2  # of the writes; they call a contract that counts
+WITH_SIGNERS = (2, 3)  # the other nodes rotate their keys
 fetch = build_opener(ProxyHandler({})).open
 
 
@@ -39,6 +41,15 @@ def run(command: str) -> str:
     done = subprocess.run(command.split(), capture_output=True, text=True)
     require(done.returncode == 0, f"{command}: {done.stdout}{done.stderr}")
     return done.stdout
+
+
+def retry(command: str) -> str:
+    """For a command that may meet a process that is still starting."""
+    for _ in range(30):
+        if (done := subprocess.run(command.split(), capture_output=True, text=True)).returncode == 0:
+            return done.stdout
+        time.sleep(1)
+    return run(command)
 
 
 class Journal(list[dict[str, Any]]):
@@ -61,15 +72,26 @@ class Journal(list[dict[str, Any]]):
 class Node:
     def __init__(self, number: int) -> None:
         self.home, self.url, self.port = Path(f"net/node{number}"), f"http://127.0.0.1:{7080 + number}", 7000 + number
+        self.signer_folder = Path(f"signer{number}") if number in WITH_SIGNERS else None
         self.impair()
         self.start()
 
+    def start_signer(self) -> None:
+        with open(self.home / "signer.log", "a") as log:
+            self.processes.append(subprocess.Popen(["creto", "signer", "start", str(self.signer_folder)], stderr=log))
+        if b"PRIVATE KEY" in (self.home / "keys/consensus.key").read_bytes():
+            retry(f"creto signer add {self.signer_folder} --home {self.home}")
+
     def start(self) -> None:
+        self.processes: list[subprocess.Popen[bytes]] = []  # the signer, if any, and the node
+        if self.signer_folder:
+            self.start_signer()
         command = f"creto start --home {self.home} --set storage.log_bytes={LOG_BYTES}"
         more = {"LD_PRELOAD": str(BIN / "inject.so"), "CRETO_STORAGE_SNAPSHOT_SECONDS": "30",
                 "CRETO_SANDBOX_KILLS": "1"}
         with open(self.home / "node.log", "a") as log:
             self.process = subprocess.Popen(command.split(), stderr=log, env=os.environ | more)
+        self.processes.append(self.process)
 
     def impair(self, sync_ms: int = 0, clock_s: int = 0) -> None:
         for name, value in ("sync-ms", sync_ms), ("clock-s", clock_s):
@@ -80,7 +102,8 @@ class Node:
 
     def get(self, path: str) -> Any:
         """None if it fails."""
-        require(self.process.poll() is None, f"{self.home} has ended with code {self.process.returncode}")
+        for process in self.processes:
+            require(process.poll() is None, f"{process.args!r} has ended with code {process.returncode}")
         try:
             with fetch(self.url + path, timeout=30) as answer:
                 return json.load(answer) if path.startswith("/v1/") else True
@@ -101,21 +124,42 @@ class Node:
         require(memory <= planned, f"{self.home} takes {memory} bytes of memory, and has planned {planned}")
         require(descriptors <= 64 + files, f"{self.home} has {descriptors} descriptors for {files} files")
         require(log <= 4 * LOG_BYTES, f"the log of {self.home} is not pruned: {log} bytes")
-        require(rest <= 256 * MIB + 16384 * len(writes), f"{self.home} has {rest} bytes beside its log")
+        require(rest <= 256 * MIB + 16384 * count_writes(), f"{self.home} has {rest} bytes beside its log")
         return {"memory_bytes": memory, "descriptors": descriptors, "log_bytes": log, "other_bytes": rest}
 
 
+def all_urls() -> str:
+    return ",".join(node.url for node in random.sample(nodes, len(nodes)))
+
+
+def count_writes() -> int:
+    return len(writes) + len(calls)
+
+
+def send(words: str) -> dict[str, Any] | None:
+    """None: the outcome is open."""
+    command = f"creto {words} --key net/client.key --api {all_urls()} --timeout 5s --json"
+    done = subprocess.run(command.split(), capture_output=True, text=True)
+    require(done.returncode in (0, 5), f"{command}: {done.stdout}{done.stderr}")
+    return dict(json.loads(done.stdout)) if done.returncode == 0 else None
+
+
+def call_counter() -> None:
+    """A call is noted before it is sent, because it may execute although this program is killed."""
+    attempts.add()
+    if outcome := send(f"contract call counter.json add --fuel 200000 --id {os.urandom(16).hex()}"):
+        calls.add(id=outcome["id"], commit=outcome["commit_index"])
+
+
 def write_for(seconds: float) -> list[float]:
-    """Returns the milliseconds of each acknowledged write, with the start of the command."""
+    """Returns the milliseconds of each acknowledged put, with the start of the command."""
     end, times = time.monotonic() + seconds, []
     while (begin := time.monotonic()) < end:
-        key, urls = f"soak/{os.urandom(8).hex()}", ",".join(node.url for node in random.sample(nodes, len(nodes)))
-        command = f"creto put {key} {key[::-1]} --key net/client.key --api {urls} --timeout 5s --json"
-        done = subprocess.run(command.split(), capture_output=True, text=True)
-        require(done.returncode in (0, 5), f"{command}: {done.stdout}{done.stderr}")  # 5: the outcome is open
-        if done.returncode == 0:
+        key = f"soak/{os.urandom(8).hex()}"
+        if seconds >= 1 and random.random() < CALL_SHARE and Path("counter.json").exists():
+            call_counter()
+        elif outcome := send(f"put {key} {key[::-1]}"):
             times.append(1000 * (time.monotonic() - begin))
-            outcome = json.loads(done.stdout)
             writes.add(key=key, id=outcome["id"], commit=outcome["commit_index"])
         time.sleep(max(0, begin + 1 / WRITES_PER_SECOND - time.monotonic()))
     return times
@@ -136,11 +180,13 @@ def settle() -> None:
 @contextmanager
 def crash() -> Iterator[bool]:
     victims = random.sample(nodes[1:], random.randint(1, 3))  # node 0 lives long, so that a leak shows
-    for node in victims:
-        Timer(random.uniform(0, 0.05), node.process.kill).start()  # during the next write
+    processes = [process for node in victims for process in node.processes]
+    for process in processes:
+        Timer(random.uniform(0, 0.05), process.kill).start()  # during the next write
     yield len(victims) == 1
+    for process in processes:
+        process.wait()
     for node in victims:
-        node.process.wait()
         node.start()
 
 
@@ -176,7 +222,7 @@ def clock_step() -> Iterator[bool]:
 
 @contextmanager
 def rotation() -> Iterator[bool]:
-    node = random.choice(nodes)
+    node = random.choice([node for node in nodes if not node.signer_folder])
     run(f"creto validator rotate --home {node.home} --timeout 120s")
     yield True
     write_until(f"{node.home} has its new keys", lambda: not (node.home / "keys/next").exists())
@@ -194,6 +240,48 @@ def check_writes(some: list[dict[str, Any]]) -> None:
             found = record.get("value"), record.get("version"), tx.get("commit_index")
             require(found == (write["key"][::-1], write["commit"], write["commit"]),
                     f"{node.home} has lost {write}: {found}")
+
+
+def check_counter() -> None:
+    """Each acknowledged call has counted once, and no call twice."""
+    counted_before, newest = len(calls), max((call["commit"] for call in calls), default=1)
+    contract = json.loads(Path("counter.json").read_text())["contract"]
+    for node in nodes:
+        write_until(f"{node.home} has commit {newest}",
+                    lambda: (node.get(f"/v1/commits?from={newest}&limit=1") or {}).get("commits"))
+    for node in nodes:
+        count = int((node.get(f"/v1/state/{contract}/count") or {}).get("value", 0))
+        require(counted_before <= count <= len(attempts),
+                f"{node.home} counts {count}; {counted_before} calls were final, and {len(attempts)} sent")
+
+
+def check_receipts(write: dict[str, Any]) -> None:
+    """The trust file follows all rotations, and still proves a receipt of any earlier cycle."""
+    api = f"--genesis net/genesis.json --api {all_urls()}"
+    retry(f"creto trust {'update' if Path('trust.json').exists() else 'new'} {api}")
+    Path("receipts").mkdir(exist_ok=True)
+    retry(f"creto tx receipt {write['id']} --out receipts/{write['id']} --trust trust.json --api {all_urls()}")
+    for name in write["id"], random.choice(os.listdir("receipts")):
+        run(f"creto-verify receipts/{name} --trust trust.json --expect id={name}")
+
+
+class Follower:
+    """It runs through all faults, and must print each acknowledged write of this run exactly once."""
+
+    def __init__(self) -> None:
+        after = writes[-1]["commit"] if writes else 0
+        command = f"creto watch --prefix soak/ --after {after} --api {all_urls()}"
+        with open("followed.jsonl", "w") as events, open("follower.log", "a") as log:
+            self.process = subprocess.Popen(command.split(), stdout=events, stderr=log)
+        self.events, self.line, self.seen = open("followed.jsonl"), "", set[str]()
+
+    def has(self, some: list[dict[str, Any]]) -> bool:
+        require(self.process.poll() is None, f"the follower has ended with code {self.process.returncode}")
+        *lines, self.line = (self.line + self.events.read()).split("\n")
+        for event in map(json.loads, lines):
+            require(event["id"] not in self.seen, f"the follower has printed {event['id']} twice")
+            self.seen.add(event["id"])
+        return all(write["id"] in self.seen for write in some)
 
 
 def check_growth(life: list[dict[str, Any]]) -> None:
@@ -214,9 +302,13 @@ def run_cycle() -> None:
     settle()
     calm = write_for(10)
     require(calm, "no write is acknowledged, although all nodes are ready")
-    check_writes(writes[before:])
+    new = writes[before:]
+    check_writes(new)
+    check_counter()
+    check_receipts(new[-1])
+    write_until("the follower has all writes", lambda: follower.has(new))
     cycles.add(fault=fault.__name__, nodes=[node.resources() for node in nodes], p50_ms=round(median(calm), 1),
-               seconds=round(time.monotonic() - begin, 1), writes=len(writes))
+               seconds=round(time.monotonic() - begin, 1), writes=count_writes())
     check_growth(cycles[cycles_before:])
     print(f"{hours():.2f} h  {fault.__name__:10}  {len(writes)} writes  p50 {median(calm):.0f} ms", file=sys.stderr)
 
@@ -230,7 +322,7 @@ def report() -> None:
     # The best cycle of a quarter, because other work on the machine only adds time.
     first, last = (min(cycle["p50_ms"] for cycle in part) for part in (cycles[:quarter], cycles[-quarter:]))
     require(quarter < 10 or last <= 2 * first, f"the latency has drifted from {first} to {last} ms")
-    print(json.dumps({"hours": round(hours(), 2), "writes": len(writes), "p50_ms": [first, last],
+    print(json.dumps({"hours": round(hours(), 2), "writes": len(writes), "calls": len(calls), "p50_ms": [first, last],
                       "faults": Counter(cycle["fault"] for cycle in cycles),
                       "node0": [cycles[quarter - 1]["nodes"][0], cycles[-1]["nodes"][0]]}))
 
@@ -240,6 +332,7 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:  # before it blames the nodes for their end
         signal.signal(number, lambda number, _: os._exit(128 + number))
+    module = Path(sys.argv[3]).resolve()
     os.makedirs(sys.argv[2], exist_ok=True)
     os.chdir(sys.argv[2])
     if set(os.listdir()) - {"lost+found"} and not Path("cycles.jsonl").exists():
@@ -251,6 +344,7 @@ if __name__ == "__main__":
     except BlockingIOError:
         sys.exit(f"soak: another one runs in {Path.cwd()}")
     cycles, writes = Journal("cycles.jsonl"), Journal("writes.jsonl")
+    calls, attempts = Journal("calls.jsonl"), Journal("attempts.jsonl")
     cycles_before = len(cycles)
     os.environ.update(PATH=f"{BIN}:{os.environ['PATH']}", XDG_STATE_HOME=os.getcwd(), XDG_DATA_HOME=os.getcwd())
     run("ip link set lo up")
@@ -259,6 +353,9 @@ if __name__ == "__main__":
         run("creto localnet down --home net")
     nodes = [Node(number) for number in range(4)]
     settle()
+    if not Path("counter.json").exists():
+        run(f"creto contract deploy {module} --notice 2d --out counter.json --key net/client.key --api {all_urls()}")
+    follower = Follower()
     while not cycles or hours() < float(sys.argv[1]):
         run_cycle()
     check_writes(writes[:])

@@ -172,8 +172,8 @@ class Network(Servers):
             options += f" {'--validator' if number < count else '--standby'} {node.home}/validator.json"
         if "draft" in run(f"{self.creto} help genesis new"):  # a build from before protocol 2
             options += " --protocol draft"
-        run(f"{self.creto} genesis new {self.home}/genesis.json --chain report --account {self.home}/client.key=1 "
-            + options)
+        options = f"--chain report --account CLIENT=1 {options}".replace("CLIENT", f"{self.home}/client.key")
+        run(f"{self.creto} genesis new {self.home}/genesis.json {options}")
 
     def bench(self, options: str) -> str:
         return f"{self.creto} bench --json --api {','.join(node.url for node in self.nodes)} {options}"
@@ -214,9 +214,12 @@ class Network(Servers):
         return run_json(f"{self.creto} put a b --json --key {self.home}/client.key --api {node.url} {options}")[0]
 
     def sign_put(self, key: str, value: str) -> bytes:
+        return self.sign({"op": "put", "key": key, "value": value})
+
+    def sign(self, operation: dict[str, Any]) -> bytes:
         client = f"{self.home}/client.key --genesis {self.home}/genesis.json"
-        Path("put").write_text(json.dumps({"op": "put", "key": key, "value": value}))
-        Path("tx").write_text(run(f"{self.creto} tx build put --account {client} --valid-until 50000"))
+        Path("operation").write_text(json.dumps(operation))
+        Path("tx").write_text(run(f"{self.creto} tx build operation --account {client} --valid-until 50000"))
         run(f"{self.creto} tx sign tx --key {client} --yes")
         return Path("tx").read_bytes()
 

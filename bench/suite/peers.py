@@ -88,8 +88,9 @@ def etcd_reads() -> Rows:
             yield row, reads(servers, leader + "/v3/kv/range", body)
 
 
-def redis(puts: int) -> Figures:
-    count = SECONDS * (30000 if puts == 1 else 3000)
+@contextmanager
+def redis_cluster() -> Iterator[Servers]:
+    """Its primary has the port 7820."""
     with Servers() as servers:
         for n in range(3):
             (folder := servers.home / str(n)).mkdir()
@@ -97,8 +98,27 @@ def redis(puts: int) -> Figures:
                                          "repl-diskless-sync-delay 0\n" + ("replicaof 127.0.0.1 7820" if n else ""))
             servers.start(str(n), f"redis-server {folder}/conf")
             wait_for("Redis is ready", lambda: ("Finished with success" if n else "Ready") in servers.log(str(n)))
+        yield servers
+
+
+def redis(puts: int) -> Figures:
+    count = SECONDS * (30000 if puts == 1 else 3000)
+    with redis_cluster() as servers:
         cpu = servers.cpu_seconds()
         text = run(f"redis-benchmark -p 7820 -r 100000000 -c {256 if puts == 1 else 32} -n {count} --csv MSET"
                    + puts * f" key:__rand_int__ {'v' * 128}")
         rate, _, _, p50, _, p99, _ = map(float, text.replace('"', "").split(",")[-7:])
         return figures(count * puts, count / rate, p50, p99, servers.cpu_seconds() - cpu)
+
+
+def redis_transfers() -> float:
+    """Of a token, in a second. No word of the script has a space."""
+    script = ("assert(tonumber(redis.call('GET',KEYS[1]))>=tonumber(ARGV[1]));redis.call('DECRBY',KEYS[1],ARGV[1]);"
+              "redis.call('INCRBY',KEYS[2],ARGV[1]);redis.call('XADD',KEYS[3],'*',KEYS[1],KEYS[2],'amount',ARGV[1])")
+    count = SECONDS * 15000
+    with redis_cluster():
+        run(f"redis-cli -p 7820 SET sender {10**12}")
+        digest = run(f"redis-cli -p 7820 SCRIPT LOAD {script}").strip()
+        text = run(f"redis-benchmark -p 7820 -c 256 -n {count} --csv EVALSHA {digest} 3 sender receiver events 1")
+        require(int(run("redis-cli -p 7820 GET receiver")) >= count, "Redis has not made all transfers")
+        return float(text.replace('"', "").split(",")[-7])

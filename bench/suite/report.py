@@ -19,7 +19,8 @@ from .verdicts import PROMISES, exit_code, table
 BIN = ROOT / "build/release/bin"
 PEERS = ["etcd-server", "wrk", "nghttp2-client", "redis-server"]
 PACKAGES = {"transactions": PEERS, "batches": PEERS, "reads": PEERS, "breakers": ["linux-perf"],
-            "entries": ["librocksdb-dev"] * FULL}
+            "entries": ["librocksdb-dev"] * FULL, "fuel": ["clang", "lld", "wabt"], "contracts": ["redis-server"],
+            "link": ["clang", "lld"]}
 
 
 def prepare(names: list[str]) -> None:
@@ -31,6 +32,11 @@ def prepare(names: list[str]) -> None:
     if FULL and "entries" in names:  # it looks for RocksDB again
         need("tools/build", "release", "rebuild_cache")
         need("tools/build", "release", "state_bench")
+    if {"fuel", "contracts"} & set(names):
+        need("tools/deps", "--contracts")
+        need("make", "-C", "contracts", "c", "rust")
+    if "link" in names:
+        need("make", "-C", "contracts", "bridges")
     if {"transactions", "batches"} & set(names):
         if not (works("tools/deps", "--package=libsodium-dev") and works("tools/build", "ed25519", "creto")):
             (ROOT / "build/ed25519/bin/creto").unlink(missing_ok=True)  # it would be of older source

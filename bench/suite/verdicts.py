@@ -103,6 +103,13 @@ PROMISES = [
             "partitions", None, "reconciled, ms", 2000),
     Promise("10,000 entries synced in 15,000 ms", "from a start with an empty disk until the node signs",
             "sync", "10,000", "ready, ms", 15_000),
+    Promise("no fuel 5 times slower", "the worst instructions, host function or module, against the Rust escrow",
+            "fuel", None, "against ordinary code, ratio", 5),
+    Promise("a token transfer for 1.5 times two puts", "the CPU of four validators, with signatures and consensus",
+            "contracts", "token transfers", "against two puts, ratio", 1.5),
+    Promise("puts 3 times slower in a flood of calls", "their p50, while one validator spends 10 million fuel a second "
+            "on the slowest instructions",
+            "contracts", "puts, flooded", "against calm, ratio", 3),
 ]
 
 

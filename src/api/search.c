@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "ledger/governance/proposals.h"
-#include "os/clock.h"
 #include "wire/applied.h"
 #include "wire/payload.h"
 
@@ -69,7 +68,7 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
     memset(search, 0, offsetof(struct cr_search, record));
     search->request = request;
     const enum cr_err err = begin(search);
-    search->end_us = cr_now_us() + CR_TURN_US;
+    search->time = cr_page_time_begin();
     if (err == CR_OK) return search;
     if (err == CR_ERR_BUSY) *result = refuse_late(request, search->newest);
     cr_search_close(search);
@@ -84,16 +83,11 @@ void cr_search_close(struct cr_search *search)
     free(search);
 }
 
-bool cr_search_is_late(const struct cr_search *search)
-{
-    return cr_now_us() >= search->end_us;
-}
-
 bool cr_search_add(struct cr_search *search, json_t *list, json_t *item)
 {
     search->bytes += cr_json_size(item) + 1;
     json_array_append_new(list, item);
-    return search->bytes < ANSWER_BYTES && !cr_search_is_late(search);
+    return search->bytes < ANSWER_BYTES && cr_page_time_step(&search->time);
 }
 
 enum cr_served cr_search_answer(struct cr_search *search, json_t *page)

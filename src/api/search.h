@@ -5,6 +5,7 @@
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
 
+#include "api/page_time.h"
 #include "api/request.h"
 #include "store/index/index.h"
 #include "wire/op_form.h"
@@ -16,9 +17,9 @@ struct cr_search {
     uint64_t newest;        /* last executed commit of the snapshot */
     uint64_t floor;         /* contents up to this commit are gone */
     uint64_t complete_from; /* from this commit on it is known which records there were */
-    uint64_t end_us;        /* when to answer with what was found so far */
     size_t bytes;           /* of the items so far */
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
+    struct cr_page_time time;
     struct cr_history_cursor cursor;
     struct cr_vertex vertex;
     uint8_t record[CR_VERTEX_BYTES_MAX]; /* not cleared from here on */
@@ -37,7 +38,6 @@ void cr_search_close(struct cr_search *search);
 
 /* Adds an item to a list. False: the answer is long enough, or took long enough. */
 bool cr_search_add(struct cr_search *search, json_t *list, json_t *item);
-bool cr_search_is_late(const struct cr_search *search);
 
 /* Reads the operation that wrote the value of a version, valid until the next call on this search.
  * False: it cannot be read, or the version is not above `floor`, which may have risen.

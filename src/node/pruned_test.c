@@ -8,7 +8,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "api/request.h"
+#include "api/page_time.h"
 #include "api/server/server.h"
 #include "node/node_internal.h"
 #include "store/history/transcriber.h"
@@ -164,6 +164,7 @@ static void prune(void)
 
 /* The floor rises to this one just before the next read of the log. */
 static const struct cr_log_floor *_Atomic rising;
+static _Atomic bool stalls; /* the next read of the log takes a whole turn */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 __typeof__(cr_log_read) __real_cr_log_read, __wrap_cr_log_read;
@@ -174,13 +175,15 @@ enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position 
     struct cr_store_failure why;
     const struct cr_log_floor *floor = atomic_exchange(&rising, NULL);
     if (floor) CR_ASSERT(cr_log_prune(log, floor, &why) == CR_OK);
+    if (atomic_exchange(&stalls, false)) usleep(CR_TURN_US);
     return __real_cr_log_read(log, position, kind, buffer, buffer_bytes, count);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 
 /* ---- the client ---- */
 
-static void call_once(const char *path, const void *body, size_t count)
+/* Returns the body of the answer. */
+static const char *call(const char *path, const void *body, size_t count)
 {
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
     if (!is_silent) wait_for_index();
@@ -195,14 +198,6 @@ static void call_once(const char *path, const void *body, size_t count)
     close(fd);
     for (char *at = answer; *at != 0; at++)
         if (*at == '"') *at = '\'';
-}
-
-/* Returns the body of the answer. All lists here fit one page, unless its time was up. */
-static const char *call(const char *path, const void *body, size_t count)
-{
-    call_once(path, body, count);
-    for (uint32_t i = 0; i < 100 && strstr(answer, "'next':'"); i++)
-        call_once(path, body, count);
     return strstr(answer, "\r\n\r\n") + 4;
 }
 
@@ -595,6 +590,35 @@ static void an_account_lists_details_on_request(void **state)
     get(with_id("/v1/accounts/", tx.account, "/transactions?details=1"), "'amount':5");
 }
 
+/* The time of each kind of page is up after its first item. */
+static void a_stall_does_not_cut_a_short_list(void **state)
+{
+    const char *const lists[][2] = {
+        {"/v1/history/a", "'version':"},
+        {"/v1/state?prefix=b&at=17", "'key':"},
+        {"/v1/transactions/latest", "'commit_index':"},
+        {with_id("/v1/accounts/", test_account(0), "/transactions?details=1"), "'state':"},
+    };
+    (void)state;
+    for (uint32_t i = 0; i <= CR_PAGE_STEPS_MIN; i++) {
+        tx_begin(world, 0, 0);
+        tx_put(world, "a", "value");
+        tx_put(world, (const char[]){'b', (char)('a' + i), 0}, "value");
+        tx_end(world);
+        execute();
+    }
+    write_record("ba", "changed, so that the old value is read from the log");
+    wait_for_index();
+    for (uint32_t i = 0; i < CR_COUNT_OF(lists); i++) {
+        uint32_t items = 0;
+        stalls = true;
+        get(lists[i][0], "'next':'");
+        for (const char *at = answer; (at = strstr(at, lists[i][1])) != NULL; at++)
+            items++;
+        assert_int_equal(items, CR_PAGE_STEPS_MIN);
+    }
+}
+
 /* Odd and even numbers of digits; rows in memory, in runs, and those of the history. */
 static void first_digits_find_an_id(void **state)
 {
@@ -652,6 +676,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_latest_transactions_come_newest_first, begin, end),
         cmocka_unit_test_setup_teardown(the_latest_transactions_end_at_the_floor, begin, end),
         cmocka_unit_test_setup_teardown(an_account_lists_details_on_request, begin, end),
+        cmocka_unit_test_setup_teardown(a_stall_does_not_cut_a_short_list, begin, end),
         cmocka_unit_test_setup_teardown(first_digits_find_an_id, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

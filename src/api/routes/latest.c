@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/page_time.h"
 #include "api/request.h"
-#include "os/clock.h"
 
 /* These bound the work between two looks at the clock. */
 enum { WINDOW_POSITIONS = 32, SKIPPED_COMMITS = 64 };
@@ -103,11 +103,11 @@ static bool add_window(struct cr_replay *replay, struct page *page)
 static bool fill_page(struct cr_request *request, struct page *page)
 {
     struct cr_replay *replay = cr_read_replay(request);
-    const uint64_t end_us = cr_now_us() + CR_TURN_US;
+    struct cr_page_time time = cr_page_time_begin();
     while (next_commit(page) > page->after) {
         if (!replay || !add_window(replay, page)) return false;
         if (json_array_size(page->items) == page->limit || page->bytes >= CR_BODY_BYTES_MAX ||
-            cr_now_us() >= end_us)
+            !cr_page_time_step(&time))
             break;
     }
     return true;

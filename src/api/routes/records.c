@@ -127,7 +127,6 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
                                  list->commit, &version);
         if (err != CR_OK) return err;
         if (!has_prefix(list)) return CR_ERR_NOT_FOUND;
-        more = !cr_search_is_late(search);
         if (version.commit > 0 && !version.deleted) {
             json_t *item = record_json(search, &list->key, &version);
             /* The old value is pruned. Mark the record and go on: after a 410 the client would
@@ -140,6 +139,8 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
             if (!item) return CR_ERR_UNAVAILABLE;
             if (list->without_values) json_object_del(item, "value");
             more = cr_search_add(search, records, item);
+        } else {
+            more = cr_page_time_step(&search->time);
         }
         cr_index_key_succeed(&list->key);
     }

@@ -5,7 +5,7 @@ cr_layer(ledger
         contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_rules.c
         contracts/imports.c contracts/runner.c contracts/steps.c contracts/writers.c
         draft/account_rules.c draft/decisions.c draft/elections.c draft/members.c
-        epochs/clock.c epochs/eras.c epochs/lost.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c
+        epochs/clock.c epochs/eras.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c
         governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
         governance/decider.c governance/groups.c governance/key_rules.c governance/organisations.c
         governance/prefixes.c governance/profile_rule.c governance/proposals.c governance/seats.c

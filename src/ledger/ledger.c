@@ -438,8 +438,9 @@ static bool is_too_long(const struct cr_ledger *ledger, const struct cr_tx *tx)
 
 static bool may_be_lost(const struct cr_ledger *ledger, const struct cr_tx *tx)
 {
-    return cr_protocol_has(ledger->protocol, CR_FEATURE_VOIDING) &&
-           tx->valid_until_commit <= cr_lost_until(&ledger->host->state);
+    return tx->valid_until_commit - ledger->commit->index <=
+           cr_admitted_ttl(ledger->protocol, ledger->head.epoch.number,
+                           ledger->settings.tx_ttl_max);
 }
 
 /* A node executes a closing commit on the thread of its core, which must not wait for long. */
@@ -714,8 +715,6 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     expire(ledger, commit->index - 1);
     if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
         cr_rules_begin_commit(&ledger->context);
-    if (cr_protocol_has(ledger->protocol, CR_FEATURE_VOIDING))
-        cr_lost_begin_commit(&ledger->context, commit->timestamp_ms);
     for (uint32_t i = 0; i < commit->payloads_count; i++) {
         struct cr_ledger_payload payload = {0};
         if (commit->payloads)

@@ -35,8 +35,7 @@ enum cr_named_kind {
     CR_ENTRY_INVITATION = 36,
     CR_ENTRY_CUSTODY = 37,
     CR_ENTRY_REPLACEMENT = 38,
-    CR_ENTRY_LOST = 39, /* from protocol 3 on */
-    CR_ENTRY_CODE = 40,
+    CR_ENTRY_CODE = 40, /* from protocol 3 on */
     CR_ENTRY_CONTRACT = 41,
     CR_ENTRY_CONTRACTS = 42,
     CR_ENTRY_BUDGETS = 43,

@@ -53,9 +53,8 @@ static bool read_rules(const struct cr_node *node, struct progress *out)
         known->protocol = running.protocol;
         known->tx_ttl_max = cr_settings_params(node->genesis, state, running.protocol).tx_ttl_max;
     }
-    out->valid_until_max = head.index + known->tx_ttl_max;
-    if (cr_era_start(head.epoch.number) > 0)
-        out->valid_until_max = cr_max(out->valid_until_max, cr_lost_until(state));
+    out->valid_until_max =
+        head.index + cr_admitted_ttl(known->protocol, head.epoch.number, known->tx_ttl_max);
     out->protocol = known->protocol;
     return true;
 }

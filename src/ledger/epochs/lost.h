@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lost.h: transactions of the commits that a recovery has abandoned (docs/spec/recovery.md).
  *
- *   LOST 39   no name; the last commit for which such a transaction can be valid, u64
- *
  * One of them may be valid for longer than tx_ttl_max from here. It could then neither execute now
  * nor be given up, so from protocol 3 on it is voided when it is sent again. Pure. */
 #ifndef CR_LEDGER_EPOCHS_LOST_H
 #define CR_LEDGER_EPOCHS_LOST_H
 
-#include "ledger/context.h"
+#include "wire/features.h"
 
-/* 0: the chain has had no recovery in protocol 3. */
-uint64_t cr_lost_until(const struct cr_state *state);
-/* At the beginning of each commit, with its agreed time. */
-void cr_lost_begin_commit(const struct cr_context *context, uint64_t timestamp_ms);
+/* The kept branch knows neither the pace nor the protocol of the abandoned one. So the bound is
+ * more than any recovery loses: 198 days at 250 commits a second. */
+#define CR_LOST_TTL_MAX (UINT64_C(1) << 32)
+
+/* For how many more commits an admitted transaction may be valid. Above tx_ttl_max it is voided. */
+static inline uint64_t cr_admitted_ttl(uint32_t protocol, uint64_t epoch, uint64_t tx_ttl_max)
+{
+    const bool voids = cr_era_start(epoch) > 0 && cr_protocol_has(protocol, CR_FEATURE_VOIDING);
+    return voids ? CR_LOST_TTL_MAX : tx_ttl_max;
+}
 
 #endif

@@ -139,6 +139,20 @@ static void a_lost_transaction_is_voided(void **state)
     }
 }
 
+/* Goal: this also holds if the abandoned branch has made its commits much faster. */
+static void voiding_needs_no_knowledge_of_the_lost_branch(void **state)
+{
+    (void)state;
+    struct world *world = world_new();
+    world_set_validators(world, 4, 10);
+    world_set_protocol(world, CR_PROTOCOL_3);
+    begin_era(chain_start(world), 0);
+    end_epochs(world, 2);
+    assert_int_equal(put_with_ttl(world, UINT64_C(1) << 32), CR_RESULT_VOIDED);
+    assert_int_equal(put_with_ttl(world, (UINT64_C(1) << 32) + 1), CR_RESULT_TTL_TOO_LONG);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +161,7 @@ int main(void)
         cmocka_unit_test(a_culprit_that_has_left_pays),
         cmocka_unit_test(only_epochs_of_the_new_era_are_punishable),
         cmocka_unit_test(a_lost_transaction_is_voided),
+        cmocka_unit_test(voiding_needs_no_knowledge_of_the_lost_branch),
         cmocka_unit_test(pending_changes_come_one_epoch_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

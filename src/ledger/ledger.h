@@ -79,7 +79,7 @@
       "too much stake would come or go within one epoch; wait for the next")                      \
     X(CR_RESULT_CHECK_FAILED, 25, "check-failed", "the record is not as the check demands")       \
     X(CR_RESULT_NEEDS_PROTOCOL, 32, "needs-protocol",                                             \
-      "an operation needs protocol 2, which this chain does not have yet")                        \
+      "an operation needs a newer protocol than this chain has")                                  \
     X(CR_RESULT_BAD_SETTING, 33, "bad-setting",                                                   \
       "a setting is unknown, repeated, outside its bounds, or in conflict with another")          \
     X(CR_RESULT_BAD_GROUP, 34, "bad-group",                                                       \

@@ -229,12 +229,14 @@ class Chain:
         contracts["count"] += 1
         self.model["ACCOUNT", contract] = {"registered_at": commit, "balance": 0}
         self.model["CONTRACT", contract] = pick(op, "code", "owner", "notice_ms") | {
-            "code_bytes": self.model["CODE", (op["code"], 0)]["size"], "frozen": op["owner"] == ZEROS}
+            "code_bytes": self.model["CODE", (op["code"], 0)]["size"], "upgraded_at": 0, "frozen": op["owner"] == ZEROS}
 
     def apply_upgrade(self, commit: int, op: Fields, takes_effect: bool) -> None:
         contract = self.model["CONTRACT", op["contract"]]
         contract.pop("upgrade", None)
         if takes_effect:
+            if op.get("code", contract["code"]) != contract["code"]:
+                contract["upgraded_at"] = commit
             contract.update(pick(op, "code", "owner", "notice_ms"), frozen=op.get("freeze", False))
             contract["code_bytes"] = self.model["CODE", (contract["code"], 0)]["size"]
         elif changes := pick(op, *UNCHANGED):
@@ -274,6 +276,8 @@ class Chain:
         account = entries["ACCOUNT", contract]
         decoded = {name: value for name, value in entries["CONTRACT", contract].items() if value != ZEROS}
         decoded.update(id=contract, balance=account["balance"], deployed_at=account["registered_at"])
+        if not decoded["upgraded_at"]:
+            del decoded["upgraded_at"]
         upgrade = decoded.pop("upgrade", None)
         if upgrade and upgrade["due"] - decoded["notice_ms"] >= entries.get(("PAUSE", None), {"time": 0})["time"]:
             changed = [name for name, value in UNCHANGED.items() if upgrade[name] != value]

@@ -197,8 +197,8 @@ def decode_receipt(text: bytes) -> Receipt:
 # ---- entries ----
 
 def decode_contract(body: Reader) -> Fields:
-    contract = {"code": body.id(), "code_bytes": body.number(4), "owner": body.id(), "notice_ms": body.number(8),
-                "frozen": body.flag()}
+    contract = {"code": body.id(), "code_bytes": body.number(4), "upgraded_at": body.number(8), "owner": body.id(),
+                "notice_ms": body.number(8), "frozen": body.flag()}
     if due := body.number(8):
         contract["upgrade"] = {"due": due, "code": body.id(), "owner": body.id(), "notice_ms": body.number(8),
                                "freeze": body.flag(), "input_hash": body.id()}

@@ -137,6 +137,7 @@ is_due() { contract "${upgrade[@]}" --key a.key --dry-run &>/dev/null; }
 must 'its notice passes' wait_until 30 is_due
 check 'the same upgrade takes effect' says 'upgrade   done' approve "$(proposes "${upgrade[@]}")"
 check 'and has migrated' equal "$("$creto" get migrated --contract shared.json)" v2
+check 'which everybody sees' says 'other code may have written' contract show shared.json
 
 check 'an announcement says its time' says 'between about 20' contract upgrade mirror.json --owner a.json
 check 'before that it is too early' fails_with 1 'between about 20' contract upgrade mirror.json --owner a.json

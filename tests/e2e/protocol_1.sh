@@ -21,7 +21,7 @@ found() {
 must 'one node comes up' up 1 --protocol 1
 check 'it has no settings' contains "$(ask settings)" 'settings need protocol 2'
 check 'it refuses their operations' contains "$(decide decider set "$home/client.key")" \
-    "needs protocol 2, which this chain does not have yet; see who is ready"
+    "needs a newer protocol than this chain has; see who is ready"
 needs_protocol='[400,"urn:creto:problem:needs-protocol"]'
 check 'with status 400' equal "$(post '{op: "settings", settings: {admission: 1}}')" "$needs_protocol"
 condition='{"op":"check","key":"a","absent":true}'

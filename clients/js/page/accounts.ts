@@ -57,6 +57,7 @@ function describeContract(contract?: Contract): Facts {
     Upgrades: frozen ? "never: it is frozen" : `after a notice of ${count(notice_ms)} ms`,
     Announced: upgrade && make("span", quote(changes), ` ${time(from_ms)} to ${time(until_ms)}`),
     Deployed: commitLink(deployed_at),
+    "Code changed": contract.upgraded_at ? commitLink(contract.upgraded_at) : undefined,
   };
 }
 

@@ -97,6 +97,8 @@ export interface Contract {
   balance: bigint;
   /** A commit. */
   deployed_at: number;
+  /** The commit that has last changed the code. Other code may have written its records. */
+  upgraded_at?: number;
   /** The state that this shows. */
   commit_index: number;
   /** An announced upgrade: when it can take effect, as estimates, and what would change. */

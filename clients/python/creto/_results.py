@@ -91,6 +91,7 @@ class Contract(TypedDict):
     frozen: bool
     balance: int
     deployed_at: int  # a commit
+    upgraded_at: NotRequired[int]  # the commit that has last changed the code
     commit_index: int  # the state that this shows
     upgrade: NotRequired[Upgrade]
 

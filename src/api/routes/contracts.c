@@ -40,11 +40,12 @@ static json_t *contract_json(const struct cr_view *view, const struct cr_hash *i
         !cr_ledger_find_account(view->context.state, id, &account))
         return NULL;
     return json_pack(
-        "{s:o, s:o, s:o, s:o*, s:o, s:b, s:o, s:o, s:o, s:o*}", "id", cr_json_id(id), "code",
+        "{s:o, s:o, s:o, s:o*, s:o, s:b, s:o, s:o, s:o*, s:o, s:o*}", "id", cr_json_id(id), "code",
         cr_json_id(&contract.code), "code_bytes", cr_json_number(contract.code_bytes), "owner",
         id_or_null(&contract.owner), "notice_ms", cr_json_number(contract.notice_ms), "frozen",
         contract.is_frozen, "balance", cr_json_number(account.balance), "deployed_at",
-        cr_json_number(account.registered_at), "commit_index",
+        cr_json_number(account.registered_at), "upgraded_at",
+        contract.upgraded_at > 0 ? cr_json_number(contract.upgraded_at) : NULL, "commit_index",
         cr_json_number(view->context.commit_index - 1), "upgrade", upgrade_json(view, &contract));
 }
 

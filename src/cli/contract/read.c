@@ -93,6 +93,10 @@ static void print_contract(const json_t *contract)
         print_notice("notice", contract);
     printf("balance     %s\ndeployed    in commit %" PRIu64 "\n",
            cr_network_money(contract, "balance").text, cr_client_number(contract, "deployed_at"));
+    if (json_object_get(contract, "upgraded_at") != NULL) {
+        printf("upgraded    in commit %" PRIu64 "; other code may have written its records\n",
+               cr_client_number(contract, "upgraded_at"));
+    }
     if (json_object_get(contract, "upgrade") != NULL)
         print_upgrade(json_object_get(contract, "upgrade"));
     if (cr_cli_contracts_are_paused())

@@ -34,6 +34,7 @@ bool cr_contract_read(struct cr_reader *body, struct cr_contract *out)
 {
     *out = (struct cr_contract){.code = cr_read_hash(body)};
     out->code_bytes = (uint32_t)cr_read_le(body, 4);
+    out->upgraded_at = cr_read_le(body, 8);
     out->owner = cr_read_hash(body);
     out->notice_ms = cr_read_le(body, 8);
     out->is_frozen = cr_read_le(body, 1) != 0;
@@ -78,6 +79,7 @@ void cr_contracts_put(const struct cr_state *state, const struct cr_hash *id,
     struct cr_writer entry = cr_named_begin(cr_named_by(CR_ENTRY_CONTRACT, id), bytes);
     cr_write_hash(&entry, &contract->code);
     cr_write_le(&entry, contract->code_bytes, 4);
+    cr_write_le(&entry, contract->upgraded_at, 8);
     cr_write_hash(&entry, &contract->owner);
     cr_write_le(&entry, contract->notice_ms, 8);
     cr_write_le(&entry, contract->is_frozen, 1);
@@ -92,12 +94,23 @@ void cr_contracts_put(const struct cr_state *state, const struct cr_hash *id,
     cr_named_put(state, &entry);
 }
 
-void cr_contracts_close_epoch(const struct cr_context *context)
+static void end_announcements_before(const struct cr_context *context, uint64_t time_ms)
 {
     uint8_t body[8];
-    if (!cr_context_has_contracts(context) || context->settings->fuel_per_second > 0) return;
-    cr_store_le(body, context->now_ms, sizeof body);
+    if (!cr_context_has_contracts(context) || were_paused_after(context->state, time_ms)) return;
+    cr_store_le(body, time_ms, sizeof body);
     cr_named_put_body(context->state, pause_name, body, sizeof body);
+}
+
+void cr_contracts_close_epoch(const struct cr_context *context)
+{
+    if (context->settings->fuel_per_second == 0) end_announcements_before(context, context->now_ms);
+}
+
+/* The last kept commit has the same time, and may have an announcement. */
+void cr_contracts_recover(const struct cr_context *context)
+{
+    end_announcements_before(context, context->now_ms + 1);
 }
 
 /* ---- the list ---- */

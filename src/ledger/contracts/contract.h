@@ -2,10 +2,11 @@
 /* contract.h: the entries of contracts (docs/spec/contracts.md#entries).
  *
  *   CONTRACT 41    name: its id
- *     code[32] | code_bytes u32 | owner[32] | notice_ms u64 | frozen u8 | due_ms u64
+ *     code[32] | code_bytes u32 | upgraded_at u64 | owner[32] | notice_ms u64 | frozen u8
+ *     | due_ms u64
  *     | unless that is 0: code[32] | owner[32] | notice_ms u64 | freeze u8 | input digest[32]
  *   CONTRACTS 42   no name: count u64;  name: number u64; id[32]
- *   PAUSE 45       no name: the ledger time u64 at the end of the last epoch without fuel
+ *   PAUSE 45       no name: the ledger time u64 before which no announcement counts
  *
  * A contract also has an ACCOUNT entry, with the algorithm 0. Pure. */
 #ifndef CR_LEDGER_CONTRACTS_CONTRACT_H
@@ -32,6 +33,7 @@ struct cr_upgrade {
 struct cr_contract {
     struct cr_hash code;
     uint32_t code_bytes;
+    uint64_t upgraded_at; /* the commit that has last changed the code; 0: none */
     struct cr_hash owner; /* zero: it never had one */
     uint64_t notice_ms;
     bool is_frozen;
@@ -46,13 +48,15 @@ bool cr_contract_has_upgrade(const struct cr_contract *contract, uint64_t now_ms
 bool cr_contract_read(struct cr_reader *body, struct cr_contract *out);
 
 bool cr_contracts_has(const struct cr_state *state, const struct cr_hash *id);
-/* It leaves out an announcement from before a pause, during which no user could leave. */
+/* It leaves out an announcement from before a pause or a recovery. */
 bool cr_contracts_find(const struct cr_state *state, const struct cr_hash *id,
                        struct cr_contract *out);
 void cr_contracts_put(const struct cr_state *state, const struct cr_hash *id,
                       const struct cr_contract *contract);
-/* Notes a pause. */
+/* Notes a pause, during which no user could leave. */
 void cr_contracts_close_epoch(const struct cr_context *context);
+/* Notes a recovery, which may have lost the calls by which users have left. */
+void cr_contracts_recover(const struct cr_context *context);
 /* Creates its account and its place in the list, too. */
 void cr_contracts_create(const struct cr_context *context, const struct cr_hash *id,
                          const struct cr_contract *contract);

@@ -80,6 +80,7 @@ static enum cr_result take_effect(const struct cr_context *context, const struct
     struct cr_call call = call_of(context, &op->to, op);
     if (!cr_hash_is_zero(&op->other) && !cr_hash_equal(&op->other, &contract->code)) {
         contract->code = op->other;
+        contract->upgraded_at = context->commit_index;
         contract->code_bytes = cr_code_bytes(context->state, &op->other);
         call.function = (struct cr_state_value){(const uint8_t *)"migrate", 7};
     }

@@ -207,6 +207,39 @@ static void a_pause_ends_an_announcement(void **unused)
     world_close(world);
 }
 
+/* It may have lost the calls by which users have left. */
+static void a_recovery_ends_an_announcement(void **unused)
+{
+    (void)unused;
+    struct world *world = contracts_world_open();
+    const struct cr_op op = op_upgrade(deploy_with_notice(world), store_puppet(world, 1), &nothing);
+    const struct cr_commit recovery = {.epoch = CR_ERA_EPOCHS - 1};
+    assert_false(upgrade(world, op));
+    world->recovery = &recovery;
+    end_epoch(world);
+    world->recovery = NULL;
+    wait_for_notice(world);
+    assert_false(upgrade(world, op));
+    wait_for_notice(world);
+    assert_true(upgrade(world, op));
+    world_close(world);
+}
+
+/* Otherwise reviewed code over records that other code has forged would look like a new contract. */
+static void a_contract_shows_that_it_had_other_code(void **unused)
+{
+    (void)unused;
+    struct world *world = contracts_world_open();
+    const struct cr_hash id = deploy_puppet(world);
+    struct cr_contract contract;
+    for (int32_t variant = 0; variant < 2; variant++) {
+        assert_true(upgrade(world, op_upgrade(id, store_puppet(world, variant), &nothing)));
+        assert_true(cr_contracts_find(&world->host.state, &id, &contract));
+        assert_int_equal(contract.upgraded_at, variant == 0 ? 0 : world_head(world)->index);
+    }
+    world_close(world);
+}
+
 /* Otherwise a contract would go live without the records that its author relies on. */
 static void init_and_migrate_of_another_type_are_not_skipped(void **unused)
 {
@@ -276,6 +309,8 @@ int main(void)
         cmocka_unit_test(a_contract_gets_no_role),
         cmocka_unit_test(an_upgrade_takes_effect_after_its_notice),
         cmocka_unit_test(a_pause_ends_an_announcement),
+        cmocka_unit_test(a_recovery_ends_an_announcement),
+        cmocka_unit_test(a_contract_shows_that_it_had_other_code),
         cmocka_unit_test(init_and_migrate_of_another_type_are_not_skipped),
         cmocka_unit_test(only_the_announced_upgrade_takes_effect),
         cmocka_unit_test(an_announcement_lapses_after_a_week),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/epochs/recovery.h"
 
+#include "ledger/contracts/contract.h"
 #include "ledger/draft/draft.h"
 #include "ledger/epochs/clock.h"
 #include "ledger/epochs/validators.h"
@@ -95,6 +96,7 @@ static void bridge_epochs(const struct cr_context *context, uint64_t closed)
     }
     epoch.number = closed;
     (void)cr_clock_close_epoch(&then, 0);
+    cr_contracts_recover(&then);
     cr_replacement_close_epoch(&then, &(struct cr_silence){0}, &(struct cr_early_end){0});
 }
 

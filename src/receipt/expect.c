@@ -16,6 +16,7 @@ static const struct {
     [CR_EXPECTED_SENDER] = {"sender", "64 hexadecimal digits"},
     [CR_EXPECTED_KEY] = {"key", "a text that is not empty"},
     [CR_EXPECTED_VALUE] = {"value", "a text"},
+    [CR_EXPECTED_OWNER] = {"owner", "64 hexadecimal digits"},
     [CR_EXPECTED_RECEIVER] = {"receiver", "64 hexadecimal digits"},
     [CR_EXPECTED_AMOUNT] = {"amount", "a whole number of units, from 1"},
     [CR_EXPECTED_ACCOUNT] = {"account", "64 hexadecimal digits"},
@@ -50,6 +51,7 @@ static bool read_value(enum cr_expected kind, const char *text, struct cr_expect
     case CR_EXPECTED_SENDER: return read_id(text, &out->sender);
     case CR_EXPECTED_KEY: return text[0] != 0;
     case CR_EXPECTED_VALUE: return true;
+    case CR_EXPECTED_OWNER: return read_id(text, &out->owner);
     case CR_EXPECTED_RECEIVER: return read_id(text, &out->receiver);
     case CR_EXPECTED_AMOUNT: return read_number(text, &out->amount);
     case CR_EXPECTED_ACCOUNT: return read_id(text, &out->account);
@@ -71,8 +73,8 @@ bool cr_expectation_add(struct cr_expectation *expected, const char *word,
         return read_value(kind, expected->texts[kind], expected) ||
                cr_json_refuse(why, "%s must be %s", name, kinds[kind].form);
     }
-    return cr_json_refuse(why, "it takes NAME=VALUE, for state, id, sender, key, value, receiver, "
-                               "amount, account or age");
+    return cr_json_refuse(why, "it takes NAME=VALUE, for state, id, sender, key, value, owner, "
+                               "receiver, amount, account or age");
 }
 
 bool cr_expectation_end(const struct cr_expectation *expected, char why[CR_JSON_WHY_BYTES])
@@ -80,6 +82,8 @@ bool cr_expectation_end(const struct cr_expectation *expected, char why[CR_JSON_
     const char *const *texts = expected->texts;
     if (texts[CR_EXPECTED_VALUE] && !texts[CR_EXPECTED_KEY])
         return cr_json_refuse(why, "value needs key");
+    if (texts[CR_EXPECTED_OWNER] && !texts[CR_EXPECTED_KEY])
+        return cr_json_refuse(why, "owner needs key");
     return !texts[CR_EXPECTED_RECEIVER] == !texts[CR_EXPECTED_AMOUNT] ||
            cr_json_refuse(why, "receiver and amount need each other");
 }
@@ -92,14 +96,28 @@ static bool is_text(const char *text, const uint8_t *bytes, size_t count)
     return !text || (strlen(text) == count && (count == 0 || memcmp(text, bytes, count) == 0));
 }
 
-/* Of a transaction, the last operation on the key counts; of a disclosure, the opened value. */
-static bool has_record(const struct cr_receipt *r, const char *key, const char *value)
+/* Anybody can call a contract that writes. So an expected sender must have written itself, unless
+ * the owner is named. */
+static bool is_expected_writer(const struct cr_expectation *expected, const struct cr_hash *account)
 {
+    if (expected->texts[CR_EXPECTED_OWNER]) return cr_hash_equal(account, &expected->owner);
+    return !expected->texts[CR_EXPECTED_SENDER] || cr_hash_equal(account, &expected->sender);
+}
+
+/* Of a transaction, the last operation on the key counts; of a disclosure, the opened value. */
+static bool has_record(const struct cr_receipt *r, const struct cr_expectation *expected)
+{
+    const char *key = expected->texts[CR_EXPECTED_KEY], *value = expected->texts[CR_EXPECTED_VALUE];
     struct cr_applied applied;
     bool has = false;
+    if (r->kind == CR_TREE_OF_STATE && expected->texts[CR_EXPECTED_OWNER] &&
+        !(r->has_record && cr_hash_equal(&r->record.owner, &expected->owner)))
+        return false;
     if (r->disclosed.key.count > 0) {
-        return is_text(key, r->disclosed.key.bytes, r->disclosed.key.count) &&
-               is_text(value, r->disclosed.value.bytes, r->disclosed.value.count);
+        if (!is_text(key, r->disclosed.key.bytes, r->disclosed.key.count) ||
+            !is_text(value, r->disclosed.value.bytes, r->disclosed.value.count))
+            return false;
+        value = NULL; /* the ledger has the sealed one */
     }
     if (r->kind == CR_TREE_OF_STATE) {
         return !r->has_balance && is_text(key, r->key.bytes, r->key.count) &&
@@ -109,29 +127,32 @@ static bool has_record(const struct cr_receipt *r, const char *key, const char *
          cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
         if ((op->type == CR_OP_PUT || op->type == CR_OP_DELETE) &&
-            is_text(key, op->key, op->key_bytes))
-            has = op->type == CR_OP_PUT && is_text(value, op->value, op->value_bytes);
+            is_text(key, op->key, op->key_bytes)) {
+            has = op->type == CR_OP_PUT && is_text(value, op->value, op->value_bytes) &&
+                  is_expected_writer(expected, &applied.account);
+        }
     }
     return has;
 }
 
-/* An expected sender must have paid itself: anybody can call a contract that pays. */
+/* An expected sender must have paid itself: anybody can call a contract that pays. What the
+ * receiver pays is subtracted, or the same money could go in and out many times. */
 static uint64_t paid_to(const struct cr_receipt *r, const struct cr_expectation *expected)
 {
     struct cr_applied applied;
-    uint64_t sum = 0;
+    cr_u128 in = 0, out = 0;
     if (r->kind == CR_TREE_OF_STATE) return 0;
     for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
          cr_applied_next(&applied);) {
         const struct cr_op *op = &applied.op;
-        if (expected->texts[CR_EXPECTED_SENDER] &&
-            !cr_hash_equal(&applied.account, &expected->sender))
-            continue;
-        if (op->type == CR_OP_TRANSFER && cr_hash_equal(&op->to, &expected->receiver) &&
-            __builtin_add_overflow(sum, op->amount, &sum))
-            return UINT64_MAX;
+        if (op->type != CR_OP_TRANSFER) continue;
+        const bool counts = !expected->texts[CR_EXPECTED_SENDER] ||
+                            cr_hash_equal(&applied.account, &expected->sender);
+        if (counts && cr_hash_equal(&op->to, &expected->receiver)) in += op->amount;
+        if (cr_hash_equal(&applied.account, &expected->receiver)) out += op->amount;
     }
-    return sum;
+    if (in <= out) return 0;
+    return in - out < UINT64_MAX ? (uint64_t)(in - out) : UINT64_MAX;
 }
 
 static bool has_failed_in_part(const struct cr_receipt *r)
@@ -167,7 +188,7 @@ bool cr_receipt_meets(struct cr_receipt *r, const struct cr_expectation *expecte
     if (texts[CR_EXPECTED_ACCOUNT] &&
         !(r->has_balance && cr_hash_equal(&r->account, &expected->account)))
         return cr_json_refuse(r->why, "expected: it is not about this account");
-    if (key && !has_record(r, key, texts[CR_EXPECTED_VALUE]))
+    if (key && !has_record(r, expected))
         return cr_json_refuse(r->why, "expected: it does not show this record");
     if (texts[CR_EXPECTED_RECEIVER] && paid != expected->amount)
         return cr_json_refuse(r->why, "expected: it pays this receiver %" PRIu64 " units", paid);

@@ -11,6 +11,7 @@ enum cr_expected {
     CR_EXPECTED_SENDER,
     CR_EXPECTED_KEY,
     CR_EXPECTED_VALUE,
+    CR_EXPECTED_OWNER,
     CR_EXPECTED_RECEIVER,
     CR_EXPECTED_AMOUNT,
     CR_EXPECTED_ACCOUNT,
@@ -21,14 +22,14 @@ enum cr_expected {
 /* It begins as all zero. */
 struct cr_expectation {
     const char *texts[CR_EXPECTED_KINDS]; /* borrowed; NULL: nothing is expected */
-    struct cr_hash id, sender, receiver, account;
+    struct cr_hash id, sender, owner, receiver, account;
     uint64_t amount, age_s;
 };
 
 /* `word` is NAME=VALUE. */
 CR_MUST_CHECK bool cr_expectation_add(struct cr_expectation *expected, const char *word,
                                       char why[CR_JSON_WHY_BYTES]);
-/* After the last one: refuses a value without a key, and half a payment. */
+/* After the last one: refuses a value or owner without a key, and half a payment. */
 CR_MUST_CHECK bool cr_expectation_end(const struct cr_expectation *expected,
                                       char why[CR_JSON_WHY_BYTES]);
 /* Of a checked receipt that has its transaction. False: receipt->why says what differs. */

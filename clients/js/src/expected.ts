@@ -15,8 +15,10 @@ export interface Expected {
   sender?: string;
   key?: Text | Uint8Array;
   value?: Text | Uint8Array;
+  /** Of the record, such as a contract. */
+  owner?: string;
   receiver?: string;
-  /** In units: the sum of all transfers to the receiver. */
+  /** In units: the sum of all transfers to the receiver, less those from it. */
   amount?: bigint | number;
   /** Of a balance. */
   account?: string;
@@ -54,6 +56,7 @@ const READERS = new Map<string, (value: never) => string>([
   ["sender", readId],
   ["key", readKey],
   ["value", hexOf],
+  ["owner", readId],
   ["receiver", readId],
   ["amount", readNumber],
   ["account", readId],
@@ -74,21 +77,29 @@ export function readExpected(expected?: Expected): Wanted {
     }
   }
   if ("value" in wanted && !wanted.key) throw new TypeError("expect: value needs key");
+  if (wanted.owner && !wanted.key) throw new TypeError("expect: owner needs key");
   if (!wanted.receiver !== !wanted.amount)
     throw new TypeError("expect: receiver and amount need each other");
   return wanted;
 }
 
 /** Of a transaction, the last operation on the key counts. */
-function hasRecord(contents: Contents | Balance, { key, value }: Wanted): boolean {
+function hasRecord(contents: Contents | Balance, { key, value, owner, sender }: Wanted): boolean {
   const isValue = (text: Text | Uint8Array) => value === undefined || hexOf(text) === value;
   if (contents.state === "balance") return false;
-  if (contents.state === "absent") return hexOf(contents.key) === key && value === undefined;
-  if (contents.state === "present") return hexOf(contents.key) === key && isValue(contents.value);
+  if (contents.state === "absent")
+    return hexOf(contents.key) === key && value === undefined && !owner;
+  if (contents.state === "present") {
+    const isOwned = !owner || owner === contents.owner;
+    return hexOf(contents.key) === key && isValue(contents.value) && isOwned;
+  }
+  // Anybody can call a contract that writes.
+  const writer = owner ?? sender;
   let has = false;
   for (const op of contents.operations) {
+    const account = "account" in op ? op.account : contents.account;
     if ((op.op === "put" || op.op === "delete") && hexOf(op.key) === key)
-      has = op.op === "put" && isValue(op.value);
+      has = op.op === "put" && isValue(op.value) && (!writer || writer === account);
   }
   return has;
 }
@@ -104,11 +115,15 @@ export function compare(
   const age = Math.floor((Date.now() - contents.timestamp_ms) / 1000);
   let paid = 0n;
   for (const op of tx?.operations ?? []) {
-    if (op.op !== "transfer" || op.to !== wanted.receiver) continue;
+    if (op.op !== "transfer") continue;
     // An expected sender must have paid itself: anybody can call a contract that pays.
     const payer = "account" in op ? op.account : tx?.account;
-    if (!wanted.sender || payer === wanted.sender) paid += BigInt(op.amount);
+    const counts = !wanted.sender || payer === wanted.sender;
+    if (counts && op.to === wanted.receiver) paid += BigInt(op.amount);
+    // Otherwise the same money could go in and out many times.
+    if (payer === wanted.receiver) paid -= BigInt(op.amount);
   }
+  if (paid < 0n) paid = 0n;
   demand(contents.state === (wanted.state ?? usual), `its state is ${contents.state}`);
   demand(!wanted.id || wanted.id === tx?.id, "it is not about this id");
   demand(

@@ -14,8 +14,9 @@ class Expected(TypedDict, total=False):
     sender: str  # of a record: its writer
     key: Text | bytes
     value: Text | bytes
+    owner: str  # of the record, such as a contract
     receiver: str
-    amount: int  # in units: the sum of all transfers to the receiver
+    amount: int  # in units: the sum of all transfers to the receiver, less those from it
     account: str  # of a balance
     age: int  # at most, in seconds
 
@@ -41,7 +42,7 @@ def read_number(value: int) -> int:
 
 READERS: dict[str, Callable[[Any], object]] = {
     "state": read_state, "id": read_id, "sender": read_id, "key": read_key, "value": to_bytes,
-    "receiver": read_id, "amount": read_number, "account": read_id, "age": read_number}
+    "owner": read_id, "receiver": read_id, "amount": read_number, "account": read_id, "age": read_number}
 
 
 def read_expected(expected: Expected) -> dict[str, Any]:
@@ -55,22 +56,42 @@ def read_expected(expected: Expected) -> dict[str, Any]:
         except (ValueError, TypeError) as error:
             raise ValueError(f"{name} of expect: {error}") from error
     demand("value" not in wanted or "key" in wanted, "expect: value needs key")
+    demand("owner" not in wanted or "key" in wanted, "expect: owner needs key")
     demand(("receiver" in wanted) == ("amount" in wanted),
            "expect: receiver and amount need each other")
     return wanted
 
 
-def has_record(proven: Proven, key: bytes, value: bytes | None) -> bool:
+def has_record(proven: Proven, wanted: dict[str, Any]) -> bool:
     """Of a transaction, the last operation on the key counts."""
+    key, value, owner = wanted["key"], wanted.get("value"), wanted.get("owner")
     if proven["state"] == "absent":
-        return to_bytes(proven["key"]) == key and value is None
+        return to_bytes(proven["key"]) == key and value is None and owner is None
     if proven["state"] == "present":
-        return to_bytes(proven["key"]) == key and value in (None, to_bytes(proven["value"]))
+        return (to_bytes(proven["key"]) == key and value in (None, to_bytes(proven["value"]))
+                and owner in (None, proven["owner"]))
+    writer = owner or wanted.get("sender")  # anybody can call a contract that writes
     has = False
     for op in proven.get("operations", []):
         if op["op"] in ("put", "delete") and to_bytes(op["key"]) == key:
-            has = op["op"] == "put" and value in (None, to_bytes(op["value"]))
+            has = (op["op"] == "put" and value in (None, to_bytes(op["value"]))
+                   and writer in (None, op.get("account", proven["account"])))
     return has
+
+
+def paid_to(proven: Proven, wanted: dict[str, Any]) -> int:
+    """An expected sender must have paid itself: anybody can call a contract that pays. What the
+    receiver pays is subtracted, or the same money could go in and out many times."""
+    paid = 0
+    for op in proven.get("operations", []):
+        if op["op"] != "transfer":
+            continue
+        payer = op.get("account", proven["account"])
+        if op["to"] == wanted.get("receiver") and wanted.get("sender", payer) == payer:
+            paid += op["amount"]
+        if payer == wanted.get("receiver"):
+            paid -= op["amount"]
+    return max(paid, 0)
 
 
 def compare(wanted: dict[str, Any], proven: Proven, extra: bytes) -> None:
@@ -79,16 +100,12 @@ def compare(wanted: dict[str, Any], proven: Proven, extra: bytes) -> None:
     sender = proven["account"] if "id" in proven else proven.get("writer")
     account = proven["account"] if state == "balance" else None
     age = int(time.time() - proven["timestamp_ms"] / 1000)
-    # An expected sender must have paid itself: anybody can call a contract that pays.
-    paid = sum(op["amount"] for op in proven.get("operations", [])
-               if op["op"] == "transfer" and op["to"] == wanted.get("receiver")
-               and ("sender" not in wanted or op.get("account", sender) == wanted["sender"]))
+    paid = paid_to(proven, wanted)
     demand(state == wanted.get("state", usual), f"its state is {state}")
     demand("id" not in wanted or wanted["id"] == proven.get("id"), "it is not about this id")
     demand(wanted.get("sender", sender) == sender, "it does not show this sender")
     demand(wanted.get("account", account) == account, "it is not about this account")
-    demand("key" not in wanted or has_record(proven, wanted["key"], wanted.get("value")),
-           "it does not show this record")
+    demand("key" not in wanted or has_record(proven, wanted), "it does not show this record")
     demand(paid == wanted.get("amount", 0), f"it pays this receiver {paid} units")
     demand("key" in wanted or "receiver" in wanted or state != "final" or not any(results_of(extra)),
            "some of its operations had no effect")

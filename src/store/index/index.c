@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "os/clock.h"
+#include "os/report.h"
 #include "os/thread.h"
 #include "store/index/index_keys.h"
 #include "wire/applied.h"
@@ -19,6 +20,7 @@ enum {
     GIVEN_BYTES = VERSION_BYTES + CR_HASH_BYTES + 8 + 2 * CR_HASH_BYTES,
     ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
     POSITION_BITS = 28,
+    SEARCHED_GIVES_MAX = 4,     /* of a commit, for which all runs are searched */
     WAIT_US = 300 * 1000,       /* how long a search waits for new commits */
     IMPATIENT_US = 2000 * 1000, /* after a wait times out, searches do not wait for this long */
 };
@@ -103,17 +105,6 @@ static enum cr_err find_version(struct cr_index_search *search, const struct row
     return err;
 }
 
-/* With a cursor of its own, so it need not move forward. */
-static enum cr_err find_version_aside(struct cr_index *index, struct cr_rows *rows,
-                                      const struct row_key *key, struct cr_version *out)
-{
-    struct cr_index_search aside = {.index = index};
-    enum cr_err err = cr_rows_cursor_open(rows, &aside.cursor);
-    if (err == CR_OK) err = find_version(&aside, key, out);
-    cr_rows_cursor_close(aside.cursor);
-    return err;
-}
-
 /* ---- writing ---- */
 
 static bool put_row(struct cr_index *index, const struct row_key *key, const uint8_t *bytes,
@@ -173,14 +164,27 @@ static bool put_version(struct cr_index *index, const struct cr_hash *owner, con
     return put_both(index, owner, row, version->commit);
 }
 
+/* The version before a GIVE. A search of all runs takes much longer than the execution of a GIVE,
+ * so most see only the newest rows, which include those of their own commit. */
+static enum cr_err find_given(struct cr_index *index, const struct row_key *key,
+                              struct cr_version *out)
+{
+    struct cr_index_search search = {.index = index};
+    const uint32_t run = index->adding.gives++ < SEARCHED_GIVES_MAX ? 0 : index->adding.run;
+    enum cr_err err = cr_rows_cursor_open_after(index->rows, run, &search.cursor);
+    if (err == CR_OK) err = find_version(&search, key, out);
+    cr_rows_cursor_close(search.cursor);
+    return err;
+}
+
 /* The operation does not name the former owner, so its row stays; lists skip it (drop_if_given).
  * The row has no place of an earlier commit, because places change when commits are added again. */
 static bool put_given(struct cr_index *index, const struct cr_ledger_tx_result *result,
                       const struct cr_op *op)
 {
     const struct row_key key = record_key(NULL, op->key, op->key_bytes, result->commit_index);
-    struct cr_version version = {0};
-    const enum cr_err err = find_version_aside(index, index->rows, &key, &version);
+    struct cr_version version = {.value_commit = result->commit_index - 1}; /* see find_value */
+    const enum cr_err err = find_given(index, &key, &version);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return false;
     if (version.value_commit != result->commit_index)
         version = (struct cr_version){.value_commit = version.value_commit};
@@ -216,6 +220,11 @@ bool cr_index_put_tx(struct cr_index *index, const struct cr_ledger_tx_result *r
 {
     struct cr_applied applied;
     CR_ASSERT(result->tx != NULL && result->ops != NULL && result->position <= CR_POSITION_MAX);
+    if (index->adding.commit != result->commit_index) {
+        index->adding.commit = result->commit_index;
+        index->adding.run = cr_rows_newest_run(index->rows);
+        index->adding.gives = 0;
+    }
     bool done = put_account(index, result, &result->tx->account);
     for (cr_applied_begin(&applied, result->tx, result->ops, result->trace);
          done && cr_applied_next(&applied);) {
@@ -345,12 +354,22 @@ static void close_rows(struct cr_index *index)
     index->rows = NULL;
 }
 
+static void report_damage(const struct cr_store_failure *failure)
+{
+    char quoted[sizeof failure->text];
+    cr_report(
+        CR_LOG_LEVEL_WARN, "store", "index-rebuilt",
+        "cause=%s text=\"the index of storage.index is damaged; it is made again from the log\"",
+        cr_report_quote(failure->text, quoted, sizeof quoted));
+}
+
 /* An empty state makes all rows useless. They may even be wrong, if that is why it was removed. */
 static enum cr_err open_or_replace(struct cr_index *index, uint64_t newest,
                                    struct cr_store_failure *failure)
 {
     enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(index, newest, failure);
     if (err == CR_ERR_CORRUPT) {
+        if (newest > 0) report_damage(failure);
         close_rows(index);
         err = cr_index_delete(index->options.io, index->path, failure);
         if (err == CR_OK) err = open_rows(index, newest, failure);
@@ -406,6 +425,7 @@ enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *fai
     index->damaged = false;
     cr_thread_unlock(&index->thread);
     cr_rows_close(old);
+    index->adding.commit = 0; /* the numbers of runs may begin again */
     const enum cr_err err = open_or_replace(&next, index->newest, failure);
     if (err != CR_OK) return err;
     cr_thread_lock(&index->thread);
@@ -521,15 +541,22 @@ uint64_t cr_index_complete_from(const struct cr_index_search *search)
     return search->complete_from;
 }
 
-/* Sets the place of a version that a GIVE has made to that of its value. */
+/* Sets the place of a version that a GIVE has made to that of its value. Its row names a commit
+ * at which the record had that value; the version at that commit may be another GIVE. */
 static enum cr_err find_value(struct cr_index_search *search, const uint8_t *key,
                               uint32_t key_bytes, struct cr_version *version)
 {
     if (version->value_commit == version->commit) return CR_OK;
-    const struct row_key wanted = record_key(NULL, key, key_bytes, version->value_commit);
-    struct cr_version value = {0};
-    const enum cr_err err = find_version_aside(search->index, search->rows, &wanted, &value);
-    if (value.commit != version->value_commit) version->value_commit = 0; /* pruned */
+    struct cr_index_search aside = {.index = search->index};
+    struct cr_version value = *version;
+    enum cr_err err = cr_rows_cursor_open(search->rows, &aside.cursor);
+    while (err == CR_OK && value.value_commit < value.commit) {
+        const struct row_key wanted = record_key(NULL, key, key_bytes, value.value_commit);
+        err = find_version(&aside, &wanted, &value);
+    }
+    cr_rows_cursor_close(aside.cursor);
+    if (err != CR_OK || value.deleted) value = (struct cr_version){.commit = 0}; /* pruned */
+    version->value_commit = value.commit;
     version->place = value.place;
     version->operation = value.operation;
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;

@@ -5,7 +5,7 @@
 
 #include "store/index/index_internal.h"
 
-enum { KEYS = 6, OWNERS = 3, COMMITS = 300, TXS = 5 };
+enum { KEYS = 6, OWNERS = 3, COMMITS = 300, TXS = 24 };
 
 struct record {
     bool exists, is_given;
@@ -39,6 +39,12 @@ static void put_tx(struct cr_index *index, uint64_t commit, uint32_t position, u
     assert_true(cr_index_put_tx(index, &result, &place));
 }
 
+static void write_run(struct cr_index *index)
+{
+    struct cr_store_failure failure;
+    assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
+}
+
 /* The sender of a GIVE may be anybody, as the owner of a prefix is. */
 static void put_commit(struct cr_index *index, uint64_t commit)
 {
@@ -64,6 +70,7 @@ static void put_commit(struct cr_index *index, uint64_t commit)
             *record = (struct record){true, false, sender, commit, commit, position};
         }
         put_tx(index, commit, position, sender, &op);
+        if (cr_prng_below(&prng, 32) == 0) write_run(index);
     }
     assert_true(cr_index_put_commit(index, commit));
 }
@@ -113,10 +120,10 @@ static void compare_version(struct cr_index *index, uint8_t key, uint64_t commit
     cr_index_end(search);
 }
 
-static struct cr_index *open_index(uint64_t executed)
+static struct cr_index *open_index(const struct cr_files *io, uint64_t executed)
 {
     static const struct cr_hash genesis = {{1, 2, 3}};
-    const struct cr_index_options options = {.io = test_files, .memory_bytes = 8 * 1024};
+    const struct cr_index_options options = {.io = io, .memory_bytes = 1024 * 1024};
     struct cr_store_failure failure;
     struct cr_index *index = NULL;
     assert_int_equal(cr_index_open("index", &genesis, &options, executed, &index, &failure), CR_OK);
@@ -127,11 +134,11 @@ static struct cr_index *open_index(uint64_t executed)
 static void lists_and_versions_follow_given_records(void **state)
 {
     (void)state;
-    struct cr_index *index = open_index(0);
+    struct cr_index *index = open_index(test_files, 0);
     for (uint64_t commit = 1; commit <= COMMITS; commit++)
         put_commit(index, commit);
     cr_index_close(index);
-    index = open_index((uint64_t)COMMITS / 3 * 2);
+    index = open_index(test_files, (uint64_t)COMMITS / 3 * 2);
     for (uint64_t commit = COMMITS / 3 * 2 + 1; commit <= COMMITS; commit++)
         put_commit(index, commit);
     for (uint64_t commit = 1; commit <= COMMITS; commit++) {
@@ -142,8 +149,49 @@ static void lists_and_versions_follow_given_records(void **state)
     cr_index_close(index);
 }
 
+static _Thread_local uint32_t reads;
+
+static ssize_t count_read(void *disk, int file, void *bytes, size_t count, uint64_t offset)
+{
+    reads++;
+    return test_files->read(disk, file, bytes, count, offset);
+}
+
+/* Commit 1 writes records, and each later one gives all of them. Each commit has its own run. */
+static void many_gives_cause_few_reads(void **state)
+{
+    enum { RECORDS = 250, LAST = 5 };
+    struct cr_files files = *test_files;
+    struct cr_index_search *search;
+    struct cr_version version;
+    (void)state;
+    files.read = count_read;
+    struct cr_index *index = open_index(&files, 0);
+    for (uint64_t commit = 1; commit <= LAST; commit++) {
+        const enum cr_op_type type = commit == 1 ? CR_OP_PUT : CR_OP_GIVE;
+        for (uint32_t i = 0; i < RECORDS; i++) {
+            const uint8_t key = (uint8_t)i;
+            const struct cr_op op = {.type = type, .key = &key, .key_bytes = 1, .to = owner_of(1)};
+            put_tx(index, commit, i, 0, &op);
+        }
+        assert_true(cr_index_put_commit(index, commit));
+        write_run(index);
+    }
+    const uint32_t builder_reads = reads;
+    assert_int_equal(cr_index_begin(index, LAST, &search), CR_OK);
+    for (uint32_t i = 0; i < RECORDS; i++) {
+        const uint8_t key = (uint8_t)i;
+        assert_int_equal(cr_index_version(search, &key, 1, LAST, &version), CR_OK);
+        expect_version(&version, &(struct record){true, true, 1, LAST, 1, i});
+    }
+    cr_index_end(search);
+    cr_index_close(index);
+    assert_in_range(builder_reads, 1, RECORDS);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {DISK_TEST(lists_and_versions_follow_given_records)};
+    const struct CMUnitTest tests[] = {DISK_TEST(lists_and_versions_follow_given_records),
+                                       DISK_TEST(many_gives_cause_few_reads)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

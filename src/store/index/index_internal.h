@@ -15,6 +15,11 @@ struct cr_index {
     struct cr_hash genesis_id;
     char *path;
     uint64_t deletions; /* of records, that the builder has put */
+    struct {
+        uint64_t commit;
+        uint32_t run;   /* the newest one before its first row */
+        uint32_t gives; /* so far */
+    } adding;           /* the commit whose rows the builder puts */
 
     struct cr_thread thread; /* of the builder; its lock protects the members below */
     struct cr_rows *rows;    /* NULL: they could not be opened again */

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include "store/index/index_internal.h"
+#include "store/testing/logged.h"
 
 enum { KEYS = 64, OWNERS = 3, COMMITS = 500, OPS = 6, SIGNED_HEAD_BYTES = 74 };
 
@@ -361,7 +362,9 @@ static void a_missing_file_is_damage(void **state)
     (void)state;
     make_runs();
     assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "index/00000002-00000002.run"));
+    const int log = logged_begin();
     cr_index_close(open_in(test_files, "index", 30));
+    assert_true(logged_end(log, "event=index-rebuilt"));
     assert_int_equal(newest, 0);
 }
 
@@ -370,7 +373,9 @@ static void an_empty_state_has_an_empty_index(void **state)
 {
     (void)state;
     make_runs();
+    const int log = logged_begin();
     cr_index_close(open_in(test_files, "index", 0));
+    assert_false(logged_end(log, "event=index-rebuilt"));
     assert_int_equal(names_with("index", ".run").count, 0);
 }
 

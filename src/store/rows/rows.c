@@ -250,6 +250,12 @@ struct cr_rows_cursor {
 
 enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **out)
 {
+    return cr_rows_cursor_open_after(rows, 0, out);
+}
+
+enum cr_err cr_rows_cursor_open_after(struct cr_rows *rows, uint32_t run,
+                                      struct cr_rows_cursor **out)
+{
     struct cr_rows_cursor *cursor = calloc(1, sizeof *cursor);
     if (cursor == NULL) return CR_ERR_FULL;
     cursor->rows = rows;
@@ -261,10 +267,10 @@ enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **ou
         cursor->memories[i]->users++;
         cursor->marks[i] = cr_memtable_mark(cursor->memories[i]->table);
     }
-    cursor->count = rows->pieces_count;
-    for (uint32_t i = 0; i < cursor->count; i++) {
-        cursor->pieces[i] = rows->pieces[i];
-        cursor->pieces[i]->users++;
+    for (uint32_t i = 0; i < rows->pieces_count; i++) {
+        if (rows->pieces[i]->to <= run) continue;
+        cursor->pieces[cursor->count++] = rows->pieces[i];
+        rows->pieces[i]->users++;
     }
     cr_thread_unlock(&rows->thread);
     cursor->buffers = malloc((size_t)cursor->count * CR_RUN_BLOCK_BYTES_MAX + 1);

@@ -51,6 +51,9 @@ CR_MUST_CHECK enum cr_err cr_rows_find(struct cr_rows *rows, const uint8_t *key,
 struct cr_rows_cursor;
 /* CR_ERR_FULL: out of memory. */
 CR_MUST_CHECK enum cr_err cr_rows_cursor_open(struct cr_rows *rows, struct cr_rows_cursor **out);
+/* The same, but it may leave out the runs up to number `run` (cr_rows_newest_run). */
+CR_MUST_CHECK enum cr_err cr_rows_cursor_open_after(struct cr_rows *rows, uint32_t run,
+                                                    struct cr_rows_cursor **out);
 void cr_rows_cursor_close(struct cr_rows_cursor *cursor); /* NULL is allowed */
 /* Finds the first row whose key is not less than this one. Each key must be greater than the one
  * before. `out` is valid until the next call. CR_ERR_NOT_FOUND; CR_ERR_CORRUPT: a damaged block. */

@@ -59,8 +59,8 @@ static bool check_some(struct cr_historian *h)
 {
     struct cr_store_failure failure;
     if (cr_now_us() < h->check_us) return false;
-    const enum cr_err err =
-        cr_history_check(h->history, h->pruner.reader, h->pruner.wanted, &failure);
+    const uint64_t commit = cr_max(h->pruner.wanted, h->pruner.aged);
+    const enum cr_err err = cr_history_check(h->history, h->pruner.reader, commit, &failure);
     return has_worked(h, err, &failure, &h->check_us);
 }
 
@@ -68,7 +68,8 @@ static bool merge_some(struct cr_historian *h, const struct orders *orders)
 {
     struct cr_store_failure failure;
     if (cr_now_us() < cr_max(h->merge_us, h->check_us) || orders->is_space_short) return false;
-    return has_worked(h, cr_history_merge(h->history, &failure), &failure, &h->merge_us);
+    return has_worked(h, cr_history_merge(h->history, h->pruner.aged, &failure), &failure,
+                      &h->merge_us);
 }
 
 /* Soon after a start, and then ever more rarely. */

@@ -104,11 +104,25 @@ static struct obstacle wait_for_snapshots(const struct cr_pruner *p,
                              180 * MINUTE_US};
 }
 
+/* Only the age counts, so that a backup has the small pieces before they are merged. Otherwise it
+ * would keep some commits twice. */
+static uint64_t find_aged(struct cr_pruner *p, const struct cr_retention *retention,
+                          const struct cr_ledger_head *snapshots)
+{
+    if (!cr_epochs_has(p->epochs, snapshots[0].epoch.number) ||
+        cr_state_reader_begin(p->reader) != CR_OK)
+        return 0;
+    const uint64_t aged =
+        find_newest(p, (struct cr_bound){retention->log.ms, UINT64_MAX}, snapshots);
+    return cr_state_reader_end(p->reader) == CR_OK ? aged : 0;
+}
+
 static struct obstacle prune(struct cr_pruner *p, const struct cr_retention *retention)
 {
     struct cr_ledger_head snapshots[CR_SNAPSHOTS];
     const uint32_t count = cr_snapshots_list(p->db, snapshots);
     p->wanted = 0;
+    p->aged = retention->may_prune || count < CR_SNAPSHOTS ? 0 : find_aged(p, retention, snapshots);
     p->limits = (struct cr_history_limits){.bytes = retention->all.bytes};
     if (count > 0) p->limits.since_ms = less(snapshots[0].timestamp_ms + 1, retention->all.ms);
     if (!retention->may_prune) return (struct obstacle){0};

@@ -30,6 +30,7 @@ struct cr_pruner {
 
     /* Results of the last run. */
     uint64_t wanted; /* the log could go up to this commit, if the history had checked it */
+    uint64_t aged;   /* of a log that stays whole: the newest commit that is old enough to go */
     struct cr_history_limits limits;
     bool is_stalled;
 

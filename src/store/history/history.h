@@ -105,9 +105,9 @@ CR_MUST_CHECK enum cr_err cr_history_check(struct cr_history *history,
                                            struct cr_store_failure *failure);
 /* The log may be pruned up to this commit: intact, checked pieces lead from its floor to there. */
 uint64_t cr_history_secured(struct cr_history *history);
-/* Merges some small pieces that are checked and below the floor of the log. CR_ERR_NOT_FOUND: there
- * are none. */
-CR_MUST_CHECK enum cr_err cr_history_merge(struct cr_history *history,
+/* Merges some small pieces that are checked and below the floor of the log, or up to commit `aged`.
+ * CR_ERR_NOT_FOUND: there are none. */
+CR_MUST_CHECK enum cr_err cr_history_merge(struct cr_history *history, uint64_t aged,
                                            struct cr_store_failure *failure);
 /* Verifies a piece whose turn has come; each has one in a period. False: none is due. */
 bool cr_history_scrub(struct cr_history *history, uint64_t now_ms, uint64_t period_ms);

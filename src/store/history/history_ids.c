@@ -2,6 +2,7 @@
 /* history_ids.c: finds transactions by id. The rows are derived from the pieces, and have no
  * filter, so that memory does not grow with them. A row is only a hint: the piece has the whole
  * id. */
+#include "os/report.h"
 #include "store/history/history_internal.h"
 
 /* A key is a prefix of the id, the commit and the position, all big-endian. A row with a prefix of
@@ -136,8 +137,13 @@ static enum cr_err open_rows(struct cr_history *h, struct cr_store_failure *fail
 enum cr_err cr_history_open_ids(struct cr_history *h, struct cr_store_failure *failure)
 {
     pthread_mutex_lock(&h->ids_lock);
+    const bool is_retry = h->ids_are_damaged && !h->ids;
     close_rows(h);
     enum cr_err err = h->ids_are_damaged ? CR_ERR_CORRUPT : open_rows(h, failure);
+    if (err == CR_ERR_CORRUPT && !is_retry) {
+        cr_report(CR_LOG_LEVEL_WARN, "store", "index-rebuilt",
+                  "text=\"the ids of the history are damaged; they are made again from it\"");
+    }
     if (err == CR_ERR_CORRUPT) {
         err =
             cr_files_empty_folder(h->options.io, h->folder.fd, "ids", cr_rows_is_foreign, failure);

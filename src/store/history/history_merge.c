@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history_merge.c: replaces small pieces of a node by larger ones. Only those below the floor of
- * the log are merged, because no recovery abandons a part of them. */
+/* history_merge.c: replaces small pieces of a node by larger ones. Only old ones are merged,
+ * because a recovery that abandons a part of a piece has to write the rest again. */
 #include "store/history/history_internal.h"
 #include "store/history/merge.h"
 
@@ -51,34 +51,36 @@ static enum cr_err merge_planned(struct cr_history *h, struct cr_merge *merge,
     return CR_OK;
 }
 
-static void absorb_hidden(struct cr_history *h, struct cr_commit_range part)
+static void absorb_hidden(struct cr_history *h, struct cr_commit_range part, uint64_t until)
 {
     struct cr_piece_entry whole;
     if (cr_history_find(h, part.last, &whole) && whole.range.first <= part.first &&
         memcmp(&whole.range, &part, sizeof part) != 0 && is_sound(&whole) &&
-        whole.range.last <= cr_log_floor(h->log).commit)
+        whole.range.last <= until)
         (void)cr_merge_absorb(&h->folder, whole.range, part);
 }
 
 /* A crash during a merge leaves its parts, and a restore may bring others. */
-static enum cr_err tidy(struct cr_history *h, struct cr_store_failure *failure)
+static enum cr_err tidy(struct cr_history *h, uint64_t until, struct cr_store_failure *failure)
 {
     while (h->hidden_count > 0)
-        absorb_hidden(h, h->hidden[--h->hidden_count]);
+        absorb_hidden(h, h->hidden[--h->hidden_count], until);
     const enum cr_err err = h->has_new_marks ? cr_rows_flush(h->ids, failure) : CR_OK;
     h->has_new_marks = false;
     return err == CR_OK ? CR_ERR_NOT_FOUND : err;
 }
 
-enum cr_err cr_history_merge(struct cr_history *h, struct cr_store_failure *failure)
+enum cr_err cr_history_merge(struct cr_history *h, uint64_t aged, struct cr_store_failure *failure)
 {
     struct cr_merge merge = {.commits = h->options.merge_commits,
                              .until = cr_log_floor(h->log).commit};
     pthread_mutex_lock(&h->lock);
+    const uint64_t written = h->count > 0 ? h->entries[h->count - 1].range.last : 0;
+    merge.until = cr_max(merge.until, cr_min(aged, written));
     /* A limit deletes whole pieces. While pieces are fetched, each would cause a merge. */
     merge.bytes_max = cr_min(h->options.piece_bytes, h->limits.bytes / 8);
     const bool may_merge = h->is_settled && h->ids, is_planned = may_merge && plan(h, &merge);
     pthread_mutex_unlock(&h->lock);
     if (!may_merge) return CR_ERR_NOT_FOUND;
-    return is_planned ? merge_planned(h, &merge, failure) : tidy(h, failure);
+    return is_planned ? merge_planned(h, &merge, failure) : tidy(h, merge.until, failure);
 }

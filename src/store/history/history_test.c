@@ -14,6 +14,7 @@
 #include "store/history/leaves.h"
 #include "store/history/merge.h"
 #include "store/history/transcriber.h"
+#include "store/testing/logged.h"
 #include "store/testing/memory_disk.h"
 
 enum { COMMITS = 24, EPOCH = 8, LARGE = 11, LATE = 14, LAST_PIECE = 17, TXS_MAX = 128, PEERS = 3 };
@@ -627,7 +628,7 @@ static enum cr_err merge(void)
 {
     enum cr_err err = CR_OK;
     while (err == CR_OK)
-        err = cr_history_merge(newcomer.history, &failure);
+        err = cr_history_merge(newcomer.history, 0, &failure);
     return err;
 }
 
@@ -653,7 +654,40 @@ static void small_pieces_are_merged_below_the_log(void **state)
     check(&provider);
     provider.history->is_settled = true;
     provider.history->options.piece_bytes = 1 << 20;
-    assert_int_equal(cr_history_merge(provider.history, &failure), CR_ERR_NOT_FOUND);
+    assert_int_equal(cr_history_merge(provider.history, 0, &failure), CR_ERR_NOT_FOUND);
+}
+
+/* As in an archive. The log also repairs the merged piece. */
+static void aged_pieces_are_merged_beside_a_whole_log(void **state)
+{
+    (void)state;
+    provide(1);
+    check(&provider);
+    provider.history->is_settled = true;
+    provider.history->options.piece_bytes = 1 << 20;
+    assert_int_equal(cr_history_merge(provider.history, COMMITS - 1, &failure), CR_ERR_NOT_FOUND);
+    OK(cr_history_merge(provider.history, COMMITS, &failure));
+    start(&provider, provider.disk);
+    assert_int_equal(count_missing(&provider), 0);
+    flip(&provider, LARGE, -500);
+    assert_true(count_missing(&provider) > 0);
+    OK(transcribe());
+    assert_int_equal(count_missing(&provider), 0);
+    assert_int_equal(count_files(&provider), 1);
+}
+
+static void a_start_reports_damaged_ids(void **state)
+{
+    (void)state;
+    fetch_small_pieces();
+    start(&newcomer, newcomer.disk);
+    cr_memory_disk_flip(newcomer.disk, "history/ids/00000001-00000001.run", 1000);
+    const int log = logged_begin();
+    cr_report_level(CR_LOG_LEVEL_WARN);
+    start(&newcomer, newcomer.disk);
+    cr_report_level(CR_LOG_LEVEL_ERROR);
+    assert_true(logged_end(log, "event=index-rebuilt"));
+    expect_whole();
 }
 
 static void a_merge_stops_at_unnoticed_damage(void **state)
@@ -927,6 +961,8 @@ int main(void)
         cmocka_unit_test_setup(an_overlong_piece_is_passed_over, begin),
         cmocka_unit_test_setup(a_full_disk_and_a_power_failure_lose_nothing, begin),
         cmocka_unit_test_setup(small_pieces_are_merged_below_the_log, begin),
+        cmocka_unit_test_setup(aged_pieces_are_merged_beside_a_whole_log, begin),
+        cmocka_unit_test_setup(a_start_reports_damaged_ids, begin),
         cmocka_unit_test_setup(a_merge_stops_at_unnoticed_damage, begin),
         cmocka_unit_test_setup(an_interrupted_merge_loses_and_leaves_nothing, begin),
         cmocka_unit_test_setup(a_merged_piece_does_not_prolong_old_commits, begin),

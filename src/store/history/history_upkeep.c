@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "os/report.h"
 #include "store/history/history_internal.h"
 #include "store/history/merge.h"
 #include "store/history/tiles.h"
@@ -108,10 +107,6 @@ static enum cr_err prepare_ids(struct cr_history *h, struct cr_store_failure *fa
     if (err == CR_ERR_CORRUPT) h->ids_are_damaged = true;
     const bool is_damaged = h->ids_are_damaged;
     pthread_mutex_unlock(&h->ids_lock);
-    if (is_damaged && h->ids) {
-        cr_report(CR_LOG_LEVEL_WARN, "store", "index-rebuilt",
-                  "text=\"the ids of the history are damaged; they are made again from it\"");
-    }
     if (err != CR_OK || is_damaged) err = cr_history_open_ids(h, failure);
     if (err != CR_OK) return err;
     const uint64_t bytes = cr_rows_bytes(h->ids);

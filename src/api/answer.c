@@ -305,19 +305,27 @@ enum cr_served cr_refuse_crowd(struct cr_request *request, const char *why)
     return cr_answer_problem(request, &problem, "%s; try again later", why);
 }
 
-enum cr_served cr_refuse_for_now(struct cr_request *request, const char *title)
+static enum cr_served refuse_for_now(struct cr_request *request, const char *title, const char *why)
 {
     const struct cr_problem problem = {.status = CR_HTTP_SERVICE_UNAVAILABLE,
                                        .label = "unavailable",
                                        .title = title,
                                        .outcome = "unknown",
                                        .retry_after = 2};
-    return cr_answer_problem(request, &problem, "ask another one, or later");
+    return cr_answer_problem(request, &problem, "%s%sask another one, or later", why,
+                             why[0] ? "; " : "");
+}
+
+enum cr_served cr_refuse_for_now(struct cr_request *request, const char *title)
+{
+    return refuse_for_now(request, title, "");
 }
 
 enum cr_served cr_refuse_early(struct cr_request *request)
 {
-    return cr_refuse_for_now(request, "The node starts and reads its log");
+    struct cr_node_status status;
+    cr_request_node_status(request, &status);
+    return refuse_for_now(request, "The node starts", status.not_ready_because);
 }
 
 bool cr_request_has_started(struct cr_request *request)

@@ -38,8 +38,16 @@ static void say_back(struct cr_node *node)
     cr_report(CR_LOG_LEVEL_INFO, "node", "signer-back", "text=\"the signer answers again\"");
 }
 
+bool cr_node_awaits_old_signer(const struct cr_node *node)
+{
+    const uint64_t epoch = node->rotation.awaited_vote;
+    return epoch != 0 && !cr_epochs_has(node->epochs, epoch);
+}
+
 const char *cr_node_explain_signer(const struct cr_node *node)
 {
+    if (cr_node_awaits_old_signer(node))
+        return "waits for the signer of its old key to certify the change: see docs/guides/signer.md";
     return node->consensus_key->is_away ? AWAY_TEXT : NULL;
 }
 

@@ -136,7 +136,7 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
                   name, news->number);
         return;
     case CR_HOST_EPOCH_NOT_SIGNED:
-        if (node->consensus_key->is_away) return; /* it is tried again */
+        if (cr_node_explain_signer(node)) return; /* it is tried again */
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-not-signed",
                   "number=%" PRIu64
                   " text=\"another or a later end was signed, or the key cannot sign it now\"",

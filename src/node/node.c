@@ -58,7 +58,7 @@ static void take_signed_vertex(struct cr_node *node)
     /* The last vertex may be queued, and peers can work on it while this thread signs. */
     if (cr_signer_has_small(node->signer)) cr_net_flush(node->net, cr_now_us());
     struct cr_signer_job *job = cr_signer_done(node->signer);
-    if (!job) return;
+    if (!job || cr_node_awaits_old_signer(node)) return;
     if (job->failed) {
         node->exit_code = cr_node_refuse(CR_EXIT_FAILED, "key", job->failure.text);
         node->stopping = true;

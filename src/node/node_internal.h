@@ -93,7 +93,8 @@ struct cr_node_state_sync {
     struct cr_state_sync *sync;
     void *memory;
     struct cr_proven_epoch *own;
-    bool enters_era; /* no log leads there */
+    bool enters_era;     /* no log leads there */
+    bool skips_recovery; /* and the checkpoint is later, so it proves no snapshot before itself */
     uint64_t began_us, told_us;
     uint64_t ahead_us; /* with a core: when a peer was last in a later epoch */
     uint64_t
@@ -115,6 +116,7 @@ struct cr_node_rotation {
     /* The validators of that epoch until it begins, afterwards those of the next one. */
     struct cr_genesis_validator later[CR_VALIDATORS_MAX];
     uint32_t later_count;
+    uint64_t awaited_vote; /* the epoch that the signer of the old key has yet to sign; 0: none */
     uint64_t watched_us, turn_us;
     uint64_t grace_us;                     /* until then connections may have replaced keys */
     uint64_t connected_us, handshakes_bad; /* when a quorum was last connected; the count then */
@@ -389,5 +391,8 @@ CR_MUST_CHECK enum cr_err cr_node_await_signer(struct cr_node *node);
 void cr_node_run_drafts(struct cr_node *node);
 uint64_t cr_node_drafts_deadline_us(const struct cr_node *node);
 const char *cr_node_explain_signer(const struct cr_node *node); /* NULL: it is not away */
+/* Whether a certificate needs a vote of the replaced key, whose signer is away. The node then sends
+ * no vertex: after the end of this epoch, that vote could never be signed. */
+bool cr_node_awaits_old_signer(const struct cr_node *node);
 
 #endif

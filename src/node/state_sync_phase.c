@@ -170,6 +170,7 @@ int cr_node_open_state_sync(struct cr_node *node)
         .replace = replace,
         .refuse = refuse};
     s->enters_era = s->own->number < cr_era_start(config.checker.trusted.number);
+    s->skips_recovery = s->enters_era && !cr_epoch_is_recovery(config.checker.trusted.number);
     cr_arena_init_measure(&arena);
     (void)cr_state_sync_init(&arena, &config);
     s->memory = aligned_alloc(64, arena.bytes_used);
@@ -255,6 +256,10 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a snapshot that node.trusted_epoch proves, up to a day; an "
                        "epoch of two days ago ends the wait");
+    } else if (view->target.index == 0 && node->state_sync.skips_recovery && status->peers_up > 0) {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "waits for a snapshot from node.trusted_epoch on, up to a day; an earlier "
+                       "epoch since the recovery ends the wait");
     } else if (view->target.index == 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a validator with a snapshot; if none has one, restore a "

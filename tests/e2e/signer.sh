@@ -92,10 +92,16 @@ check 'the word of the node does not make its next key the owner' fails_with 7 '
 works "$creto" validator profile node0 --owner client.key --key consensus.key --api "$(url 0)"
 wait_until 30 eval 'get 0 /v1/validators | jq -e ".validators[0] | .owner != .signer" >/dev/null'
 check 'new keys that the node may have planted are not used unasked' fails_with 7 intruder rotate
+# The node reads this file again for the last vote of the old key, and then finds no signer.
+sed -i 's|signer/socket|signer/later|' node0/keys/consensus.key
 check 'the keys are rotated' works rotate --resume
 check 'the node says that it has the new one itself' wait_until 30 logged signer-not-used
+check 'it waits for the signer of the old one' wait_until 20 eval 'get 0 /v1/node/status | grep -q "signer of its old"'
+check 'and commits nothing meanwhile' fails_with 5 '' put 0 c 1 --timeout 1s --pending held
 epoch=$(field 0 .epoch)
+ln -s socket signer/later
 check 'the old one certifies the change' wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" -ge $epoch ]'
+wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]'
 check 'the new one moves, too' works add
 get 0 /metrics >metrics && get 0 /v1/node/status >status
 stop $node
@@ -136,13 +142,17 @@ check 'a signer without its record votes twice' contains "$(curl -s "$(url 0)/v1
 check 'the node shows that offence of a past epoch' wait_until 10 logged event=offence
 stop $node
 rm -r node0/data && mv old_data node0/data && cat old_guard >node0/keys/guard
+mv node0/data/epochs certificates && mv node0/keys/epoch last_vote
 : >node0/node.log && launch_node
 check 'a node says when its signer is ahead' wait_until 30 logged signer-ahead
 check 'a node that was rolled back by an epoch signs nothing' fails_with 5 '' put 0 a 5 --timeout 1s
 check 'and keeps running' stop $node
+check 'its refused old vote is no error' eval 'logged epoch-not-signed && ! logged event=not-signed'
+mv certificates node0/data/epochs && mv last_vote node0/keys/epoch
 stop $signer
 : >node0/node.log && launch_node
 check 'it waits for the signer at its start' wait_until 30 logged 'signer-away.*no signer answers'
+check 'reads say so' contains "$(curl -s "$(url 0)/v1/validators")" 'waits for its signer'
 check 'and can be stopped meanwhile' stop $node
 cp "signer/$first_key.key" "signer/$(printf %064d 7).key"
 remove() { "$creto" signer remove signer "$@"; }

@@ -282,19 +282,25 @@ static struct cr_consensus_key *load_old(const struct cr_node *node,
 bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *origin,
                         uint8_t *signature)
 {
-    const struct cr_node *node = context;
+    struct cr_node *node = context;
+    struct cr_store_failure unreported;
     const struct cr_public_key voter = cr_node_find_key(node, epoch - 1, node->view->self);
     const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
     /* Without a signature, keys/epoch must not move on: earlier votes may still be owed. */
     if (node->consensus_key->is_away) return false;
+    if (cr_node_awaits_old_signer(node) && epoch > node->rotation.awaited_vote) return false;
     struct cr_consensus_key *old = is_replaced ? load_old(node, &voter) : NULL;
     struct cr_consensus_key *key = is_replaced ? old : node->consensus_key;
     if (old) old->is_hurried = true;
     const struct cr_ballot *ballot = cr_certify_ballot(node->view->certify, epoch);
     CR_ASSERT(ballot && cr_hash_equal(&ballot->origin, origin));
+    /* After a restore, the signer is right to refuse the epochs that it has left behind. */
+    struct cr_store_failure *failure = epoch < node->signed_by_signer.epoch ? &unreported : NULL;
     const bool done =
         key != NULL && cr_epochs_may_sign(node->epochs, epoch, origin) &&
-        cr_consensus_key_sign_epoch(key, &node->genesis->id, &ballot->epoch, signature);
+        cr_consensus_key_sign_epoch(key, &node->genesis->id, &ballot->epoch, signature, failure);
+    const bool is_needed = ballot->signers.stake[node->view->self] > ballot->signers.faulty;
+    node->rotation.awaited_vote = old && old->is_away && is_needed ? epoch : 0;
     cr_consensus_key_free(old);
     return done;
 }

@@ -134,7 +134,7 @@ int cr_stopped_node_sign(struct cr_stopped_node *stopped,
     }
     if (err != CR_OK) return exit_code_of(node, err);
     return cr_consensus_key_sign_epoch(node->consensus_key, &node->genesis->id,
-                                       &manifest->proof.cert.epoch, signature)
+                                       &manifest->proof.cert.epoch, signature, NULL)
                ? CR_EXIT_OK
                : CR_EXIT_FAILED;
 }

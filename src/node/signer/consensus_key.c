@@ -234,28 +234,26 @@ enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, enum cr_key_use 
     return err;
 }
 
-static bool sign(struct cr_consensus_key *key, enum cr_key_use use,
-                 const struct cr_hash *genesis_id, const uint8_t *body, size_t count,
-                 uint8_t *signature)
-{
-    union cr_key_answer answer;
-    if (cr_consensus_key_use(key, use, genesis_id, body, count, &answer, NULL) != CR_OK)
-        return false;
-    memcpy(signature, answer.signature, CR_MLDSA65_SIG_BYTES);
-    return true;
-}
-
 bool cr_consensus_key_sign_tx(struct cr_consensus_key *key, const uint8_t *signed_part,
                               size_t count, uint8_t *signature)
 {
-    return sign(key, CR_KEY_TX, &(struct cr_hash){0}, signed_part, count, signature);
+    union cr_key_answer answer;
+    const enum cr_err err = cr_consensus_key_use(key, CR_KEY_TX, &(struct cr_hash){0}, signed_part,
+                                                 count, &answer, NULL);
+    if (err == CR_OK) memcpy(signature, answer.signature, CR_MLDSA65_SIG_BYTES);
+    return err == CR_OK;
 }
 
 bool cr_consensus_key_sign_epoch(struct cr_consensus_key *key, const struct cr_hash *genesis_id,
-                                 const struct cr_epoch *epoch, uint8_t *signature)
+                                 const struct cr_epoch *epoch, uint8_t *signature,
+                                 struct cr_store_failure *failure)
 {
     uint8_t body[CR_EPOCH_CERT_HEAD_BYTES];
+    union cr_key_answer answer;
     struct cr_writer writer = cr_writer_of(body, sizeof body);
     cr_epoch_cert_write(&writer, &(struct cr_epoch_cert){.epoch = *epoch});
-    return sign(key, CR_KEY_EPOCH, genesis_id, body, sizeof body, signature);
+    const enum cr_err err =
+        cr_consensus_key_use(key, CR_KEY_EPOCH, genesis_id, body, sizeof body, &answer, failure);
+    if (err == CR_OK) memcpy(signature, answer.signature, CR_MLDSA65_SIG_BYTES);
+    return err == CR_OK;
 }

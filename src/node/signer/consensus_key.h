@@ -48,10 +48,11 @@ CR_MUST_CHECK enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, en
                                                 struct cr_store_failure *failure);
 int cr_consensus_key_poll_fd(const struct cr_consensus_key *key); /* -1: no request is open */
 void cr_consensus_key_hang_up(struct cr_consensus_key *key);
-/* These two log a failure. A signature has CR_MLDSA65_SIG_BYTES. */
+/* These two log a failure, unless `failure` takes it. A signature has CR_MLDSA65_SIG_BYTES. */
 bool cr_consensus_key_sign_tx(struct cr_consensus_key *key, const uint8_t *signed_part,
                               size_t count, uint8_t *signature);
 bool cr_consensus_key_sign_epoch(struct cr_consensus_key *key, const struct cr_hash *genesis_id,
-                                 const struct cr_epoch *epoch, uint8_t *signature);
+                                 const struct cr_epoch *epoch, uint8_t *signature,
+                                 struct cr_store_failure *failure);
 
 #endif

@@ -86,7 +86,9 @@ static struct replica open_replica(uint64_t seed, struct cr_memory_disk *disk)
     struct replica r = {.disk = disk, .world = world_new(), .seed = seed};
     r.world->unchecked = true; /* the tests compare state roots */
     world_set_validators(r.world, PEERS, 1);
-    r.world->genesis.protocol = r.world->host.newest_protocol = CR_PROTOCOL_2;
+    world_set_protocol(r.world, CR_PROTOCOL_2); /* only a committee that is live can change */
+    r.world->epoch_ms = 0;                      /* the time follows from the commit alone */
+    r.world->host.newest_protocol = CR_PROTOCOL_2;
     r.world->genesis.operator_account = test_account(0);
     assert_int_equal(
         cr_epochs_open_with(cr_memory_disk_files(disk), "epochs", "vote", &r.epochs, &failure),
@@ -152,6 +154,8 @@ static void execute_commit(struct replica *r, bool closing)
     }
     if (closing && r->seed % 2 == 1 && epoch <= ROTATIONS) {
         const struct cr_profile profile = test_validator(PEERS + epoch - 1);
+        tx_end(world); /* it may have more than CR_RULE_OPS_MAX operations */
+        tx_begin(world, 0, 0);
         tx_add_validator(world, &profile, 1);
         tx_set_stake(world, epoch - 1, 0);
     }
@@ -370,6 +374,19 @@ static enum cr_err sync_state(void)
 
 /* ---- syncs ---- */
 
+/* The tests of proofs with several steps depend on this. */
+static void odd_seeds_replace_all_validators(void **state)
+{
+    static struct cr_proven_epoch last;
+    struct replica r = replica_at(1, 21);
+    (void)state;
+    read_epoch(&r, r.db->head.epoch.number, &last);
+    assert_int_equal(last.count, PEERS + ROTATIONS);
+    for (uint32_t seat = 0; seat < last.count; seat++)
+        assert_int_equal(last.validators[seat].stake, seat >= PEERS);
+    close_replica(&r);
+}
+
 /* One honest peer is enough, no honest one is refused, and the node then executes like the
  * others. */
 static void any_older_state_reaches_the_snapshot(void **state)
@@ -586,18 +603,44 @@ static void a_snapshot_of_an_unknown_protocol_is_not_fetched(void **state)
     close_replica(&receiver);
 }
 
+static void recover(struct replica *r)
+{
+    const struct cr_commit recovery = {.epoch = CR_ERA_EPOCHS - 1};
+    r->world->recovery = &recovery;
+    r->world->closing = true;
+    begin(r);
+    world_commit(r->world);
+    end(r);
+    certify(r);
+    r->world->recovery = NULL;
+}
+
+/* The only snapshot is that of the recovery. The status of a waiting node names this way out. */
+static void an_earlier_checkpoint_ends_the_wait_after_a_recovery(void **state)
+{
+    struct replica real = replica_at(2, 4), receiver = replica_at(2, 0);
+    (void)state;
+    recover(&real);
+    trust_newest_epoch(&real);
+    const struct cr_trusted_epoch earlier = net.trusted;
+    cr_snapshots_schedule(real.db, 0, 0);
+    execute_to(&real, 9);
+    connect_to(&real, &receiver, 0);
+    trust_newest_epoch(&real);
+    assert_int_equal(sync_state(), CR_ERR_UNAVAILABLE);
+    connect_to(&real, &receiver, 0);
+    net.trusted = earlier;
+    assert_int_equal(sync_state(), CR_OK);
+    close_replica(&real);
+    close_replica(&receiver);
+}
+
 /* Peer 0 has stayed on that branch, and is the first to answer. */
 static void an_abandoned_branch_is_not_fetched(void **state)
 {
     struct replica real = replica_at(2, 4), left = replica_at(2, 9), receiver = replica_at(2, 0);
-    const struct cr_commit recovery = {.epoch = CR_ERA_EPOCHS - 1};
     (void)state;
-    real.world->recovery = &recovery;
-    real.world->closing = true;
-    begin(&real);
-    world_commit(real.world);
-    end(&real);
-    certify(&real);
+    recover(&real);
     connect_to(&real, &receiver, 0);
     trust_newest_epoch(&real);
     net.providers[0] = &left;
@@ -834,6 +877,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(failing_peers_are_asked_only_if_no_other_serves),
+        cmocka_unit_test(odd_seeds_replace_all_validators),
         cmocka_unit_test(any_older_state_reaches_the_snapshot),
         cmocka_unit_test(only_differences_travel_and_stragglers_are_passed),
         cmocka_unit_test(a_peer_that_reconnects_does_not_displace_slow_ones),
@@ -844,6 +888,7 @@ int main(void)
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
         cmocka_unit_test(an_older_snapshot_waits_for_the_trusted_validators),
         cmocka_unit_test(retired_keys_vouch_for_no_snapshot),
+        cmocka_unit_test(an_earlier_checkpoint_ends_the_wait_after_a_recovery),
         cmocka_unit_test(an_abandoned_branch_is_not_fetched),
         cmocka_unit_test(a_snapshot_of_an_unknown_protocol_is_not_fetched),
         cmocka_unit_test(more_stake_cannot_undo_the_work_for_ever),

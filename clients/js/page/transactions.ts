@@ -49,7 +49,8 @@ export const LATEST: Source = { path: "/v1/transactions/latest", member: "transa
 
 export function describeTransaction({ result, operations }: Executed): Content[] {
   if (result !== "ok") return [make("span.badge.bad", `rejected: ${result}`)];
-  return operations ? summary(operations) : ["ok"];
+  // Independent operations may all have failed, although the result is "ok".
+  return operations ? summary(operations) : [make("span.quiet", "executed, effects unknown")];
 }
 
 export const transactionRow = (tx: Executed, what = describeTransaction(tx)) => [

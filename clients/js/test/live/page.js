@@ -84,6 +84,16 @@ test("the live page", async (context) => {
     await page.getByRole("button", { name: "Check receipt" }).click();
     await sees("#verdict.warn", "2 of 2 operations have failed");
     await page.mouse.move(0, 0);
+
+    const other = await page.context().browser().newPage();
+    await other.goto(`${urls[3]}/#${key.account}`);
+    await other.locator("#found .what", { hasText: "no effect" }).first().waitFor();
+    // A node that cannot read a commit lists its transactions without their operations.
+    const json = await client.read(`/v1/accounts/${key.account}/transactions?limit=1`);
+    await other.route(/details=1/, (route) => route.fulfill({ json }));
+    await other.reload();
+    await other.locator("#found .what", { hasText: "effects unknown" }).first().waitFor();
+    await other.close();
   });
 
   await context.test("below a path, shows a stale node and a proxy's 404", async (context) => {

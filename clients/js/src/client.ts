@@ -24,7 +24,7 @@ import { type Node, Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
 import { findOutcome, type Outcome } from "./outcomes.js";
 import { enrolment, keyChange } from "./possession.js";
-import { findProposal, wrapProposal } from "./proposals.js";
+import { checkProposedHeads, findProposal, wrapProposal } from "./proposals.js";
 import { askNodes, orAbsent } from "./reads.js";
 import { ReceiptSource } from "./receipt_source.js";
 import { SealGuard } from "./seal_guard.js";
@@ -37,6 +37,7 @@ import {
   type Terms,
   type Transaction,
 } from "./transaction.js";
+import { checkTls, type TlsOptions } from "./transport.js";
 import { type DryRun, type QueryResult, query, questionOfDryRun } from "./trials.js";
 import { readTrust, type Trust } from "./trust.js";
 import type {
@@ -100,6 +101,16 @@ export class Client {
       guard: this.#guard,
       submitAll: (transactions, agree) => this.#submitAll(transactions, agree),
     });
+  }
+
+  /**
+   * Replaces the option `tls`, as after the renewal of a certificate. Requests in progress end on
+   * their old connections, and followers go on.
+   * @throws TypeError if it is unusable. The former one then stays.
+   */
+  setTls(tls: TlsOptions): void {
+    checkTls(tls);
+    for (const { transport } of this.#nodes.all) transport.setTls(tls);
   }
 
   // ---- writes ----
@@ -460,14 +471,17 @@ export class Client {
   }
 
   /**
-   * Signs the approval of a proposal. It submits nothing.
+   * Reads a proposal, and signs its approval. It submits nothing.
    * @param key The key of a member.
    * @param id The id of the proposal.
    * @param terms As for `sign`.
    * @returns The transaction. After its outcome, `proposal(id)` says whether the group has acted.
-   * @throws As `sign` does.
+   * @throws As `sign` does; NodeError "no-such-proposal".
+   * @throws SealError "not-reader" if it writes a sealed head whose readers have neither the proposer
+   * nor the group.
    */
-  approve(key: Signer, id: string, terms: Partial<Terms> = {}): Promise<Transaction> {
+  async approve(key: Signer, id: string, terms: Partial<Terms> = {}): Promise<Transaction> {
+    await checkProposedHeads(this.#nodes, toHex(encodeId(id)));
     return this.sign(key, [{ op: "approve", proposal: id }], terms);
   }
 

@@ -7,7 +7,7 @@ import type { Effect } from "./operations.js";
 import type { TraceStep } from "./steps.js";
 import { RESULTS } from "./tables.js";
 import { decodeTrace, describeStep, effectsOf, splitResults } from "./trace.js";
-import { decodeSignedPart } from "./transaction.js";
+import { decodeSignedPart, decodeTransaction } from "./transaction.js";
 
 export type Contents = { commit_index: number; timestamp_ms: number } & (
   | {
@@ -50,6 +50,12 @@ export function lacksTransaction(extra: Uint8Array): boolean {
   return extra[0] === 1 && extra.length === 86 + 2 + fieldOfResults(extra).length;
 }
 
+/** Only a whole signature may follow the signed part. */
+function idOfGiven(bytes: Uint8Array): string {
+  const [{ id }, { rest }] = decodeSignedPart(bytes);
+  return rest.length > 0 ? decodeTransaction(bytes).id : id;
+}
+
 function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
   const place = {
     commit_index: extra.number(8),
@@ -64,7 +70,7 @@ function readTransaction(extra: Reader, apart?: Uint8Array): Contents {
   demand(bytes === apart || toHex(blake3(bytes)) === place.id, "they do not fit the leaf");
   const [{ id, account, operations }] = decodeSignedPart(bytes);
   demand(id === place.id && equal(blake3(field), digest), "they do not fit the leaf");
-  demand(!apart || decodeSignedPart(apart)[0].id === id, "the given transaction is another one");
+  demand(!apart || idOfGiven(apart) === id, "the given transaction is another one");
   const [results, trace] = splitResults(field);
   const steps = decodeTrace(trace);
   const state = result === "ok" ? "final" : "rejected";

@@ -78,6 +78,9 @@ function checkTrace(node: Peer, { operations }: Transaction, outcome: Outcome): 
 
 /** The delivery of the transactions that fit into one request. */
 class Delivery {
+  /** When a node that has sent `Retry-After` may be asked again. */
+  readonly #retryAt = new Map<Peer, number>();
+
   constructor(
     readonly nodes: Nodes,
     readonly parcels: Parcel[],
@@ -90,6 +93,7 @@ class Delivery {
     let open = this.parcels;
     for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       for (const node of this.nodes.inTurn()) {
+        if (performance.now() < (this.#retryAt.get(node) ?? 0)) continue;
         const batch = open.filter(({ outcome, claims }) => !outcome && !claims.has(node));
         if (batch.length === 0 || (node.isLate && batch.every((p) => p.isAnswered))) continue;
         try {
@@ -101,7 +105,7 @@ class Delivery {
         }
       }
       open = open.filter(({ mayChange }) => mayChange);
-      if (open.length === 0) return;
+      if (open.length === 0 || this.signal.aborted) return;
       await pause(pauseMs * (0.5 + Math.random() / 2));
     }
   }
@@ -119,6 +123,7 @@ class Delivery {
     };
     const reply = await this.nodes.ask(node, request, read).catch(asFailure);
     if (reply instanceof NodeError) {
+      if (reply.retryAfter) this.#retryAt.set(node, performance.now() + 1000 * reply.retryAfter);
       for (const parcel of batch) {
         parcel.words.set(node, reply);
         parcel.mayBeSomewhere ||= !wasNotSent(reply) && !REMEDIES.has(reply.result);

@@ -15,6 +15,8 @@ export class NodeError extends Error {
   declare keptCommit?: number;
   /** Why the node that has answered may be behind, such as "cut-off". */
   declare stale?: string;
+  /** The seconds of `Retry-After` with 429 or 503, at most 60. */
+  declare retryAfter?: number;
 
   /**
    * @param status The HTTP status. It is 0 without an answer of a node, also if a proxy answered.

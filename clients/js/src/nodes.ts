@@ -14,6 +14,7 @@ import {
 } from "./transport.js";
 
 const AVOID_MS = 30_000;
+const RETRY_SECONDS_MAX = 60;
 const PROBLEM = "urn:creto:problem:";
 /** Another node may have the route, the commit or the history. */
 const OF_ONE_NODE = ["no-such-resource", "no-such-commit", "pruned"];
@@ -71,6 +72,9 @@ function readProblem(url: string, { status, headers, text }: Exchange): NodeErro
   const error = new NodeError(message, status, result, isDefinite);
   const { stale } = notesOf(headers);
   if (stale) error.stale = stale;
+  const seconds = headers.get("Retry-After") ?? "";
+  if ([429, 503].includes(status) && /^\d{1,9}$/.test(seconds))
+    error.retryAfter = Math.min(Number(seconds), RETRY_SECONDS_MAX);
   if (Number.isSafeInteger(problem.kept_commit)) error.keptCommit = Number(problem.kept_commit);
   return error;
 }

@@ -5,6 +5,7 @@ import { demand } from "./errors.js";
 import type { Nodes } from "./nodes.js";
 import type { Operation } from "./operations.js";
 import { askNodes, orAbsent } from "./reads.js";
+import { readersOfHeads, SealError } from "./seal_guard.js";
 import { pathOfId, questionOf } from "./subject.js";
 import { decodeSignedPart, encodeUnsigned, isIndependent, type Terms } from "./transaction.js";
 import type { Account, Proposal } from "./types.js";
@@ -35,6 +36,35 @@ export async function findProposal(nodes: Nodes, id: string): Promise<Proposal |
       `the node does not prove the contents of ${id}, so it is old or lies; ask another one before you approve`,
     );
   return proposal;
+}
+
+/**
+ * The proposer of a head knows its secret, so it must be a reader (docs/spec/sealed.md, rule 5).
+ * The id does not prove the proposer, so one node's word is not enough for that.
+ */
+export async function checkProposedHeads(nodes: Nodes, id: string): Promise<void> {
+  const question = questionOf<Proposal>(pathOfId("proposals", id));
+  const read = (text: string) => {
+    const { transaction, proposer, group, operations } = checkContents(question.read(text));
+    const heads = readersOfHeads(operations);
+    return {
+      isProven: transaction !== undefined && heads.length === 0,
+      isAllowed: heads.every((readers) => readers.includes(proposer) || readers.includes(group)),
+    };
+  };
+  const { isAllowed } = await askNodes(nodes, {
+    path: question.path,
+    read,
+    // No problem has such a label, so none counts as the same answer.
+    gist: ({ isAllowed }) => (isAllowed ? "Allowed" : "Forbidden"),
+    agree: nodes.agreeOnFailure,
+    needed: ({ isProven }) => (isProven ? 1 : nodes.agreeOnFailure),
+  });
+  if (!isAllowed)
+    throw new SealError(
+      "not-reader",
+      "the proposer knows the secret of the new generation, but is none of its readers",
+    );
 }
 
 /** The operation that proposes `operations` to a group, and the id of the proposal. */

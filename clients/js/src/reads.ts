@@ -5,6 +5,7 @@ import { type Nodes, type Notes, type Peer, pause } from "./nodes.js";
 
 const ROUNDS_MAX = 20;
 const ROUND_MS = 50;
+const LAG_PAUSES_MAX = 4; // for a node that has yet to execute a commit
 export const NO_OUTCOME = ["received", "unknown-transaction"];
 
 export interface Question<T> {
@@ -28,6 +29,8 @@ export interface Question<T> {
   needed?(value: T): number;
   /** Of answers that agree, the one with the newest commit is taken. */
   commit?(value: T): number;
+  /** Of the first page of a list: the path of that page as of this commit. */
+  pathAt?(commit: number): string;
 }
 
 /** A success or a definite problem, which counts when enough nodes have the same `gist`. */
@@ -39,9 +42,14 @@ interface Witness<T> extends Notes {
   needed: number;
 }
 
+function commitOf<T>({ value }: { value?: T }, { commit }: Question<T>): number {
+  return value && commit ? commit(value) : 0;
+}
+
 class Round<T> {
   readonly failures: NodeError[] = [];
   readonly #witnesses: Witness<T>[] = [];
+  #commitsDiffer = false;
 
   constructor(
     readonly nodes: Nodes,
@@ -63,15 +71,51 @@ class Round<T> {
       await this.#hear(node);
       for (const witness of this.current) {
         const same = this.current.filter(({ gist }) => gist === witness.gist);
-        if (same.length >= witness.needed && !this.nodes.needsChainConfirmed(witness.node))
-          return same;
+        if (same.length < witness.needed || this.nodes.needsChainConfirmed(witness.node)) continue;
+        const agreed = await this.#agreeOnCommit(same, witness.needed);
+        if (agreed) return agreed;
+        this.#commitsDiffer = true;
+        break;
       }
     }
     return undefined;
   }
 
+  /**
+   * Further pages are read at the commit of the first. It is not too high if enough nodes have this
+   * page at it, and not too low if as many name no later one. Returns those that name no later one.
+   */
+  async #agreeOnCommit(same: Witness<T>[], needed: number): Promise<Witness<T>[] | undefined> {
+    if (!this.question.pathAt) return same;
+    const named = (witness: Witness<T>) => commitOf(witness, this.question);
+    const ascending = same.map(named).sort((a, b) => a - b);
+    for (const commit of new Set(ascending.slice(needed - 1).reverse())) {
+      const others = same.filter((witness) => named(witness) !== commit);
+      let count = same.length - others.length;
+      for (const other of others)
+        if (count < needed && (await this.#hasPageAt(other, commit))) count++;
+      if (count >= needed) return same.filter((witness) => named(witness) <= commit);
+    }
+    return undefined;
+  }
+
+  async #hasPageAt({ node, gist }: Witness<T>, commit: number): Promise<boolean> {
+    const { question } = this;
+    let path = question.pathAt?.(commit) ?? question.path;
+    for (let pauses = 0; pauses < LAG_PAUSES_MAX; pauses++) {
+      const reply = await this.nodes.ask(node, { path }, question.read).catch(asFailure);
+      if (!(reply instanceof NodeError)) {
+        if (commitOf(reply, question) >= commit) return question.gist?.(reply.value) === gist;
+      } else if (reply.status === 400) {
+        path = question.path; // Version 0.3.0 lists only as of its newest commit.
+      } else if (reply.result !== "no-such-commit") break;
+      await pause(ROUND_MS);
+    }
+    return false;
+  }
+
   get hasDissent(): boolean {
-    return new Set(this.current.map(({ gist }) => gist)).size > 1;
+    return this.#commitsDiffer || new Set(this.current.map(({ gist }) => gist)).size > 1;
   }
 
   async #hear(node: Peer): Promise<void> {
@@ -115,9 +159,8 @@ function adopt<T>(nodes: Nodes, witness: Witness<T>, isConfirmed: boolean): T {
   return witness.value as T;
 }
 
-function newestOf<T>(agreed: Witness<T>[], { commit }: Question<T>): Witness<T> {
-  const commitOf = ({ value }: Witness<T>) => (value && commit ? commit(value) : 0);
-  return agreed.reduce((newest, each) => (commitOf(each) > commitOf(newest) ? each : newest));
+function newestOf<T>(agreed: Witness<T>[], question: Question<T>): Witness<T> {
+  return agreed.reduce((a, b) => (commitOf(b, question) > commitOf(a, question) ? b : a));
 }
 
 /** The answer that counts, perhaps after a warning. Otherwise it throws the failure that says most. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps plain values out of sealed collections (docs/spec/sealed.md). It needs no cryptography.
-import { fromHex, type Text, toBytes } from "./bytes.js";
+import { fromHex, type Text, toBytes, toHex } from "./bytes.js";
 import { printable } from "./errors.js";
 import type { Operation } from "./operations.js";
 import { decodeSignedPart } from "./transaction.js";
@@ -18,6 +18,8 @@ export class SealError extends Error {
   }
 }
 
+const HEAD_READERS_AT = 1265;
+const HEAD_READER_BYTES = 72;
 const AGE_HEADER_BYTES = 1627;
 /** The last digit of canonical base64 has no stray bits. */
 const BASE64_OF_1120 = "[A-Za-z0-9+/]{1493}[AQgw]";
@@ -38,6 +40,17 @@ function isAllowed(key: string, value: Uint8Array): boolean {
   if (key.endsWith("/.seal")) return toBinary(value.subarray(0, 4)) === "CSH1";
   if (/\/\.former\/\d+\/[0-9a-f]{16}$/.test(key)) return value.length === 64;
   return hasAgeHeader(value);
+}
+
+/** For each head that these operations write, the accounts of its readers. */
+export function readersOfHeads(operations: Operation[]): string[][] {
+  return operations.flatMap((operation) => {
+    if (operation.op !== "put" || !toBinary(toBytes(operation.key)).endsWith("/.seal")) return [];
+    const [head, readers] = [toBytes(operation.value), [] as string[]];
+    for (let at = HEAD_READERS_AT; at < head.length; at += HEAD_READER_BYTES)
+      readers.push(toHex(head.subarray(at, at + 32)));
+    return toBinary(head.subarray(0, 4)) === "CSH1" && readers.length > 0 ? [readers] : [];
+  });
 }
 
 /** The collections that one client has opened. */

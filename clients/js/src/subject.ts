@@ -72,14 +72,17 @@ function isNamed(answer: Answer, { names }: Route, name: string, query: string):
 }
 
 /**
- * A contract and a page of records name their commit, the page also at the beginning of `next`.
+ * A contract and the first page of records name their commit, the page also in `next`.
  * After a state sync a node may not know yet whether a transaction has a trace.
  */
-function gistOf(answer: Answer, route: Route): string {
+function gistOf(answer: Answer, route: Route, isFirstPage: boolean): string {
   if (route.has === "code") return canonical({ ...answer, commit_index: undefined });
   if (answer.trace === "unavailable") return canonical({ ...answer, trace: undefined });
-  if (!answer.records) return canonical(answer);
-  return canonical([answer.records, String(answer.next ?? "").replace(/^\d+/, "")]);
+  const { records, next, commit_index: commit } = answer;
+  if (!isFirstPage || !Number.isSafeInteger(commit)) return canonical(answer);
+  if (next === undefined) return canonical([records]);
+  if (typeof next !== "string" || !next.startsWith(`${commit}.`)) return canonical(answer);
+  return canonical([records, next.slice(next.indexOf("."))]);
 }
 
 /** The one at which further pages would be read. */
@@ -92,6 +95,7 @@ export function questionOf<T>(path: string): Question<T> {
   const route = ROUTES.find(({ form }) => form.test(place));
   const name = route?.form.exec(place)?.[1] ?? "";
   const isOfNode = !place.startsWith("/v1/") || /^\/v1\/(node\/|status$)/.test(place);
+  const isFirstPage = place === "/v1/state" && !/(^|&)(at|cursor)=/.test(query);
   const read = (text: string) => {
     const answer = parseJson<Answer>(text);
     if (!route?.has) return answer as T;
@@ -103,7 +107,9 @@ export function questionOf<T>(path: string): Question<T> {
     path: protectKey(path),
     read,
     isFixed: isOfNode,
-    gist: route && !route.varies ? (value) => gistOf(value as Answer, route) : undefined,
+    gist:
+      route && !route.varies ? (value) => gistOf(value as Answer, route, isFirstPage) : undefined,
     commit: (value) => commitOf(value as Answer),
+    pathAt: isFirstPage ? (commit) => `${place}?${query && `${query}&`}at=${commit}` : undefined,
   };
 }

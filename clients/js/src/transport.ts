@@ -87,7 +87,7 @@ export function wasNotSent(error: NodeError): boolean {
 /** The way to one node. */
 export class Transport {
   readonly #proxy?: HttpProxy;
-  readonly #tls?: TlsOptions;
+  #tls?: TlsOptions;
   #fetch?: Promise<Fetch>;
 
   constructor(
@@ -95,7 +95,13 @@ export class Transport {
     tls?: TlsOptions,
   ) {
     this.#proxy = proxyFor(url, environment());
-    this.#tls = url.startsWith("https:") ? tls : undefined;
+    this.setTls(tls);
+  }
+
+  /** The former connections close when they have been idle for some seconds. */
+  setTls(tls?: TlsOptions): void {
+    this.#tls = this.url.startsWith("https:") ? tls : undefined;
+    this.#fetch = undefined;
   }
 
   /** Calls `onLate` if the node is more than a second late. Without an answer it throws NodeError. */

@@ -25,13 +25,19 @@ export interface Trust {
   keys: Record<string, string[]>;
 }
 
-const isName = (name: unknown) => typeof name === "string" && /^[!-.0-~]+$/.test(name);
+export const SEATS_MAX = 128;
+
+const isName = (name: unknown) => typeof name === "string" && /^[a-z\d][\w.-]{0,31}$/i.test(name);
+const isObject = (value: unknown) => typeof value === "object" && !Array.isArray(value);
 const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
 const isKey = (key: string) => typeof key === "string" && /^[0-9a-f]{2624}$/i.test(key);
 const isCommittee = ({ epoch, stakes, last_commit = 0, last_ms = 0, kept_commit = 0 }: Committee) =>
-  !Array.isArray(stakes) &&
+  isObject(stakes) &&
   Object.keys(stakes).length > 0 &&
+  Object.keys(stakes).length <= SEATS_MAX &&
+  Object.keys(stakes).every((signer) => isName(signer.split("/")[0].slice(0, 32))) &&
   Object.values(stakes).every(isStake) &&
+  isStake(weigh([], { epoch, stakes })[1]) &&
   [epoch, last_commit, last_ms, kept_commit].every((number) => littleEndian(number, 8));
 
 const MEMBERS: Record<string, (trust: Trust) => boolean> = {
@@ -41,15 +47,35 @@ const MEMBERS: Record<string, (trust: Trust) => boolean> = {
   committees: ({ committees }) => committees.length > 0 && committees.every(isCommittee),
   earlier: ({ earlier = [] }) =>
     earlier.every((each) => isCommittee(each) && "kept_commit" in each),
-  keys: ({ keys }) =>
-    !Array.isArray(keys) && Object.values(keys).every((list) => list.every(isKey)),
+  keys: ({ keys }) => isObject(keys) && Object.values(keys).every((list) => list.every(isKey)),
 };
+
+/** As creto-verify: no repeated member, no NUL, integers of 64 bits, and 1.0 is none of them. */
+function parseStrictly(text: string): Trust {
+  JSON.parse(text); // the pattern is quick only on valid JSON
+  const open: Set<string>[] = [];
+  const tokens = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]|-?\d[-+.\deE]*/g;
+  const strict = text.replace(tokens, (token, quoted?: string, colon?: string) => {
+    if (token === "{") open.push(new Set(["$integer"])); // the mark of parseJson
+    if (token === "}") open.pop();
+    if (quoted && colon) {
+      const [names, name] = [open[open.length - 1], JSON.parse(quoted)];
+      demand(!names.has(name), "a member is repeated");
+      names.add(name);
+    }
+    demand(!quoted || !JSON.parse(quoted).includes("\0"), "a text has a NUL");
+    if (!/^-?\d+$/.test(token)) return Number.isInteger(Number(token)) ? "null" : token;
+    demand(BigInt.asIntN(64, BigInt(token)) === BigInt(token), "an integer is too large");
+    return token;
+  });
+  return parseJson<Trust>(strict);
+}
 
 export function readTrust(file: Trust | string | Uint8Array): Trust {
   const isText = typeof file === "string" || file instanceof Uint8Array;
   let fault = "not the contents of a trust file";
   try {
-    const trust = isText ? parseJson<Trust>(toPlain(file)) : file;
+    const trust = isText ? parseStrictly(toPlain(file)) : file;
     demand(trust.format === "creto-trust-1", "another format");
     for (const [member, isWhole] of Object.entries(MEMBERS)) {
       fault = `"${member}" of the trust file is damaged`;

@@ -16,7 +16,7 @@ import { demand } from "./errors.js";
 import type { Nodes, Peer } from "./nodes.js";
 import { encodeId } from "./operations.js";
 import { askNodes } from "./reads.js";
-import { type Committee, isQuorum, type Trust, writeTrust } from "./trust.js";
+import { type Committee, isQuorum, SEATS_MAX, type Trust, writeTrust } from "./trust.js";
 
 interface Seat {
   name: string;
@@ -50,7 +50,6 @@ interface Change {
 }
 
 const ML_DSA_65 = Uint8Array.of(2);
-const SEATS_MAX = 128;
 const PAGE_EPOCHS = 8192;
 
 export const eraOf = (epoch: number) => epoch - (epoch % 1e9);

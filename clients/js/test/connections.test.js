@@ -66,6 +66,16 @@ test("tls applies to one client", async (t) => {
   assert.throws(() => new Client(url, { tls: { ca: "ca.pem" } }), /not its path/);
 });
 
+test("a client takes another certificate", async (t) => {
+  const client = new Client(`https://127.0.0.1:${await startTlsNode(t)}`, { tls: { ca: cert } });
+  await assert.rejects(client.get("k"), { status: 0 });
+  client.setTls({ ca: cert, cert, key });
+  assert.throws(() => client.setTls({ cert }), TypeError);
+  assert.equal((await client.get("k")).value, "secret");
+  client.setTls({ ca: cert });
+  await assert.rejects(client.get("k"), { status: 0 });
+});
+
 test("HTTPS_PROXY opens a tunnel", async (t) => {
   const [port, tunnels] = [await startTlsNode(t), []];
   const proxy = createServer().on("connect", ({ url, headers }, socket) => {

@@ -40,6 +40,12 @@ export async function startClient(context, answers, options = {}) {
   return { client, nodes, warnings };
 }
 
+/** No node counts as late then, even on a busy machine. */
+export function stopClock(context) {
+  const now = performance.now();
+  context.mock.method(performance, "now", () => now);
+}
+
 export const problem = (status, label, more = {}) => ({
   status,
   json: { type: `urn:creto:problem:${label}`, detail: label, outcome: "definite", ...more },

@@ -2,7 +2,17 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { decodeTransaction, Key, signTransaction } from "creto";
-import { GENESIS, HEADERS, hung, problem, proxy404, record, STALE, startClient } from "./mock.js";
+import {
+  GENESIS,
+  HEADERS,
+  hung,
+  problem,
+  proxy404,
+  record,
+  STALE,
+  startClient,
+  stopClock,
+} from "./mock.js";
 
 describe("reads", () => {
   test("a proxy's 404 is no answer", async (t) => {
@@ -98,4 +108,58 @@ describe("reads", () => {
     const { client } = await startClient(t, [sends(forged), sends(real)]);
     assert.deepEqual((await client.proposal(id)).operations, [{ op: "delete", key: "real" }]);
   });
+});
+
+describe("a list with agree", () => {
+  /** Lists a and b on a page each, up to this commit. The value of b is the commit of its page. */
+  const lists =
+    (newest, edit = () => {}) =>
+    ({ query }) => {
+      const commit = Number.parseInt(query.get("cursor") ?? query.get("at") ?? newest, 10);
+      if (commit > newest) return problem(404, "no-such-commit", { outcome: "unknown" });
+      const json = query.has("cursor")
+        ? { commit_index: commit, records: [{ key: "b", value: commit }] }
+        : {
+            commit_index: commit,
+            records: [{ key: "a", timestamp_ms: 7 }],
+            next: `${commit}.62..`,
+          };
+      edit(json);
+      return { json };
+    };
+  async function expectCommit(t, commit, ...answers) {
+    stopClock(t);
+    const { client } = await startClient(t, answers, { agree: 2 });
+    const records = [];
+    for await (const each of client.list()) records.push(each);
+    assert.deepEqual(records, [
+      { key: "a", timestamp_ms: 7 },
+      { key: "b", value: commit },
+    ]);
+  }
+
+  for (const [name, liar] of Object.entries({
+    "too high a commit": lists(99),
+    "too low a commit": lists(1),
+    "another commit in the cursor": lists(5, (page) => Object.assign(page, { next: "99.62.." })),
+    "a missing time": lists(5, (page) => delete page.records[0].timestamp_ms),
+  }))
+    test(`overrules ${name}`, (t) => expectCommit(t, 5, liar, lists(5), lists(5)));
+
+  test("keeps the commit of its cursor", async (t) => {
+    stopClock(t);
+    const liar = lists(5, (page) => Object.assign(page, { commit_index: 6 }));
+    const { client } = await startClient(t, [liar, lists(6), lists(6)], { agree: 2 });
+    assert.equal((await client.read("/v1/state?cursor=5.62..")).commit_index, 5);
+  });
+
+  for (const isOld of [false, true])
+    test(`waits for a node that lags${isOld ? ", of version 0.3.0" : ""}`, async (t) => {
+      const commits = [5, 7];
+      const lags = (request) =>
+        isOld && request.query.has("at")
+          ? problem(400, "malformed")
+          : lists(commits.shift() ?? 9)(request);
+      await expectCommit(t, 8, lists(8), lags, proxy404);
+    });
 });

@@ -8,9 +8,12 @@ import { inspect } from "node:util";
 import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { Client, Key, signTransaction } from "creto";
 import { Collection, Disclosure, Identity } from "creto/sealed";
+import { PARTS } from "../dist/client.js";
 import { decrypt, encrypt, readRecipient } from "../dist/sealed/age.js";
-import { decodeHead, encodeHead } from "../dist/sealed/formats.js";
-import { GENESIS, startNode } from "./mock.js";
+import { decodeHead, encodeHead, prefixOfGrants } from "../dist/sealed/formats.js";
+import { Generations } from "../dist/sealed/generations.js";
+import { Source } from "../dist/sealed/source.js";
+import { GENESIS, problem, startClient, startNode, stopClock } from "./mock.js";
 
 const seeded = (label, outputLength) =>
   new Uint8Array(createHash("shake256", { outputLength }).update(label).digest());
@@ -155,4 +158,51 @@ test("a malformed head is refused", () => {
   ].map((fault) => encodeHead({ ...head, ...fault }));
   for (const bad of [...faults, bytes.with(3, 50), bytes.slice(0, -1), Uint8Array.of(...bytes, 0)])
     assert.throws(() => decodeHead(bad), { result: "bad-head" });
+});
+
+const firstHead = { era: 0, generation: 1, previous: "00".repeat(32), recipient };
+
+test("a head is approved only if its proposer or group reads, whatever one node says", async (t) => {
+  stopClock(t);
+  const [ann, bob, eve] = ["1a", "bb", "ee"].map((byte) => byte.repeat(32));
+  const [key, terms] = [new Key(), { genesisId: GENESIS, validUntil: 9 }];
+  async function approve(reader, proposer, lie) {
+    const readers = [ann, reader].map((account) => ({ account, keyHash: eve, version: 1 }));
+    const put = { op: "put", key: "d/.seal", value: encodeHead({ ...firstHead, readers }) };
+    const { id, bytes } = signTransaction(key, [put], { ...terms, account: manager });
+    const transaction = Buffer.from(bytes.subarray(0, -2423)).toString("hex");
+    const json = { id, state: "open", proposer, transaction };
+    const liar = () => (lie ? { json: { ...json, ...lie } } : problem(404, "no-such-proposal"));
+    const { client } = await startClient(t, [liar, () => ({ json }), () => ({ json })]);
+    return client.approve(key, id, terms);
+  }
+  await approve(bob, bob);
+  await approve(manager, eve);
+  for (const lie of [undefined, { proposer: ann }, { transaction: undefined, operations: [] }])
+    await assert.rejects(approve(bob, eve, lie), { name: "SealError", result: "not-reader" });
+});
+
+test("a grant is found behind 70 pages of false ones, also beside a liar", async (t) => {
+  stopClock(t);
+  const prefix = prefixOfGrants({ name: "d" }, identity.keyHash);
+  const hex = Buffer.from(await encrypt(recipient, Buffer.from(identity.toFile()))).toString("hex");
+  const grantsAt =
+    (last) =>
+    ({ query }) => {
+      const n = Number(query.get("cursor")?.slice(2) ?? 0);
+      const records = [
+        { key: `${prefix}1/${1000 + n}`, version: 1, value: n === last ? { hex } : "" },
+      ];
+      return { json: { commit_index: 1, records, next: n === last ? undefined : `1.${n + 1}` } };
+    };
+  const [hides, endless] = [() => ({ json: { commit_index: 1, records: [] } }), grantsAt(-1)];
+  for (const answers of [
+    [grantsAt(70)],
+    [hides, grantsAt(17), grantsAt(17)],
+    [endless, grantsAt(0)],
+  ]) {
+    const { nodes, receipts } = PARTS.get((await startClient(t, answers)).client);
+    const generations = new Generations(new Source(nodes, receipts), { name: "d" }, [identity]);
+    assert.equal((await generations.find(firstHead)).length, 1);
+  }
 });

@@ -218,3 +218,38 @@ for (const { name, answers, outcome } of load("answers")) {
     assert.equal(answers.length, 0);
   });
 }
+
+test("a trust file that creto-verify refuses is refused", () => {
+  const text = `{"format":"creto-trust-1","chain":"c","genesis_id":"${anyTerms.genesisId}",
+    "committees":[{"epoch":1,"stakes":{"a":1}}],"keys":{}}`;
+  assert.throws(() => verifyReceipt("", text), ReceiptError);
+  for (const [old, odd] of [
+    ['"epoch":1', '"epoch":1.0'],
+    ['"epoch":1', '"epoch":1e0'],
+    ['"epoch":1', '"epoch":{"$integer":"1"}'],
+    ['"epoch":1', '"epoch":2,"epoch":1'],
+    ['"epoch":1', '"epoch":1,"x":NaN'],
+    ['"a":1', '"a":1,"b":9223372036854775807'],
+    ['"a":1', '"a b":1'],
+    ['"c"', '"c!"'],
+    ['"c"', "1.0"],
+    ['"c"', '"c","x":9223372036854775808'],
+    ['"c"', '"c","x":"\\u0000"'],
+    ['"keys":{}', '"keys":7'],
+    ['"a":1', Array.from({ length: 129 }, (_, n) => `"a${n}":1`).join()],
+  ])
+    assert.throws(() => verifyReceipt("", text.replace(old, odd)), TypeError, odd);
+});
+
+test("a given transaction ends with its signed part or signature, and fits no record", () => {
+  const verify = ({ receipt, trust }, ...parts) =>
+    verifyReceipt(receipt, trusts[trust], Buffer.concat(parts));
+  const extra = Buffer.from(/^extra (.*)/m.exec(good.put.receipt)[1], "base64");
+  const [part, more] = [extra.subarray(extra.indexOf("CTX1")), Buffer.of(1)];
+  const signature = signTransaction(anyKey, [{ op: "register" }], anyTerms).bytes.subarray(-2423);
+  verify(good.put, part);
+  verify(good.put, part, signature);
+  assert.throws(() => verify(good.put, part, more), { step: "contents" });
+  assert.throws(() => verify(good.put, part, signature, more), { step: "contents" });
+  assert.throws(() => verify(good.present, part), { step: "contents" });
+});

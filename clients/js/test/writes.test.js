@@ -113,3 +113,19 @@ test("with agree a liar invents no outcome", async (t) => {
   const { client } = await startClient(t, [liar, unknown, unknown], { agree: 2 });
   assert.equal(await client.outcome(tx.id), undefined);
 });
+
+test("a node is not asked again before its Retry-After", async (t) => {
+  const times = [];
+  const busy = (seconds) => ({
+    ...problem(429, "overloaded"),
+    headers: { "Retry-After": seconds },
+  });
+  const final = says({ ...FINAL, operations: ["ok", "ok"] });
+  const recovers = (request) => (times.push(performance.now()) > 1 ? final(request) : busy("1"));
+  const { client, nodes } = await startClient(t, [() => busy("60"), recovers]);
+  assert.equal((await client.submit(tx)).state, "final");
+  assert.ok(times[1] - times[0] >= 1000);
+  assert.equal(nodes[0].requests.length, 1);
+  const alone = await startClient(t, [() => busy("60")], { timeoutMs: 100 });
+  await assert.rejects(alone.client.submit(tx), OutcomeOpen);
+});

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the identities of the generations that count (docs/spec/sealed.md, rule 8).
 import { toBytes, toHex } from "../bytes.js";
-import type { LedgerRecord } from "../types.js";
 import { decrypt } from "./age.js";
 import { type Head, hashOf, type Pins, prefixOfGrants, prefixOfLinks } from "./formats.js";
 import { Identity } from "./identity.js";
-import type { Source } from "./source.js";
+import type { Listed, Source } from "./source.js";
 
 const GRANT_BYTES = 1737;
 
@@ -40,8 +39,8 @@ export class Generations {
     const missing = new Map([...hashes].filter(([, hash]) => !this.#opened.has(hash)));
     for (const reader of this.readers) {
       if (missing.size === 0) break;
-      const lists = await this.source.shortLists(prefixOfGrants(this.pins, reader.keyHash));
-      for (const grants of lists) await this.#openGrants(reader, grants, missing);
+      for (const grants of await this.source.lists(prefixOfGrants(this.pins, reader.keyHash)))
+        if (missing.size > 0) await this.#openGrants(reader, grants, missing);
     }
     this.newest = [...hashes].flatMap(([number, hash]) => {
       const identity = this.#opened.get(hash);
@@ -64,20 +63,25 @@ export class Generations {
 
   /** Keeps only the links that count. */
   async #fetchLinks(head: Head): Promise<void> {
-    const records = (await this.source.shortLists(prefixOfLinks(this.pins))).flat();
-    const links = records.map(({ value }) => toBytes(value)).filter(({ length }) => length === 64);
-    const listed = links.map((link) => [hashOf(link), link] as const);
-    this.#followLinks(head, new Map([...this.#links, ...listed]));
+    const links = new Map(this.#links);
+    for (const list of await this.source.lists(prefixOfLinks(this.pins))) {
+      for await (const { value } of list) {
+        const link = toBytes(value);
+        if (link.length === 64) links.set(hashOf(link), link);
+      }
+      if (this.#followLinks(head, links).size === head.generation) return;
+    }
   }
 
-  async #openGrants(reader: Identity, grants: LedgerRecord[], missing: Map<number, string>) {
-    for (const { key, value } of grants) {
+  async #openGrants(reader: Identity, grants: Listed, missing: Map<number, string>) {
+    for await (const { key, value } of grants) {
       const [number, grant] = [Number(String(key).split("/").at(-2)), toBytes(value)];
       if (!missing.has(number) || grant.length !== GRANT_BYTES) continue;
       const identity = await openGrant(reader, grant);
       if (identity && identity.keyHash === missing.get(number)) {
         this.#opened.set(identity.keyHash, identity);
         missing.delete(number);
+        if (missing.size === 0) return;
       }
     }
   }

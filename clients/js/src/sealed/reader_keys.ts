@@ -48,9 +48,10 @@ export async function findReaderKey(proofs: Proofs, account: string, head?: Head
   const verdicts = new Map<Text, ReaderKey | "absent" | undefined>();
   const named = head?.readers.find((reader) => reader.account === account);
   const isNamed = ({ key }: LedgerRecord) => named && key === keyOfReader(account, named.keyHash);
-  const isCandidate = (record: LedgerRecord) => readKey(account, record);
-  for (const list of await proofs.source.shortLists(prefixOfReader(account), `&owner=${account}`)) {
-    const candidates = list.filter(isCandidate).sort(newestFirst);
+  for (const list of await proofs.source.lists(prefixOfReader(account), `&owner=${account}`)) {
+    const candidates: LedgerRecord[] = [];
+    for await (const record of list) if (readKey(account, record)) candidates.push(record);
+    candidates.sort(newestFirst);
     const tried = candidates.some(isNamed) ? KEYS_TRIED : candidates.length;
     for (const { key } of candidates.filter((record, i) => i < tried || isNamed(record))) {
       if (!verdicts.has(key)) verdicts.set(key, await proveKey(proofs, account, key, head));

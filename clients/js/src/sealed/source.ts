@@ -10,7 +10,7 @@ import { isText } from "../steps.js";
 import { pathOf, percent, questionOf } from "../subject.js";
 import type { LedgerRecord, RecordVersion } from "../types.js";
 
-const SHORT_LIST_PAGES_MAX = 64;
+const SHORT_LIST_PAGES_MAX = 16;
 const EMPTY_PAGES_MAX = 256; // in a row
 /** A node ends a page after 20 ms, so nodes would disagree on long ones. */
 const AGREED_PAGE_ITEMS = 32;
@@ -21,6 +21,8 @@ export interface Page<Item> {
   next?: string;
   first_commit?: number;
 }
+
+export type Listed = LedgerRecord[] | AsyncIterable<LedgerRecord>;
 
 const isVersion = (version: number) => Number.isSafeInteger(version) && version > 0;
 /** A node that lags may not have a record yet that another one has proven. */
@@ -127,8 +129,24 @@ export class Source {
     return (await this.nodes.ask(node, question, question.read)).value;
   }
 
-  /** The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven. */
-  shortLists(prefix: string, filter = ""): Promise<LedgerRecord[][]> {
+  /**
+   * The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven.
+   * Strangers can make a list long, and a node can make it endless. So a long one comes last, and
+   * is read on demand from nodes that agree.
+   */
+  async lists(prefix: string, filter = ""): Promise<Listed[]> {
+    const all = await this.#shortLists(prefix, filter);
+    const short = all.filter((list) => list !== undefined);
+    return short.length === all.length ? short : [...short, this.#longList(prefix, filter)];
+  }
+
+  async *#longList(prefix: string, filter: string): AsyncGenerator<LedgerRecord> {
+    for await (const record of this.list(toBytes(prefix), filter))
+      if (record.value !== undefined) yield record;
+  }
+
+  /** Undefined: the list of that node is long. */
+  #shortLists(prefix: string, filter: string): Promise<(LedgerRecord[] | undefined)[]> {
     return this.gather(this.witnesses, async (node) => {
       const deadline = performance.now() + this.receipts.timeoutMs;
       const records: LedgerRecord[] = [];
@@ -140,7 +158,8 @@ export class Source {
         if (!next) return records.filter(({ value }) => value !== undefined);
         query = `cursor=${percent(String(next))}`;
       }
-      throw new NodeError(`${node.url}: its list of ${prefix} does not end`, 200, "too-many");
+      node.hasFailed = true;
+      return undefined;
     });
   }
 
@@ -167,8 +186,8 @@ export class Source {
     return askNodes(this.nodes, questionOf<LedgerRecord>(pathOf("state", key)));
   }
 
-  async *list(prefix: Uint8Array): AsyncGenerator<LedgerRecord> {
-    let [query, last]: [string, LedgerRecord?] = [`prefix=${percent(prefix)}`];
+  async *list(prefix: Uint8Array, filter = ""): AsyncGenerator<LedgerRecord> {
+    let [query, last]: [string, LedgerRecord?] = [`prefix=${percent(prefix)}${filter}`];
     for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
       const question = questionOfRecords(prefix, `limit=${AGREED_PAGE_ITEMS}&${query}`, last);
       const { items, next }: Page<LedgerRecord> = await this.#askAgreed(question);

@@ -254,7 +254,8 @@ test("a group manages a collection, and writes to it", async () => {
   await send(ann, [
     { op: "group", salt, threshold: 2, members: ids.map((account) => ({ account })) },
   ]);
-  const approve = ({ proposal }) => send(bob, [{ op: "approve", proposal }]);
+  const approve = async ({ proposal }) =>
+    send(bob, (await raw.approve(bob.key, proposal)).operations);
   const deals = open({ name: "js/k", manager: group }, ann);
   const change = await deals.create(ann.key, [ann.id]);
   await refuses(deals.head(), "no-head");

@@ -17,9 +17,10 @@ from ._seal_guard import SealError
 from ._transaction import Transaction
 from ._trials import ContractError
 from ._trust import Trust
+from ._trust_update import trust_from_genesis
 
 __all__ = ["Account", "AsyncClient", "Client", "Contract", "ContractError", "DryRun", "Event", "Execution",
            "Expected", "Key", "Node", "NodeError", "NodeWarning", "Operation", "Outcome", "OutcomeOpen",
            "Proposal", "Proven", "QueryResult", "ReceiptError", "Record", "Refused", "SealError", "Signer",
            "TraceStep", "Transaction", "Trap", "Trust", "Version", "actor_of", "enrolment", "key_change",
-           "verify_receipt"]
+           "trust_from_genesis", "verify_receipt"]

@@ -122,7 +122,8 @@ class Client:
         """Returns a signed transaction in which the member with `key` approves a proposal.
 
         Look at `proposal(proposal_id)` first. `withdraw` takes an approval back. `account` and the errors
-        are as in `sign`.
+        are as in `sign`. An approval also raises NodeError "no-such-proposal", or SealError "not-reader" if the
+        proposal writes a sealed head whose readers have neither the proposer nor the group.
         """
         return run(self._core.approve(key, proposal_id, account, withdraw))
 

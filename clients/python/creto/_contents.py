@@ -9,7 +9,7 @@ from ._operations import Operation
 from ._results import TraceStep
 from ._tables import RESULTS
 from ._trace import decode_trace, describe_step, effects_of, split_results
-from ._transaction import decode_signed_part
+from ._transaction import Transaction, decode_signed_part
 
 ACCOUNT, RECORD = 1, 2  # kinds of entries
 
@@ -70,6 +70,12 @@ def lacks_transaction(extra: bytes) -> bool:
     return extra[0] == 1 and len(extra) == 86 + 2 + len(field_of_results(extra))
 
 
+def id_of_given(data: bytes) -> str:
+    """Only a whole signature may follow the signed part."""
+    tx, signature = decode_signed_part(data)
+    return Transaction.decode(data).id if signature.rest else tx.id
+
+
 def read_transaction(extra: Reader, apart: bytes) -> Proven:
     proven = Proven(commit_index=extra.number(), position=extra.number(4),
                     timestamp_ms=extra.number(), id=extra.id(),
@@ -79,8 +85,7 @@ def read_transaction(extra: Reader, apart: bytes) -> Proven:
     demand(not extra.rest or digest(extra.rest).hex() == proven["id"], "they do not fit the leaf")
     tx, _ = decode_signed_part(extra.rest or apart)
     demand(tx.id == proven["id"] and digest(field) == of_results, "they do not fit the leaf")
-    demand(not apart or decode_signed_part(apart)[0].id == tx.id,
-           "the given transaction is another one")
+    demand(not apart or id_of_given(apart) == tx.id, "the given transaction is another one")
     results, trace = split_results(field)
     steps = decode_trace(trace)
     proven["operations"] = effects_of(tx.operations, results, steps)

@@ -17,7 +17,7 @@ from ._operations import Operation
 from ._reading import Pages, Reading
 from ._receipt_fetch import Receipts
 from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, QueryResult, Record
-from ._seal_guard import SealGuard
+from ._seal_guard import SealError, SealGuard, readers_of_heads
 from ._steps import read_trace
 from ._subject import path_of_key, percent, with_query
 from ._tokens import TokenFile
@@ -38,6 +38,28 @@ def take_proven_contents(proposal: dict[str, Any]) -> None:
         proposal.update(group=contents.account, operations=contents.operations,
                         valid_until_commit=contents.valid_until_commit,
                         mode="independent" if contents.independent else "atomic")
+
+
+class ProposedHeads(Reading):
+    """The proposer of a head knows its secret, so it must be a reader (docs/spec/sealed.md, rule 5). The id does not
+    prove the proposer, so one node's word is not enough for that."""
+
+    def __init__(self, nodes: Nodes, proposal_id: str) -> None:
+        super().__init__(nodes, "/v1/proposals/" + encode_id(proposal_id).hex(), check=self._add_verdict,
+                         agree=nodes.agree_on_failure)
+
+    @staticmethod
+    def _add_verdict(proposal: dict[str, Any]) -> None:
+        take_proven_contents(proposal)
+        heads = readers_of_heads(proposal["operations"])
+        proposal["is_proven"] = "transaction" in proposal and not heads
+        proposal["is_allowed"] = all(readers & {proposal["proposer"], proposal["group"]} for readers in heads)
+
+    def needed_for(self, answer: Any) -> int:
+        return 1 if answer["is_proven"] else self._agree
+
+    def essence_of(self, answer: Any) -> str:
+        return str(answer["is_allowed"])
 
 
 def usual_end_of(url: str, status: dict[str, Any]) -> int:
@@ -134,6 +156,9 @@ class Core:
                                 genesis_id=genesis_id, valid_until=valid_until, account=account)
 
     async def approve(self, key: Signer, proposal_id: str, account: str | None, withdraw: bool) -> Transaction:
+        if not withdraw and not (await ProposedHeads(self._nodes, proposal_id).run())["is_allowed"]:
+            raise SealError("not-reader",
+                            "the proposer knows the secret of the new generation, but is none of its readers")
         return await self.sign(key, [{"op": "approve", "proposal": proposal_id, "withdraw": withdraw}],
                                account=account)
 

@@ -153,6 +153,7 @@ class Delivery:
         self._nodes, self._parcels, self._deadline = nodes, parcels, time.monotonic() + timeout
         self._agree, self._half_time = agree, self._deadline - timeout / 2
         self._warnings: set[str] = set()
+        self._retry_at: dict[Peer, float] = {}  # of the nodes that have sent Retry-After
 
     async def _look_up(self, peer: Peer, tx_id: str) -> dict[str, Any]:
         request = Request("/v1/transactions/" + tx_id, deadline=self._deadline)
@@ -216,6 +217,8 @@ class Delivery:
                         peer.demote()
         except NodeError as error:
             peer.demote()
+            if error.retry_after and error.result not in REFUSALS:
+                self._retry_at[peer] = time.monotonic() + error.retry_after
             for parcel in parcels:
                 if error.status or error.result in REFUSALS:
                     parcel.note_open(peer, error.result, str(error))
@@ -235,7 +238,11 @@ class Delivery:
         for parcel in parcels:
             parcel.refusals, parcel.may_change = {}, False
         for peer in nodes.in_turn():
-            if due := [parcel for parcel in parcels if self._needs_answer(parcel, peer)]:
+            due = [parcel for parcel in parcels if self._needs_answer(parcel, peer)]
+            if time.monotonic() < self._retry_at.get(peer, 0):
+                for parcel in due:
+                    parcel.may_change = True
+            elif due:
                 await self._send(peer, due)
         for parcel in parcels:
             is_spent = len(parcel.claims.keys() | parcel.refusals.keys()) == len(nodes.all)

@@ -19,6 +19,7 @@ from ._tokens import TokenFile, address_of
 
 T = TypeVar("T")
 AVOID_SECONDS = 30
+RETRY_SECONDS_MAX = 60
 PROBLEM = "urn:creto:problem:"
 STATUS = "/v1/node/status"
 # Of reading an answer that has another form.
@@ -51,6 +52,11 @@ def staleness_of(response: Response) -> str:
     return "behind" if word is not None or re.fullmatch(r"[3-9]|[1-9]\d+", level) else ""
 
 
+def retry_after_of(response: Response) -> int:
+    seconds = re.fullmatch("[0-9]{1,9}", response.headers.get("retry-after", ""))
+    return min(int(seconds[0]), RETRY_SECONDS_MAX) if seconds and response.status in (429, 503) else 0
+
+
 def problem_of(url: str, response: Response) -> NodeError:
     """Only the problem of a node counts. Anything else has status 0, like no answer."""
     with suppress(*MALFORMED):
@@ -62,7 +68,7 @@ def problem_of(url: str, response: Response) -> NodeError:
                            and response.status != 429 and result not in ("no-such-resource", *DENIALS))
             detail = str(problem.get("detail", problem.get("because", problem.get("state"))))[:500]
             return NodeError(f"{url} answers {response.status}: {detail!r}", response.status, result,
-                             is_definite, kept if type(kept) is int else None)
+                             is_definite, kept if type(kept) is int else None, retry_after_of(response))
     return NodeError(f"{url}: the answer {response.status} is not that of a node; is it a proxy's?")
 
 

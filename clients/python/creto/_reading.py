@@ -12,6 +12,7 @@ from ._nodes import Nodes, Reply
 from ._subject import Subject, percent, with_query
 
 ROUNDS_MAX = 20  # nodes may differ because a record changes between their answers
+LAG_PAUSES_MAX = 4  # for a node that has yet to execute a commit
 Check = Callable[[Any], object]
 
 
@@ -35,6 +36,7 @@ class Reading:
         self._current: list[Reply[Any]] = []
         self._reserve: list[Reply[Any]] = []  # stale or weak
         self._failures: list[NodeError] = []
+        self._commits_differ = False
 
     def _parse(self, body: bytes) -> Any:
         answer = json.loads(body)
@@ -68,7 +70,36 @@ class Reading:
         answer = reply.content
         return answer.result if isinstance(answer, NodeError) else self.essence_of(answer)
 
-    def _take(self, reply: Reply[Any]) -> Reply[Any] | None:
+    async def _has_page_at(self, reply: Reply[Any], commit: int) -> bool:
+        request = Request(with_query(self._request.path.removesuffix("?"), f"at={commit}"))
+        for _ in range(LAG_PAUSES_MAX):
+            try:
+                again = await self._nodes.ask(reply.peer, request, self._parse)
+                if again.value() and commit_of(again) >= commit:
+                    return self._essence_of(again) == self._essence_of(reply)
+            except NodeError as error:
+                if error.status == 400:  # version 0.3.0 lists only as of its newest commit
+                    request = self._request
+                elif error.result != "no-such-commit":
+                    break
+            await self._nodes.transport.sleep(0.05)
+        return False
+
+    async def _agree_on_commit(self, same: list[Reply[Any]], needed: int) -> Reply[Any] | None:
+        """Further pages are read at the commit of the first. It is not too high if enough nodes have this page at
+        it, and not too low if as many name no later one."""
+        for candidate in reversed(sorted(same, key=commit_of)[needed - 1:]):
+            others = [reply for reply in same if commit_of(reply) != commit_of(candidate)]
+            count = len(same) - len(others)
+            for other in others:
+                if count < needed and await self._has_page_at(other, commit_of(candidate)):
+                    count += 1
+            if count >= needed:
+                return candidate
+        self._commits_differ = True
+        return None
+
+    async def _take(self, reply: Reply[Any]) -> Reply[Any] | None:
         """Returns the answer if enough nodes have given it now."""
         answer = reply.content
         if isinstance(answer, NodeError) and not (answer.is_definite or reply.stale and answer.status == 404):
@@ -79,21 +110,24 @@ class Reading:
         else:
             self._current.append(reply)
             same = [other for other in self._current if self._essence_of(other) == self._essence_of(reply)]
-            if len(same) >= self._count_needed(reply):
-                return max(same, key=commit_of)  # a liar could choose an old commit for further pages
+            if len(same) >= (needed := self._count_needed(reply)):
+                if self._subject.is_first_page:
+                    return await self._agree_on_commit(same, needed)
+                return max(same, key=commit_of)
         return None
 
     async def _ask_round(self) -> Reply[Any] | None:
         self._current, self._reserve, self._failures = [], [], []
+        self._commits_differ = False
         for peer in self._nodes.in_turn():
-            if self._nodes.is_avoided(peer) and (self._current or self._count_doubters()):
+            if self._nodes.is_avoided(peer) and (self._current or self._count_doubters()) and not self._commits_differ:
                 continue
             try:
                 reply = await self._nodes.ask(peer, self._request, self._parse)
             except NodeError as error:
                 self._failures.append(error)
                 continue
-            if agreed := self._take(reply):
+            if agreed := await self._take(reply):
                 return agreed
         return None
 
@@ -124,7 +158,7 @@ class Reading:
                 self._current = []
                 return self._settle_for_less()
             differ = len(set(map(self._essence_of, self._current))) > 1 or (self._current and self._count_doubters())
-            if not differ and number == 0:
+            if not differ and not self._commits_differ and number == 0:
                 return self._settle_for_less()
             await self._nodes.transport.sleep(0.05)
         raise NodeError("the nodes give different answers; try again, or name further nodes")

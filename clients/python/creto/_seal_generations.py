@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Finds the identities of the generations that count (docs/spec/sealed.md, rule 8)."""
 import re
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
 from hashlib import sha256
 from typing import NamedTuple
 
@@ -39,15 +39,19 @@ class Generations:
         """Those up to this head that the readers can open, the newest first."""
         hashes = self._follow_links(head, {})
         if len(hashes) < head.generation:
-            lists = await self._source.short_lists(self._pins.prefix_of_links)
-            links = (to_bytes(record["value"]) for records in lists for record in records)
-            hashes = self._follow_links(head, {sha256(link).digest(): link for link in links if len(link) == 64})
+            listed: dict[bytes, bytes] = {}
+            for records in await self._source.lists(self._pins.prefix_of_links):
+                links = (to_bytes(record["value"]) async for record in records)
+                listed |= {sha256(link).digest(): link async for link in links if len(link) == 64}
+                if len(hashes := self._follow_links(head, listed)) == head.generation:
+                    break
         missing = {number: key_hash for number, key_hash in hashes.items() if key_hash not in self._opened}
         for reader in self.readers:
             if not missing:
                 break
-            for grants in await self._source.short_lists(self._pins.prefix_of_grants(reader.key_hash)):
-                self._open_grants(reader, grants, missing)
+            for grants in await self._source.lists(self._pins.prefix_of_grants(reader.key_hash)):
+                if missing:
+                    await self._open_grants(reader, grants, missing)
         self.newest = found = [Generation(number, self._opened[key_hash])
                                for number, key_hash in hashes.items() if key_hash in self._opened]
         return found
@@ -63,8 +67,8 @@ class Generations:
             previous, hashes[number] = link[:32], link[32:].hex()
         return hashes
 
-    def _open_grants(self, reader: Identity, grants: list[Record], missing: dict[int, str]) -> None:
-        for record in grants:
+    async def _open_grants(self, reader: Identity, grants: AsyncIterator[Record], missing: dict[int, str]) -> None:
+        async for record in grants:
             named = re.search(rb"/([0-9]{1,10})/[^/]*\Z", to_bytes(record["key"]))
             number, grant = int(named[1]) if named else 0, to_bytes(record["value"])
             if number not in missing or len(grant) != GRANT_BYTES:
@@ -72,3 +76,5 @@ class Generations:
             identity = open_grant(reader, grant)
             if identity and identity.key_hash == missing[number]:
                 self._opened[missing.pop(number)] = identity
+                if not missing:
+                    return

@@ -9,6 +9,7 @@ from ._errors import Error
 from ._operations import Operation
 from ._transaction import decode_signed_part
 
+HEAD_READERS_AT, HEAD_READER_BYTES = 1265, 72
 # The last digit of canonical base64 has no stray bits.
 BASE64_OF_1120 = rb"([A-Za-z0-9+/]{1493}[AQgw])"
 BASE64_OF_32 = rb"([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048])"
@@ -42,6 +43,14 @@ def is_allowed(key: bytes, value: bytes) -> bool:
     if re.search(rb"/\.former/[0-9]+/[0-9a-f]{16}\Z", key):
         return len(value) == 64
     return bool(AGE_HEADER.match(value))
+
+
+def readers_of_heads(operations: Sequence[Operation]) -> list[set[str]]:
+    """For each head that these operations write, the accounts of its readers."""
+    values = [to_bytes(op["value"]) for op in operations
+              if op["op"] == "put" and to_bytes(op["key"]).endswith(b"/.seal")]
+    return [{head[at:at + 32].hex() for at in range(HEAD_READERS_AT, len(head), HEAD_READER_BYTES)}
+            for head in values if head.startswith(b"CSH1") and len(head) > HEAD_READERS_AT]
 
 
 class SealGuard:

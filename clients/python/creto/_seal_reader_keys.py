@@ -55,8 +55,9 @@ async def find_reader_key(proofs: Proofs, account: str, head: Head | None, undon
     counting: dict[bytes, ReaderKey] = {}
     readers = head.readers if head else ()
     named = [key_of_reader(account, each.key_hash) for each in readers if each.account == account]
-    for listed in await proofs.source.short_lists(prefix_of_reader(account), "&owner=" + account):
-        candidates = [each for each in sorted(listed, key=lambda each: -each["version"]) if read_key(account, each)]
+    for listed in await proofs.source.lists(prefix_of_reader(account), "&owner=" + account):
+        candidates = [each async for each in listed if read_key(account, each)]
+        candidates.sort(key=lambda each: -each["version"])
         if any(each["key"] in named for each in candidates):
             candidates[KEYS_TRIED:] = [each for each in candidates[KEYS_TRIED:] if each["key"] in named]
         for candidate in candidates:

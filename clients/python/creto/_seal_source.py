@@ -4,7 +4,7 @@ nodes, and everything else needs two nodes that agree."""
 import json
 import re
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any, TypeVar, cast
 
 from ._bytes import demand, to_bytes
@@ -19,7 +19,7 @@ from ._steps import is_count, is_id, is_text
 from ._subject import Subject, path_of_key, percent, with_query
 
 T = TypeVar("T")
-SHORT_LIST_PAGES_MAX = 64
+SHORT_LIST_PAGES_MAX = 16
 EMPTY_PAGES_MAX = 256  # in a row
 AGREED_PAGE_ITEMS = 32  # a node ends a page after 20 ms, so nodes would disagree on long ones
 
@@ -169,9 +169,27 @@ class Source:
 
         return cursor.advance(await self.ask(peer, cursor.path, read))
 
-    async def short_lists(self, prefix: str, query: str = "") -> list[list[Record]]:
-        """The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven."""
-        async def attempt(peer: Peer) -> list[Record]:
+    async def lists(self, prefix: str, query: str = "") -> list[AsyncIterator[Record]]:
+        """The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven. Strangers can
+        make a list long, and a node can make it endless. So a long one comes last, and is read on demand from nodes
+        that agree."""
+        async def read_short(records: list[Record]) -> AsyncIterator[Record]:
+            for record in records:
+                yield record
+
+        async def read_long(cursor: Records) -> AsyncIterator[Record]:
+            while not cursor.has_ended:
+                for record in await self.fetch_page(cursor):
+                    if "value" in record:
+                        yield record
+
+        found = await self._short_lists(prefix, query)
+        short = [read_short(records) for records in found if records is not None]
+        return [*short, read_long(Records(prefix.encode(), query))] if None in found else short
+
+    async def _short_lists(self, prefix: str, query: str) -> list[list[Record] | None]:
+        """None: the list of that node is long."""
+        async def attempt(peer: Peer) -> list[Record] | None:
             cursor, records, deadline = Records(prefix.encode(), query, 1000), [], time.monotonic() + self._timeout
             for _ in range(SHORT_LIST_PAGES_MAX):
                 records += [record for record in await self.ask_page(peer, cursor) if "value" in record]
@@ -179,7 +197,8 @@ class Source:
                     return records
                 if time.monotonic() > deadline:
                     break
-            raise NodeError(f"{peer.url}: its list of {prefix} does not end", 200, "too-many")
+            peer.demote()
+            return None
 
         return await self.gather(self.witnesses, attempt)
 

@@ -63,6 +63,7 @@ class Subject:
             self._name = bare.split("/")[3].lower().encode()
         self.is_of_node = not bare.startswith("/v1/") or bare.startswith(("/v1/node/", "/v1/status"))
         self.is_final = bool(self.route and self.route.is_final)
+        self.is_first_page = bare == "/v1/state" and not self._parameters.keys() & {"at", "cursor"}
 
     def check(self, answer: Any) -> None:
         if not self.route:
@@ -74,12 +75,15 @@ class Subject:
             demand("at" in answer, "it is too old to read at a commit")
 
     def essence_of(self, answer: Any) -> str:
-        """Equal for nodes that agree. A contract and a page of records name their commit, the page also at the
-        start of `next`. After a state sync a node may not know yet whether a transaction has a trace."""
+        """Equal for nodes that agree. A contract and the first page of records name their commit, the page also
+        in `next`. After a state sync a node may not know yet whether a transaction has a trace."""
         if self.route and self.route.has == "code":
             return canonical({**answer, "commit_index": 0})
         if self.is_final and answer.get("trace") == "unavailable":
             return canonical({name: value for name, value in answer.items() if name != "trace"})
-        if self.route and self.route.has == "records":
-            return canonical([answer["records"], str(answer.get("next", "")).partition(".")[1:]])
+        if self.is_first_page and type(commit := answer.get("commit_index")) is int:
+            if "next" not in answer:
+                return canonical([answer["records"]])
+            if str(answer["next"]).startswith(f"{commit}."):
+                return canonical([answer["records"], str(answer["next"]).partition(".")[2]])
         return canonical(answer)

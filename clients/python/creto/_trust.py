@@ -8,12 +8,32 @@ from typing import Any
 from ._bytes import demand, little_endian, to_plain
 
 Committee = dict[str, Any]  # epoch, stakes, and perhaps last_commit, last_ms and kept_commit
+SEATS_MAX = 128
+NAME = re.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,31}")
+
+
+def without_repeats(members: list[tuple[str, Any]]) -> dict[str, Any]:
+    demand(len(dict(members)) == len(members), "a member is repeated")
+    return dict(members)
+
+
+def parse_integer(text: str) -> int:
+    demand(-1 << 63 <= int(text) < 1 << 63, "an integer is too large")
+    return int(text)
+
+
+def parse_strictly(text: bytes) -> Any:
+    """As creto-verify: no repeated member, no NUL, no NaN or Infinity, and integers of 64 bits."""
+    demand(rb"\u0000" not in text.replace(rb"\\", b""), "a text has a NUL")
+    return json.loads(text, object_pairs_hook=without_repeats, parse_int=parse_integer, parse_constant=parse_integer)
 
 
 def is_committee(committee: Committee) -> bool:
     limits = [committee.get(name, 0) for name in ("last_commit", "last_ms", "kept_commit")]
     stakes = committee["stakes"].values()
-    return all(map(little_endian, [committee["epoch"], *limits, *stakes])) and min(stakes) > 0
+    return (all(map(little_endian, [committee["epoch"], *limits, *stakes, sum(stakes)]))
+            and min(stakes) > 0 and len(stakes) <= SEATS_MAX
+            and all(NAME.fullmatch(signer.split("/")[0][:32]) for signer in committee["stakes"]))
 
 
 def are_keys(keys: list[str]) -> bool:
@@ -21,7 +41,7 @@ def are_keys(keys: list[str]) -> bool:
 
 
 MEMBERS: dict[str, Callable[[Any], object]] = {
-    "chain": lambda chain: re.fullmatch("[!-.0-~]+", chain),
+    "chain": NAME.fullmatch,
     "genesis_id": lambda genesis_id: re.fullmatch("[0-9a-fA-F]{64}", genesis_id),
     "committees": lambda all_: all_[0] and all(map(is_committee, all_)),
     "earlier": lambda all_: isinstance(all_, list) and all(
@@ -36,11 +56,11 @@ class Trust:
     def __init__(self, text: str | bytes) -> None:
         member = ""
         try:
-            self.file: dict[str, Any] = json.loads(to_plain(text))
+            self.file: dict[str, Any] = parse_strictly(to_plain(text))
             demand(self.file["format"] == "creto-trust-1", "another format")
             for member, is_whole in MEMBERS.items():
                 demand(is_whole({"earlier": [], **self.file}[member]), "it is damaged")
-        except (ValueError, LookupError, TypeError, AttributeError) as error:
+        except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
             fault = (f'"{member}" of the trust file is damaged' if member
                      else "not the contents of a trust file")
             raise ValueError(f"{fault}; 'creto trust new' makes one") from error

@@ -12,14 +12,13 @@ from typing import Any
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PublicKey
 
-from ._bytes import Reader, demand, digest, encode_id, little_endian, sized
+from ._bytes import Reader, demand, digest, encode_id, little_endian, sized, to_bytes
 from ._errors import NodeError
 from ._http import Request
 from ._nodes import Nodes, Peer
-from ._trust import Trust, is_quorum
+from ._trust import SEATS_MAX, Trust, is_quorum
 
 Json = dict[str, Any]
-SEATS_MAX = 128
 PAGE_EPOCHS = 8192
 ERA_EPOCHS = 10 ** 9
 
@@ -42,6 +41,10 @@ def ending_of(key: str, era: int) -> str:
 def signers_of(names: Iterable[str], key: str, era: int) -> list[str]:
     ending = ending_of(key, era)
     return [signer for signer in names if signer.endswith(ending)]
+
+
+def stakes_of(seats: list[Json], era: int) -> dict[str, int]:
+    return {seat["name"] + ending_of(seat["consensus_key"], era): seat["stake"] for seat in seats if seat["stake"] > 0}
 
 
 def is_signed(message: bytes, context: bytes, signed: Json) -> bool:
@@ -74,8 +77,7 @@ def add_certificate(file: Json, epoch: int, needs_summary: bool, body: bytes) ->
     signers = {signer for vote in certificate["votes"] if is_signed(origin, b"creto/epoch/1", vote)
                for signer in signers_of(newest["stakes"], vote["consensus_key"], era)}
     demand(is_quorum(signers, newest), "no quorum has signed it")
-    stakes = {seat["name"] + ending_of(seat["consensus_key"], era): seat["stake"]
-              for seat in certificate["validators"] if seat["stake"] > 0}
+    stakes = stakes_of(certificate["validators"], era)
     summary = bytes.fromhex(certificate.get("summary", ""))
     end = {"last_commit": certificate["commit_index"]}
     if digest(summary) == encode_id(certificate["effects_digest"]):
@@ -160,3 +162,20 @@ async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> str:
                 if start <= 0 or time.monotonic() > deadline:
                     break
     return json.dumps(file, indent=1) + "\n"
+
+
+def trust_from_genesis(genesis: str | bytes, genesis_id: str) -> str:
+    """Returns the text of a trust file with the first validators of a chain, for the argument `trust`.
+
+    A client adds their keys and all later validators when it fetches a receipt, or by `update_trust`. A chain that
+    has begun with protocol 1 or has had a recovery needs `creto trust new` instead. `genesis` is the contents of the
+    genesis file, from any source. Take `genesis_id` from a source that you trust. Raises ValueError if the file does
+    not have this id.
+    """
+    found = digest(to_bytes(genesis))
+    demand(found == encode_id(genesis_id), "the genesis file does not have this id")
+    file = json.loads(genesis)
+    stakes = stakes_of(file["validators"], 0)
+    return json.dumps({"format": "creto-trust-1", "chain": file["chain"], "genesis_id": found.hex(), "epoch": 1,
+                       "committees": [{"epoch": 1, "stakes": stakes}], "keys": {signer: [] for signer in stakes}},
+                      indent=1) + "\n"

@@ -216,7 +216,7 @@ class Sealed(unittest.TestCase):
 
     def test_a_group_manages_a_collection_and_writes_to_it(self):
         def approve(proposal):
-            send(BOB, [{"op": "approve", "proposal": proposal}])
+            send(BOB, RAW.approve(BOB.key, proposal).operations)
 
         ids = sorted([ANN.id, BOB.id])
         rule = struct.pack("<16xQH", 2, 2) + b"".join(bytes.fromhex(each + "01000000") for each in ids)

@@ -5,7 +5,7 @@ import os
 import unittest
 from pathlib import Path
 
-from creto import Client, Key, ReceiptError, verify_receipt
+from creto import Client, Key, ReceiptError, trust_from_genesis, verify_receipt
 
 TRUST = Path("trust.json").read_bytes()
 KEY = Key.from_pem(Path("client.key").read_bytes())
@@ -23,6 +23,13 @@ class LiveTrust(unittest.TestCase):
 
         proven = verify_receipt(client.balance_receipt(KEY.account), stored[-1], expect={"account": KEY.account})
         self.assertEqual(proven["balance"], client.account(KEY.account)["balance"])
+
+    def test_a_client_completes_the_trust_file_of_a_genesis(self) -> None:
+        genesis, newest = Path("genesis.json").read_bytes(), json.loads(Path("new.json").read_bytes())
+        self.assertRaisesRegex(ValueError, "this id", trust_from_genesis, genesis + b" ", newest["genesis_id"])
+        client = Client(os.environ["NODES"].split(","), trust=trust_from_genesis(genesis, newest["genesis_id"]))
+        self.assertEqual(verify_receipt(client.record_receipt("python/none"), client.trust)["state"], "absent")
+        self.assertEqual(client.trust.file["committees"], newest["committees"])
 
 
 unittest.main()

@@ -4,7 +4,9 @@ import json
 import threading
 import unittest
 import warnings
+from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 from creto import Client, Key, NodeWarning, Transaction
@@ -26,6 +28,21 @@ def record(value, headers=None, key="a"):
 def problem(status, label, outcome="definite", headers=None, **members):
     return lambda request: (status, {"type": "urn:creto:problem:" + label, "outcome": outcome, **members},
                             headers or {})
+
+
+def lists(newest: int, edit: Callable[[Any], object] = bool) -> Callable[[Any], Any]:
+    """Lists a and b on a page each, up to this commit. The value of b is the commit of its page."""
+    def answer(request: Any) -> Any:
+        commit = int(request.query.get("cursor", request.query.get("at", str(newest))).split(".")[0])
+        if commit > newest:
+            return problem(404, "no-such-commit", "unknown")(request)
+        key, value = ("b", str(commit)) if "cursor" in request.query else ("a", "first")
+        page = {"commit_index": commit, "records": [{"key": key, "value": value, "version": 1, "timestamp_ms": 7}]}
+        if key == "a":
+            page["next"] = f"{commit}.62.."
+        edit(page)
+        return 200, page, {}
+    return answer
 
 
 class Handler(BaseHTTPRequestHandler):

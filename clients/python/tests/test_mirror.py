@@ -7,9 +7,10 @@ import secrets
 import tempfile
 import unittest
 import warnings
-from contextlib import closing, redirect_stderr
+from contextlib import closing, redirect_stderr, redirect_stdout
 from itertools import count
 from types import SimpleNamespace
+from typing import Any
 from unittest import mock
 
 from creto.mirror import main
@@ -21,6 +22,7 @@ from creto.mirror._rows import Version
 from creto.mirror._schema import TABLES
 from creto.mirror._snapshot import version_of
 from creto.mirror._store import Position, Store
+from mock_node import GENESIS, NodeTest, lists
 
 CHAIN, ALICE, BOB = "c" * 64, "a" * 64, "b" * 64
 MOST = 2**63 - 1
@@ -167,6 +169,38 @@ class Following(unittest.TestCase):
 
         self.assertEqual(find_value({"version": 7, "given": True}, {"version": 1}), b"now")
         self.assertIsNone(find_value({"version": 7, "given": True}, {"version": 6}))
+
+
+@mock.patch("creto._http.Clock.is_late", lambda self: False)
+class FromNowWithAgree(NodeTest):
+    def assert_copied(self, *listers: Any) -> None:
+        """The command must copy both records as of commit 5 from nodes that list in these ways."""
+        def start_node(lister: Any) -> str:
+            return self.serve(lambda request: lister(request) if request.path.startswith("/v1/state") else (200, {
+                "genesis_id": GENESIS, "ready": True, "commit_index": 5, "era": 0, "next": "5.4294967295",
+                "commits": [{"index": int(request.query.get("from", 0)), "timestamp_ms": 7, "digest": "d"}]}, {})).url
+
+        name = self.enterContext(tempfile.TemporaryDirectory()) + "/ledger.db"
+        nodes = ",".join(map(start_node, listers))
+        with mock.patch("signal.signal"), redirect_stdout(io.StringIO()):
+            self.assertEqual(main([name, "--from-now", "--agree=2", "--once", "--timeout=0", "--api", nodes]), 0)
+        with closing(open_database(name)) as database:
+            self.assertEqual(Store(database).open(GENESIS), Position(5, 5, 0))
+            with database.transaction():
+                records = database.execute("SELECT key, value FROM creto_records ORDER BY key")
+        self.assertEqual(records, [("a", "first"), ("b", "5")])
+
+    def test_a_liar_chooses_neither_the_commit_nor_a_value(self) -> None:
+        for liar in lists(99), lists(5, lambda page: page["records"][0].update(value="false")):
+            self.assert_copied(liar, lists(5), lists(5))
+
+    @mock.patch("creto._reading.ROUNDS_MAX", 1)
+    def test_pages_get_shorter_until_the_nodes_end_them_alike(self) -> None:
+        def ends_at(cursor: str) -> Any:
+            cut = lists(5, lambda page: page.update(next=cursor))
+            return lambda request: (lists(5) if request.query["limit"] == "1" else cut)(request)
+
+        self.assert_copied(*(ends_at(f"5.610{n}..") for n in range(3)))
 
 
 class Command(unittest.TestCase):

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which answers count for a read."""
+from itertools import count
+from typing import Any
 from unittest.mock import patch
 
 from creto import NodeError, NodeWarning
-from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, problem, record, sign
+from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, lists, problem, record, sign
 
 
 def status(commit, genesis=GENESIS, other=None):
@@ -110,3 +112,27 @@ class Reads(NodeTest):
         self.assertRaisesRegex(NodeError, "forged", self.client(shows(sign())).proposal, true.id)
         self.client(shows(None)).proposal(true.id)
         self.assert_warned("proves")
+
+
+@patch("creto._http.Clock.is_late", lambda self: False)
+class ListsWithAgree(NodeTest):
+    def assert_commit(self, commit: int, *answers: Any) -> None:
+        records = self.client(*answers, agree=2).list()
+        self.assertEqual([(each["value"], each["timestamp_ms"]) for each in records], [("first", 7), (str(commit), 7)])
+
+    def test_a_false_commit_or_a_missing_time_is_overruled(self) -> None:
+        for liar in (lists(99), lists(1), lists(5, lambda page: page.update(next="99.62..")),
+                     lists(5, lambda page: page["records"][0].pop("timestamp_ms"))):
+            self.assert_commit(5, liar, lists(5), lists(5))
+
+    def test_a_page_keeps_the_commit_of_its_cursor(self) -> None:
+        client = self.client(lists(5, lambda page: page.update(commit_index=6)), lists(6), lists(6), agree=2)
+        self.assertEqual(client.read("/v1/state?cursor=5.62..")["commit_index"], 5)
+
+    def test_a_node_that_lags_is_waited_for_also_one_of_version_0_3_0(self) -> None:
+        def lags(request: Any) -> Any:
+            return (problem(400, "malformed") if is_old and "at" in request.query else lists(next(commits)))(request)
+
+        for is_old in False, True:
+            commits = count(5, 2)
+            self.assert_commit(8, lists(8), lags, down)

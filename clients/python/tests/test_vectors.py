@@ -107,6 +107,40 @@ class Vectors(unittest.TestCase):
             del file[member]
             self.assertRaisesRegex(ValueError, f'"{member}"', Trust, json.dumps(file))
 
+    def test_a_trust_file_that_creto_verify_refuses_is_refused(self) -> None:
+        text = ('{"format":"creto-trust-1","chain":"c","genesis_id":"%s",'
+                '"committees":[{"epoch":1,"stakes":{"a":1}}],"keys":{}}' % ("00" * 32))
+        Trust(text)
+        for old, odd in (
+                ('"epoch":1', '"epoch":1.0'),
+                ('"epoch":1', '"epoch":1e0'),
+                ('"epoch":1', '"epoch":{"$integer":"1"}'),
+                ('"epoch":1', '"epoch":2,"epoch":1'),
+                ('"epoch":1', '"epoch":1,"x":NaN'),
+                ('"a":1', '"a":1,"b":9223372036854775807'),
+                ('"a":1', '"a b":1'),
+                ('"c"', '"c!"'),
+                ('"c"', '1.0'),
+                ('"c"', '"c","x":9223372036854775808'),
+                ('"c"', '"c","x":"\\u0000"'),
+                ('"keys":{}', '"keys":7'),
+                ('"a":1', ",".join(f'"a{n}":1' for n in range(129)))):
+            with self.subTest(odd):
+                self.assertRaises(ValueError, Trust, text.replace(old, odd))
+
+    def test_a_given_transaction_ends_with_its_signed_part_or_signature_and_fits_no_record(self) -> None:
+        def verify(name: str, given: bytes) -> None:
+            vector = vectors["good"][name]
+            verify_receipt(vector["receipt"], json.dumps(vectors["trusts"][vector["trust"]]), given)
+
+        vectors = load("receipts")
+        extra = base64.b64decode(vectors["good"]["put"]["receipt"].split()[2])
+        part, signature = extra[extra.index(b"CTX1"):], sign({"op": "register"}).bytes[-2423:]
+        verify("put", part)
+        verify("put", part + signature)
+        for name, given in ("put", part + b"\1"), ("put", part + signature + b"\1"), ("present", part):
+            self.assertRaisesRegex(ReceiptError, "^contents", verify, name, given)
+
     def test_ends_of_committees(self):
         vectors = load("receipts")
         for vector in vectors["ends"]:

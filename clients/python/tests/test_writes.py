@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Signing, and which answers count for a write."""
 import pickle
+import time
 from types import SimpleNamespace
+from typing import Any
 
 from creto import NodeError, OutcomeOpen, ReceiptError, Refused, Transaction
 from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, problem, record, sign
@@ -58,6 +60,18 @@ class Writes(NodeTest):
         with self.assertRaises(OutcomeOpen) as caught:
             self.client(results(refusal(tx)), busy, busy, timeout=0.3).submit(tx)
         self.assertNotIsInstance(caught.exception, Refused)
+
+    def test_a_node_is_not_asked_again_before_its_retry_after(self) -> None:
+        def recovers(request: Any) -> Any:
+            times.append(time.monotonic())
+            busy = problem(429, "overloaded", headers={"Retry-After": "1"})
+            return (results(item(tx)) if len(times) > 1 else busy)(request)
+
+        tx, times = sign(), []
+        client = self.client(problem(503, "unavailable", headers={"Retry-After": "60"}), recovers)
+        self.assertEqual(client.submit(tx), item(tx))
+        self.assertGreaterEqual(times[1] - times[0], 1)
+        self.assertEqual(len(self.nodes[0].seen), 1)
 
     def test_errors_survive_pickling(self):
         for error in (OutcomeOpen(sign(), "why"), Refused(sign(), "fee-unpaid"), ReceiptError("quorum", "why"),

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Proposed heads and lists of grants, from nodes that a test scripts."""
+from typing import Any
+from unittest.mock import patch
+
+from creto import SealError
+from creto._age import encrypt, read_recipient
+from creto._client import run
+from creto._seal_formats import Head, HeadReader, Pins
+from creto._seal_generations import Generations
+from creto._seal_source import Source
+from creto.sealed import Identity
+from mock_node import GENESIS, KEY, NodeTest, problem, sign
+
+ANN, BOB, EVE, GROUP = (digit * 64 for digit in "abef")
+IDENTITY = Identity()
+HEAD = Head(0, 1, bytes(32), read_recipient(IDENTITY.recipient), [])
+
+
+def says(answer: Any) -> Any:
+    status = {"genesis_id": GENESIS, "ready": True, "commit_index": 1}
+    return lambda request: (200, status if request.path == "/v1/node/status" else answer, {})
+
+
+@patch("creto._http.Clock.is_late", lambda self: False)
+class SealedNodes(NodeTest):
+    def test_a_head_is_approved_only_if_its_proposer_or_group_reads_whatever_one_node_says(self) -> None:
+        def approve(reader: str, proposer: str, lie: Any = None, withdraw: bool = False) -> None:
+            head = HEAD._replace(readers=[HeadReader(account, EVE, 1) for account in (ANN, reader)])
+            tx = sign([{"op": "put", "key": "d/.seal", "value": head.encode()}], account=GROUP)
+            truth = {"id": tx.id, "state": "open", "proposer": proposer, "transaction": tx.bytes[:-2423].hex()}
+            liar = says(lie(truth)) if lie else problem(404, "no-such-proposal")
+            self.client(liar, says(truth), says(truth)).approve(KEY, tx.id, withdraw=withdraw)
+
+        approve(BOB, BOB)
+        approve(GROUP, EVE)
+        approve(BOB, EVE, withdraw=True)
+        for lie in (None, lambda truth: truth | {"proposer": ANN},
+                    lambda truth: {"id": truth["id"], "state": "open", "operations": []}):
+            self.assertRaisesRegex(SealError, "^not-reader", approve, BOB, EVE, lie)
+
+    def test_a_grant_is_found_behind_70_pages_of_false_ones_also_beside_a_liar(self) -> None:
+        def grants_at(last: int) -> Any:
+            def answer(request: Any) -> Any:
+                n = int(request.query.get("cursor", "1.0")[2:])
+                record = {"key": f"{pins.prefix_of_grants(IDENTITY.key_hash)}1/{1000 + n}", "version": 1,
+                          "value": {"hex": grant.hex()} if n == last else ""}
+                return 200, {"commit_index": 1, "records": [record]} | ({} if n == last else {"next": f"1.{n + 1}"}), {}
+            return answer
+
+        pins, grant = Pins(GENESIS, "d", GROUP), encrypt(HEAD.recipient, IDENTITY.to_file().encode())
+        hides, endless = says({"commit_index": 1, "records": []}), grants_at(-1)
+        for answers in [grants_at(70)], [hides, grants_at(17), grants_at(17)], [endless, grants_at(0)]:
+            generations = Generations(Source(self.client(*answers)._core), pins, [IDENTITY])
+            self.assertEqual(len(run(generations.find(HEAD))), 1)

@@ -11,12 +11,20 @@ struct cr_claim {
     json_t *item;
 };
 
-/* Only some nodes have seen an expired transaction in a commit. */
-static bool is_same(const struct cr_claim *claim, enum cr_delivery delivery, const json_t *item)
+static bool have_same(const json_t *a, const json_t *b, const char *name)
 {
-    const json_t *ours = json_object_get(claim->item, "operations"),
-                 *theirs = json_object_get(item, "operations");
-    if (claim->delivery != delivery || (ours != theirs && !json_equal(ours, theirs)) ||
+    const json_t *ours = json_object_get(a, name), *theirs = json_object_get(b, name);
+    return ours == theirs || json_equal(ours, theirs);
+}
+
+/* Only some nodes have seen an expired transaction in a commit. */
+static bool is_same(const struct cr_claims *claims, const struct cr_claim *claim,
+                    enum cr_delivery delivery, const json_t *item)
+{
+    if (claims->compares_details &&
+        !(have_same(claim->item, item, "timestamp_ms") && have_same(claim->item, item, "trace")))
+        return false;
+    if (claim->delivery != delivery || !have_same(claim->item, item, "operations") ||
         strcmp(cr_client_result(claim->item), cr_client_result(item)) != 0)
         return false;
     return delivery == CR_DELIVERY_EXPIRED ||
@@ -49,7 +57,7 @@ json_t *cr_claims_add(struct cr_claims *claims, const struct cr_pool *pool, uint
 {
     struct cr_claim *claim = claims->first;
     if (seat == CR_NO_SEAT) return NULL;
-    while (claim && !is_same(claim, delivery, item))
+    while (claim && !is_same(claims, claim, delivery, item))
         claim = claim->next;
     if (cr_authors_has(&claims->seats, seat)) return if_agreed(claim, pool);
     if (!claim) {

@@ -11,6 +11,7 @@
 struct cr_claims {
     struct cr_authors seats; /* each counts once */
     struct cr_claim *first;
+    bool compares_details; /* the time and the trace must be equal, too */
 };
 
 /* NULL: not yet. Else more than a third of the stake reports this outcome, so an honest validator

@@ -28,6 +28,7 @@ struct asking {
     enum cr_worth worth; /* of call.reply, while that is a failure */
     STAILQ_HEAD(, witness) witnesses;
     struct cr_authors doubters; /* current nodes that know no outcome of the transaction */
+    struct witness *unbounded;  /* an agreed page whose commit is not confirmed yet */
     uint32_t round;
     char *path;
     char copies[];
@@ -43,6 +44,7 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 
 static void forget_witnesses(struct asking *a)
 {
+    a->unbounded = NULL;
     for (struct witness *w; (w = STAILQ_FIRST(&a->witnesses)) != NULL; free(w)) {
         STAILQ_REMOVE_HEAD(&a->witnesses, entry);
         cr_pool_reply_free(&w->reply);
@@ -88,6 +90,12 @@ static uint64_t commit_of(const struct witness *w)
     return next[0] ? strtoull(next, NULL, 10) : cr_client_number(w->json, "commit_index");
 }
 
+static bool confirms(const struct asking *a, const struct witness *w, const struct witness *of)
+{
+    return !w->is_stale && w->reply.seat != CR_NO_SEAT && node_of(a, w) &&
+           w->reply.status == of->reply.status && cr_subject_same(&a->subject, w->json, of->json);
+}
+
 /* Of the witnesses with the same answer, the one with the newest commit: a liar could choose an old
  * one for the further pages of a list. NULL: they are too few. */
 static struct witness *find_agreed(const struct asking *a, const struct witness *of)
@@ -95,13 +103,34 @@ static struct witness *find_agreed(const struct asking *a, const struct witness 
     struct cr_authors seats = {0};
     struct witness *newest = NULL;
     for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
-        if (w->is_stale || w->reply.seat == CR_NO_SEAT || !node_of(a, w) ||
-            w->reply.status != of->reply.status || !cr_subject_same(&a->subject, w->json, of->json))
-            continue;
+        if (!confirms(a, w, of)) continue;
         cr_authors_add(&seats, w->reply.seat);
         if (!newest || commit_of(w) > commit_of(newest)) newest = w;
     }
     return cr_pool_thirds(&a->call.client->pool, &seats) >= 1 ? newest : NULL;
+}
+
+/* Of the witnesses with the same page, the newest whose commit lies between those of honest
+ * validators: more than a third name it or a later one, and as many name it or an earlier one. */
+static struct witness *find_bounded(const struct asking *a, const struct witness *of)
+{
+    const struct cr_pool *pool = &a->call.client->pool;
+    struct witness *same[CR_VALIDATORS_MAX], *best = NULL;
+    uint32_t count = 0;
+    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry))
+        if (count < CR_VALIDATORS_MAX && confirms(a, w, of)) same[count++] = w;
+    for (uint32_t i = 0; i < count; i++) {
+        const uint64_t commit = commit_of(same[i]);
+        struct cr_authors later = {0}, earlier = {0};
+        if (best && commit <= commit_of(best)) continue;
+        for (uint32_t k = 0; k < count; k++) {
+            if (commit_of(same[k]) >= commit) cr_authors_add(&later, same[k]->reply.seat);
+            if (commit_of(same[k]) <= commit) cr_authors_add(&earlier, same[k]->reply.seat);
+        }
+        if (cr_pool_thirds(pool, &later) >= 1 && cr_pool_thirds(pool, &earlier) >= 1)
+            best = same[i];
+    }
+    return best;
 }
 
 /* ---- the status, on which a transaction is built ----
@@ -221,6 +250,17 @@ static struct witness *choose_status(const struct asking *a)
     return best || needs_agreement(a) ? best : first_current(a);
 }
 
+/* The records are agreed. If no further node can bound their commit, the newest counts. */
+static struct witness *choose_commit(struct asking *a, struct witness *newest)
+{
+    struct witness *bounded = find_bounded(a, newest);
+    a->unbounded = newest;
+    if (!bounded) return cr_call_has_hope(&a->call) ? NULL : newest;
+    if (a->round > 0 || commit_of(bounded) >= commit_of(first_current(a))) return bounded;
+    begin_round(a);
+    return NULL;
+}
+
 /* The first node may have the caller's own write before the others do. So it is overruled only in
  * a second round. */
 static struct witness *choose(struct asking *a)
@@ -237,7 +277,8 @@ static struct witness *choose(struct asking *a)
         differ |=
             !w->is_stale && node_of(a, w) && !cr_subject_same(&a->subject, w->json, first->json);
     }
-    if (agreed && (a->round > 0 || find_agreed(a, first))) return agreed;
+    if (agreed && (a->round > 0 || find_agreed(a, first)))
+        return cr_subject_is_list(&a->subject) ? choose_commit(a, agreed) : agreed;
     const bool may_settle = differ && a->round < ROUNDS_MAX && !is_doubted(a);
     if (agreed || (may_settle && !cr_call_has_hope(&a->call))) begin_round(a);
     return NULL;
@@ -273,6 +314,8 @@ static void conclude(struct cr_call *call)
         struct witness *agreed = find_agreed_status(a, &(bool){false});
         if (agreed || needs_agreement(a)) best = agreed;
         if (!best) fail(a, "too few validators say their height");
+    } else if (a->unbounded && node_of(a, a->unbounded)) {
+        best = a->unbounded;
     } else if (needs_agreement(a) && a->round > 0) {
         best = NULL;
         fail(a, "the nodes give different answers; try again, or name further nodes");

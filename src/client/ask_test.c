@@ -112,6 +112,33 @@ static void a_liar_neither_skips_records_nor_chooses_an_old_commit(void **state)
     stop();
 }
 
+/* The liar is asked first, and then second. Its records are right. */
+static void a_liar_chooses_no_future_commit(void **state)
+{
+    static const char *const lies[] = {PAGE("999", ".61"),
+                                       "{\"commit_index\":999,\"records\":[],\"next\":\"9.61\"}"};
+    (void)state;
+    for (size_t i = 0; i < 2 * CR_COUNT_OF(lies); i++) {
+        start(false, CR_TRANSPORT_HTTP3);
+        pool->options.agree = true;
+        for (uint32_t seat = 0; seat < NODES; seat++)
+            add((uint8_t)seat, seat == i % 2 ? lies[i / 2] : PAGE("9", ".61"));
+        expect_body(get("/v1/state"), PAGE("9", ".61"), false);
+        stop();
+    }
+}
+
+static void a_busy_chain_has_lists_with_two_nodes(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, PAGE("8", ".61"));
+    add(1, PAGE("9", ".61"));
+    expect_body(get("/v1/state"), PAGE("9", ".61"), false);
+    stop();
+}
+
 static void a_member_that_comes_twice_is_no_answer(void **state)
 {
     (void)state;
@@ -192,6 +219,8 @@ int main(void)
         cmocka_unit_test(without_a_genesis_two_nodes_name_the_chain),
         cmocka_unit_test(with_agree_a_liar_is_overruled),
         cmocka_unit_test(a_liar_neither_skips_records_nor_chooses_an_old_commit),
+        cmocka_unit_test(a_liar_chooses_no_future_commit),
+        cmocka_unit_test(a_busy_chain_has_lists_with_two_nodes),
         cmocka_unit_test(a_member_that_comes_twice_is_no_answer),
         cmocka_unit_test(a_stale_node_may_have_missed_a_recovery),
         cmocka_unit_test(with_agree_a_liar_invents_no_outcome),

@@ -22,15 +22,17 @@ enum { TRACES_MAX = 128 };
 struct tx {
     struct cr_parcel parcel;
     enum cr_delivery delivery; /* OPEN until it is settled */
+    enum cr_delivery agreed;   /* unless OPEN: it is settled but for its time and trace */
     json_t *item;
     bool may_be_somewhere, has_refusal; /* one that we believe */
     /* nodes */
-    struct cr_authors refusing;
+    struct cr_authors asked, refusing;
     struct cr_authors spent;     /* have reported an outcome, or have pruned it */
     struct cr_authors doubtful;  /* their "expired" must be confirmed */
     struct cr_authors strangers; /* say that it is of another chain */
     struct cr_claims
         claims[CR_DELIVERY_FINAL + 1]; /* for each kind of open answer, and for outcomes */
+    struct cr_claims details;
 };
 
 struct sending {
@@ -159,12 +161,25 @@ static bool believe(const struct sending *s, struct tx *tx, const struct cr_pool
     return true;
 }
 
+/* A liar that confirms an outcome could erase its time or its trace, by naming others. Returns the
+ * item if these need no further node. */
+static json_t *confirm_details(const struct sending *s, struct tx *tx,
+                               const struct cr_pool_reply *reply, enum cr_delivery delivery,
+                               const json_t *item)
+{
+    tx->details.compares_details = true;
+    return cr_claims_add(&tx->details, &s->call.client->pool, reply->seat, delivery, item);
+}
+
 static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
                          enum cr_delivery delivery, json_t *item)
 {
     struct cr_client *client = s->call.client;
     const uint64_t now_us = client->pool.loop.now_us,
                    commit = cr_client_number(item, "commit_index");
+    const bool has_details = client->pool.options.agree &&
+                             (delivery == CR_DELIVERY_FINAL || delivery == CR_DELIVERY_REJECTED);
+    json_t *detailed = has_details ? confirm_details(s, tx, reply, delivery, item) : NULL;
     cr_authors_add(&tx->spent, reply->node);
     tx->may_be_somewhere = true;
     if (!believe(s, tx, reply, delivery, item)) {
@@ -172,7 +187,12 @@ static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_
                        "it may have executed, but too few validators report the same outcome");
         return;
     }
-    settle(s, tx, delivery);
+    tx->agreed = delivery;
+    if (detailed) {
+        json_decref(tx->item);
+        tx->item = json_incref(detailed);
+    }
+    if (detailed || !has_details) settle(s, tx, delivery);
     if (commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
     client->favourite = reply->node;
     client->favourite_commit = commit;
@@ -216,6 +236,7 @@ static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, co
 static void take_open(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
                       enum cr_delivery delivery, json_t *item)
 {
+    if (tx->agreed != CR_DELIVERY_OPEN) return; /* its item stays */
     const bool is_pruned = strcmp(cr_client_result(item), "pruned") == 0;
     const bool is_enough = s->call.client->pool.loop.now_us >= s->order.received_ok_us;
     if (is_pruned) cr_authors_add(&tx->spent, reply->node);
@@ -242,6 +263,7 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     const struct cr_pool_reply *reply = &batch->attempt.attempt.reply;
     const enum cr_delivery delivery = cr_delivery_judge(reply->status, item);
     if (tx->delivery != CR_DELIVERY_OPEN) return;
+    cr_authors_add(&tx->asked, reply->node);
     cr_authors_remove(&tx->refusing, reply->node);
     cr_authors_remove(&tx->doubtful, reply->node);
     tx->may_be_somewhere |= reply->was_cut || json_is_true(json_object_get(item, "published"));
@@ -301,6 +323,22 @@ static void settle_refused(struct sending *s)
     }
 }
 
+/* Settles the agreed outcomes whose details no further healthy node can confirm. */
+static void settle_agreed(struct sending *s)
+{
+    const struct cr_pool *pool = &s->call.client->pool;
+    struct cr_authors absent = {0};
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (node && (node->is_suspected || cr_pool_is_avoided(node))) cr_authors_add(&absent, i);
+    }
+    for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
+        if (tx->delivery == CR_DELIVERY_OPEN && tx->agreed != CR_DELIVERY_OPEN &&
+            has_all_nodes(s, cr_authors_or(absent, &tx->asked)))
+            settle(s, tx, tx->agreed);
+    }
+}
+
 /* Whether only nodes that deny access could say more. */
 static bool is_denied(const struct sending *s)
 {
@@ -321,13 +359,9 @@ static bool is_taken_by_none(const struct sending *s)
     return LIST_EMPTY(&s->call.attempts);
 }
 
-static void end_if_known(struct sending *s)
+static void set_result(struct sending *s)
 {
     struct cr_call *call = &s->call;
-    if (s->open > 0 && !is_denied(s)) {
-        if (is_taken_by_none(s)) cr_call_end(call);
-        return;
-    }
     call->err = s->open > 0 ? CR_ERR_PERMISSION : CR_OK;
     if (s->open == 0) call->reply.text[0] = 0;
     for (struct tx *tx = s->txs; tx < s->txs + s->order.count && call->err == CR_OK; tx++) {
@@ -336,7 +370,23 @@ static void end_if_known(struct sending *s)
         (void)snprintf(call->reply.text, sizeof call->reply.text,
                        "the nodes refuse a transaction: %s", cr_client_result(tx->item));
     }
-    cr_call_end(call);
+}
+
+static void end_if_known(struct sending *s)
+{
+    const bool is_known = s->open == 0 || is_denied(s);
+    if (is_known) set_result(s);
+    if (is_known || is_taken_by_none(s)) cr_call_end(&s->call);
+}
+
+static void conclude(struct cr_call *call)
+{
+    struct sending *s = (struct sending *)call;
+    for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
+        if (tx->delivery != CR_DELIVERY_OPEN || tx->agreed == CR_DELIVERY_OPEN) continue;
+        settle(s, tx, tx->agreed);
+        if (s->open == 0) set_result(s);
+    }
 }
 
 static void note_node(struct sending *s, const struct cr_pool_reply *reply, const json_t *answer)
@@ -374,6 +424,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
         call->preferred = reply->node;
         s->cursor = batch->txs[0];
     }
+    settle_agreed(s);
     settle_refused(s);
     end_if_known(s);
 }
@@ -383,12 +434,13 @@ static void release(struct cr_call *call)
     struct sending *s = (struct sending *)call;
     for (uint32_t i = 0; i < s->order.count; i++) {
         json_decref(s->txs[i].item);
+        cr_claims_free(&s->txs[i].details);
         for (size_t k = 0; k < CR_COUNT_OF(s->txs[i].claims); k++)
             cr_claims_free(&s->txs[i].claims[k]);
     }
 }
 
-static const struct cr_call_kind kind = {prepare, take, NULL, release};
+static const struct cr_call_kind kind = {prepare, take, conclude, release};
 
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order)
 {

@@ -200,6 +200,39 @@ static void agreement_counts_each_validator_once(void **state)
     stop();
 }
 
+static void a_liar_does_not_erase_the_time_of_an_outcome(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    for (uint32_t seat = 0; seat < NODES; seat++)
+        add((uint8_t)seat, seat == 0 ? FINAL("") : FINAL(",\"timestamp_ms\":7"));
+    struct cr_call *call = submit();
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    assert_int_equal(cr_client_number(cr_delivery_outcome(call, 0), "timestamp_ms"), 7);
+    stop();
+}
+
+/* The third node has no outcome. Then it does not answer before the call ends. */
+static void an_outcome_stands_if_nobody_confirms_its_time(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, FINAL(""));
+    add(1, FINAL(",\"timestamp_ms\":7"));
+    add(2, "{\"state\":\"received\"}");
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
+    mocks[2].answer = NULL;
+    struct cr_call *call = submit();
+    struct cr_call_result result;
+    UNTIL(cr_call_outcome(call, 0, &result) != CR_OUTCOME_OPEN || result.result[0]) continue;
+    cr_call_end(call);
+    assert_int_equal(call->err, CR_OK);
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    stop();
+}
+
 /* The call would wait for ever, so only the suspicion moves it: before the probe has timed out. */
 static void a_frozen_node_is_suspected_and_comes_back(void **state)
 {
@@ -392,6 +425,8 @@ int main(void)
         cmocka_unit_test(a_refused_token_leaves_the_outcome_open),
         cmocka_unit_test(an_outcome_of_another_transaction_does_not_count),
         cmocka_unit_test(agreement_counts_each_validator_once),
+        cmocka_unit_test(a_liar_does_not_erase_the_time_of_an_outcome),
+        cmocka_unit_test(an_outcome_stands_if_nobody_confirms_its_time),
         cmocka_unit_test(a_frozen_node_is_suspected_and_comes_back),
         cmocka_unit_test(calls_outlive_their_node_and_their_client),
     };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/subject.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -128,6 +129,11 @@ bool cr_subject_is_comparable(const struct cr_subject *subject)
            (subject->route->answer == COMPARABLE || subject->route->answer == DATED);
 }
 
+bool cr_subject_is_list(const struct cr_subject *subject)
+{
+    return subject->route && strcmp(subject->route->start, "/v1/state") == 0;
+}
+
 static bool is_name(const struct cr_subject *subject, const void *bytes, size_t count)
 {
     return count == subject->count && memcmp(bytes, subject->name, count) == 0;
@@ -203,12 +209,17 @@ static json_t *without_dates(const json_t *answer)
 /* A page of records names its commit, also at the beginning of `next`. */
 static json_t *without_progress(const struct cr_subject *subject, json_t *answer)
 {
-    const char *next = strchr(cr_client_text(answer, "next"), '.');
+    const char *next = cr_client_text(answer, "next");
+    char commit[24];
     if (json_object_get(answer, "type")) return json_incref(json_object_get(answer, "type"));
     if (subject->route->answer == DATED) return without_dates(answer);
     if (!json_object_get(answer, "records") || subject->route->name != NO_NAME)
         return json_incref(answer);
-    return json_pack("[O,s]", json_object_get(answer, "records"), next ? next : "");
+    const size_t count = (size_t)snprintf(commit, sizeof commit, "%" PRIu64 ".",
+                                          cr_client_number(answer, "commit_index"));
+    const bool is_same = strncmp(next, commit, count) == 0;
+    return json_pack("[O,b,s]", json_object_get(answer, "records"), is_same,
+                     is_same ? next + count : next);
 }
 
 bool cr_subject_same(const struct cr_subject *subject, json_t *a, json_t *b)

@@ -24,6 +24,8 @@ char *cr_subject_path(const struct cr_subject *subject, const char *path);
 bool cr_subject_varies(const struct cr_subject *subject);
 /* Whether all nodes with the same commits give the same answer, and whether that is JSON. */
 bool cr_subject_is_comparable(const struct cr_subject *subject);
+/* Whether it is a list of records, whose first page chooses the commit for all others. */
+bool cr_subject_is_list(const struct cr_subject *subject);
 /* False: `why` says what is wrong with this success. `json` is its body, or NULL. A receipt is
  * verified if there is a trust file. */
 bool cr_subject_check(const struct cr_subject *subject, const struct cr_credentials *known,

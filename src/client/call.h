@@ -15,6 +15,8 @@ struct cr_client {
      * `keeps_warm` it is the node that answered last, and all calls begin here. */
     uint32_t favourite;
     uint64_t favourite_commit, favourite_until_us;
+    struct cr_seal_pin *sealed; /* owned: the collections that the program has opened */
+    size_t sealed_count;
     char why[CR_WHY_BYTES];
 };
 

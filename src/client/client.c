@@ -8,6 +8,7 @@
 #include "client/ask.h"
 #include "client/deliver.h"
 #include "client/follow.h"
+#include "client/seal/plain.h"
 #include "client/trace.h"
 #include "os/clock.h"
 
@@ -88,6 +89,7 @@ void cr_client_close(struct cr_client *client)
     while (cr_client_next_done(client))
         continue;
     cr_pool_close(&client->pool);
+    free(client->sealed);
     free(client);
 }
 
@@ -105,17 +107,19 @@ static enum cr_err check_nodes(struct cr_client *client, struct cr_call **out)
     return cr_client_fail(client->why, CR_ERR_CONFIG, "the client has no node: add one");
 }
 
-static enum cr_err read_parcels(const struct cr_bytes *transactions, uint32_t count,
-                                struct cr_parcel *out, char why[CR_WHY_BYTES])
+static enum cr_err read_parcels(struct cr_client *client, const struct cr_bytes *transactions,
+                                uint32_t count, struct cr_parcel *out)
 {
     for (uint32_t i = 0; i < count; i++) {
         struct cr_tx tx;
-        const enum cr_err err = cr_tx_decode(transactions[i].bytes, transactions[i].count, &tx);
+        enum cr_err err = cr_tx_decode(transactions[i].bytes, transactions[i].count, &tx);
         if (err != CR_OK) {
-            return cr_client_fail(why, err,
+            return cr_client_fail(client->why, err,
                                   "transaction %u cannot be decoded, and none was sent: %s", i,
                                   cr_err_text(err));
         }
+        err = cr_seal_refuse_plain(client, &tx, client->why);
+        if (err != CR_OK) return err;
         out[i] = cr_parcel_of(&tx, transactions[i].bytes, transactions[i].count);
     }
     return CR_OK;
@@ -133,7 +137,7 @@ enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *tr
         .parcels = parcels,
         .count = count,
         .deadline_us = timeout_ms > 0 ? cr_now_us() + timeout_ms * UINT64_C(1000) : UINT64_MAX};
-    if (parcels) err = read_parcels(transactions, count, parcels, client->why);
+    if (parcels) err = read_parcels(client, transactions, count, parcels);
     if (parcels && err == CR_OK) *out = cr_delivery_start(client, &order);
     free(parcels);
     return err != CR_OK || *out ? err : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");

@@ -246,6 +246,8 @@ struct cr_collection_options {
 /* For a new collection on the chain of the trust file. cr_collection_change gives it readers. */
 enum cr_err cr_collection_make_file(struct cr_client *client, const char *path, const char *name,
                                     const char *manager, char why[CR_WHY_BYTES]);
+/* From now on, cr_client_submit and cr_client_add_fuel of this client refuse a plain value below
+ * the name of the collection, with CR_ERR_MALFORMED. */
 enum cr_err cr_collection_open(struct cr_client *client,
                                const struct cr_collection_options *options,
                                struct cr_collection **out, char why[CR_WHY_BYTES]);

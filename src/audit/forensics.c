@@ -7,6 +7,8 @@
 #include "verify/verify.h"
 #include "wire/commit_record.h"
 #include "wire/draft.h"
+#include "wire/payload.h"
+#include "wire/tx.h"
 
 enum {
     PAIRS_OF_ONE = 32, /* pairs checked per author: some may have invalid signatures */
@@ -49,6 +51,7 @@ struct search {
     struct commits commits[2];
     uint32_t side;
     bool memory_out;
+    bool has_reports; /* a transaction has an EVIDENCE operation */
     struct cr_vertex vertex;
     uint32_t pairs_of[CR_VALIDATORS_MAX], pairs_count;
     struct pair pairs[PAIRS_MAX];
@@ -173,6 +176,29 @@ static bool is_vertex(struct search *search, enum cr_log_kind kind, const uint8_
            cr_draft_epoch(&search->vertex) == 0;
 }
 
+/* Visits the EVIDENCE operations in the transactions of search->vertex. */
+static void visit_reports(struct search *search,
+                          void (*visit)(struct search *search, const struct cr_op *op))
+{
+    const struct cr_vertex *vertex = &search->vertex;
+    struct cr_payload payload = cr_payload_begin(vertex->payload, vertex->header.payload_bytes,
+                                                 vertex->header.payload_count);
+    const uint8_t *bytes;
+    struct cr_tx tx;
+    struct cr_op op;
+    for (uint32_t count; cr_payload_next(&payload, &bytes, &count);) {
+        if (cr_tx_decode(bytes, count, &tx) != CR_OK) continue;
+        for (size_t position = 0; cr_tx_op_next(&tx, &position, &op);)
+            if (op.type == CR_OP_EVIDENCE) visit(search, &op);
+    }
+}
+
+static void note_report(struct search *search, const struct cr_op *op)
+{
+    (void)op;
+    search->has_reports = true;
+}
+
 static bool first_pass(void *context, enum cr_log_kind kind, const uint8_t *body, size_t bytes)
 {
     struct search *search = context;
@@ -180,6 +206,7 @@ static bool first_pass(void *context, enum cr_log_kind kind, const uint8_t *body
     if (is_vertex(search, kind, body, bytes)) {
         const struct slot seen = slot_of_vertex(&search->vertex);
         enough_memory = note_signed(search, &seen);
+        if (!search->has_reports) visit_reports(search, note_report);
     } else if (kind == CR_LOG_COMMIT) {
         struct cr_commit_record record;
         struct cr_commit_view commit;
@@ -294,23 +321,28 @@ static bool is_named(const struct cr_finding *finding, uint32_t author)
     return false;
 }
 
-static void check_pair(struct search *search, const struct pair *pair)
+static void add_culprit(struct search *search, struct cr_culprit found, const uint8_t *evidence,
+                        size_t count)
 {
     struct cr_finding *finding = search->finding;
-    struct cr_culprit found;
-    const size_t count = encode_evidence(pair, search->evidence);
-    if (count == 0 || !cr_forensics_verify(search->roster, search->evidence, count, &found)) {
-        finding->unverified++;
-        return;
-    }
     if (is_named(finding, found.author)) return;
     found.evidence = malloc(count);
-    search->memory_out = !found.evidence;
-    if (search->memory_out) return;
-    memcpy(found.evidence, search->evidence, count);
+    search->memory_out |= !found.evidence;
+    if (!found.evidence) return;
+    memcpy(found.evidence, evidence, count);
     found.evidence_bytes = count;
     finding->guilty_stake += cr_roster_stake(search->roster, finding->epoch, found.author);
     finding->culprits[finding->culprits_count++] = found;
+}
+
+static void check_pair(struct search *search, const struct pair *pair)
+{
+    struct cr_culprit found;
+    const size_t count = encode_evidence(pair, search->evidence);
+    if (count > 0 && cr_forensics_verify(search->roster, search->evidence, count, &found))
+        add_culprit(search, found, search->evidence, count);
+    else
+        search->finding->unverified++;
 }
 
 static int by_author(const void *a, const void *b)
@@ -366,7 +398,28 @@ bool cr_forensics_verify(const struct cr_roster *roster, const uint8_t *evidence
     return proved;
 }
 
-/* ---- both passes ---- */
+/* ---- third pass: evidence in transactions, whose vertices these nodes may never have had ---- */
+
+/* Any client can send such an operation. So a false one is not counted, and the former key of a
+ * seat does not accuse its holder at the time of the fork. */
+static void check_report(struct search *search, const struct cr_op *op)
+{
+    const struct cr_roster *roster = search->roster;
+    struct cr_culprit found;
+    if (cr_forensics_verify(roster, op->value, op->value_bytes, &found) &&
+        cr_roster_find(roster, found.epoch, found.author) ==
+            cr_roster_find(roster, search->finding->epoch, found.author))
+        add_culprit(search, found, op->value, op->value_bytes);
+}
+
+static bool third_pass(void *context, enum cr_log_kind kind, const uint8_t *body, size_t bytes)
+{
+    struct search *search = context;
+    if (is_vertex(search, kind, body, bytes)) visit_reports(search, check_report);
+    return !search->memory_out;
+}
+
+/* ---- all passes ---- */
 
 static enum cr_err survey(struct search *search, const struct cr_forensics_node nodes[2],
                           cr_log_visit *visit, cr_epochs_visit *visit_epochs,
@@ -377,7 +430,7 @@ static enum cr_err survey(struct search *search, const struct cr_forensics_node 
         const struct cr_forensics_node *node = &nodes[search->side];
         enum cr_err err = cr_log_survey(node->log, &search->roster->chain.genesis->id, visit,
                                         search, &finding->surveys[search->side], failure);
-        if (err == CR_OK && !search->memory_out)
+        if (err == CR_OK && !search->memory_out && visit_epochs)
             err = cr_epochs_survey(node->epochs, visit_epochs, search,
                                    &finding->epochs[search->side], failure);
         if (err != CR_OK) return err;
@@ -420,6 +473,7 @@ enum cr_err cr_forensics(const struct cr_roster *roster, const struct cr_forensi
         err = survey(search, nodes, second_pass, keep_votes, failure);
     for (uint32_t i = 0; err == CR_OK && i < search->pairs_count; i++)
         check_pair(search, &search->pairs[i]);
+    if (err == CR_OK && search->has_reports) err = survey(search, nodes, third_pass, NULL, failure);
     qsort(out->culprits, out->culprits_count, sizeof out->culprits[0], by_author);
     if (search->memory_out) err = CR_ERR_FULL;
     free_search(search);

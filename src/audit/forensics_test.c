@@ -9,6 +9,7 @@
 #include "store/testing.h"
 #include "verify/verify.h"
 #include "wire/commit_record.h"
+#include "wire/tx.h"
 
 enum { N = 4, ADDED = 4, ROUNDS = 6, FORK = 3, NOBODY = 1000 };
 
@@ -18,6 +19,10 @@ static struct cr_secret_key *keys[N + 1]; /* the last key is the added validator
 static struct cr_epoch_proof proof;
 static struct cr_finding finding;
 static struct cr_store_failure failure;
+static struct {
+    uint8_t bytes[2 * CR_EVIDENCE_BYTES_MAX];
+    uint32_t count;
+} payload; /* of the next vertex: one transaction, or none */
 
 static int setup(void **state)
 {
@@ -64,7 +69,9 @@ static struct cr_ref append_vertex(struct cr_log *log, uint32_t round, uint32_t 
     header.author = author;
     header.validators_count = author < N ? N : N + 1;
     header.timestamp_ms = 1000 * round + copy;
-    header.payload_root = cr_hash_of(NULL, 0);
+    header.payload_root = cr_hash_of(payload.bytes, payload.count);
+    header.payload_bytes = payload.count;
+    header.payload_count = payload.count > 0;
     for (uint32_t a = 0; a < N; a++) {
         cr_authors_add(&header.parents, a);
         header.parent_digests[a] = (struct cr_hash){{(uint8_t)round, (uint8_t)a, 1}};
@@ -79,8 +86,10 @@ static struct cr_ref append_vertex(struct cr_log *log, uint32_t round, uint32_t 
     }
     const size_t count = cr_vertex_encode_head(&header, CR_ALG_MLDSA65, signature, signature_bytes,
                                                bytes, sizeof bytes);
-    assert_int_equal(cr_log_append(log, CR_LOG_VERTEX, bytes, count, NULL, 0, &at, &failure),
+    assert_int_equal(cr_log_append(log, CR_LOG_VERTEX, bytes, count, payload.bytes, payload.count,
+                                   &at, &failure),
                      CR_OK);
+    payload.count = 0;
     return (struct cr_ref){round, author, digest};
 }
 
@@ -380,6 +389,46 @@ static void forged_vertices_accuse_nobody(void **state)
     assert_int_equal(finding.unverified, 1);
 }
 
+static void append_evidence(struct cr_log *log, uint32_t round, const struct cr_culprit *culprit)
+{
+    static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
+    struct cr_tx_builder builder;
+    struct cr_hash id;
+    cr_tx_begin(&builder, payload.bytes + 4, sizeof payload.bytes - 4, &(struct cr_tx){0});
+    cr_tx_add(&builder, &(struct cr_op){.type = CR_OP_EVIDENCE,
+                                        .value = culprit->evidence,
+                                        .value_bytes = (uint32_t)culprit->evidence_bytes});
+    assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
+    const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, sizeof signature);
+    cr_store_le(payload.bytes, count, 4);
+    payload.count = 4 + (uint32_t)count;
+    append_vertex(log, round, 0, 0, 0);
+}
+
+/* Set up: the logs have no pair. Transactions have forged evidence against validators 1 and 2, and
+ * then twice the true one against validator 2. */
+static void evidence_in_transactions_counts(void **state)
+{
+    (void)state;
+    struct cr_log *log;
+    write_log("a", 1, 0x6, FORK);
+    write_log("b", 2, 0x6, FORK);
+    assert_int_equal(compare(), CR_OK);
+    remove_tree(path_of("b").text);
+    assert_int_equal(cr_log_open(path_of("b").text, &genesis.id, 0, &log, &failure), CR_OK);
+    for (uint32_t i = 0; i < 4; i++) {
+        const struct cr_culprit *culprit = &finding.culprits[i > 0];
+        if (i < 3) culprit->evidence[culprit->evidence_bytes - 1] ^= 1;
+        append_evidence(log, ROUNDS + i, culprit);
+    }
+    assert_int_equal(cr_log_sync(log, &failure), CR_OK);
+    cr_log_close(log);
+    assert_int_equal(compare(), CR_OK);
+    assert_int_equal(finding.culprits_count, 1);
+    assert_int_equal(finding.culprits[0].author, 2);
+    assert_int_equal(finding.guilty_stake, 10);
+}
+
 static void folders_without_a_log_are_refused(void **state)
 {
     (void)state;
@@ -423,6 +472,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(voters_for_two_ends_of_an_epoch_are_named, setup, teardown),
         cmocka_unit_test_setup_teardown(forged_votes_prove_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(forged_vertices_accuse_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(evidence_in_transactions_counts, setup, teardown),
         cmocka_unit_test_setup_teardown(folders_without_a_log_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(pruned_logs_are_compared, setup, teardown),
     };

@@ -45,8 +45,11 @@ if [ "${E2E_PROTOCOL:-}" != 1 ]; then # which has no receipts
     audit tlog check --trust trust.json --state head
 fi >/dev/null
 audit watch --after 0 --limit 1 --position place >/dev/null
-write_once() { audit put once written --id "$(printf %032x 1)" --key client.key --pending pending; }
-must 'a write with --id is final' works write_once
+write_once() { audit put once written --id "$(printf %032x 1)" --key client.key --pending pending "$@"; }
+receipt=()
+[ "${E2E_PROTOCOL:-}" = 1 ] || receipt=(--receipt once.r)
+must 'a write with --id is final' works write_once "${receipt[@]}"
+[ ! -e once.r ] || check 'its receipt stays' fails_with 7 'exists already' write_once --receipt once.r
 must 'and so does the history' wait_until 60 has_piece_of "$(commit_of 0)"
 stop 0 1 2 3
 cp -a node0/data/history lost-history
@@ -132,7 +135,8 @@ check 'the genesis proves no recovery' fails_with 4 --trusted verify
 check 'nor does another origin' \
     fails_with 4 'another history' verify --trusted "${trusted%:*}:$(jq -r .genesis_id first.json)"
 check 'its own origin does' works verify --trusted "$trusted"
-said=$(write_once 2>&1)
+[ ! -e kept.r ] || check 'the receipt of another write stays' fails_with 7 'exists already' write_once --receipt kept.r
+said=$(write_once "${receipt[@]}" 2>&1)
 check 'the lost write is not reported from its file' contains "$said" 'asking again'
 check 'or as an earlier outcome' test "${said/nothing new/}" = "$said"
 check 'but made again' has 0 once written
@@ -144,6 +148,8 @@ if [ -e trust.json ]; then
     works audit trust update --genesis genesis.json --trusted "$trusted"
     check 'then an abandoned receipt fails' fails_with 4 abandoned "$creto-verify" lost.r --trust trust.json
     check 'and is not renewed' fails_with 3 '' audit receipt renew lost.r --trust trust.json
+    check 'the repeated write has a new receipt' works "$creto-verify" once.r --trust trust.json
+    check 'beside its old one' fails_with 4 abandoned "$creto-verify" once.r.before-* --trust trust.json
     check 'a kept one verifies' works "$creto-verify" kept.r --trust trust.json
     check 'and the log shows the loss' fails_with 4 'a recovery has abandoned' \
         audit tlog check --trust trust.json --state head

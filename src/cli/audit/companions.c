@@ -77,6 +77,27 @@ static int add_date(struct cr_urls *urls, struct cr_receipt_order *order)
     return CR_EXIT_OK;
 }
 
+/* The receipt itself goes last, so that an interrupted command can be repeated. */
+int cr_cli_receipt_set_aside(const struct cr_receipt_order *order, const struct cr_hash *id,
+                             uint64_t era)
+{
+    static const char *const endings[] = {CR_DATE_ENDING, ".tx", ""};
+    struct cr_receipt *old = &the.order.receipt;
+    char to[CR_PATH_BYTES_MAX + 40];
+    if (cr_cli_receipt_load(order->path, NULL, old) != CR_EXIT_OK || old->kind != CR_TREE_OF_LOG ||
+        !cr_hash_equal(&old->leaf.id, id))
+        return CR_EXIT_OK;
+    for (size_t i = 0; i < CR_COUNT_OF(endings); i++) {
+        (void)snprintf(the.path, sizeof the.path, "%s%s", order->path, endings[i]);
+        (void)snprintf(to, sizeof to, "%s.before-%" PRIu64 "%s", order->path, era, endings[i]);
+        if (access(the.path, F_OK) != 0) continue;
+        const int code = cr_cli_check_free(to, "");
+        if (code != CR_EXIT_OK) return code;
+        if (rename(the.path, to) != 0) return cr_cli_check_written(to, CR_ERR_IO);
+    }
+    return cr_cli_fail(CR_EXIT_OK, "the receipt from before the recovery is now %s", to);
+}
+
 int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     const int code = cr_cli_receipt_fetch(urls, order);

@@ -43,8 +43,13 @@ int cr_cli_receipt_prepare(struct cr_receipt_order *order)
     if (order->is_dated && order->path == NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "--dated needs a file for the receipt");
     (void)cr_cli_trust_load(order->trust_flag, false, &order->trust, &code);
-    if (code != CR_EXIT_OK || order->path == NULL) return code;
-    code = cr_cli_check_free(order->path, "");
+    return code != CR_EXIT_OK || order->may_exist ? code : cr_cli_receipt_check_free(order);
+}
+
+int cr_cli_receipt_check_free(const struct cr_receipt_order *order)
+{
+    if (order->path == NULL) return CR_EXIT_OK;
+    int code = cr_cli_check_free(order->path, "");
     if (code == CR_EXIT_OK && order->key != NULL)
         code = cr_cli_check_free(order->path, CR_PUT_ENDING);
     return code == CR_EXIT_OK && order->is_dated ? cr_cli_check_free(order->path, CR_DATE_ENDING)

@@ -21,6 +21,7 @@ struct cr_receipt_order {
     const char *trust_flag;
     struct cr_trust trust; /* `chain` NULL: signatures are not checked */
     bool is_dated;         /* FILE.date is saved, too */
+    bool may_exist;        /* the caller runs cr_cli_receipt_check_free later */
     /* What it is about: one of these. */
     const struct cr_hash *id, *account;
     const struct cr_record_key *key;
@@ -43,6 +44,7 @@ struct cr_receipt_order {
 
 /* Loads the trust file, and checks that the receipt could be written. */
 int cr_cli_receipt_prepare(struct cr_receipt_order *order);
+int cr_cli_receipt_check_free(const struct cr_receipt_order *order);
 /* Asks the nodes in turn until one has the right receipt, and writes it. */
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order);
 /* Reads the file of a receipt. Without `trust` its signatures are not checked. */
@@ -52,6 +54,10 @@ int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct c
 
 /* The fetch, and then that of FILE.date if the order `is_dated`. */
 int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order);
+/* If the file of the order is a receipt of this transaction, it becomes FILE.before-ERA, with its
+ * companions. */
+int cr_cli_receipt_set_aside(const struct cr_receipt_order *order, const struct cr_hash *id,
+                             uint64_t era);
 /* After the fetch. The history may no longer have the PUT of a record. */
 void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order);
 

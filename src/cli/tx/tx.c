@@ -577,7 +577,8 @@ static int cannot_keep(struct submit *s, const char *why)
 static int sign_and_send(struct submit *s, const json_t *root)
 {
     struct cr_tx tx;
-    int code = build(s);
+    int code = s->receipt.may_exist ? cr_cli_receipt_check_free(&s->receipt) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = build(s);
     if (code != CR_EXIT_OK) return code;
     CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
     if (s->keeps) {
@@ -600,6 +601,16 @@ static int start_anew(struct submit *s, const json_t *root)
     return sign_and_send(s, root);
 }
 
+/* The receipt of an earlier run must not keep the command from asking again after a recovery. */
+static int free_receipt_path(struct submit *s, bool is_reopened)
+{
+    if (!s->receipt.may_exist) return CR_EXIT_OK;
+    const int code = is_reopened
+                         ? cr_cli_receipt_set_aside(&s->receipt, &s->pending.tx.id, s->chain.era)
+                         : CR_EXIT_OK;
+    return code == CR_EXIT_OK ? cr_cli_receipt_check_free(&s->receipt) : code;
+}
+
 #define ASKING_AGAIN \
     "creto: a recovery may have undone the earlier outcome; asking again with the same bytes\n"
 #define NOTHING_NEW \
@@ -613,6 +624,8 @@ static int resume(struct submit *s, const json_t *root)
     char ask[CR_TX_ASK_BYTES];
     struct cr_delivery_end end;
     const bool is_reopened = cr_pending_reopen(&s->pending, s->chain.era);
+    int code = free_receipt_path(s, is_reopened);
+    if (code != CR_EXIT_OK) return code;
     if (is_reopened) fputs(ASKING_AGAIN, stderr);
     json_t *outcome = json_object_get(s->pending.json, "outcome");
     tx = s->pending.tx;
@@ -630,7 +643,6 @@ static int resume(struct submit *s, const json_t *root)
     const bool late = final && passed && s->client_id == NULL; /* a retry, or a second payment? */
     const bool proposes = tx.ops[0] == CR_OP_PROPOSE;
     const bool is_first = s->pending.was_refused && !passed; /* attempt that can have executed */
-    int code;
     if (end.delivery == CR_DELIVERY_EXPIRED || (end.delivery == CR_DELIVERY_REJECTED && passed) ||
         (final && s->again && s->client_id == NULL && !is_first) ||
         (late && !moves_money(root) && !proposes)) {
@@ -764,6 +776,8 @@ static int prepare_receipt(struct submit *s)
     if (code == CR_EXIT_OK && !cr_protocol_has(protocol, CR_FEATURE_RECEIPTS))
         return cr_cli_fail(CR_EXIT_USAGE,
                            "receipts need protocol 2 (docs/guides/upgrade.md); nothing was sent");
+    s->receipt.may_exist = s->client_id != NULL && s->chain.era > 0 && !s->is_dry &&
+                           s->receipt.path != NULL && access(s->receipt.path, F_OK) == 0;
     if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&s->receipt);
     if (code == CR_EXIT_OK && s->receipt.trust.chain != NULL &&
         !cr_hash_equal(&s->receipt.trust.genesis_id, &s->chain.genesis_id))

@@ -29,7 +29,7 @@ cr_layer(cli
         setup/backup.c setup/backup_home.c setup/backup_manifest.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
-        setup/signer_folder.c setup/token.c
+        setup/saved_protocol.c setup/signer_folder.c setup/token.c
         table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c

@@ -8,6 +8,7 @@
 
 #include "cli/setup/backup_home.h"
 #include "cli/setup/backup_manifest.h"
+#include "cli/setup/saved_protocol.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
 #include "store/history/merge.h"
@@ -203,6 +204,7 @@ static int run_backup_create(const struct cr_command *command, int words, char *
     if (code >= 0) return code;
     code = load_node(&wishes, &config, &backup.genesis_id);
     if (code != CR_EXIT_OK) return code;
+    (void)cr_cli_check_saved_protocol(&config, CR_EXIT_OK);
     const char *folder = wishes.words.list[0];
     enum cr_err err = cr_cli_make_folder(folder);
     if (err != CR_OK)
@@ -313,6 +315,7 @@ static int restore(struct wishes *wishes, const struct cr_config *config,
     cr_guard_close(guard);
     if (err == CR_ERR_CORRUPT) return refuse_damage(wishes);
     if (err != CR_OK) return fail_job(&wishes->job, err);
+    (void)cr_cli_check_saved_protocol(config, CR_EXIT_OK);
     print_backup(wishes, backup, wishes->job.damaged > 0 ? "salvaged" : "restored",
                  "restored_bytes", NULL);
     char word[CR_SHELL_WORD_BYTES];

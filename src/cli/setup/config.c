@@ -8,6 +8,7 @@
 
 #include "cli/cli.h"
 #include "cli/passphrase.h"
+#include "cli/setup/saved_protocol.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
 #include "node/start_check.h"
@@ -162,6 +163,7 @@ static int run_config_check(const struct cr_command *command, int words, char **
         code = (int)cr_start_check(&config, genesis, &consensus, address, &failure);
         if (code != CR_EXIT_OK) (void)cr_cli_fail(code, "%s", failure.text);
     }
+    if (code == CR_EXIT_OK) code = cr_cli_check_saved_protocol(&config, CR_EXIT_PROTOCOL);
     if (code == CR_EXIT_OK && flags.json) {
         cr_cli_print_json(
             json_pack("{s:b,s:s,s:s}", "ok", 1, "home", config.home, "chain", genesis->chain));

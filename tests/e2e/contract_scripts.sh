@@ -62,6 +62,10 @@ check 'ids are shown as names' contains "$(script 'a: call c echo $a')" '$c: put
 check 'control characters are not' contains "$(script 'a: call c echo hex:1b5b324a')" 'log hex:1b5b324a'
 
 call='a: call c echo x'
+script "$call" 'expect output y' &>/dev/null
+check 'JSON has a line for each script' equal "$(creto contract test windows.test s.test none.test --json 2>/dev/null |
+    jq -sc 'map([.passed, .line, (.runs | length), .runs[1].fuel_used > 0])')" \
+    '[[true,null,5,true],[false,4,2,true],[false,null,0,false]]'
 fails 4 'expected the output y, but got x' "$call" 'expect output y'
 fails 4 'expected the event j, but got none' "$call" 'expect event j'
 fails 4 'expected an event with y, but got x' "$call" 'expect event k y'

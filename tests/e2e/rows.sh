@@ -15,6 +15,9 @@ bills '4000000000, 5000000000' >none.json && bills '1, 5000000000' >half.json
 check 'payments that all fail' fails_with 1 'none of its operations' send client tx submit none.json
 check 'a part that fails' fails_with 0 'warning: 1 of 2' send client tx submit half.json
 check 'with --strict' fails_with 1 '1 of 2' send client tx submit half.json --strict
+"$creto" tx build half.json --genesis genesis.json --account client.key --valid-until 9999 >signed.json
+works "$creto" tx sign signed.json --genesis genesis.json --key client.key --yes
+check 'also if it was signed offline' fails_with 1 '1 of 2' at tx send signed.json --strict
 id=$(send client tx submit none.json --json 2>/dev/null | jq -r .id)
 check 'tx status ends the same way' fails_with 1 overdraft at tx status "$id"
 group=$(send client group new --threshold 1 --member client.key --member other.key --json | jq -r .group)

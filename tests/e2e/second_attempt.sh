@@ -34,6 +34,12 @@ check 'a forgotten copy of a key is named' fails_with 7 consensus.key.creto- \
     "$creto" key encrypt used/keys/consensus.key --passphrase-file phrase
 check 'a command destroys it' eval 'works "$creto" key destroy --apply --home used &&
     [ ! -e used/keys/consensus.key.creto-1 ] && [ -s used/keys/consensus.key ]'
+unused=used/keys/next.unused-17
+mkdir $unused && cp node0/keys/*.key $unused
+check 'the keys of an abandoned rotation are named' contains "$("$creto" key destroy --apply --home used)" $unused
+check 'and kept for a proposal' test -s $unused/consensus.key
+works "$creto" key destroy --displaced --apply --home used
+check 'or destroyed on request' equal "$(cat $unused/*.key | wc -c)" 0
 
 if [ "$(id -u)" = 0 ]; then
     install -m 600 -g 4001 /dev/null used/tokens

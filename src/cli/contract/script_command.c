@@ -48,12 +48,15 @@ static const struct {
 struct test {
     const char *path;
     const char *modules; /* NULL: the folder of the script */
-    bool verbose;
+    bool verbose, json;
+    json_t *report; /* of this script; NULL without --json */
     struct cr_text_file file;
 };
 
 static int fail_at(const struct test *test, int code, uint32_t line, const char *why)
 {
+    json_object_set_new(test->report, "line", cr_json_number(line));
+    json_object_set_new(test->report, "message", cr_json_bytes((const uint8_t *)why, strlen(why)));
     (void)fflush(stdout); /* The message follows the lines that lead to it. */
     return cr_cli_fail(code, "%s:%u: %s", test->path, line, why);
 }
@@ -88,6 +91,19 @@ static int fail_unexpected(const struct test *test, struct cr_script_run *run, u
     return fail_at(test, CR_EXIT_FAILED, line, run->why);
 }
 
+static void report_run(const struct test *test, struct cr_script_run *run, uint32_t line,
+                       const struct cr_statement *statement)
+{
+    if (!test->json) {
+        cr_run_print(run, line, statement, test->verbose);
+        return;
+    }
+    json_array_append_new(json_object_get(test->report, "runs"),
+                          json_pack("{s:I, s:s, s:I}", "line", (json_int_t)line, "result",
+                                    cr_result_label(run->outcome.result), "fuel_used",
+                                    (json_int_t)run->outcome.step.fuel_used));
+}
+
 static int run_statements(const struct test *test, struct cr_script_run *run)
 {
     struct cr_script script = {.text = test->file.text, .count = test->file.count};
@@ -103,13 +119,14 @@ static int run_statements(const struct test *test, struct cr_script_run *run)
         if (!table[statement.kind].run(run, &statement))
             return fail_at(test, run->is_unmet ? CR_EXIT_FAILED : CR_EXIT_USAGE, script.line,
                            run->why);
-        if (role == RUNS) cr_run_print(run, script.line, &statement, test->verbose);
+        if (role == RUNS) report_run(test, run, script.line, &statement);
         failed_line = role == RUNS && run->outcome.result != CR_RESULT_OK ? script.line : 0;
         runs += role == RUNS;
         expectations += statement.kind >= CR_EXPECT_RESULT;
     }
     if (failed_line != 0) return fail_unexpected(test, run, failed_line);
-    printf("%s: passed (runs: %u, expectations: %u)\n", test->path, runs, expectations);
+    if (!test->json)
+        printf("%s: passed (runs: %u, expectations: %u)\n", test->path, runs, expectations);
     return CR_EXIT_OK;
 }
 
@@ -154,13 +171,21 @@ static int run_test(const struct cr_command *command, int words, char **word)
         CR_OPT_TEXT("modules", "DIR", &test.modules,
                     "where the modules are; default: the folder of the script"),
         CR_OPT_SWITCH("verbose", &test.verbose, "also print the actions and the output of each run",
-                      .letter = 'v')};
+                      .letter = 'v'),
+        CR_OPT_JSON(&test.json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &scripts);
     if (code >= 0) return code;
     code = CR_EXIT_OK;
     for (uint32_t i = 0; i < scripts.count; i++) {
         test.path = scripts.list[i];
+        if (test.json) {
+            test.report =
+                json_pack("{s:o, s:[]}", "script",
+                          cr_json_bytes((const uint8_t *)test.path, strlen(test.path)), "runs");
+        }
         const int its_code = run_script(&test);
+        json_object_set_new(test.report, "passed", json_boolean(its_code == CR_EXIT_OK));
+        if (test.json) cr_cli_print_json(test.report);
         if (code == CR_EXIT_OK) code = its_code;
     }
     return code;

@@ -367,6 +367,27 @@ static bool destroy_folder(void *argument, const char *name)
     return d->code == CR_EXIT_OK;
 }
 
+static bool destroy_unused(void *argument, const char *name)
+{
+    struct destruction *d = argument;
+    if (fnmatch("next.unused-+([0-9])", name, FNM_EXTMATCH) != 0) return true;
+    const struct path folder = path_of(d->keys, name);
+    for (size_t i = 0; d->code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
+        struct stat status;
+        if (lstat(path_of(folder.text, names[i]).text, &status) != 0 || status.st_size == 0)
+            continue;
+        if (!d->takes_displaced) {
+            d->count++;
+            printf("kept %s: 'validator rotate --fresh' has put these keys aside; if neither the "
+                   "chain nor an open proposal names them, add --displaced\n",
+                   folder.text);
+            break;
+        }
+        d->code = destroy_key(d, folder.text, names[i]);
+    }
+    return d->code == CR_EXIT_OK;
+}
+
 static int run_key_destroy(const struct cr_command *command, int words, char **word)
 {
     static struct cr_config config;
@@ -375,7 +396,7 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     const struct cr_option list[] = {
         CR_OPT_SWITCH("apply", &d.applies, "do it; without this the keys are only listed"),
         CR_OPT_SWITCH("displaced", &d.takes_displaced,
-                      "also those that 'key restore --replace' has put aside"),
+                      "also those put aside by 'restore --replace' or 'rotate --fresh'"),
         CR_OPT_HOME(&home)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
@@ -384,6 +405,7 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     if (code != CR_EXIT_OK) return code;
     destroy_in(&d, path_of(config.keys, "old").text, destroy_folder);
     if (d.code == CR_EXIT_OK) destroy_in(&d, config.keys, destroy_leftover);
+    if (d.code == CR_EXIT_OK) destroy_in(&d, config.keys, destroy_unused);
     if (d.code == CR_EXIT_OK && d.count == 0) puts("there are no old keys");
     return d.code;
 }

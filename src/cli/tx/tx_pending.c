@@ -23,7 +23,7 @@ struct kept {
     struct cr_nodes nodes;
     const char *folder;
     uint64_t timeout_s;
-    bool json;
+    bool json, is_strict;
     char path[CR_PATH_BYTES_MAX];
     struct cr_pending pending;
 };
@@ -178,6 +178,7 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                                                          .end = &end,
                                                          .latency_us = cr_now_us() - begin_us,
                                                          .json = kept->json,
+                                                         .is_strict = kept->is_strict,
                                                          .kept = true,
                                                          .nodes = &kept->nodes});
     const enum cr_err err = code == CR_EXIT_UNKNOWN || end.is_denied
@@ -210,6 +211,7 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
     const struct cr_option list[] = {
         CR_OPT_NODES(&kept.nodes),
         CR_OPT_SECONDS("timeout", &kept.timeout_s, 1, 86400, "how long to try; default 30s"),
+        CR_OPT_SWITCH("strict", &kept.is_strict, "end with 1 if any independent operation fails"),
         folder_option(&kept),
         CR_OPT_JSON(&kept.json),
     };

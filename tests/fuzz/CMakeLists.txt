@@ -79,4 +79,10 @@ cr_fuzz(tx_file_fuzz json)
 cr_fuzz(sealed_fuzz client)
 cr_fuzz(table_fuzz cli RUNS 4000) # each makes files
 
+# The sources of a contract count as system headers, because only clang for WebAssembly knows their attributes.
+cr_fuzz(link_fuzz ledger)
+set(contracts ${CMAKE_SOURCE_DIR}/contracts)
+set_source_files_properties(link_fuzz.c PROPERTIES
+    COMPILE_OPTIONS "-isystem${contracts};-isystem${contracts}/kits/c;-idirafter${CMAKE_SOURCE_DIR}/src")
+
 cr_program(fuzz_seeds SOURCES seeds.c contract_seeds.c operation_seeds.c USES wire consensus core json receipt store)

@@ -47,7 +47,7 @@ bool cr_node_awaits_old_signer(const struct cr_node *node)
 const char *cr_node_explain_signer(const struct cr_node *node)
 {
     if (cr_node_awaits_old_signer(node))
-        return "waits for the signer of its old key to certify the change: see docs/guides/signer.md";
+        return "waits for the signer of its old key to certify it: see docs/guides/signer.md";
     return node->consensus_key->is_away ? AWAY_TEXT : NULL;
 }
 

@@ -87,6 +87,7 @@ check 'and gives receipts' wait_until 30 has_receipt 3 synced
 localnet down
 check 'the older program finds the protocol in a saved state' refuses 9 config check --home node0
 check 'and warns when it makes a backup' refuses 0 backup new saved --home node0
+check 'verifies it' refuses 0 backup verify saved
 mkdir restored && cp -a node0/keys restored
 check 'or restores one' refuses 0 backup restore saved --home restored
 must 'a quorum signs a recovery' eval 'on 0 recover new recovery.json && on "0 1 2" recover sign recovery.json'

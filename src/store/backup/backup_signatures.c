@@ -7,6 +7,7 @@
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/proposals.h"
+#include "os/protocol.h"
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
 #include "store/state/state_check.h"
@@ -128,6 +129,16 @@ void cr_backup_signatures_add_tx(void *context, const struct cr_history_item *it
     if (!check.valid) note(&s->txs, item->commit);
 }
 
+static void warn_of_unknown_protocol(const struct cr_backup_signatures *s)
+{
+    char why[CR_PROTOCOL_WHY_BYTES];
+    struct cr_entry_committee committee;
+    const struct cr_state *state = cr_saved_state_entries(s->saved);
+    if (cr_validators_stakes(s->job->genesis, state, s->epoch, &committee) &&
+        !cr_knows_protocol(committee.protocol, why))
+        cr_backup_report(s->job, false, "warning: %s", why);
+}
+
 enum cr_err cr_backup_signatures_begin(struct cr_backup_job *job, const struct cr_backup *backup,
                                        struct cr_backup_signatures **out)
 {
@@ -144,6 +155,7 @@ enum cr_err cr_backup_signatures_begin(struct cr_backup_job *job, const struct c
         &s->view.io, CR_NO_FOLDER, strchr(save->name, '/') + 1, &backup->genesis_id, &s->saved);
     if (err == CR_OK) {
         s->epoch = cr_saved_state_head(s->saved)->epoch.number;
+        warn_of_unknown_protocol(s);
         *out = s;
         return CR_OK;
     }

@@ -225,7 +225,7 @@ static void a_recovery_ends_an_announcement(void **unused)
     world_close(world);
 }
 
-/* Otherwise reviewed code over records that other code has forged would look like a new contract. */
+/* Otherwise reviewed code over forged records would look like a new contract. */
 static void a_contract_shows_that_it_had_other_code(void **unused)
 {
     (void)unused;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ledger/rules.h"
 
+#include "ledger/accounts.h"
 #include "ledger/contracts/contract.h"
 #include "ledger/contracts/contract_rules.h"
 #include "ledger/contracts/writers.h"
 #include "ledger/draft/draft.h"
 #include "ledger/epochs/clock.h"
+#include "ledger/epochs/lost.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/admission.h"
@@ -152,8 +154,20 @@ struct terms {
     bool is_free; /* by the allowance */
 };
 
+static bool will_be_voided(const struct cr_context *context)
+{
+    const struct cr_settings *settings = context->settings;
+    return context->tx->valid_until_commit > context->commit_index + settings->tx_ttl_max &&
+           cr_chain_voids((uint32_t)settings->rules, context->epoch->number);
+}
+
+/* A voiding is never free. A REGISTER would stay new, and so free, without end; and anybody could
+ * use up the allowance of an account by sending its lost transactions. */
 static struct terms find_terms(const struct cr_context *context)
 {
+    const bool is_voided = will_be_voided(context);
+    if (is_voided && !cr_accounts_has(context->state, &context->tx->account))
+        return (struct terms){.result = CR_RESULT_UNKNOWN_ACCOUNT};
     const enum cr_result result = cr_admission_check_sender(context);
     if (result != CR_RESULT_OK) return (struct terms){.result = result};
     if (is_draft(context))
@@ -161,6 +175,7 @@ static struct terms find_terms(const struct cr_context *context)
                               .fee = cr_draft_fee(context)};
     const struct terms terms = {.result = cr_admission_check_quota(context),
                                 .fee = cr_fees_of(context)};
+    if (is_voided) return terms;
     const bool is_hindered = terms.result != CR_RESULT_OK || terms.fee > 0;
     return is_hindered && cr_allowance_covers(context) ? (struct terms){.is_free = true} : terms;
 }

@@ -12,11 +12,15 @@
  * more than any recovery loses: 198 days at 250 commits a second. */
 #define CR_LOST_TTL_MAX (UINT64_C(1) << 32)
 
+static inline bool cr_chain_voids(uint32_t protocol, uint64_t epoch)
+{
+    return cr_era_start(epoch) > 0 && cr_protocol_has(protocol, CR_FEATURE_VOIDING);
+}
+
 /* For how many more commits an admitted transaction may be valid. Above tx_ttl_max it is voided. */
 static inline uint64_t cr_admitted_ttl(uint32_t protocol, uint64_t epoch, uint64_t tx_ttl_max)
 {
-    const bool voids = cr_era_start(epoch) > 0 && cr_protocol_has(protocol, CR_FEATURE_VOIDING);
-    return voids ? CR_LOST_TTL_MAX : tx_ttl_max;
+    return cr_chain_voids(protocol, epoch) ? CR_LOST_TTL_MAX : tx_ttl_max;
 }
 
 #endif

@@ -153,6 +153,31 @@ static void voiding_needs_no_knowledge_of_the_lost_branch(void **state)
     world_close(world);
 }
 
+static enum cr_result register_with_ttl(struct world *world, struct cr_public_key key, uint64_t ttl)
+{
+    struct cr_tx fields = tx_fields(world, BANK, ttl);
+    fields.account = cr_public_key_account(&key);
+    tx_begin_with(world, key.alg, &fields);
+    cr_tx_add(&world->builder, &(struct cr_op){.type = CR_OP_REGISTER, .register_key = key});
+    return tx_run(world);
+}
+
+/* The REGISTER of a new account is free, and that of a node is covered by its allowance. */
+static void a_voiding_is_never_free(void **state)
+{
+    (void)state;
+    const struct cr_public_key newcomer = test_key(WORLD_ACCOUNTS), node = node_key(0);
+    struct world *world = economy_new(4, 1000, 0);
+    world_set_protocol(world, CR_PROTOCOL_3);
+    chain_set(world, "fee_transaction", 1);
+    begin_era(chain_start(world), 0);
+    assert_int_equal(register_with_ttl(world, newcomer, WORLD_TTL + 1), CR_RESULT_UNKNOWN_ACCOUNT);
+    assert_int_equal(register_with_ttl(world, newcomer, WORLD_TTL), CR_RESULT_OK);
+    assert_int_equal(register_with_ttl(world, node, WORLD_TTL + 1), CR_RESULT_FEE_UNPAID);
+    assert_int_equal(register_with_ttl(world, node, WORLD_TTL), CR_RESULT_ALREADY_REGISTERED);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +187,7 @@ int main(void)
         cmocka_unit_test(only_epochs_of_the_new_era_are_punishable),
         cmocka_unit_test(a_lost_transaction_is_voided),
         cmocka_unit_test(voiding_needs_no_knowledge_of_the_lost_branch),
+        cmocka_unit_test(a_voiding_is_never_free),
         cmocka_unit_test(pending_changes_come_one_epoch_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

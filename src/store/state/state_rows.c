@@ -64,9 +64,12 @@ bool cr_tx_row_is_outcome(const struct cr_tx_row *row, uint64_t floor)
 enum cr_row_age cr_row_age(const struct cr_batch_record *row,
                            const struct cr_batch_record *previous, uint64_t floor)
 {
+    enum { RESULT_AT = 8 + 4 };
     (void)previous;
     const uint64_t commit = row->value_bytes >= 8 ? cr_load_le(row->value, 8) : 0;
     if (row->key[0] != CR_ROWS_TXS) return commit < floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    if (row->value_bytes > RESULT_AT && row->value[RESULT_AT] == CR_RESULT_VOIDED)
+        return CR_ROW_YOUNG; /* it can be sent again for much longer */
     return commit > 0 && commit + CR_TX_TTL_MAX < floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
 }
 

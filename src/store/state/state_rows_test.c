@@ -3,7 +3,7 @@
 #include "store/state/state_internal.h"
 #include "store/testing/disk.h"
 
-enum { OLD = 1000, FLOOR = CR_TX_TTL_MAX + OLD };
+enum { VOIDED = 1, OLD = 1000, FLOOR = CR_TX_TTL_MAX + OLD };
 
 static struct cr_state_db *db;
 static struct cr_store_failure failure;
@@ -23,7 +23,8 @@ static void open_db(void)
 /* One in each table. The transaction of commit 0 is one whose result protocol 1 has not kept. */
 static void put_rows(uint64_t commit)
 {
-    const uint8_t op = commit == 0 ? CR_RESULT_DUPLICATE : CR_RESULT_OK;
+    uint8_t op = commit == 0 ? CR_RESULT_DUPLICATE : CR_RESULT_OK;
+    if (commit == VOIDED) op = CR_RESULT_VOIDED;
     const struct cr_hash id = cr_hash_of(&commit, sizeof commit);
     const struct cr_row_key key = cr_row_key_hash(CR_ROWS_TXS, &id);
     const struct cr_ledger_tx_result result = {
@@ -73,6 +74,7 @@ static void old_rows_go(void **state)
     cr_state_db_close(db);
     open_db();
     expect_rows(0, false, true);
+    expect_rows(VOIDED, false, true);
     expect_rows(OLD - 1, false, false);
     expect_rows(OLD, false, true);
     expect_rows(FLOOR - 1, false, true);

@@ -245,6 +245,9 @@ static void cancel_stream(struct cr_http_stream *stream)
 
 static void close_connection(struct cr_http_conn *conn)
 {
+    struct cr_quic *quic = (struct cr_quic *)conn;
+    /* A server has no keys before the first packet, and ngtcp2 would use them without a check. */
+    if (quic->h3.is_server && quic->packets_in == 0) quic->ends_silently = true;
     cr_h3_fail(wake(conn), CR_HTTP_END_CLOSED, NGHTTP3_H3_NO_ERROR,
                "we have closed the connection");
 }

@@ -266,6 +266,20 @@ static void unproven_addresses_get_only_a_retry(void **state)
     stop();
 }
 
+/* The address is proven, so it gets a connection, which is closed before it has read a packet. */
+static void a_client_may_arrive_while_the_server_stops(void **state)
+{
+    const int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    (void)state;
+    start();
+    assert_int_equal(status_of("/", 1), 200);
+    cr_http_server_stop(config.server);
+    knock(fd, 1, test_ticket.token_bytes);
+    assert_int_equal(recv(fd, filler, 1, MSG_DONTWAIT), -1);
+    close(fd);
+    stop();
+}
+
 /* A stateless reset of this port must not end a connection between validators. */
 static void the_mesh_has_another_reset_secret(void **state)
 {
@@ -290,6 +304,7 @@ int main(void)
         cmocka_unit_test(resumed_sessions_are_judged_too),
         cmocka_unit_test(a_dead_server_is_noticed_without_a_timeout),
         cmocka_unit_test(unproven_addresses_get_only_a_retry),
+        cmocka_unit_test(a_client_may_arrive_while_the_server_stops),
         cmocka_unit_test(the_mesh_has_another_reset_secret),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -99,6 +99,13 @@ check 'the node says that it has the new one itself' wait_until 30 logged signer
 check 'it waits for the signer of the old one' wait_until 20 eval 'get 0 /v1/node/status | grep -q "signer of its old"'
 check 'and commits nothing meanwhile' fails_with 5 '' put 0 c 1 --timeout 1s --pending held
 epoch=$(field 0 .epoch)
+for copy in restored given_up; do mkdir $copy && cp -r node0/keys $copy; done
+check 'without that signer, a backup has the old key' \
+    eval 'works "$creto" key restore . --old --home restored && cmp consensus.key restored/keys/old/*/consensus.key'
+check 'which is not the new one' fails_with 3 'no old key' "$creto" key restore node0/keys --old --home restored \
+    --passphrase-file phrase
+check 'or it is given up' eval 'works "$creto" key destroy --apply --signer-lost --home given_up &&
+    cmp /dev/null given_up/keys/old/*/consensus.key'
 ln -s socket signer/later
 check 'the old one certifies the change' wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" -ge $epoch ]'
 wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]'

@@ -218,6 +218,25 @@ static int restore_next(const struct cr_config *config, const char *folder)
     return code;
 }
 
+/* The node needs a replaced key once more, to certify the rotation. */
+static int restore_old(const struct cr_config *config, const char *folder)
+{
+    const struct path copy = path_of(folder, names[0]);
+    struct cr_public_key key;
+    char old[CR_KEY_PATH_BYTES];
+    int code = cr_cli_public_key_of(copy.text, &key);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_hash account = cr_public_key_account(&key);
+    if (!cr_key_folder_find_old(&(struct cr_key_folder){io, config->keys}, &account, old)) {
+        return cr_cli_fail(
+            CR_EXIT_NOT_FOUND,
+            "%s is no old key of this node; name the backup from before the rotation", copy.text);
+    }
+    code = add_key(copy.text, old);
+    if (code == CR_EXIT_OK && !is_reference(old)) printf("%s: restored\n", old);
+    return code;
+}
+
 static int restore_keys(const struct cr_config *config, const char *folder, bool replaces)
 {
     enum standing standings[CR_COUNT_OF(names)] = {0};
@@ -252,20 +271,25 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     static struct cr_config config;
     struct cr_stopped stopped = CR_STOPPED_NONE;
     const char *home = NULL;
-    bool replaces = false, are_next = false;
+    bool replaces = false, are_next = false, is_old = false;
     const struct cr_option list[] = {
         CR_OPT_SWITCH("next", &are_next, "as the keys of a rotation that the chain has accepted"),
+        CR_OPT_SWITCH("old", &is_old, "as the key before a rotation, whose signer is lost"),
         CR_OPT_SWITCH("replace", &replaces,
                       "also where there are other keys, or a signer has them"),
         CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
     if (code >= 0) return code;
+    if (is_old && (are_next || replaces))
+        return cr_cli_fail(CR_EXIT_USAGE, "--old cannot be combined with --next or --replace");
     code = cr_cli_config_load(home, &config);
     if (code == CR_EXIT_OK && !exists(path_of(folder.list[0], names[0]).text))
         code = cr_cli_fail(CR_EXIT_NOT_FOUND, "%s has no %s", folder.list[0], names[0]);
     if (code == CR_EXIT_OK) code = make_folder(config.keys);
     if (code == CR_EXIT_OK) code = cr_stopped_lock(&config, &stopped);
-    if (code == CR_EXIT_OK) {
+    if (code == CR_EXIT_OK && is_old) {
+        code = restore_old(&config, folder.list[0]);
+    } else if (code == CR_EXIT_OK) {
         code = are_next ? restore_next(&config, folder.list[0])
                         : restore_keys(&config, folder.list[0], replaces);
     }
@@ -277,7 +301,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
 
 struct destruction {
     const char *keys;
-    bool applies, takes_displaced;
+    bool applies, takes_displaced, is_signer_lost;
     uint32_t count;
     int code;
 };
@@ -311,7 +335,7 @@ static int destroy_key(struct destruction *d, const char *folder, const char *na
         return CR_EXIT_OK;
     /* An interrupted rotation leaves the keys in use under both names. */
     if (is_same_file(&status, path_of(d->keys, name).text)) return CR_EXIT_OK;
-    if (is_reference(path.text)) {
+    if (is_reference(path.text) && !d->is_signer_lost) {
         return cr_cli_fail(CR_EXIT_OK, "a signer has the secret of %s: see 'creto signer remove'",
                            path.text);
     }
@@ -397,6 +421,8 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
         CR_OPT_SWITCH("apply", &d.applies, "do it; without this the keys are only listed"),
         CR_OPT_SWITCH("displaced", &d.takes_displaced,
                       "also those put aside by 'restore --replace' or 'rotate --fresh'"),
+        CR_OPT_SWITCH("signer-lost", &d.is_signer_lost,
+                      "also give up old keys whose signer is lost"),
         CR_OPT_HOME(&home)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;

@@ -58,4 +58,4 @@ cr_e2e(LONG SCRIPTS link evm)
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)
-cr_e2e(LONG VARIANT protocol_3 SET CR_NEXT_PROTOCOL=1 SCRIPTS receipts recover state_sync)
+cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts recover state_sync stored)

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What contracts cost: the time for a unit of fuel, a token on real nodes, a flood of the worst calls, and a link."""
 import json
-import os
 import random
 import time
 from collections.abc import Iterator
@@ -58,8 +57,7 @@ def fuel() -> Rows:
 
 @contextmanager
 def chain(fuel_per_second: int) -> Iterator[Network]:
-    os.environ["CR_NEXT_PROTOCOL"] = "1"  # for nodes and commands; each run is a process of its own
-    with network(genesis=f"--profile lan --protocol 3 --set fuel_per_second={fuel_per_second}") as net:
+    with network(genesis=f"--profile lan --set fuel_per_second={fuel_per_second}") as net:
         yield net
 
 

@@ -288,7 +288,6 @@ static void make_disk(struct cr_machine *machine)
 struct cr_hash cr_machines_start(void)
 {
     environ[0] = NULL; /* it could change the configuration */
-    if (cr_world.has_contracts) CR_ASSERT(setenv("CR_NEXT_PROTOCOL", "1", 1) == 0);
     cr_verifier_use(&cr_stub_verifier);
     make_genesis();
     for (uint32_t i = 0; i < CR_MACHINES; i++) {

@@ -3,14 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-uint32_t cr_newest_protocol(void)
-{
-    const char *next = getenv("CR_NEXT_PROTOCOL");
-    return next != NULL && strcmp(next, "1") == 0 ? CR_PROTOCOL_UNFROZEN : CR_PROTOCOL_NEWEST;
-}
 
 bool cr_knows_protocol(uint64_t number, char why[CR_PROTOCOL_WHY_BYTES])
 {

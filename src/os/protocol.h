@@ -5,8 +5,7 @@
 
 #include "wire/features.h"
 
-/* CR_PROTOCOL_NEWEST; or CR_PROTOCOL_UNFROZEN if the environment has CR_NEXT_PROTOCOL=1, which is
- * for tests only. New networks get this protocol by default. */
+/* The newest protocol that this program knows. New networks get it by default. */
 uint32_t cr_newest_protocol(void);
 
 /* Whether this process has the rules of a protocol that some input names. If not, `why` has both

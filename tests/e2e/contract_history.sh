@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=20
-export CR_NEXT_PROTOCOL=1 CRETO_STORAGE_SNAPSHOT_SECONDS=1 CRETO_STORAGE_LOG_BYTES=0 XDG_STATE_HOME=$home
+export CRETO_STORAGE_SNAPSHOT_SECONDS=1 CRETO_STORAGE_LOG_BYTES=0 XDG_STATE_HOME=$home
 export CRETO_API=$(url 0) CRETO_KEY=$home/client.key
 
 hex() { od -An -v -tx1 | tr -d ' \n'; }

@@ -6,7 +6,7 @@
 # holds calls back, so that a command can be killed while its call is open.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-export CR_NEXT_PROTOCOL=1 XDG_DATA_HOME=$home/data CRETO_API=$(urls 0 1 2 3) CRETO_KEY=$home/client.key
+export XDG_DATA_HOME=$home/data CRETO_API=$(urls 0 1 2 3) CRETO_KEY=$home/client.key
 modules=$home/modules
 must 'the modules are built' works make -C "$CRETO_ROOT/contracts" OUT="$modules" "$modules"/{counter,token,mirror}.wasm
 

@@ -26,7 +26,7 @@ play_draft() {
 }
 unbonding='.validators[] | select(.name == "node0") | [.unbondings[].amount]'
 
-make_network 4 --epoch-rounds 120 --set economy=1,vote_value=1000
+make_network 4 --protocol 2 --epoch-rounds 120 --set economy=1,vote_value=1000
 jq -cS '.format = 2 | .protocol = 1003 | .timestamp_ms = 1700000000000 | .parameters |=
     with_entries(select(.key | test("^open_|^fast_|_ms$") | not)) + {epoch_ms: 0, absent_epochs: 0, jail_epochs: 1,
         quota_window: 65536, proposal_ttl_max: 80000, half_life: 2000, unbonding_epochs: 504}' genesis.json >draft.json

@@ -8,7 +8,7 @@
 package=$CRETO_ROOT/bridges/evm
 cd "$home" || exit 1
 idle_ms=50
-export CR_NEXT_PROTOCOL=1 XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
+export XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
 export CRETO_TRUST=$home/trust.json EVM_PORT=$((api_port + 10))
 PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_ROOT/.deps/node/bin:$CRETO_BIN_DIR:$PATH
 node_test() { works timeout 600 node --test-reporter=spec "$package/test/$1.test.js"; }

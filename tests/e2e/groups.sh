@@ -65,8 +65,8 @@ body=$(unsigned "$pair" $put_k_v)
 check 'a trial says that a proposal would succeed' equal "$(trial "$body")" ok
 check 'and writes nothing' equal "$(status_of /v1/state/k)" 404
 check 'or why it would fail' equal "$(trial "$(unsigned "$pair" 01000401006b)")" no-such-key
-check 'it is for groups only' equal "$(trial "$(unsigned "$(id_of ann)" $put_k_v)")" not-member
-check 'and for this chain' equal "$(trial "${body/$chain/0000000000000000}")" bad-proposal
+check 'it also tries what an account sends' equal "$(trial "$(unsigned "$(id_of ann)" $put_k_v)")" ok
+check 'but only for this chain' equal "$(trial "${body/$chain/0000000000000000}")" bad-proposal
 check 'a trial needs a body' equal "$(trial '')" '400 malformed'
 check 'a whole one' equal "$(trial "${body%??}")" '400 malformed'
 check 'and nothing behind it' equal "$(trial "${body}00")" '400 malformed'

@@ -38,8 +38,7 @@ is_past() { [ "$(epoch_there)" -gt "$1" ] 2>/dev/null; }
 newest_epoch() { there get 0 /v1/epochs/latest | jq -r '"\(.epoch):\(.origin)"'; }
 
 mkdir port
-must 'the source comes up' there up 4 --epoch-rounds 30 --set unbonding_ms=1d
-export CR_NEXT_PROTOCOL=1
+must 'the source comes up' there up 4 --protocol 2 --epoch-rounds 30 --set unbonding_ms=1d
 must 'and the home chain' up 1
 export CRETO_API=$(url 0)
 for name in watcher relayer stranger; do works "$creto" key new $name.key; done
@@ -150,7 +149,7 @@ for n in 0 1 2 3; do
     wait_until 30 is_past $(($(epoch_there) + 1))
 done
 there make_newcomer 4 2>/dev/null
-env -u CR_NEXT_PROTOCOL "$creto" start --home port/node4 2>>port/node4/node.log &
+"$creto" start --home port/node4 2>>port/node4/node.log &
 newcomer=$!
 started+=($newcomer)
 must 'the source gets a fifth member' works port validator add port/node4/validator.json
@@ -168,7 +167,7 @@ check 'the watcher has no objection' shows '[.state, .generation]' '["open",1]'
 # ---- a thief has the keys of a quorum ----
 kill_relayer
 kill "$newcomer" && wait "$newcomer"
-start_source() { env -u CR_NEXT_PROTOCOL "$creto" localnet up --home "$top/$1" >/dev/null; }
+start_source() { "$creto" localnet up --home "$top/$1" >/dev/null; }
 there localnet down
 cp -a port thief
 for n in 0 1 2 3; do works "$creto" guard adopt --home thief/node$n; done

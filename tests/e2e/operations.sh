@@ -5,7 +5,7 @@
 # With --libraries, tests/interop/libraries.sh adds the ways of JavaScript and Python.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-export XDG_DATA_HOME=$home/data CR_NEXT_PROTOCOL=1 # the newest protocol has all operations
+export XDG_DATA_HOME=$home/data
 
 must 'a node comes up' up 1 --set economy=1,round_delay_us=500
 make_newcomer 1 2>/dev/null

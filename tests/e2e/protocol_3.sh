@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a network changes from protocol 2 to 3 under load. Then it gives receipts, syncs a new node and recovers.
 # A program that does not know protocol 3 refuses it everywhere with both numbers, and changes nothing.
-# Method: four nodes. Without CR_NEXT_PROTOCOL this program is such an older one; node 3 is upgraded too late.
+# Method: four nodes. creto-byz plays the older program; node 3 is upgraded too late.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/changeover.sh"
 cd "$home" || exit 1
-export CR_NEXT_PROTOCOL=1
 at() { "$creto" "$@" --home "$home"; }
-older() { CR_NEXT_PROTOCOL= timeout 60 "$creto" "$@"; }
+export BYZ_STRATEGY=honest BYZ_PROTOCOL=2
+older() { timeout 60 "$creto-byz" "$@"; }
 refuses() { fails_with "$1" 'protocol 3 needs a newer program; this one knows up to 2' older "${@:2}"; }
 shows() { [ "$(get 0 "$1" | jq -c "$2")" = "$3" ]; }
 pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol | jq .epoch)" true; }
@@ -22,14 +22,14 @@ write_until_told() {
     done
 }
 
-check 'users cannot choose protocol 3' fails_with 2 "'3' is not a number from 1 to 2" \
+check 'an older program makes no network of protocol 3' fails_with 2 "'3' is not a number from 1 to 2" \
     older localnet up --protocol 3 --home other
-check 'nor for a genesis' fails_with 2 "'3' is not a number from 1 to 2" \
+check 'and no genesis' fails_with 2 "'3' is not a number from 1 to 2" \
     older genesis new other --chain other --protocol 3
 check 'and nothing is made' test ! -e other
 
 idle_ms=20
-CR_NEXT_PROTOCOL= must 'four nodes come up' up 4 --epoch-rounds 60
+creto=$creto-byz must 'four nodes come up' up 4 --epoch-rounds 60
 for n in 0 1 2; do must "node $n is upgraded" come_back $n; done
 must 'they have a history' write_history
 must 'and a receipt' eval 'works at trust new && has_receipt 0 before'

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: protocol 2 and the files of its nodes stay what they were in release 0.3.0.
-# Method: the network of tests/stored. The first two nodes run alone, so no peer can help them.
-stored=$(realpath "$(dirname "$0")/../stored")
-. "$stored/answers.sh"
+# Goal: a frozen protocol and the files of its nodes stay what they were at its release.
+# Method: a network of tests/stored. The first two nodes run alone, so no peer can help them.
+stored=$(realpath "$(dirname "$0")/../stored/protocol-${E2E_PROTOCOL:-3}")
+. "$stored/../answers.sh"
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 export XDG_DATA_HOME=$home/data

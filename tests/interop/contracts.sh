@@ -5,7 +5,7 @@
 # Method: four nodes of protocol 3, and the contract of till.py. libraries.sh builds the packages, and then runs this.
 . "$(dirname "$0")/../e2e/lib.sh"
 js=$CRETO_ROOT/clients/js python=$CRETO_ROOT/.deps/python/bin/python
-export NODES CR_NEXT_PROTOCOL=1 PYTHONPATH=$CRETO_ROOT/clients/python PYTHONDONTWRITEBYTECODE=1
+export NODES PYTHONPATH=$CRETO_ROOT/clients/python PYTHONDONTWRITEBYTECODE=1
 NODES=$(urls 0 1 2 3)
 umask 077
 cd "$home" || exit 1

@@ -5,7 +5,7 @@
 # mirror runs all the time, and a second one is killed again and again. The network is recovered three times.
 . "$(dirname "$0")/../e2e/lib.sh"
 python=$CRETO_ROOT/.deps/python/bin/python
-export CRETO_API CR_NEXT_PROTOCOL=1 PYTHONPATH=$CRETO_ROOT/clients/python PYTHONPYCACHEPREFIX=$CRETO_ROOT/build/pycache
+export CRETO_API PYTHONPATH=$CRETO_ROOT/clients/python PYTHONPYCACHEPREFIX=$CRETO_ROOT/build/pycache
 export XDG_STATE_HOME=$home XDG_DATA_HOME=$home
 unset "${!PG@}" PYTHONDONTWRITEBYTECODE CRETO_TOKEN_FILE CRETO_CA_FILE CRETO_CERT_FILE
 CRETO_API=$(url 0)
@@ -105,5 +105,5 @@ localnet down
 mkdir bin && printf '#!/bin/sh\nexec "%s" -m creto.mirror --api %s "$@"\n' "$python" "$(url 0)" >bin/creto-mirror
 chmod +x bin/creto-mirror
 sed 's/^```shell-session/```console/' "$CRETO_ROOT/docs/guides/sql.md" >sql.md
-check 'the guide is true' works env -u CR_NEXT_PROTOCOL -u CRETO_STORAGE_KEEP_BYTES PATH="$home/bin:$PATH" \
+check 'the guide is true' works env -u CRETO_STORAGE_KEEP_BYTES PATH="$home/bin:$PATH" \
     "$CRETO_ROOT/tests/e2e/manual.sh" "$home/sql.md"

@@ -216,6 +216,7 @@ static void histories_with_contracts_break_no_principle(void **state)
     const uint32_t first = dash ? read_number(wanted) : 0;
     const uint32_t end = wanted ? read_number(dash ? dash + 1 : wanted) : CONTRACT_SEEDS;
     tally = (struct tally){0};
+    digests = (struct cr_hash){0};
     for (plan.seed = first; plan.seed < end; plan.seed++) {
         if (run_history(&plan) == ORACLE_NONE) continue;
         printf("CR_SEED=contracts-%u %s: %s\n", plan.seed, oracle_label(history.violated),
@@ -230,6 +231,9 @@ static void histories_with_contracts_break_no_principle(void **state)
            tally.noticed_upgrades, tally.results[CR_RESULT_OVER_FUEL]);
     assert_int_equal(violations, 0);
     if (end - first >= CONTRACT_SEEDS) expect_reach_of_contracts();
+    /* Protocol 3 is frozen. After a change of the draws, get this from the ledger of 0.4.0. */
+    if (first == 0 && end == CONTRACT_SEEDS)
+        expect_hash(&digests, "137cda79e1506ddd3a77cef05fc4e5ae614c426c75c4951cd51b228896897838");
 }
 
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# What make.sh and tests/e2e/stored.sh share.
-E2E_API_PORT=7680 E2E_P2P_PORT=7730 # the stored files name them
-export CRETO_STORAGE_ARCHIVE=true   # no commit is pruned by its age, or skipped by a snapshot
+# What making.sh and tests/e2e/stored.sh share.
+case $stored in # the stored files name their ports
+    */protocol-2) E2E_API_PORT=7680 E2E_P2P_PORT=7730 ;;
+    */protocol-3) E2E_API_PORT=7690 E2E_P2P_PORT=7740 ;;
+esac
+export CRETO_STORAGE_ARCHIVE=true # no commit is pruned by its age, or skipped by a snapshot
 export CRETO_RECORDER_BYTES=0
 
 commits() { # commits NODE COUNT

@@ -246,7 +246,7 @@ const struct cr_command cr_proof_commands[] = {
      "  $ creto proof get invoice/42 --receipt invoice-42.tlog-proof\n"
      "  $ creto proof get invoice/42 --out invoice-42.json\n"
      "\nWith --receipt it also writes FILE.put, which proves who has written the record.\n"
-     "The newest commit must have the rules of protocol 2.\n",
+     "The newest commit must have the rules of protocol 2 or later.\n",
      NULL},
     {"account receipt", "ACCOUNT", run_account_receipt,
      "Fetch the receipt of a balance, for creto-verify",

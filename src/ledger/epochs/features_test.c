@@ -7,7 +7,7 @@
 
 /* From the oldest to the newest; the last three are unknown. */
 static const uint32_t order[] = {1, 1003, 2, 3, 4, 1004, UINT32_MAX};
-enum { RELEASED = 3, KNOWN = 4 };
+enum { RELEASED = 4, KNOWN = 4 };
 
 #define NAME(name) #name,
 static const char *const names[] = {CR_FEATURES(NAME)};
@@ -49,7 +49,7 @@ static void no_protocol_loses_a_feature(void **state)
     (void)state;
     for (enum cr_feature feature = 0; feature < CR_FEATURES_COUNT; feature++) {
         assert_false(cr_protocol_has(0, feature));
-        assert_true(cr_protocol_has(CR_PROTOCOL_UNFROZEN, feature));
+        assert_true(cr_protocol_has(order[KNOWN - 1], feature));
         for (size_t i = 1; i < CR_COUNT_OF(order); i++)
             assert_true(cr_protocol_has(order[i], feature) >=
                         cr_protocol_has(order[i - 1], feature));

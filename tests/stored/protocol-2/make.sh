@@ -1,38 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Makes the stored network and its expected answers: see README.md. A round adds 14 KB, so rounds are slow, and
-# transactions that do not depend on each other are sent together.
-stored=$(realpath "$(dirname "$0")")
-CRETO_BIN_DIR=$(realpath "${CRETO_BIN_DIR:?set it to the folder of the programs}")
-[ -n "${FAKETIME:-}" ] || exec faketime -m --exclude-monotonic '2025-01-01 UTC' "$0"
-. "$stored/answers.sh"
-. "$stored/../e2e/lib.sh"
-cd "$home" || exit 1
-export XDG_DATA_HOME=$home/data CRETO_NODE_SANDBOX=false FAKETIME_FORCE_MONOTONIC_FIX=0 CRETO_API
-CRETO_API=$(url 0)
-
-gives() { # gives RESULT PERSON COMMAND...: in the background
-    {
-        answer=$("$creto" "${@:3}" --key "$2.key" --json 2>&1)
-        contains "$answer" "\"result\":\"$1\"" || { echo "      in ${*:2}"; false; }
-    } &
-    started+=($!)
-}
-by() { gives ok "$@"; }
-ops() { local file; file=$(mktemp -p .) && jq -n "[$1]" >"$file" && echo "$file"; }
-all_final() {
-    local pid code=0
-    for pid in "${started[@]}"; do wait "$pid" || code=1; done
-    started=()
-    return $code
-}
-shows() { [ "$(get 0 "$1" | jq "$2")" = true ]; }
-id_of() { "$creto" key show "$1.key" --json | jq -r .account; }
+# Makes the stored network of protocol 2 and its expected answers: see ../README.md.
+. "$(dirname "$0")/../making.sh"
 
 for name in ann bob clerk next; do "$creto" key new $name.key --alg ml-dsa-44 >/dev/null 2>&1; done
 rule=(--threshold 2 --member ann.key --member bob.key)
 pair=$("$creto" group id "${rule[@]}")
-make_network 4 --epoch-rounds 12 --set round_delay_us=250000,idle_delay_us=250000,score_window=4 \
+make_network 4 --protocol 2 --epoch-rounds 12 --set round_delay_us=250000,idle_delay_us=250000,score_window=4 \
     --set absent_epochs=0,unbonding_ms=5000
 for n in 4 5; do make_newcomer $n 2>/dev/null; done
 cp node0/keys/consensus.key owner.key
@@ -89,18 +63,5 @@ by client decider set "$pair"
 by client put receipt kept --receipt receipt.tlog-proof
 must 'a claim and a receipt' all_final
 must 'some commits were fast' test "$(metric 0 creto_leader_slots_fast_total)" -gt 0
-must 'a trust file' works "$creto" trust new --home "$home"
-top=$(commit_of 0)
-for n in 0 1 2 3; do must "node $n has all of it" wait_until 30 reached $n $((top + 1)); done
-must 'every commit has its digests' wait_until 30 eval \
-    '[ "$(commits 0 "$top" | tee commits.txt | grep -vc null)" = "$top" ]'
-paths=(/v1/state/{a,c,deal,bank/1} /v1/history/{a,b,c} /v1/prefixes/bank/1 "/v1/rewards/$epoch"
-    /v1/accounts/{"$pair","$(id_of ann)","$(id_of bob)","$(id_of clerk)","$(id_of owner)"})
-must 'every path has an answer' wait_until 30 eval \
-    '[ "$(answers 0 "${paths[@]}" | tee answers.jsonl | wc -l)" = ${#paths[@]} ]'
-
-localnet down
-tar --create --sparse --sort=name --owner=0 --group=0 --numeric-owner --mtime=2025-01-01 --exclude='node.*' \
-    node[0-3] genesis.json localnet.json client.key trust.json receipt.tlog-proof |
-    xz --lzma2=preset=3,dict=256MiB >network.tar.xz || must "the folders are packed" false
-must "$top commits are stored" cp network.tar.xz commits.txt answers.jsonl "$stored/"
+store_network /v1/state/{a,c,deal,bank/1} /v1/history/{a,b,c} /v1/prefixes/bank/1 "/v1/rewards/$epoch" \
+    /v1/accounts/{"$pair","$(id_of ann)","$(id_of bob)","$(id_of clerk)","$(id_of owner)"}

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: docs/guides/upgrade.md is true. No acknowledged write is lost in an upgrade, a rollback or a change of protocol.
-# Method: four validators of the last release, built from git, under load; once for each protocol that it has, and
-# again with a validator that is upgraded too late; then four of version 0.1.0. Arguments choose among these cases.
+# Method: four validators of a release, built from git, under load; once for each protocol, and again with a validator
+# that is upgraded too late; then four of version 0.1.0. Arguments choose among these cases.
 # The longest pause is printed, not judged. The releases need libmicrohttpd-dev and a clone with its history.
 . "$(dirname "$0")/../e2e/lib.sh"
+. "$(dirname "$0")/customers/customers.bash"
 export XDG_DATA_HOME=$home/data
 cd "$home" || exit 1
 
@@ -12,10 +13,10 @@ build_release() ( # build_release COMMIT FOLDER
     mkdir -p "$2" && git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
         ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF && ninja -C build/release creto
 )
-use_release() { # use_release COMMIT: its program is $old
-    local folder=${CRETO_ROOT:?}/build/released/$1
-    old=$folder/build/release/bin/creto
-    [ -x "$old" ] || must "release $1 builds" works build_release "$1" "$folder"
+use_release() { # use_release COMMIT: its folder is $release, and its program $old
+    release=${CRETO_ROOT:?}/build/released/$1
+    old=$release/build/release/bin/creto
+    [ -x "$old" ] || must "release $1 builds" works build_release "$1" "$release"
 }
 
 # ---- the steps of the guide, with a signal in place of systemctl; `started` has the nodes at 0 to 3 ----
@@ -25,7 +26,8 @@ start() { # start NODE PROGRAM
 }
 is_gone() { ! kill -0 "${started[$1]}" 2>/dev/null; }
 ends_with() { wait_until 60 is_gone "$1" && { wait "${started[$1]}"; equal $? "$2"; } && unset "started[$1]"; }
-stop() { kill "${started[$1]}" && ends_with "$1" "${2:-0}"; }
+# Version 0.3.0 can crash if a client of HTTP/3 arrives while it stops, so the customer in C takes this lock, too.
+stop() { flock 9 && kill "${started[$1]}" && ends_with "$1" "${2:-0}"; } 9>stopping
 says_ready() { [ "$("$creto" status --home "node$1" --json 2>/dev/null | jq .ready)" = true ]; }
 come_up() { start "$@" && wait_until 120 says_ready "$1"; }
 replace() { stop "$1" && come_up "$@"; }
@@ -73,7 +75,7 @@ end_load() {
 # ---- what the cases share ----
 shows() { [ "$(get "$1" "$2" | jq "$3")" = true ]; } # shows NODE PATH CONDITION
 pass_epochs() { wait_until 300 shows 0 /v1/protocol ".epoch >= $(get 0 /v1/protocol | jq .epoch) + $1"; }
-changes_protocol() { wait_until 300 shows "$1" /v1/protocol '.protocol == 2'; }
+changes_protocol() { wait_until 300 shows "$1" /v1/protocol ".protocol == ${2:-2}"; }
 begin() { # begin EPOCH_ROUNDS [OPTION...]
     creto=$old make_network 4 --epoch-rounds "$@"
     sed -i 's/"round_delay_us":[0-9]*/"round_delay_us":25000/' genesis.json # so an epoch has a least duration
@@ -104,7 +106,7 @@ check_rollback() {
     check 'the doctor tells the versions apart' equal "$("$creto" doctor --home node0 --api "$(urls 0 1)" --json |
         jq -c '[.checks[] | select(.check == "version").ok]')" '[true,false]'
     cp -r node0/keys unlocked-keys
-    check 'its locks keep the release out of its data' fails_with 7 "log' is in use" \
+    check 'its locks keep the release out of its data' fails_with 7 'is in use' \
         timeout 20 "$old" start --home node0 --set "node.keys=$home/unlocked-keys"
     must 'both versions end an epoch together' pass_epochs 1
     must 'node 0 is rolled back' replace 0 "$old"
@@ -141,7 +143,6 @@ rolling_1003() {
     check_change
 }
 converted() {
-    use_release 162da8d
     unset CRETO_STORAGE_SNAPSHOT_SECONDS
     begin 200
     for n in 0 1 2 3; do must "node $n is upgraded" replace $n "$creto"; done
@@ -186,16 +187,70 @@ late_1003() {
     must 'the release halts' wait_until 60 shows 3 /v1/node/status .halted
     must 'ten epochs pass' pass_epochs 10
     must 'it ends with exit code 8' stop 3 8
-    check 'this version says what to do' fails_with 8 "halted.json' and the folder 'state' beside it away" \
+    check 'this version says what to do' fails_with 8 "creto repair --clear-halt --set-aside state" \
         timeout 60 "$creto" start --home node3
-    mv node3/data/{halted.json,state} .
+    must 'that command works' works "$creto" repair --clear-halt --set-aside state --apply --home node3
+    catch_up
+}
+choose_3() { works "$creto" settings set protocol=3 --key client.key --api "$(urls 0 1 2)"; }
+call_contract() { # it passes a payment on
+    local -x CRETO_API=$(urls 0 1 2) CRETO_KEY=client.key
+    base64 -d "$CRETO_ROOT/tests/contracts/payer.wasm.base64" >payer.wasm
+    "$creto" key show client.key --json | jq -r .account | tr a-f A-F | basenc --base16 --decode >receiver
+    works "$creto" contract deploy payer.wasm --out payer.json &&
+        works "$creto" contract call payer.json pay @receiver --pay 5
+}
+originals() { contents "$1" | grep -E "node$1/(keys|data/(log|history|epochs))"; } # the rest can be made again
+exported_calls() { "$creto" export --api "$(url "$1")" | grep '"op":"call"'; }
+check_late_rollback() { # of a stopped node
+    originals "$1" >before
+    check 'the release says what to do' fails_with 9 'install a newer one and start it; nothing is lost' \
+        timeout 60 "$old" start --home "node$1"
+    check 'and changes no original' diff before <(originals "$1")
+    must 'this version goes on' come_up "$1" "$creto"
+}
+rolling_2() {
+    must 'programs with its libraries are built' works build_customers
+    begin 200
+    start_customers
+    check_rollback
+    for n in 0 1 2 3; do must "node $n is upgraded" replace $n "$creto"; done
+    must 'an epoch ends' pass_epochs 1
+    check 'the protocol stays' shows 0 /v1/protocol '.protocol == 2'
+    must 'the decider chooses protocol 3' choose_3
+    must 'the network changes to it' changes_protocol 1 3
+    must 'node 1 is killed at once' crash 1
+    check_late_rollback 1
+    must 'a contract runs' call_contract
+    must 'an epoch of protocol 3 ends' pass_epochs 1
+    must 'node 2 stops' stop 2
+    check_late_rollback 2
+    check 'with the trace of the call' equal "$(exported_calls 2)" "$(exported_calls 0 || echo none)"
+    check_customers
+    end_load
+    end_customers
+}
+late_2() {
+    begin 60
+    for n in 0 1 2; do must "node $n is upgraded" replace $n "$creto"; done
+    must 'the decider chooses protocol 3' choose_3
+    must 'the network changes to it' changes_protocol 0 3
+    must 'the release ends with exit code 9' ends_with 3 9
+    must 'a contract runs' call_contract
+    must 'ten epochs pass' pass_epochs 10
+    check 'each start says what to do' fails_with 9 'install a newer one and start it; nothing is lost' \
+        timeout 60 "$old" start --home node3
     catch_up
 }
 
-[ $# -gt 0 ] || set -- rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
+[ $# -gt 0 ] || set -- rolling_2 late_2 rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
 for case; do
     echo "--- $case"
-    use_release 5dbcb80
+    case $case in
+        *_2) use_release eebb96d ;;
+        converted) use_release 162da8d ;;
+        *) use_release 5dbcb80 ;;
+    esac
     export CRETO_STORAGE_SNAPSHOT_SECONDS=5
     "$case"
     finish

@@ -72,7 +72,7 @@ check 'with its expiry' equal $((($(figure creto_api_certificate_expiry_seconds)
 check 'the connection stays, but not the removed token' equal "$(ask reader) $(ask node0/client.header)" '401 200'
 check 'a certificate of another host' fails_with 6 mismatch \
     "$creto" get k --ca-file tls.crt --api "${base/127.0.0.1/localhost}"
-openssl x509 -in next.crt -signkey next.key -days -1 -out tls.crt 2>/dev/null && reload
+expired next >expired.crt && mv expired.crt tls.crt && reload
 check 'an expired one is not taken' equal \
     "$(code_of --cacert next.crt "$base/livez") $(figure creto_api_reload_failed)" '200 1'
 cp next.crt tls.crt

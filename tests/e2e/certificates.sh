@@ -7,6 +7,10 @@ certify() { # certify NAME KIND [OPTION...]: NAME.crt and NAME.key
     "${OPENSSL:-openssl}" req -x509 -noenc -days 2 -subj "/CN=$1" -addext subjectAltName=IP:127.0.0.1 \
         -keyout "$1.key" -out "$1.crt" -newkey "${@:2}" 2>/dev/null
 }
+expired() { # expired NAME: prints NAME.crt with dates in the past. OpenSSL 3.0 has only the second way, 3.5 the first.
+    local again=(openssl x509 -in "$1.crt" -signkey "$1.key")
+    "${again[@]}" -not_before 20200101000000Z -not_after 20200102000000Z || "${again[@]}" -days -1
+} 2>/dev/null
 reloads() { grep -c 'access-loaded\|reload-failed' node0/node.log; }
 reload() {
     local loaded

@@ -63,7 +63,7 @@ check 'leaves that, too' equal "$(python3 "$shares" uploads $((api_port + 9)) "$
 
 # ---- dates ----
 certify issuer "${ecdsa[@]}" && cp tls.crt good.crt
-openssl x509 -in issuer.crt -signkey issuer.key -days -1 2>/dev/null >>tls.crt && reload
+expired issuer >>tls.crt && reload
 check 'a chain with an expired issuer is not taken' grep -q 'reload-failed.*expired' node0/node.log
 cp good.crt tls.crt
 code_of --tls-max 1.2 "$base/livez" >/dev/null

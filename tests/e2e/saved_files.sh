@@ -14,8 +14,8 @@ cp a/validator.json a.json
 save() { # save FORM < TEXT > FILE
     case $1 in
         bom) printf '\xef\xbb\xbf' && cat ;;
-        utf-16) printf '\xff\xfe' && iconv -t UTF-16LE ;;
-        utf-16be) iconv -t UTF-16BE ;; # without a byte order mark
+        utf-16) printf '\xff\xfe' && iconv -f utf-8 -t UTF-16LE ;;
+        utf-16be) iconv -f utf-8 -t UTF-16BE ;; # without a byte order mark
         crlf) sed 's/$/\r/' ;;
         cr) tr '\n' '\r' ;;
         no-break) sed 's/": /":\xc2\xa0/g; s/^ /\xc2\xa0/; s/ = /\xc2\xa0=\xc2\xa0/; s/   #/\xc2\xa0#/' ;;

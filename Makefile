@@ -19,12 +19,15 @@ deps: ## install or fetch what the build needs (does nothing when all is there)
 build: deps ## compile; programs appear in build/bin (PRESET=release|debug|clang|asan|tsan|fuzz)
 	@tools/build $(PRESET)
 
-test: build ## run the quick tests (PRESET=...; ARGS="-R name" chooses among all tests)
+# Dependencies come first: after new ones, a test that installs would link again the programs that others run.
+test: ## run the quick tests (PRESET=...; ARGS="-R name" chooses among all tests)
 	@tools/deps --test
+	@tools/build $(PRESET)
 	@tools/run-tests $(PRESET) $(or $(ARGS),-LE long)
 
-test-long: build ## run the other tests: more seeds, coverage, slow end-to-end tests, released versions
+test-long: ## run the other tests: more seeds, coverage, slow end-to-end tests, released versions
 	@tools/deps --contracts
+	@tools/build $(PRESET)
 	@tools/run-tests $(PRESET) -L long $(ARGS)
 
 test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root

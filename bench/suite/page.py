@@ -27,10 +27,10 @@ than its share of the cores explains. *Failed*: a transaction was lost, nodes di
 METHOD = """A figure is the median of its runs, with the least and the most in parentheses, and as a line or band in a
 picture. Experiments take turns, so the runs of one are minutes apart. Compare only figures of one report.
 
-Unless a section says otherwise, each row has a new network of four validators with protocol 3, the profile `lan` and
-default settings: QUIC, all signatures, `fdatasync`. **All nodes and the load share the cores and the disk of one
-machine.** A put writes 128 bytes under a new key. Clients use plain HTTP, sign before the clock starts, and bundle
-the transactions that are due.
+Unless a section says otherwise, each row has a new network of four validators with the default protocol of the build,
+the profile `lan` and default settings: QUIC, all signatures, `fdatasync`. **All nodes and the load share the cores
+and the disk of one machine.** A put writes 128 bytes under a new key. Clients use plain HTTP, sign before the clock
+starts, and bundle the transactions that are due.
 
 A load lasts 3 s in the quick form and 15 s in the full one, or until its signed transactions run out. So it ends
 before compaction and pruning begin, unlike the [minute of full load](#a-minute-of-full-load). Latency counts from

@@ -54,7 +54,7 @@ bad=$home/bad/node3
 sed '1s/^/\xef\xbb\xbf/; s/$/\r/' "$folder/manifest.json" >"$bad/manifest.json"
 check 'a manifest that Windows has saved is read' eval 'backup verify "$bad" >/dev/null'
 printf x >>"$bad/chunks/$chunk"
-printf x | dd of="$bad/chunks/$chunk" conv=notrunc status=none
+printf xxxx | dd of="$bad/chunks/$chunk" conv=notrunc status=none
 check 'a changed chunk is named' fails_with 4 "$chunk" backup verify "$bad"
 mkdir "$home/spare"
 cp -r "$home"/node3/{keys,creto.conf} "$home/spare/"

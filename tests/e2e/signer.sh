@@ -56,7 +56,7 @@ check 'and does not ask for it' eval 'fails_with 5 "" put 0 a 0 --timeout 1s && 
 check 'a running signer keeps its records' fails_with 7 'stop it first' "$creto" signer forget signer --apply
 stop $signer
 check 'so does one whose records are intact' fails_with 0 'no record' "$creto" signer forget signer --apply
-printf x | dd of="signer/$first_key.headers" bs=1 seek=20 conv=notrunc status=none
+printf xxxx | dd of="signer/$first_key.headers" bs=1 seek=20 conv=notrunc status=none
 start_signer
 check 'a damaged record names its command' wait_until 20 eval '[[ $(add 2>&1) == *"signer forget"* ]]'
 stop $signer

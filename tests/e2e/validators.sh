@@ -92,7 +92,7 @@ check 'the genesis proves them' equal $? 0
 check 'five members at the end' equal "$(jq .members <<<"$proved")" 5
 check 'and the fifth has signed' eval 'jq -e "any(.[].votes[]; .seat == 4)" "$home/epochs.json" >/dev/null'
 joined=$(jq '[.[] | select(.validators | length == 5)][0].epoch' "$home/epochs.json")
-jq --argjson e "$joined" 'map(if .epoch == $e then .validators[4].consensus_key |= "00" + .[2:] else . end)' \
+jq --argjson e "$joined" 'map(if .epoch == $e then .validators[4].consensus_key |= .[2:] + .[:2] else . end)' \
     "$home/epochs.json" >"$home/forged.json"
 text=$("$creto" epoch verify "$home/forged.json" --genesis "$home/genesis.json" 2>&1)
 check 'another key for the fifth proves nothing' equal $? 4

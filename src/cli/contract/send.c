@@ -172,10 +172,10 @@ int cr_deploy_amend(struct cr_tx_draft *draft)
 
 int cr_deploy_conclude(const struct cr_tx_outcome *outcome, int code)
 {
-    if (outcome->result == CR_RESULT_NOT_OPERATOR)
-        return cr_cli_fail(
-            code,
-            "a member of the deciding group adds --as GROUP; the decider lets others deploy by: creto settings set deployers=0");
+    if (outcome->result == CR_RESULT_NOT_OPERATOR) {
+        return cr_cli_fail(code, "a member of the deciding group adds --as GROUP; the decider lets "
+                                 "others deploy by: creto settings set deployers=0");
+    }
     if (code != CR_EXIT_OK || given.out == NULL) return explain_once(outcome, code);
     if (outcome->contract[0] != 0) {
         if (cr_cli_contract_save(given.out, outcome->contract) == CR_EXIT_OK) return CR_EXIT_OK;

@@ -553,27 +553,51 @@ static void a_list_passes_over_deleted_records(void **state)
     cr_index_close(index);
 }
 
-/* Each record is deleted in the run after that of its value. Five runs are too few for a merge. */
-static void lists_pay_for_merges(void **state)
+/* A run with 2,000 records, and deletions of the first ones in memory, each in its own commit. */
+static struct cr_index *open_with_deletions(uint32_t deletions)
 {
     const struct cr_index_options options = {.io = test_files, .memory_bytes = 1 << 20};
     struct cr_index *index;
-    uint64_t commit = 0;
-    (void)state;
     assert_int_equal(cr_index_open("index", &genesis, &options, 0, &index, &failure), CR_OK);
-    for (uint32_t first = 0; first < 2500; first += 500) {
-        for (uint32_t i = first; i < first + 500; i++) {
-            if (first > 0) write_number(index, ++commit, i - 500, CR_OP_DELETE);
-            if (first < 2000) write_number(index, ++commit, i, CR_OP_PUT);
-        }
-        assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
-    }
-    assert_int_equal(names_with("index", ".run").count, 5);
-    assert_in_range(count_records(index, NULL, commit, 0), 2000, 2001);
-    for (uint32_t tries = 0; count_records(index, NULL, commit, 0) > 10; tries++) {
+    for (uint32_t i = 1; i <= 2000; i++)
+        write_number(index, i, i, CR_OP_PUT);
+    assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
+    for (uint32_t i = 1; i <= deletions; i++)
+        write_number(index, 2000 + i, i, CR_OP_DELETE);
+    return index;
+}
+
+/* These deletions are too few to pay by themselves. */
+static void lists_pay_for_merges(void **state)
+{
+    (void)state;
+    struct cr_index *index = open_with_deletions(100);
+    assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
+    assert_int_equal(count_records(index, NULL, 2100, 1900), 2000);
+    for (uint32_t tries = 0; count_records(index, NULL, 2100, 1900) > 1910; tries++) {
         assert_true(tries < 15000);
         usleep(1000);
     }
+    cr_index_close(index);
+}
+
+static void deletions_pay_before_the_first_list(void **state)
+{
+    (void)state;
+    struct cr_index *index = open_with_deletions(2000);
+    assert_int_equal(cr_rows_flush(index->rows, &failure), CR_OK);
+    for (uint32_t i = 0; i < 20000 && names_with("index", ".run").count > 1; i++)
+        usleep(1000);
+    assert_in_range(count_records(index, NULL, 4000, 0), 1, 10);
+    cr_index_close(index);
+}
+
+static void a_stop_does_not_forget_what_was_paid(void **state)
+{
+    (void)state;
+    cr_index_close(open_with_deletions(2000));
+    struct cr_index *index = open_in(test_files, "index", 4000);
+    assert_in_range(count_records(index, NULL, 4000, 0), 1, 10);
     cr_index_close(index);
 }
 
@@ -592,6 +616,8 @@ int main(void)
         DISK_TEST(a_deletion_stays_while_it_hides_a_row),
         DISK_TEST(a_list_passes_over_deleted_records),
         DISK_TEST(lists_pay_for_merges),
+        DISK_TEST(deletions_pay_before_the_first_list),
+        DISK_TEST(a_stop_does_not_forget_what_was_paid),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

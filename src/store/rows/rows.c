@@ -15,7 +15,8 @@ enum {
     RUNS_MAX = 256,
     MERGED = CR_MERGED_RUNS_MAX, /* neighbouring runs that become one */
     SAMPLED_BLOCKS = 16,         /* of a run, to estimate how much of it is old */
-    ROWS_FOR_A_STEP = 16, /* a merge of so many takes about as long as one step of a search */
+    ROWS_FOR_A_STEP = 16,     /* a merge of so many takes about as long as one step of a search */
+    FORESEEN_STEPS_MIN = 256, /* of a new run; fewer are not worth a merge in advance */
     MERGED_BETWEEN_LOOKS = 4096, /* rows; then the thread looks for more urgent work */
     NAME_BYTES = 32,
 };
@@ -60,7 +61,7 @@ struct cr_rows {
     uint32_t pieces_count, next;          /* next: number of the next run */
     uint64_t floor;                       /* 0: nothing is pruned */
     bool may_prune;                       /* floor or runs have changed since the last estimate */
-    uint64_t wasted_steps;           /* of searches, since the last merge that they have paid for */
+    uint64_t wasted_steps;           /* of searches, past or foreseen, that no merge has used up */
     uint64_t paid_bytes_left;        /* that such merges may write */
     struct cr_store_failure failure; /* of the thread; err CR_OK: none */
 };
@@ -406,8 +407,18 @@ static enum cr_err name_run(struct cr_rows *rows, const char *written, uint32_t 
     return err;
 }
 
-/* The frozen memory does not change, so it is read without the lock. */
-static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out,
+/* Whether `previous` is a deletion, and `row` is not what it deletes: that is in an older run. */
+static bool deletes_in_older_run(cr_end_of_row *end_of, const struct cr_batch_record *previous,
+                                 const struct cr_batch_record *row)
+{
+    static const struct cr_batch_record unknown;
+    if (end_of == NULL || previous->kind == 0 || end_of(previous, &unknown) != 0) return false;
+    return end_of(row, previous) == end_of(row, &unknown);
+}
+
+/* The frozen memory does not change, so it is read without the lock. `foreseen_steps`: what a
+ * search would waste because of this run. */
+static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out, uint32_t *foreseen_steps,
                                 struct cr_store_failure *failure)
 {
     struct cr_memtable *memory = rows->frozen->table;
@@ -419,11 +430,14 @@ static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out,
     const struct cr_run_counts counts = {.rows = count, .filtered = ordered ? 0 : count};
     enum cr_err err = create_run(rows, NEW_NAME, &counts, &writer, failure);
     if (err == CR_OK) {
+        struct cr_batch_record previous = {0};
         bool good = true;
         for (uint32_t i = 0; good && i < count; i++) {
             cr_prefetch(sorted[cr_min(i + 8, count - 1)], 128);
             const struct cr_batch_record row = cr_memtable_row(sorted[i]);
             good = cr_run_add(writer, &row);
+            *foreseen_steps += deletes_in_older_run(rows->options.end, &previous, &row);
+            previous = row;
         }
         err = cr_run_finish(writer, failure);
     }
@@ -441,12 +455,14 @@ static void add_piece(struct cr_rows *rows, struct piece *piece)
 static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
 {
     struct piece *piece = NULL;
+    uint32_t foreseen_steps = 0;
     cr_thread_unlock(&rows->thread);
-    const enum cr_err err = write_frozen(rows, &piece, failure);
+    const enum cr_err err = write_frozen(rows, &piece, &foreseen_steps, failure);
     cr_thread_lock(&rows->thread);
     if (err != CR_OK) return err;
     CR_ASSERT(piece != NULL);
     add_piece(rows, piece);
+    if (foreseen_steps >= FORESEEN_STEPS_MIN) rows->wasted_steps += foreseen_steps;
     rows->paid_bytes_left =
         cr_min(rows->paid_bytes_left + PAID_TIMES_NEW * cr_run_bytes(piece->run), MERGED_BYTES_MAX);
     leave_memory(rows, rows->frozen);
@@ -662,10 +678,15 @@ static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *fai
 static enum cr_err merge_newest(struct cr_rows *rows, uint32_t count,
                                 struct cr_store_failure *failure)
 {
-    for (uint32_t i = rows->pieces_count - count; i < rows->pieces_count; i++)
-        rows->paid_bytes_left -= cr_run_bytes(rows->pieces[i]->run);
+    uint64_t merged_rows = 0, bytes = 0;
+    for (uint32_t i = rows->pieces_count - count; i < rows->pieces_count; i++) {
+        merged_rows += cr_run_counts(rows->pieces[i]->run).rows;
+        bytes += cr_run_bytes(rows->pieces[i]->run);
+    }
     const enum cr_err err = merge_some(rows, rows->pieces_count - count, count, failure);
-    rows->wasted_steps = 0;
+    if (rows->merges_end) return err; /* closing tries again */
+    rows->wasted_steps -= (merged_rows + ROWS_FOR_A_STEP - 1) / ROWS_FOR_A_STEP;
+    rows->paid_bytes_left -= bytes;
     return err;
 }
 
@@ -913,10 +934,23 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     return err;
 }
 
+/* The next start does not know what has been paid for. So that merge is done now, if it is short. */
+static void merge_before_closing(struct cr_rows *rows)
+{
+    cr_thread_lock(&rows->thread);
+    rows->merges_end = false;
+    rows->paid_bytes_left = cr_min(rows->paid_bytes_left, UINT64_C(2) * rows->options.memory_bytes);
+    const uint32_t paid = rows->failure.err == CR_OK ? count_paid_runs(rows) : 0;
+    if (paid > 1 && has_space(rows, rows->pieces_count - paid, paid))
+        (void)merge_newest(rows, paid, &rows->failure); /* if it fails, the runs stay */
+    cr_thread_unlock(&rows->thread);
+}
+
 void cr_rows_close(struct cr_rows *rows)
 {
     if (rows == NULL) return;
     cr_rows_end_merges(rows);
     cr_thread_stop(&rows->thread);
+    merge_before_closing(rows);
     free_rows(rows);
 }

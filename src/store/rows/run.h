@@ -13,8 +13,9 @@ enum {
     CR_ROW_KEY_BYTES_MAX = 560,
 };
 
-/* From which commit on the row is of no interest to lists; UINT64_MAX: never. `previous` has only
- * the key of the row before it in the run, or an empty key if that is not known. */
+/* From which commit on the row is of no interest to lists; 0: it is a deletion; UINT64_MAX: never.
+ * `previous` has only the key of the row before it in the run, or an empty key if that is not
+ * known. */
 typedef uint64_t cr_end_of_row(const struct cr_batch_record *row,
                                const struct cr_batch_record *previous);
 

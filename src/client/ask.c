@@ -61,9 +61,23 @@ static const struct cr_pool_node *node_of(const struct asking *a, const struct w
     return node && !cr_pool_is_of_another_chain(node) ? node : NULL;
 }
 
+/* As cr_pool_thirds. Without `agree` two nodes count as a third, and three as two thirds. */
+static uint32_t thirds_of(const struct cr_pool *pool, const struct cr_authors *voters)
+{
+    return pool->options.agree ? cr_pool_thirds(pool, voters)
+                               : cr_max32(cr_authors_count(voters), 1) - 1;
+}
+
+static uint32_t voter_of(const struct asking *a, const struct witness *w)
+{
+    return a->call.client->pool.options.agree ? w->reply.seat : w->reply.node;
+}
+
 static bool needs_agreement(const struct asking *a)
 {
-    return a->call.client->pool.options.agree && !a->question.is_pinned &&
+    const struct cr_pool *pool = &a->call.client->pool;
+    const bool needs_second = a->question.needs_second && cr_pool_count(pool) >= 2;
+    return (pool->options.agree || needs_second) && !a->question.is_pinned &&
            (a->question.needs_ready || cr_subject_is_comparable(&a->subject));
 }
 
@@ -92,7 +106,7 @@ static uint64_t commit_of(const struct witness *w)
 
 static bool confirms(const struct asking *a, const struct witness *w, const struct witness *of)
 {
-    return !w->is_stale && w->reply.seat != CR_NO_SEAT && node_of(a, w) &&
+    return !w->is_stale && voter_of(a, w) != CR_NO_SEAT && node_of(a, w) &&
            w->reply.status == of->reply.status && cr_subject_same(&a->subject, w->json, of->json);
 }
 
@@ -100,14 +114,14 @@ static bool confirms(const struct asking *a, const struct witness *w, const stru
  * one for the further pages of a list. NULL: they are too few. */
 static struct witness *find_agreed(const struct asking *a, const struct witness *of)
 {
-    struct cr_authors seats = {0};
+    struct cr_authors voters = {0};
     struct witness *newest = NULL;
     for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
         if (!confirms(a, w, of)) continue;
-        cr_authors_add(&seats, w->reply.seat);
+        cr_authors_add(&voters, voter_of(a, w));
         if (!newest || commit_of(w) > commit_of(newest)) newest = w;
     }
-    return cr_pool_thirds(&a->call.client->pool, &seats) >= 1 ? newest : NULL;
+    return thirds_of(&a->call.client->pool, &voters) >= 1 ? newest : NULL;
 }
 
 /* Of the witnesses with the same page, the newest whose commit lies between those of honest
@@ -124,11 +138,10 @@ static struct witness *find_bounded(const struct asking *a, const struct witness
         struct cr_authors later = {0}, earlier = {0};
         if (best && commit <= commit_of(best)) continue;
         for (uint32_t k = 0; k < count; k++) {
-            if (commit_of(same[k]) >= commit) cr_authors_add(&later, same[k]->reply.seat);
-            if (commit_of(same[k]) <= commit) cr_authors_add(&earlier, same[k]->reply.seat);
+            if (commit_of(same[k]) >= commit) cr_authors_add(&later, voter_of(a, same[k]));
+            if (commit_of(same[k]) <= commit) cr_authors_add(&earlier, voter_of(a, same[k]));
         }
-        if (cr_pool_thirds(pool, &later) >= 1 && cr_pool_thirds(pool, &earlier) >= 1)
-            best = same[i];
+        if (thirds_of(pool, &later) >= 1 && thirds_of(pool, &earlier) >= 1) best = same[i];
     }
     return best;
 }
@@ -160,13 +173,6 @@ static bool is_near(const struct cr_client_chain *status, const struct cr_client
     return status->era >= other->era && status->commit_index + life / 2 >= other->commit_index;
 }
 
-/* As cr_pool_thirds. Without `agree` two nodes count as a third, and three as two thirds. */
-static uint32_t thirds_of(const struct cr_pool *pool, const struct cr_authors *voters)
-{
-    return pool->options.agree ? cr_pool_thirds(pool, voters)
-                               : cr_max32(cr_authors_count(voters), 1) - 1;
-}
-
 /* The newest status that more than a third have reached, with the same terms: no liar can raise it.
  * `is_enough`: nor has one lowered it much, because all are near it or two thirds have answered. */
 static struct witness *find_agreed_status(const struct asking *a, bool *is_enough)
@@ -180,7 +186,7 @@ static struct witness *find_agreed_status(const struct asking *a, bool *is_enoug
         if (!read_status(a, w, &own) || (best && !has_reached(&own, &newest))) continue;
         for (struct witness *v = STAILQ_FIRST(&a->witnesses); v; v = STAILQ_NEXT(v, entry)) {
             if (!read_status(a, v, &other)) continue;
-            const uint32_t voter = pool->options.agree ? v->reply.seat : v->reply.node;
+            const uint32_t voter = voter_of(a, v);
             cr_authors_add(&answered, voter);
             are_near &= is_near(&own, &other);
             if (has_reached(&other, &own) && other.tx_ttl_max == own.tx_ttl_max &&

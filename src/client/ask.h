@@ -11,7 +11,8 @@ struct cr_question {
     struct cr_http_request request; /* is copied */
     uint32_t timeout_ms;            /* 0: that of each attempt */
     bool needs_ready;               /* a status is useful only if its node is ready */
-    bool is_pinned;                 /* only `node` is asked */
+    bool needs_second; /* two nodes must agree even without `agree`, if the client has two */
+    bool is_pinned;    /* only `node` is asked */
     uint32_t node;
 };
 bool cr_ask_path_ok(const char *path);

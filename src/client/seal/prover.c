@@ -12,7 +12,8 @@ enum {
     WAIT_SECONDS = 5, /* for the signatures of a receipt */
     /* A node or a stranger could make these walks endless. */
     GIVES_MAX = 64,
-    PAGES_MAX = 1000,
+    PAGES_MAX = 1000,       /* from one node, and again as many that show no progress */
+    AGREED_PAGE_ITEMS = 32, /* a node ends a page after 20 ms, so nodes would differ on long ones */
 };
 
 #define PRUNED "has pruned the transaction that wrote it"
@@ -144,7 +145,7 @@ static enum cr_err attach_contents(struct cr_prover *p, const char *id)
     if (!cr_json_read_hex(binary, p->put_bytes, count))
         count = cr_tx_json_read(json_object_get(answer, "transaction"), p->put_bytes, fault);
     json_decref(answer);
-    if (err != CR_OK || cr_receipt_attach(&p->put, p->put_bytes, count)) return err;
+    if (err != CR_OK || (count > 0 && cr_receipt_attach(&p->put, p->put_bytes, count))) return err;
     return blame(p, CR_ERR_SIGNATURE, "sends other contents than the receipt has");
 }
 
@@ -264,6 +265,59 @@ static void visit_page(const json_t *page, cr_listed_each *each, void *context)
     }
 }
 
+/* False: this page is the last. */
+static bool write_next_path(const json_t *page, uint32_t limit, char out[PATH_BYTES])
+{
+    const char *next = cr_client_text(page, "next");
+    (void)snprintf(out, PATH_BYTES, "/v1/state?limit=%" PRIu32 "&cursor=%s", limit, next);
+    return next[0] != 0 && cr_client_is_word(next);
+}
+
+/* Whether the page begins with a later key than `last`, which then becomes that key. */
+static bool advance_key(const json_t *page, uint8_t last[CR_STATE_KEY_BYTES_MAX])
+{
+    const json_t *record = json_array_get(json_object_get(page, "records"), 0);
+    uint8_t key[CR_STATE_KEY_BYTES_MAX] = {0};
+    size_t count;
+    if (!cr_json_read_bytes(json_object_get(record, "key"), key, sizeof key, &count) ||
+        memcmp(key, last, sizeof key) <= 0)
+        return false;
+    memcpy(last, key, sizeof key);
+    return true;
+}
+
+static enum cr_err report_status(struct cr_prover *p, int status, const json_t *problem)
+{
+    return cr_client_fail(p->why,
+                          status == 401 || status == 403 ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
+                          "the node answers %d %s", status, cr_client_result(problem));
+}
+
+/* Strangers can make a list long, but only a node can make it endless. So pages on which nodes
+ * agree have no limit while their keys ascend. */
+static enum cr_err list_agreed(struct cr_prover *p, char path[PATH_BYTES], cr_listed_each *each,
+                               void *context)
+{
+    const struct cr_question question = {
+        .request = {.method = "GET", .path = path, .reply_bytes_max = REPLY_BYTES_MAX},
+        .needs_second = true};
+    uint8_t last[CR_STATE_KEY_BYTES_MAX] = {0};
+    for (uint32_t doubtful = 0; doubtful < PAGES_MAX;) {
+        json_t *page;
+        int status;
+        enum cr_err err = cr_ask_json(p->client, &question, &status, &page, p->why);
+        if (err != CR_OK && err != CR_ERR_PERMISSION) err = CR_ERR_UNAVAILABLE;
+        if (err == CR_OK && status != 200) err = report_status(p, status, page);
+        const bool has_warning = p->why[0] != 0;
+        doubtful += has_warning || !advance_key(page, last);
+        visit_page(page, each, context);
+        const bool goes_on = err == CR_OK && write_next_path(page, AGREED_PAGE_ITEMS, path);
+        json_decref(page);
+        if (!goes_on) return err;
+    }
+    return blame(p, CR_ERR_UNAVAILABLE, "sends a list without end, or no other node confirms it");
+}
+
 enum cr_err cr_prover_list(struct cr_prover *p, const char *prefix, const struct cr_hash *owner,
                            cr_listed_each *each, void *context)
 {
@@ -271,17 +325,16 @@ enum cr_err cr_prover_list(struct cr_prover *p, const char *prefix, const struct
     write_path("/v1/state?limit=1000&prefix=", cr_text_value(prefix), path);
     if (owner != NULL)
         cr_hex_encode(owner->bytes, CR_HASH_BYTES, mempcpy(path + strlen(path), "&owner=", 7));
-    for (uint32_t pages = 0; pages < PAGES_MAX; pages++) {
+    for (uint32_t pages = 1; pages <= PAGES_MAX; pages++) {
         json_t *page;
         const enum cr_err err = fetch_json(p, path, &page);
-        const char *next = cr_client_text(page, "next");
-        const bool goes_on = next[0] != 0 && cr_client_is_word(next);
+        const bool goes_on =
+            write_next_path(page, pages < PAGES_MAX ? 1000 : AGREED_PAGE_ITEMS, path);
         visit_page(page, each, context);
-        (void)snprintf(path, sizeof path, "/v1/state?limit=1000&cursor=%s", next);
         json_decref(page);
         if (!goes_on) return err;
     }
-    return blame(p, CR_ERR_UNAVAILABLE, "sends a list without end");
+    return list_agreed(p, path, each, context);
 }
 
 enum cr_err cr_prover_peek(struct cr_prover *p, struct cr_state_value key, json_t **out)
@@ -293,11 +346,7 @@ enum cr_err cr_prover_peek(struct cr_prover *p, struct cr_state_value key, json_
         .request = {.method = "GET", .path = path, .reply_bytes_max = REPLY_BYTES_MAX}};
     enum cr_err err = cr_ask_json(p->client, &question, &status, out, p->why);
     if (err != CR_OK || status == 200) return err;
-    if (status != 404) {
-        err = cr_client_fail(
-            p->why, status == 401 || status == 403 ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
-            "the node answers %d %s", status, cr_client_result(*out));
-    }
+    if (status != 404) err = report_status(p, status, *out);
     json_decref(*out);
     *out = NULL;
     return err;

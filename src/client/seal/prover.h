@@ -55,7 +55,7 @@ CR_MUST_CHECK enum cr_err cr_prove_author(struct cr_prover *prover,
 CR_MUST_CHECK enum cr_err cr_prove_writer(struct cr_prover *prover, const struct cr_hash *account);
 
 /* Calls `each` with the records below a prefix, as the node lists them; nothing is proven. `owner`
- * may be NULL. */
+ * may be NULL. The rest of a long list comes from nodes that agree. */
 struct cr_listed {
     struct cr_state_value value;
     const char *key; /* "" if it is no text */

@@ -25,6 +25,7 @@ static struct mock {
     const char *stale;                            /* the header; NULL: none */
     uint32_t requests, cuts;                      /* so many requests lose their connection */
     char url[64], chain[4], token[64], path[256]; /* the last two: of the last request */
+    const char *(*answer_to)(const char *path);   /* may be NULL. It sets `answer` */
     struct cr_http_figures figures;
     struct cr_http_server *server;
     struct cr_http_tcp_listener *tcp;
@@ -64,6 +65,7 @@ static inline void on_end(void *context)
     const struct cr_http_field fields[] = {
         {"Creto-Level", "0"}, {"Creto-Chain", mock->chain}, {"Creto-Stale", mock->stale}};
     const bool is_probe = strcmp(cr_http_head_find(&stream->head, ":path"), "/readyz") == 0;
+    if (mock->answer_to) mock->answer = mock->answer_to(cr_http_head_find(&stream->head, ":path"));
     const char *body = is_probe ? "{}" : mock->answer,
                *token = cr_http_head_find(&stream->head, "Authorization");
     if (token) (void)snprintf(mock->token, sizeof mock->token, "%s", token);

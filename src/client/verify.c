@@ -32,8 +32,7 @@ static enum cr_err check(const struct cr_receipt_query *query, const struct cr_t
     struct cr_receipt *r = &v->receipt;
     const size_t count = cr_text_plain(query->receipt.bytes, query->receipt.count, text);
     if (!cr_receipt_read(r, text, cr_lines_tidy(text, count)) ||
-        (query->transaction.count > 0 &&
-         !cr_receipt_attach(r, query->transaction.bytes, query->transaction.count)))
+        !cr_receipt_attach(r, query->transaction.bytes, query->transaction.count))
         return CR_ERR_SIGNATURE;
     const enum cr_err err = cr_receipt_check(r, trust);
     if (err != CR_OK) return err;

@@ -172,7 +172,7 @@ static void check_receipt(const char *path, struct file tx, const struct cr_trus
     struct file text = read_text(path, RECEIPT_MIB_MAX);
     text.count = cr_lines_tidy((char *)text.bytes, text.count);
     if (!cr_receipt_read(out, text.bytes, text.count)) fail(CR_EXIT_VERIFICATION, path, out->why);
-    const bool takes_it = tx.bytes && (given.also_count == 0 || lacks_transaction(out));
+    const bool takes_it = given.also_count == 0 || lacks_transaction(out);
     if (takes_it && !cr_receipt_attach(out, tx.bytes, tx.count))
         fail(CR_EXIT_VERIFICATION, path, out->why);
     const enum cr_err err = cr_receipt_check(out, trust);

@@ -85,6 +85,7 @@ static struct cr_state_value read_view(struct cr_reader *in, size_t count)
 
 bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes, size_t count)
 {
+    if (count == 0) return true;
     const bool is_read = cr_tx_decode_unsigned(bytes, count, &receipt->tx) == CR_OK ||
                          cr_tx_decode(bytes, count, &receipt->tx) == CR_OK;
     return (is_read && cr_hash_equal(&receipt->tx.id, &receipt->leaf.id) &&

@@ -77,7 +77,7 @@ struct cr_receipt {
 /* Checks that the contents lead to the tree head. That alone proves nothing. A text that has been
  * in people's hands needs cr_lines_tidy first. */
 CR_MUST_CHECK bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count);
-/* Adds its transaction, with or without the signature. */
+/* Adds its transaction, with or without the signature. An empty one counts as none. */
 CR_MUST_CHECK bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes,
                                      size_t count);
 struct cr_moment cr_receipt_moment(const struct cr_receipt *receipt);

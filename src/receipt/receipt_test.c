@@ -277,6 +277,29 @@ static void a_payment_by_a_contract_is_not_one_by_its_caller(void **state)
     json_decref(members);
 }
 
+static void an_empty_transaction_is_none(void **state)
+{
+    (void)state;
+    json_t *all = vectors_load("receipts"), *list = json_object_get(all, "attached");
+    assert_true(json_array_size(list) > 0);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *vector = json_array_get(list, i);
+        const json_t *good = choose(all, vector_text(vector, "receipt"));
+        const json_t *hex = json_object_get(vector, "transaction");
+        const size_t count = json_string_length(hex) / 2;
+        uint8_t bytes[1];
+        assert_true(count <= sizeof bytes && cr_json_read_hex(hex, bytes, count));
+        assert_true(verifies(strlen(text)));
+        const bool is_taken = cr_receipt_attach(&receipt, bytes, count);
+        assert_int_equal(is_taken, json_object_get(vector, "step") == NULL);
+        if (!is_taken) continue;
+        json_t *proven = cr_receipt_json(&receipt);
+        assert_true(json_equal(proven, json_object_get(good, "proves")));
+        json_decref(proven);
+    }
+    json_decref(all);
+}
+
 static void load_text(const json_t *all, const char *name, struct cr_receipt *out)
 {
     const char *whole = vector_text(json_object_get(all, "texts"), name);
@@ -323,6 +346,7 @@ int main(void)
         cmocka_unit_test(keys_prove_nothing_after_their_committee),
         cmocka_unit_test(receipts_meet_only_what_they_prove),
         cmocka_unit_test(a_payment_by_a_contract_is_not_one_by_its_caller),
+        cmocka_unit_test(an_empty_transaction_is_none),
         cmocka_unit_test(second_receipts_add_only_what_they_prove),
     };
     cr_verifier_use(&cr_verifier_openssl);

@@ -39,6 +39,7 @@ check 'a huge file' fails_with 2 large verify <(head -c 5000000 /dev/zero)
 jq -n '[range(20) | {op: "put", key: "large/\(.)", value: ("x" * 4000)}]' >large.json
 check 'a large transaction' works at tx submit large.json --receipt large.r
 check 'needs its file' fails_with 2 --transaction verify large.r
+check 'which is not empty' fails_with 2 --transaction verify large.r --transaction /dev/null
 check 'and verifies with it' works verify large.r --transaction large.r.tx
 check 'also with a signature' works verify large.r --transaction <(cat large.r.tx && printf '\1\x74\x09%2420s' '')
 check 'which fits no other receipt' fails_with 4 contents verify put.r --transaction large.r.tx

@@ -157,8 +157,9 @@ function readState(extra: Reader): Contents | Balance {
 export function readContents(extra: Uint8Array, transaction?: Uint8Array): Contents | Balance {
   const reader = new Reader(extra.subarray(1));
   demand(extra[0] === 1 || extra[0] === 2, "the leaf is of an unknown kind");
-  demand(extra[0] === 1 || !transaction?.length, "the receipt is not of the given transaction");
-  return extra[0] === 1 ? readTransaction(reader, transaction) : readState(reader);
+  const apart = transaction?.length === 0 ? undefined : transaction;
+  demand(extra[0] === 1 || !apart?.length, "the receipt is not of the given transaction");
+  return extra[0] === 1 ? readTransaction(reader, apart) : readState(reader);
 }
 
 /** What a receipt claims to be about, in hexadecimal. */

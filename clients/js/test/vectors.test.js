@@ -19,7 +19,7 @@ import { fromHex, parseJson, sized } from "../dist/bytes.js";
 
 const read = (path) => readFileSync(new URL(`../../../tests/${path}`, import.meta.url));
 const load = (name) => parseJson(read(`vectors/${name}.json`).toString());
-const { trusts, good, bad, harmless, traces, ends, expectations, texts, together } =
+const { trusts, good, bad, harmless, traces, ends, expectations, texts, together, attached } =
   load("receipts");
 const [anyKey, anyTerms] = [new Key(), { genesisId: "00".repeat(32), validUntil: 1 }];
 
@@ -150,6 +150,15 @@ for (const { name, committees, earlier, verdict } of ends) {
       if (verdict === "current") verify(options);
       else assert.throws(() => verify(options), { step: "quorum" });
     }
+  });
+}
+
+for (const { name, receipt, transaction, step } of attached) {
+  test(`attached: ${name}`, () => {
+    const verify = () =>
+      verifyReceipt(good[receipt].receipt, trusts[good[receipt].trust], fromHex(transaction));
+    if (step) assert.throws(verify, { step });
+    else assert.deepEqual(verify(), good[receipt].proves);
   });
 }
 

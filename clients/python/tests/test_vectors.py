@@ -161,6 +161,17 @@ class Vectors(unittest.TestCase):
                     else:
                         self.assertRaisesRegex(ReceiptError, "^quorum", verify_receipt, *files, **options)
 
+    def test_an_empty_transaction_is_none(self) -> None:
+        vectors = load("receipts")
+        for vector in vectors["attached"]:
+            good = vectors["good"][vector["receipt"]]
+            files = good["receipt"], json.dumps(vectors["trusts"][good["trust"]]), bytes.fromhex(vector["transaction"])
+            with self.subTest(vector["name"]):
+                if "step" in vector:
+                    self.assertRaisesRegex(ReceiptError, "^" + vector["step"], verify_receipt, *files)
+                else:
+                    self.assertEqual(verify_receipt(*files), good["proves"])
+
     def test_second_receipts(self):
         vectors = load("receipts")
         for vector in vectors["together"]:

@@ -48,7 +48,7 @@ cr_e2e(LONG SCRIPTS byzantine contract_history draft flood kept_history last_cop
 cr_e2e(SCRIPTS contract_scripts)
 cr_e2e(LONG SCRIPTS contract_kits)
 
-cr_e2e(SCRIPTS second_decoder tables)
+cr_e2e(SCRIPTS sealed_approval second_decoder tables)
 if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(LONG SCRIPTS sealed)
 endif()

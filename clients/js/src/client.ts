@@ -24,7 +24,7 @@ import { type Node, Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
 import { findOutcome, type Outcome } from "./outcomes.js";
 import { enrolment, keyChange } from "./possession.js";
-import { checkProposedHeads, findProposal, wrapProposal } from "./proposals.js";
+import { approvedBy, checkProposedHeads, findProposal, wrapProposal } from "./proposals.js";
 import { askNodes, orAbsent } from "./reads.js";
 import { ReceiptSource } from "./receipt_source.js";
 import { SealGuard } from "./seal_guard.js";
@@ -452,6 +452,7 @@ export class Client {
    * @param terms As for `sign`. `once` and `independent` apply to the operations of the group.
    * @returns The transaction. Its member `proposal` is the id that the other members approve.
    * @throws As `sign` does; NodeError "unknown-account" if there is no such group.
+   * @throws As `approve` does, for each proposal that the operations approve.
    */
   async propose(
     key: Signer,
@@ -465,6 +466,7 @@ export class Client {
       throw new NodeError(`there is no group ${group}`, 404, "unknown-account", true);
     const all = await this.#completeTerms(terms);
     const { operation, id } = wrapProposal(account, operations, all);
+    await checkProposedHeads(this.#nodes, approvedBy(operations));
     this.#warnOfMistakes(operations, terms);
     const outer = { ...all, once: undefined, independent: false };
     return { ...(await signTransaction(key, [operation], outer)), proposal: id };
@@ -478,10 +480,10 @@ export class Client {
    * @returns The transaction. After its outcome, `proposal(id)` says whether the group has acted.
    * @throws As `sign` does; NodeError "no-such-proposal".
    * @throws SealError "not-reader" if it writes a sealed head whose readers have neither the proposer
-   * nor the group.
+   * nor the group. The proposals that it makes or approves are checked, too.
    */
   async approve(key: Signer, id: string, terms: Partial<Terms> = {}): Promise<Transaction> {
-    await checkProposedHeads(this.#nodes, toHex(encodeId(id)));
+    await checkProposedHeads(this.#nodes, [toHex(encodeId(id))]);
     return this.sign(key, [{ op: "approve", proposal: id }], terms);
   }
 

@@ -182,6 +182,46 @@ test("a head is approved only if its proposer or group reads, whatever one node 
     await assert.rejects(approve(bob, eve, lie), { name: "SealError", result: "not-reader" });
 });
 
+test("a head is checked through nested groups", async (t) => {
+  stopClock(t);
+  const [ann, eve] = ["aa", "ee"].map((byte) => byte.repeat(32));
+  const [key, terms] = [new Key(), { genesisId: GENESIS, validUntil: 9 }];
+  const known = new Map([[manager, { id: manager, balance: 0, members: [] }]]);
+  function store(proposer, ...operations) {
+    const { id, bytes } = signTransaction(key, operations, { ...terms, account: manager });
+    const transaction = Buffer.from(bytes.subarray(0, -2423)).toString("hex");
+    known.set(id, { id, state: "open", proposer, transaction });
+    return id;
+  }
+  const answer =
+    (lie) =>
+    ({ path }) => {
+      const json = known.get(path.slice(-64));
+      return json ? { json: { ...json, ...lie } } : problem(404, "no-such-proposal");
+    };
+  const liar = answer({ transaction: undefined, operations: [] });
+  const { client } = await startClient(t, [liar, answer(), answer()]);
+  const approve = (...proposal) => client.approve(key, store(...proposal), terms);
+  const approval = (proposal, withdraw = false) => ({ op: "approve", proposal, withdraw });
+  const readers = [{ account: ann, keyHash: eve, version: 1 }];
+  const put = { op: "put", key: "d/.seal", value: encodeHead({ ...firstHead, readers }) };
+  const [good, bad] = [store(ann, put), store(eve, put)];
+  const inner = (id) => ({ op: "propose", transaction: known.get(id).transaction });
+
+  await approve(eve, approval(good), approval(bad, true));
+  await approve(ann, inner(good));
+  await client.propose(key, manager, [approval(good)], terms);
+  for (const refused of [
+    () => approve(ann, approval(good), approval(bad)),
+    () => approve(ann, approval(store(ann, approval(bad)))),
+    () => approve(ann, inner(store(ann, approval(bad)))),
+    () => approve(eve, inner(bad)),
+    () => client.propose(key, manager, [approval(bad)], terms),
+  ])
+    await assert.rejects(refused, { result: "not-reader" });
+  await assert.rejects(approve(ann, approval(eve)), { result: "no-such-proposal" });
+});
+
 test("a grant is found behind 70 pages of false ones, also beside a liar", async (t) => {
   stopClock(t);
   const prefix = prefixOfGrants({ name: "d" }, identity.keyHash);

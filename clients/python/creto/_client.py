@@ -113,7 +113,8 @@ class Client:
 
         Submit it; its `proposal_id` is what the other members approve. `account` is the member, if that
         has changed its key. `independent` and `once` apply to the group's operations, as in `sign`.
-        Raises ValueError for a wrong operation or if `group` is none, and NodeError.
+        Raises ValueError for a wrong operation or if `group` is none, and NodeError. Each proposal that the
+        operations approve is checked as in `approve`.
         """
         return run(self._core.propose(key, group, operations, account, independent, once))
 
@@ -123,7 +124,8 @@ class Client:
 
         Look at `proposal(proposal_id)` first. `withdraw` takes an approval back. `account` and the errors
         are as in `sign`. An approval also raises NodeError "no-such-proposal", or SealError "not-reader" if the
-        proposal writes a sealed head whose readers have neither the proposer nor the group.
+        proposal writes a sealed head whose readers have neither the proposer nor the group. The proposals that
+        it makes or approves are checked, too.
         """
         return run(self._core.approve(key, proposal_id, account, withdraw))
 

@@ -2,7 +2,7 @@
 """The calls of a client, written once for Client and AsyncClient."""
 import inspect
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, cast
 
 from ._bytes import Text, demand, digest, encode_id, to_bytes
@@ -27,6 +27,7 @@ from ._trust import Trust
 
 TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
 PROPOSAL_TTL_UNLIMITED = 1 << 40
+CHECKED_MAX = 1024  # proposals for one approval
 
 
 def take_proven_contents(proposal: dict[str, Any]) -> None:
@@ -40,6 +41,21 @@ def take_proven_contents(proposal: dict[str, Any]) -> None:
                         mode="independent" if contents.independent else "atomic")
 
 
+def all_operations(operations: Sequence[Operation], makers: set[str]) -> Iterator[tuple[Operation, set[str]]]:
+    """Also those inside each PROPOSE. Its makers are the proposer and the groups that it acts for."""
+    for op in operations:
+        if op["op"] == "propose":
+            inner, _ = decode_signed_part(bytes.fromhex(op["transaction"]))
+            yield from all_operations(inner.operations, makers | {inner.account})
+        else:
+            yield op, makers
+
+
+def approved_by(operations: Sequence[Operation]) -> list[str]:
+    return [encode_id(op["proposal"]).hex() for op, _ in all_operations(operations, set())
+            if op["op"] == "approve" and not op.get("withdraw")]
+
+
 class ProposedHeads(Reading):
     """The proposer of a head knows its secret, so it must be a reader (docs/spec/sealed.md, rule 5). The id does not
     prove the proposer, so one node's word is not enough for that."""
@@ -51,15 +67,32 @@ class ProposedHeads(Reading):
     @staticmethod
     def _add_verdict(proposal: dict[str, Any]) -> None:
         take_proven_contents(proposal)
-        heads = readers_of_heads(proposal["operations"])
-        proposal["is_proven"] = "transaction" in proposal and not heads
-        proposal["is_allowed"] = all(readers & {proposal["proposer"], proposal["group"]} for readers in heads)
+        first = {proposal.get("proposer", ""), proposal.get("group", "")}
+        verdicts = [bool(readers & makers) for op, makers in all_operations(proposal["operations"], first)
+                    for readers in readers_of_heads([op])]
+        proposal["is_proven"] = "transaction" in proposal and not verdicts
+        proposal["is_allowed"] = all(verdicts)
+        proposal["approved"] = approved_by(proposal["operations"])
 
     def needed_for(self, answer: Any) -> int:
         return 1 if answer["is_proven"] else self._agree
 
     def essence_of(self, answer: Any) -> str:
-        return str(answer["is_allowed"])
+        return str((answer["is_allowed"], answer["approved"]))
+
+
+async def check_proposed_heads(nodes: Nodes, ids: list[str]) -> None:
+    """Checks these proposals, and all that they approve through nested groups."""
+    waiting, seen = set(ids), set(ids)
+    while waiting:
+        proposal = await ProposedHeads(nodes, waiting.pop()).run()
+        if not proposal["is_allowed"]:
+            raise SealError("not-reader", f"the proposer of {proposal['id']} knows the secret of the new generation, "
+                            "but is none of its readers")
+        waiting |= set(proposal["approved"]) - seen
+        seen |= waiting
+        if len(seen) > CHECKED_MAX:
+            raise SealError("too-many", "it approves too many proposals to check them")
 
 
 def usual_end_of(url: str, status: dict[str, Any]) -> int:
@@ -152,13 +185,13 @@ class Core:
         ttl = PROPOSAL_TTL_UNLIMITED if "proposal_ttl_ms" in found else found.get("proposal_ttl_max", 0)
         proposal = build_signed_part(operations, genesis_id, valid_until + max(0, ttl - TTL_MAX), group,
                                      None, independent, once)
+        await check_proposed_heads(self._nodes, approved_by(operations))
         return Transaction.sign(key, [{"op": "propose", "transaction": proposal.hex()}],
                                 genesis_id=genesis_id, valid_until=valid_until, account=account)
 
     async def approve(self, key: Signer, proposal_id: str, account: str | None, withdraw: bool) -> Transaction:
-        if not withdraw and not (await ProposedHeads(self._nodes, proposal_id).run())["is_allowed"]:
-            raise SealError("not-reader",
-                            "the proposer knows the secret of the new generation, but is none of its readers")
+        if not withdraw:
+            await check_proposed_heads(self._nodes, [proposal_id])
         return await self.sign(key, [{"op": "approve", "proposal": proposal_id, "withdraw": withdraw}],
                                account=account)
 

@@ -3,7 +3,7 @@
 from typing import Any
 from unittest.mock import patch
 
-from creto import SealError
+from creto import NodeError, SealError
 from creto._age import encrypt, read_recipient
 from creto._client import run
 from creto._seal_formats import Head, HeadReader, Pins
@@ -38,6 +38,39 @@ class SealedNodes(NodeTest):
         for lie in (None, lambda truth: truth | {"proposer": ANN},
                     lambda truth: {"id": truth["id"], "state": "open", "operations": []}):
             self.assertRaisesRegex(SealError, "^not-reader", approve, BOB, EVE, lie)
+
+    def test_a_head_is_checked_through_nested_groups(self) -> None:
+        known: dict[str, Any] = {GROUP: {"id": GROUP, "balance": 0, "members": []}, "status": {}}
+
+        def store(proposer: str, *operations: Any) -> str:
+            tx = sign(operations, account=GROUP)
+            known[tx.id] = {"id": tx.id, "state": "open", "proposer": proposer, "transaction": tx.bytes[:-2423].hex()}
+            return str(tx.id)
+
+        def honest(request: Any) -> Any:
+            name = request.path.split("/")[-1]
+            return (says(known[name]) if name in known else problem(404, "no-such-proposal"))(request)
+
+        def liar(request: Any) -> Any:
+            empty = says({"id": request.path[-64:], "state": "open", "operations": []})
+            return (empty if "proposals" in request.path else honest)(request)
+
+        def approval(proposal: str, withdraw: bool = False) -> Any:
+            return {"op": "approve", "proposal": proposal, "withdraw": withdraw}
+
+        def inner(proposal: str) -> Any:
+            return {"op": "propose", "transaction": known[proposal]["transaction"]}
+
+        put = {"op": "put", "key": "d/.seal", "value": HEAD._replace(readers=[HeadReader(ANN, EVE, 1)]).encode()}
+        client, good, bad = self.client(liar, honest, honest), store(ANN, put), store(EVE, put)
+        client.approve(KEY, store(EVE, approval(good), approval(bad, True)))
+        client.approve(KEY, store(ANN, inner(good)))
+        client.propose(KEY, GROUP, [approval(good)])
+        nested = store(ANN, approval(good), approval(bad))
+        for refused in nested, store(ANN, approval(nested)), store(ANN, inner(nested)), store(EVE, inner(bad)):
+            self.assertRaisesRegex(SealError, "^not-reader", client.approve, KEY, refused)
+        self.assertRaisesRegex(SealError, "^not-reader", client.propose, KEY, GROUP, [approval(bad)])
+        self.assertRaises(NodeError, client.approve, KEY, store(ANN, approval(EVE)))
 
     def test_a_grant_is_found_behind_70_pages_of_false_ones_also_beside_a_liar(self) -> None:
         def grants_at(last: int) -> Any:

@@ -2,12 +2,20 @@
 /* creto proposal list, creto proposal show, creto proposal approve */
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/query/query.h"
 #include "cli/seal/proposed.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
+#include "os/clock.h"
 #include "json/op.h"
+
+enum {
+    CHECKED_MAX = 1024,       /* proposals for one approval; a proposal holds up to 240 approvals */
+    LAG_US = 5 * 1000 * 1000, /* for a node that has yet to execute the PROPOSE */
+    LAG_PAUSE_US = 200 * 1000,
+};
 
 static int refuse_id(const char *word)
 {
@@ -89,28 +97,33 @@ static void print_proposal(const json_t *proposal)
 }
 
 /* A member approves the id, so the contents are taken from bytes that have this hash. */
-static int check_contents(json_t *proposal, const char *word)
+static bool take_contents(json_t *proposal, const char *word)
 {
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
     struct cr_hash id;
     struct cr_tx tx;
     const json_t *hex = json_object_get(proposal, "transaction");
     const size_t count = json_string_length(hex) / 2;
-    if (hex == NULL) {
-        return cr_cli_fail(CR_EXIT_OK, "warning: this node does not prove the contents, so it is "
-                                       "old or lies; ask another one before you approve");
-    }
     if (count > sizeof bytes || !cr_json_read_hex(hex, bytes, count) ||
         cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK ||
         cr_hex_decode(word, strlen(word), id.bytes, CR_HASH_BYTES) != CR_OK ||
         !cr_hash_equal(&id, &tx.id))
-        return cr_cli_fail(CR_EXIT_FAILED, "the node has forged this proposal; ask another one");
+        return false;
     json_t *contents =
         json_pack("{s:o, s:o, s:s, s:o}", "id", cr_json_id(&id), "group", cr_json_id(&tx.account),
                   "mode", (tx.flags & CR_TX_INDEPENDENT) != 0 ? "independent" : "atomic",
                   "operations", cr_json_operations_opened(&tx));
-    if (json_object_update_new(proposal, contents) == 0) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    return json_object_update_new(proposal, contents) == 0;
+}
+
+static int check_contents(json_t *proposal, const char *word)
+{
+    if (json_object_get(proposal, "transaction") == NULL) {
+        return cr_cli_fail(CR_EXIT_OK, "warning: this node does not prove the contents, so it is "
+                                       "old or lies; ask another one before you approve");
+    }
+    if (take_contents(proposal, word)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED, "the node has forged this proposal; ask another one");
 }
 
 static int run_proposal_show(const struct cr_command *command, int words, char **word)
@@ -137,13 +150,61 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
 static bool withdraws;
 static const char *approved;
 
-static int check_heads(const char *id)
+/* The id proves the contents, but not the proposer of a head. One node of three is believed only in
+ * what is proven. The caller frees *out in any case. */
+static int read_proposal(struct cr_urls *urls, const char *id, int *status, json_t **out)
 {
-    char path[32 + 2 * CR_HASH_BYTES];
+    char path[32 + 2 * CR_HASH_BYTES], why[CR_WHY_BYTES];
     (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", id);
-    json_t *proposal = cr_network_ask(path);
-    const int code = cr_cli_check_proposed_heads(proposal, false);
-    json_decref(proposal);
+    const struct cr_question question = {.request = {.method = "GET", .path = path},
+                                         .needs_second = true};
+    const int code = cr_cli_call(urls, &question.request, status, out);
+    if (code != CR_EXIT_OK || urls->count < 3 ||
+        (*status == 200 && take_contents(*out, id) && !cr_cli_proposes_head(*out)))
+        return code;
+    json_decref(*out);
+    const enum cr_err err = cr_ask_json(urls->client, &question, status, out, why);
+    if (err != CR_OK) return cr_network_fail(err, why);
+    cr_network_warn(why);
+    return CR_EXIT_OK;
+}
+
+/* An unknown proposal is refused: a node may hide it, or it may be proposed after the check. */
+static int fetch_proposal(struct cr_urls *urls, const char *id, json_t **out)
+{
+    const uint64_t until_us = cr_now_us() + LAG_US;
+    int status = 0;
+    int code = read_proposal(urls, id, &status, out);
+    while (code == CR_EXIT_OK && status == 404 && cr_now_us() < until_us) {
+        json_decref(*out);
+        (void)usleep(LAG_PAUSE_US);
+        code = read_proposal(urls, id, &status, out);
+    }
+    if (code != CR_EXIT_OK) return code;
+    if (status == 200) return check_contents(*out, id);
+    if (status != 404) return cr_cli_problem(status, *out);
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "no-such-proposal: there is no open proposal %s%s; nothing was signed", id,
+                       strcmp(id, approved) == 0 ? "" : ", which this one would approve");
+}
+
+/* Checks the proposal, and all that it approves through nested groups. */
+static int check_heads(struct cr_urls *urls)
+{
+    if (withdraws) return CR_EXIT_OK;
+    json_t *ids = json_pack("[s]", approved);
+    int code = CR_EXIT_OK;
+    CR_ASSERT(ids != NULL);
+    for (size_t i = 0; i < json_array_size(ids) && code == CR_EXIT_OK; i++) {
+        json_t *proposal = NULL;
+        code = fetch_proposal(urls, json_string_value(json_array_get(ids, i)), &proposal);
+        if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, false);
+        if (code == CR_EXIT_OK) cr_cli_add_approved(proposal, ids);
+        if (json_array_size(ids) > CHECKED_MAX)
+            code = cr_cli_fail(CR_EXIT_FAILED, "it approves too many proposals to check them");
+        json_decref(proposal);
+    }
+    json_decref(ids);
     return code;
 }
 
@@ -151,7 +212,7 @@ static json_t *make_approve(const struct cr_words *words, struct cr_urls *urls, 
 {
     const char *id = approved = words->list[0];
     (void)urls;
-    *code = !cr_cli_is_id(id) ? refuse_id(id) : withdraws ? CR_EXIT_OK : check_heads(id);
+    *code = cr_cli_is_id(id) ? CR_EXIT_OK : refuse_id(id);
     if (*code != CR_EXIT_OK) return NULL;
     return json_pack("{s:s, s:s, s:b}", "op", "approve", "proposal", id, "withdraw", withdraws);
 }
@@ -178,6 +239,7 @@ static int run_approve(const struct cr_command *command, int words, char **word)
     const struct cr_tx_command approve = {.options = &option,
                                           .options_count = 1,
                                           .make = make_approve,
+                                          .check_new = check_heads,
                                           .conclude = explain_late_approval};
     return cr_tx_submit_with(command, words, word, &approve);
 }

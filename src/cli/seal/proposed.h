@@ -9,5 +9,9 @@
 /* `proposal` is that of GET /v1/proposals/{id}. If `prints`, it shows the readers of each head. It
  * refuses one that hides who knows its secret, and returns the exit code. */
 int cr_cli_check_proposed_heads(const json_t *proposal, bool prints);
+/* Whether it writes a head, itself or by a proposal that it makes. */
+bool cr_cli_proposes_head(const json_t *proposal);
+/* Appends to the array `ids` those proposals that it approves in either way, each once. */
+void cr_cli_add_approved(const json_t *proposal, json_t *ids);
 
 #endif

@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: no member approves a head whose maker is no reader, also not through nested groups or a bad node.
+# Method: one validator, and seal_liar.py before it. The head has the only reader a. The group `top` has the members
+# a, m and `sub`, which has a, b and m.
+. "$(dirname "$0")/lib.sh"
+tests=$(cd "$(dirname "$0")" && pwd)
+cd "$home" || exit 1
+must 'a node comes up' up 1
+export CRETO_API=$(url 0) CRETO_TRUST=trust.json
+: >lies
+python3 "$tests/seal_liar.py" "$(url 0)" $((api_port + 1)) 2>proxy.log &
+started+=($!)
+by() { XDG_DATA_HOME=$home/$1.data CRETO_KEY=$1.key "$creto" "${@:2}"; }
+propose() { by "$@" --json 2>/dev/null | jq -r .proposal.id; }
+approval_of() { # approval_of ID [WITHDRAW]: a proposal of `sub`
+    echo "{\"op\":\"approve\",\"proposal\":\"$1\",\"withdraw\":${2:-false}}" | propose m tx submit - --as "$sub"
+}
+is_refused() { fails_with 4 'none of its readers' by b proposal approve "$@"; }
+for person in a b m; do works "$creto" key new $person.key && works by $person account register; done
+works "$creto" trust new --genesis genesis.json
+works by a seal key a.age
+must 'a collection begins' works by a seal new deals --reader a.key --out deals.json
+"$creto" get deals/.seal >head.bin
+sub=$(by a group new --threshold 3 --member a.key --member b.key --member m.key --json | jq -r .group)
+top=$(by a group new --threshold 3 --member a.key --member m.key --member "$sub" --json | jq -r .group)
+good=$(propose a put other/.seal @head.bin --as "$top")
+bad=$(propose m put other/.seal @head.bin --as "$top")
+
+# ---- nested groups ----
+nested=$(approval_of "$bad")
+check 'the head of a reader is approved through a group' works by b proposal approve "$(approval_of "$good")"
+check 'that of another member is not' is_refused "$nested"
+check 'a group may withdraw its approval' works by b proposal approve "$(approval_of "$bad" true)"
+check 'a head inside a nested proposal is checked' is_refused "$(propose b put other/.seal @head.bin --as "$top")"
+check 'and passes if a reader has proposed it' works by b proposal approve \
+    "$(get 0 "/v1/proposals/$good" | jq '{op: "propose", transaction}' | propose a tx submit - --as "$sub")"
+
+# ---- a bad node ----
+must 'the proxy answers' wait_until 20 eval 'get 1 /livez >/dev/null'
+echo "proposals/$bad 410" >lies
+check 'a failed read stops the approval' fails_with 5 'answers 410' by b proposal approve "$nested" --api "$(url 1)"
+echo "proposals/$bad 404" >lies
+check 'and so does a hidden proposal' fails_with 1 no-such-proposal by a proposal approve "$bad" --api "$(url 1)"
+lie() { get 0 "/v1/proposals/$bad" | jq "$1" >lie.json && echo "proposals/$bad lie.json" >lies; }
+lie '.operations = []'
+check 'the head is taken from the bytes' is_refused "$bad" --api "$(url 1)"
+lie '.transaction = "00"'
+check 'which must have the id' fails_with 1 forged by b proposal approve "$bad" --api "$(url 1)"
+lie ".proposer = $("$creto" key show a.key --json | jq .account)"
+# If the true nodes are late, the client does not wait for them, and warns.
+check 'one node of three does not choose the proposer' eval \
+    'grep -qE "none of its readers|not confirmed|different answers" \
+        <<<"$(by b proposal approve "$bad" --api "$(urls 1 0 0)" 2>&1)"'
+
+once=(proposal approve "$good" --id "$(printf %032d 1)")
+works by m "${once[@]}"
+check 'a proposer withdraws' works by a proposal approve "$good" --withdraw
+check 'a retry needs no proposal' contains "$(by m "${once[@]}" 2>&1)" 'outcome of an earlier run'

@@ -24,6 +24,7 @@ has_pieces() {
 must 'four nodes come up' eval 'CRETO_STORAGE_ARCHIVE=true up 4 --epoch-rounds 20'
 must 'a transaction is final' works put 3 invoice open
 must 'node 3 has history and a snapshot' wait_until 30 has_pieces
+must 'an epoch is proven' wait_until 20 works "$creto" epoch show --proof --out epochs.json --api "$(url 3)"
 must 'its keys are backed up' works "$creto" key backup safe --home "$node"
 must 'and its data' works "$creto" backup new daily --home "$node"
 check 'doctor says when its disk and memory will be full' \
@@ -60,6 +61,16 @@ check 'only on request' eval 'works repair --clear-halt --apply && [ ! -e copy/d
 fresh_copy && sed 's/"chain":"/&x/' genesis.json >other.json
 check 'data of another chain is no damage' \
     fails_with 4 'another chain' env CRETO_NODE_GENESIS="$home/other.json" "$creto" repair --apply --home copy
+fresh_copy && works in_copy init --epochs epochs.json
+check 'an intact epochs.json stays' fails_with 0 'nothing to repair' repair --apply
+flip copy/epochs.json 100 && cp copy/epochs.json damaged.json
+check 'a start with a damaged one names the command' fails_with 2 'creto repair' in_copy start
+check 'which shows its plan' fails_with 4 'plan     set epochs.json aside' repair
+check 'and keeps the file' \
+    eval 'works repair --apply && [ ! -e copy/epochs.json ] && cmp copy/epochs.json.forgotten-1 damaged.json'
+rm -r copy/data copy/keys/guard && echo damaged >copy/epochs.json
+check 'also a second one, of a node without data' \
+    eval 'works repair --apply && [ ! -e copy/epochs.json ] && cmp copy/epochs.json.forgotten-1 damaged.json'
 
 # ---- a kill at every change of a folder ----
 survives_kills() { # survives_kills PREPARE COMMAND...: the result is that of a run without a kill
@@ -106,7 +117,10 @@ check 'a damaged piece is named' fails_with 4 "$piece is damaged" repair
 check 'it is replaced, and certificates are added' fails_with 0 'copy certificates' repair --from daily --apply
 check 'by the right bytes' eval 'cmp copy/data/$piece "$node/data/$piece" && [ -s copy/data/epochs ]'
 check 'once' fails_with 0 'nothing to repair' repair --from daily
-for source in daily "$node"; do
+cp -a daily unlisted && truncate -s 100 unlisted/manifest*.json && flip "copy/data/$piece" 200
+check 'a backup whose manifests are both damaged still gives its history' \
+    eval 'fails_with 0 "only the history" repair --from unlisted --apply && cmp copy/data/$piece "$node/data/$piece"'
+for source in daily unlisted "$node"; do
     rm -r copy/data
     check "another chain takes nothing from ${source##*/}" fails_with 4 'another chain' \
         env CRETO_NODE_GENESIS="$home/other.json" "$creto" repair --from "$source" --apply --home copy
@@ -148,6 +162,9 @@ check 'a key that was destroyed once is kept again, also without its companion' 
     cksum copy/keys/old/*/* | grep -q "$(cksum <safe/consensus.key)"'
 check 'keys can come back as the next ones' \
     eval 'works in_copy key restore safe --next && cmp copy/keys/next/consensus.key safe/consensus.key'
+cp copy/keys/next/consensus.key{,.creto-1}
+check 'a copy that a killed command has left there is destroyed' eval 'works in_copy key destroy --apply &&
+    [ ! -e copy/keys/next/consensus.key.creto-1 ] && cmp copy/keys/next/consensus.key safe/consensus.key'
 truncate -s 50 copy/keys/next/consensus.key && echo damaged >copy/keys/next/guard
 check 'a damaged next key is found' fails_with 4 'key restore --next' repair
 check 'and restored' eval 'works in_copy key restore safe --next && cmp copy/keys/next/consensus.key safe/consensus.key'

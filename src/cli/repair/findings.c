@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cli/repair/repair.h"
+#include "node/peers/epochs_file.h"
 #include "node/signer/consensus_key.h"
 #include "store/epochs.h"
 #include "store/repair/inspect.h"
@@ -170,6 +171,21 @@ static void check_signing_records(struct cr_repair *r)
     }
 }
 
+static void check_epochs_file(struct cr_repair *r)
+{
+    static struct cr_epochs_file file;
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, r->config.home, CR_EPOCHS_FILE) || access(path, F_OK) != 0) return;
+    if (access(path, R_OK) != 0) {
+        leave_to_operator(r, CR_EPOCHS_FILE, "cannot be read", "give it to the user of the node");
+    } else if (!cr_epochs_file_read(path, &r->genesis, &file)) {
+        add(r, CR_EPOCHS_FILE, "proves nothing, so the node cannot start",
+            "the node starts without it. If it then logs unknown-keys, run 'creto init --epochs'");
+        r->forgets_epochs_file = true;
+        cr_plan_describe(&r->plan, "set " CR_EPOCHS_FILE " aside");
+    }
+}
+
 int cr_repair_find(struct cr_repair *r)
 {
     struct cr_store_failure failure;
@@ -181,6 +197,7 @@ int cr_repair_find(struct cr_repair *r)
     check_transport_key(r);
     check_next_keys(r);
     check_signing_records(r);
+    check_epochs_file(r);
     find_obstacles(r);
     cr_progress("reading all files in %s", r->config.data);
     const enum cr_err err = cr_inspect(&inspection, &failure);

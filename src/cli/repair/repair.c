@@ -9,6 +9,7 @@
 #include "cli/setup/backup_manifest.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "node/peers/epochs_file.h"
 #include "store/repair/supply.h"
 
 static struct {
@@ -82,6 +83,10 @@ static int open_source(void)
         return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s is neither a backup nor the folder of a node",
                            wishes.from);
     const int code = cr_cli_manifest_load(source.folder, 0, &source.backup, &is_manifest_damaged);
+    if (code == CR_EXIT_VERIFICATION) { /* pieces are verified without a manifest */
+        cr_backup_free(&source.backup);
+        return cr_cli_fail(CR_EXIT_OK, "warning: only the history of this backup is used");
+    }
     if (code != CR_EXIT_OK) return code == CR_EXIT_NOT_FOUND ? CR_EXIT_OK : code;
     if (cr_hash_equal(&source.backup.genesis_id, &repair.genesis.id)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION, "the backup in %s is of another chain", wishes.from);
@@ -198,6 +203,8 @@ static int apply(const json_t *earlier)
     int code = repair.forgets_guard ? cr_stopped_forget(&repair.config, "guard", kept) : CR_EXIT_OK;
     if (code == CR_EXIT_OK && repair.forgets_vote)
         code = cr_stopped_forget(&repair.config, "epoch", kept);
+    if (code == CR_EXIT_OK && repair.forgets_epochs_file)
+        code = cr_stopped_set_aside(&repair.config, CR_EPOCHS_FILE);
     if (code == CR_EXIT_OK) code = stage_files();
     if (code == CR_EXIT_OK && json_array_size(repair.plan.moves) > 0)
         code = cr_plan_apply(&repair.plan, repair.stopped.guard);

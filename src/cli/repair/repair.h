@@ -21,7 +21,7 @@ struct cr_repair {
 
     struct cr_plan plan;
     /* Steps that are more than moves. */
-    bool forgets_guard, forgets_vote, condemns_state, rewrites_certificates;
+    bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, rewrites_certificates;
     struct cr_commit_ranges pieces; /* to copy */
 };
 

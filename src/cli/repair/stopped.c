@@ -62,17 +62,32 @@ void cr_stopped_unlock(struct cr_stopped *stopped)
     *stopped = CR_STOPPED_NONE;
 }
 
+/* The first FOLDER/NAME.forgotten-N that does not exist. False: the path is too long. */
+static bool find_free_path(const char *folder, const char *name, char *out)
+{
+    char copy[64];
+    for (unsigned number = 1;; number++) {
+        (void)snprintf(copy, sizeof copy, "%s.forgotten-%u", name, number);
+        if (!cr_path_join(out, folder, copy)) return false;
+        if (access(out, F_OK) != 0) return true;
+    }
+}
+
+int cr_stopped_set_aside(const struct cr_config *config, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX], kept[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, config->home, name) || !find_free_path(config->home, name, kept))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", config->home);
+    if (rename(path, kept) == 0 && cr_files_sync_parent(io, path)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_IO, "cannot rename %s: %s", path, strerror(errno));
+}
+
 int cr_stopped_forget(const struct cr_config *config, const char *name, char *kept)
 {
-    char path[CR_PATH_BYTES_MAX], copy[64];
+    char path[CR_PATH_BYTES_MAX];
     uint8_t bytes[16 * 1024];
-    bool fits = cr_path_join(path, config->keys, name);
-    for (unsigned number = 1; fits; number++) {
-        (void)snprintf(copy, sizeof copy, "%s.forgotten-%u", name, number);
-        fits = cr_path_join(kept, config->keys, copy);
-        if (access(kept, F_OK) != 0) break;
-    }
-    if (!fits) return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", config->keys);
+    if (!cr_path_join(path, config->keys, name) || !find_free_path(config->keys, name, kept))
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", config->keys);
     const int from = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY);
     const ssize_t count = from < 0 ? -1 : cr_files_read(io, from, bytes, sizeof bytes, 0);
     if (from >= 0) cr_files_close(io, from);

@@ -22,6 +22,8 @@ int cr_stopped_open_guard(const struct cr_config *config, const struct cr_public
                           struct cr_stopped *stopped);
 void cr_stopped_unlock(struct cr_stopped *stopped);
 
+/* Renames NAME in the home folder to NAME.forgotten-N. */
+int cr_stopped_set_aside(const struct cr_config *config, const char *name);
 /* Removes keys/NAME, and keeps a copy as NAME.forgotten-N; `kept` has
  * CR_PATH_BYTES_MAX bytes for its path. A copy of a guard never counts as the newest one. */
 int cr_stopped_forget(const struct cr_config *config, const char *name, char *kept);

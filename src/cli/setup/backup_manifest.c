@@ -167,7 +167,8 @@ static int refuse(const struct reading *reading)
     }
     return cr_cli_fail(
         CR_EXIT_VERIFICATION,
-        "%s is damaged (%s): use another copy of it, or make a new backup in another folder",
+        "%s is damaged (%s): use another backup, or make a new one in another folder; "
+        "'creto repair --from' can still take the history of this one",
         reading->path, reading->why);
 }
 

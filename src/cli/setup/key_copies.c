@@ -432,6 +432,9 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     destroy_in(&d, path_of(config.keys, "old").text, destroy_folder);
     if (d.code == CR_EXIT_OK) destroy_in(&d, config.keys, destroy_leftover);
     if (d.code == CR_EXIT_OK) destroy_in(&d, config.keys, destroy_unused);
+    const struct path next = path_of(config.keys, "next");
+    d.keys = next.text;
+    if (d.code == CR_EXIT_OK) destroy_in(&d, next.text, destroy_leftover);
     if (d.code == CR_EXIT_OK && d.count == 0) puts("there are no old keys");
     return d.code;
 }

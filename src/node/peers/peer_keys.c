@@ -8,11 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "audit/epoch_json.h"
 #include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
+#include "node/peers/epochs_file.h"
 #include "wire/features.h"
-#include "json/list_file.h"
 
 enum {
     SECOND_US = 1000 * 1000,
@@ -26,37 +25,18 @@ enum {
 
 /* ---- epochs.json ---- */
 
-struct reading {
-    struct cr_epoch_chain chain;
-    struct cr_epoch_proof proof;
-    uint32_t genesis_seats;
-    char why[CR_JSON_WHY_BYTES];
-};
-
-static const char *add_certificate(void *context, const json_t *item)
-{
-    struct reading *r = context;
-    if (!cr_epoch_proof_from_json(item, r->genesis_seats, &r->proof)) return r->proof.text;
-    return cr_epoch_chain_add(&r->chain, &r->proof) ? NULL : r->chain.text;
-}
-
 int cr_node_read_epochs_file(struct cr_node *node)
 {
     struct cr_node_rotation *rotation = &node->rotation;
     char path[CR_PATH_BYTES_MAX + 32], text[CR_PATH_BYTES_MAX + 400];
-    (void)snprintf(path, sizeof path, "%s/epochs.json", node->config->home);
+    (void)snprintf(path, sizeof path, "%s/" CR_EPOCHS_FILE, node->config->home);
     if (access(path, F_OK) != 0) return CR_EXIT_OK;
-    struct reading *r = calloc(1, sizeof *r);
+    struct cr_epochs_file *r = calloc(1, sizeof *r);
     if (!r) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
-    r->genesis_seats = node->genesis->validators_count;
-    cr_epoch_chain_begin(&r->chain, node->genesis);
-    r->chain.takes_any_recovery = true;
-    const char *why = cr_list_file_read(path, add_certificate, r, r->why) ? NULL : r->why;
+    const char *why = cr_epochs_file_read(path, node->genesis, r) ? NULL : r->why;
     if (why) {
-        (void)snprintf(text, sizeof text,
-                       "'%s' proves nothing: %.200s; remove it, or replace it by the output of "
-                       "'creto epoch show --proof --out FILE'",
-                       path, why);
+        (void)snprintf(text, sizeof text, "'%s' proves nothing: %.200s; run 'creto repair'", path,
+                       why);
     } else {
         rotation->file_epoch = r->chain.epoch;
         rotation->later_count = r->chain.committee.validators_count;

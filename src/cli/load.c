@@ -140,7 +140,18 @@ int cr_cli_public_key_of(const char *path, struct cr_public_key *out)
     return CR_EXIT_OK;
 }
 
-/* A command that was killed while it replaced the key leaves KEY.creto-NUMBER. */
+static bool refers_to_signer(const char *folder, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, folder, name)) return false;
+    struct cr_consensus_key *key = NULL;
+    const bool refers = cr_consensus_key_load(path, &key) == CR_OK && key->secret == NULL;
+    cr_consensus_key_free(key);
+    return refers;
+}
+
+/* A command that was killed while it replaced the key leaves KEY.creto-NUMBER. The file that
+ * 'signer add' leaves has no secret, and does not count. */
 static bool has_leftover(const char *key_path)
 {
     char path[CR_PATH_BYTES_MAX + 16];
@@ -152,7 +163,8 @@ static bool has_leftover(const char *key_path)
     DIR *folder = opendir(path);
     if (folder == NULL) return false;
     while (!has && (entry = readdir(folder)) != NULL)
-        has = strncmp(entry->d_name, prefix, strlen(prefix)) == 0;
+        has = strncmp(entry->d_name, prefix, strlen(prefix)) == 0 &&
+              !refers_to_signer(path, entry->d_name);
     closedir(folder);
     return has;
 }

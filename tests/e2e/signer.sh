@@ -31,6 +31,9 @@ check 'a second one does not' fails_with 7 signer "$creto" signer start signer
 check 'the key moves' contains "$(add)" moved
 first_key=$(basename signer/*.key .key)
 check 'once' contains "$(add)" 'has it'
+mv node0/keys/consensus.key{,.creto-1} && cp consensus.key node0/keys
+check 'a command that was killed before its rename can be repeated' contains "$(add)" moved
+rm node0/keys/consensus.key.creto-1
 check 'a backup of the keys says what it lacks' fails_with 0 'has no secret' "$creto" key backup safe --home node0
 mv signer/*.key . && check 'a lost file is noticed' fails_with 6 'cannot find' add
 check 'also by the doctor' fails_with 1 'FIX   signer' "$creto" doctor --home node0

@@ -85,6 +85,13 @@ for value in 'task={repair,--apply}' shell=true; do
 done
 check 'the shell has a container for each user' has Pod shell-creto \
     '[.spec.containers[] | .name, .securityContext.runAsUser]' '["node",null,"signer",10002]'
+users="$pod | [.initContainers[]?.name, .containers[0].securityContext.runAsUser]"
+for command in allow forget remove; do
+    render "${member[@]}" --set "task={signer,$command,/var/lib/creto-signer/main}"
+    check "signer $command runs as the signer's user, and alone" has Job task-creto "$users" '[10002]'
+done
+render "${member[@]}" --set 'task={signer,add,/var/lib/creto-signer/main}'
+check "signer add runs as the node's user, beside the signer" has Job task-creto "$users" '["signer",null]'
 
 refuses() { # refuses VALUES TEXT
     check "$1 is refused" fails_with 1 "$2" helm template creto ops/helm "${guide[@]}" --set "$1"
@@ -101,6 +108,7 @@ refuses monitoring.rules=alerts.yml 'groups of rules'
 refuses gateway.secret= 'needs gateway.secret'
 refuses backup.claim= 'needs backup.claim'
 refuses 'init=true,task={repair}' 'only one of'
+refuses 'signer.enabled=false,task={signer,allow,main,1}' 'needs signer.enabled'
 refuses task=repair 'must be a list'
 refuses 'task={repair},taskNode=1' 'number of a node'
 

@@ -28,6 +28,11 @@ volumeMounts: {{- include "mounts" . | nindent 2 }}
 {{- if not (kindIs "slice" .Values.task) }}
 {{- fail "task must be a list, such as --set 'task={guard,show}'" }}
 {{- end }}
+{{- /* These work in the folder of a stopped signer, as its user. */}}
+{{- $isOfSigner := regexMatch "^signer (allow|forget|remove) " (join " " .Values.task) }}
+{{- if and $isOfSigner (not (.Values.signer).enabled) }}
+{{- fail "this task needs signer.enabled" }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -40,7 +45,9 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     spec: {{- include "stoppedPod" . | nindent 6 }}
+      {{- if not $isOfSigner }}
       {{- include "signer" . | nindent 6 }}
+      {{- end }}
       containers:
         - name: creto
           image: {{ .Values.image }}
@@ -50,7 +57,7 @@ spec:
             {{- end }}
           {{- include "env" . | nindent 10 }}
           resources: {{ toJson .Values.resources }}
-          {{- include "asStoppedNode" . | nindent 10 }}
+          {{- include (ternary "asSigner" "asStoppedNode" $isOfSigner) . | nindent 10 }}
 {{- end }}
 
 {{- if .Values.shell }}

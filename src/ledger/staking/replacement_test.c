@@ -135,6 +135,41 @@ static void a_member_that_has_returned_replaces_its_standby(void **state)
     world_close(world);
 }
 
+/* Goal: an ordinary end asks for no READY, so a dead standby takes the votes even from one that
+ * runs. The members that run stay a quorum, and the next early end corrects it. */
+static void a_dead_standby_gets_votes_at_an_ordinary_end_and_is_replaced(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(network_new(4, false));
+    set_running(world, 4, false);
+    fall_silent(world, 3);
+    say_ready(world, 5);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 1, 0);
+    fall_silent(world, 4);
+    say_ready(world, 5);
+    end_epochs(world, 3);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);
+    world_close(world);
+}
+
+/* Goal: while another member is down, the same change would stop the chain, so it waits. */
+static void a_dead_standby_gets_no_votes_that_the_quorum_needs(void **state)
+{
+    (void)state;
+    struct world *world = chain_start(network_new(4, false));
+    set_running(world, 4, false);
+    fall_silent(world, 3);
+    say_ready(world, 5);
+    end_epochs(world, 1);
+    set_running(world, 0, false);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);
+    world_close(world);
+}
+
 static void silence_is_carried_over_an_ordinary_end(void **state)
 {
     (void)state;
@@ -206,6 +241,8 @@ int main(void)
         cmocka_unit_test(each_standby_replaces_one_member),
         cmocka_unit_test(a_large_standby_is_not_needed_for_the_quorum),
         cmocka_unit_test(a_member_that_has_returned_replaces_its_standby),
+        cmocka_unit_test(a_dead_standby_gets_votes_at_an_ordinary_end_and_is_replaced),
+        cmocka_unit_test(a_dead_standby_gets_no_votes_that_the_quorum_needs),
         cmocka_unit_test(silence_is_carried_over_an_ordinary_end),
         cmocka_unit_test(either_setting_turns_the_rule_off_from_the_next_epoch),
         cmocka_unit_test(members_are_watched_only_beside_a_standby),

@@ -19,8 +19,11 @@ BYZ_STRATEGY=copies BYZ_ALLY=$home/node5/keys/consensus.key \
     "$CRETO_BIN_DIR/creto-byz" start --home "$home/node6" 2>>"$home/node6/node.log" &
 started+=($!)
 must 'the liars have been silent for a horizon' wait_until 60 reached 6 $(($(commit_of 0) + 64))
+# Without node 4 the chain stands. Otherwise its horizon could pass the copies while a slow machine signs them.
+localnet pause 4
 touch "$home"/node6/data/flood
-must 'they flood' wait_until 30 grep -q flooded "$home/node6/node.log"
+must 'they flood' wait_until 60 grep -q flooded "$home/node6/node.log"
+localnet resume 4
 check 'the others go on' all_go_on
 check 'they bar a liar' wait_until 10 all_bar
 for n in "${honest[@]}"; do localnet kill "$n"; done

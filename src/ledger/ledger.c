@@ -51,6 +51,7 @@ struct cr_ledger {
     uint32_t position;                     /* of the next transaction in it */
     uint32_t author;                       /* of the payload in execution */
     uint64_t fuel_spent;                   /* in the commit so far */
+    uint64_t fuel_used;                    /* the same, without what modules count */
     struct cr_budgets budgets;             /* between check_budget and run_ops */
     struct cr_public_key signer;           /* of the transaction in execution, once needed */
     struct known known[KNOWN_MAX];         /* by the first byte of the account */
@@ -488,6 +489,7 @@ static enum cr_result run_ops(struct cr_ledger *ledger, const struct cr_tx *tx,
     if (!tx->needs_budget) return result;
     const uint64_t fuel = cr_fuel_spent(tx, ledger->ops.fuel_used);
     ledger->fuel_spent += fuel;
+    ledger->fuel_used += ledger->ops.fuel_used;
     cr_budgets_take(&ledger->budgets, ledger->author, fuel);
     cr_budgets_put(&ledger->host->state, &ledger->budgets);
     return result;
@@ -703,6 +705,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     ledger->commit = commit;
     ledger->position = 0;
     ledger->fuel_spent = 0;
+    ledger->fuel_used = 0;
     ledger->ops.epoch = head->epoch.number;
     ledger->context.commit_index = commit->index;
     if (ledger->epoch_began_ms > 0)
@@ -741,6 +744,11 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     }
     const uint64_t closed = commit->recovery ? commit->recovery->epoch : head->epoch.number;
     if (commit->closing) begin_epoch(ledger, closed + 1, protocols);
+}
+
+uint64_t cr_ledger_fuel_used(const struct cr_ledger *ledger)
+{
+    return ledger->fuel_used;
 }
 
 int64_t cr_ledger_fuel_available(const struct cr_ledger *ledger, uint32_t seat)

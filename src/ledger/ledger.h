@@ -298,6 +298,8 @@ uint32_t cr_ledger_protocol(const struct cr_ledger *ledger);
  * the writes of the last commit: a newer version will execute it again. */
 uint32_t cr_ledger_unknown_protocol(const struct cr_ledger *ledger);
 
+/* The fuel that contracts have used in the last commit, also in proposals that failed. */
+uint64_t cr_ledger_fuel_used(const struct cr_ledger *ledger);
 /* Between two commits: the fuel that this seat could spend in the next one, at least. It may be
  * below 0. INT64_MIN: contracts are paused, or the protocol has none. */
 int64_t cr_ledger_fuel_available(const struct cr_ledger *ledger, uint32_t seat);

@@ -129,6 +129,7 @@ must 'and deploys it' eval 'approve "$(proposes deploy large.wasm --as board.jso
 proposal=$(proposes call shared.json add --as board.json)
 check 'a proposal shows its call' says 'function       "add"' "$creto" proposal show "$proposal"
 check 'the last approval shows the output' says 'output    "1"' approve "$proposal"
+check 'the node counts the fuel' eval '(($(metric 0 creto_fuel_used_total) > 0))'
 check 'a stranger does not upgrade it' fails_with 1 not-owner contract upgrade shared.json --freeze
 upgrade=(upgrade shared.json "$modules/mirror.wasm" v2)
 check 'the owner announces an upgrade' says 'upgrade   announced' approve "$(proposes "${upgrade[@]}")"

@@ -96,6 +96,7 @@ static void a_failed_proposal_takes_its_fuel(void **unused)
     const struct draft draft = draft_of(world, create_group(world, &rule), op);
     assert_int_equal(propose(world, CALLER, &draft), 0);
     assert_int_equal(get_proposal(world, &draft).last_result, CR_RESULT_TRAPPED);
+    assert_int_equal(cr_ledger_fuel_used(world->ledger), CR_FUEL_MAX);
     assert_in_range(cr_ledger_fuel_available(world->ledger, 0), CR_BUDGET_MAX,
                     CR_BUDGET_MAX * 3 / 2);
     world_close(world);

@@ -175,7 +175,6 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     }
     e->txs_in_commit++;
     if (result->authentic) hand_over_tx(e, result);
-    e->stats.fuel_used += cr_trace_fuel(result->trace);
     if (result->result == CR_RESULT_OVER_FUEL && !e->running.is_own) return;
     if (is_definite(result))
         cr_state_db_put_tx(e->config.db, result);
@@ -526,6 +525,7 @@ static bool execute(struct cr_executor *e, const struct cr_ledger_commit *commit
     const struct cr_ledger_head *head = cr_ledger_head(e->ledger);
     const uint64_t refused = head->txs_count - head->log.size;
     cr_ledger_execute(e->ledger, commit);
+    e->stats.fuel_used += cr_ledger_fuel_used(e->ledger);
     if (commit->closing || head->txs_count - head->log.size != refused)
         cr_state_db_put_head(e->config.db, head);
     if (commit->closing && e->meter) cr_meter_add_closing(e->meter, cr_now_us() - start_us);

@@ -275,8 +275,14 @@ bool cr_pending_reopen(struct cr_pending *p, uint64_t era)
            json_object_del(p->json, "outcome") == 0;
 }
 
-/* A node may keep a payment or call that it has refused, and submit it when the cause is gone. So
- * the next attempt must have the same id. Only the user's own --ttl causes "ttl-too-long". */
+static bool can_move_money(enum cr_op_type type)
+{
+    return type == CR_OP_TRANSFER || type == CR_OP_BOND || type == CR_OP_UNBOND ||
+           type == CR_OP_PROPOSE || cr_op_runs_code(type);
+}
+
+/* A node may keep a payment that it has refused, and submit it when the cause is gone. So the next
+ * attempt must have the same id. Only the user's own --ttl causes "ttl-too-long". */
 static bool may_return(const struct cr_pending *p, const struct cr_delivery_end *end)
 {
     struct cr_op op;
@@ -284,8 +290,7 @@ static bool may_return(const struct cr_pending *p, const struct cr_delivery_end 
         strcmp(cr_client_result(end->item), "ttl-too-long") == 0)
         return false;
     for (size_t position = 0; cr_tx_op_next(&p->tx, &position, &op);)
-        if (op.type == CR_OP_TRANSFER || op.type == CR_OP_DEPLOY || op.type == CR_OP_CALL)
-            return true;
+        if (can_move_money(op.type)) return true;
     return false;
 }
 

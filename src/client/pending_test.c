@@ -13,19 +13,23 @@ static char folder[] = "/tmp/creto-pending.XXXXXX";
 static struct cr_pending pending, other;
 static uint8_t bytes[CR_TX_BYTES_MAX];
 
-static struct cr_tx make_tx(void)
+static struct cr_tx make_tx_of(struct cr_op op)
 {
     static const uint8_t signature[CR_MLDSA44_SIG_BYTES];
     struct cr_tx fields = {.valid_until_commit = 100}, tx;
     struct cr_tx_builder builder;
     struct cr_hash id;
-    const struct cr_op op = {.type = CR_OP_TRANSFER, .amount = 5};
     cr_tx_begin(&builder, bytes, sizeof bytes, &fields);
     cr_tx_add(&builder, &op);
     assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
     const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA44, signature, sizeof signature);
     assert_int_equal(cr_tx_decode(bytes, count, &tx), CR_OK);
     return tx;
+}
+
+static struct cr_tx make_tx(void)
+{
+    return make_tx_of((struct cr_op){.type = CR_OP_TRANSFER, .amount = 5});
 }
 
 static void name_of(const char *client_id, const char *text, char name[CR_PENDING_NAME_BYTES])
@@ -201,6 +205,39 @@ static void removed_new_file_is_made_again(void **state)
     cr_pending_close(&pending);
 }
 
+static bool is_kept_after_a_refusal(struct cr_op op)
+{
+    const struct cr_tx tx = make_tx_of(op);
+    json_t *item = json_pack("{s:s}", "result", "over-quota"), *operations = json_array();
+    const struct cr_delivery_end refused = {.delivery = CR_DELIVERY_REFUSED, .item = item};
+    char name[CR_PENDING_NAME_BYTES];
+    cr_pending_name(&tx, NULL, operations, name);
+    assert_int_equal(cr_pending_create(folder, name, &tx, bytes, operations, false, &pending),
+                     CR_OK);
+    assert_int_equal(cr_pending_finish(&pending, &refused, 0), CR_OK);
+    cr_pending_close(&pending);
+    const bool is_kept = cr_pending_open(folder, name, &other) == CR_OK;
+    assert_int_equal(cr_pending_remove(&other), CR_OK);
+    cr_pending_close(&other);
+    json_decref(operations);
+    json_decref(item);
+    return is_kept;
+}
+
+/* Must hold: what can move money is not signed anew, since the node that refused it still has it. */
+static void refused_payments_are_kept(void **state)
+{
+    static const uint8_t text[128];
+    (void)state;
+    assert_true(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_TRANSFER, .amount = 5}));
+    assert_true(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_BOND, .amount = 5}));
+    assert_true(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_UNBOND, .amount = 5}));
+    assert_true(is_kept_after_a_refusal(
+        (struct cr_op){.type = CR_OP_PROPOSE, .value = text, .value_bytes = sizeof text}));
+    assert_false(
+        is_kept_after_a_refusal((struct cr_op){.type = CR_OP_DELETE, .key = text, .key_bytes = 1}));
+}
+
 static int make_folder(void **state)
 {
     (void)state;
@@ -224,6 +261,7 @@ int main(void)
         cmocka_unit_test(files_of_the_user_stay),
         cmocka_unit_test(a_locked_file_is_open_for_writing),
         cmocka_unit_test(removed_new_file_is_made_again),
+        cmocka_unit_test(refused_payments_are_kept),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

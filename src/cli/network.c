@@ -273,8 +273,10 @@ struct cr_phrase cr_network_future_epoch(uint64_t epoch)
     const double left_ms =
         earlier_ms(1000 * limit_in(status, "next_epoch_s"), limit_in(status, "next_epoch_rounds"));
     const double each_ms = earlier_ms(ms > 0 ? (double)ms : -1, (double)setting("epoch_rounds"));
+    /* A chain of protocol 1 has no settings that tell the pace of its rounds. */
+    const bool has_pace = setting("idle_delay_us") > 0 || limit_in(status, "next_epoch_rounds") < 0;
     json_decref(status);
-    const bool is_known = epoch > running && left_ms >= 0;
+    const bool is_known = epoch > running && left_ms >= 0 && has_pace;
     return dated("epoch", epoch, ", about ",
                  is_known ? from_now(left_ms + (double)(epoch - running - 1) * each_ms) : 0);
 }

@@ -57,3 +57,6 @@ check 'its keys are rotated' works rotate
 mv node0/validator.json new.json && cp old.json node0/validator.json
 check 'a second rotation works' works rotate
 check 'and completes the first' cmp new.json node0/validator.json
+"$creto" keys new stranger.key &>/dev/null
+check 'one that fails says that the first holds' fails_with 1 'no other is needed' \
+    "$creto" validator rotate --home node0 --pending pending --key stranger.key

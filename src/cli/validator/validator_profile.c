@@ -21,6 +21,7 @@
 static struct {
     const char *home, *owner;
     bool resumes, renews;
+    bool was_accepted; /* rotate: an earlier attempt has brought the new keys to the chain */
     struct cr_config config;
     char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
     struct cr_hash held;            /* rotate: its account; zeros if only a signer has the key */
@@ -252,6 +253,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     if (code == CR_EXIT_OK) code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;
+    wishes.was_accepted = names_key(item, "next_signer", &consensus);
     wishes.profile = profile_json(item, &consensus, &transport);
     json_object_set(op, "validator", json_object_get(item, "validator"));
     move_owner(op, item, &consensus, true);
@@ -341,6 +343,9 @@ static int run_validator_rotate(const struct cr_command *command, int words, cha
                     "transfer it before you destroy that key in %s/old\n",
                     cr_network_amount(wishes.balance).text, wishes.config.keys);
         }
+    } else if (wishes.was_accepted) { /* their epoch may have begun, with another owner */
+        fprintf(stderr, "the node says that an earlier attempt with these keys has succeeded, so "
+                        "no other is needed; see 'creto validator list'\n");
     } else if (wishes.profile != NULL) {
         fprintf(stderr,
                 "the next attempt uses the keys in %s/next again; only after the result known-key, "

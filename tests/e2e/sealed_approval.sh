@@ -41,7 +41,8 @@ must 'the proxy answers' wait_until 20 eval 'get 1 /livez >/dev/null'
 echo "proposals/$bad 410" >lies
 check 'a failed read stops the approval' fails_with 5 'answers 410' by b proposal approve "$nested" --api "$(url 1)"
 echo "proposals/$bad 404" >lies
-check 'and so does a hidden proposal' fails_with 1 no-such-proposal by a proposal approve "$bad" --api "$(url 1)"
+check 'and so does a hidden proposal' \
+    fails_with 1 '"result":"no-such-proposal"' by a proposal approve "$bad" --api "$(url 1)" --json
 lie() { get 0 "/v1/proposals/$bad" | jq "$1" >lie.json && echo "proposals/$bad lie.json" >lies; }
 lie '.operations = []'
 check 'the head is taken from the bytes' is_refused "$bad" --api "$(url 1)"

@@ -170,7 +170,7 @@ static int read_proposal(struct cr_urls *urls, const char *id, int *status, json
 }
 
 /* An unknown proposal is refused: a node may hide it, or it may be proposed after the check. */
-static int fetch_proposal(struct cr_urls *urls, const char *id, json_t **out)
+static int fetch_proposal(struct cr_urls *urls, const char *id, bool json, json_t **out)
 {
     const uint64_t until_us = cr_now_us() + LAG_US;
     int status = 0;
@@ -183,13 +183,16 @@ static int fetch_proposal(struct cr_urls *urls, const char *id, json_t **out)
     if (code != CR_EXIT_OK) return code;
     if (status == 200) return check_contents(*out, id);
     if (status != 404) return cr_cli_problem(status, *out);
+    if (json) /* what the chain would answer */
+        cr_cli_print_json(
+            json_pack("{s:s, s:s}", "state", "rejected", "result", "no-such-proposal"));
     return cr_cli_fail(CR_EXIT_FAILED,
                        "no-such-proposal: there is no open proposal %s%s; nothing was signed", id,
                        strcmp(id, approved) == 0 ? "" : ", which this one would approve");
 }
 
 /* Checks the proposal, and all that it approves through nested groups. */
-static int check_heads(struct cr_urls *urls)
+static int check_heads(struct cr_urls *urls, bool json)
 {
     if (withdraws) return CR_EXIT_OK;
     json_t *ids = json_pack("[s]", approved);
@@ -197,7 +200,7 @@ static int check_heads(struct cr_urls *urls)
     CR_ASSERT(ids != NULL);
     for (size_t i = 0; i < json_array_size(ids) && code == CR_EXIT_OK; i++) {
         json_t *proposal = NULL;
-        code = fetch_proposal(urls, json_string_value(json_array_get(ids, i)), &proposal);
+        code = fetch_proposal(urls, json_string_value(json_array_get(ids, i)), json, &proposal);
         if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, false);
         if (code == CR_EXIT_OK) cr_cli_add_approved(proposal, ids);
         if (json_array_size(ids) > CHECKED_MAX)

@@ -466,7 +466,7 @@ static int build(struct submit *s)
         s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
     s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
     s->sender.signer = s->fields.account;
-    int code = s->own->check_new != NULL ? s->own->check_new(&s->urls) : CR_EXIT_OK;
+    int code = s->own->check_new != NULL ? s->own->check_new(&s->urls, s->json) : CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = cr_proposing_find_path(&s->urls, &s->sender, &path);
     if (code != CR_EXIT_OK) return code;
     const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);

@@ -52,7 +52,7 @@ struct cr_tx_command {
     const char *receipt; /* may be NULL. `make` puts here the path for --receipt */
     /* May be NULL. Is asked before a new transaction is built, and so not for a retry. Prints a
      * failure and returns the exit code. */
-    int (*check_new)(struct cr_urls *urls);
+    int (*check_new)(struct cr_urls *urls, bool json);
     /* May be NULL. Is asked before a proposal is signed, which would fail only after all have
      * approved. Prints a failure and returns the exit code. */
     int (*check_proposal)(const struct cr_hash *sender);

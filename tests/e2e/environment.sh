@@ -56,3 +56,12 @@ if mount -t tmpfs -o size=100m tmpfs "$home/small" 2>/dev/null; then
     check 'which it watches, too' wait_until 20 grep -q "refuses_clients=yes.*$data/log" "$log"
 fi
 check 'the node without a seat names the proof of its keys' wait_until 30 advises 1 'init --epochs'
+
+# A clone on a Linux with neither apt nor a compiler.
+mkdir -p "$home"/bare/{bin,tools}
+cp "$CRETO_ROOT/tools/deps" "$home/bare/tools"
+ln -s "$(command -v dirname)" "$(command -v mkdir)" "$(command -v nproc)" "$home/bare/bin"
+for need in 'Debian packages: gcc' 'OpenSSL 3.5 or later' 'BLAKE3 1.8 or later'; do
+    check "without apt, the first make asks for $need" \
+        fails_with 2 "$need" env PATH="$home/bare/bin" "$BASH" "$home/bare/tools/deps"
+done

@@ -81,6 +81,26 @@ static void late_vertex_is_not_lost(void **state)
                         "1/3: a1 b1 c1 @101; 2/3: a2 b2 c2 @101; 3/3: d1 a3 b3 c3 @201; ");
 }
 
+/* A leader can be accepted before an old parent is. Another node may have that vertex already. */
+static void a_commit_waits_for_its_whole_history(void **state)
+{
+    (void)state;
+    struct cr_chain_commit made = {
+        .refs = refs, .refs_max = (uint32_t)CR_COUNT_OF(refs), .bodies = bodies};
+    play("r1: a b c d; r2: a(abc) b(abc) c(abc); r3: a(abc d1) b c; r4: a b c", 60);
+    scene_parse(&scene, "r5: a b c");
+    for (uint32_t i = scene.count - 3; i < scene.count; i++)
+        scene_feed(&scene, i);
+    assert_int_equal(cr_decider_run(&scene.decider), 3);
+    struct cr_dag_vertex *late =
+        cr_dag_find(&scene.dag, 1, 3, &scene_find(&scene, 1, 3, 0)->digest);
+    late->state = CR_DAG_SUSPENDED;
+    assert_false(cr_chain_append(&chain, &scene.dag, &scene.decider, 3, &made));
+    late->state = CR_DAG_ACCEPTED;
+    assert_true(cr_chain_append(&chain, &scene.dag, &scene.decider, 3, &made));
+    assert_int_equal(made.record.vertices_count, 4);
+}
+
 /* Goal: an author is in time if up to F leaders, possibly Byzantine, omit its vertex. If one more
  * omits it, the author is late even though it is a committed leader. */
 static void late_is_who_comes_late_for_a_correct_leader(void **state)
@@ -294,6 +314,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_commit_per_leader_round),
         cmocka_unit_test(late_vertex_is_not_lost),
+        cmocka_unit_test(a_commit_waits_for_its_whole_history),
         cmocka_unit_test(late_is_who_comes_late_for_a_correct_leader),
         cmocka_unit_test(copies_are_ordered_by_digest),
         cmocka_unit_test(nothing_below_the_horizon_is_committed),

@@ -99,6 +99,29 @@ scenario_full_disk() {
     ends DiskFillsUp DiskNearlyFull
 }
 
+# An archive keeps its whole log, and what it has got so far counts as the growth of a day.
+scenario_growth() {
+    CRETO_STORAGE_ARCHIVE=true network 1
+    may_fire DiskFillsUp DiskNearlyFull Overloaded FinalitySlow
+    has_grown() {
+        load --api "$(url 0)" --ops-per-tx 16 --op-bytes 4000 --keys 20 --seconds 1 &>/dev/null
+        holds 'creto_disk_full_seconds < 600 * 86400'
+    }
+    must 'growth: the log grows' wait_until 120 has_grown
+    inject free-mib 4000 0
+    fires CapacityLow what=disk
+    inject free-mib 90000 0
+    ends CapacityLow
+}
+
+scenario_dead_standby() {
+    make_network 4 --standbys 1
+    network 4
+    fires StandbyUnreachable validator=node4
+    start 4
+    ends StandbyUnreachable
+}
+
 # Every quorum has a slow disk.
 scenario_slow_disks() {
     network 4
@@ -257,7 +280,7 @@ python3 -c '
 import re, sys
 minutes = {"m": 1, "h": 60, "d": 1440}
 print(re.sub(r"\b(\d+)([mhd])\b", lambda t: f"{max(5, int(t[1]) * minutes[t[2]])}s", sys.stdin.read()))' \
-    <"$root/ops/prometheus/alerts.yml" >"$ALERT_RULES"
+    < <(sed 's/for: 6h/for: 30m/' "$root/ops/prometheus/alerts.yml") >"$ALERT_RULES"
 must 'the library is built' test -e "$CRETO_BIN_DIR/inject.so"
 for scenario in ${*:-$(grep -oP '^scenario_\K\w+' "$0")}; do
     declare -F "scenario_$scenario" >/dev/null || must "there is a scenario $scenario" false

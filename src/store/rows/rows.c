@@ -62,6 +62,7 @@ struct cr_rows {
     uint64_t floor;                       /* 0: nothing is pruned */
     bool may_prune;                       /* floor or runs have changed since the last estimate */
     uint64_t wasted_steps;           /* of searches, past or foreseen, that no merge has used up */
+    bool has_new_waste;              /* since the last such merge began */
     uint64_t paid_bytes_left;        /* that such merges may write */
     struct cr_store_failure failure; /* of the thread; err CR_OK: none */
 };
@@ -451,6 +452,13 @@ static void add_piece(struct cr_rows *rows, struct piece *piece)
     rows->pieces[rows->pieces_count++] = piece;
 }
 
+/* With the lock. */
+static void add_waste(struct cr_rows *rows, uint32_t steps)
+{
+    rows->wasted_steps += steps;
+    rows->has_new_waste = true;
+}
+
 /* With the lock, but releases it. */
 static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *failure)
 {
@@ -462,7 +470,7 @@ static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *fai
     if (err != CR_OK) return err;
     CR_ASSERT(piece != NULL);
     add_piece(rows, piece);
-    if (foreseen_steps >= FORESEEN_STEPS_MIN) rows->wasted_steps += foreseen_steps;
+    if (foreseen_steps >= FORESEEN_STEPS_MIN) add_waste(rows, foreseen_steps);
     rows->paid_bytes_left =
         cr_min(rows->paid_bytes_left + PAID_TIMES_NEW * cr_run_bytes(piece->run), MERGED_BYTES_MAX);
     leave_memory(rows, rows->frozen);
@@ -581,6 +589,7 @@ static uint32_t count_paid_runs(const struct cr_rows *rows)
 {
     uint64_t merged_rows = 0, bytes = 0;
     uint32_t count = 0;
+    if (!rows->has_new_waste) return 0;
     for (; count < cr_min(rows->pieces_count, MERGED); count++) {
         const struct cr_run *run = rows->pieces[rows->pieces_count - 1 - count]->run;
         merged_rows += cr_run_counts(run).rows;
@@ -683,8 +692,10 @@ static enum cr_err merge_newest(struct cr_rows *rows, uint32_t count,
         merged_rows += cr_run_counts(rows->pieces[i]->run).rows;
         bytes += cr_run_bytes(rows->pieces[i]->run);
     }
+    const uint64_t steps_before = rows->wasted_steps;
     const enum cr_err err = merge_some(rows, rows->pieces_count - count, count, failure);
     if (rows->merges_end) return err; /* closing tries again */
+    rows->has_new_waste = rows->wasted_steps > steps_before;
     rows->wasted_steps -= (merged_rows + ROWS_FOR_A_STEP - 1) / ROWS_FOR_A_STEP;
     rows->paid_bytes_left -= bytes;
     return err;
@@ -766,7 +777,7 @@ void cr_rows_prune(struct cr_rows *rows, uint64_t floor)
 void cr_rows_note_waste(struct cr_rows *rows, uint32_t steps)
 {
     cr_thread_lock(&rows->thread);
-    rows->wasted_steps += steps;
+    add_waste(rows, steps);
     if (count_paid_runs(rows) > 1) cr_thread_wake(&rows->thread);
     cr_thread_unlock(&rows->thread);
 }
@@ -934,7 +945,7 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     return err;
 }
 
-/* The next start does not know what has been paid for. So that merge is done now, if it is short. */
+/* The next start does not know what has been paid for, so a short merge is done now. */
 static void merge_before_closing(struct cr_rows *rows)
 {
     cr_thread_lock(&rows->thread);

@@ -297,6 +297,24 @@ static void searches_cannot_wear_out_the_disk(void **state)
     cr_rows_close(rows);
 }
 
+static void what_is_left_of_a_payment_starts_no_merge(void **state)
+{
+    (void)state;
+    const struct cr_rows_options options = {
+        .io = test_files, .memory_bytes = 2 << 20, .end = never_ends, .no_thread = true};
+    struct cr_store_failure failure;
+    struct cr_rows *rows;
+    assert_int_equal(cr_rows_open("rows", &genesis_id, &options, &rows, &failure), CR_OK);
+    for (uint32_t i = 0; i < 4; i++) {
+        put_number(rows, i, 0);
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+        if (i == 1) cr_rows_note_waste(rows, 1000);
+        cr_rows_work(rows);
+    }
+    cr_rows_close(rows);
+    assert_int_equal(names_with("rows", ".run").count, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +325,7 @@ int main(void)
         DISK_TEST(damage_is_found),
         DISK_TEST(a_merge_of_large_runs_lets_new_rows_pass),
         DISK_TEST(searches_cannot_wear_out_the_disk),
+        DISK_TEST(what_is_left_of_a_payment_starts_no_merge),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

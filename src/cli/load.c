@@ -172,13 +172,13 @@ static bool has_leftover(const char *key_path)
 int cr_cli_check_only_name(const char *key_path)
 {
     struct stat status;
-    if (lstat(key_path, &status) != 0) return CR_EXIT_OK;
     if (has_leftover(key_path)) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "an interrupted command has left %s.creto-*, which may be a copy of the "
                            "key; for a node's key run 'creto key destroy', and else delete it",
                            key_path);
     }
+    if (lstat(key_path, &status) != 0) return CR_EXIT_OK;
     if (!S_ISLNK(status.st_mode) && !(S_ISREG(status.st_mode) && status.st_nlink > 1))
         return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,

@@ -91,6 +91,7 @@ check 'the key in use is not removed' fails_with 7 'in use' "$creto" signer remo
 start_signer
 works "$creto" put b 1 --register --key consensus.key --home .
 rotate() { "$creto" validator rotate --home node0 --key client.key "$@"; }
+mkdir node0/keys/next # without keys, it is no sign of an intruder
 check 'the word of the node does not make its next key the owner' fails_with 7 'owns this validator' rotate
 works "$creto" validator profile node0 --owner client.key --key consensus.key --api "$(url 0)"
 wait_until 30 eval 'get 0 /v1/validators | jq -e ".validators[0] | .owner != .signer" >/dev/null'
@@ -112,6 +113,10 @@ check 'or it is given up' eval 'works "$creto" key destroy --apply --signer-lost
 ln -s socket signer/later
 check 'the old one certifies the change' wait_until 20 eval '[ "$(metric 0 creto_epoch_certified)" -ge $epoch ]'
 wait_until 30 eval '[ "$(field 0 .epoch)" -gt $epoch ]'
+mkdir node0/keys/next && cp node0/keys/consensus.key node0/keys/next/consensus.key.creto-1
+check 'a copy that the rotation has left behind is noticed' fails_with 7 'key destroy' add
+mkdir left && cp -r node0/keys left && rm -r node0/keys/next
+check 'and destroyed' fails_with 0 next/consensus.key.creto-1 "$creto" key destroy --apply --home left
 check 'the new one moves, too' works add
 get 0 /metrics >metrics && get 0 /v1/node/status >status
 stop $node

@@ -301,6 +301,7 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
 
 struct destruction {
     const char *keys;
+    const char *originals; /* the folder with the keys of which leftovers are copies */
     bool applies, takes_displaced, is_signer_lost;
     uint32_t count;
     int code;
@@ -353,7 +354,7 @@ static bool destroy_leftover(void *argument, const char *name)
     if (fnmatch("@(consensus|transport).key.creto-@(copy|+([-0-9]))", name, FNM_EXTMATCH) != 0)
         return true;
     const struct path path = path_of(d->keys, name);
-    struct path original = path;
+    struct path original = path_of(d->originals, name);
     *strrchr(original.text, '.') = 0;
     if (lstat(path.text, &status) != 0 || stat(original.text, &key) != 0 || key.st_size == 0)
         return true;
@@ -415,7 +416,7 @@ static bool destroy_unused(void *argument, const char *name)
 static int run_key_destroy(const struct cr_command *command, int words, char **word)
 {
     static struct cr_config config;
-    struct destruction d = {.keys = config.keys};
+    struct destruction d = {.keys = config.keys, .originals = config.keys};
     const char *home = NULL;
     const struct cr_option list[] = {
         CR_OPT_SWITCH("apply", &d.applies, "do it; without this the keys are only listed"),
@@ -434,6 +435,10 @@ static int run_key_destroy(const struct cr_command *command, int words, char **w
     if (d.code == CR_EXIT_OK) destroy_in(&d, config.keys, destroy_unused);
     const struct path next = path_of(config.keys, "next");
     d.keys = next.text;
+    /* Otherwise a rotation has moved all of these. */
+    if (exists(path_of(next.text, "guard").text) || exists(path_of(next.text, names[0]).text) ||
+        exists(path_of(next.text, names[1]).text))
+        d.originals = next.text;
     if (d.code == CR_EXIT_OK) destroy_in(&d, next.text, destroy_leftover);
     if (d.code == CR_EXIT_OK && d.count == 0) puts("there are no old keys");
     return d.code;

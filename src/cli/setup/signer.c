@@ -89,10 +89,9 @@ static int run_signer_add(const struct cr_command *command, int words, char **wo
                            folder.list[0], strerror(errno));
     }
     code = move_key(key, socket);
-    if (code == CR_EXIT_OK && cr_path_join(next, config.keys, "next/consensus.key") &&
-        access(next, F_OK) == 0)
-        code = move_key(next, socket);
-    return code;
+    if (code != CR_EXIT_OK || !cr_path_join(next, config.keys, "next/consensus.key")) return code;
+    /* A rotation moves the key out of that folder, but no copy that was left beside it. */
+    return access(next, F_OK) == 0 ? move_key(next, socket) : cr_cli_check_only_name(next);
 }
 
 static int run_signer_allow(const struct cr_command *command, int words, char **word)

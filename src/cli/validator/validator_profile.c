@@ -193,7 +193,8 @@ static int load_own_key(char path[CR_PATH_BYTES_MAX], struct cr_public_key *out)
 /* An operator with a signer does not trust the node, which can write keys/next. */
 static int refuse_planted_keys(void)
 {
-    if (!cr_hash_is_zero(&wishes.held) || !has_file("next") || wishes.resumes) return CR_EXIT_OK;
+    const bool has_keys = has_file("next/consensus.key") || has_file("next/transport.key");
+    if (!cr_hash_is_zero(&wishes.held) || !has_keys || wishes.resumes) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "%s/next exists. If your last attempt has made it, add --resume; "
                        "else an intruder may have, see docs/guides/signer.md",

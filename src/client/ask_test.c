@@ -106,7 +106,7 @@ static void a_liar_neither_skips_records_nor_chooses_an_old_commit(void **state)
     mocks[0].answer = PAGE("10", ".7a");
     client->favourite = 0;
     expect_body(get("/v1/state"), PAGE("9", ".61"), false);
-    mocks[0].answer = "{\"commit_index\":10,\"records\":[],\"next\":\"1.61\"}";
+    mocks[0].answer = "{\"commit_index\":9,\"records\":[],\"next\":\"1.61\"}";
     client->favourite = 0;
     expect_body(get("/v1/state"), PAGE("9", ".61"), false);
     stop();

@@ -308,8 +308,8 @@ static enum cr_err list_agreed(struct cr_prover *p, char path[PATH_BYTES], cr_li
         enum cr_err err = cr_ask_json(p->client, &question, &status, &page, p->why);
         if (err != CR_OK && err != CR_ERR_PERMISSION) err = CR_ERR_UNAVAILABLE;
         if (err == CR_OK && status != 200) err = report_status(p, status, page);
-        const bool has_warning = p->why[0] != 0;
-        doubtful += has_warning || !advance_key(page, last);
+        const bool is_confirmed = cr_pool_count(&p->client->pool) > 1 && p->why[0] == 0;
+        doubtful += !is_confirmed || !advance_key(page, last);
         visit_page(page, each, context);
         const bool goes_on = err == CR_OK && write_next_path(page, AGREED_PAGE_ITEMS, path);
         json_decref(page);

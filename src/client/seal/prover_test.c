@@ -51,6 +51,7 @@ static void a_long_list_is_read_to_its_end(void **state)
     (void)state;
     start(false, CR_TRANSPORT_TCP);
     add(0, NULL)->answer_to = long_list;
+    add(1, NULL)->answer_to = long_list;
     assert_int_equal(list_at_first_node(), CR_OK);
     assert_int_equal(listed, PAGES);
     stop();
@@ -72,6 +73,7 @@ static void a_list_that_no_other_node_confirms_fails(void **state)
     (void)state;
     start(false, CR_TRANSPORT_TCP);
     add(0, NULL)->answer_to = endless_list;
+    assert_int_equal(list_at_first_node(), CR_ERR_UNAVAILABLE);
     add(1, "{\"type\":\"urn:creto:problem:pruned\"}")->status = 410;
     assert_int_not_equal(list_at_first_node(), CR_OK);
     stop();
@@ -82,6 +84,7 @@ static void a_list_that_repeats_a_page_fails(void **state)
     (void)state;
     start(false, CR_TRANSPORT_TCP);
     add(0, page_of("", ENDLESS));
+    add(1, page_of("", ENDLESS));
     assert_int_equal(list_at_first_node(), CR_ERR_UNAVAILABLE);
     stop();
 }

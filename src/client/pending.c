@@ -278,7 +278,7 @@ bool cr_pending_reopen(struct cr_pending *p, uint64_t era)
 static bool can_move_money(enum cr_op_type type)
 {
     return type == CR_OP_TRANSFER || type == CR_OP_BOND || type == CR_OP_UNBOND ||
-           type == CR_OP_PROPOSE || cr_op_runs_code(type);
+           type == CR_OP_PROPOSE || type == CR_OP_APPROVE || cr_op_runs_code(type);
 }
 
 /* A node may keep a payment that it has refused, and submit it when the cause is gone. So the next

@@ -224,7 +224,7 @@ static bool is_kept_after_a_refusal(struct cr_op op)
     return is_kept;
 }
 
-/* Must hold: what can move money is not signed anew, since the node that refused it still has it. */
+/* Must hold: what can move money is not signed anew, since the node may still have it. */
 static void refused_payments_are_kept(void **state)
 {
     static const uint8_t text[128];
@@ -234,6 +234,7 @@ static void refused_payments_are_kept(void **state)
     assert_true(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_UNBOND, .amount = 5}));
     assert_true(is_kept_after_a_refusal(
         (struct cr_op){.type = CR_OP_PROPOSE, .value = text, .value_bytes = sizeof text}));
+    assert_true(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_APPROVE}));
     assert_false(
         is_kept_after_a_refusal((struct cr_op){.type = CR_OP_DELETE, .key = text, .key_bytes = 1}));
 }

@@ -56,5 +56,14 @@ check 'one node of three does not choose the proposer' eval \
 
 once=(proposal approve "$good" --id "$(printf %032d 1)")
 works by m "${once[@]}"
+exact=(proposal approve "$good" --id "$(printf %032d 2)" --valid-until 9000)
+works by m "${exact[@]}"
 check 'a proposer withdraws' works by a proposal approve "$good" --withdraw
 check 'a retry needs no proposal' contains "$(by m "${once[@]}" 2>&1)" 'outcome of an earlier run'
+check 'nor its file, if it is exact' fails_with 1 'final  tx=' by m "${exact[@]}" --pending elsewhere
+
+# ---- a refused proposal is repeated, with the key of the new attempt ----
+refused=(put k v --as "$top" --pending refused)
+check 'a wrong key is refused' fails_with 1 bad-signature by m "${refused[@]}" --account a.key
+check 'the right one is not, and learns of the earlier deadline' \
+    fails_with 0 'an earlier run has signed this' by a "${refused[@]}" --valid-until 9000

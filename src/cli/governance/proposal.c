@@ -170,29 +170,31 @@ static int read_proposal(struct cr_urls *urls, const char *id, int *status, json
 }
 
 /* An unknown proposal is refused: a node may hide it, or it may be proposed after the check. */
-static int fetch_proposal(struct cr_urls *urls, const char *id, bool json, json_t **out)
+static int fetch_proposal(const struct cr_tx_check *check, const char *id, json_t **out)
 {
-    const uint64_t until_us = cr_now_us() + LAG_US;
+    const uint64_t until_us = cr_min(cr_now_us() + LAG_US, check->until_us);
     int status = 0;
-    int code = read_proposal(urls, id, &status, out);
+    int code = read_proposal(check->urls, id, &status, out);
     while (code == CR_EXIT_OK && status == 404 && cr_now_us() < until_us) {
         json_decref(*out);
         (void)usleep(LAG_PAUSE_US);
-        code = read_proposal(urls, id, &status, out);
+        code = read_proposal(check->urls, id, &status, out);
     }
     if (code != CR_EXIT_OK) return code;
     if (status == 200) return check_contents(*out, id);
     if (status != 404) return cr_cli_problem(status, *out);
-    if (json) /* what the chain would answer */
-        cr_cli_print_json(
-            json_pack("{s:s, s:s}", "state", "rejected", "result", "no-such-proposal"));
+    if (check->json) /* what the chain would answer */
+        cr_cli_print_json(json_pack("{s:s, s:s, s:s}", "state", "rejected", "outcome", "definite",
+                                    "result", "no-such-proposal"));
     return cr_cli_fail(CR_EXIT_FAILED,
-                       "no-such-proposal: there is no open proposal %s%s; nothing was signed", id,
-                       strcmp(id, approved) == 0 ? "" : ", which this one would approve");
+                       "no-such-proposal: there is no open proposal %s%s; nothing was sent", id,
+                       strcmp(id, approved) == 0
+                           ? ""
+                           : ", which this one would approve: propose it again without that");
 }
 
 /* Checks the proposal, and all that it approves through nested groups. */
-static int check_heads(struct cr_urls *urls, bool json)
+static int check_heads(const struct cr_tx_check *check)
 {
     if (withdraws) return CR_EXIT_OK;
     json_t *ids = json_pack("[s]", approved);
@@ -200,7 +202,7 @@ static int check_heads(struct cr_urls *urls, bool json)
     CR_ASSERT(ids != NULL);
     for (size_t i = 0; i < json_array_size(ids) && code == CR_EXIT_OK; i++) {
         json_t *proposal = NULL;
-        code = fetch_proposal(urls, json_string_value(json_array_get(ids, i)), json, &proposal);
+        code = fetch_proposal(check, json_string_value(json_array_get(ids, i)), &proposal);
         if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, false);
         if (code == CR_EXIT_OK) cr_cli_add_approved(proposal, ids);
         if (json_array_size(ids) > CHECKED_MAX)

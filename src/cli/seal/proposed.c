@@ -53,7 +53,7 @@ static void add_operations(json_t *all, json_t *operations, json_t *makers)
     json_decref(makers);
 }
 
-/* Also those inside each PROPOSE. Each has "makers": the proposer and the groups that it acts for. */
+/* Also those inside each PROPOSE. Each has "makers": the proposer and the groups it acts for. */
 static json_t *all_operations(const json_t *proposal)
 {
     uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
@@ -91,7 +91,8 @@ int cr_cli_check_proposed_heads(const json_t *proposal, bool prints)
     if (is_allowed) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
                        "do not approve this: the proposer of %s knows the secret of the new "
-                       "generation, but is none of its readers. Let a reader propose it",
+                       "generation, but is none of its readers. Let a reader propose it; if that "
+                       "acts through a subgroup, the subgroup must be a reader, too",
                        cr_client_text(proposal, "id"));
 }
 

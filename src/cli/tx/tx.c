@@ -466,8 +466,7 @@ static int build(struct submit *s)
         s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
     s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
     s->sender.signer = s->fields.account;
-    int code = s->own->check_new != NULL ? s->own->check_new(&s->urls, s->json) : CR_EXIT_OK;
-    if (code == CR_EXIT_OK) code = cr_proposing_find_path(&s->urls, &s->sender, &path);
+    int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
     if (code != CR_EXIT_OK) return code;
     const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
     s->from = fields.account;
@@ -575,6 +574,19 @@ static int cannot_keep(struct submit *s, const char *why)
     return WITHOUT_FILE;
 }
 
+/* An exact command may be a retry without its file. True: it has an outcome, whose item the caller
+ * frees. */
+static bool find_outcome(struct submit *s, const struct cr_tx *tx, struct cr_delivery_end *out)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
+    cr_hex_encode(tx->id.bytes, CR_HASH_BYTES, path + strlen(path));
+    json_t *item = is_exact(s) ? cr_network_ask(path) : NULL;
+    *out = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, item), .item = item};
+    if (out->delivery == CR_DELIVERY_FINAL || out->delivery == CR_DELIVERY_REJECTED) return true;
+    json_decref(item);
+    return false;
+}
+
 static int sign_and_send(struct submit *s, const json_t *root)
 {
     struct cr_tx tx;
@@ -582,6 +594,17 @@ static int sign_and_send(struct submit *s, const json_t *root)
     if (code == CR_EXIT_OK) code = build(s);
     if (code != CR_EXIT_OK) return code;
     CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
+    if (s->own->check_new != NULL) {
+        struct cr_delivery_end end;
+        if (find_outcome(s, &tx, &end)) {
+            code = report(s, &tx, &end);
+            json_decref(end.item);
+            return code;
+        }
+        code = s->own->check_new(&(struct cr_tx_check){
+            .urls = &s->urls, .until_us = s->begin_us + s->timeout_s * 1000000, .json = s->json});
+        if (code != CR_EXIT_OK) return code;
+    }
     if (s->keeps) {
         const enum cr_err err = cr_pending_create(s->folder, s->name, &tx, s->bytes, root,
                                                   s->client_id != NULL, &s->pending);
@@ -631,12 +654,17 @@ static int resume(struct submit *s, const json_t *root)
     json_t *outcome = json_object_get(s->pending.json, "outcome");
     tx = s->pending.tx;
     const bool passed = s->chain.commit_index > tx.valid_until_commit;
+    if (outcome == NULL && s->valid_until > 0 && s->valid_until < tx.valid_until_commit) {
+        (void)cr_cli_fail(0, "warning: an earlier run has signed this, valid until commit %" PRIu64,
+                          tx.valid_until_commit);
+    }
     cr_interrupt_watch(&tx.id, cr_tx_ask(&tx.id, &s->nodes, ask), true);
     if (outcome != NULL) {
         end = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, outcome),
                                        .item = json_incref(outcome)};
     } else {
-        const uint8_t *bytes = s->account != NULL ? sign_again(s, &tx) : s->pending.bytes;
+        const bool may_have_other_key = s->account != NULL || s->pending.was_refused;
+        const uint8_t *bytes = may_have_other_key ? sign_again(s, &tx) : s->pending.bytes;
         deliver(s, &tx, bytes, !s->pending.was_refused, &end);
     }
     cr_interrupt_end();

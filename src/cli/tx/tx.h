@@ -27,6 +27,12 @@ struct cr_tx_draft {
     bool is_exact; /* --id and --valid-until promise the same bytes: add nothing that can change */
 };
 
+struct cr_tx_check {
+    struct cr_urls *urls;
+    uint64_t until_us; /* the end of --timeout */
+    bool json;
+};
+
 /* A command with options of its own. */
 struct cr_tx_command {
     const struct cr_option *options; /* besides those of `tx submit`; at most 8 */
@@ -50,9 +56,9 @@ struct cr_tx_command {
      * registered if need be. */
     const char *key;
     const char *receipt; /* may be NULL. `make` puts here the path for --receipt */
-    /* May be NULL. Is asked before a new transaction is built, and so not for a retry. Prints a
+    /* May be NULL. Is asked before a new transaction is sent, and so not for a retry. Prints a
      * failure and returns the exit code. */
-    int (*check_new)(struct cr_urls *urls, bool json);
+    int (*check_new)(const struct cr_tx_check *check);
     /* May be NULL. Is asked before a proposal is signed, which would fail only after all have
      * approved. Prints a failure and returns the exit code. */
     int (*check_proposal)(const struct cr_hash *sender);

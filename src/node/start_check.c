@@ -16,6 +16,7 @@
 #include "api/access.h"
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
+#include "node/peers/epochs_file.h"
 #include "node/signer/consensus_key.h"
 #include "node/upkeep/space.h"
 #include "store/epochs.h"
@@ -209,6 +210,18 @@ static enum cr_exit check_data(const struct cr_config *config, const struct cr_g
     return fail(failure, CR_EXIT_USAGE, "%s", why.text);
 }
 
+static enum cr_exit check_epochs_file(const struct cr_config *config,
+                                      const struct cr_genesis *genesis,
+                                      struct cr_config_failure *failure)
+{
+    static struct cr_epochs_file file;
+    char path[PATH_BYTES];
+    (void)snprintf(path, sizeof path, "%s/" CR_EPOCHS_FILE, config->home);
+    if (access(path, F_OK) != 0 || cr_epochs_file_read(path, genesis, &file)) return CR_EXIT_OK;
+    return fail(failure, CR_EXIT_USAGE, "'%s' proves nothing: %s; run 'creto repair'", path,
+                file.why);
+}
+
 /* Binds a socket as the start does, and closes it again. 0 or an errno. */
 static int try_to_bind(const struct cr_addresses *places, int type)
 {
@@ -281,6 +294,7 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
     if (code == CR_EXIT_OK) code = check_owners(config->data, failure);
     if (code == CR_EXIT_OK) code = check_log(config, log_sequence, failure);
     if (code == CR_EXIT_OK) code = check_data(config, genesis, failure);
+    if (code == CR_EXIT_OK) code = check_epochs_file(config, genesis, failure);
     if (code == CR_EXIT_OK) code = check_vote(config, failure);
     if (code == CR_EXIT_OK) code = check_addresses(config, address, failure);
     return code;

@@ -65,7 +65,8 @@ fresh_copy && works in_copy init --epochs epochs.json
 check 'an intact epochs.json stays' fails_with 0 'nothing to repair' repair --apply
 flip copy/epochs.json 100 && cp copy/epochs.json damaged.json
 check 'a start with a damaged one names the command' fails_with 2 'creto repair' in_copy start
-check 'which shows its plan' fails_with 4 'plan     set epochs.json aside' repair
+check 'as the check before a start does' fails_with 2 'creto repair' in_copy config check
+check 'it shows its plan' fails_with 4 'plan     set epochs.json aside' repair
 check 'and keeps the file' \
     eval 'works repair --apply && [ ! -e copy/epochs.json ] && cmp copy/epochs.json.forgotten-1 damaged.json'
 rm -r copy/data copy/keys/guard && echo damaged >copy/epochs.json

@@ -17,8 +17,8 @@ logged() { inside "journalctl -u $unit -o cat | grep -q '$1'"; }
 is_ready() { inside 'creto status --api http://127.0.0.1:7080' >/dev/null; }
 commits() { wait_until 90 is_ready; run "creto put $1 yes --key owner.key --api http://127.0.0.1:7080"; }
 block() { # block GUIDE TEXT: the first block of code that has the text
-    awk -v RS='```\n' -v text="$2" 'NR % 2 == 0 && index($0, text) {print; exit}' "$CRETO_ROOT/docs/guides/$1.md" |
-        grep . || echo false
+    awk -v RS='```[a-z]*\n' -v text="$2" 'NR % 2 == 0 && index($0, text) {print; exit}' \
+        "$CRETO_ROOT/docs/guides/$1.md" | grep . || echo false
 }
 edit() { # edit NAME TEXT, like `systemctl edit`
     run "install -D -m 644 /dev/stdin /etc/systemd/system/$unit.service.d/$1.conf <<<'$2'; systemctl daemon-reload"
@@ -37,7 +37,9 @@ check 'a reload leaves it running' run 'systemctl reload creto; sleep 1; systemc
 pid=$(property MainPID)
 check 'a new package, too' run 'dpkg -i creto_*.deb'
 check 'as the same process' has MainPID "$pid"
-check 'a backup is made beside it' run "$(block backup 'backup new' | grep -v restore)"
+run 'install -d -o creto daily'
+check 'a backup is made beside it' node 'backup new daily'
+check 'and is complete' run 'sudo -u creto creto backup verify daily'
 check 'it stops' run 'systemctl stop creto'
 check 'cleanly' has Result success
 

@@ -302,6 +302,11 @@ static void a_node_of_another_chain_gives_no_outcome(void **state)
     add(2, FINAL(""));
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
     stop();
+    start(false, CR_TRANSPORT_TCP); /* with two nodes, other failures need no second one */
+    add(0, "{\"state\":\"rejected\",\"result\":\"wrong-chain\"}");
+    add(1, FINAL(""));
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
+    stop();
 }
 
 static void one_validator_neither_refuses_nor_receives(void **state)

@@ -16,7 +16,7 @@ from samples import OPERATIONS, make_samples
 CONVERTS = re.compile(r"\bcr_(op_json_\w+|json_operations\w*|json_effects|tx_json\w*|tx_file_add|"
                       r"cli_print_operations|receipt_json|receipt_print)\(")
 # These show the receipt of a record, or that of the one put of `creto file add`, or look for a sealed put.
-ONLY_RECORDS = {"src/cli/audit/proof.c", "src/cli/tx/file.c", "src/client/seal/prover.c"}
+ONLY_RECORDS = {"src/cli/audit/proof.c", "src/cli/tx/file.c", "src/client/seal/prover.c", "src/cli/seal/proposed.c"}
 # This one sees only operations that lack their fuel, and each sample has it.
 ONLY_DRY_RUNS = {"src/client/fuel.c"}
 # This one repeats one operation as a load, which contract_history.sh tries.

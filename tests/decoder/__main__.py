@@ -297,7 +297,9 @@ class Scenario:
         chain.compare_entries(chain.state.commit)
         self.send_cases((upgrade(self.slow, owner=self.me), ok()))  # The pause has ended the same announcement.
         commit = chain.approve(*crashes)
-        chain.charge_budgets(commit, 3 * fuel)  # The seat is below 0 then, so the fourth does not run.
+        # After three the seat is below 0. A commit that closes an epoch has reached its own limit after two.
+        is_closing = chain.epoch_of(commit + 1) > chain.epoch_of(commit)
+        chain.charge_budgets(commit, (2 if is_closing else 3) * fuel)
         chain.compare_entries(commit)
 
 

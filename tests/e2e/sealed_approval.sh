@@ -18,6 +18,21 @@ approval_of() { # approval_of ID [WITHDRAW]: a proposal of `sub`
 }
 is_refused() { fails_with 4 'none of its readers' by b proposal approve "$@"; }
 for person in a b m; do works "$creto" key new $person.key && works by $person account register; done
+
+# ---- before anybody seals, the chain decides on an unknown proposal ----
+unknown=$(printf %064d 7)
+pair=$(by a group new --threshold 2 --member a.key --member b.key --json | jq -r .group)
+batch_for() { # batch_for KEY: a proposal of `pair`
+    jq -n --arg id "$unknown" --arg key "$1" \
+        '{mode: "independent", operations: [{op: "approve", proposal: $id}, {op: "put", key: $key, value: "done"}]}' |
+        propose a tx submit - --as "$pair"
+}
+check 'an approval of nothing is sent' fails_with 1 'tx=' by b proposal approve "$unknown"
+by b proposal approve "$(batch_for early)" &>/dev/null
+check 'and the rest of a batch is executed' equal "$("$creto" get early)" 'done'
+must 'the proxy answers' wait_until 20 eval 'get 1 /livez >/dev/null'
+get 0 '/v1/state?prefix=readers/' >no-readers.json
+
 works "$creto" trust new --genesis genesis.json
 works by a seal key a.age
 must 'a collection begins' works by a seal new deals --reader a.key --out deals.json
@@ -37,7 +52,12 @@ check 'and passes if a reader has proposed it' works by b proposal approve \
     "$(get 0 "/v1/proposals/$good" | jq '{op: "propose", transaction}' | propose a tx submit - --as "$sub")"
 
 # ---- a bad node ----
-must 'the proxy answers' wait_until 20 eval 'get 1 /livez >/dev/null'
+late=(proposal approve "$(batch_for late)" --timeout 2)
+echo 'prefix=readers/ 410' >lies
+check 'a list that fails may have readers' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(url 1)"
+echo 'prefix=readers/ no-readers.json' >lies
+check 'one node of two does not hide them' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(urls 1 0)"
+check 'nor if the other is down' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(urls 1 2)"
 echo "proposals/$bad 410" >lies
 check 'a failed read stops the approval' fails_with 5 'answers 410' by b proposal approve "$nested" --api "$(url 1)"
 echo "proposals/$bad 404" >lies

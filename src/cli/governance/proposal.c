@@ -169,12 +169,18 @@ static int read_proposal(struct cr_urls *urls, const char *id, int *status, json
     return CR_EXIT_OK;
 }
 
-/* An unknown proposal is refused: a node may hide it, or it may be proposed after the check. */
+/* Where records are sealed, an unknown proposal is refused: a node may hide it, or it may be
+ * proposed after the check. Elsewhere the chain decides, and *out is NULL. */
 static int fetch_proposal(const struct cr_tx_check *check, const char *id, json_t **out)
 {
     const uint64_t until_us = cr_min(cr_now_us() + LAG_US, check->until_us);
     int status = 0;
     int code = read_proposal(check->urls, id, &status, out);
+    if (code == CR_EXIT_OK && status == 404 && !cr_cli_may_have_readers(check->urls->client)) {
+        json_decref(*out);
+        *out = NULL;
+        return CR_EXIT_OK;
+    }
     while (code == CR_EXIT_OK && status == 404 && cr_now_us() < until_us) {
         json_decref(*out);
         (void)usleep(LAG_PAUSE_US);

@@ -122,3 +122,18 @@ void cr_cli_add_approved(const json_t *proposal, json_t *ids)
     }
     json_decref(operations);
 }
+
+bool cr_cli_may_have_readers(struct cr_client *client)
+{
+    const struct cr_question question = {
+        .request = {.method = "GET", .path = "/v1/state?prefix=readers/&limit=1&values=0"},
+        .needs_second = true};
+    char warning[CR_WHY_BYTES];
+    json_t *page = NULL;
+    int status = 0;
+    if (cr_ask_json(client, &question, &status, &page, warning) != CR_OK) return true;
+    const bool is_empty = status == 200 && json_array_size(json_object_get(page, "records")) == 0 &&
+                          json_object_get(page, "next") == NULL;
+    json_decref(page);
+    return !is_empty || warning[0] != 0;
+}

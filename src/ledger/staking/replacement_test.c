@@ -135,17 +135,24 @@ static void a_member_that_has_returned_replaces_its_standby(void **state)
     world_close(world);
 }
 
-/* Goal: an ordinary end asks for no READY, so a dead standby takes the votes even from one that
- * runs. The members that run stay a quorum, and the next early end corrects it. */
-static void a_dead_standby_gets_votes_at_an_ordinary_end_and_is_replaced(void **state)
+/* Standby 4 is down, so standby 5 has replaced member 3. */
+static struct world *start_beside_a_dead_standby(void)
 {
-    (void)state;
     struct world *world = chain_start(network_new(4, false));
     set_running(world, 4, false);
     fall_silent(world, 3);
     say_ready(world, 5);
     end_epochs(world, 1);
     EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);
+    return world;
+}
+
+/* Goal: an ordinary end asks for no READY, so a dead standby takes the votes even from one that
+ * runs. The members that run stay a quorum, and the next early end corrects it. */
+static void a_dead_standby_gets_votes_at_an_ordinary_end_and_is_replaced(void **state)
+{
+    (void)state;
+    struct world *world = start_beside_a_dead_standby();
     end_epochs(world, 1);
     EXPECT_VOTES(world, 1, 1, 1, 0, 1, 0);
     fall_silent(world, 4);
@@ -159,11 +166,7 @@ static void a_dead_standby_gets_votes_at_an_ordinary_end_and_is_replaced(void **
 static void a_dead_standby_gets_no_votes_that_the_quorum_needs(void **state)
 {
     (void)state;
-    struct world *world = chain_start(network_new(4, false));
-    set_running(world, 4, false);
-    fall_silent(world, 3);
-    say_ready(world, 5);
-    end_epochs(world, 1);
+    struct world *world = start_beside_a_dead_standby();
     set_running(world, 0, false);
     end_epochs(world, 1);
     EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);

@@ -275,10 +275,12 @@ bool cr_pending_reopen(struct cr_pending *p, uint64_t era)
            json_object_del(p->json, "outcome") == 0;
 }
 
-static bool can_move_money(enum cr_op_type type)
+static bool can_move_money(const struct cr_op *op)
 {
+    const enum cr_op_type type = op->type;
+    if (type == CR_OP_APPROVE) return !op->flags[0]; /* unless it withdraws */
     return type == CR_OP_TRANSFER || type == CR_OP_BOND || type == CR_OP_UNBOND ||
-           type == CR_OP_PROPOSE || type == CR_OP_APPROVE || cr_op_runs_code(type);
+           type == CR_OP_PROPOSE || cr_op_runs_code(type);
 }
 
 /* A node may keep a payment that it has refused, and submit it when the cause is gone. So the next
@@ -290,7 +292,7 @@ static bool may_return(const struct cr_pending *p, const struct cr_delivery_end 
         strcmp(cr_client_result(end->item), "ttl-too-long") == 0)
         return false;
     for (size_t position = 0; cr_tx_op_next(&p->tx, &position, &op);)
-        if (can_move_money(op.type)) return true;
+        if (can_move_money(&op)) return true;
     return false;
 }
 

@@ -235,6 +235,7 @@ static void refused_payments_are_kept(void **state)
     assert_true(is_kept_after_a_refusal(
         (struct cr_op){.type = CR_OP_PROPOSE, .value = text, .value_bytes = sizeof text}));
     assert_true(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_APPROVE}));
+    assert_false(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_APPROVE, .flags = {true}}));
     assert_false(
         is_kept_after_a_refusal((struct cr_op){.type = CR_OP_DELETE, .key = text, .key_bytes = 1}));
 }

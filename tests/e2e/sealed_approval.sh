@@ -27,9 +27,13 @@ batch_for() { # batch_for KEY: a proposal of `pair`
         '{mode: "independent", operations: [{op: "approve", proposal: $id}, {op: "put", key: $key, value: "done"}]}' |
         propose a tx submit - --as "$pair"
 }
-check 'an approval of nothing is sent' fails_with 1 'tx=' by b proposal approve "$unknown"
-by b proposal approve "$(batch_for early)" &>/dev/null
-check 'and the rest of a batch is executed' equal "$("$creto" get early)" 'done'
+must 'a record only resembles the key of a reader' works by a put readers/42 other
+check 'an approval of nothing is sent, also if a node is down' \
+    fails_with 1 'tx=' by b proposal approve "$unknown" --api "$(urls 0 2)"
+check 'a nested one has a warning' contains "$(by b proposal approve "$(batch_for early)" 2>&1)" 'unknown proposal'
+check 'and the rest of its batch is executed' equal "$("$creto" get early)" 'done'
+early=(proposal approve "$(batch_for refused)" --pending early)
+check 'an approval is refused' fails_with 1 bad-signature by m "${early[@]}" --account b.key
 must 'the proxy answers' wait_until 20 eval 'get 1 /livez >/dev/null'
 get 0 '/v1/state?prefix=readers/' >no-readers.json
 
@@ -52,12 +56,15 @@ check 'and passes if a reader has proposed it' works by b proposal approve \
     "$(get 0 "/v1/proposals/$good" | jq '{op: "propose", transaction}' | propose a tx submit - --as "$sub")"
 
 # ---- a bad node ----
-late=(proposal approve "$(batch_for late)" --timeout 2)
+check 'what was refused is checked again' fails_with 1 'nothing was sent' by b "${early[@]}"
+late=(proposal approve "$(batch_for late)")
 echo 'prefix=readers/ 410' >lies
 check 'a list that fails may have readers' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(url 1)"
 echo 'prefix=readers/ no-readers.json' >lies
-check 'one node of two does not hide them' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(urls 1 0)"
-check 'nor if the other is down' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(urls 1 2)"
+check 'one node of two does not hide them in silence' \
+    grep -qE 'nothing was sent|not confirmed' <<<"$(by b proposal approve "$unknown" --api "$(urls 1 0)" 2>&1)"
+jq '.next = "1.00"' no-readers.json >lie.json && echo 'prefix=readers/ lie.json' >lies
+check 'a further page may have them' fails_with 1 'nothing was sent' by b "${late[@]}" --api "$(url 1)"
 echo "proposals/$bad 410" >lies
 check 'a failed read stops the approval' fails_with 5 'answers 410' by b proposal approve "$nested" --api "$(url 1)"
 echo "proposals/$bad 404" >lies
@@ -77,13 +84,21 @@ check 'one node of three does not choose the proposer' eval \
 once=(proposal approve "$good" --id "$(printf %032d 1)")
 works by m "${once[@]}"
 exact=(proposal approve "$good" --id "$(printf %032d 2)" --valid-until 9000)
-works by m "${exact[@]}"
+sent=$(by m "${exact[@]}" --json 2>/dev/null | jq -r .id)
 check 'a proposer withdraws' works by a proposal approve "$good" --withdraw
 check 'a retry needs no proposal' contains "$(by m "${once[@]}" 2>&1)" 'outcome of an earlier run'
 check 'nor its file, if it is exact' fails_with 1 'final  tx=' by m "${exact[@]}" --pending elsewhere
+get 0 "/v1/transactions/$sent" | jq '.state = "rejected" | .result = "insufficient-funds"' >lie.json
+echo "transactions/$sent lie.json" >lies
+for nodes in "$(urls 0 1 0)" "$(urls 1 2 2)"; do
+    check 'one node of three does not choose its outcome' \
+        equal "$(by m "${exact[@]}" --pending elsewhere --api "$nodes" 2>&1 | grep -c insufficient-funds)" 0
+done
 
 # ---- a refused proposal is repeated, with the key of the new attempt ----
 refused=(put k v --as "$top" --pending refused)
 check 'a wrong key is refused' fails_with 1 bad-signature by m "${refused[@]}" --account a.key
-check 'the right one is not, and learns of the earlier deadline' \
+check 'a later deadline is not taken in silence' \
+    fails_with 1 'an earlier run has signed this' by m "${refused[@]}" --account a.key --valid-until 60000
+check 'the right key is taken, and learns of the first deadline' \
     fails_with 0 'an earlier run has signed this' by a "${refused[@]}" --valid-until 9000

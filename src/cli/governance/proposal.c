@@ -120,7 +120,7 @@ static int check_contents(json_t *proposal, const char *word)
 {
     if (json_object_get(proposal, "transaction") == NULL) {
         return cr_cli_fail(CR_EXIT_OK, "warning: this node does not prove the contents, so it is "
-                                       "old or lies; ask another one before you approve");
+                                       "old or lies; ask another one");
     }
     if (take_contents(proposal, word)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_FAILED, "the node has forged this proposal; ask another one");
@@ -179,7 +179,11 @@ static int fetch_proposal(const struct cr_tx_check *check, const char *id, json_
     if (code == CR_EXIT_OK && status == 404 && !cr_cli_may_have_readers(check->urls->client)) {
         json_decref(*out);
         *out = NULL;
-        return CR_EXIT_OK;
+        if (strcmp(id, approved) == 0) return CR_EXIT_OK;
+        return cr_cli_fail(CR_EXIT_OK,
+                           "warning: this approves the unknown proposal %s, which may be "
+                           "proposed later and do anything; --withdraw takes your approval back",
+                           id);
     }
     while (code == CR_EXIT_OK && status == 404 && cr_now_us() < until_us) {
         json_decref(*out);

@@ -10,6 +10,8 @@
 
 #define HEAD_ENDING "/.seal"
 
+enum { READER_KEY_BYTES = 8 + 64 + 1 + 32 }; /* readers/ACCOUNT/KEYNAME */
+
 static bool read_head(const json_t *op, struct cr_seal_head *out)
 {
     uint8_t bytes[CR_SEAL_HEAD_BYTES_MAX];
@@ -126,14 +128,17 @@ void cr_cli_add_approved(const json_t *proposal, json_t *ids)
 bool cr_cli_may_have_readers(struct cr_client *client)
 {
     const struct cr_question question = {
-        .request = {.method = "GET", .path = "/v1/state?prefix=readers/&limit=1&values=0"},
+        .request = {.method = "GET", .path = "/v1/state?prefix=readers/&limit=1000&values=0"},
         .needs_second = true};
     char warning[CR_WHY_BYTES];
     json_t *page = NULL;
     int status = 0;
     if (cr_ask_json(client, &question, &status, &page, warning) != CR_OK) return true;
-    const bool is_empty = status == 200 && json_array_size(json_object_get(page, "records")) == 0 &&
-                          json_object_get(page, "next") == NULL;
+    const json_t *records = json_object_get(page, "records");
+    bool may_have = status != 200 || json_object_get(page, "next") != NULL;
+    for (size_t i = 0; i < json_array_size(records) && !may_have; i++)
+        may_have = strlen(cr_client_text(json_array_get(records, i), "key")) == READER_KEY_BYTES;
     json_decref(page);
-    return !is_empty || warning[0] != 0;
+    if (!may_have) cr_network_warn(warning);
+    return may_have;
 }

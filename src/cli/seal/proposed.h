@@ -14,7 +14,7 @@ int cr_cli_check_proposed_heads(const json_t *proposal, bool prints);
 bool cr_cli_proposes_head(const json_t *proposal);
 /* Appends to the array `ids` those proposals that it approves in either way, each once. */
 void cr_cli_add_approved(const json_t *proposal, json_t *ids);
-/* False only if the nodes confirm that nobody has published a reader's key. */
+/* False only if the nodes say that nobody has published a reader's key. */
 bool cr_cli_may_have_readers(struct cr_client *client);
 
 #endif

@@ -574,17 +574,39 @@ static int cannot_keep(struct submit *s, const char *why)
     return WITHOUT_FILE;
 }
 
-/* An exact command may be a retry without its file. True: it has an outcome, whose item the caller
- * frees. */
+/* True: it has an outcome that one node of three cannot have invented. The caller frees that. */
 static bool find_outcome(struct submit *s, const struct cr_tx *tx, struct cr_delivery_end *out)
 {
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
     cr_hex_encode(tx->id.bytes, CR_HASH_BYTES, path + strlen(path));
-    json_t *item = is_exact(s) ? cr_network_ask(path) : NULL;
+    const struct cr_question question = {.request = {.method = "GET", .path = path},
+                                         .needs_second = s->urls.count >= 3};
+    char warning[CR_WHY_BYTES];
+    json_t *item = NULL;
+    int status = 0;
+    if (cr_ask_json(s->urls.client, &question, &status, &item, warning) != CR_OK) return false;
     *out = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, item), .item = item};
-    if (out->delivery == CR_DELIVERY_FINAL || out->delivery == CR_DELIVERY_REJECTED) return true;
+    const bool is_decided =
+        out->delivery == CR_DELIVERY_FINAL || out->delivery == CR_DELIVERY_REJECTED;
+    if (status == 200 && is_decided && warning[0] == 0) return true;
     json_decref(item);
     return false;
+}
+
+static int check_new(struct submit *s)
+{
+    return s->own->check_new(&(struct cr_tx_check){
+        .urls = &s->urls, .until_us = s->begin_us + s->timeout_s * 1000000, .json = s->json});
+}
+
+/* What was refused counts as new, unless the node has submitted it all the same. */
+static int check_refused(struct submit *s)
+{
+    struct cr_delivery_end end;
+    if (!s->pending.was_refused || s->own->check_new == NULL) return CR_EXIT_OK;
+    if (!find_outcome(s, &s->pending.tx, &end)) return check_new(s);
+    json_decref(end.item);
+    return CR_EXIT_OK;
 }
 
 static int sign_and_send(struct submit *s, const json_t *root)
@@ -596,13 +618,12 @@ static int sign_and_send(struct submit *s, const json_t *root)
     CR_ASSERT(cr_tx_decode(s->bytes, s->bytes_count, &tx) == CR_OK); /* made by this command */
     if (s->own->check_new != NULL) {
         struct cr_delivery_end end;
-        if (find_outcome(s, &tx, &end)) {
+        if (is_exact(s) && find_outcome(s, &tx, &end)) { /* a retry without its file */
             code = report(s, &tx, &end);
             json_decref(end.item);
             return code;
         }
-        code = s->own->check_new(&(struct cr_tx_check){
-            .urls = &s->urls, .until_us = s->begin_us + s->timeout_s * 1000000, .json = s->json});
+        code = check_new(s);
         if (code != CR_EXIT_OK) return code;
     }
     if (s->keeps) {
@@ -649,13 +670,16 @@ static int resume(struct submit *s, const json_t *root)
     struct cr_delivery_end end;
     const bool is_reopened = cr_pending_reopen(&s->pending, s->chain.era);
     int code = free_receipt_path(s, is_reopened);
+    if (code == CR_EXIT_OK) code = check_refused(s);
     if (code != CR_EXIT_OK) return code;
     if (is_reopened) fputs(ASKING_AGAIN, stderr);
     json_t *outcome = json_object_get(s->pending.json, "outcome");
     tx = s->pending.tx;
     const bool passed = s->chain.commit_index > tx.valid_until_commit;
-    if (outcome == NULL && s->valid_until > 0 && s->valid_until < tx.valid_until_commit) {
-        (void)cr_cli_fail(0, "warning: an earlier run has signed this, valid until commit %" PRIu64,
+    if (outcome == NULL && s->valid_until > 0 && s->valid_until != tx.valid_until_commit) {
+        (void)cr_cli_fail(0,
+                          "warning: an earlier run has signed this, valid until commit %" PRIu64
+                          "; give that as --valid-until in each further attempt",
                           tx.valid_until_commit);
     }
     cr_interrupt_watch(&tx.id, cr_tx_ask(&tx.id, &s->nodes, ask), true);

@@ -56,8 +56,8 @@ struct cr_tx_command {
      * registered if need be. */
     const char *key;
     const char *receipt; /* may be NULL. `make` puts here the path for --receipt */
-    /* May be NULL. Is asked before a new transaction is sent, and so not for a retry. Prints a
-     * failure and returns the exit code. */
+    /* May be NULL. Is asked before a new or refused transaction is sent, not for other retries.
+     * Prints a failure and returns the exit code. */
     int (*check_new)(const struct cr_tx_check *check);
     /* May be NULL. Is asked before a proposal is signed, which would fail only after all have
      * approved. Prints a failure and returns the exit code. */

@@ -148,6 +148,7 @@ static void put_payload(void)
     memcpy(body->verdicts, world->verdicts, sizeof world->verdicts);
     memcpy(body->block->bytes, world->payload, world->payload_bytes);
     put_body(handle, false);
+    assert_false(cr_disk_has_put_off(disk));
     while (!cr_disk_take(disk, &logged))
         (void)sched_yield();
 }

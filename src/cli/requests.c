@@ -72,6 +72,14 @@ int cr_cli_problem(int status, json_t *problem)
                        title[0] || detail[0] ? ": " : "", title, both ? ": " : "", detail);
 }
 
+int cr_cli_read_failure(struct cr_read *read)
+{
+    const int code = read->status != 0 ? cr_cli_problem(read->status, read->problem)
+                                       : cr_network_fail(read->err, read->why);
+    cr_read_free(read);
+    return code;
+}
+
 int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t **out)
 {
     const struct cr_http_request request = {.method = "GET", .path = path};

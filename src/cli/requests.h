@@ -4,6 +4,10 @@
 #define CR_CLI_REQUESTS_H
 
 #include "cli/nodes.h"
+#include "client/read.h"
+
+/* Prints why a read has found nothing, releases the read, and returns the exit code. */
+int cr_cli_read_failure(struct cr_read *read);
 
 /* All of these print what is wrong and return the exit code, CR_EXIT_OK (0) on success. If no node
  * answers, it is CR_EXIT_UNKNOWN. */

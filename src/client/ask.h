@@ -12,6 +12,7 @@ struct cr_question {
     uint32_t timeout_ms;            /* 0: that of each attempt */
     bool needs_ready;               /* a status is useful only if its node is ready */
     bool needs_second; /* two nodes must agree even without `agree`, if the client has two */
+    bool is_raw;       /* for cr_read: the answer is not JSON */
     bool is_pinned;    /* only `node` is asked */
     uint32_t node;
 };

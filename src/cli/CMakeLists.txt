@@ -13,7 +13,7 @@ cr_layer(cli
         contract/templates.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c
         gateway/answers.c gateway/feeds.c gateway/followers.c gateway/forward.c gateway/journal.c
-        gateway/signing.c gateway/gateway.c
+        gateway/signing.c gateway/gateway.c gateway/command.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c

@@ -35,6 +35,15 @@ const char *cr_client_result(const json_t *item)
     return type + sizeof problem - 1;
 }
 
+enum cr_result cr_tx_result_named(const char *label)
+{
+    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
+        const char *known = cr_result_label((enum cr_result)number);
+        if (known != NULL && strcmp(known, label) == 0) return (enum cr_result)number;
+    }
+    return CR_RESULT_OK;
+}
+
 uint32_t cr_client_count_failed(const json_t *item)
 {
     const json_t *results = json_object_get(item, "operations");

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "ledger/ledger.h"
 #include "wire/tx.h"
 
 /* A string of a node's answer, safe to print: "" if it is missing, and "?" if it could control a
@@ -16,6 +17,8 @@ uint64_t cr_client_number(const json_t *object, const char *name);
 
 /* The name of the result: an item's "result" member, or the suffix of a problem's "type". */
 const char *cr_client_result(const json_t *item);
+/* CR_RESULT_OK also for a label that this program does not know. */
+enum cr_result cr_tx_result_named(const char *label);
 /* How many of the results in its member "operations" are not "ok". */
 uint32_t cr_client_count_failed(const json_t *item);
 /* Whether it refuses our token. The status 401 also stands for a bad signature. */

@@ -9,7 +9,7 @@
 
 #include "api/routes/event_filter.h"
 #include "cli/gateway/feeds.h"
-#include "cli/gateway/gateway.h"
+#include "cli/gateway/forward.h"
 
 enum {
     ASKING_MAX = 8,

@@ -5,7 +5,7 @@
 
 #include "api/prefer.h"
 #include "api/request.h"
-#include "cli/gateway/gateway.h"
+#include "cli/gateway/forward.h"
 #include "os/clock.h"
 #include "wire/payload.h"
 #include "json/tx.h"
@@ -42,7 +42,7 @@ static uint64_t wait_us(const struct cr_forward *forward, uint32_t seconds)
 static uint32_t read_json(const struct cr_forward *forward, struct cr_parcel *out,
                           char why[CR_JSON_WHY_BYTES])
 {
-    static uint8_t bytes[CR_TX_BYTES_MAX];
+    uint8_t *bytes = forward->gateway->tx_bytes;
     struct cr_tx tx;
     if (cr_tx_json_parse((const char *)forward->body, forward->body_count, bytes, &tx, why) == 0)
         return 0;
@@ -71,7 +71,7 @@ static uint32_t read_batch(const struct cr_forward *forward, struct cr_parcel *o
 
 static void submit(struct cr_forward *forward)
 {
-    static struct cr_parcel parcels[CR_SUBMISSIONS_MAX];
+    struct cr_parcel *parcels = forward->gateway->parcels;
     struct cr_client *client = forward->gateway->client;
     const char *type = field_of(forward, "Content-Type");
     char why[CR_JSON_WHY_BYTES];
@@ -124,7 +124,7 @@ static void ask(struct cr_forward *forward, bool is_post)
 static bool is_from_a_page(const struct cr_forward *forward)
 {
     const char *site = field_of(forward, "Sec-Fetch-Site");
-    const bool takes_any_name = forward->gateway->is_public || forward->gateway->callers;
+    const bool takes_any_name = forward->gateway->options.is_public || forward->gateway->callers;
     return field_of(forward, "Origin") || (site && strcmp(site, "none") != 0) ||
            !cr_http_head_is_for(&forward->stream->head, takes_any_name ? "*" : "localhost");
 }

@@ -1,98 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* gateway.h: serves the routes of a node through a client's pool (docs/guides/gateway.md). It has
- * one thread.
+/* gateway.h: serves the routes of a node through a client's pool (docs/guides/gateway.md).
  *
- *   gateway.c    the command and its loop
- *   forward.c    requests become calls
- *   answers.c    calls become answers, and the gateway's own answers
- *   followers.c  requests for events, which wait here and not at the nodes
- *   signing.c    operations that the gateway signs
- *   journal.c    what it has signed, on disk */
+ * A gateway runs on the loop and the thread of its client, which must have no other calls. It
+ * writes log events. After a failure, `why` names the option of `creto gateway` that is wrong. */
 #ifndef CR_CLI_GATEWAY_GATEWAY_H
 #define CR_CLI_GATEWAY_GATEWAY_H
 
-#include "api/shares.h"
-#include "api/tokens.h"
-#include "client/ask.h"
-#include "client/deliver.h"
-#include "http/server.h"
-#include "http/target.h"
+#include "client/client.h"
+#include "crypto/hash.h"
+#include "crypto/keys.h"
 
-enum { CR_CALLERS = 1024 }; /* hashes of host and token that are told apart */
+enum { CR_GATEWAY_CONTRACTS_MAX = 64, CR_GATEWAY_CONNECTIONS_MIN = 4 };
 
-enum { CR_GATEWAY_CONTRACTS_MAX = 64 };
+struct cr_gateway;
 
-struct cr_gateway {
-    struct cr_client *client;
-    bool is_public;
-    struct cr_tokens *callers; /* NULL: no token is needed */
-    struct cr_shares bodies;
-    uint32_t waiting_max, waiting, writing, waiting_of[CR_CALLERS]; /* requests */
-    uint64_t due_us[CR_CALLERS]; /* when the time for its large operations is paid off */
-    struct cr_followers *followers;
-    struct cr_gateway_signer *signer; /* NULL: it signs nothing */
+/* What its pointers lead to is borrowed, and outlives the gateway. */
+struct cr_gateway_options {
+    bool is_public;           /* allows an address beyond the loopback, and any host name */
+    const char *callers_file; /* is read again when it changes; NULL: no token is needed */
+    /* NULL: the gateway signs nothing. A key needs `callers_file` and `journal_file`. */
+    const struct cr_secret_key *key;
+    const struct cr_hash *account; /* NULL: the account that the key has made */
+    const char *journal_file;
     /* Which contracts it calls. With any, it also deploys. */
     bool calls_any;
     uint32_t contracts_count;
     struct cr_hash contracts[CR_GATEWAY_CONTRACTS_MAX];
 };
 
-struct cr_forward {
-    struct cr_gateway *gateway;
-    struct cr_http_stream *stream;
-    struct cr_http_target *target;
-    uint32_t caller; /* below CR_CALLERS */
-    bool is_waiting, is_writing;
-    uint8_t *body; /* until its call has a copy */
-    size_t body_count;
-    struct cr_call *call;
-    void (*on_done)(struct cr_forward *forward); /* of that call */
-    const char *stale, *warning;                 /* for the headers of its answer; may be NULL */
-    uint32_t txs_count;                          /* 0: it has sent no transaction */
-    bool is_json;
-    struct cr_follower *follower;
-    struct cr_signing *signing;
-};
-
-/* ---- forward.c ---- */
-struct cr_http_handler cr_gateway_handler(struct cr_gateway *gateway);
-
-/* ---- answers.c ---- */
-/* Takes `call`, which is NULL if memory is out; then it answers. Frees the call before it. */
-void cr_gateway_await(struct cr_forward *forward, struct cr_call *call,
-                      void (*on_done)(struct cr_forward *forward));
-void cr_gateway_answer_read(struct cr_forward *forward);
-void cr_gateway_answer_submission(struct cr_forward *forward);
-/* Takes `json`. */
-void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json);
-void cr_gateway_send_text(struct cr_forward *forward, const char *json, size_t count);
-json_t *cr_gateway_problem(unsigned status, const char *label, const char *detail);
-void cr_gateway_refuse(struct cr_forward *forward, unsigned status, const char *label,
-                       const char *detail);
-/* With the error of its call. */
-void cr_gateway_refuse_call(struct cr_forward *forward);
-/* False: the path is not one of health, metrics or the live page. */
-bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path);
-
-/* ---- followers.c ---- */
-/* NULL: out of memory. */
-struct cr_followers *cr_followers_new(struct cr_client *client);
-void cr_followers_free(struct cr_followers *all);
-void cr_followers_add(struct cr_forward *forward, const struct cr_http_target *target,
-                      uint64_t wait_us);
-/* Its stream has closed. */
-void cr_followers_remove(struct cr_forward *forward);
-/* For a call that is done and has no user. */
-void cr_followers_take_news(struct cr_followers *all);
-/* Answers all of them, and starts no further call. */
-void cr_followers_stop(struct cr_followers *all);
-
-/* ---- signing.c ---- */
-/* Prints a failure and returns the exit code. `account` may be NULL. Close *out in any case. */
-int cr_gateway_signer_open(const char *key, const char *account, const char *journal,
-                           struct cr_gateway_signer **out);
-void cr_gateway_signer_close(struct cr_gateway_signer *signer);
-void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us);
-void cr_gateway_signing_free(struct cr_signing *signing);
+/* Opens the files. CR_ERR_CONFIG: one of them is unusable. CR_ERR_FULL: out of memory. */
+CR_MUST_CHECK enum cr_err cr_gateway_open(struct cr_client *client,
+                                          const struct cr_gateway_options *options,
+                                          struct cr_gateway **out, char why[CR_WHY_BYTES]);
+/* Call it once. CR_ERR_BUSY: the port is taken. CR_ERR_CONFIG: the address is unusable or not
+ * allowed. CR_ERR_FULL: out of memory. */
+CR_MUST_CHECK enum cr_err cr_gateway_listen(struct cr_gateway *gateway, const char *address,
+                                            uint32_t connections_max, char why[CR_WHY_BYTES]);
+/* Turns the client's loop once, as cr_loop_turn does, and answers the requests that are done. */
+void cr_gateway_turn(struct cr_gateway *gateway, uint64_t until_us);
+/* Tells waiting requests that their outcome is unknown, and frees the gateway. NULL is allowed. */
+void cr_gateway_close(struct cr_gateway *gateway);
 
 #endif

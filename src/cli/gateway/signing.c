@@ -8,20 +8,18 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/account_word.h"
-#include "cli/cli.h"
-#include "cli/gateway/gateway.h"
+#include "cli/gateway/forward.h"
 #include "cli/gateway/journal.h"
-#include "cli/tx/tx_report.h"
 #include "client/fuel.h"
 #include "client/sign.h"
 #include "client/trace.h"
+#include "os/report.h"
 #include "json/tx_file.h"
 
 enum { KEY_BYTES_MAX = 255, GRACE_US = 4 * 1000 * 1000 };
 
 struct cr_gateway_signer {
-    struct cr_secret_key *key;
+    const struct cr_secret_key *key;
     struct cr_public_key public;
     struct cr_hash account;
     struct cr_journal *journal;
@@ -50,44 +48,39 @@ static bool has_hash(const json_t *entry, const char *name, const struct cr_hash
            cr_hash_equal(&found, hash);
 }
 
-static int check_account(const struct cr_gateway_signer *signer)
+static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
 {
-    json_t *owner;
-    int code = CR_EXIT_OK;
-    const char *fault = cr_journal_find(signer->journal, &owner_name, &owner);
-    if (fault) return cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", signer->path, fault);
+    json_t *owner = NULL;
+    enum cr_err err = CR_OK;
+    const char *fault = cr_journal_open(signer->path, &signer->journal);
+    if (!fault) fault = cr_journal_find(signer->journal, &owner_name, &owner);
+    if (fault) return cr_client_fail(why, CR_ERR_CONFIG, "--journal: %s: %s", signer->path, fault);
     if (owner && !has_hash(owner, "account", &signer->account)) {
-        code = cr_cli_fail(CR_EXIT_USAGE,
-                           "--journal: %s is that of another account. If that account has this key "
-                           "now, add --account %s; otherwise name a new file",
-                           signer->path, cr_client_text(owner, "account"));
+        err = cr_client_fail(why, CR_ERR_CONFIG,
+                             "--journal: %s is that of another account. If that account has this "
+                             "key now, add --account %s; otherwise name a new file",
+                             signer->path, cr_client_text(owner, "account"));
     }
     json_decref(owner);
-    return code;
+    return err;
 }
 
-int cr_gateway_signer_open(const char *key, const char *account, const char *journal,
-                           struct cr_gateway_signer **out)
+enum cr_err cr_gateway_signer_open(const struct cr_gateway_options *options,
+                                   struct cr_gateway_signer **out, char why[CR_WHY_BYTES])
 {
     struct cr_gateway_signer *signer = *out = calloc(1, sizeof *signer);
-    if (!signer) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    int code = cr_cli_secret_key_load(key, &signer->key);
-    if (code != CR_EXIT_OK) return code;
+    if (!signer) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    signer->key = options->key;
     cr_secret_key_public(signer->key, &signer->public);
-    signer->account = cr_public_key_account(&signer->public);
-    if (account) code = cr_cli_account_of(account, &signer->account);
-    if (code != CR_EXIT_OK) return code;
-    signer->path = journal;
-    const char *fault = cr_journal_open(journal, &signer->journal);
-    return fault ? cr_cli_fail(CR_EXIT_USAGE, "--journal: %s: %s", journal, fault)
-                 : check_account(signer);
+    signer->account = options->account ? *options->account : cr_public_key_account(&signer->public);
+    signer->path = options->journal_file;
+    return open_journal(signer, why);
 }
 
 void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
     cr_journal_close(signer->journal);
-    cr_secret_key_free(signer->key);
     free(signer);
 }
 
@@ -482,16 +475,16 @@ static bool is_everyday(const struct cr_op *op)
 
 /* A contract can grant such a power, too, so the operator chooses the contracts. Returns why the
  * operation is not signed, or NULL. */
-static const char *find_objection(const struct cr_gateway *gateway, const struct cr_op *op)
+static const char *find_objection(const struct cr_gateway_options *options, const struct cr_op *op)
 {
     if (op->type == CR_OP_CALL) {
-        for (uint32_t i = 0; i < gateway->contracts_count; i++)
-            if (cr_hash_equal(&gateway->contracts[i], &op->to)) return NULL;
-        return gateway->calls_any ? NULL
+        for (uint32_t i = 0; i < options->contracts_count; i++)
+            if (cr_hash_equal(&options->contracts[i], &op->to)) return NULL;
+        return options->calls_any ? NULL
                                   : "this gateway calls only the contracts of its --contract";
     }
     if (op->type == CR_OP_CODE || op->type == CR_OP_DEPLOY)
-        return gateway->calls_any ? NULL : "a gateway deploys only with --contract any";
+        return options->calls_any ? NULL : "a gateway deploys only with --contract any";
     return is_everyday(op)
                ? NULL
                : "a gateway signs only register, transfer, put, delete, check and give, "
@@ -528,7 +521,7 @@ static bool read_operations(struct cr_forward *forward)
         s->request = cr_hash_of(s->request.bytes, sizeof s->request.bytes);
     const char *objection = NULL;
     for (size_t position = 0; !objection && cr_tx_op_next(&tx, &position, &op);)
-        objection = find_objection(forward->gateway, &op);
+        objection = find_objection(&forward->gateway->options, &op);
     if (objection) cr_gateway_refuse(forward, 403, "forbidden", objection);
     return !objection;
 }

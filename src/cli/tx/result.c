@@ -29,15 +29,6 @@ const char *cr_tx_way_out(enum cr_result result)
     }
 }
 
-enum cr_result cr_tx_result_named(const char *label)
-{
-    for (uint32_t number = 0; number < CR_RESULTS_END; number++) {
-        const char *known = cr_result_label((enum cr_result)number);
-        if (known != NULL && strcmp(known, label) == 0) return (enum cr_result)number;
-    }
-    return CR_RESULT_OK;
-}
-
 void cr_tx_explain(const char *label)
 {
     const enum cr_result result = cr_tx_result_named(label);

@@ -3,10 +3,8 @@
 #ifndef CR_CLI_TX_RESULT_H
 #define CR_CLI_TX_RESULT_H
 
-#include "ledger/ledger.h"
+#include "client/answers.h"
 
-/* CR_RESULT_OK also for a label that this program does not know. */
-enum cr_result cr_tx_result_named(const char *label);
 /* What the user of a command can do about a result. It continues the text of the result. */
 const char *cr_tx_way_out(enum cr_result result);
 /* Prints both on stderr; the label is for programs. */

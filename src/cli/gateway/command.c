@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto gateway */
+#include <signal.h>
+#include <string.h>
+#include <sys/signalfd.h>
+
+#include "cli/account_word.h"
+#include "cli/contract/lookup.h"
+#include "cli/gateway/gateway.h"
+#include "cli/nodes.h"
+#include "cli/passphrase.h"
+#include "node/files.h"
+
+enum { CONNECTIONS_MAX = 4096 };
+
+static struct {
+    const char *key, *account;
+    struct cr_words contracts;
+} given;
+
+static void on_signal(void *stopping, uint32_t events)
+{
+    (void)events;
+    *(bool *)stopping = true;
+}
+
+static int serve_until_stop(struct cr_gateway *gateway, struct cr_loop *loop)
+{
+    bool stopping = false;
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    signal(SIGHUP, SIG_IGN);
+    signal(SIGPIPE, SIG_IGN);
+    struct cr_watch watch = {
+        .fd = signalfd(-1, &signals, SFD_CLOEXEC), .ready = on_signal, .context = &stopping};
+    if (!cr_watch_set(loop, &watch, EPOLLIN))
+        return cr_cli_fail(CR_EXIT_FAILED, "out of memory or file descriptors");
+    while (!stopping)
+        cr_gateway_turn(gateway, UINT64_MAX);
+    cr_watch_stop(loop, &watch);
+    return CR_EXIT_OK;
+}
+
+static int exit_code_of(enum cr_err err)
+{
+    if (err == CR_ERR_BUSY) return CR_EXIT_CONFLICT;
+    return err == CR_ERR_CONFIG ? CR_EXIT_USAGE : CR_EXIT_FAILED;
+}
+
+static int serve(struct cr_client *client, const struct cr_gateway_options *options,
+                 const char *address)
+{
+    struct cr_gateway *gateway = NULL;
+    char why[CR_WHY_BYTES];
+    enum cr_err err = cr_gateway_open(client, options, &gateway, why);
+    if (err == CR_OK) {
+        cr_node_raise_files_limit();
+        const uint32_t max = cr_node_connections(CONNECTIONS_MAX, 1);
+        err = cr_gateway_listen(gateway, address, cr_max32(max, CR_GATEWAY_CONNECTIONS_MIN), why);
+    }
+    const int code = err == CR_OK ? serve_until_stop(gateway, &client->pool.loop)
+                                  : cr_cli_fail(exit_code_of(err), "%s", why);
+    cr_gateway_close(gateway);
+    return code;
+}
+
+static int read_contracts(struct cr_gateway_options *options)
+{
+    char id[CR_ID_TEXT_BYTES];
+    if (given.contracts.count > 0 && !given.key)
+        return cr_cli_fail(CR_EXIT_USAGE, "--contract needs --key");
+    if (given.contracts.count > CR_GATEWAY_CONTRACTS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--contract: more than %d of them",
+                           CR_GATEWAY_CONTRACTS_MAX);
+    for (uint32_t i = 0; i < given.contracts.count; i++) {
+        if (strcmp(given.contracts.list[i], "any") == 0) {
+            options->calls_any = true;
+            continue;
+        }
+        const int code = cr_cli_contract_id(given.contracts.list[i], id);
+        if (code != CR_EXIT_OK) return code;
+        uint8_t *bytes = options->contracts[options->contracts_count++].bytes;
+        CR_ASSERT(cr_hex_decode(id, strlen(id), bytes, CR_HASH_BYTES) == CR_OK);
+    }
+    return CR_EXIT_OK;
+}
+
+static int check_signing_options(const struct cr_gateway_options *options)
+{
+    if (given.key && (!options->callers_file || !options->journal_file)) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--key needs --callers, with the tokens of 'creto token new --file', and "
+            "--journal, a file that lasts");
+    }
+    if (!given.key && (options->journal_file || given.account))
+        return cr_cli_fail(CR_EXIT_USAGE, "--journal and --account need --key");
+    return CR_EXIT_OK;
+}
+
+static int run_gateway(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_urls urls;
+    struct cr_nodes nodes = {.client.keeps_warm = true};
+    struct cr_gateway_options options = {0};
+    struct cr_secret_key *key = NULL;
+    struct cr_hash account;
+    const char *address = "127.0.0.1:8080";
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("listen", "HOST:PORT", &address,
+                    "where it serves HTTP; default 127.0.0.1:8080"),
+        CR_OPT_SWITCH("public", &options.is_public,
+                      "allow an address beyond the loopback, and any host name"),
+        CR_OPT_TEXT("callers", "FILE", &options.callers_file,
+                    "requests need one of these tokens; see 'creto token new'"),
+        CR_OPT_TEXT("key", "FILE", &given.key, "sign the operations of callers with this key"),
+        CR_OPT_PASSPHRASE,
+        CR_OPT_TEXT("account", "ACCOUNT", &given.account,
+                    "its account, if the key of that has changed"),
+        CR_OPT_TEXT("journal", "FILE", &options.journal_file,
+                    "keeps what it has signed; is made if need be"),
+        CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
+                    "also sign calls of this contract; 'any': of all, and deployments"),
+        CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,
+                    "pass over nodes that send a false receipt"),
+        CR_OPT_HTTP3(&nodes),
+        CR_OPT_NODES(&nodes),
+    };
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = cr_cli_urls(&nodes, &urls);
+    if (code == CR_EXIT_OK) code = read_contracts(&options);
+    if (code == CR_EXIT_OK) code = check_signing_options(&options);
+    if (code == CR_EXIT_OK && given.key) code = cr_cli_secret_key_load(given.key, &key);
+    if (code == CR_EXIT_OK && given.account) code = cr_cli_account_of(given.account, &account);
+    options.key = key;
+    options.account = given.account ? &account : NULL;
+    cr_progress_end();
+    if (code == CR_EXIT_OK) code = serve(urls.client, &options, address);
+    cr_secret_key_free(key);
+    cr_client_close(urls.client);
+    return code;
+}
+
+const struct cr_command cr_gateway_commands[] = {
+    {"gateway", "", run_gateway, "Serve the HTTP interface here, through connections to all nodes",
+     "  $ creto gateway --api https://a.example:7443,https://b.example:7443\n\n"
+     "Programs in any language then need no TLS, tokens or failover. With --key it also signs\n"
+     "their operations, once for each Idempotency-Key. It runs until SIGTERM.\n",
+     NULL},
+    {0},
+};

@@ -12,8 +12,7 @@ cr_layer(cli
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
         contract/templates.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c
-        gateway/answers.c gateway/feeds.c gateway/followers.c gateway/forward.c gateway/journal.c
-        gateway/signing.c gateway/gateway.c gateway/command.c
+        gateway.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c
@@ -37,10 +36,10 @@ cr_layer(cli
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS options_test.c shell_test.c
-        gateway/feeds_test.c help/manual_golden_test.c
+        help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
-    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client node
+    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client gateway node
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)
 
 # The kits and examples, which contract/templates.c takes into the program as text.

@@ -36,12 +36,12 @@ def http(op):
     return request(URL + "/v1/transactions", sign_offline(op).read_bytes())["id"]
 
 
-@way(WAYS, "src/cli/gateway/forward.c")
+@way(WAYS, "src/gateway/forward.c")
 def gateway(op):
     return request(os.environ["GATEWAY"] + "/v1/transactions", sign_offline(op).read_bytes())["id"]
 
 
-@way(WAYS, "src/cli/gateway/signing.c")
+@way(WAYS, "src/gateway/signing.c")
 def gateway_with_a_key(op):
     headers = {"Authorization": "Bearer " + Path("token").read_text().strip(), "Idempotency-Key": os.urandom(8).hex()}
     answer = request(os.environ["SIGNING_GATEWAY"] + "/v1/operations", json.dumps(for_file(op)).encode(), more=headers)

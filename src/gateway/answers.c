@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "api/text.h"
-#include "cli/gateway/forward.h"
+#include "gateway/forward.h"
 
 /* The best one of the nodes that answer. */
 static uint32_t level_of(const struct cr_pool *pool)

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/gateway/forward.h"
-#include "cli/gateway/journal.h"
 #include "client/fuel.h"
 #include "client/sign.h"
 #include "client/trace.h"
+#include "gateway/forward.h"
+#include "gateway/journal.h"
 #include "os/report.h"
 #include "json/tx_file.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* journal.c: a value is `check[32] | JSON`. LMDB itself would not notice a changed byte. */
-#include "cli/gateway/journal.h"
+#include "gateway/journal.h"
 
 #include <errno.h>
 #include <lmdb.h>

@@ -7,16 +7,16 @@
  *   followers.c  requests for events, which wait here and not at the nodes
  *   signing.c    operations that the gateway signs
  *   journal.c    what it has signed, on disk */
-#ifndef CR_CLI_GATEWAY_FORWARD_H
-#define CR_CLI_GATEWAY_FORWARD_H
+#ifndef CR_GATEWAY_FORWARD_H
+#define CR_GATEWAY_FORWARD_H
 
 #include "api/request.h"
 #include "api/shares.h"
 #include "api/tokens.h"
-#include "cli/gateway/gateway.h"
 #include "client/ask.h"
 #include "client/deliver.h"
 #include "config/path.h"
+#include "gateway/gateway.h"
 #include "http/target.h"
 #include "http/tcp_listener.h"
 

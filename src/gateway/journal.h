@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* journal.h: what a gateway has signed for each idempotency key, in one file of LMDB
  * (docs/spec/files.md). Several processes may share it. */
-#ifndef CR_CLI_GATEWAY_JOURNAL_H
-#define CR_CLI_GATEWAY_JOURNAL_H
+#ifndef CR_GATEWAY_JOURNAL_H
+#define CR_GATEWAY_JOURNAL_H
 
 #include <jansson.h>
 

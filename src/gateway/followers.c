@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "api/routes/event_filter.h"
-#include "cli/gateway/feeds.h"
-#include "cli/gateway/forward.h"
+#include "gateway/feeds.h"
+#include "gateway/forward.h"
 
 enum {
     ASKING_MAX = 8,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* feeds.h: the latest confirmed events of a few queries, so that followers with the same query do
  * not each ask the nodes for them. They are kept as text, because writing JSON costs the most. */
-#ifndef CR_CLI_GATEWAY_FEEDS_H
-#define CR_CLI_GATEWAY_FEEDS_H
+#ifndef CR_GATEWAY_FEEDS_H
+#define CR_GATEWAY_FEEDS_H
 
 #include "client/follow.h"
 

@@ -5,7 +5,7 @@
 
 #include "api/prefer.h"
 #include "api/request.h"
-#include "cli/gateway/forward.h"
+#include "gateway/forward.h"
 #include "os/clock.h"
 #include "wire/payload.h"
 #include "json/tx.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/gateway/gateway.h"
+#include "gateway/gateway.h"
 
 #include <stdlib.h>
 
-#include "cli/gateway/forward.h"
+#include "gateway/forward.h"
 #include "os/report.h"
 
 enum { RENEWAL_US = 1000 * 1000 };

@@ -6,9 +6,9 @@
 
 #include "cli/account_word.h"
 #include "cli/contract/lookup.h"
-#include "cli/gateway/gateway.h"
 #include "cli/nodes.h"
 #include "cli/passphrase.h"
+#include "gateway/gateway.h"
 #include "node/files.h"
 
 enum { CONNECTIONS_MAX = 4096 };

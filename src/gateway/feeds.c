@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/gateway/feeds.h"
+#include "gateway/feeds.h"
 
 #include <stdlib.h>
 #include <string.h>

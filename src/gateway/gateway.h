@@ -3,8 +3,8 @@
  *
  * A gateway runs on the loop and the thread of its client, which must have no other calls. It
  * writes log events. After a failure, `why` names the option of `creto gateway` that is wrong. */
-#ifndef CR_CLI_GATEWAY_GATEWAY_H
-#define CR_CLI_GATEWAY_GATEWAY_H
+#ifndef CR_GATEWAY_GATEWAY_H
+#define CR_GATEWAY_GATEWAY_H
 
 #include "client/client.h"
 #include "crypto/hash.h"

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "cli/gateway/feeds.h"
+#include "gateway/feeds.h"
 
 static struct cr_feeds feeds;
 

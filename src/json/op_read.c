@@ -240,13 +240,14 @@ static bool has_only(const json_t *json, const char *op, const char *const *name
 /* clang-format off */
 #define NEEDS(name, kind) {name, CR_FIELD_##kind, false, false}
 static const struct cr_op_form first_forms[] = {
-    {CR_OP_TRANSFER, "transfer", CR_PROTOCOL_1, {NEEDS("to", TO), NEEDS("amount", AMOUNT)}},
-    {CR_OP_PUT, "put", CR_PROTOCOL_1, {NEEDS("key", NAME), NEEDS("value", VALUE)}},
-    {CR_OP_DELETE, "delete", CR_PROTOCOL_1, {NEEDS("key", NAME)}},
+    {CR_OP_TRANSFER, "transfer", CR_PROTOCOL_1,
+     .fields = {NEEDS("to", TO), NEEDS("amount", AMOUNT)}},
+    {CR_OP_PUT, "put", CR_PROTOCOL_1, .fields = {NEEDS("key", NAME), NEEDS("value", VALUE)}},
+    {CR_OP_DELETE, "delete", CR_PROTOCOL_1, .fields = {NEEDS("key", NAME)}},
     {CR_OP_VALIDATOR, "validator-stake", CR_PROTOCOL_1,
-     {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
+     .fields = {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
     {CR_OP_VALIDATOR, "validator-standby", CR_PROTOCOL_DRAFT,
-     {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
+     .fields = {NEEDS("validator", TO), NEEDS("stake", AMOUNT)}},
 };
 static const struct cr_field stake_field = NEEDS("stake", AMOUNT);
 static const struct cr_field profile_field = NEEDS("", PROFILE);

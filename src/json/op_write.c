@@ -115,11 +115,25 @@ const char *cr_op_json_name(const struct cr_op *op)
     return first_names[sets_stake ? op->type + op->flags[0] : op->type - 1];
 }
 
-bool cr_op_json_is_name(const char *name)
+/* 0: no operation has this name. */
+static enum cr_op_type type_named(const char *name)
 {
     for (size_t i = 0; i < CR_COUNT_OF(first_names); i++)
-        if (strcmp(first_names[i], name) == 0) return true;
-    return cr_op_form_named(name) != NULL;
+        if (strcmp(first_names[i], name) == 0)
+            return (enum cr_op_type)cr_min(i + 1, CR_OP_VALIDATOR);
+    const struct cr_op_form *form = cr_op_form_named(name);
+    return form != NULL ? form->type : 0;
+}
+
+bool cr_op_json_is_name(const char *name)
+{
+    return type_named(name) != 0;
+}
+
+bool cr_op_json_has(const json_t *op, enum cr_op_trait trait)
+{
+    const char *name = cr_json_word(json_object_get(op, "op"));
+    return name != NULL && cr_op_has(type_named(name), trait);
 }
 
 static json_t *validator_json(const struct cr_op *op)

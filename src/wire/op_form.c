@@ -5,59 +5,79 @@
 
 #include "wire/profile.h"
 
+enum {
+    MONEY = CR_TRAIT_MOVES_MONEY,
+    RUNS = CR_TRAIT_RUNS_CODE,
+    EPOCH = CR_TRAIT_WAITS_FOR_EPOCH,
+    GATEWAY = CR_TRAIT_GATEWAY_SIGNS,
+    ACTION = CR_TRAIT_ACTION,
+    UNSIGNED = CR_TRAIT_ONLY_ACTION,
+};
+
+/* The operations of protocol 1 have no form: wire/tx.c decodes them. */
+static const uint32_t first_traits[CR_OP_CHECK] = {
+    [CR_OP_REGISTER] = GATEWAY,     [CR_OP_TRANSFER] = MONEY | GATEWAY | ACTION,
+    [CR_OP_PUT] = GATEWAY | ACTION, [CR_OP_DELETE] = GATEWAY | ACTION,
+    [CR_OP_VALIDATOR] = EPOCH,
+};
+
 /* clang-format off */
 #define NEEDS(name, kind) {name, CR_FIELD_##kind, false, false}
 #define MAY(name, kind)   {name, CR_FIELD_##kind, true, false}
 #define STAYS(name, kind) {name, CR_FIELD_##kind, false, true}
 static const struct cr_op_form forms[] = {
     /* Without `absent` and `version` it compares the value, also an empty one. */
-    {CR_OP_CHECK, "check", CR_PROTOCOL_2,
+    {CR_OP_CHECK, "check", CR_PROTOCOL_2, GATEWAY,
      {NEEDS("key", NAME), MAY("absent", FLAG_0), MAY("version", AMOUNT), MAY("value", VALUE)}},
     /* Without a salt it changes the rule of the sender. */
-    {CR_OP_GROUP, "group", CR_PROTOCOL_DRAFT,
+    {CR_OP_GROUP, "group", CR_PROTOCOL_DRAFT, 0,
      {MAY("salt", SALT), NEEDS("threshold", AMOUNT), NEEDS("members", MEMBERS)}},
-    {CR_OP_PROPOSE, "propose", CR_PROTOCOL_DRAFT, {NEEDS("transaction", PROPOSAL)}},
-    {CR_OP_APPROVE, "approve", CR_PROTOCOL_DRAFT, {NEEDS("proposal", TO), MAY("withdraw", FLAG_0)}},
-    {CR_OP_KEY, "key", CR_PROTOCOL_DRAFT,
+    {CR_OP_PROPOSE, "propose", CR_PROTOCOL_DRAFT, MONEY, {NEEDS("transaction", PROPOSAL)}},
+    {CR_OP_APPROVE, "approve", CR_PROTOCOL_DRAFT, MONEY,
+     {NEEDS("proposal", TO), MAY("withdraw", FLAG_0)}},
+    {CR_OP_KEY, "key", CR_PROTOCOL_DRAFT, 0,
      {NEEDS("account", TO), MAY("key", PUBLIC_KEY), MAY("proof", PROOF),
       MAY("recovery", OTHER), MAY("lock", FLAG_0), MAY("cancel", FLAG_1)}},
-    {CR_OP_PROFILE, "profile", CR_PROTOCOL_DRAFT,
+    {CR_OP_PROFILE, "profile", CR_PROTOCOL_DRAFT, EPOCH,
      {NEEDS("validator", TO), MAY("profile", PROFILE), MAY("proof", PROOF), MAY("owner", OTHER)}},
-    {CR_OP_SETTINGS, "settings", CR_PROTOCOL_DRAFT, {NEEDS("settings", SETTINGS)}},
-    {CR_OP_DECIDER, "decider", CR_PROTOCOL_DRAFT, {NEEDS("account", TO), MAY("registrar", OTHER)}},
-    {CR_OP_QUOTA, "quota", CR_PROTOCOL_DRAFT,
+    {CR_OP_SETTINGS, "settings", CR_PROTOCOL_DRAFT, EPOCH, {NEEDS("settings", SETTINGS)}},
+    {CR_OP_DECIDER, "decider", CR_PROTOCOL_DRAFT, EPOCH,
+     {NEEDS("account", TO), MAY("registrar", OTHER)}},
+    {CR_OP_QUOTA, "quota", CR_PROTOCOL_DRAFT, 0,
      {NEEDS("account", TO), STAYS("transactions", AMOUNT), STAYS("bytes", NUMBER_0),
       STAYS("accounts", NUMBER_1)}},
-    {CR_OP_ENROL, "enrol", CR_PROTOCOL_DRAFT, {NEEDS("key", PUBLIC_KEY), MAY("proof", PROOF)}},
-    {CR_OP_PREFIX, "prefix", CR_PROTOCOL_DRAFT, {NEEDS("prefix", NAME), NEEDS("account", TO)}},
-    {CR_OP_GIVE, "give", CR_PROTOCOL_DRAFT, {NEEDS("key", NAME), NEEDS("account", TO)}},
-    {CR_OP_LEAVE, "leave", CR_PROTOCOL_2, {NEEDS("account", TO)}},
-    {CR_OP_RELEASE, "release", CR_PROTOCOL_2, {NEEDS("prefix", NAME)}},
-    {CR_OP_JOIN, "join", CR_PROTOCOL_DRAFT,
+    {CR_OP_ENROL, "enrol", CR_PROTOCOL_DRAFT, 0, {NEEDS("key", PUBLIC_KEY), MAY("proof", PROOF)}},
+    {CR_OP_PREFIX, "prefix", CR_PROTOCOL_DRAFT, 0, {NEEDS("prefix", NAME), NEEDS("account", TO)}},
+    {CR_OP_GIVE, "give", CR_PROTOCOL_DRAFT, GATEWAY, {NEEDS("key", NAME), NEEDS("account", TO)}},
+    {CR_OP_LEAVE, "leave", CR_PROTOCOL_2, 0, {NEEDS("account", TO)}},
+    {CR_OP_RELEASE, "release", CR_PROTOCOL_2, 0, {NEEDS("prefix", NAME)}},
+    {CR_OP_JOIN, "join", CR_PROTOCOL_DRAFT, EPOCH,
      {NEEDS("profile", PROFILE), NEEDS("proof", PROOF), NEEDS("amount", AMOUNT)}},
-    {CR_OP_BOND, "bond", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO), NEEDS("amount", AMOUNT)}},
-    {CR_OP_UNBOND, "unbond", CR_PROTOCOL_DRAFT,
+    {CR_OP_BOND, "bond", CR_PROTOCOL_DRAFT, MONEY | EPOCH,
+     {NEEDS("validator", TO), NEEDS("amount", AMOUNT)}},
+    {CR_OP_UNBOND, "unbond", CR_PROTOCOL_DRAFT, MONEY | EPOCH,
      {NEEDS("validator", TO), MAY("amount", AMOUNT), MAY("all", FLAG_0)}},
-    {CR_OP_WITHDRAW, "withdraw", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
-    {CR_OP_UNJAIL, "unjail", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
-    {CR_OP_CLAIM, "claim", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
-    {CR_OP_COMMISSION, "commission", CR_PROTOCOL_DRAFT,
+    {CR_OP_WITHDRAW, "withdraw", CR_PROTOCOL_DRAFT, 0, {NEEDS("validator", TO)}},
+    {CR_OP_UNJAIL, "unjail", CR_PROTOCOL_DRAFT, EPOCH, {NEEDS("validator", TO)}},
+    {CR_OP_CLAIM, "claim", CR_PROTOCOL_DRAFT, 0, {NEEDS("validator", TO)}},
+    {CR_OP_COMMISSION, "commission", CR_PROTOCOL_DRAFT, 0,
      {NEEDS("validator", TO), NEEDS("account", OTHER), NEEDS("share_bps", AMOUNT)}},
-    {CR_OP_PARDON, "pardon", CR_PROTOCOL_DRAFT, {NEEDS("validator", TO)}},
-    {CR_OP_READY, "ready", CR_PROTOCOL_2, {NEEDS("validator", TO)}},
-    {CR_OP_CODE, "code", CR_PROTOCOL_3, {MAY("module", MODULE)}},
+    {CR_OP_PARDON, "pardon", CR_PROTOCOL_DRAFT, 0, {NEEDS("validator", TO)}},
+    {CR_OP_READY, "ready", CR_PROTOCOL_2, 0, {NEEDS("validator", TO)}},
+    {CR_OP_CODE, "code", CR_PROTOCOL_3, 0, {MAY("module", MODULE)}},
     /* With an owner of zeros the contract is frozen. */
-    {CR_OP_DEPLOY, "deploy", CR_PROTOCOL_3,
+    {CR_OP_DEPLOY, "deploy", CR_PROTOCOL_3, MONEY | RUNS,
      {NEEDS("code", OTHER), NEEDS("owner", OWNER), NEEDS("notice_ms", NUMBER_0),
       MAY("amount", AMOUNT), NEEDS("fuel", FUEL), MAY("input", VALUE)}},
-    {CR_OP_CALL, "call", CR_PROTOCOL_3,
+    {CR_OP_CALL, "call", CR_PROTOCOL_3, MONEY | RUNS,
      {NEEDS("contract", TO), MAY("code", OTHER), NEEDS("function", LABEL), MAY("amount", AMOUNT),
       NEEDS("fuel", FUEL), MAY("input", VALUE)}},
-    {CR_OP_UPGRADE, "upgrade", CR_PROTOCOL_3,
+    {CR_OP_UPGRADE, "upgrade", CR_PROTOCOL_3, MONEY | RUNS,
      {NEEDS("contract", TO), MAY("code", OTHER), MAY("owner", OWNER), STAYS("notice_ms", NUMBER_0),
       MAY("freeze", FLAG_0), NEEDS("fuel", FUEL), MAY("input", VALUE)}},
-    {CR_OP_EVENT, "event", CR_PROTOCOL_3, {NEEDS("name", LABEL), MAY("data", VALUE)}},
-    {CR_OP_START, "start", CR_PROTOCOL_3,
+    {CR_OP_EVENT, "event", CR_PROTOCOL_3, ACTION | UNSIGNED,
+     {NEEDS("name", LABEL), MAY("data", VALUE)}},
+    {CR_OP_START, "start", CR_PROTOCOL_3, ACTION | UNSIGNED,
      {NEEDS("contract", TO), NEEDS("code", OTHER), MAY("function", LABEL)}},
 };
 /* clang-format on */
@@ -74,6 +94,19 @@ const struct cr_op_form *cr_op_form_named(const char *name)
     for (size_t i = 0; i < CR_COUNT_OF(forms); i++)
         if (strcmp(forms[i].name, name) == 0) return &forms[i];
     return NULL;
+}
+
+bool cr_op_has(enum cr_op_type type, enum cr_op_trait trait)
+{
+    if (type < CR_OP_CHECK) return (first_traits[type] & trait) != 0;
+    const struct cr_op_form *form = cr_op_form_find(type);
+    return form != NULL && (form->traits & trait) != 0;
+}
+
+bool cr_op_moves_money(const struct cr_op *op)
+{
+    const bool withdraws = op->type == CR_OP_APPROVE && op->flags[0];
+    return cr_op_has(op->type, CR_TRAIT_MOVES_MONEY) && !withdraws;
 }
 
 /* ---- fields ---- */

@@ -55,10 +55,20 @@ struct cr_field {
     bool may_stay; /* a number that can be CR_NUMBER_STAYS */
 };
 
+enum cr_op_trait {
+    CR_TRAIT_MOVES_MONEY = 1 << 0,     /* a repetition can pay again, also by a group or contract */
+    CR_TRAIT_RUNS_CODE = 1 << 1,       /* it declares fuel, and has a step in the trace */
+    CR_TRAIT_WAITS_FOR_EPOCH = 1 << 2, /* it takes effect when the next epoch begins */
+    CR_TRAIT_GATEWAY_SIGNS = 1 << 3,   /* it gives no power that outlasts a caller's token */
+    CR_TRAIT_ACTION = 1 << 4,          /* a trace can have it */
+    CR_TRAIT_ONLY_ACTION = 1 << 5,     /* no transaction can have it */
+};
+
 struct cr_op_form {
     enum cr_op_type type;
     const char *name;       /* in JSON */
     enum cr_protocol since; /* the first protocol that has it */
+    uint32_t traits;        /* a set of enum cr_op_trait */
     struct cr_field fields[CR_OP_FIELDS_MAX + 1];
 };
 
@@ -73,6 +83,11 @@ bool cr_label_ok(const uint8_t *bytes, size_t count);
 /* NULL: not an operation of this table. */
 const struct cr_op_form *cr_op_form_find(enum cr_op_type type);
 const struct cr_op_form *cr_op_form_named(const char *name);
+
+/* Also for the operations of protocol 1. An unknown type has no trait. */
+bool cr_op_has(enum cr_op_type type, enum cr_op_trait trait);
+/* As CR_TRAIT_MOVES_MONEY, but the withdrawal of an approval executes nothing. */
+bool cr_op_moves_money(const struct cr_op *op);
 
 /* Reads the body into the members of `op` that the form names; views point into the reader. */
 CR_MUST_CHECK enum cr_err cr_op_form_read(const struct cr_op_form *form, struct cr_reader *reader,

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "wire/op_form.h"
+
 /* ---- traps ---- */
 
 #define TRAP_ROW(name, code, label, text) [code] = {label, text},
@@ -40,17 +42,12 @@ bool cr_trap_decode(const uint8_t *bytes, size_t count, struct cr_trap *out)
 
 /* ---- reading ---- */
 
-static bool is_action(enum cr_op_type type)
-{
-    return type == CR_OP_PUT || type == CR_OP_DELETE || type == CR_OP_TRANSFER ||
-           type == CR_OP_EVENT || type == CR_OP_START;
-}
-
 bool cr_action_next(struct cr_reader *actions, struct cr_hash *account, struct cr_op *action)
 {
     if (actions->position == actions->count) return false;
     *account = cr_read_hash(actions);
-    if (cr_op_read(actions, action) != CR_OK || !is_action(action->type)) actions->bad = true;
+    if (cr_op_read(actions, action) != CR_OK || !cr_op_has(action->type, CR_TRAIT_ACTION))
+        actions->bad = true;
     return !actions->bad;
 }
 
@@ -120,7 +117,7 @@ bool cr_trace_is_valid(struct cr_trace trace, const struct cr_tx *tx)
 size_t cr_action_bytes(const struct cr_op *action)
 {
     const size_t count = cr_op_bytes(action);
-    CR_ASSERT(is_action(action->type) && count > 0);
+    CR_ASSERT(cr_op_has(action->type, CR_TRAIT_ACTION) && count > 0);
     return CR_HASH_BYTES + count;
 }
 

@@ -534,3 +534,15 @@ size_t cr_tx_sign_with(struct cr_tx_builder *builder, enum cr_alg alg, const uin
     builder->bytes_count += count;
     return builder->bytes_count;
 }
+
+/* ---- traits ---- */
+
+bool cr_op_is_only_action(enum cr_op_type type)
+{
+    return cr_op_has(type, CR_TRAIT_ONLY_ACTION);
+}
+
+bool cr_op_runs_code(enum cr_op_type type)
+{
+    return cr_op_has(type, CR_TRAIT_RUNS_CODE);
+}

@@ -91,16 +91,9 @@ enum cr_op_type {
     case CR_OP_START
 /* clang-format on */
 
-static inline bool cr_op_is_only_action(enum cr_op_type type)
-{
-    return type == CR_OP_EVENT || type == CR_OP_START;
-}
-
+bool cr_op_is_only_action(enum cr_op_type type);
 /* These declare fuel, and have a step in the trace of their transaction. */
-static inline bool cr_op_runs_code(enum cr_op_type type)
-{
-    return type == CR_OP_DEPLOY || type == CR_OP_CALL || type == CR_OP_UPGRADE;
-}
+bool cr_op_runs_code(enum cr_op_type type);
 
 enum cr_validator_action {
     CR_VALIDATOR_ADD = 1,

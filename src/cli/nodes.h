@@ -12,11 +12,15 @@ struct cr_nodes {
     struct cr_client_options client; /* limits that are 0 get their defaults */
 };
 #define CR_OPT_OF_NODES(...) CR_OPT_TEXT(__VA_ARGS__, .group = CR_OPTIONS_NODES)
-#define CR_OPT_NODES(nodes)                                                                       \
+/* Beside --api, the folder of --home still supplies the defaults of --key and --genesis. */
+#define CR_HOME_OVERRIDDEN_BY "api+key+genesis"
+#define CR_OPT_NODES(nodes)   CR_OPT_NODES_WITH(nodes, CR_HOME_OVERRIDDEN_BY)
+#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                              \
     CR_OPT_OF_NODES("api", "URL[,URL]", &(nodes)->api,                                            \
                     "nodes to ask; default: $CRETO_API, the local network, or this user's node"), \
         CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                            \
-                        "ask the node, or the local network, of this folder"),                    \
+                        "ask the node, or the local network, of this folder",                     \
+                        .overridden_by = (home_overridden_by)),                                   \
         CR_OPT_OF_NODES("token-file", "FILE", &(nodes)->client.token_file,                        \
                         "lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE"),                         \
         CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                              \
@@ -33,7 +37,8 @@ struct cr_nodes {
         CR_OPT_TEXT("epochs", "FILE", &(nodes)->client.epochs,                        \
                     "of 'creto epoch show --proof', if keys or stakes have changed"), \
         CR_OPT_TEXT("trusted-epoch", "N:ORIGIN", &(nodes)->client.trusted_epoch,      \
-                    "an epoch that this file must have; needed after a recovery"),    \
+                    "an epoch that this file must have; needed after a recovery",     \
+                    .repeat = CR_REPEAT_SAME),                                        \
         CR_OPT_TEXT("transport", "NAME", &(nodes)->transport, "auto (default), tcp or http3")
 
 /* The first that there is of: --api, --home, $CRETO_API, $CRETO_NODE_HOME, this user's local

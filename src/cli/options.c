@@ -10,7 +10,7 @@
 #include "cli/shell.h"
 #include "config/quantity.h"
 
-enum { OPTIONS_MAX = 40, COLUMNS = 100 };
+enum { OPTIONS_MAX = 40, COLUMNS = 100, REASON_BYTES = 160 };
 
 struct reading {
     const struct cr_command *command;
@@ -25,6 +25,13 @@ static struct {
     cr_options_visit *visit;
     void *context;
 } visitor = {.visit = cr_options_print_help};
+
+/* What the user has typed, by the rows of the table. A process runs one command. */
+static struct typed {
+    const char *name;  /* NULL: not given */
+    const char *value; /* the last one */
+    bool is_repeated, is_reported_unused;
+} typed[OPTIONS_MAX];
 
 static bool is_called(const char *name, const char *text, size_t count)
 {
@@ -72,7 +79,7 @@ static int unknown(const struct reading *r, const char *word)
                        cr_shell_program(), r->command->name);
 }
 
-static int set_number(const struct cr_option *option, const char *value)
+static int read_number(const struct cr_option *option, const char *value, uint64_t *out)
 {
     char least[CR_QUANTITY_BYTES], most[CR_QUANTITY_BYTES];
     uint64_t number = 0;
@@ -86,7 +93,7 @@ static int set_number(const struct cr_option *option, const char *value)
                            cr_quantity_text(option->least, option->unit_us, least),
                            cr_quantity_text(option->most, option->unit_us, most));
     }
-    *option->out.number = number;
+    *out = number;
     return -1;
 }
 
@@ -95,25 +102,62 @@ static int missing_value(const struct cr_option *option)
     return cr_cli_fail(CR_EXIT_USAGE, "--%s wants a value: %s", option->name, option->value);
 }
 
+static int refuse_second_value(const struct cr_option *option)
+{
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "--%s is given with different values, but this condition takes only one; "
+                       "nothing was done",
+                       option->name);
+}
+
+static int set_text(const struct cr_option *option, const char *value, bool is_repeated)
+{
+    if (value[0] == 0) return missing_value(option); /* probably an unset variable of the shell */
+    if (is_repeated && option->repeat == CR_REPEAT_SAME && strcmp(*option->out.text, value) != 0)
+        return refuse_second_value(option);
+    *option->out.text = value;
+    return -1;
+}
+
+static int set_number(const struct cr_option *option, const char *value, bool is_repeated)
+{
+    uint64_t number = 0, *out = option->out.number;
+    const int code = read_number(option, value, &number);
+    if (code >= 0) return code;
+    if (is_repeated && option->repeat == CR_REPEAT_SAME && number != *out)
+        return refuse_second_value(option);
+    if (is_repeated && option->repeat == CR_REPEAT_LOWEST) number = cr_min(number, *out);
+    if (is_repeated && option->repeat == CR_REPEAT_HIGHEST) number = cr_max(number, *out);
+    *out = number;
+    return -1;
+}
+
+static int add_item(const struct cr_option *option, const char *value)
+{
+    struct cr_words *list = option->out.list;
+    const int code = option->most > 0 ? read_number(option, value, &(uint64_t){0}) : -1;
+    if (code >= 0) return code;
+    if (option->repeat == CR_REPEAT_EACH) {
+        if (value[0] == 0) return missing_value(option);
+        for (uint32_t i = 0; i < list->count; i++)
+            if (strcmp(list->list[i], value) == 0) return -1;
+    }
+    if (list->count == CR_WORDS_MAX)
+        return cr_cli_fail(CR_EXIT_USAGE, "--%s: more than %d of them", option->name, CR_WORDS_MAX);
+    list->list[list->count++] = value;
+    return -1;
+}
+
 static int set(struct reading *r, const struct cr_option *option, const char *value)
 {
+    struct typed *row = &typed[option - r->list];
+    const bool is_repeated = row->name != NULL;
+    *row = (struct typed){.name = option->name, .value = value, .is_repeated = is_repeated};
     switch (option->kind) {
     case CR_OPTION_SWITCH: *option->out.on = true; return -1;
-    case CR_OPTION_TEXT:
-        if (value[0] == 0)
-            return missing_value(option); /* probably an unset variable of the shell */
-        *option->out.text = value;
-        return -1;
-    case CR_OPTION_NUMBER: return set_number(option, value);
-    case CR_OPTION_LIST: {
-        struct cr_words *list = option->out.list;
-        if (list->count == CR_WORDS_MAX) {
-            return cr_cli_fail(CR_EXIT_USAGE, "--%s: more than %d of them", option->name,
-                               CR_WORDS_MAX);
-        }
-        list->list[list->count++] = value;
-        return -1;
-    }
+    case CR_OPTION_TEXT: return set_text(option, value, is_repeated);
+    case CR_OPTION_NUMBER: return set_number(option, value, is_repeated);
+    case CR_OPTION_LIST: return add_item(option, value);
     case CR_OPTION_WORD:
         *option->out.on = true;
         r->last_word = value;
@@ -172,7 +216,6 @@ static int describe(const struct reading *r)
 {
     struct cr_option shown[OPTIONS_MAX];
     size_t count = 0;
-    CR_ASSERT(r->count <= OPTIONS_MAX);
     for (size_t i = 0; i < r->count; i++) {
         const struct cr_option *option = &r->list[i];
         if (option->kind != CR_OPTION_WORD && find(r, option->name, strlen(option->name)) == option)
@@ -182,12 +225,106 @@ static int describe(const struct reading *r)
     return CR_EXIT_OK;
 }
 
+/* ---- options that do not count ---- */
+
+static void warn_unused(struct typed *row, const char *reason)
+{
+    if (row->is_reported_unused) return;
+    row->is_reported_unused = true;
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: --%s has no effect %s", row->name, reason);
+}
+
+static const char *next_word(const char *text)
+{
+    text += strcspn(text, " ");
+    return text + strspn(text, " ");
+}
+
+void cr_options_warn_unused(const char *names, const char *reason)
+{
+    for (const char *name = names; *name != 0; name = next_word(name)) {
+        for (size_t i = 0; i < OPTIONS_MAX; i++)
+            if (is_called(typed[i].name, name, strcspn(name, " "))) warn_unused(&typed[i], reason);
+    }
+}
+
+/* Whether the first alternative of `text` is given. If the table has its options, it appends
+ * `before` and their names to `reason`. */
+static bool is_given(const struct reading *r, const char *text, const char *before,
+                     char reason[REASON_BYTES])
+{
+    uint32_t known = 0, given = 0;
+    for (const char *part = text; *part != 0 && *part != ' '; part += *part == '+') {
+        const size_t count = strcspn(part, "+ "), name_count = strcspn(part, "=+ ");
+        const struct cr_option *option = find(r, part, name_count);
+        if (option != NULL) {
+            const char *value = typed[option - r->list].value;
+            const size_t end = strlen(reason);
+            (void)snprintf(reason + end, REASON_BYTES - end, "%s --%.*s",
+                           known == 0 ? before : " and", (int)count, part);
+            known++;
+            given += name_count == count
+                         ? value != NULL
+                         : is_called(value, part + name_count + 1, count - name_count - 1);
+        }
+        part += count;
+    }
+    return known > 0 && given == known;
+}
+
+static void check_needs(const struct reading *r, const char *needs, struct typed *row)
+{
+    char reason[REASON_BYTES] = "";
+    for (const char *at = needs; *at != 0; at = next_word(at))
+        if (is_given(r, at, reason[0] == 0 ? "without" : " or", reason)) return;
+    warn_unused(row, reason[0] != 0 ? reason : "on this command");
+}
+
+static void check_overridden(const struct reading *r, const char *others, struct typed *row)
+{
+    for (const char *at = others; *at != 0; at = next_word(at)) {
+        char reason[REASON_BYTES] = "";
+        if (is_given(r, at, "with", reason)) warn_unused(row, reason);
+    }
+}
+
+static void warn_repeated(const struct cr_option *option)
+{
+    const char *result = "";
+    if (option->kind == CR_OPTION_LIST) return;
+    switch (option->repeat) {
+    case CR_REPEAT_DEFAULT:
+        if (option->kind != CR_OPTION_SWITCH) result = "; only the last value counts";
+        break;
+    case CR_REPEAT_LOWEST: result = "; the lowest value counts"; break;
+    case CR_REPEAT_HIGHEST: result = "; the highest value counts"; break;
+    case CR_REPEAT_EACH:
+    case CR_REPEAT_SAME: break;
+    }
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: --%s is given more than once%s", option->name, result);
+}
+
+static void warn_of_options(const struct reading *r)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        const struct cr_option *option = &r->list[i];
+        if (typed[i].name == NULL) continue;
+        if (typed[i].is_repeated) warn_repeated(option);
+        if (option->overridden_by != NULL) check_overridden(r, option->overridden_by, &typed[i]);
+        if (option->needs != NULL) check_needs(r, option->needs, &typed[i]);
+    }
+}
+
+/* ---- the command line ---- */
+
 int cr_options_read(const struct cr_command *command, int words, char **word,
                     const struct cr_option *list, size_t count, struct cr_words *out)
 {
     struct reading r = {.command = command, .list = list, .count = count, .words = out};
     bool only_words = false;
     int code = -1;
+    CR_ASSERT(count <= OPTIONS_MAX);
+    memset(typed, 0, sizeof typed);
     count_words(&r);
     for (int i = 0; i < words && code < 0; i++) {
         const bool dash = !only_words && word[i][0] == '-' && word[i][1] != 0;
@@ -199,9 +336,13 @@ int cr_options_read(const struct cr_command *command, int words, char **word,
             code = dash ? read_option(&r, words, word, &i) : read_word(&r, word[i]);
     }
     if (code < 0 && r.last_word != NULL) code = read_word(&r, r.last_word);
-    if (code >= 0 || (out == NULL ? 0 : out->count) >= r.words_least) return code;
-    return cr_cli_fail(CR_EXIT_USAGE, "missing: %s; see: %s %s --help", command->words,
-                       cr_shell_program(), command->name);
+    if (code >= 0) return code;
+    if ((out == NULL ? 0 : out->count) < r.words_least) {
+        return cr_cli_fail(CR_EXIT_USAGE, "missing: %s; see: %s %s --help", command->words,
+                           cr_shell_program(), command->name);
+    }
+    warn_of_options(&r);
+    return -1;
 }
 
 void cr_options_of(const struct cr_command *command, cr_options_visit *visit, void *context)

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* options.h: reads the command line by a table, from which help, manual pages and completion are
  * made, too. Options are --name VALUE, --name=VALUE or -n VALUE. "--" ends the options; "-" is a
- * normal word. */
+ * normal word.
+ *
+ * Nothing that a user has typed is dropped in silence. A row says what a repetition means, and with
+ * which other options it has no effect. */
 #ifndef CR_CLI_OPTIONS_H
 #define CR_CLI_OPTIONS_H
 
@@ -25,6 +28,15 @@ enum cr_option_kind {
     CR_OPTION_NUMBER,
     CR_OPTION_LIST, /* may be repeated */
     CR_OPTION_WORD, /* not shown: a released way to give the last word, as in --amount N */
+};
+
+/* What it means if an option is given again. A condition must not have the default. */
+enum cr_option_repeat {
+    CR_REPEAT_DEFAULT = 0, /* a list grows; else the last value counts, with a warning */
+    CR_REPEAT_EACH,        /* a list of conditions: it gets each value once, and no empty one */
+    CR_REPEAT_SAME,        /* a condition with one value: a different one is refused */
+    CR_REPEAT_LOWEST,      /* an upper bound */
+    CR_REPEAT_HIGHEST,     /* a lower bound */
 };
 
 /* Options that many commands share are explained once, by `creto help options`. */
@@ -51,8 +63,13 @@ struct cr_option {
         uint64_t *number;
         struct cr_words *list;
     } out;
-    uint64_t least, most;
-    uint64_t unit_us; /* of a number that is a time, which may be written as "10m"; else 0 */
+    uint64_t least, most; /* of a number, or of each item of a list if `most` is not 0 */
+    uint64_t unit_us;     /* of a number that is a time, which may be written as "10m"; else 0 */
+    enum cr_option_repeat repeat;
+    /* These name alternatives, as in "dry-run wait=none api+key", or are NULL. A plus joins options
+     * that must all be given. Commands share rows, so a name that the table lacks is skipped. */
+    const char *needs;         /* it has no effect without one of these; "": it never has one */
+    const char *overridden_by; /* it has no effect with one of these */
 };
 
 /* Each macro ends with the meaning. Members such as `.letter = 'n'` may follow it. */
@@ -87,6 +104,10 @@ struct cr_option {
  * the first counts. `out` may be NULL if the command takes no words. */
 int cr_options_read(const struct cr_command *command, int words, char **word,
                     const struct cr_option *list, size_t count, struct cr_words *out);
+
+/* For what no table can know: warns "--NAME has no effect REASON", once, of each of `names` that
+ * was given. Spaces separate the names. */
+void cr_options_warn_unused(const char *names, const char *reason);
 
 /* Whether --NAME is among the words. For an option that decides which others there are. */
 static inline bool cr_options_have(int words, char **word, const char *name)

@@ -176,11 +176,14 @@ static int run_epoch_show(const struct cr_command *command, int words, char **wo
         CR_OPT_NODES(&show.nodes),
         CR_OPT_TEXT("out", "FILE", &show.out, "write it into a new file"),
         CR_OPT_SWITCH("chain", &show.chain,
-                      "with all certificates before it, so that the genesis proves it"),
+                      "with all certificates before it, so that the genesis proves it",
+                      .needs = "out json"),
         CR_OPT_SWITCH("proof", &show.proof,
-                      "the same, but skip the certificates that are not needed"),
+                      "the same, but skip the certificates that are not needed",
+                      .needs = "out json", .overridden_by = "chain"),
         CR_OPT_NUMBER("via", "EPOCH", &show.via, 1, INT64_MAX,
-                      "with --proof: do not skip this epoch, for 'epoch verify --trusted'"),
+                      "with --proof: do not skip this epoch, for 'epoch verify --trusted'",
+                      .needs = "proof", .overridden_by = "chain"),
         CR_OPT_JSON(&show.json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &show.words);
@@ -265,8 +268,8 @@ int cr_cli_roster_read(struct cr_roster *roster, const struct cr_words *files)
 }
 
 struct check {
-    struct cr_words words;
-    const char *genesis_path, *trusted;
+    struct cr_words words, trusted;
+    const char *genesis_path;
     bool json;
     struct cr_genesis genesis;
     struct cr_roster roster;
@@ -299,16 +302,16 @@ static void print_proved(const struct check *check)
 
 /* Verifies the chain from the genesis to the last certificate. It must contain the trusted
  * checkpoint, if there is one. */
-static int prove(struct check *check)
+static int prove(struct check *check, const char *checkpoint)
 {
     struct cr_epoch_chain *chain = &check->roster.chain;
     struct cr_config_failure failure;
     struct cr_trusted_epoch trusted = {0};
-    if (check->trusted && !cr_config_parse_epoch(check->trusted, &trusted)) {
+    if (checkpoint && !cr_config_parse_epoch(checkpoint, &trusted)) {
         return cr_cli_fail(CR_EXIT_USAGE,
                            "--trusted: '%.100s' is not NUMBER:ORIGIN; 'creto epoch show' of "
                            "somebody you trust prints both",
-                           check->trusted);
+                           checkpoint);
     }
     const enum cr_err err = cr_genesis_load(check->genesis_path, &check->genesis, &failure);
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
@@ -331,8 +334,9 @@ static int run_epoch_verify(const struct cr_command *command, int words, char **
     static struct check check;
     const struct cr_option list[] = {
         CR_OPT_TEXT("genesis", "FILE", &check.genesis_path, "the genesis of the chain"),
-        CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &check.trusted,
-                    "an epoch that somebody you trust has named; another history is refused"),
+        CR_OPT_LIST("trusted", "NUMBER:ORIGIN", &check.trusted,
+                    "an epoch that somebody you trust has named; another history is refused",
+                    .repeat = CR_REPEAT_EACH),
         CR_OPT_JSON(&check.json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &check.words);
@@ -340,7 +344,12 @@ static int run_epoch_verify(const struct cr_command *command, int words, char **
     if (!check.genesis_path)
         return cr_cli_fail(CR_EXIT_USAGE, "certificates are checked against a genesis: "
                                           "--genesis FILE");
-    code = prove(&check);
+    code = prove(&check, check.trusted.count > 0 ? check.trusted.list[0] : NULL);
+    for (uint32_t i = 1; i < check.trusted.count && code == CR_EXIT_OK; i++) {
+        cr_roster_deinit(&check.roster);
+        memset(&check.roster, 0, sizeof check.roster);
+        code = prove(&check, check.trusted.list[i]);
+    }
     if (code == CR_EXIT_OK) print_proved(&check);
     cr_roster_deinit(&check.roster);
     return code;

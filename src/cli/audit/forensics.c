@@ -295,7 +295,8 @@ static int run_forensics(const struct cr_command *command, int words, char **wor
         CR_OPT_LIST("epochs", "FILE", &wishes.epochs,
                     "certificates of epochs, for validators and keys that came later"),
         CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &wishes.trusted,
-                    "the recovery with which these certificates begin"),
+                    "the recovery with which these certificates begin", .repeat = CR_REPEAT_SAME,
+                    .needs = "epochs"),
         CR_OPT_TEXT("out", "FILE", &wishes.out, "write the proof into a new file"),
         CR_OPT_JSON(&wishes.json),
     };

@@ -155,7 +155,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
         CR_OPT_TEXT("receipt", "FILE", &order.path,
                     "write a receipt instead, which a quorum has signed"),
         CR_OPT_DATED(&order.is_dated),
-        CR_OPT_TRUST(&order.trust_flag),
+        CR_OPT_TRUST_FOR(&order.trust_flag, "receipt"),
         CR_OPT_HEX(&query.hex),
         CR_OPT_CONTRACT(&query)};
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/proofs/";
@@ -223,7 +223,8 @@ static int run_proof_verify(const struct cr_command *command, int words, char **
     static struct claim claim;
     const struct cr_option list[] = {
         CR_OPT_TEXT("effects", "DIGEST", &verify.effects,
-                    "the effects digest of its commit, from nodes that you trust"),
+                    "the effects digest of its commit, from nodes that you trust",
+                    .repeat = CR_REPEAT_SAME),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &verify.words);
     if (code >= 0) return code;

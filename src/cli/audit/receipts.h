@@ -8,9 +8,11 @@
 #include "cli/requests.h"
 #include "receipt/receipt.h"
 
-#define CR_OPT_TRUST(path)             \
-    CR_OPT_TEXT("trust", "FILE", path, \
-                "of 'creto trust new', to check receipts; default: $CRETO_TRUST")
+#define CR_OPT_TRUST(path) CR_OPT_TRUST_FOR(path, NULL)
+#define CR_OPT_TRUST_FOR(path, needed)                                            \
+    CR_OPT_TEXT("trust", "FILE", path,                                            \
+                "of 'creto trust new', to check receipts; default: $CRETO_TRUST", \
+                .needs = (needed))
 
 /* `flag` or $CRETO_TRUST. Returns the JSON of the file, which lasts until the program ends. NULL:
  * there is none, which sets *code only if it `is_needed`; or it is wrong. */
@@ -37,8 +39,9 @@ struct cr_receipt_order {
     struct cr_receipt receipt;
 };
 
-#define CR_OPT_DATED(on) \
-    CR_OPT_SWITCH("dated", on, "also write FILE.date, which proves by when it existed")
+#define CR_OPT_DATED(on)                                                                \
+    CR_OPT_SWITCH("dated", on, "also write FILE.date, which proves by when it existed", \
+                  .overridden_by = "dry-run")
 #define CR_DATE_ENDING ".date"
 #define CR_PUT_ENDING  ".put"
 

@@ -38,7 +38,8 @@ static int run_query(const struct cr_command *command, int words, char **word)
     bool details = false;
     json_t *answer = NULL;
     const struct cr_option more[] = {CR_OPT_SWITCH(
-        "details", &details, "with its logs, its fuel and the commit that it has read")};
+        "details", &details, "with its logs, its fuel and the commit that it has read",
+        .overridden_by = "json")};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     code = cr_cli_contract_id(query.words.list[0], id);

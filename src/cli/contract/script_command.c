@@ -171,7 +171,7 @@ static int run_test(const struct cr_command *command, int words, char **word)
         CR_OPT_TEXT("modules", "DIR", &test.modules,
                     "where the modules are; default: the folder of the script"),
         CR_OPT_SWITCH("verbose", &test.verbose, "also print the actions and the output of each run",
-                      .letter = 'v'),
+                      .letter = 'v', .overridden_by = "json"),
         CR_OPT_JSON(&test.json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &scripts);
     if (code >= 0) return code;

@@ -261,7 +261,8 @@ static int run_call(const struct cr_command *command, int words, char **word)
     const struct cr_option options[] = {
         OPT_PAY, OPT_FUEL,
         CR_OPT_TEXT("code", "HASH", &given.code,
-                    "only if the contract has this code; default: the one that it has now"),
+                    "only if the contract has this code; default: the one that it has now",
+                    .repeat = CR_REPEAT_SAME),
         CR_OPT_DRY_RUN(&given.is_dry), CR_OPT_ONCE};
     const struct cr_tx_command own = {.options = options,
                                       .options_count = CR_COUNT_OF(options),

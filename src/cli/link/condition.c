@@ -24,13 +24,9 @@ static json_t *make_input(const char *key)
     return input;
 }
 
-int cr_linked_add_check(json_t *operations)
+static int add_call(json_t *operations, const char *word)
 {
     char link[CR_PATH_BYTES_MAX], id[CR_ID_TEXT_BYTES];
-    const char *word = cr_linked.word;
-    if (word == NULL)
-        return cr_linked.age_ms > 0 ? cr_cli_fail(CR_EXIT_USAGE, "--linked-age needs --if-linked")
-                                    : CR_EXIT_OK;
     const char *colon = strchr(word, ':');
     json_t *input = colon != NULL ? make_input(colon + 1) : NULL;
     if (input == NULL)
@@ -41,5 +37,15 @@ int cr_linked_add_check(json_t *operations)
     cr_cli_set_input(op, input);
     json_array_append_new(operations, op);
     json_decref(input);
+    return code;
+}
+
+int cr_linked_add_check(json_t *operations)
+{
+    int code = CR_EXIT_OK;
+    if (cr_linked.words.count == 0 && cr_linked.age_ms > 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--linked-age needs --if-linked");
+    for (uint32_t i = 0; i < cr_linked.words.count && code == CR_EXIT_OK; i++)
+        code = add_call(operations, cr_linked.words.list[i]);
     return code;
 }

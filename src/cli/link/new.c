@@ -315,7 +315,7 @@ static int run_new(const struct cr_command *command, int words, char **word)
                     "its keys that the link takes; reserved, or of a contract"),
         CR_OPT_SOURCE(&given.source),
         CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,
-                    "a recent epoch that its members have told you"),
+                    "a recent epoch that its members have told you", .repeat = CR_REPEAT_SAME),
         CR_OPT_NUMBER("period", "TIME", &given.period_ms, 1, INT64_MAX,
                       "how long an epoch is trusted; default: up to 14d", .unit_us = 1000),
         CR_OPT_TEXT("admin", "ACCOUNT", &given.admin, "who owns the link; default: the sender"),

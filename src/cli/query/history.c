@@ -100,13 +100,14 @@ static int run_list(const struct cr_command *command, int words, char **word)
     static struct cr_query query;
     static struct cr_csv_words csv;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {
-        cr_cli_limit_option(&query),
-        CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "only records of this account"),
-        CR_OPT_AT(&query),
-        CR_OPT_CSV(&csv),
-        CR_OPT_CONTRACT(&query),
-        CR_OPT_READER(&query.seal)};
+    const struct cr_option more[] = {cr_cli_limit_option(&query),
+                                     CR_OPT_TEXT("owner", "ACCOUNT", &query.owner,
+                                                 "only records of this account",
+                                                 .repeat = CR_REPEAT_SAME),
+                                     CR_OPT_AT(&query),
+                                     CR_OPT_CSV(&csv),
+                                     CR_OPT_CONTRACT(&query),
+                                     CR_OPT_READER(&query.seal)};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 2 * CR_HASH_BYTES + 96];

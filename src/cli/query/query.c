@@ -165,7 +165,8 @@ static int run_get(const struct cr_command *command, int words, char **word)
     bool details = false;
     const struct cr_option more[] = {
         CR_OPT_AT(&query),
-        CR_OPT_SWITCH("details", &details, "with its owner, version and time"),
+        CR_OPT_SWITCH("details", &details, "with its owner, version and time",
+                      .overridden_by = "json"),
         CR_OPT_HEX(&query.hex),
         CR_OPT_CONTRACT(&query),
         CR_OPT_READER(&query.seal),

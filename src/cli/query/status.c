@@ -286,7 +286,7 @@ static int run_status(const struct cr_command *command, int words, char **word)
     bool json = false, watching = false;
     static struct cr_urls urls;
     const struct cr_option list[] = {
-        CR_OPT_NODES(&named),
+        CR_OPT_NODES_WITH(&named, NULL),
         CR_OPT_SWITCH("watch", &watching, "ask again and again, until Ctrl-C", .letter = 'w'),
         CR_OPT_JSON(&json),
     };

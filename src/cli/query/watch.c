@@ -204,7 +204,7 @@ static int run_watch(const struct cr_command *command, int words, char **word)
                     "an operation such as put; or transaction, commit, epoch, movement"),
         CR_OPT_LIST("event", "NAME", &the.events, "only if a contract emits this event"),
         CR_OPT_TEXT("contract", "CONTRACT", &the.query.contract,
-                    "as --account; --prefix is then without its id"),
+                    "as --account; --prefix is then without its id", .repeat = CR_REPEAT_SAME),
         CR_OPT_SWITCH("rejected", &the.with_rejected, "also transactions that had no effect"),
         CR_OPT_TEXT("after", "ID", &the.after,
                     "begin after this event; 0.0: with the first. Default: now"),

@@ -435,9 +435,11 @@ static int run(const struct cr_command *command, int words, char **word,
         CR_OPT_HOME(&r.home),
         CR_OPT_JSON(&r.as_json),
         CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &r.trusted,
-                    "the recovery that the members have confirmed; needed if they have changed"),
+                    "the recovery that the members have confirmed; needed if they have changed",
+                    .repeat = CR_REPEAT_SAME),
         CR_OPT_NUMBER("number", "N", &r.number, 1, CR_ERAS_MAX,
-                      "the number of this recovery; needed if it skips many"),
+                      "the number of this recovery; needed if it skips many",
+                      .repeat = CR_REPEAT_SAME),
     };
     const struct cr_option of_plan[] = {
         CR_OPT_HOME(&r.home),
@@ -445,7 +447,8 @@ static int run(const struct cr_command *command, int words, char **word,
         CR_OPT_TEXT("proof", "FILE", &r.proof_path, "of 'creto forensics': exclude its culprits"),
         CR_OPT_NUMBER(
             "number", "N", &r.number, 1, CR_ERAS_MAX,
-            "the least number of this recovery; it must be above that of every earlier manifest"),
+            "the least number of this recovery; it must be above that of every earlier manifest",
+            .repeat = CR_REPEAT_HIGHEST),
     };
     uint32_t count = CR_COUNT_OF(of_plan);
     if (step == show) count = 2;

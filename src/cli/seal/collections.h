@@ -14,14 +14,16 @@ struct cr_seal_words {
 };
 #define CR_OPT_SEAL(words) \
     CR_OPT_TEXT("seal", "FILE", &(words)->file, "the file of a collection of sealed records")
-#define CR_OPT_IDENTITY(words)                          \
-    CR_OPT_TEXT("identity", "FILE", &(words)->identity, \
-                "a reader's secret, of 'creto seal key'; default: $CRETO_IDENTITY")
+#define CR_OPT_IDENTITY(words) CR_OPT_IDENTITY_FOR(words, NULL)
+#define CR_OPT_IDENTITY_FOR(words, needed)                                          \
+    CR_OPT_TEXT("identity", "FILE", &(words)->identity,                             \
+                "a reader's secret, of 'creto seal key'; default: $CRETO_IDENTITY", \
+                .needs = (needed))
 #define CR_OPT_UNPROVEN(words)                       \
     CR_OPT_SWITCH("unproven", &(words)->is_unproven, \
                   "do without receipts that the nodes have pruned")
-#define CR_OPT_READER(words)                                                   \
-    CR_OPT_SEAL(words), CR_OPT_IDENTITY(words), CR_OPT_TRUST(&(words)->trust), \
+#define CR_OPT_READER(words)                                                               \
+    CR_OPT_SEAL(words), CR_OPT_IDENTITY(words), CR_OPT_TRUST_FOR(&(words)->trust, "seal"), \
         CR_OPT_UNPROVEN(words)
 
 int cr_cli_pin_load(const char *path, struct cr_seal_pin *out);

@@ -251,6 +251,7 @@ static int change(const struct cr_command *command, int words, char **word, cr_t
                                       .make = make,
                                       .from = &the.pin.manager,
                                       .amend = amend_change,
+                                      .uses_trust = true,
                                       .conclude = conclude_change};
     return cr_tx_submit_with(command, words, word, &own);
 }
@@ -267,7 +268,7 @@ static int run_add(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
         CR_OPT_SWITCH("history", &the.with_history, "also let them open the earlier values"),
-        CR_OPT_IDENTITY(&the.words)};
+        CR_OPT_IDENTITY_FOR(&the.words, "history")};
     return change(command, words, word, make_add, options, CR_COUNT_OF(options));
 }
 
@@ -285,8 +286,11 @@ static int run_renew(const struct cr_command *command, int words, char **word)
 static int run_grant(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option option = CR_OPT_IDENTITY(&the.words);
-    const struct cr_tx_command own = {
-        .options = &option, .options_count = 1, .make = make_grant, .amend = amend_grant};
+    const struct cr_tx_command own = {.options = &option,
+                                      .options_count = 1,
+                                      .make = make_grant,
+                                      .amend = amend_grant,
+                                      .uses_trust = true};
     return cr_tx_submit_with(command, words, word, &own);
 }
 

@@ -187,7 +187,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     static struct cr_nodes nodes;
     static struct cr_urls urls;
     bool json = false;
-    const struct cr_option list[] = {CR_OPT_JSON(&json), CR_OPT_NODES(&nodes)};
+    const struct cr_option list[] = {CR_OPT_JSON(&json), CR_OPT_NODES_WITH(&nodes, NULL)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     code = cr_cli_config_load(nodes.home, &config);

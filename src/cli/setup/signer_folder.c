@@ -160,7 +160,8 @@ static int run_signer_remove(const struct cr_command *command, int words, char *
     const char *account = NULL;
     const struct cr_option list[] = {
         CR_OPT_TEXT("account", "ID", &account, "of the key; without this the keys are listed"),
-        CR_OPT_SWITCH("destroy", &folder.destroys, "also a key that has no record of a vertex"),
+        CR_OPT_SWITCH("destroy", &folder.destroys, "also a key that has no record of a vertex",
+                      .needs = "account"),
         CR_OPT_SWITCH("apply", &folder.applies, "do it; without this nothing changes")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
     if (code >= 0) return code;

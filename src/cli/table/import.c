@@ -21,7 +21,7 @@ static struct {
 
 #define OPTIONS_OF_BOTH                                                                           \
     CR_OPT_SWITCH("dry-run", &given.is_dry, "only show all that would change"),                   \
-        CR_OPT_YES(&given.is_sure),                                                               \
+        CR_OPT_YES(&given.is_sure, .overridden_by = "dry-run"),                                   \
         CR_OPT_TEXT(                                                                              \
             "key", "FILE", &given.key,                                                            \
             "the key that signs; default: $CRETO_KEY, or client.key of the local network"),       \

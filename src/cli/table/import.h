@@ -17,7 +17,7 @@
 
 #define CR_OPT_PREFIX(on) \
     CR_OPT_SWITCH("prefix", on, "delete all own records whose keys begin with KEY")
-#define CR_OPT_YES(on) CR_OPT_SWITCH("yes", on, "do not ask before records are deleted")
+#define CR_OPT_YES(on, rule) CR_OPT_SWITCH("yes", on, "do not ask before records are deleted", rule)
 int cr_cli_delete_prefix(const struct cr_command *command, int words, char **word);
 
 struct cr_import {

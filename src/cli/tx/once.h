@@ -6,16 +6,17 @@
 
 #include "cli/record_word.h"
 
-extern const char *cr_once_word; /* NULL: the option is not given, and the functions do nothing */
-#define CR_OPT_ONCE                           \
-    CR_OPT_TEXT("once", "KEY", &cr_once_word, \
-                "only if this record does not exist; it is written, too")
+extern struct cr_words cr_once_words; /* the keys; without any, the functions do nothing */
+#define CR_OPT_ONCE                                                       \
+    CR_OPT_LIST("once", "KEY", &cr_once_words,                            \
+                "only if this record does not exist; it is written, too", \
+                .repeat = CR_REPEAT_EACH)
 
-/* Appends the check that the record is absent. */
+/* Appends the checks that the records are absent. */
 int cr_once_add_check(json_t *operations);
-/* Appends the put of the record. Call it after the other one. */
+/* Appends the puts of the records. Call it after the other one. */
 void cr_once_add_put(json_t *operations, const char *value);
-/* CR_EXIT_OK: the key is free. */
+/* CR_EXIT_OK: all keys are free. */
 int cr_once_check(const struct cr_hash *sender);
 
 #endif

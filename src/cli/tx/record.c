@@ -10,21 +10,23 @@
 #include "cli/table/import.h"
 #include "cli/tx/once.h"
 #include "cli/tx/tx.h"
+#include "config/quantity.h"
 #include "ledger/ledger.h"
 
 static struct {
-    const char *if_value;
-    uint64_t if_version;
+    struct cr_words if_values, if_versions;
     bool if_absent, hex;
     struct cr_record_key key; /* count 0: there is none */
 } given;
 
-#define OPTIONS_OF_ALL CR_OPT_ONCE, CR_OPT_IF_LINKED, CR_OPT_HEX(&given.hex)
-#define OPTIONS_OF_RECORDS                                                \
-    OPTIONS_OF_ALL,                                                       \
-        CR_OPT_NUMBER("if-version", "N", &given.if_version, 1, INT64_MAX, \
-                      "only if the record was last written in commit N"), \
-        CR_OPT_TEXT("if-value", "VALUE", &given.if_value, "only if the record has this value")
+#define OPTIONS_OF_ALL CR_OPT_ONCE, CR_OPT_IF_LINKED
+#define OPTIONS_OF_RECORDS                                                                      \
+    OPTIONS_OF_ALL, CR_OPT_HEX(&given.hex),                                                     \
+        CR_OPT_LIST("if-version", "N", &given.if_versions,                                      \
+                    "only if the record was last written in commit N", .least = 1,              \
+                    .most = INT64_MAX, .repeat = CR_REPEAT_EACH),                               \
+        CR_OPT_LIST("if-value", "VALUE", &given.if_values, "only if the record has this value", \
+                    .repeat = CR_REPEAT_EACH)
 
 static json_t *on_key(const char *op, const struct cr_record_key *key)
 {
@@ -37,21 +39,32 @@ static void add(json_t *list, json_t *op, const char *name, json_t *value)
     json_array_append_new(list, op);
 }
 
+static bool expects_record(void)
+{
+    return given.if_versions.count > 0 || given.if_values.count > 0;
+}
+
+static json_t *version_of(const char *word)
+{
+    uint64_t version = 0;
+    CR_ASSERT(cr_quantity_read(word, strlen(word), 0, &version)); /* its row has a range */
+    return json_integer((json_int_t)version);
+}
+
 static int add_conditions(json_t *list, const json_t *op)
 {
     int code = CR_EXIT_OK;
-    if (given.if_absent && (given.if_version > 0 || given.if_value != NULL))
+    if (given.if_absent && expects_record())
         return cr_cli_fail(CR_EXIT_USAGE, "a record that is absent has no version and no value");
-    if (given.if_value != NULL && cr_sealed_put.file != NULL)
+    if (given.if_values.count > 0 && cr_sealed_put.file != NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "--if-value would show a value to all: use --if-version");
     if (cr_once_add_check(list) != CR_EXIT_OK) return CR_EXIT_USAGE;
     if (given.if_absent) add(list, on_key("check", &given.key), "absent", json_true());
-    if (given.if_version > 0)
-        add(list, on_key("check", &given.key), "version",
-            json_integer((json_int_t)given.if_version));
-    if (given.if_value != NULL)
+    for (uint32_t i = 0; i < given.if_versions.count; i++)
+        add(list, on_key("check", &given.key), "version", version_of(given.if_versions.list[i]));
+    for (uint32_t i = 0; i < given.if_values.count && code == CR_EXIT_OK; i++)
         add(list, on_key("check", &given.key), "value",
-            cr_record_value_read(given.if_value, &code));
+            cr_record_value_read(given.if_values.list[i], &code));
     if (code == CR_EXIT_OK) code = cr_linked_add_check(list);
     cr_once_add_put(list, cr_client_text(op, "op"));
     return code;
@@ -102,7 +115,7 @@ static int explain_condition(const struct cr_tx_outcome *outcome, int code)
     const int once_code = cr_once_check(outcome->sender);
     if (once_code != CR_EXIT_OK) return once_code;
     if (cr_sealed_put_explain() != CR_EXIT_OK) return CR_EXIT_CONFLICT;
-    if (!given.if_absent && given.if_version == 0 && given.if_value == NULL) return code;
+    if (!given.if_absent && !expects_record()) return code;
     json_t *record = cr_record_fetch("state", &given.key, "");
     if (record == NULL)
         return cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; no such record is found");
@@ -138,7 +151,7 @@ static int run_delete(const struct cr_command *command, int words, char **word)
 {
     static bool is_prefix, is_sure;
     const struct cr_option options[] = {OPTIONS_OF_RECORDS, CR_OPT_PREFIX(&is_prefix),
-                                        CR_OPT_YES(&is_sure)};
+                                        CR_OPT_YES(&is_sure, .needs = "prefix")};
     if (cr_options_have(words, word, "prefix")) return cr_cli_delete_prefix(command, words, word);
     return submit(command, words, word,
                   (struct cr_tx_command){options, CR_COUNT_OF(options), .make = make_record});
@@ -146,7 +159,9 @@ static int run_delete(const struct cr_command *command, int words, char **word)
 
 static int run_transfer(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option options[] = {OPTIONS_OF_ALL};
+    const struct cr_option options[] = {
+        OPTIONS_OF_ALL,
+        CR_OPT_SWITCH("hex", &given.hex, "has no effect on this command", .needs = "")};
     return submit(command, words, word,
                   (struct cr_tx_command){options, CR_COUNT_OF(options), .make = make_transfer});
 }

@@ -83,7 +83,7 @@ static int read_options(const struct cr_command *command, int words, char **word
 {
     struct cr_option shared[] = {
         CR_OPT_JSON(&s->json),
-        CR_OPT_NODES(&s->nodes),
+        CR_OPT_NODES_WITH(&s->nodes, own->amend != NULL ? NULL : CR_HOME_OVERRIDDEN_BY),
         CR_OPT_TEXT("key", "FILE", &s->key_path,
                     "the key that signs; default: $CRETO_KEY, or client.key of the local network"),
         CR_OPT_PASSPHRASE,
@@ -91,10 +91,14 @@ static int read_options(const struct cr_command *command, int words, char **word
                     "the account, if its key has changed; default: the hash of the key"),
         CR_OPT_TEXT("as", "GROUP", &s->as,
                     "propose it for this group; default: the group that must send it, if any"),
-        CR_OPT_SWITCH("register", &s->registers, "register the account first when it is new"),
-        CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails"),
-        CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none"),
-        CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s"),
+        CR_OPT_SWITCH("register", &s->registers, "register the account first when it is new",
+                      .overridden_by = "dry-run"),
+        CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails",
+                      .overridden_by = "dry-run wait=accepted wait=none"),
+        CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none",
+                    .overridden_by = "dry-run"),
+        CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s",
+                       .overridden_by = "dry-run"),
         CR_OPT_TEXT("id", "HEX", &s->client_id,
                     "16 bytes of your own, kept for a retry; default: random"),
         CR_OPT_NUMBER(
@@ -102,14 +106,18 @@ static int read_options(const struct cr_command *command, int words, char **word
             "last commit that may execute it; a proposal then stays open for its own time"),
         CR_OPT_TEXT(
             "ttl", "N|TIME", &s->lifetime,
-            "the same in commits from now, or as a time at their recent pace; default 20000"),
+            "the same in commits from now, or as a time at their recent pace; default 20000",
+            .overridden_by = "valid-until"),
         CR_OPT_SWITCH("new", &s->again,
-                      "sign a new one, although an earlier run of this command was executed"),
-        CR_OPT_TEXT("receipt", "FILE", &s->receipt.path, "write its receipt into this new file"),
+                      "sign a new one, although an earlier run of this command was executed",
+                      .overridden_by = "id dry-run"),
+        CR_OPT_TEXT("receipt", "FILE", &s->receipt.path, "write its receipt into this new file",
+                    .overridden_by = "dry-run"),
         CR_OPT_DATED(&s->receipt.is_dated),
-        CR_OPT_TRUST(&s->receipt.trust_flag),
+        CR_OPT_TRUST_FOR(&s->receipt.trust_flag, own->uses_trust ? NULL : "receipt seal"),
         CR_OPT_TEXT("pending", "DIR", &s->folder,
-                    "where transactions are kept until their outcome is known"),
+                    "where transactions are kept until their outcome is known",
+                    .overridden_by = "dry-run"),
     };
     struct cr_option list[OWN_OPTIONS_MAX + CR_COUNT_OF(shared)];
     CR_ASSERT(own->options_count <= OWN_OPTIONS_MAX);

@@ -9,10 +9,10 @@
 #ifndef LINK_H
 #define LINK_H
 
-#include "cli/link/format.h"
 #include "creto.h"
 #include "ledger/summary.h"
 #include "wire/cursor.h"
+#include "wire/link_format.h"
 
 enum phase { WAITING, OPEN, FROZEN };
 

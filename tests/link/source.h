@@ -13,7 +13,6 @@
 #include <cmocka.h>
 
 #include "cli/contract/sandbox.h"
-#include "cli/link/format.h"
 #include "crypto/keys.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/settings.h"
@@ -21,6 +20,7 @@
 #include "ledger/testing/naive_tree.h"
 #include "receipt/receipt.h"
 #include "wire/epoch_cert.h"
+#include "wire/link_format.h"
 
 #define PERIOD_MS (14 * CR_DAY_MS)
 enum { FIRST_EPOCH = 5, DEPTH = 20 };

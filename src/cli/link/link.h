@@ -5,8 +5,8 @@
 #define CR_CLI_LINK_LINK_H
 
 #include "cli/contract/lookup.h"
-#include "cli/link/format.h"
 #include "cli/record_word.h"
+#include "wire/link_format.h"
 
 enum cr_link_state { CR_LINK_WAITING, CR_LINK_OPEN, CR_LINK_FROZEN, CR_LINK_EXPIRED };
 

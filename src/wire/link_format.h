@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* format.h: what the contract of a link and its relayer share (docs/spec/link.md). */
-#ifndef CR_CLI_LINK_FORMAT_H
-#define CR_CLI_LINK_FORMAT_H
+/* link_format.h: what the contract of a link and its relayer share (docs/spec/link.md). */
+#ifndef CR_WIRE_LINK_FORMAT_H
+#define CR_WIRE_LINK_FORMAT_H
 
 #include "base/base.h"
 

@@ -22,12 +22,6 @@ bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out
     return false;
 }
 
-void cr_record_key_add(const struct cr_record_key *key, char *path, size_t path_bytes)
-{
-    const size_t end = strlen(path);
-    CR_ASSERT(cr_http_escape((const char *)key->bytes, key->count, path + end, path_bytes - end));
-}
-
 json_t *cr_record_fetch(const char *route, const struct cr_record_key *key, const char *query)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32];

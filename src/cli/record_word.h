@@ -4,18 +4,12 @@
 #define CR_CLI_RECORD_WORD_H
 
 #include "cli/cli.h"
+#include "client/record_key.h"
 
 #define CR_OPT_HEX(to) CR_OPT_SWITCH("hex", to, "the key is written in hexadecimal")
 
-struct cr_record_key {
-    size_t count;
-    uint8_t bytes[CR_STATE_KEY_BYTES_MAX];
-};
-
 /* False: the exit code is CR_EXIT_USAGE. */
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out);
-/* Appends it to the path of a request, percent-encoded. That takes three times its bytes. */
-void cr_record_key_add(const struct cr_record_key *key, char *path, size_t path_bytes);
 /* The answer to GET /v1/ROUTE/KEY and this query, or NULL. Prints nothing. */
 json_t *cr_record_fetch(const char *route, const struct cr_record_key *key, const char *query);
 /* Text, or {"hex": ...} if the bytes are no text. */

@@ -2,7 +2,7 @@
 find_package(Threads REQUIRED)
 cr_layer(client
     SOURCES agree.c answers.c ask.c attempts.c call.c client.c credentials.c deliver.c follow.c fuel.c links.c
-        pending.c pool.c proxy.c read.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
+        pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/plain.c seal/read.c seal/write.c
     TESTS ask_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c

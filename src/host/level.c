@@ -4,17 +4,10 @@
 #include "host/host_internal.h"
 
 enum {
-    UNREACHABLE_US = 1000 * 1000, /* of suspicion */
     MUTE_ROUNDS = 3,
     NO_COMMITS_US = 10 * 1000 * 1000,
     OWN_PAUSE_US = 5 * 1000 * 1000, /* between two updates: this process stood still */
 };
-
-static bool is_unreachable(const struct cr_peer_record *peer, uint64_t now_us)
-{
-    if (peer->state == CR_PEER_SUSPECTED) return now_us - peer->suspected_us >= UNREACHABLE_US;
-    return peer->state != CR_PEER_ALIVE;
-}
 
 static void sort_members(struct cr_host *host, const struct cr_core_stats *core, uint64_t now_us)
 {
@@ -27,7 +20,7 @@ static void sort_members(struct cr_host *host, const struct cr_core_stats *core,
         const bool has_stopped =
             round == host->last_level.rounds[a] && round + MUTE_ROUNDS < core->clock;
         host->last_level.rounds[a] = round;
-        if (a != view->self && is_unreachable(&view->peers.items[a], now_us))
+        if (a != view->self && !cr_peer_is_reachable(&view->peers.items[a], now_us))
             cr_authors_add(&view->unreachable, a);
         else if (has_stopped && !core->syncing)
             cr_authors_add(&view->mute, a);

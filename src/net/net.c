@@ -20,6 +20,9 @@ enum {
      * attempts to dial it end before the pauses between their retransmissions have grown. */
     RESTART_US = 3000 * 1000,
     RESTART_DIAL_US = 150 * 1000,
+    /* After a rotation all peers of a node renew their connections at once. For so long, that is
+     * no loss of its quorum. */
+    RENEWAL_GRACE_US = 2000 * 1000,
     REPORTS_PER_S = 3,
     REPORT_AGAIN_US = 10 * 1000 * 1000,
 };
@@ -196,7 +199,11 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
         cr_peer_plan_dial(record_of(net, conn->peer), silent, &net->prng, net->now_us);
         if (is_renewed(net, conn)) record_of(net, conn->peer)->dial_us = net->now_us;
         peer->conn = NULL;
-        if (is_up(net, conn->peer)) set_down(net, conn->peer, conn->reason);
+        if (is_up(net, conn->peer)) {
+            record_of(net, conn->peer)->renewal_until_us =
+                conn->code == CR_CONN_CODE_KEY ? net->now_us + RENEWAL_GRACE_US : 0;
+            set_down(net, conn->peer, conn->reason);
+        }
     }
     cr_conn_free(conn);
 }

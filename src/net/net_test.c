@@ -193,6 +193,36 @@ static void replaced_keys_are_dropped(void **state)
     try_rotation(1);
 }
 
+static void expect_down_after(uint32_t ms, bool is_reachable)
+{
+    run_for(ms);
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct node *node = &world.nodes[i];
+        assert_false(node->up[1 - i]);
+        assert_int_equal(cr_peer_is_reachable(&node->records.items[1 - i], now_us), is_reachable);
+    }
+}
+
+/* Goal: neither side of a connection counts the other as lost while they renew it after a rotation.
+ * Method: node 1 never shows its new key, so the renewal lasts beyond its two seconds. */
+static void a_peer_stays_reachable_during_a_renewal(void **state)
+{
+    (void)state;
+    start(2);
+    run_until(all_up, "they connect");
+    run_for(1100);
+    cr_net_disconnect(world.nodes[0].net, 1, "no renewal");
+    expect_down_after(20, false);
+
+    run_until(all_up, "they connect again");
+    world.nodes[0].peers[1].key = &world.publics[NODES_MAX];
+    cr_net_drop_replaced_keys(world.nodes[0].net);
+    expect_down_after(20, true);
+    expect_down_after(1800, true);
+    expect_down_after(300, false);
+    stop();
+}
+
 static bool both_reported(void)
 {
     return is_reported_by_0() && is_reported_by_1();
@@ -497,6 +527,7 @@ int main(void)
         cmocka_unit_test(back_pressure_stops_the_sender),
         cmocka_unit_test(wrong_keys_are_refused),
         cmocka_unit_test(replaced_keys_are_dropped),
+        cmocka_unit_test(a_peer_stays_reachable_during_a_renewal),
         cmocka_unit_test(another_genesis_is_refused),
         cmocka_unit_test(bad_configurations_are_refused),
         cmocka_unit_test(killed_peers_come_back),

@@ -6,6 +6,7 @@
 enum {
     SILENT_PAUSE_US_MAX = 100 * 1000, /* an unanswered attempt lasts a second and costs little */
     TOGETHER_US = 5 * 1000 * 1000,    /* peers lost within this time probably had one cause */
+    UNREACHABLE_US = 1000 * 1000,     /* of suspicion */
 };
 
 const char *cr_peer_state_name(enum cr_peer_state state)
@@ -24,6 +25,12 @@ void cr_peer_plan_dial(struct cr_peer_record *peer, bool silent, struct cr_prng 
     if (silent) pause_us = cr_min(pause_us, SILENT_PAUSE_US_MAX);
     peer->dial_pause_us = pause_us;
     peer->dial_us = cr_max(now_us + pause_us, peer->score.cut_until_us);
+}
+
+bool cr_peer_is_reachable(const struct cr_peer_record *peer, uint64_t now_us)
+{
+    if (peer->state == CR_PEER_SUSPECTED) return now_us - peer->suspected_us < UNREACHABLE_US;
+    return peer->state == CR_PEER_ALIVE || now_us < peer->renewal_until_us;
 }
 
 /* A partition has ended, so the other peers behind it are dialled at once. */

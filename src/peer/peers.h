@@ -35,6 +35,8 @@ struct cr_peer_record {
     uint64_t up_us;         /* when the connection came up; 0: there is none */
     uint64_t dial_us;       /* earliest time to dial the peer */
     uint64_t dial_pause_us; /* the last pause between two attempts; 0: none */
+    /* Until then its connection is being renewed with a new key; 0: it has ended otherwise. */
+    uint64_t renewal_until_us;
     enum cr_peer_state state;
     /* Since when it is suspected; 0: it is not. The end of a connection changes nothing in this,
      * so a peer that reconnects at once is never suspected. */
@@ -78,6 +80,9 @@ void cr_peers_own_delay(struct cr_peers *peers, uint64_t late_us);
  * not answer, or was restarted. */
 void cr_peer_plan_dial(struct cr_peer_record *peer, bool silent, struct cr_prng *prng,
                        uint64_t now_us);
+/* Whether the peer counts towards the quorum that this node reaches. It still does during a short
+ * suspicion, and during the renewal of its connection. */
+bool cr_peer_is_reachable(const struct cr_peer_record *peer, uint64_t now_us);
 const char *cr_peer_state_name(enum cr_peer_state state);
 
 /* ---- requests (requests.c) ---- */

@@ -80,9 +80,6 @@ is_true() ( # is_true PAGE
         [[ $typed != *--@(home|api)\ * ]] || sleep 0.25 # a reader is slower than the delay between two nodes
         eval "(exit $status); $typed" 3>&1 &>"$home/output" </dev/null
         status=$?
-        # After a rotation, a node is cut off for a moment while it connects with the new keys.
-        [[ ${commands[*]:0:step} != *'validator rotate'* ]] ||
-            sed -i '/^creto: warning: .* is stale (cut-off)/d' "$home/output"
         if ! agrees "${outputs[step]}" "$(<"$home/output")" ||
             { [ $status != 0 ] && [ "${commands[step + 1]:-}" != 'echo $?' ]; }; then
             printf '$ %s\n%s\n--- with exit code %d; the page says:\n%s' "$typed" "$(<"$home/output")" $status \

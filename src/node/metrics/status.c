@@ -19,9 +19,8 @@ enum { LAG_COMMITS_READY_MAX = 64 };
 
 static uint64_t stake_up(const struct cr_node *node)
 {
-    struct cr_authors up = cr_authors_without(node->view->up, &node->view->unreachable);
-    if (node->view->self != CR_NET_NOBODY) cr_authors_add(&up, node->view->self);
-    return cr_committee_stake_of(&node->view->committee, &up);
+    const struct cr_committee *committee = &node->view->committee;
+    return committee->total - cr_committee_stake_of(committee, &node->view->unreachable);
 }
 
 /* Lists the validators that have not answered, as many as fit. */

@@ -40,14 +40,19 @@ jq -n --arg bank "$bank" '[{op: "put", key: "gift", value: "x"}, {op: "give", ke
 works at tx submit gift.json --receipt giving.r && works at proof get gift --receipt gift.r
 check 'nor is anybody else, even in the same commit' fails_with 1 sender \
     verify gift.r --also giving.r --expect key=gift --expect "sender=$client"
-rm given.r
-check 'an old put does not stay beside a new receipt' fails_with 7 'move it away' \
-    at proof get invoice/1 --receipt given.r
+rm given.r && cp given.r.put earlier.put
+check 'an old put does not prevent a new receipt' fails_with 0 'given.r.put exists' at proof get gift --receipt given.r
+check 'which is true' works verify given.r --expect key=gift
+check 'the old put is kept' cmp given.r.put earlier.put
+check 'and proves nothing about it' fails_with 4 given.r.put verify given.r --also given.r.put
 jq -n '[range(20) | {op: "put", key: "large/\(.)", value: ("x" * 4000)}]' >large.json
 works at tx submit large.json && works at proof get large/0 --receipt large.r
 check 'the put of a large transaction' fails_with 2 --transaction verify large.r --also large.r.put
 check 'proves the writer with its file' works \
     verify large.r --also large.r.put --transaction large.r.put.tx --expect key=large/0 --expect "sender=$client"
+rm large.r large.r.put
+check 'nor does that file prevent a new receipt' fails_with 0 'large.r.put.tx exists' \
+    at proof get large/0 --receipt large.r
 echo 'a contract' >contract && works at file add contract contracts/1 && cp put.r contract.tlog-proof.date
 check 'a false date does not void a file' fails_with 0 'left out' "$creto" file check contract --trust trust.json
 check 'a receipt in Windows-1252' works verify <(iconv -f utf-8 -t windows-1252 put.r)

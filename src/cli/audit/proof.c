@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cli/account_word.h"
 #include "cli/audit/receipts.h"
@@ -121,11 +122,30 @@ static void print_claim(const struct claim *claim)
 
 /* ---- get ---- */
 
+/* A script that knows only FILE leaves the companions of its last run behind. They may be the last
+ * proof of that writer, or somebody's own files, so they stay. */
+static bool has_room_for_put(const char *path)
+{
+    static const char *const endings[] = {CR_PUT_ENDING, CR_PUT_ENDING ".tx"};
+    char beside[CR_PATH_BYTES_MAX + 8];
+    for (size_t i = 0; i < CR_COUNT_OF(endings); i++) {
+        (void)snprintf(beside, sizeof beside, "%s%s", path, endings[i]);
+        if (lstat(beside, &(struct stat){0}) != 0) continue;
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "warning: %s exists and is left as it is, so this receipt gets no proof of its writer; for that, move the file away and fetch the receipt again",
+            beside);
+        return false;
+    }
+    return true;
+}
+
 static int get_receipt(struct cr_query *query, struct cr_receipt_order *order)
 {
     int code = cr_cli_receipt_prepare(order);
     if (code == CR_EXIT_OK) code = cr_cli_receipt_fetch_dated(&query->urls, order);
-    if (code == CR_EXIT_OK) cr_cli_receipt_add_put(&query->urls, order);
+    if (code == CR_EXIT_OK && order->key != NULL && has_room_for_put(order->path))
+        cr_cli_receipt_add_put(&query->urls, order);
     if (code == CR_EXIT_OK && query->json)
         cr_cli_print_json(cr_receipt_json(&order->receipt));
     else if (code == CR_EXIT_OK)

@@ -49,9 +49,7 @@ int cr_cli_receipt_prepare(struct cr_receipt_order *order)
 int cr_cli_receipt_check_free(const struct cr_receipt_order *order)
 {
     if (order->path == NULL) return CR_EXIT_OK;
-    int code = cr_cli_check_free(order->path, "");
-    if (code == CR_EXIT_OK && order->key != NULL)
-        code = cr_cli_check_free(order->path, CR_PUT_ENDING);
+    const int code = cr_cli_check_free(order->path, "");
     return code == CR_EXIT_OK && order->is_dated ? cr_cli_check_free(order->path, CR_DATE_ENDING)
                                                  : code;
 }

@@ -13,6 +13,8 @@ struct local_access {
     char token_file[CR_PATH_BYTES_MAX], ca_file[CR_PATH_BYTES_MAX], token[CR_TOKEN_TEXT_BYTES];
 };
 
+static bool uses_tls; /* some client of this command does */
+
 static int add_url(struct cr_urls *urls, const char *text, size_t count)
 {
     struct cr_url url;
@@ -135,6 +137,7 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
         struct cr_url url;
         CR_ASSERT(cr_url_parse(urls->list[i], strlen(urls->list[i]), &url));
         if (local->ca_file[0] != 0) (void)snprintf(url.name, sizeof url.name, "node%u", i);
+        uses_tls |= url.is_https || options.genesis != NULL;
         err = cr_pool_add(&urls->client->pool, &url, why);
     }
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
@@ -144,6 +147,12 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
     char *token = urls->client->pool.nodes[0]->token;
     if (token[0] == 0) memcpy(token, local->token, sizeof local->token);
     return CR_EXIT_OK;
+}
+
+void cr_cli_warn_of_unused_certificates(void)
+{
+    if (!uses_tls)
+        cr_options_warn_unused("ca-file cert-file", "without a node that has an https URL");
 }
 
 int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)

@@ -50,4 +50,7 @@ int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out);
  * or variable names nodes, and that node runs and is in sync, it replaces *urls. */
 void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls);
 
+/* Call it when a command has opened all its clients. */
+void cr_cli_warn_of_unused_certificates(void);
+
 #endif

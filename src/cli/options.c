@@ -221,6 +221,7 @@ static int describe(const struct reading *r)
         if (option->kind != CR_OPTION_WORD && find(r, option->name, strlen(option->name)) == option)
             shown[count++] = *option;
     }
+    memset(typed, 0, sizeof typed); /* no warning follows the help */
     visitor.visit(r->command, shown, count, visitor.context);
     return CR_EXIT_OK;
 }

@@ -12,6 +12,7 @@
 
 const char *cr_passphrase_file;
 static char passphrase[1024];
+static bool was_needed;
 
 /* The bytes are taken as they are, so that `openssl -passin file:` gets the same. */
 static const char *read_line(const char *path)
@@ -53,6 +54,7 @@ static const char *named_file(void)
 static const char *ask(const char *path, bool twice)
 {
     const char *file = named_file();
+    was_needed = true;
     cr_passphrase_forget();
     const char *fault = file != NULL ? read_line(file) : read_terminal(path, twice);
     /* A key that has the mark in its passphrase still opens with the same file. */
@@ -91,4 +93,10 @@ bool cr_passphrase_keep(void)
     cr_pin(passphrase, sizeof passphrase);
     cr_secret_key_unlock_by(cr_passphrase_repeat);
     return named_file() == NULL || ask("", false) != NULL;
+}
+
+void cr_passphrase_warn_if_unused(void)
+{
+    if (!was_needed)
+        cr_options_warn_unused("passphrase-file", "here: no encrypted key was opened or made");
 }

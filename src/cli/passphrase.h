@@ -23,5 +23,7 @@ void cr_passphrase_forget(void);
 /* For a service, which loads keys while it runs: reads the file once, if one is named. False: it
  * has printed a failure. */
 bool cr_passphrase_keep(void);
+/* Call it when a command has succeeded. */
+void cr_passphrase_warn_if_unused(void);
 
 #endif

@@ -36,7 +36,7 @@ static const char usage[] =
 static struct {
     const char *receipt, *trust, *transaction, *secret, *also[ALSO_MAX];
     uint32_t also_count;
-    bool json, expects, is_strict;
+    bool json, expects, is_strict, is_transaction_used;
     struct cr_expectation expected;
 } given;
 
@@ -119,6 +119,25 @@ static json_t *read_trust(struct cr_trust *out)
     return json;
 }
 
+static void warn_if_repeated(bool is_repeated, const char *option)
+{
+    if (!is_repeated) return;
+    fprintf(stderr, "creto-verify: warning: %s is given more than once; only the last one counts\n",
+            option);
+}
+
+static void set_path(const char **out, const char *option)
+{
+    warn_if_repeated(*out != NULL, option);
+    *out = optarg;
+}
+
+static void set_switch(bool *out, const char *option)
+{
+    warn_if_repeated(*out, option);
+    *out = true;
+}
+
 static void read_options(int count, char **word)
 {
     static const struct option options[] = {
@@ -130,9 +149,9 @@ static void read_options(int count, char **word)
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
-        case 't': given.trust = optarg; break;
-        case 'x': given.transaction = optarg; break;
-        case 'o': given.secret = optarg; break;
+        case 't': set_path(&given.trust, "--trust"); break;
+        case 'x': set_path(&given.transaction, "--transaction"); break;
+        case 'o': set_path(&given.secret, "--open"); break;
         case 'e':
             given.expects = true;
             if (!cr_expectation_add(&given.expected, optarg, why))
@@ -143,8 +162,8 @@ static void read_options(int count, char **word)
                 fail(CR_EXIT_USAGE, "--also", "it is given too often");
             given.also[given.also_count++] = optarg;
             break;
-        case 's': given.is_strict = true; break;
-        case 'j': given.json = true; break;
+        case 's': set_switch(&given.is_strict, "--strict"); break;
+        case 'j': set_switch(&given.json, "--json"); break;
         case 'v':
         case 'h':
             /* A receipt whose file is called --help must not pass. */
@@ -173,6 +192,7 @@ static void check_receipt(const char *path, struct file tx, const struct cr_trus
     text.count = cr_lines_tidy((char *)text.bytes, text.count);
     if (!cr_receipt_read(out, text.bytes, text.count)) fail(CR_EXIT_VERIFICATION, path, out->why);
     const bool takes_it = given.also_count == 0 || lacks_transaction(out);
+    given.is_transaction_used |= takes_it && out->kind == CR_TREE_OF_LOG;
     if (takes_it && !cr_receipt_attach(out, tx.bytes, tx.count))
         fail(CR_EXIT_VERIFICATION, path, out->why);
     const enum cr_err err = cr_receipt_check(out, trust);
@@ -208,6 +228,8 @@ int main(int count, char **word)
         if (!cr_receipt_add(&receipt, &other))
             fail(CR_EXIT_VERIFICATION, given.also[i], receipt.why);
     }
+    if (given.transaction && !given.is_transaction_used)
+        fputs("creto-verify: warning: --transaction has no effect: no receipt needs it\n", stderr);
     if (given.secret) disclose(&receipt, &trust);
     if (given.is_strict && receipt.quorum.is_retired)
         fail(CR_EXIT_UNKNOWN, given.receipt, "quorum: " CR_RETIRED_TEXT);

@@ -304,6 +304,7 @@ static int run_forensics(const struct cr_command *command, int words, char **wor
     if (code >= 0) return code;
     char path[CR_PATH_BYTES_MAX];
     if (wishes.words.count > 1) cr_progress("comparing the logs of the two nodes");
+    if (wishes.words.count == 1) cr_options_warn_unused("out", "when a proof is checked");
     if (wishes.genesis == NULL && wishes.words.count == 1)
         return cr_cli_fail(CR_EXIT_USAGE, "a proof is checked against a genesis: --genesis FILE");
     if (!find_genesis(&wishes, path)) return cr_cli_fail(CR_EXIT_USAGE, "the path is too long");

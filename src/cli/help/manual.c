@@ -28,6 +28,15 @@ static const char *const forms[][2] = {
     {0},
 };
 
+static const char *const repetitions[][2] = {
+    {"a condition", "each --if-value, --if-version, --if-linked and --once must hold"},
+    {"a bound", "the strictest --linked-age or --since counts"},
+    {"a single fact", "different values of --code, --effects and the like are refused"},
+    {"a list", "each --member, --reader and the like is added"},
+    {"any other", "the last one counts, with a warning; one without effect gets a warning, too"},
+    {0},
+};
+
 static const char *const exit_codes[][2] = {
     {"0", "done"},
     {"1", "failed"},
@@ -163,6 +172,7 @@ void cr_manual_shared(enum cr_manual_format format, FILE *out)
     page.group = CR_OPTIONS_SIGNING;
     put_heading(&page, "Options of commands that sign");
     cr_options_of(submit, put_options, &page);
+    put_table(&page, "Repeated options", "option", repetitions);
     put_table(&page, "Environment", "variable", environment);
     put_table(&page, "Words", "word", forms);
     put_table(&page, "Exit codes", "code", exit_codes);

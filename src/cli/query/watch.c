@@ -62,6 +62,7 @@ static int open_position(void)
         return cr_cli_fail(CR_EXIT_USAGE, "%s does not hold the id of an event; name another file",
                            the.position);
     if (has_era) the.last = (struct cr_event_id){the.last.place, true, number};
+    if (got > 0) cr_options_warn_unused("after", "now that the file of --position holds a place");
     the.has_place |= got > 0;
     (void)sigaction(SIGINT, &once, NULL);
     (void)sigaction(SIGTERM, &once, NULL);

@@ -21,6 +21,14 @@ struct home_flags {
     struct cr_words *sets;
 };
 
+/* `name_bytes` includes the equals sign. */
+static bool is_set_later(const struct cr_words *sets, uint32_t index, size_t name_bytes)
+{
+    for (uint32_t i = index + 1; i < sets->count; i++)
+        if (strncmp(sets->list[i], sets->list[index], name_bytes) == 0) return true;
+    return false;
+}
+
 /* Reads the flags and loads the configuration; -1: go on. */
 static int load(const struct cr_command *command, int words, char **word, struct home_flags *flags,
                 struct cr_config *config)
@@ -46,6 +54,11 @@ static int load(const struct cr_command *command, int words, char **word, struct
         }
         memcpy(name, text, (size_t)(equals - text));
         name[equals - text] = 0;
+        if (is_set_later(flags->sets, i, strlen(name) + 1)) {
+            (void)cr_cli_fail(
+                CR_EXIT_OK, "warning: --set %s is given more than once; only the last value counts",
+                name);
+        }
         if (cr_config_set(config, name, equals + 1, &failure) != CR_OK) {
             return cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);
         }

@@ -351,6 +351,8 @@ static void print_made(const char *home, const char *path, const struct cr_genes
 /* For a folder that has its validator already. */
 static int renew_epochs(const char *home, const char *file, bool json)
 {
+    cr_options_warn_unused("name address api-listen genesis stake",
+                           "on a folder that has its validator");
     const int code = cr_cli_install_epochs(home, file);
     if (code == CR_EXIT_OK && json)
         cr_cli_print_json(json_pack("{s:s}", "home", home));

@@ -68,9 +68,13 @@ static int read_file(struct cr_source *source, FILE *file)
                            "%s is the file of a spreadsheet, or packed: save it as CSV",
                            source->name);
     }
-    if (is_json(text)) return cr_source_read_json(source, file);
+    if (is_json(text)) {
+        cr_options_warn_unused("encoding reformatted", "on a file of JSON");
+        return cr_source_read_json(source, file);
+    }
     /* A byte order mark is more reliable than an option that a script has for all files. */
     const bool is_marked = head[0] >= 0xfe || memcmp(head, "\xef\xbb\xbf", 3) == 0;
+    if (is_marked) cr_options_warn_unused("encoding", "on a file with a byte order mark");
     return cr_source_read_csv(source, file,
                               source->encoding != NULL && !is_marked ? source->encoding
                                                                      : encoding_of(head));

@@ -24,15 +24,13 @@ struct cr_client *cr_network_client(void)
     return nodes != NULL ? nodes->client : NULL;
 }
 
-enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES])
+void cr_network_prefer_ready(struct cr_urls *urls)
 {
-    json_t *answer;
-    int status;
-    if (urls->count == 1 || urls->chosen) return CR_OK;
+    struct cr_read read;
+    if (urls->count == 1 || urls->chosen) return;
     urls->chosen = true;
-    const enum cr_err err = cr_ask_json(urls->client, &cr_status_question, &status, &answer, why);
-    json_decref(answer);
-    return err;
+    (void)!cr_read(urls->client, &cr_status_question, &read); /* if it fails, later reads say why */
+    cr_read_free(&read);
 }
 
 void cr_network_warn(const char *warning)
@@ -45,11 +43,62 @@ void cr_network_warn(const char *warning)
 
 int cr_network_fail(enum cr_err err, const char *why)
 {
-    if (err == CR_ERR_PERMISSION && (strstr(why, "another chain") || strstr(why, "the genesis") ||
-                                     strstr(why, CR_HTTP_NO_TLS_13)))
+    if (err == CR_ERR_PERMISSION &&
+        (strstr(why, "another chain") || strstr(why, "the genesis") || strstr(why, "TLS 1.3 off")))
         return cr_cli_fail(CR_EXIT_AUTH, "%s", why);
     if (err == CR_ERR_PERMISSION) return cr_cli_fail(CR_EXIT_AUTH, "%s; " CR_ACCESS_HINT, why);
     return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED, "%s", why);
+}
+
+int cr_cli_exit_of_read(const struct cr_read *read)
+{
+    CR_ASSERT(read->err != CR_OK);
+    if (read->err == CR_ERR_UNAVAILABLE) return CR_EXIT_UNKNOWN;
+    if (read->err == CR_ERR_PERMISSION) return CR_EXIT_AUTH;
+    if (read->status == 404) return CR_EXIT_NOT_FOUND;
+    return read->status == 409 ? CR_EXIT_CONFLICT : CR_EXIT_FAILED;
+}
+
+int cr_cli_read_failure(struct cr_read *read)
+{
+    const int code = cr_cli_exit_of_read(read);
+    const char *title = cr_client_text(read->problem, "title");
+    const char *detail =
+        json_string_value(json_object_get(read->problem, "detail")); /* may quote a key */
+    if (detail == NULL) detail = "";
+    if (read->status == 0) {
+        (void)cr_cli_fail(code, "%s%s", read->why, read->needs_access ? "; " CR_ACCESS_HINT : "");
+    } else {
+        (void)cr_cli_fail(code, "the node answers %d%s%s%s%s", read->status, title[0] ? ": " : "",
+                          title, detail[0] ? ": " : "", detail);
+    }
+    cr_read_free(read);
+    return code;
+}
+
+int cr_cli_unknown(const char *what, struct cr_read *read)
+{
+    cr_read_free(read);
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "no node says %s: %s%s", what, read->why,
+                       read->needs_access ? "; " CR_ACCESS_HINT : "");
+}
+
+static enum cr_found read_detail(const char *path, const char *what, json_t **out)
+{
+    struct cr_read read = {0};
+    const enum cr_found found =
+        nodes != NULL ? cr_read(nodes->client, CR_GET(path), &read) : CR_FAILED;
+    if (nodes != NULL && found != CR_FOUND && found != CR_ABSENT)
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: no node says %s: %s", what, read.why);
+    *out = cr_read_take(&read);
+    return found;
+}
+
+json_t *cr_network_detail(const char *path, const char *what)
+{
+    json_t *answer;
+    (void)read_detail(path, what, &answer);
+    return answer;
 }
 
 /* *answer is NULL also if there is no such thing. */
@@ -81,16 +130,18 @@ json_t *cr_network_ask(const char *path)
 }
 
 /* Asks once. The JSON is false if no node has answered, and null if there is no such thing. */
-static const json_t *ask_once(const char *path, json_t **kept)
+static const json_t *ask_once(const char *path, const char *what, json_t **kept)
 {
-    if (*kept == NULL && !cr_network_look_up(path, kept)) *kept = json_false();
-    if (*kept == NULL) *kept = json_null();
+    if (*kept != NULL) return *kept;
+    const enum cr_found found = read_detail(path, what, kept);
+    if (found != CR_FOUND) *kept = found == CR_ABSENT ? json_null() : json_false();
     return *kept;
 }
 
 static uint64_t setting(const char *name)
 {
-    return cr_client_number(json_object_get(ask_once("/v1/settings", &settings), "settings"), name);
+    const json_t *answer = ask_once("/v1/settings", "which settings the chain has", &settings);
+    return cr_client_number(json_object_get(answer, "settings"), name);
 }
 
 /* ---- amounts ---- */
@@ -117,7 +168,7 @@ struct cr_phrase cr_network_money(const json_t *json, const char *name)
 int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
 {
     uint32_t written = 0;
-    char why[CR_WHY_BYTES];
+    struct cr_read read;
     if (!cr_amount_read(word, units, &written)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
@@ -126,9 +177,14 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
     }
     if (written == 0 && or_units) return CR_EXIT_OK;
     cr_progress("looking for a node that is ready");
-    const enum cr_err err = call("/v1/settings", &settings, why);
-    if (err != CR_OK)
-        return cr_network_fail(err == CR_ERR_PERMISSION ? err : CR_ERR_UNAVAILABLE, why);
+    CR_ASSERT(nodes != NULL);
+    const enum cr_found found = cr_read(nodes->client, CR_GET("/v1/settings"), &read);
+    if (read.err == CR_ERR_PERMISSION) return cr_cli_read_failure(&read);
+    if (found != CR_FOUND && found != CR_ABSENT)
+        return cr_cli_unknown("how many decimals an amount has", &read);
+    json_decref(settings);
+    settings = cr_read_take(&read);
+    if (found == CR_ABSENT) settings = json_null();
     if (written == decimals()) return CR_EXIT_OK;
     if (decimals() == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s': amounts on this network are whole numbers", word);
@@ -150,7 +206,7 @@ const char *cr_network_account_word(const char *id)
 static const json_t *validators(void)
 {
     static json_t *answer;
-    return ask_once("/v1/validators", &answer);
+    return ask_once("/v1/validators", "which names the ids have", &answer);
 }
 
 /* Of the first validator that has this id as its `member`, and how many more do; or "". */
@@ -217,40 +273,49 @@ struct cr_phrase cr_network_commit(const json_t *json, const char *name)
                  cr_client_number(json, "timestamp_ms"));
 }
 
-/* Milliseconds between the recent commits; negative if unknown. Sets the newest one. */
-static double pace_ms(uint64_t *newest)
+struct pace {
+    uint64_t newest; /* commit */
+    double ms;       /* between the recent commits; negative if there are too few */
+};
+
+/* False: *read says why it has failed. It needs no release. */
+static bool read_pace(struct pace *out, struct cr_read *read)
 {
     struct cr_client_chain chain;
-    char why[CR_WHY_BYTES];
     char path[96];
-    *newest = 0;
-    if (nodes == NULL || cr_ask_chain(nodes->client, &chain, why) != CR_OK) return -1;
-    *newest = chain.commit_index;
-    const uint64_t from = *newest > PACE_COMMITS ? *newest - PACE_COMMITS : 1;
+    if (cr_read_chain(nodes->client, &chain, read) != CR_OK) return false;
+    const uint64_t from = chain.commit_index > PACE_COMMITS ? chain.commit_index - PACE_COMMITS : 1;
     (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=%d",
                    cr_max(from, chain.first_commit), PACE_COMMITS);
-    json_t *answer = cr_network_ask(path);
-    const json_t *list = json_object_get(answer, "commits");
+    const bool is_found = cr_read(nodes->client, CR_GET(path), read) == CR_FOUND;
+    const json_t *list = json_object_get(read->json, "commits");
     const size_t count = json_array_size(list);
     const uint64_t first_ms = cr_client_number(json_array_get(list, 0), "timestamp_ms");
     const uint64_t last_ms = cr_client_number(json_array_get(list, count - 1), "timestamp_ms");
-    json_decref(answer);
-    return last_ms > first_ms ? (double)(last_ms - first_ms) / (double)(count - 1) : -1;
+    cr_read_free(read);
+    out->newest = chain.commit_index;
+    out->ms = last_ms > first_ms ? (double)(last_ms - first_ms) / (double)(count - 1) : -1;
+    return is_found;
 }
 
-uint64_t cr_network_commits_in(uint64_t ms)
+int cr_network_commits_in(uint64_t ms, uint64_t *out)
 {
-    uint64_t newest;
-    const double pace = pace_ms(&newest), commits = (double)ms / pace + 1;
-    return pace < 0 ? 0 : commits < UINT32_MAX ? (uint64_t)commits : UINT32_MAX;
+    struct pace pace;
+    struct cr_read read;
+    if (!read_pace(&pace, &read))
+        return cr_cli_unknown("how many commits the time of --ttl has", &read);
+    const double commits = (double)ms / pace.ms + 1;
+    *out = pace.ms < 0 ? 0 : commits < UINT32_MAX ? (uint64_t)commits : UINT32_MAX;
+    return CR_EXIT_OK;
 }
 
 struct cr_phrase cr_network_future_commit(uint64_t index)
 {
-    uint64_t newest;
-    const double pace = pace_ms(&newest);
+    struct pace pace;
+    struct cr_read read;
+    const bool is_to_come = nodes != NULL && read_pace(&pace, &read) && index > pace.newest;
     return dated("commit", index, ", about ",
-                 index > newest ? from_now((double)(index - newest) * pace) : 0);
+                 is_to_come ? from_now((double)(index - pace.newest) * pace.ms) : 0);
 }
 
 /* An epoch ends by time or by rounds, whichever comes first; a negative limit is none. Rounds are
@@ -268,7 +333,7 @@ static double limit_in(const json_t *status, const char *name)
 
 struct cr_phrase cr_network_future_epoch(uint64_t epoch)
 {
-    json_t *status = cr_network_ask("/v1/node/status");
+    json_t *status = cr_network_detail("/v1/node/status", "when the next epoch begins");
     const uint64_t running = cr_client_number(status, "epoch"), ms = setting("epoch_ms");
     const double left_ms =
         earlier_ms(1000 * limit_in(status, "next_epoch_s"), limit_in(status, "next_epoch_rounds"));

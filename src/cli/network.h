@@ -5,24 +5,30 @@
 #ifndef CR_CLI_NETWORK_H
 #define CR_CLI_NETWORK_H
 
-#include "client/ask.h"
+#include "client/read.h"
 
 /* The nodes of a command. Their client lasts until the program ends. */
 struct cr_urls {
     struct cr_client *client;
     bool chosen;              /* the nodes were asked which of them is ready */
-    struct cr_authors silent; /* cr_cli_get_from has waited for them in vain */
+    struct cr_authors silent; /* cr_cli_read has waited for them in vain */
     uint32_t count;
     char list[CR_VALIDATORS_MAX][CR_URL_BYTES_MAX]; /* as the user wrote them */
 };
 /* For commands that ask node by node: sets the favourite to one that is ready, if there is one: a
- * node that is cut off or catches up has an old state. Only the first call asks. Errors as for
- * cr_ask_json. */
-CR_MUST_CHECK enum cr_err cr_network_prefer_ready(struct cr_urls *urls, char why[CR_WHY_BYTES]);
+ * node that is cut off or catches up has an old state. Only the first call asks. */
+void cr_network_prefer_ready(struct cr_urls *urls);
 /* Prints that of a call, unless it is empty or was the last one. */
 void cr_network_warn(const char *warning);
 /* Prints such an error, and returns the exit code. */
 int cr_network_fail(enum cr_err err, const char *why);
+/* The exit code of a read that has found nothing. */
+int cr_cli_exit_of_read(const struct cr_read *read);
+/* Prints why a read has found nothing, releases the read, and returns that code. */
+int cr_cli_read_failure(struct cr_read *read);
+/* The same for a read that a result depends on: it says that `what` is not known, and why. The code
+ * is CR_EXIT_UNKNOWN whatever the node has answered. */
+int cr_cli_unknown(const char *what, struct cr_read *read);
 #define CR_ACCESS_HINT "see --token-file, --ca-file and --cert-file in 'creto help options'"
 
 /* For the arguments of printf: `cr_network_amount(5).text`. */
@@ -34,6 +40,9 @@ struct cr_phrase {
 void cr_network_use(struct cr_urls *urls);
 /* NULL: the command works offline. */
 struct cr_client *cr_network_client(void);
+/* Reads what only adds a name, a date or a hint to a result, and never decides one. NULL: there is
+ * no such thing, or it has warned that `what` is not known. */
+json_t *cr_network_detail(const char *path, const char *what);
 /* The answer to a GET, or NULL. Prints nothing. */
 json_t *cr_network_ask(const char *path);
 /* The same. False: no node has answered. True and NULL: there is no such thing. */
@@ -63,7 +72,8 @@ struct cr_phrase cr_network_future_epoch(uint64_t epoch);
 /* "from epoch 7, about DATE", from a member with an epoch. If the member `time` has a Unix time,
  * that decides and the epoch is an estimate: "after DATE, from about epoch 7". */
 struct cr_phrase cr_network_from(const json_t *json, const char *epoch, const char *time);
-/* How many commits the network makes in this time, at its recent pace. 0: unknown. */
-uint64_t cr_network_commits_in(uint64_t ms);
+/* How many commits the network makes in this time, at its recent pace; 0 if it has too few commits
+ * to tell. Prints a failure and returns the exit code. */
+CR_MUST_CHECK int cr_network_commits_in(uint64_t ms, uint64_t *out);
 
 #endif

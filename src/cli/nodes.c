@@ -178,9 +178,9 @@ void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct c
     if (access(home, F_OK) != 0 || add_home(home, &own, &local) != CR_EXIT_OK ||
         open_client(nodes, &local, &own) != CR_EXIT_OK)
         return;
-    cr_network_use(&own);
-    json_t *status = cr_network_ask("/v1/node/status");
-    if (status != NULL && !json_is_true(json_object_get(status, "syncing"))) *urls = own;
-    cr_network_use(urls);
-    json_decref(status);
+    struct cr_read status;
+    if (cr_read(own.client, CR_GET("/v1/node/status"), &status) == CR_FOUND &&
+        !json_is_true(json_object_get(status.json, "syncing")))
+        *urls = own;
+    cr_read_free(&status);
 }

@@ -1,6 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/requests.h"
 
+enum cr_found cr_cli_read(struct cr_urls *urls, const struct cr_question *question,
+                          struct cr_read *out)
+{
+    const uint32_t node = question->node;
+    if (question->is_pinned && urls->count > 1 && cr_authors_has(&urls->silent, node)) {
+        *out = (struct cr_read){0};
+        out->err =
+            cr_client_fail(out->why, CR_ERR_UNAVAILABLE, "no answer from %s", urls->list[node]);
+        return CR_FAILED;
+    }
+    cr_progress("asking for %s", question->request.path);
+    const enum cr_found found = cr_read(urls->client, question, out);
+    if (!question->is_pinned)
+        cr_network_warn(out->warning);
+    else if (urls->client->pool.nodes[node]->is_suspected)
+        cr_authors_add(&urls->silent, node);
+    return found;
+}
+
 int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int *status,
                 json_t **out)
 {
@@ -12,12 +31,19 @@ int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int
     return err == CR_OK ? CR_EXIT_OK : cr_network_fail(err, why);
 }
 
+int cr_cli_call_failure(const struct cr_call *call)
+{
+    struct cr_read read;
+    cr_read_failure_of(call, &read);
+    return cr_cli_read_failure(&read);
+}
+
 int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out)
 {
-    char why[CR_WHY_BYTES];
+    struct cr_read read;
     cr_progress("looking for a node that is ready");
-    const enum cr_err err = cr_ask_chain(urls->client, out, why);
-    return err == CR_OK ? CR_EXIT_OK : cr_network_fail(err, why);
+    return cr_read_chain(urls->client, out, &read) == CR_OK ? CR_EXIT_OK
+                                                            : cr_cli_read_failure(&read);
 }
 
 static int exit_of(int status)
@@ -72,24 +98,13 @@ int cr_cli_problem(int status, json_t *problem)
                        title[0] || detail[0] ? ": " : "", title, both ? ": " : "", detail);
 }
 
-int cr_cli_read_failure(struct cr_read *read)
-{
-    const int code = read->status != 0 ? cr_cli_problem(read->status, read->problem)
-                                       : cr_network_fail(read->err, read->why);
-    cr_read_free(read);
-    return code;
-}
-
 int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t **out)
 {
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    int status = 0;
-    *out = NULL;
-    int code = cr_cli_call(urls, &request, &status, out);
-    if (code == CR_EXIT_OK && status == 200) return code;
-    if (code == CR_EXIT_OK && status != 404) code = cr_cli_problem(status, *out);
-    json_decref(*out);
-    *out = NULL;
+    struct cr_read read;
+    const enum cr_found found = cr_cli_read(urls, CR_GET(path), &read);
+    const int code =
+        found == CR_FOUND || found == CR_ABSENT ? CR_EXIT_OK : cr_cli_read_failure(&read);
+    *out = cr_read_take(&read);
     return code;
 }
 
@@ -104,14 +119,10 @@ int cr_cli_running_protocol(struct cr_urls *urls, uint32_t *out)
 
 int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out)
 {
-    int status = 0;
-    *out = NULL;
-    const struct cr_http_request request = {.method = "GET", .path = path};
-    int code = cr_cli_call(urls, &request, &status, out);
-    if (code == CR_EXIT_OK && status != 200) code = cr_cli_problem(status, *out);
-    if (code == CR_EXIT_OK) return code;
-    json_decref(*out);
-    *out = NULL;
+    struct cr_read read;
+    const enum cr_found found = cr_cli_read(urls, CR_GET(path), &read);
+    const int code = found == CR_FOUND ? CR_EXIT_OK : cr_cli_read_failure(&read);
+    *out = cr_read_take(&read);
     return code;
 }
 

@@ -6,6 +6,6 @@ cr_layer(client
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/plain.c seal/read.c seal/write.c
     TESTS ask_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
-        shared_vectors_test.c url_test.c seal/plain_test.c seal/prover_test.c
+        read_test.c shared_vectors_test.c url_test.c seal/plain_test.c seal/prover_test.c
     USES base crypto wire ledger peer os json age receipt store http config audit
     LIBS cr_dep_jansson Threads::Threads)

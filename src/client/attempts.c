@@ -102,6 +102,8 @@ void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *wh
 {
     struct cr_pool_node *node = attempt->node;
     struct cr_pool_reply *reply = &attempt->reply;
+    reply->is_unfit = err == CR_ERR_UNTRUSTED;
+    if (reply->is_unfit) err = CR_ERR_PERMISSION;
     attempt->is_complete = false;
     count_result(node, attempt, true);
     if (err == CR_ERR_MALFORMED || err == CR_ERR_PERMISSION)
@@ -143,7 +145,7 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     if (chain && cr_pool_is_of_another_chain(node)) {
         const struct cr_credentials *known = &node->pool->credentials;
         node->is_down = true;
-        cr_attempt_fail(attempt, CR_ERR_PERMISSION,
+        cr_attempt_fail(attempt, CR_ERR_UNTRUSTED,
                         known->seats      ? "it serves another chain than that of the genesis"
                         : known->chain[0] ? "it serves another chain than that of the trust file"
                                           : "it serves another chain than most nodes");

@@ -180,7 +180,8 @@ static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, en
 {
     const uint64_t now_us = node->pool->loop.now_us;
     const bool is_quic = links == &node->quic;
-    if (is_quic && err == CR_ERR_PERMISSION && node->has_wrong_key) why = CR_WRONG_KEY;
+    const bool has_wrong_key = is_quic && err == CR_ERR_PERMISSION && node->has_wrong_key;
+    if (has_wrong_key) why = CR_WRONG_KEY;
     cr_pool_wake(node->pool);
     if (links->count > 0) {
         links->dial_at_us = now_us + CROWDED_US;
@@ -208,7 +209,7 @@ static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, en
         (void)snprintf(text, sizeof text, "%s%s",
                        is_quic && err == CR_ERR_UNAVAILABLE ? "HTTP/3 over UDP: " : "", why);
     }
-    fail_waiting(node, err, text);
+    fail_waiting(node, has_wrong_key ? CR_ERR_UNTRUSTED : err, text);
 }
 
 /* ---- what connections call ---- */
@@ -216,6 +217,7 @@ static void fail_dial(struct cr_pool_node *node, struct cr_pool_links *links, en
 static enum cr_err error_of(const struct cr_http_conn *conn)
 {
     if (conn->end == CR_HTTP_END_UNTRUSTED) return CR_ERR_PERMISSION;
+    if (conn->end == CR_HTTP_END_OLD_TLS) return CR_ERR_UNTRUSTED;
     if (conn->end == CR_HTTP_END_MALFORMED) return CR_ERR_MALFORMED;
     return conn->is_up ? CR_ERR_IO : CR_ERR_UNAVAILABLE;
 }

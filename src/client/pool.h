@@ -44,8 +44,9 @@ struct cr_pool_reply {
     /* CR_ERR_UNAVAILABLE: no connection. CR_ERR_PERMISSION: a key or certificate is refused.
      * CR_ERR_IO: cut off, or too late. CR_ERR_MALFORMED: not HTTP, or too long. */
     enum cr_err err;
-    int status;          /* 0 with an error */
-    bool was_cut;        /* the node may have got the request without answering it */
+    int status;    /* 0 with an error */
+    bool was_cut;  /* the node may have got the request without answering it */
+    bool is_unfit; /* we refuse its chain, key or version of TLS, so no credentials can help */
     uint32_t node, seat; /* its seat is proven by its key or named by the user, or CR_NO_SEAT */
     struct cr_http_head head;
     char *body; /* a zero byte follows it; NULL: empty */
@@ -188,6 +189,7 @@ void cr_attempt_on_head(struct cr_http_stream *stream);
 void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count);
 void cr_attempt_on_end(struct cr_http_stream *stream);
 void cr_attempt_complete(struct cr_attempt *attempt);
+/* CR_ERR_UNTRUSTED gives a reply with CR_ERR_PERMISSION that `is_unfit`. */
 void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *why);
 /* It waits for a stream again, before all others. */
 void cr_attempt_repeat(struct cr_attempt *attempt);

@@ -13,23 +13,22 @@ static enum cr_found fail_read(struct cr_read *read, enum cr_err err, const char
     return CR_FAILED;
 }
 
-static enum cr_found take_failure(const struct cr_call *call, struct cr_read *out)
+void cr_read_failure_of(const struct cr_call *call, struct cr_read *out)
 {
+    CR_ASSERT(call->err != CR_OK);
     const bool is_unreachable =
         call->reply.err == CR_ERR_UNAVAILABLE && !strstr(call->reply.text, "proxy");
     const enum cr_err err = call->err == CR_ERR_IO ? CR_ERR_UNAVAILABLE : call->err;
-    out->needs_access = err == CR_ERR_PERMISSION;
+    *out = (struct cr_read){.needs_access = err == CR_ERR_PERMISSION && !call->reply.is_unfit};
     out->err = cr_client_fail(out->why, err, "%s%s", cr_call_error(call),
                               is_unreachable ? "; is the node running?" : "");
-    return CR_FAILED;
 }
 
 static enum cr_err error_of(int status)
 {
     if (status == 404) return CR_ERR_NOT_FOUND;
     if (status == 401 || status == 403) return CR_ERR_PERMISSION;
-    if (status < 400 || status == 408 || status == 410 || status == 429 || status >= 500)
-        return CR_ERR_UNAVAILABLE;
+    if (status < 400 || status == 408 || status == 429 || status >= 500) return CR_ERR_UNAVAILABLE;
     return CR_ERR_CONFIG;
 }
 
@@ -40,9 +39,12 @@ static enum cr_found take_problem(const struct cr_pool_reply *reply, const char 
     const char *detail = cr_client_text(out->problem, "detail");
     if (detail[0] == 0) detail = cr_client_text(out->problem, "state");
     if (detail[0] == 0) detail = cr_client_result(out->problem);
-    out->err = cr_client_fail(out->why, error_of(reply->status), "%s answers %d%s%s", origin,
-                              reply->status, detail[0] != 0 ? ": " : "", detail);
-    return reply->status == 404 ? CR_ABSENT : reply->status == 410 ? CR_PRUNED : CR_FAILED;
+    const bool is_pruned =
+        reply->status == 410 || strcmp(cr_client_result(out->problem), "not-indexed") == 0;
+    const enum cr_err err = is_pruned ? CR_ERR_UNAVAILABLE : error_of(reply->status);
+    out->err = cr_client_fail(out->why, err, "%s answers %d%s%s", origin, reply->status,
+                              detail[0] != 0 ? ": " : "", detail);
+    return is_pruned ? CR_PRUNED : err == CR_ERR_NOT_FOUND ? CR_ABSENT : CR_FAILED;
 }
 
 static enum cr_found take_answer(struct cr_call *call, bool is_raw, struct cr_read *out)
@@ -71,9 +73,11 @@ enum cr_found cr_read(struct cr_client *client, const struct cr_question *questi
     *out = (struct cr_read){0};
     struct cr_call *call = cr_ask(client, question);
     if (call == NULL) return fail_read(out, CR_ERR_FULL, "out of memory");
-    const enum cr_found found = cr_call_wait(call) == CR_OK
-                                    ? take_answer(call, question->is_raw, out)
-                                    : take_failure(call, out);
+    enum cr_found found = CR_FAILED;
+    if (cr_call_wait(call) == CR_OK)
+        found = take_answer(call, question->is_raw, out);
+    else
+        cr_read_failure_of(call, out);
     cr_call_free(call);
     CR_ASSERT((found == CR_FOUND) == (out->err == CR_OK));
     return found;

@@ -10,7 +10,7 @@ enum cr_found {
     CR_FAILED = 0, /* no usable answer: nothing is known about the thing */
     CR_FOUND,
     CR_ABSENT, /* the node says that there is no such thing */
-    CR_PRUNED, /* the node has deleted that part of its history; an archive may have it */
+    CR_PRUNED, /* the node has deleted that history, or has no index; another may have it */
 };
 
 /* The question for a path; further members of cr_question may follow the path. */
@@ -42,6 +42,12 @@ CR_MUST_CHECK enum cr_found cr_read(struct cr_client *client, const struct cr_qu
 void cr_read_free(struct cr_read *read);
 /* The same, but hands `json` to the caller. */
 CR_MUST_CHECK json_t *cr_read_take(struct cr_read *read);
+/* Describes a call of any kind that has ended with an error, as a read that has failed. */
+void cr_read_failure_of(const struct cr_call *call, struct cr_read *out);
+
+/* The chain and its height, by cr_status_question. Returns read->err; *read needs no release. */
+CR_MUST_CHECK enum cr_err cr_read_chain(struct cr_client *client, struct cr_client_chain *out,
+                                        struct cr_read *read);
 
 /* ---- lists ---- */
 

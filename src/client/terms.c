@@ -2,25 +2,34 @@
 /* terms.c: the chain and the last valid commit of a new transaction. */
 #include <string.h>
 
-#include "client/ask.h"
+#include "client/read.h"
 
 /* A node that is starting does not know its chain yet, and one that catches up is behind. */
 const struct cr_question cr_status_question = {
     .request = {.method = "GET", .path = "/v1/node/status"}, .needs_ready = true};
 
+enum cr_err cr_read_chain(struct cr_client *client, struct cr_client_chain *out,
+                          struct cr_read *read)
+{
+    const bool is_read = cr_read(client, &cr_status_question, read) == CR_FOUND &&
+                         cr_client_chain_read(read->json, out);
+    const char *detail = cr_client_text(read->problem, "detail");
+    if (!is_read && read->status != 0) {
+        read->status = 0;
+        read->err =
+            cr_client_fail(read->why, CR_ERR_UNAVAILABLE, "no node says which chain it serves; %s",
+                           detail[0] != 0 ? detail : "try again when one has started");
+    }
+    cr_read_free(read);
+    return read->err;
+}
+
 enum cr_err cr_ask_chain(struct cr_client *client, struct cr_client_chain *out,
                          char why[CR_WHY_BYTES])
 {
-    json_t *answer;
-    int status;
-    enum cr_err err = cr_ask_json(client, &cr_status_question, &status, &answer, why);
-    const char *detail = cr_client_text(answer, "detail");
-    if (err == CR_OK && (status != 200 || !cr_client_chain_read(answer, out))) {
-        err = cr_client_fail(why, CR_ERR_UNAVAILABLE, "no node says which chain it serves; %s",
-                             detail[0] != 0 ? detail : "try again when one has started");
-    }
-    json_decref(answer);
-    return err;
+    struct cr_read read;
+    const enum cr_err err = cr_read_chain(client, out, &read);
+    return cr_client_fail(why, err, "%s", err == CR_OK ? read.warning : read.why);
 }
 
 enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES])

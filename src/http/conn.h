@@ -33,14 +33,13 @@ struct cr_http_message {
     bool is_endless; /* an answer whose body goes on with `more`, until it is cancelled */
 };
 
-#define CR_HTTP_NO_TLS_13 "the other side has TLS 1.3 off; see docs/guides/proxies.md"
-
 /* Why a connection has ended. */
 enum cr_http_end {
     CR_HTTP_END_NONE = 0,
     CR_HTTP_END_CLOSED,      /* by either side, in order */
     CR_HTTP_END_UNREACHABLE, /* it was never up, so nothing was sent */
     CR_HTTP_END_UNTRUSTED,   /* TLS has failed: a wrong key or certificate, or an alert */
+    CR_HTTP_END_OLD_TLS,     /* the other side has TLS 1.3 off */
     CR_HTTP_END_BROKEN,      /* reset, cut off, or out of memory */
     CR_HTTP_END_MALFORMED,   /* the peer violates HTTP */
 };

@@ -257,7 +257,8 @@ static void on_down(struct cr_http_conn *conn)
     if (!place) return;
     if (!conn->is_up && conn->protocol != CR_HTTP_PLAIN)
         place->server->figures->handshakes_refused++;
-    if (conn->protocol == CR_HTTP_TLS && conn->end == CR_HTTP_END_UNTRUSTED)
+    if (conn->protocol == CR_HTTP_TLS &&
+        (conn->end == CR_HTTP_END_UNTRUSTED || conn->end == CR_HTTP_END_OLD_TLS))
         report_refusal(place->server, conn->why);
     move_to(place, NO_LIST);
     place->server->figures->connections = connections_of(place->server);

@@ -57,11 +57,11 @@ static void fail_in_tls(struct cr_socket *socket)
     if (ERR_GET_REASON(error) == SSL_R_HTTP_REQUEST)
         append(socket, use_https, sizeof use_https - 1);
     if (ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER) reason = "this port does not speak it";
-    if (ERR_GET_REASON(error) == SSL_R_TLSV1_ALERT_PROTOCOL_VERSION ||
-        ERR_GET_REASON(error) == SSL_R_UNSUPPORTED_PROTOCOL)
-        reason = CR_HTTP_NO_TLS_13;
+    const bool is_old = ERR_GET_REASON(error) == SSL_R_TLSV1_ALERT_PROTOCOL_VERSION ||
+                        ERR_GET_REASON(error) == SSL_R_UNSUPPORTED_PROTOCOL;
+    if (is_old) reason = "the other side has TLS 1.3 off; see docs/guides/proxies.md";
     (void)snprintf(why, sizeof why, "TLS: %s", reason ? reason : "failed");
-    cr_socket_fail(socket, CR_HTTP_END_UNTRUSTED, why);
+    cr_socket_fail(socket, is_old ? CR_HTTP_END_OLD_TLS : CR_HTTP_END_UNTRUSTED, why);
 }
 
 /* Evaluates the result of a call of OpenSSL, and queues what it has written. */

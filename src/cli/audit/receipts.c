@@ -88,8 +88,7 @@ static bool has_signatures(struct cr_reader in)
 }
 
 /* The node sends only the signed tree head of an old state. The text lasts until the next call. */
-static struct cr_reader text_of(const struct cr_receipt_order *order,
-                                const struct cr_pool_reply *reply)
+static struct cr_reader text_of(const struct cr_receipt_order *order, const struct cr_read *reply)
 {
     static uint8_t text[CR_RECEIPT_BYTES_MAX];
     struct cr_writer out = cr_writer_of(text, sizeof text);
@@ -200,37 +199,38 @@ static int weight_of(int status)
 
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
 {
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 32], why[CR_WHY_BYTES], told[CR_WHY_BYTES] = "";
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32], told[CR_WHY_BYTES] = "";
     char warning[CR_WHY_BYTES] = "";
     if (order->trust.chain != NULL)
         cr_hex_encode(order->trust.genesis_id.bytes, CR_TX_CHAIN_BYTES,
                       urls->client->pool.credentials.chain);
-    (void)!cr_network_prefer_ready(urls, why); /* if none answers, the requests below say why */
+    cr_network_prefer_ready(urls);
     const uint32_t first = urls->client->favourite;
     int failure = CR_EXIT_UNKNOWN, told_status = 0;
     write_path(order, "receipt", path, sizeof path);
     for (uint32_t i = 0; i < urls->count * (told_status == 202 ? PASSES : 1); i++) {
         const uint32_t node = (first + i) % urls->count;
-        struct cr_call *call;
-        int code = cr_cli_get_from(urls, node, path, &call, why);
-        const int status = call != NULL ? call->reply.status : 0;
-        if (status == 200) {
-            code = judge(order, text_of(order, &call->reply));
-            (void)cr_client_fail(why, CR_OK, "the receipt of %s fails: %s", urls->list[node],
+        struct cr_read read;
+        const enum cr_found found =
+            cr_cli_read(urls, CR_GET_FROM(node, path, .is_raw = true), &read);
+        const int status = read.status;
+        int code = CR_EXIT_UNKNOWN; /* also for a server that is no node */
+        if (found == CR_FOUND) {
+            code = judge(order, text_of(order, &read));
+            (void)cr_client_fail(read.why, CR_OK, "the receipt of %s fails: %s", urls->list[node],
                                  order->receipt.why);
+        } else if (status != 0 || read.err == CR_ERR_PERMISSION) {
+            code = cr_cli_exit_of_read(&read);
         }
         if (status == 409) code = CR_EXIT_VERIFICATION; /* another history */
         order->is_found = status == 200 && code == CR_EXIT_OK;
-        if (order->is_found && order->renews == NULL) cr_network_warn(cr_call_warning(call));
-        if (order->is_found) code = save(urls, order, text_of(order, &call->reply));
-        const bool says_more = weight_of(status) >= weight_of(told_status);
-        if (says_more)
-            (void)snprintf(warning, sizeof warning, "%s",
-                           call != NULL ? cr_call_warning(call) : "");
-        cr_call_free(call);
+        if (order->is_found && order->renews == NULL) cr_network_warn(read.warning);
+        if (order->is_found) code = save(urls, order, text_of(order, &read));
+        cr_read_free(&read);
         if (order->is_found) return code;
-        if (!says_more) continue;
-        memcpy(told, why, sizeof told);
+        if (weight_of(status) < weight_of(told_status)) continue;
+        memcpy(warning, read.warning, sizeof warning);
+        memcpy(told, read.why, sizeof told);
         told_status = status;
         failure = code;
     }

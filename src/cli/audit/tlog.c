@@ -58,27 +58,27 @@ static int add_last_run(void)
 static int add_node(uint32_t node)
 {
     struct seen *seen = &the.seen[the.count];
-    char why[CR_WHY_BYTES], fault[CR_JSON_WHY_BYTES] = "it sends no tree head of this chain";
+    char fault[CR_JSON_WHY_BYTES] = "it sends no tree head of this chain";
     struct cr_quorum quorum;
-    struct cr_call *call;
-    int code = cr_cli_get_from(&the.query.urls, node, "/tlog/checkpoint", &call, why);
+    struct cr_read read;
     seen->source = the.query.urls.list[node];
-    if (code == CR_EXIT_OK) {
-        struct cr_reader in =
-            cr_reader_of((const uint8_t *)call->reply.body, call->reply.body_bytes);
+    seen->note = NULL;
+    if (cr_cli_read(&the.query.urls, CR_GET_FROM(node, "/tlog/checkpoint", .is_raw = true),
+                    &read) == CR_FOUND) {
+        struct cr_reader in = cr_reader_of((const uint8_t *)read.body, read.body_bytes);
         const bool is_signed = read_head(&in, &seen->head) &&
                                cr_trust_check(&the.trust, &seen->head, (struct cr_moment){0}, &in,
                                               &quorum, fault) == CR_OK;
         seen->is_of_earlier_era = is_signed && quorum.kept_commit != UINT64_MAX;
-        seen->note = is_signed ? strdup(call->reply.body) : NULL;
-        if (seen->note == NULL) code = CR_EXIT_UNKNOWN;
-        (void)cr_client_fail(why, CR_OK, "%s: %s", seen->source, fault);
+        seen->note = is_signed ? strdup(read.body) : NULL;
+        (void)cr_client_fail(read.why, CR_OK, "%s: %s", seen->source, fault);
     }
-    cr_call_free(call);
-    the.count += code == CR_EXIT_OK;
-    return code == CR_EXIT_OK
-               ? code
-               : cr_cli_fail(code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN, "%s", why);
+    cr_read_free(&read);
+    if (seen->note == NULL)
+        return cr_cli_fail(read.err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_UNKNOWN, "%s",
+                           read.why);
+    the.count++;
+    return CR_EXIT_OK;
 }
 
 /* False: the answer is no path in the tree `large`. */
@@ -103,19 +103,17 @@ static bool read_root(const json_t *answer, const struct cr_tree_head *large, ui
 static bool find_root(const struct cr_tree_head *large, uint64_t size, struct cr_hash *out,
                       json_t **proof)
 {
-    char path[80], why[CR_WHY_BYTES];
+    char path[80];
     bool is_found = size == 0 || size == large->size;
     *out = size == 0 ? cr_tlog_root(&(struct cr_tlog){0}) : large->root;
     (void)snprintf(path, sizeof path, "/v1/tlog/proof?index=%" PRIu64 "&size=%" PRIu64, size - 1,
                    large->size);
     for (uint32_t node = 0; node < the.query.urls.count && !is_found; node++) {
-        struct cr_call *call;
+        struct cr_read read;
+        is_found = cr_cli_read(&the.query.urls, CR_GET_FROM(node, path), &read) == CR_FOUND &&
+                   read_root(read.json, large, size, out);
         json_decref(*proof);
-        *proof = cr_cli_get_from(&the.query.urls, node, path, &call, why) == CR_EXIT_OK
-                     ? cr_call_parse(&call->reply)
-                     : NULL;
-        is_found = read_root(*proof, large, size, out);
-        cr_call_free(call);
+        *proof = cr_read_take(&read);
     }
     return is_found;
 }

@@ -281,13 +281,12 @@ static int register_some(struct cr_bench *bench, uint32_t from, uint32_t count)
                                                 .body = body,
                                                 .body_bytes = body_bytes,
                                                 .wait_seconds = REGISTER_WAIT_S};
-        json_t *answer = NULL;
-        int status = 0;
-        code = cr_cli_call(&bench->urls, &request, &status, &answer);
-        if (code == CR_EXIT_OK) {
-            code = status < 300 ? judge(answer, count) : cr_cli_problem(status, answer);
-        }
-        json_decref(answer);
+        struct cr_read read;
+        if (cr_cli_read(&bench->urls, &(struct cr_question){.request = request}, &read) == CR_FOUND)
+            code = judge(read.json, count);
+        else
+            code = read.status == 202 ? judge(read.problem, count) : cr_cli_read_failure(&read);
+        cr_read_free(&read);
     }
     free(body);
     return code;

@@ -19,13 +19,14 @@ int cr_cli_need_contracts(struct cr_urls *urls)
                        protocol);
 }
 
-bool cr_cli_contracts_are_paused(void)
+int cr_cli_contracts_are_paused(struct cr_urls *urls, bool *out)
 {
-    json_t *answer = cr_network_ask("/v1/settings");
+    json_t *answer;
+    const int code = cr_cli_get_json(urls, "/v1/settings", &answer);
     const json_t *rate = json_object_get(json_object_get(answer, "settings"), "fuel_per_second");
-    const bool are_paused = json_is_integer(rate) && json_integer_value(rate) == 0;
+    *out = json_is_integer(rate) && json_integer_value(rate) == 0;
     json_decref(answer);
-    return are_paused;
+    return code;
 }
 
 int cr_cli_contract_id(const char *word, char out[CR_ID_TEXT_BYTES])
@@ -68,18 +69,16 @@ int cr_cli_contract_save(const char *path, const char *id)
     return cr_cli_check_written(path, cr_cli_write_new(path, text));
 }
 
-struct cr_call *cr_cli_code_fetch(const char *hash, bool *is_missing)
+enum cr_found cr_cli_code_read(const char *hash, struct cr_read *out)
 {
     char path[32 + CR_ID_TEXT_BYTES];
     struct cr_hash id;
-    const struct cr_question question = {
-        .request = {.method = "GET", .path = path, .reply_bytes_max = CR_TX_BYTES_MAX}};
-    *is_missing = cr_hex_decode(hash, strlen(hash), id.bytes, sizeof id.bytes) != CR_OK;
-    if (*is_missing || cr_network_client() == NULL) return NULL;
+    if (cr_hex_decode(hash, strlen(hash), id.bytes, sizeof id.bytes) != CR_OK) {
+        *out =
+            (struct cr_read){.err = CR_ERR_UNAVAILABLE, .why = "the hash of the code is malformed"};
+        return CR_FAILED;
+    }
     (void)snprintf(path, sizeof path, "/v1/code/%.64s", hash);
-    struct cr_call *call = cr_ask(cr_network_client(), &question);
-    if (call != NULL && cr_call_wait(call) == CR_OK && cr_call_status(call) == 200) return call;
-    *is_missing = call != NULL && cr_call_status(call) == 404;
-    cr_call_free(call);
-    return NULL;
+    return cr_read(cr_network_client(),
+                   CR_GET(path, .request.reply_bytes_max = CR_TX_BYTES_MAX, .is_raw = true), out);
 }

@@ -10,8 +10,8 @@ enum { CR_ID_TEXT_BYTES = 2 * CR_HASH_BYTES + 1 };
 
 /* Fails on a chain whose protocol has no contracts. */
 int cr_cli_need_contracts(struct cr_urls *urls);
-/* By the setting `fuel_per_second`. Prints nothing; false if no node answers. */
-bool cr_cli_contracts_are_paused(void);
+/* By the setting `fuel_per_second`. */
+CR_MUST_CHECK int cr_cli_contracts_are_paused(struct cr_urls *urls, bool *out);
 /* `word` is an id, or a file of `creto contract deploy --out`. It asks no node. */
 int cr_cli_contract_id(const char *word, char out[CR_ID_TEXT_BYTES]);
 /* The answer of GET /v1/contracts/{id}, which the caller owns. */
@@ -19,8 +19,7 @@ int cr_cli_contract_find(struct cr_urls *urls, const char *word, json_t **out);
 /* Writes a new file that stands for the contract. */
 int cr_cli_contract_save(const char *path, const char *id);
 
-/* Prints nothing. The module is the body of the call, which the caller frees; the client has
- * checked its hash. NULL: no node has sent it. *is_missing: they say that there is none. */
-struct cr_call *cr_cli_code_fetch(const char *hash, bool *is_missing);
+/* Prints nothing. The module is the body of the read; the client has checked its hash. */
+CR_MUST_CHECK enum cr_found cr_cli_code_read(const char *hash, struct cr_read *out);
 
 #endif

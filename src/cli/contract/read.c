@@ -18,7 +18,8 @@ static int ask_contract(const char *id, json_t **answer)
     static uint8_t input[CR_CALL_BYTES_MAX];
     char path[CR_QUERY_PATH_BYTES], why[CR_WHY_BYTES];
     struct cr_question question;
-    int code = CR_EXIT_OK, status = 0;
+    struct cr_read read;
+    int code = CR_EXIT_OK;
     if (cr_query_question(id, query.words.list[1], path, &question, why) != CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s': %s", query.words.list[1], why);
     json_t *given =
@@ -26,10 +27,12 @@ static int ask_contract(const char *id, json_t **answer)
     question.request.body = input;
     (void)cr_json_read_bytes(given, input, sizeof input, &question.request.body_bytes);
     json_decref(given);
-    if (code == CR_EXIT_OK) code = cr_cli_call(&query.urls, &question.request, &status, answer);
-    if (code == CR_EXIT_OK && (status == 404 || status == 405))
-        code = cr_cli_need_contracts(&query.urls);
-    return code == CR_EXIT_OK && status != 200 ? cr_cli_problem(status, *answer) : code;
+    if (code != CR_EXIT_OK) return code;
+    const enum cr_found found = cr_cli_read(&query.urls, &question, &read);
+    if (found == CR_ABSENT || read.status == 405) code = cr_cli_need_contracts(&query.urls);
+    if (code == CR_EXIT_OK && found != CR_FOUND) code = cr_cli_read_failure(&read);
+    *answer = cr_read_take(&read);
+    return code;
 }
 
 static int run_query(const struct cr_command *command, int words, char **word)
@@ -82,7 +85,7 @@ static void print_upgrade(const json_t *upgrade)
     if (json_is_true(json_object_get(upgrade, "freeze"))) printf("  frozen    yes\n");
 }
 
-static void print_contract(const json_t *contract)
+static void print_contract(const json_t *contract, bool is_paused)
 {
     printf("contract    %s\ncode        %s, %" PRIu64 " bytes\n", cr_client_text(contract, "id"),
            cr_client_text(contract, "code"), cr_client_number(contract, "code_bytes"));
@@ -100,8 +103,7 @@ static void print_contract(const json_t *contract)
     }
     if (json_object_get(contract, "upgrade") != NULL)
         print_upgrade(json_object_get(contract, "upgrade"));
-    if (cr_cli_contracts_are_paused())
-        printf("paused      like all contracts: the setting fuel_per_second is 0\n");
+    if (is_paused) printf("paused      like all contracts: the setting fuel_per_second is 0\n");
 }
 
 static int run_show(const struct cr_command *command, int words, char **word)
@@ -113,10 +115,13 @@ static int run_show(const struct cr_command *command, int words, char **word)
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     code = cr_cli_contract_find(&query.urls, query.words.list[0], &contract);
+    bool is_paused = false;
+    if (code == CR_EXIT_OK && !query.json)
+        code = cr_cli_contracts_are_paused(&query.urls, &is_paused);
     if (code == CR_EXIT_OK && out != NULL)
         code = cr_cli_contract_save(out, cr_client_text(contract, "id"));
     if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(contract));
-    if (code == CR_EXIT_OK && !query.json) print_contract(contract);
+    if (code == CR_EXIT_OK && !query.json) print_contract(contract, is_paused);
     json_decref(contract);
     return code;
 }
@@ -162,21 +167,22 @@ static int find_code(const char *word, char out[CR_ID_TEXT_BYTES])
 static int run_code(const struct cr_command *command, int words, char **word)
 {
     char hash[CR_ID_TEXT_BYTES];
-    bool is_missing;
-    size_t count;
+    struct cr_read module;
     int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
     code = find_code(query.words.list[0], hash);
     if (code != CR_EXIT_OK) return code;
-    struct cr_call *call = cr_cli_code_fetch(hash, &is_missing);
-    if (is_missing)
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract or code %s", hash);
-    if (call == NULL)
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "no node sends the code %s; try another with --api",
-                           hash);
-    const uint8_t *module = cr_call_body(call, &count);
-    code = cr_cli_save(query.words.list[1], module, count);
-    cr_call_free(call);
+    const enum cr_found found = cr_cli_code_read(hash, &module);
+    const size_t count = module.body_bytes;
+    if (found == CR_FOUND)
+        code = cr_cli_save(query.words.list[1], module.body, count);
+    else if (found == CR_ABSENT)
+        code = cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract or code %s", hash);
+    else
+        code =
+            cr_cli_fail(CR_EXIT_UNKNOWN, "no node sends the code %s (%s); try another with --api",
+                        hash, module.why);
+    cr_read_free(&module);
     if (code == CR_EXIT_OK && query.json)
         cr_cli_print_json(json_pack("{s:s, s:I}", "code", hash, "bytes", (json_int_t)count));
     if (code == CR_EXIT_OK && !query.json) printf("code  %s  %zu bytes\n", hash, count);

@@ -64,15 +64,16 @@ static void print_action(int indent, const json_t *action)
 static void name_function(json_t *trap)
 {
     if (json_object_get(trap, "function") == NULL || json_object_get(trap, "name") != NULL) return;
-    struct cr_call *call = cr_cli_code_fetch(cr_client_text(trap, "code"), &(bool){false});
-    if (call == NULL) return;
-    size_t count;
-    uint32_t name_bytes;
-    const uint8_t *module = cr_call_body(call, &count);
-    const uint8_t *name = cr_wasm_function_name(
-        module, count, (uint32_t)cr_client_number(trap, "function"), &name_bytes);
-    if (name != NULL) json_object_set_new(trap, "name", cr_record_json(name, name_bytes));
-    cr_call_free(call);
+    if (cr_network_client() == NULL) return;
+    struct cr_read module;
+    if (cr_cli_code_read(cr_client_text(trap, "code"), &module) == CR_FOUND) {
+        uint32_t name_bytes;
+        const uint8_t *name =
+            cr_wasm_function_name((const uint8_t *)module.body, module.body_bytes,
+                                  (uint32_t)cr_client_number(trap, "function"), &name_bytes);
+        if (name != NULL) json_object_set_new(trap, "name", cr_record_json(name, name_bytes));
+    }
+    cr_read_free(&module);
 }
 
 static const char *explain_step(const char *result, const json_t *step, char out[CR_WHY_BYTES])
@@ -136,7 +137,8 @@ static json_t *describe_upgrade(const json_t *op, const json_t *step)
     if (cr_client_step_start(step) != NULL) return json_pack("{s:s}", "state", "done");
     if (!changes_something(op)) return json_pack("{s:s}", "state", "cancelled");
     (void)snprintf(path, sizeof path, "/v1/contracts/%.64s", cr_client_text(op, "contract"));
-    json_t *contract = cr_network_ask(path), *announced = json_object_get(contract, "upgrade");
+    json_t *contract = cr_network_detail(path, "when the upgrade can take effect");
+    json_t *announced = json_object_get(contract, "upgrade");
     json_t *upgrade = json_pack("{s:s, s:O*, s:O*}", "state", "announced", "from_ms",
                                 json_object_get(announced, "from_ms"), "until_ms",
                                 json_object_get(announced, "until_ms"));

@@ -115,10 +115,14 @@ static int amend_shared(struct cr_tx_draft *draft)
     json_t *op = operation_of(draft);
     if (given.fuel != NOT_GIVEN) json_object_set_new(op, "fuel", cr_json_number(given.fuel));
     if (given.module == NULL) return CR_EXIT_OK;
-    struct cr_call *stored =
-        draft->is_exact ? NULL : cr_cli_code_fetch(cr_client_text(op, "code"), &(bool){false});
-    if (stored == NULL) draft->code = json_pack("{s:s, s:O}", "op", "code", "module", given.module);
-    cr_call_free(stored);
+    struct cr_read stored = {0};
+    const enum cr_found found =
+        draft->is_exact ? CR_ABSENT : cr_cli_code_read(cr_client_text(op, "code"), &stored);
+    if (found != CR_FOUND && found != CR_ABSENT)
+        return cr_cli_unknown("whether the chain has this module", &stored);
+    if (found == CR_ABSENT)
+        draft->code = json_pack("{s:s, s:O}", "op", "code", "module", given.module);
+    cr_read_free(&stored);
     return CR_EXIT_OK;
 }
 
@@ -309,7 +313,7 @@ static int explain_too_early(const struct cr_tx_outcome *outcome, int code)
     char path[32 + CR_ID_TEXT_BYTES];
     if (outcome->result != CR_RESULT_TOO_EARLY) return code;
     (void)snprintf(path, sizeof path, "/v1/contracts/%s", given.contract);
-    json_t *contract = cr_network_ask(path);
+    json_t *contract = cr_network_detail(path, "when the upgrade can take effect");
     cr_cli_explain_notice(json_object_get(contract, "upgrade"));
     json_decref(contract);
     return code;

@@ -185,9 +185,9 @@ static int complete_leave(json_t *op, struct cr_urls *urls, const struct cr_hash
 static void print_notice(void)
 {
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/", when[CR_UTC_TIME_BYTES];
-    json_t *account = NULL;
     cr_hex_encode(given.leaver.bytes, CR_HASH_BYTES, path + strlen(path));
-    (void)cr_cli_look_up(given.urls, path, &account);
+    json_t *account =
+        cr_network_detail(path, "whether the account has left, or has only given notice");
     if (cr_utc_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)
         fprintf(stderr, "creto: notice is given; to leave, run this command again from %s on\n",
                 when);

@@ -78,7 +78,7 @@ static void print_state(const json_t *proposal)
     if (failure[0] != 0) printf("failed      %s, at its last execution\n", failure);
 }
 
-static void print_proposal(const json_t *proposal)
+static int print_proposal(const json_t *proposal)
 {
     const json_t *approvals = json_object_get(proposal, "approvals");
     printf("proposal    %s\ngroup       %s\nproposer    %s\n", cr_client_text(proposal, "id"),
@@ -91,9 +91,11 @@ static void print_proposal(const json_t *proposal)
                cr_network_account(cr_client_text(approval, "account")).text,
                cr_network_commit(approval, "commit_index").text);
     }
-    json_t *status = cr_proposing_results(proposal);
-    cr_cli_print_operations(proposal, status);
-    json_decref(status);
+    struct cr_read results;
+    const bool is_known = cr_proposing_read_results(proposal, &results);
+    cr_cli_print_operations(proposal, results.json);
+    cr_read_free(&results);
+    return is_known ? CR_EXIT_OK : cr_cli_unknown("what its operations have done", &results);
 }
 
 /* A member approves the id, so the contents are taken from bytes that have this hash. */
@@ -139,7 +141,7 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
     if (code != CR_EXIT_OK) return code;
     code = check_contents(proposal, query.words.list[0]);
     if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(proposal));
-    if (code == CR_EXIT_OK && !query.json) print_proposal(proposal);
+    if (code == CR_EXIT_OK && !query.json) code = print_proposal(proposal);
     if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, !query.json);
     json_decref(proposal);
     return code;
@@ -151,22 +153,23 @@ static bool withdraws;
 static const char *approved;
 
 /* The id proves the contents, but not the proposer of a head. One node of three is believed only in
- * what is proven. The caller frees *out in any case. */
-static int read_proposal(struct cr_urls *urls, const char *id, int *status, json_t **out)
+ * what is proven. *out is NULL if there is no such proposal. */
+static int read_proposal(struct cr_urls *urls, const char *id, json_t **out)
 {
-    char path[32 + 2 * CR_HASH_BYTES], why[CR_WHY_BYTES];
+    char path[32 + 2 * CR_HASH_BYTES];
+    struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", id);
-    const struct cr_question question = {.request = {.method = "GET", .path = path},
-                                         .needs_second = true};
-    const int code = cr_cli_call(urls, &question.request, status, out);
-    if (code != CR_EXIT_OK || urls->count < 3 ||
-        (*status == 200 && take_contents(*out, id) && !cr_cli_proposes_head(*out)))
-        return code;
-    json_decref(*out);
-    const enum cr_err err = cr_ask_json(urls->client, &question, status, out, why);
-    if (err != CR_OK) return cr_network_fail(err, why);
-    cr_network_warn(why);
-    return CR_EXIT_OK;
+    enum cr_found found = cr_cli_read(urls, CR_GET(path), &read);
+    const bool is_proven =
+        found == CR_FOUND && take_contents(read.json, id) && !cr_cli_proposes_head(read.json);
+    if (read.status != 0 && urls->count >= 3 && !is_proven) {
+        cr_read_free(&read);
+        found = cr_cli_read(urls, CR_GET(path, .needs_second = true), &read);
+    }
+    const int code =
+        found == CR_FOUND || found == CR_ABSENT ? CR_EXIT_OK : cr_cli_read_failure(&read);
+    *out = cr_read_take(&read);
+    return code;
 }
 
 /* Where records are sealed, an unknown proposal is refused: a node may hide it, or it may be
@@ -174,25 +177,23 @@ static int read_proposal(struct cr_urls *urls, const char *id, int *status, json
 static int fetch_proposal(const struct cr_tx_check *check, const char *id, json_t **out)
 {
     const uint64_t until_us = cr_min(cr_now_us() + LAG_US, check->until_us);
-    int status = 0;
-    int code = read_proposal(check->urls, id, &status, out);
-    if (code == CR_EXIT_OK && status == 404 && !cr_cli_may_have_readers(check->urls->client)) {
-        json_decref(*out);
-        *out = NULL;
+    bool may_be_sealed = true;
+    int code = read_proposal(check->urls, id, out);
+    if (code == CR_EXIT_OK && *out == NULL)
+        code = cr_cli_may_have_readers(check->urls->client, &may_be_sealed);
+    if (!may_be_sealed) {
         if (strcmp(id, approved) == 0) return CR_EXIT_OK;
         return cr_cli_fail(CR_EXIT_OK,
                            "warning: this approves the unknown proposal %s, which may be "
                            "proposed later and do anything; --withdraw takes your approval back",
                            id);
     }
-    while (code == CR_EXIT_OK && status == 404 && cr_now_us() < until_us) {
-        json_decref(*out);
+    while (code == CR_EXIT_OK && *out == NULL && cr_now_us() < until_us) {
         (void)usleep(LAG_PAUSE_US);
-        code = read_proposal(check->urls, id, &status, out);
+        code = read_proposal(check->urls, id, out);
     }
     if (code != CR_EXIT_OK) return code;
-    if (status == 200) return check_contents(*out, id);
-    if (status != 404) return cr_cli_problem(status, *out);
+    if (*out != NULL) return check_contents(*out, id);
     if (check->json) /* what the chain would answer */
         cr_cli_print_json(json_pack("{s:s, s:s, s:s}", "state", "rejected", "outcome", "definite",
                                     "result", "no-such-proposal"));
@@ -238,7 +239,7 @@ static int explain_late_approval(const struct cr_tx_outcome *outcome, int code)
     char path[32 + 2 * CR_HASH_BYTES];
     if (outcome->result != CR_RESULT_NO_SUCH_PROPOSAL) return code;
     (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", approved);
-    json_t *proposal = cr_network_ask(path);
+    json_t *proposal = cr_network_detail(path, "whether it was executed before");
     if (strcmp(cr_client_text(proposal, "state"), "executed") == 0) {
         (void)cr_cli_fail(code, "this one was executed in %s, so there is nothing left to do",
                           cr_network_commit(proposal, "commit_index").text);

@@ -4,7 +4,7 @@
 
 #include "cli/query/query.h"
 
-enum { PAGE_MAX = 1000, PATH_MAX_BYTES = 8192 };
+enum { PAGE_MAX = 1000 };
 
 struct cr_option cr_cli_limit_option(struct cr_query *query)
 {
@@ -12,40 +12,45 @@ struct cr_option cr_cli_limit_option(struct cr_query *query)
                                            "how many at most; default: all");
 }
 
+static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_item_visit *visit,
+                      void *context)
+{
+    cr_network_warn(pages->page.warning);
+    int code = cr_cli_open_answer(query, pages->page.json);
+    const json_t *items = json_object_get(pages->page.json, pages->list);
+    for (size_t i = 0; i < json_array_size(items) && code == CR_EXIT_OK; i++) {
+        json_t *item = json_array_get(items, i);
+        if (json_object_get(item, "value") != NULL)
+            code = cr_cli_check_owner(query, cr_client_text(item, "owner"));
+        if (code == CR_EXIT_OK) code = visit(context, item);
+    }
+    const uint64_t first = cr_client_number(pages->page.json, "first_commit");
+    if (pages->is_done && first > 1) {
+        fprintf(stderr,
+                "creto: the history of this node begins with commit %" PRIu64
+                "; an archive node may have more\n",
+                first);
+    }
+    return code;
+}
+
 int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *list,
                        cr_item_visit *visit, void *context)
 {
-    static char page[PATH_MAX_BYTES];
-    char next[PATH_MAX_BYTES / 2] = "";
-    uint64_t left = query->limit;
-    do {
-        json_t *answer = NULL;
-        /* A cursor takes the place of the other parameters. */
-        const int path_count = (int)(next[0] != 0 ? strcspn(path, "?") : strlen(path));
-        (void)snprintf(page, sizeof page, "%.*s%climit=%" PRIu64 "%s%s", path_count, path,
-                       memchr(path, '?', (size_t)path_count) != NULL ? '&' : '?',
-                       left < PAGE_MAX ? left : PAGE_MAX, next[0] != 0 ? "&cursor=" : "", next);
-        int code = cr_cli_get_json(&query->urls, page, &answer);
-        if (code == CR_EXIT_OK) code = cr_cli_open_answer(query, answer);
-        const json_t *items = json_object_get(answer, list);
-        for (size_t i = 0; i < json_array_size(items) && code == CR_EXIT_OK; i++, left--) {
-            json_t *item = json_array_get(items, i);
-            if (json_object_get(item, "value") != NULL)
-                code = cr_cli_check_owner(query, cr_client_text(item, "owner"));
-            if (code == CR_EXIT_OK) code = visit(context, item);
+    struct cr_pages pages = {.client = query->urls.client, .question = *CR_GET(path), .list = list};
+    int code = CR_EXIT_OK;
+    for (uint64_t left = query->limit; left > 0 && !pages.is_done && code == CR_EXIT_OK;) {
+        pages.limit = (uint32_t)cr_min(left, PAGE_MAX);
+        cr_progress("asking for %s", path);
+        if (cr_pages_next(&pages) != CR_FOUND) {
+            cr_network_warn(pages.page.warning);
+            return cr_cli_read_failure(&pages.page);
         }
-        (void)snprintf(next, sizeof next, "%s", cr_client_text(answer, "next"));
-        const uint64_t first = cr_client_number(answer, "first_commit");
-        if (next[0] == 0 && first > 1) {
-            fprintf(stderr,
-                    "creto: the history of this node begins with commit %" PRIu64
-                    "; an archive node may have more\n",
-                    first);
-        }
-        json_decref(answer);
-        if (code != CR_EXIT_OK) return code;
-    } while (next[0] != 0 && left > 0);
-    return CR_EXIT_OK;
+        code = visit_page(query, &pages, visit, context);
+        left -= json_array_size(json_object_get(pages.page.json, list)); /* opening drops some */
+    }
+    cr_read_free(&pages.page);
+    return code;
 }
 
 struct printing {

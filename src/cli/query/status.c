@@ -10,6 +10,8 @@
 
 enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512, REMARK_BYTES = 1024 };
 
+static struct cr_read last_read;
+
 /* Asks one node for its status. Returns {"error": "..."} if it does not answer, never NULL. */
 static json_t *ask(struct cr_urls *urls, uint32_t node)
 {
@@ -19,21 +21,20 @@ static json_t *ask(struct cr_urls *urls, uint32_t node)
                                    .timeout_ms = ASK_MS,
                                    .is_pinned = true,
                                    .node = node};
-    char why[CR_WHY_BYTES] = "it answers without a status";
-    json_t *answer;
-    int status;
-    enum cr_err err = cr_ask_json(urls->client, &question, &status, &answer, why);
-    if (status == 429) { /* the short form needs no place in a queue */
+    enum cr_found found = cr_read(urls->client, &question, &last_read);
+    if (last_read.status == 429) { /* the short form needs no place in a queue */
         question.request.path = "/v1/status";
-        json_decref(answer);
-        err = cr_ask_json(urls->client, &question, &status, &answer, why);
+        cr_read_free(&last_read);
+        found = cr_read(urls->client, &question, &last_read);
     }
-    if (err != CR_OK || status != 200) {
-        json_decref(answer);
-        if (err == CR_ERR_UNAVAILABLE) why[strcspn(why, ";")] = 0; /* a table gives no advice */
-        json_t *text = json_string(why); /* NULL: it was cut inside a character */
+    json_t *answer = cr_read_take(&last_read);
+    if (found != CR_FOUND) {
+        const char *why = last_read.why;
+        /* A table gives no advice. The text is NULL if it was cut inside a character. */
+        json_t *text =
+            json_stringn(why, strcspn(why, last_read.err == CR_ERR_UNAVAILABLE ? ";" : ""));
         answer = json_pack("{s:o,s:o*}", "error", text ? text : json_string("?"), "denied",
-                           err == CR_ERR_PERMISSION ? json_true() : NULL);
+                           last_read.err == CR_ERR_PERMISSION ? json_true() : NULL);
     }
     json_object_set_new(answer, "api", json_string(urls->list[node]));
     return answer;
@@ -309,7 +310,7 @@ static int run_status(const struct cr_command *command, int words, char **word)
     else if (json_object_get(only, "error") == NULL)
         print_one(only);
     else if (json_object_get(only, "denied") != NULL)
-        cr_network_fail(CR_ERR_PERMISSION, cr_client_text(only, "error"));
+        cr_cli_read_failure(&last_read);
     else
         cr_cli_fail(CR_EXIT_UNKNOWN, "%s%s", cr_client_text(only, "error"),
                     strchr(cr_client_text(only, "error"), '?') ? "" : "; is the node running?");

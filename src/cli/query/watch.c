@@ -279,7 +279,7 @@ static int find_newest(uint64_t *out)
     struct cr_call *call = cr_follow_start(the.query.urls.client, &order);
     if (call == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const enum cr_err err = cr_call_wait(call);
-    const int code = err == CR_OK ? CR_EXIT_OK : cr_network_fail(err, cr_call_error(call));
+    const int code = err == CR_OK ? CR_EXIT_OK : cr_cli_call_failure(call);
     cr_network_warn(cr_call_warning(call));
     *out = cr_follow_page_of(call).after.place.commit;
     cr_call_free(call);

@@ -125,20 +125,18 @@ void cr_cli_add_approved(const json_t *proposal, json_t *ids)
     json_decref(operations);
 }
 
-bool cr_cli_may_have_readers(struct cr_client *client)
+int cr_cli_may_have_readers(struct cr_client *client, bool *out)
 {
-    const struct cr_question question = {
-        .request = {.method = "GET", .path = "/v1/state?prefix=readers/&limit=1000&values=0"},
-        .needs_second = true};
-    char warning[CR_WHY_BYTES];
-    json_t *page = NULL;
-    int status = 0;
-    if (cr_ask_json(client, &question, &status, &page, warning) != CR_OK) return true;
-    const json_t *records = json_object_get(page, "records");
-    bool may_have = status != 200 || json_object_get(page, "next") != NULL;
-    for (size_t i = 0; i < json_array_size(records) && !may_have; i++)
-        may_have = strlen(cr_client_text(json_array_get(records, i), "key")) == READER_KEY_BYTES;
-    json_decref(page);
-    if (!may_have) cr_network_warn(warning);
-    return may_have;
+    static const char path[] = "/v1/state?prefix=readers/&limit=1000&values=0";
+    struct cr_read page;
+    const enum cr_found found = cr_read(client, CR_GET(path, .needs_second = true), &page);
+    if (page.err == CR_ERR_UNAVAILABLE)
+        return cr_cli_unknown("whether anybody seals records", &page);
+    const json_t *records = json_object_get(page.json, "records");
+    *out = found != CR_FOUND || json_object_get(page.json, "next") != NULL;
+    for (size_t i = 0; i < json_array_size(records) && !*out; i++)
+        *out = strlen(cr_client_text(json_array_get(records, i), "key")) == READER_KEY_BYTES;
+    cr_read_free(&page);
+    if (!*out) cr_network_warn(page.warning);
+    return CR_EXIT_OK;
 }

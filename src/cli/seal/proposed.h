@@ -4,8 +4,7 @@
 #ifndef CR_CLI_SEAL_PROPOSED_H
 #define CR_CLI_SEAL_PROPOSED_H
 
-#include "cli/cli.h"
-#include "client/ask.h"
+#include "cli/requests.h"
 
 /* `proposal` is that of GET /v1/proposals/{id}. If `prints`, it shows the readers of each head. It
  * refuses one that hides who knows its secret, and returns the exit code. */
@@ -14,7 +13,8 @@ int cr_cli_check_proposed_heads(const json_t *proposal, bool prints);
 bool cr_cli_proposes_head(const json_t *proposal);
 /* Appends to the array `ids` those proposals that it approves in either way, each once. */
 void cr_cli_add_approved(const json_t *proposal, json_t *ids);
-/* False only if the nodes say that nobody has published a reader's key. */
-bool cr_cli_may_have_readers(struct cr_client *client);
+/* *out is false only if nobody has published a reader's key. Prints a failure and returns the exit
+ * code. */
+int cr_cli_may_have_readers(struct cr_client *client, bool *out);
 
 #endif

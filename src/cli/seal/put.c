@@ -62,9 +62,13 @@ int cr_sealed_put_explain(void)
 {
     struct cr_collection *c = the.collection;
     const uint64_t version = c != NULL ? c->current.version : 0;
-    if (c == NULL || cr_seal_prove_head(c, CR_SEAL_READER) != CR_OK ||
-        c->current.version == version)
-        return CR_EXIT_OK;
+    if (c == NULL) return CR_EXIT_OK;
+    if (cr_seal_prove_head(c, CR_SEAL_READER) != CR_OK) {
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "nothing was done; no node says whether the readers have changed: %s",
+                           c->prover.why);
+    }
+    if (c->current.version == version) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "the readers have changed meanwhile, and nothing was written; run the "
                        "command again. The former readers can open the rejected value");

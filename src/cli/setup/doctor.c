@@ -98,41 +98,28 @@ static void check_signer(const struct cr_config *config)
     cr_consensus_key_free(key);
 }
 
-/* The newest protocol that the program of a node knows; 0: it does not say. */
-static uint64_t request_protocol(struct cr_urls *urls, uint32_t node)
-{
-    char why[CR_WHY_BYTES];
-    struct cr_call *call;
-    const int code = cr_cli_get_from(urls, node, "/v1/protocol", &call, why);
-    json_t *answer = code == CR_EXIT_OK ? cr_call_parse(&call->reply) : NULL;
-    const uint64_t known = cr_client_number(answer, "known");
-    json_decref(answer);
-    cr_call_free(call);
-    return known;
-}
-
 static void check_version(struct cr_urls *urls, uint32_t node)
 {
-    char why[CR_WHY_BYTES];
-    struct cr_call *call;
-    if (cr_cli_get_from(urls, node, "/v1/node/status", &call, why) == CR_EXIT_OK) {
-        json_t *status = cr_call_parse(&call->reply);
-        const char *version = cr_client_text(status, "version");
-        const uint64_t known = request_protocol(urls, node);
+    struct cr_read status, protocol = {0};
+    if (cr_cli_read(urls, CR_GET_FROM(node, "/v1/node/status"), &status) != CR_FOUND) {
+        add("version", false, json_string(status.why), "check --api");
+    } else if (cr_cli_read(urls, CR_GET_FROM(node, "/v1/protocol"), &protocol) == CR_FAILED) {
+        add("version", false, json_string(protocol.why), "check --api");
+    } else {
+        const char *version = cr_client_text(status.json, "version");
+        const uint64_t known = cr_client_number(protocol.json, "known");
         char knows[48] = "does not tell its protocol";
         if (known > 0) (void)snprintf(knows, sizeof knows, "knows protocol %" PRIu64, known);
         add("version", strcmp(version, CR_VERSION) == 0 && known == cr_newest_protocol(),
             json_sprintf("%s has %s and %s", urls->list[node], version, knows),
             "this is " CR_VERSION "; see docs/guides/upgrade.md");
-        json_decref(status);
-    } else {
-        add("version", false, json_string(why), "check --api");
     }
-    cr_call_free(call);
+    cr_read_free(&status);
+    cr_read_free(&protocol);
 }
 
 /* False: the node has no such metric. */
-static bool read_metric(const struct cr_pool_reply *reply, const char *name, uint64_t *out)
+static bool read_metric(const struct cr_read *reply, const char *name, uint64_t *out)
 {
     char start[64], digits[24] = "";
     const size_t count = (size_t)snprintf(start, sizeof start, "\n%s ", name);
@@ -144,7 +131,7 @@ static bool read_metric(const struct cr_pool_reply *reply, const char *name, uin
     return true;
 }
 
-static void check_room(const struct cr_pool_reply *reply, const char *url, const char *what)
+static void check_room(const struct cr_read *reply, const char *url, const char *what)
 {
     char time_name[32], growth_name[40];
     uint64_t seconds, growth;
@@ -162,13 +149,16 @@ static void check_room(const struct cr_pool_reply *reply, const char *url, const
 /* Only a running node knows how fast it grows. */
 static void check_capacity(struct cr_urls *urls, uint32_t node)
 {
-    char why[CR_WHY_BYTES];
-    struct cr_call *call;
-    if (cr_cli_get_from(urls, node, "/metrics", &call, why) == CR_EXIT_OK) {
-        check_room(&call->reply, urls->list[node], "disk");
-        check_room(&call->reply, urls->list[node], "memory");
+    struct cr_read metrics;
+    if (cr_cli_read(urls, CR_GET_FROM(node, "/metrics", .is_raw = true), &metrics) == CR_FOUND) {
+        check_room(&metrics, urls->list[node], "disk");
+        check_room(&metrics, urls->list[node], "memory");
+    } else if (metrics.err == CR_ERR_UNAVAILABLE) {
+        add("capacity", false, json_string(metrics.why), "run this again when the node answers");
+    } else { /* another member's proxy need not pass its metrics on */
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: the capacity is not checked: %s", metrics.why);
     }
-    cr_call_free(call);
+    cr_read_free(&metrics);
 }
 
 /* By the lock of its data folder. */

@@ -129,7 +129,7 @@ static const struct cr_table_row *find_culprit(const struct sender *s, const str
     char path[32 + 2 * CR_HASH_BYTES];
     const struct cr_table_row *culprit = NULL;
     (void)snprintf(path, sizeof path, "/v1/transactions/%s", id);
-    json_t *answer = cr_network_ask(path);
+    json_t *answer = cr_network_detail(path, "which row has failed");
     const json_t *results = json_object_get(answer, "operations");
     size_t operation = batch->operations_before + s->import->has_checks;
     for (uint32_t i = batch->first; i < batch->end && culprit == NULL; i++) {
@@ -150,8 +150,7 @@ static int explain(struct sender *s, const struct batch *batch, const struct cr_
     struct cr_delivery_end end;
     const struct cr_table_row *row =
         outcome == CR_OUTCOME_REJECTED ? find_culprit(s, batch, result->id) : NULL;
-    if (batch->call->err == CR_ERR_PERMISSION)
-        return cr_network_fail(CR_ERR_PERMISSION, cr_call_error(batch->call));
+    if (batch->call->err == CR_ERR_PERMISSION) return cr_cli_call_failure(batch->call);
     if (strcmp(result->result, "unknown-account") == 0) {
         return cr_cli_fail(CR_EXIT_FAILED,
                            "the account is not registered: run 'creto account register', or after "

@@ -14,12 +14,13 @@ int cr_dry_run_ask(struct cr_urls *urls, const struct cr_tx_file *file,
 {
     char why[CR_WHY_BYTES];
     struct cr_question question;
-    int status = 0;
+    struct cr_read read;
     *answer = NULL;
     if (cr_fuel_question(file, signer, builder, &question, why) != CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
-    const int code = cr_cli_call(urls, &question.request, &status, answer);
-    return code == CR_EXIT_OK && status != 200 ? cr_cli_problem(status, *answer) : code;
+    if (cr_cli_read(urls, &question, &read) != CR_FOUND) return cr_cli_read_failure(&read);
+    *answer = cr_read_take(&read);
+    return CR_EXIT_OK;
 }
 
 static int judge(const json_t *answer, const char *advice)

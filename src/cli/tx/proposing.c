@@ -325,45 +325,49 @@ int cr_proposing_wrap(const struct cr_group_path *path, const struct cr_tx *fiel
 
 /* ---- afterwards ---- */
 
+/* `state` is NULL if it is not known. */
+static json_t *bare_proposal(const struct cr_hash *id, const char *state)
+{
+    return json_pack("{s:o, s:s*}", "id", cr_json_id(id), "state", state);
+}
+
+static enum cr_found read_by_id(const char *folder, const struct cr_hash *id, struct cr_read *out)
+{
+    char path[PATH_BYTES];
+    return cr_read(cr_network_client(), CR_GET(path_of(folder, id, path)), out);
+}
+
 /* That a node has no such proposal means something only if it has executed `tx`. */
 static json_t *fetch_proposal(const struct cr_tx *tx, const struct cr_hash *id)
 {
-    char path[PATH_BYTES], tx_path[PATH_BYTES];
-    json_t *answer = cr_network_ask(path_of("proposals", id, path));
-    if (answer != NULL) return answer;
-    json_t *status = cr_network_ask(path_of("transactions", &tx->id, tx_path));
-    const bool is_known =
-        json_object_get(status, "commit_index") != NULL && cr_network_look_up(path, &answer);
-    json_decref(status);
-    if (answer != NULL) return answer;
-    return json_pack("{s:s, s:s*}", "id", strrchr(path, '/') + 1, "state",
-                     is_known ? "gone" : NULL);
+    struct cr_read read;
+    if (read_by_id("proposals", id, &read) == CR_FOUND) return cr_read_take(&read);
+    cr_read_free(&read);
+    const bool is_executed = read_by_id("transactions", &tx->id, &read) == CR_FOUND &&
+                             json_object_get(read.json, "commit_index") != NULL;
+    cr_read_free(&read);
+    const enum cr_found found = is_executed ? read_by_id("proposals", id, &read) : CR_FAILED;
+    json_t *proposal = cr_read_take(&read);
+    return found == CR_FOUND ? proposal : bare_proposal(id, found == CR_ABSENT ? "gone" : NULL);
 }
 
-json_t *cr_proposing_results(const json_t *proposal)
+bool cr_proposing_read_results(const json_t *proposal, struct cr_read *out)
 {
-    char path[PATH_BYTES];
     const struct cr_hash id = id_of(proposal, "id");
+    const json_t *operations = json_object_get(proposal, "operations");
+    const bool is_independent = strcmp(cr_client_text(proposal, "mode"), "independent") == 0;
+    *out = (struct cr_read){0};
     if (strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
-        (strcmp(cr_client_text(proposal, "mode"), "independent") != 0 &&
-         !cr_cli_runs_code(json_object_get(proposal, "operations"))))
-        return NULL;
-    json_t *status = cr_network_ask(path_of("transactions", &id, path));
-    if (status == NULL)
-        (void)cr_cli_fail(0, "warning: no node says which of its operations have failed");
-    return status;
-}
-
-/* Independent operations can fail in a proposal that is executed. */
-static bool has_failed_operation(const json_t *proposal)
-{
-    json_t *status = cr_proposing_results(proposal);
-    const json_t *results = json_object_get(status, "operations");
-    bool has_failed = false;
-    for (size_t i = 0; i < json_array_size(results); i++)
-        has_failed |= strcmp(cr_client_word(json_array_get(results, i)), "ok") != 0;
-    json_decref(status);
-    return has_failed;
+        (!is_independent && !cr_cli_runs_code(operations)))
+        return true;
+    if (read_by_id("transactions", &id, out) != CR_FOUND) return false;
+    if (!is_independent ||
+        json_array_size(json_object_get(out->json, "operations")) == json_array_size(operations))
+        return true;
+    cr_read_free(out);
+    out->err =
+        cr_client_fail(out->why, CR_ERR_UNAVAILABLE, "the answer does not have a result for each");
+    return false;
 }
 
 json_t *cr_proposing_follow(const struct cr_tx *tx)
@@ -375,11 +379,19 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
     struct cr_hash id = op.type == CR_OP_APPROVE ? op.to : cr_hash_of(op.value, op.value_bytes);
     json_t *proposal = fetch_proposal(tx, &id);
     for (uint32_t i = 1; i < CR_EXECUTIONS_MAX; i++) {
-        id = id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
-        if (cr_hash_is_zero(&id) || strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
-            has_failed_operation(proposal))
+        struct cr_read results;
+        const struct cr_hash approved =
+            id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
+        if (cr_hash_is_zero(&approved) ||
+            strcmp(cr_client_text(proposal, "state"), "executed") != 0)
             break;
+        const bool is_known = cr_proposing_read_results(proposal, &results);
+        const bool has_failed = cr_client_count_failed(results.json) > 0;
+        cr_read_free(&results);
+        if (has_failed) break; /* independent operations can fail in an executed proposal */
         json_decref(proposal);
+        if (!is_known) return bare_proposal(&id, NULL);
+        id = approved;
         proposal = fetch_proposal(tx, &id);
     }
     return proposal;

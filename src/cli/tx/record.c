@@ -116,9 +116,17 @@ static int explain_condition(const struct cr_tx_outcome *outcome, int code)
     if (once_code != CR_EXIT_OK) return once_code;
     if (cr_sealed_put_explain() != CR_EXIT_OK) return CR_EXIT_CONFLICT;
     if (!given.if_absent && !expects_record()) return code;
-    json_t *record = cr_record_fetch("state", &given.key, "");
-    if (record == NULL)
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/state/";
+    struct cr_read read;
+    cr_record_key_add(&given.key, path, sizeof path);
+    const enum cr_found found = cr_read(cr_network_client(), CR_GET(path), &read);
+    json_t *record = cr_read_take(&read);
+    if (found == CR_ABSENT)
         return cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; no such record is found");
+    if (found != CR_FOUND) { /* the condition has failed all the same */
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "nothing was done; no node says how the record is now: %s", read.why);
+    }
     const struct cr_phrase written = cr_network_commit(record, "version");
     json_decref(record);
     return cr_cli_fail(CR_EXIT_CONFLICT, "nothing was done; the record was last written in %s",

@@ -66,14 +66,17 @@ static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builde
                                             .content_type = "application/octet-stream",
                                             .body = builder->bytes,
                                             .body_bytes = builder->bytes_count};
-    json_t *answer = NULL;
-    int status = 0;
-    const int code = cr_cli_call(urls, &request, &status, &answer);
-    const bool fails_whole = strcmp(cr_client_text(answer, "result"), "ok") != 0;
+    struct cr_read read;
+    const enum cr_found found = cr_cli_read(urls, &(struct cr_question){.request = request}, &read);
+    const bool is_crowded = read.status == 429; /* strangers' dry runs must not block a vote */
+    const bool is_declined = found == CR_ABSENT || read.err == CR_ERR_CONFIG || is_crowded;
+    if (is_crowded) cr_network_warn("no node says whether this proposal can be executed");
+    if (found != CR_FOUND && !is_declined) return cr_cli_read_failure(&read);
+    const bool fails_whole = strcmp(cr_client_text(read.json, "result"), "ok") != 0;
     const enum cr_result result =
-        status == 200 ? cr_tx_result_named(find_failure(answer)) : CR_RESULT_OK;
-    json_decref(answer);
-    if (code != CR_EXIT_OK || result == CR_RESULT_OK) return code;
+        is_declined ? CR_RESULT_OK : cr_tx_result_named(find_failure(read.json));
+    cr_read_free(&read);
+    if (result == CR_RESULT_OK) return CR_EXIT_OK;
     if (fails_whole && is_lasting(result, tx))
         return refuse_if_new(urls, tx, cr_result_label(result));
     fprintf(stderr, "creto: warning: executed now, this proposal would fail (%s): %s\n",
@@ -84,8 +87,9 @@ static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builde
 /* Two equal proposals split the votes, and each can be executed. */
 static void warn_of_twin(const struct cr_tx *tx)
 {
-    json_t *answer = cr_network_ask("/v1/proposals?state=open"),
-           *own = cr_json_operations_opened(tx);
+    json_t *answer =
+        cr_network_detail("/v1/proposals?state=open", "whether an equal proposal is open");
+    json_t *own = cr_json_operations_opened(tx);
     json_t *group = cr_json_id(&tx->account);
     const json_t *list = json_object_get(answer, "proposals");
     for (size_t i = 0; i < json_array_size(list); i++) {

@@ -288,7 +288,9 @@ static void approve_again(struct submit *s, const struct cr_tx *tx)
         if (goes_on) {
             cr_progress("the proposal waits for fuel");
             (void)usleep((useconds_t)pause_us);
-            goes_on = cr_cli_contracts_are_paused() || send_approval(s, proposal);
+            bool are_paused;
+            goes_on = cr_cli_contracts_are_paused(&s->urls, &are_paused) == CR_EXIT_OK &&
+                      (are_paused || send_approval(s, proposal));
         }
         json_decref(proposal);
     }
@@ -877,7 +879,9 @@ static int run(struct submit *s, const struct cr_tx_command *own, json_t *root)
     if (code == CR_EXIT_OK && (s->receipt.path != NULL || s->receipt.is_dated))
         code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
-    const uint64_t by_time = s->ttl_ms > 0 ? cr_network_commits_in(s->ttl_ms) : 0;
+    uint64_t by_time = 0;
+    if (s->ttl_ms > 0) code = cr_network_commits_in(s->ttl_ms, &by_time);
+    if (code != CR_EXIT_OK) return code;
     if (s->ttl == 0)
         s->ttl = cr_client_fit_ttl(&s->chain,
                                    by_time > 0 ? cr_min(by_time, CR_TX_TTL_MAX) : CR_TTL_PRESET);

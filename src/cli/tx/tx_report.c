@@ -128,20 +128,21 @@ static const char *state_of(const struct cr_delivery_end *end)
     return strcmp(state, "received") == 0 ? state : "unknown";
 }
 
-/* ---- contracts ---- */
-
-/* `holder` is the outcome of a transaction, or a proposal that has ended. It has no trace in the
- * second case, or if the nodes that have confirmed it differ in that. */
-static const json_t *find_trace(json_t *holder, const char *id)
+/* Copies a member that `holder` does not have from the status of a transaction. If no node says it,
+ * it stays missing, which the caller reports. */
+static const json_t *complete_member(json_t *holder, const char *id, const char *name)
 {
     char path[32 + 2 * CR_HASH_BYTES];
-    if (json_is_array(json_object_get(holder, "trace"))) return json_object_get(holder, "trace");
+    struct cr_read status;
+    if (json_is_array(json_object_get(holder, name))) return json_object_get(holder, name);
     (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);
-    json_t *status = cr_network_ask(path);
-    json_object_set(holder, "trace", json_object_get(status, "trace"));
-    json_decref(status);
-    return json_object_get(holder, "trace");
+    if (cr_read(cr_network_client(), CR_GET(path), &status) == CR_FOUND)
+        json_object_set(holder, name, json_object_get(status.json, name));
+    cr_read_free(&status);
+    return json_object_get(holder, name);
 }
+
+/* ---- contracts ---- */
 
 struct runs {
     const json_t *trace; /* NULL: no code has run, or no node says what it has done */
@@ -149,6 +150,7 @@ struct runs {
     bool is_missing;     /* code has taken effect, and no node says how */
 };
 
+/* A proposal has no trace. Nor has an outcome, if the nodes that have confirmed it differ in that. */
 static struct runs find_runs(const struct cr_tx_report *r, const char *id, json_t *proposal)
 {
     const char *state = cr_client_text(proposal, "state");
@@ -157,11 +159,11 @@ static struct runs find_runs(const struct cr_tx_report *r, const char *id, json_
     struct runs runs = {0};
     if (r->tx->has_trace && (is_final || r->end->delivery == CR_DELIVERY_REJECTED)) {
         operations = cr_json_operations(r->tx);
-        runs.trace = find_trace(r->end->item, id);
+        runs.trace = complete_member(r->end->item, id, "trace");
     } else if (strcmp(state, "executed") == 0 &&
                cr_cli_runs_code(json_object_get(proposal, "operations"))) {
         operations = json_incref(json_object_get(proposal, "operations"));
-        runs.trace = find_trace(proposal, cr_client_text(proposal, "id"));
+        runs.trace = complete_member(proposal, cr_client_text(proposal, "id"), "trace");
     }
     runs.description = cr_cli_describe_runs(operations, runs.trace);
     runs.is_missing = is_final && operations != NULL && !json_is_array(runs.trace);
@@ -203,7 +205,7 @@ static uint64_t missing_weight(const json_t *proposal)
     return threshold - cr_min(threshold, cr_client_number(proposal, "weight"));
 }
 
-static void print_effect(const json_t *effect)
+static void print_effect(const json_t *effect, const json_t *results)
 {
     const json_t *proposal = json_object_get(effect, "proposal");
     const char *state = cr_client_text(proposal, "state");
@@ -217,13 +219,11 @@ static void print_effect(const json_t *effect)
                missing_weight(proposal));
     }
     putchar('\n');
-    json_t *status = cr_proposing_results(proposal);
-    cr_tx_print_operations(status);
-    json_decref(status);
+    cr_tx_print_operations(results);
 }
 
 /* Says what a proposal needs. Returns the exit code: its execution may have failed. */
-static int advise_on_proposal(const json_t *proposal, bool is_strict)
+static int advise_on_proposal(const json_t *proposal, const struct cr_read *results, bool is_strict)
 {
     const char *id = cr_client_text(proposal, "id");
     const char *failure = cr_client_text(proposal, "last_result");
@@ -244,12 +244,13 @@ static int advise_on_proposal(const json_t *proposal, bool is_strict)
             "the execution has failed (%s), which ends the proposal; to try again, make a new one",
             failure);
     }
-    if (strcmp(state, "open") != 0) {
-        json_t *status = cr_proposing_results(proposal);
-        const int code = cr_tx_judge_operations(status, is_strict);
-        json_decref(status);
-        return code;
+    if (results->err != CR_OK) {
+        return cr_cli_fail(
+            CR_EXIT_UNKNOWN,
+            "the proposal is executed, but no node says what its operations have done (%s); ask: %s tx status %s",
+            results->why, cr_shell_program(), id);
     }
+    if (strcmp(state, "open") != 0) return cr_tx_judge_operations(results->json, is_strict);
     if (cr_proposing_waits_for_fuel(proposal)) {
         return cr_cli_fail(CR_EXIT_UNKNOWN,
                            "the proposal has enough approvals, but the validators have no fuel for "
@@ -271,11 +272,11 @@ static int advise_on_proposal(const json_t *proposal, bool is_strict)
 /* ---- the report ---- */
 
 static void print_json(const struct cr_tx_report *r, const char *id, const char *client_id,
-                       json_t *effect, const struct runs *runs)
+                       json_t *effect, const struct runs *runs, bool has_results)
 {
     json_t *json = json_pack("{s:s, s:s}", "id", id, "state", state_of(r->end));
     const char *outcome = exit_of(r) == CR_EXIT_UNKNOWN ? "unknown" : "definite";
-    if (r->end->delivery == CR_DELIVERY_RECEIVED) outcome = "unknown";
+    if (r->end->delivery == CR_DELIVERY_RECEIVED || !has_results) outcome = "unknown";
     if (r->end->item != NULL) json_object_update_missing(json, r->end->item);
     const json_t *proposal = json_object_get(effect, "proposal");
     if (proposal != NULL && json_object_get(proposal, "state") == NULL) outcome = "unknown";
@@ -294,16 +295,12 @@ static void print_json(const struct cr_tx_report *r, const char *id, const char 
  * one. */
 static void add_operations(const struct cr_tx_report *r, const char *id)
 {
-    char path[32 + 2 * CR_HASH_BYTES];
     const bool may_have_failed =
         r->end->delivery == CR_DELIVERY_FINAL && (r->tx->flags & CR_TX_INDEPENDENT) != 0;
     const bool has_failed = r->end->delivery == CR_DELIVERY_REJECTED && r->tx->ops_count > 1;
-    if ((!may_have_failed && !has_failed) || json_object_get(r->end->item, "operations") != NULL)
-        return;
-    (void)snprintf(path, sizeof path, "/v1/transactions/%s", id);
-    json_t *answer = cr_network_ask(path);
-    json_object_set(r->end->item, "operations", json_object_get(answer, "operations"));
-    json_decref(answer);
+    if (!may_have_failed && !has_failed) return;
+    if (complete_member(r->end->item, id, "operations") == NULL && has_failed)
+        cr_network_warn("no node says which operation has failed");
 }
 
 static bool waits_for_epoch(const json_t *op)
@@ -331,7 +328,7 @@ static uint64_t epoch_of_new_key(const json_t *op)
     if (strcmp(cr_client_text(op, "op"), "key") != 0 || json_object_get(op, "key") == NULL)
         return 0;
     (void)snprintf(path, sizeof path, "/v1/accounts/%.64s", cr_client_text(op, "account"));
-    json_t *account = cr_network_ask(path);
+    json_t *account = cr_network_detail(path, "when the new key takes effect");
     const uint64_t epoch = cr_client_number(json_object_get(account, "change"), "from_epoch");
     json_decref(account);
     return epoch;
@@ -342,7 +339,7 @@ static void say_from_when(const json_t *operations)
     bool waits = waits_for_epoch(operations);
     for (size_t i = 0; i < json_array_size(operations); i++)
         waits |= waits_for_epoch(json_array_get(operations, i));
-    json_t *answer = waits ? cr_network_ask("/v1/validators") : NULL;
+    json_t *answer = waits ? cr_network_detail("/v1/validators", "when this takes effect") : NULL;
     const uint64_t epoch =
         answer != NULL ? cr_client_number(answer, "epoch") + 1
                        : epoch_of_new_key(json_is_array(operations) ? json_array_get(operations, 0)
@@ -356,7 +353,7 @@ static void say_from_when(const json_t *operations)
 static int judge_final(const struct cr_tx_report *r)
 {
     if ((r->tx->flags & CR_TX_INDEPENDENT) == 0 ||
-        json_object_get(r->end->item, "operations") != NULL)
+        json_array_size(json_object_get(r->end->item, "operations")) == r->tx->ops_count)
         return cr_tx_judge_operations(r->end->item, r->is_strict);
     return cr_cli_fail(
         CR_EXIT_UNKNOWN,
@@ -391,6 +388,8 @@ int cr_tx_report(const struct cr_tx_report *r)
     json_t *effect = describe_effect(r);
     json_t *proposal = json_object_get(effect, "proposal");
     const struct runs runs = find_runs(r, id, proposal);
+    struct cr_read results;
+    const bool has_results = cr_proposing_read_results(proposal, &results);
     const bool is_executed =
         r->end->delivery == CR_DELIVERY_FINAL &&
         (proposal == NULL || strcmp(cr_client_text(proposal, "state"), "executed") == 0);
@@ -403,10 +402,10 @@ int cr_tx_report(const struct cr_tx_report *r)
                        cr_client_text(runs.description, "contract"));
     }
     if (r->json) {
-        print_json(r, id, client_id, effect, &runs);
+        print_json(r, id, client_id, effect, &runs, has_results);
     } else {
         print_line(r, id);
-        print_effect(effect);
+        print_effect(effect, results.json);
         cr_cli_print_runs(runs.description, runs.trace);
     }
     /* Flush before messages on stderr, and before the file of the transaction is removed. */
@@ -419,7 +418,8 @@ int cr_tx_report(const struct cr_tx_report *r)
         fprintf(stderr, "creto: %s\n", r->end->text);
     name_first_failure(item, r->operations);
     if (code == CR_EXIT_OK && r->end->delivery == CR_DELIVERY_FINAL)
-        code = proposal != NULL ? advise_on_proposal(proposal, r->is_strict) : judge_final(r);
+        code = proposal != NULL ? advise_on_proposal(proposal, &results, r->is_strict)
+                                : judge_final(r);
     if (code == CR_EXIT_OK && is_executed && !r->json)
         say_from_when(proposal != NULL ? json_object_get(proposal, "operations") : r->operations);
     cr_cli_explain_notice(json_object_get(runs.description, "upgrade"));
@@ -429,6 +429,7 @@ int cr_tx_report(const struct cr_tx_report *r)
                            r->kept ? "run the same command again, which sends nothing new"
                                    : "do not repeat the command, but use 'creto tx show'");
     }
+    cr_read_free(&results);
     json_decref(runs.description);
     json_decref(effect);
     return code;

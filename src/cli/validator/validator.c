@@ -11,11 +11,13 @@
 static const char *owner_word; /* of `validator add` */
 
 /* The PROFILE that follows in the same transaction, so one decision covers seat and owner. */
-static json_t *make_owner(const char *file, int *code)
+static json_t *make_owner(const char *file, struct cr_urls *urls, int *code)
 {
     struct cr_genesis_validator newcomer;
     struct cr_hash owner;
-    json_t *answer = cr_network_ask("/v1/validators");
+    json_t *answer;
+    *code = cr_cli_get_json(urls, "/v1/validators", &answer);
+    if (*code != CR_EXIT_OK) return NULL;
     const bool has_economy = json_object_get(answer, "supply") != NULL;
     json_decref(answer);
     if (has_economy) {
@@ -35,7 +37,6 @@ static json_t *make_owner(const char *file, int *code)
 
 static json_t *make_add(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
-    (void)urls;
     json_t *root = cr_cli_load_json(words->list[0], code);
     if (root == NULL) return NULL;
     /* The file comes from a stranger, and a list of operations would be signed as it is. */
@@ -48,7 +49,7 @@ static json_t *make_add(const struct cr_words *words, struct cr_urls *urls, int 
     }
     json_object_set_new(root, "op", json_string("validator-add"));
     if (owner_word == NULL) return root;
-    json_t *profile = make_owner(words->list[0], code);
+    json_t *profile = make_owner(words->list[0], urls, code);
     if (profile != NULL) return json_pack("[o, o]", root, profile);
     json_decref(root);
     return NULL;

@@ -12,9 +12,10 @@ static double reputation_of(const json_t *item)
 }
 
 /* A standby says once in an epoch that it is ready, and may die afterwards. */
-static bool is_down(const json_t *item)
+static const char *remark_of_ready(const json_t *item)
 {
-    json_t *status = cr_network_ask("/v1/node/status");
+    json_t *status = cr_network_detail("/v1/node/status", "which standbys it can reach");
+    if (status == NULL) return "has said that it is ready, but may be down by now";
     const json_t *peers = json_object_get(status, "peers");
     bool is_down = false;
     for (size_t i = 0; i < json_array_size(peers); i++) {
@@ -23,15 +24,14 @@ static bool is_down(const json_t *item)
             is_down = strcmp(cr_client_text(peer, "state"), "down") == 0;
     }
     json_decref(status);
-    return is_down;
+    return is_down ? "down: this node cannot reach it, so it would not help as a member"
+                   : "ready to replace a silent member";
 }
 
 /* What the state does not say about a replacement; NULL: nothing. */
 static const char *remark_of(const json_t *item)
 {
-    if (json_is_true(json_object_get(item, "ready")))
-        return is_down(item) ? "down: this node cannot reach it, so it would not help as a member"
-                             : "ready to replace a silent member";
+    if (json_is_true(json_object_get(item, "ready"))) return remark_of_ready(item);
     if (json_is_true(json_object_get(item, "replaced"))) return "replaced because it was silent";
     if (strcmp(cr_client_text(item, "state"), "standby") != 0 ||
         cr_client_number(item, "next_stake") > 0)
@@ -45,7 +45,7 @@ static const char *remark_of(const json_t *item)
 static void print_next_epoch(void)
 {
     char text[CR_QUANTITY_BYTES];
-    json_t *status = cr_network_ask("/v1/node/status");
+    json_t *status = cr_network_detail("/v1/node/status", "when the next epoch begins");
     const json_t *seconds = json_object_get(status, "next_epoch_s");
     const json_t *rounds = json_object_get(status, "next_epoch_rounds");
     if (seconds != NULL || rounds != NULL) printf("\nthe next epoch begins after");

@@ -22,8 +22,10 @@ static json_t *make_plain(const struct cr_words *words, struct cr_urls *urls, in
 {
     wanted.name = words->list[0];
     json_t *root = cr_cli_validator_op(wanted.op, wanted.name, urls, code);
-    if (root != NULL) wanted.before = cr_network_ask("/v1/validators");
-    return root;
+    if (root != NULL) *code = cr_cli_get_json(urls, "/v1/validators", &wanted.before);
+    if (*code == CR_EXIT_OK) return root;
+    json_decref(root);
+    return NULL;
 }
 
 static json_t *make_amount(const struct cr_words *words, struct cr_urls *urls, int *code)
@@ -73,7 +75,7 @@ static void print_balance(const struct cr_hash *account)
 {
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/accounts/";
     cr_hex_encode(account->bytes, CR_HASH_BYTES, path + strlen(path));
-    json_t *answer = cr_network_ask(path);
+    json_t *answer = cr_network_detail(path, "what the balance is now");
     if (answer != NULL) printf("balance     %s\n", cr_network_money(answer, "balance").text);
     json_decref(answer);
 }
@@ -108,7 +110,7 @@ static int tell_money(const struct cr_tx_outcome *outcome, int code)
 {
     const bool too_early = outcome->result == CR_RESULT_TOO_EARLY;
     if (!outcome->prints || (!outcome->is_executed && !too_early)) return code;
-    json_t *answer = cr_network_ask("/v1/validators");
+    json_t *answer = cr_network_detail("/v1/validators", "how much money the validator has now");
     const bool same_epoch =
         json_equal(json_object_get(answer, "epoch"), json_object_get(wanted.before, "epoch"));
     int ignored;

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "client/read.h"
 #include "os/clock.h"
 #include "json/tx.h"
 
@@ -51,57 +52,32 @@ static void write_path(const char *route, struct cr_state_value key, char out[PA
     CR_ASSERT(cr_http_escape((const char *)key.bytes, key.count, end, PATH_BYTES / 2));
 }
 
-/* The caller frees *out in any case. */
-static enum cr_err fetch(struct cr_prover *p, const char *path, uint32_t wait_seconds,
-                         struct cr_call **out)
+/* What the result of a read means for a proof, which needs each thing that it asks for. */
+static enum cr_err judge_read(struct cr_prover *p, enum cr_found found, const struct cr_read *read)
 {
-    const struct cr_question question = {.request = {.method = "GET",
-                                                     .path = path,
-                                                     .wait_seconds = wait_seconds,
-                                                     .reply_bytes_max = REPLY_BYTES_MAX},
-                                         .is_pinned = true,
-                                         .node = p->node};
-    char text[128];
-    *out = cr_ask(p->client, &question);
-    if (*out == NULL) return cr_client_fail(p->why, CR_ERR_FULL, "out of memory");
-    const enum cr_err err = cr_call_wait(*out);
-    if (err != CR_OK)
-        return cr_client_fail(p->why, err == CR_ERR_PERMISSION ? err : CR_ERR_UNAVAILABLE, "%s",
-                              cr_call_error(*out));
-    const int status = (*out)->reply.status;
-    if (status == 200) return CR_OK;
-    if (status == 410) return blame(p, CR_ERR_NOT_FOUND, PRUNED);
-    json_t *problem = cr_call_parse(&(*out)->reply);
-    (void)snprintf(text, sizeof text, "answers %d %s", status, cr_client_result(problem));
-    json_decref(problem);
-    return blame(p, status == 401 || status == 403 ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE, text);
-}
-
-static enum cr_err fetch_json(struct cr_prover *p, const char *path, json_t **out)
-{
-    struct cr_call *call;
-    const enum cr_err err = fetch(p, path, 0, &call);
-    *out = err == CR_OK ? cr_call_parse(&call->reply) : NULL;
-    cr_call_free(call);
-    return err;
+    if (found == CR_FOUND) return CR_OK;
+    if (found == CR_PRUNED && read->status == 410) return blame(p, CR_ERR_NOT_FOUND, PRUNED);
+    return cr_client_fail(p->why, read->err == CR_ERR_PERMISSION ? read->err : CR_ERR_UNAVAILABLE,
+                          "%s", read->why);
 }
 
 static enum cr_err fetch_receipt(struct cr_prover *p, const char *path, struct cr_receipt *out)
 {
-    struct cr_call *call;
+    const struct cr_question *question =
+        CR_GET_FROM(p->node, path, .request.wait_seconds = WAIT_SECONDS, .is_raw = true);
+    struct cr_read read;
     if (p->trust->chain == NULL)
         return cr_client_fail(p->why, CR_ERR_CONFIG,
                               "sealed records need a trust file; 'creto trust new' makes it");
-    enum cr_err err = fetch(p, path, WAIT_SECONDS, &call);
+    enum cr_err err = judge_read(p, cr_read(p->client, question, &read), &read);
     if (err == CR_OK) {
-        err = cr_receipt_read(out, call->reply.body, call->reply.body_bytes)
-                  ? cr_receipt_check(out, p->trust)
-                  : CR_ERR_SIGNATURE;
+        err = cr_receipt_read(out, read.body, read.body_bytes) ? cr_receipt_check(out, p->trust)
+                                                               : CR_ERR_SIGNATURE;
         if (err != CR_OK)
             (void)cr_client_fail(p->why, err, "the receipt of %s fails: %s",
                                  p->client->pool.nodes[p->node]->url.origin, out->why);
     }
-    cr_call_free(call);
+    cr_read_free(&read);
     if (err != CR_OK || !out->quorum.is_retired) return err;
     return blame(p, CR_ERR_UNAVAILABLE, "sends a receipt whose signers are retired");
 }
@@ -137,9 +113,11 @@ bool cr_is_fresh(uint64_t timestamp_ms)
 static enum cr_err attach_contents(struct cr_prover *p, const char *id)
 {
     char path[PATH_BYTES], fault[CR_JSON_WHY_BYTES];
-    json_t *answer;
+    struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/transactions/%s/contents", id);
-    const enum cr_err err = fetch_json(p, path, &answer);
+    const enum cr_err err =
+        judge_read(p, cr_read(p->client, CR_GET_FROM(p->node, path), &read), &read);
+    json_t *answer = cr_read_take(&read);
     const json_t *binary = json_object_get(answer, "binary");
     size_t count = cr_min(json_string_length(binary) / 2, sizeof p->put_bytes);
     if (!cr_json_read_hex(binary, p->put_bytes, count))
@@ -193,11 +171,12 @@ static enum cr_err find_version(struct cr_prover *p, struct cr_state_value key, 
                                 struct version *out)
 {
     char path[PATH_BYTES];
-    json_t *answer;
+    struct cr_read read;
     write_path("/v1/history/", key, path);
     (void)snprintf(path + strlen(path), 16, "?limit=1");
     if (before > 0) (void)snprintf(path + strlen(path), 32, "&cursor=%" PRIu64, before);
-    enum cr_err err = fetch_json(p, path, &answer);
+    enum cr_err err = judge_read(p, cr_read(p->client, CR_GET_FROM(p->node, path), &read), &read);
+    json_t *answer = cr_read_take(&read);
     const json_t *version = json_array_get(json_object_get(answer, "versions"), 0);
     out->commit = cr_client_number(version, "version");
     if (err == CR_OK && !cr_json_read_hex(json_object_get(version, "transaction"),
@@ -265,14 +244,6 @@ static void visit_page(const json_t *page, cr_listed_each *each, void *context)
     }
 }
 
-/* False: this page is the last. */
-static bool write_next_path(const json_t *page, uint32_t limit, char out[PATH_BYTES])
-{
-    const char *next = cr_client_text(page, "next");
-    (void)snprintf(out, PATH_BYTES, "/v1/state?limit=%" PRIu32 "&cursor=%s", limit, next);
-    return next[0] != 0 && cr_client_is_word(next);
-}
-
 /* Whether the page begins with a later key than `last`, which then becomes that key. */
 static bool advance_key(const json_t *page, uint8_t last[CR_STATE_KEY_BYTES_MAX])
 {
@@ -286,34 +257,22 @@ static bool advance_key(const json_t *page, uint8_t last[CR_STATE_KEY_BYTES_MAX]
     return true;
 }
 
-static enum cr_err report_status(struct cr_prover *p, int status, const json_t *problem)
-{
-    return cr_client_fail(p->why,
-                          status == 401 || status == 403 ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
-                          "the node answers %d %s", status, cr_client_result(problem));
-}
-
 /* Strangers can make a list long, but only a node can make it endless. So pages on which nodes
  * agree have no limit while their keys ascend. */
-static enum cr_err list_agreed(struct cr_prover *p, char path[PATH_BYTES], cr_listed_each *each,
+static enum cr_err list_agreed(struct cr_prover *p, struct cr_pages *pages, cr_listed_each *each,
                                void *context)
 {
-    const struct cr_question question = {
-        .request = {.method = "GET", .path = path, .reply_bytes_max = REPLY_BYTES_MAX},
-        .needs_second = true};
     uint8_t last[CR_STATE_KEY_BYTES_MAX] = {0};
+    pages->question.is_pinned = false;
+    pages->question.needs_second = true;
+    pages->limit = AGREED_PAGE_ITEMS;
     for (uint32_t doubtful = 0; doubtful < PAGES_MAX;) {
-        json_t *page;
-        int status;
-        enum cr_err err = cr_ask_json(p->client, &question, &status, &page, p->why);
-        if (err != CR_OK && err != CR_ERR_PERMISSION) err = CR_ERR_UNAVAILABLE;
-        if (err == CR_OK && status != 200) err = report_status(p, status, page);
-        const bool is_confirmed = cr_pool_count(&p->client->pool) > 1 && p->why[0] == 0;
-        doubtful += !is_confirmed || !advance_key(page, last);
-        visit_page(page, each, context);
-        const bool goes_on = err == CR_OK && write_next_path(page, AGREED_PAGE_ITEMS, path);
-        json_decref(page);
-        if (!goes_on) return err;
+        if (cr_pages_next(pages) != CR_FOUND) return judge_read(p, CR_FAILED, &pages->page);
+        const bool is_confirmed =
+            cr_pool_count(&p->client->pool) > 1 && pages->page.warning[0] == 0;
+        doubtful += !is_confirmed || !advance_key(pages->page.json, last);
+        visit_page(pages->page.json, each, context);
+        if (pages->is_done) return CR_OK;
     }
     return blame(p, CR_ERR_UNAVAILABLE, "sends a list without end, or no other node confirms it");
 }
@@ -322,32 +281,32 @@ enum cr_err cr_prover_list(struct cr_prover *p, const char *prefix, const struct
                            cr_listed_each *each, void *context)
 {
     char path[PATH_BYTES];
-    write_path("/v1/state?limit=1000&prefix=", cr_text_value(prefix), path);
+    write_path("/v1/state?prefix=", cr_text_value(prefix), path);
     if (owner != NULL)
         cr_hex_encode(owner->bytes, CR_HASH_BYTES, mempcpy(path + strlen(path), "&owner=", 7));
-    for (uint32_t pages = 1; pages <= PAGES_MAX; pages++) {
-        json_t *page;
-        const enum cr_err err = fetch_json(p, path, &page);
-        const bool goes_on =
-            write_next_path(page, pages < PAGES_MAX ? 1000 : AGREED_PAGE_ITEMS, path);
-        visit_page(page, each, context);
-        json_decref(page);
-        if (!goes_on) return err;
+    struct cr_pages pages = {.client = p->client,
+                             .question = *CR_GET_FROM(p->node, path),
+                             .list = "records",
+                             .limit = 1000};
+    enum cr_err err = CR_OK;
+    for (uint32_t count = 0; count < PAGES_MAX && err == CR_OK && !pages.is_done; count++) {
+        err = judge_read(p, cr_pages_next(&pages), &pages.page);
+        if (err == CR_OK) visit_page(pages.page.json, each, context);
     }
-    return list_agreed(p, path, each, context);
+    if (err == CR_OK && !pages.is_done) err = list_agreed(p, &pages, each, context);
+    cr_read_free(&pages.page);
+    return err;
 }
 
 enum cr_err cr_prover_peek(struct cr_prover *p, struct cr_state_value key, json_t **out)
 {
     char path[PATH_BYTES];
-    int status;
+    struct cr_read read;
     write_path("/v1/state/", key, path);
-    const struct cr_question question = {
-        .request = {.method = "GET", .path = path, .reply_bytes_max = REPLY_BYTES_MAX}};
-    enum cr_err err = cr_ask_json(p->client, &question, &status, out, p->why);
-    if (err != CR_OK || status == 200) return err;
-    if (status != 404) err = report_status(p, status, *out);
-    json_decref(*out);
-    *out = NULL;
-    return err;
+    const enum cr_found found =
+        cr_read(p->client, CR_GET(path, .request.reply_bytes_max = REPLY_BYTES_MAX), &read);
+    *out = cr_read_take(&read);
+    if (found == CR_FOUND || found == CR_ABSENT) return CR_OK;
+    return cr_client_fail(p->why, read.err == CR_ERR_CONFIG ? CR_ERR_UNAVAILABLE : read.err, "%s",
+                          read.why);
 }

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "cli/nodes.h"
+#include "cli/passphrase.h"
+
 extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_history_commands[],
     cr_tx_commands[], cr_transaction_commands[], cr_tx_pending_commands[], cr_status_commands[],
     cr_protocol_commands[], cr_rewards_commands[], cr_localnet_commands[], cr_init_commands[],
@@ -184,4 +187,13 @@ bool cr_command_is_noun(const char *word)
     for (size_t i = 0; (command = cr_command_at(i)) != NULL; i++)
         if (cr_command_verb(command, word) != NULL) return true;
     return false;
+}
+
+int cr_command_run(const struct cr_command *command, int words, char **word)
+{
+    const int code = command->run(command, words, word);
+    if (code != CR_EXIT_OK) return code; /* it may have ended before it needed these options */
+    cr_passphrase_warn_if_unused();
+    cr_cli_warn_of_unused_certificates();
+    return CR_EXIT_OK;
 }

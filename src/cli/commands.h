@@ -21,5 +21,7 @@ const struct cr_command *cr_command_find(const char *first, const char *second);
 /* The word that follows `noun` in the name or alias of the command. NULL: there is none. */
 const char *cr_command_verb(const struct cr_command *command, const char *noun);
 bool cr_command_is_noun(const char *word);
+/* Runs it, and warns of shared options that it has not needed. Returns the exit code. */
+int cr_command_run(const struct cr_command *command, int words, char **word);
 
 #endif

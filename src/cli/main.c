@@ -8,8 +8,6 @@
 
 #include "cli/cli.h"
 #include "cli/help/help.h"
-#include "cli/nodes.h"
-#include "cli/passphrase.h"
 #include "crypto/pinning.h"
 #include "crypto/verifier.h"
 #include "node/crash.h"
@@ -42,11 +40,7 @@ static int run_command(const struct cr_command *command, int words, char **word)
      * configuration instead, and `creto replay` is made for debuggers. */
     if (strcmp(command->name, "start") != 0 && strcmp(command->name, "replay") != 0)
         cr_crash_forbid_dumps();
-    const int code = command->run(command, words, word);
-    if (code != CR_EXIT_OK) return code; /* it may have ended before it needed these options */
-    cr_passphrase_warn_if_unused();
-    cr_cli_warn_of_unused_certificates();
-    return CR_EXIT_OK;
+    return cr_command_run(command, words, word);
 }
 
 static bool asks_for_help(const char *word)

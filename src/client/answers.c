@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "client/routes.h"
 #include "wire/commit.h"
 
 const char *cr_client_word(const json_t *string)
@@ -53,16 +54,11 @@ uint32_t cr_client_count_failed(const json_t *item)
     return count;
 }
 
-/* Results that are not stored for the id. `over-quota` and `over-fuel` are such results too, but
- * they pass by waiting. */
-static bool is_refusal(const char *result)
+static enum cr_result_class class_of(const char *result)
 {
-    static const char *const labels[] = {"unknown-account", "ttl-too-long",   "bad-signature",
-                                         "account-locked",  "not-admitted",   "known-key",
-                                         "fee-unpaid",      "needs-protocol", "above-quota"};
-    for (size_t i = 0; i < CR_COUNT_OF(labels); i++)
-        if (strcmp(result, labels[i]) == 0) return true;
-    return false;
+    for (const struct cr_classed_result *row = cr_classed_results; row->label; row++)
+        if (strcmp(result, row->label) == 0) return row->is;
+    return CR_CLASS_OTHER;
 }
 
 enum cr_delivery cr_delivery_judge(int status, const json_t *answer)
@@ -74,15 +70,13 @@ enum cr_delivery cr_delivery_judge(int status, const json_t *answer)
     if (strcmp(state, "received") == 0) return CR_DELIVERY_RECEIVED;
     if (strcmp(result, "expired") == 0) return CR_DELIVERY_EXPIRED;
     if (strcmp(state, "rejected") == 0 && ordered) return CR_DELIVERY_REJECTED;
-    if (strcmp(result, "malformed") == 0 || strcmp(result, "wrong-chain") == 0)
-        return CR_DELIVERY_INVALID;
-    return is_refusal(result) ? CR_DELIVERY_REFUSED : CR_DELIVERY_OPEN;
+    if (class_of(result) == CR_CLASS_INVALID) return CR_DELIVERY_INVALID;
+    return class_of(result) == CR_CLASS_REFUSED ? CR_DELIVERY_REFUSED : CR_DELIVERY_OPEN;
 }
 
 bool cr_client_is_denial(const json_t *problem)
 {
-    const char *result = cr_client_result(problem);
-    return strcmp(result, "unauthorized") == 0 || strcmp(result, "forbidden") == 0;
+    return class_of(cr_client_result(problem)) == CR_CLASS_DENIED;
 }
 
 bool cr_client_chain_read(const json_t *status, struct cr_client_chain *out)

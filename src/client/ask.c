@@ -337,10 +337,15 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
 {
     char why[CR_JSON_WHY_BYTES];
     const struct cr_pool *pool = &a->call.client->pool;
-    const bool is_checked = a->subject.route && !a->question.is_pinned; /* else its caller does */
-    const enum cr_worth worth =
-        cr_call_weigh(&a->call, reply, is_checked || a->question.needs_ready, json);
+    const struct cr_shape_member *shape = cr_subject_shape(&a->subject);
+    /* The caller of a pinned question judges what the answer says. */
+    const bool is_checked = cr_subject_is_checked(&a->subject) && !a->question.is_pinned;
+    const enum cr_worth worth = cr_call_weigh(&a->call, reply, shape || is_checked, json);
     if (worth != CR_WORTH_USEFUL) return worth;
+    if (reply->status < 300 && shape && !cr_shape_check(shape, *json, why)) {
+        cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, why);
+        return CR_WORTH_FALSE;
+    }
     if (reply->status == 200 && is_checked &&
         !cr_subject_check(&a->subject, &pool->credentials, reply, *json, why)) {
         cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, why);

@@ -3,7 +3,7 @@
 
 #include "client/ask.h"
 
-#define RECORD(key, value) "{\"key\":\"" key "\",\"value\":\"" value "\"}"
+#define RECORD(key, value) "{\"key\":\"" key "\",\"value\":\"" value "\"" REST_OF_RECORD "}"
 #define PAGE(commit, next) \
     "{\"commit_index\":" commit ",\"records\":[],\"next\":\"" commit next "\"}"
 
@@ -143,13 +143,14 @@ static void a_member_that_comes_twice_is_no_answer(void **state)
 {
     (void)state;
     start(false, CR_TRANSPORT_TCP);
-    add(0, "{\"value\":\"false\",\"key\":\"k\",\"value\":\"v\"}");
-    assert_int_equal(get("/v1/state/k")->err, CR_ERR_MISMATCH);
+    add(0, "{\"value\":\"false\",\"key\":\"k\",\"value\":\"v\"" REST_OF_RECORD "}");
+    assert_int_equal(get("/v1/state/k")->err, CR_ERR_UNAVAILABLE);
     stop();
 }
 
-#define ID      "1111111111111111111111111111111111111111111111111111111111111111"
-#define FINAL   "{\"id\":\"" ID "\",\"state\":\"final\"}"
+#define ID "1111111111111111111111111111111111111111111111111111111111111111"
+#define FINAL \
+    "{\"id\":\"" ID "\",\"state\":\"final\",\"result\":\"ok\",\"commit_index\":1,\"position\":0}"
 #define UNKNOWN "{\"type\":\"urn:creto:problem:unknown-transaction\",\"outcome\":\"unknown\"}"
 
 static void a_stale_node_may_have_missed_a_recovery(void **state)
@@ -173,7 +174,7 @@ static void with_agree_a_liar_invents_no_outcome(void **state)
     assert_int_equal(get("/v1/transactions/" ID)->err, CR_ERR_UNAVAILABLE);
     add(2, UNKNOWN)->status = 404;
     assert_int_equal(cr_call_status(get("/v1/transactions/" ID)), 404);
-    mocks[0].answer = "{\"validators\":[]}";
+    mocks[0].answer = "{\"epoch\":1,\"validators\":[]}";
     client->favourite = 0;
     expect_body(get("/v1/validators"), mocks[0].answer, true);
     mocks[0].answer = "{ no JSON";
@@ -183,7 +184,7 @@ static void with_agree_a_liar_invents_no_outcome(void **state)
 
 #define STATUS(genesis, commit, ttl)                                          \
     "{\"ready\":true,\"genesis_id\":\"" genesis "\",\"commit_index\":" commit \
-    ",\"tx_ttl_max\":" ttl "}"
+    ",\"tx_ttl_max\":" ttl ",\"epoch\":1" REST_OF_STATUS "}"
 
 static void no_liar_chooses_what_is_signed(void **state)
 {

@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "client/agree.h"
+#include "client/routes.h"
 #include "client/trace.h"
 
 #define SECOND_US    UINT64_C(1000000)
@@ -224,6 +225,17 @@ static bool is_about(const json_t *item, const struct tx *tx)
            (!named || strcmp(named, id) == 0);
 }
 
+/* A problem has no shape, unless it claims a state. False: the call's error names the member. */
+static bool check_shape(struct sending *s, const struct cr_pool_reply *reply, const json_t *item)
+{
+    char why[CR_JSON_WHY_BYTES];
+    const bool is_problem = reply->status >= 300 && !json_object_get(item, "state");
+    if (is_problem || cr_shape_check(cr_outcome_shape, item, why)) return true;
+    (void)snprintf(s->call.reply.text, sizeof s->call.reply.text, "%.140s: %.250s",
+                   s->call.client->pool.nodes[reply->node]->url.origin, why);
+    return false;
+}
+
 /* Version 0.1.0 answers "expired" if it gets a late copy of an executed transaction. So a node that
  * does not send its level is asked for the result. */
 static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, const json_t *item)
@@ -268,7 +280,7 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     cr_authors_remove(&tx->doubtful, reply->node);
     tx->may_be_somewhere |= reply->was_cut || json_is_true(json_object_get(item, "published"));
     if (reply->status == 0 || cr_client_is_denial(item)) return;
-    if (!is_flat(item, tx) || !is_about(item, tx)) {
+    if (!check_shape(s, reply, item) || !is_flat(item, tx) || !is_about(item, tx)) {
         tx->may_be_somewhere = true; /* a proxy may have passed it on */
         cr_call_shun(&s->call, reply->node);
     } else if (is_doubtful(batch, delivery, item)) {

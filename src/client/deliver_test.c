@@ -9,6 +9,7 @@
 
 #include "client/ask.h"
 #include "client/deliver.h"
+#include "client/testing/node_answers.h"
 #include "os/clock.h"
 
 /* ---- what an answer means ---- */
@@ -60,7 +61,7 @@ static void only_final_answers_end_the_delivery(void **state)
 
 enum { NODES = 3, STEPS = 4 };
 #define LISTED(item)    "{\"results\":[" item "]}"
-#define FINAL           LISTED("{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9}")
+#define FINAL           LISTED("{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":0}")
 #define EXPIRED         LISTED("{\"state\":\"expired\",\"result\":\"expired\"}")
 #define UNKNOWN_ACCOUNT LISTED("{\"state\":\"unknown\",\"result\":\"unknown-account\"}")
 #define OVERLOADED      LISTED("{\"state\":\"unknown\",\"result\":\"overloaded\"}")
@@ -235,8 +236,10 @@ static void expiry_is_confirmed_by_a_query(void **state)
     write_script(0, expired, none, lost);
     assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_EXPIRED);
     assert_int_equal(atomic_load(&scripts[0].lookups), 1);
-    write_script(0, expired, none,
-                 (struct step){200, "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9}"});
+    write_script(
+        0, expired, none,
+        (struct step){200,
+                      "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":0}"});
     assert_int_equal(deliver(1, 5000, false), CR_DELIVERY_FINAL);
 }
 
@@ -268,10 +271,11 @@ static void refused_transaction_is_closed_if_no_node_has_it(void **state)
  * asked, and a chain of zeros is never returned. */
 static void chain_comes_from_a_node_that_is_ready(void **state)
 {
-    static const struct step starting = {200, "{\"ready\":false,\"genesis_id\":\"" ZEROS ZEROS
-                                              "\",\"commit_index\":0}"};
+    static const struct step starting = {200,
+                                         "{\"ready\":false,\"genesis_id\":\"" ZEROS ZEROS
+                                         "\",\"commit_index\":0,\"epoch\":1" REST_OF_STATUS "}"};
     static const struct step ready = {200, "{\"ready\":true,\"genesis_id\":\"" ONES ONES
-                                           "\",\"commit_index\":7}"};
+                                           "\",\"commit_index\":7,\"epoch\":1" REST_OF_STATUS "}"};
     struct cr_client_chain chain = {0};
     (void)state;
     write_script(0, none, none, starting);

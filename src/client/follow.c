@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/ask.h"
+#include "client/routes.h"
 #include "os/clock.h"
 
 #define SECOND_US UINT64_C(1000000)
@@ -316,12 +317,11 @@ static bool is_in_order(const struct following *f, const struct source *source,
     struct cr_event_id id;
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
-        if (!f->has_after || !read_id(event, "id", &id) || !cr_place_is_before(last, id.place) ||
-            !json_is_object(json_object_get(event, "data")))
+        if (!f->has_after || !read_id(event, "id", &id) || !cr_place_is_before(last, id.place))
             return false;
         last = id.place;
     }
-    return json_is_array(events) && !cr_place_is_before(source->next.place, last);
+    return !cr_place_is_before(source->next.place, last);
 }
 
 static enum cr_worth take_later_era(struct following *f, struct cr_pool_reply *reply)
@@ -342,6 +342,11 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
     struct source *source = &f->sources[reply->node];
     const struct cr_event_id *after = &f->page.after;
     json_t *events = json_object_get(page, "events");
+    char why[CR_JSON_WHY_BYTES];
+    if (!cr_shape_check(cr_events_shape, page, why)) {
+        cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, why);
+        return CR_WORTH_FALSE;
+    }
     if (!read_id(page, "next", &source->next) || !is_in_order(f, source, events)) {
         cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, "its events are not in order");
         return CR_WORTH_FALSE;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/testing/mock_nodes.h"
 
-#define EVENT(id)                "{\"id\":\"" id "\",\"event\":\"transaction\",\"data\":{}}"
-#define PAGE_OF(era, next, list) "{\"events\":[" list "],\"next\":\"" next "\",\"era\":" era "}"
-#define PAGE(next, list)         PAGE_OF("0", next, list)
-#define BOTH                     PAGE("9", EVENT("5.0") "," EVENT("7.0"))
+#define EVENT(id) \
+    "{\"id\":\"" id "\",\"event\":\"transaction\",\"data\":{\"operations\":[]" REST_OF_EVENT "}}"
+#define PAGE_OF(era, next, list) \
+    "{\"events\":[" list "],\"next\":\"" next "\",\"more\":false,\"era\":" era "}"
+#define PAGE(next, list) PAGE_OF("0", next, list)
+#define BOTH             PAGE("9", EVENT("5.0") "," EVENT("7.0"))
 
 static struct cr_call *call;
 

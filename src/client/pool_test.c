@@ -6,7 +6,9 @@
 #include "client/ask.h"
 #include "client/deliver.h"
 
-#define FINAL(more) "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9" more "}"
+#define FINAL_AT(position, more) \
+    "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":" position more "}"
+#define FINAL(more) FINAL_AT("0", more)
 #define EXPIRED     "{\"state\":\"expired\",\"result\":\"expired\"}"
 
 static struct cr_call *submit(void)
@@ -172,7 +174,7 @@ static void an_outcome_of_another_transaction_does_not_count(void **state)
 {
     (void)state;
     start(false, CR_TRANSPORT_TCP);
-    add(0, FINAL(",\"id\":\"11\""));
+    add(0, FINAL(",\"id\":" SOME_HASH));
     add(1, EXPIRED);
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
     stop();
@@ -189,7 +191,7 @@ static void agreement_counts_each_validator_once(void **state)
     add(0, EXPIRED);
     add(1, FINAL(",\"timestamp_ms\":1"));
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
-    add(2, FINAL(",\"position\":1"));
+    add(2, FINAL_AT("1", ""));
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
     mocks[3].answer = FINAL(",\"timestamp_ms\":2");
     struct cr_call *call = submit();
@@ -390,8 +392,9 @@ static void a_request_with_a_replaced_token_is_sent_again(void **state)
 static void no_liar_sets_the_last_valid_commit(void **state)
 {
 #define HALF_ID "11111111111111111111111111111111"
-#define AT(height) \
-    "{\"ready\":true,\"genesis_id\":\"" HALF_ID HALF_ID "\",\"commit_index\":" height "}"
+#define AT(height)                                                                    \
+    "{\"ready\":true,\"genesis_id\":\"" HALF_ID HALF_ID "\",\"commit_index\":" height \
+    ",\"epoch\":1" REST_OF_STATUS "}"
     struct cr_terms terms;
     (void)state;
     start(false, CR_TRANSPORT_AUTO);

@@ -9,39 +9,6 @@
 #include "http/target.h"
 #include "receipt/receipt.h"
 
-/* The first row that fits a path counts. */
-static const struct cr_read_route {
-    const char *start, *end; /* of the path, around the name. After a last slash, `end` goes on */
-    enum { NO_NAME, KEY, ID } name;
-    /* DATED is comparable but for the commit that it names, and estimates of times. */
-    enum { PROOF, RECEIPT, MODULE, COMPARABLE, DATED, VARYING } answer;
-    const char *names, *has; /* members of a success: with the name, and any other; or NULL */
-} routes[] = {
-    {"/v1/state", "", NO_NAME, COMPARABLE, NULL, "records"},
-    {"/v1/state/", "", KEY, COMPARABLE, "key", "value"},
-    {"/v1/history/", "", KEY, COMPARABLE, "key", "versions"},
-    {"/v1/prefixes/", "", KEY, COMPARABLE, NULL, "owner"},
-    {"/v1/proofs/", "", KEY, PROOF, NULL, "proof"},
-    {"/v1/receipts/", "", KEY, RECEIPT, NULL, NULL},
-    {"/v1/accounts/", "", ID, COMPARABLE, "id", "balance"},
-    {"/v1/accounts/", "/transactions", ID, COMPARABLE, NULL, "transactions"},
-    {"/v1/accounts/", "/receipt", ID, RECEIPT, NULL, NULL},
-    {"/v1/transactions/", "", ID, COMPARABLE, "id", "state"},
-    {"/v1/transactions/", "/contents", ID, COMPARABLE, "id", "state"},
-    {"/v1/transactions/", "/receipt", ID, RECEIPT, NULL, NULL},
-    {"/v1/proposals", "", NO_NAME, COMPARABLE, NULL, "proposals"},
-    {"/v1/proposals/", "", ID, COMPARABLE, "id", "state"},
-    {"/v1/contracts", "", NO_NAME, DATED, NULL, "contracts"},
-    {"/v1/contracts/", "", ID, DATED, "id", "code"},
-    {"/v1/contracts/", "/query/", ID, DATED, NULL, "result"},
-    {"/v1/code/", "", ID, MODULE, NULL, NULL},
-    {"/v1/validators", "", NO_NAME, VARYING, NULL, "validators"},
-    {"/v1/offences", "", NO_NAME, VARYING, NULL, "offences"},
-    {"/v1/commits", "", NO_NAME, VARYING, NULL, "commits"},
-    {"/v1/settings", "", NO_NAME, VARYING, NULL, "settings"},
-    {"/v1/transactions/query", "", NO_NAME, VARYING, NULL, NULL},
-};
-
 /* ---- the request ---- */
 
 static const struct cr_pair *find_parameter(const struct cr_http_target *target, const char *name)
@@ -66,7 +33,7 @@ static bool breaks_path(const uint8_t *key, size_t count)
     return false;
 }
 
-static bool take_name(const struct cr_read_route *route, const struct cr_http_target *target,
+static bool take_name(const struct cr_route *route, const struct cr_http_target *target,
                       struct cr_subject *out)
 {
     const size_t start = strlen(route->start), end = strlen(route->end);
@@ -76,12 +43,15 @@ static bool take_name(const struct cr_read_route *route, const struct cr_http_ta
     if (path_count < start + end || memcmp(target->path, route->start, start) != 0 ||
         memcmp(target->path + path_count - end, route->end, end) != 0)
         return false;
-    const struct cr_pair *given = route->name == KEY ? find_parameter(target, "key") : NULL;
+    const struct cr_pair *given =
+        route->name == CR_NAMED_KEY ? find_parameter(target, "key") : NULL;
     const char *name = given ? given->value : target->path + start;
     const size_t count = given ? given->value_count : path_count - start - end;
-    if (route->name == NO_NAME) return count == 0;
-    out->count = route->name == ID ? CR_HASH_BYTES : count;
-    if (route->name == ID) return cr_hex_decode(name, count, out->name, CR_HASH_BYTES) == CR_OK;
+    if (route->name == CR_NAMED_NONE) return count == 0;
+    if (route->name == CR_NAMED_WORD) return count > 0;
+    out->count = route->name == CR_NAMED_ID ? CR_HASH_BYTES : count;
+    if (route->name == CR_NAMED_ID)
+        return cr_hex_decode(name, count, out->name, CR_HASH_BYTES) == CR_OK;
     if (count == 0 || count > sizeof out->name) return false;
     memcpy(out->name, name, count);
     out->needs_parameter = !given && (name[0] == '/' || memmem(name, count, "//", 2) ||
@@ -94,11 +64,10 @@ bool cr_subject_of(const char *path, struct cr_subject *out)
     struct cr_http_target *target = cr_http_target_decode(path);
     if (!target) return false;
     *out = (struct cr_subject){0};
-    out->is_of_node = strncmp(target->path, "/v1/", 4) != 0 ||
-                      strncmp(target->path, "/v1/node/", 9) == 0 ||
-                      strcmp(target->path, "/v1/status") == 0;
-    for (size_t i = 0; i < CR_COUNT_OF(routes) && !out->route; i++)
-        if (take_name(&routes[i], target, out)) out->route = &routes[i];
+    for (const struct cr_route *route = cr_routes; route->start && !out->route; route++)
+        if (take_name(route, target, out)) out->route = route;
+    out->is_of_node =
+        out->route ? out->route->kind == CR_ROUTE_LOCAL : strncmp(target->path, "/v1/", 4) != 0;
     free(target);
     return true;
 }
@@ -118,15 +87,27 @@ char *cr_subject_path(const struct cr_subject *subject, const char *path)
 
 /* ---- the answer ---- */
 
+const struct cr_shape_member *cr_subject_shape(const struct cr_subject *subject)
+{
+    const struct cr_route *route = subject->route;
+    return route && route->kind != CR_ROUTE_OUTCOMES ? route->shape : NULL;
+}
+
+bool cr_subject_is_checked(const struct cr_subject *subject)
+{
+    const enum cr_route_kind kind = subject->route ? subject->route->kind : CR_ROUTE_SINGLE;
+    return cr_subject_is_comparable(subject) || kind == CR_ROUTE_RECEIPT || kind == CR_ROUTE_MODULE;
+}
+
 bool cr_subject_varies(const struct cr_subject *subject)
 {
-    return subject->route && subject->route->answer == VARYING;
+    return subject->route && subject->route->kind == CR_ROUTE_VARYING;
 }
 
 bool cr_subject_is_comparable(const struct cr_subject *subject)
 {
     return subject->route &&
-           (subject->route->answer == COMPARABLE || subject->route->answer == DATED);
+           (subject->route->kind == CR_ROUTE_COMPARED || subject->route->kind == CR_ROUTE_DATED);
 }
 
 bool cr_subject_is_list(const struct cr_subject *subject)
@@ -141,7 +122,7 @@ static bool is_name(const struct cr_subject *subject, const void *bytes, size_t 
 
 static bool is_named(const struct cr_subject *subject, const json_t *name)
 {
-    const json_t *hex = subject->route->name == ID ? name : json_object_get(name, "hex");
+    const json_t *hex = subject->route->name == CR_NAMED_ID ? name : json_object_get(name, "hex");
     uint8_t bytes[sizeof subject->name];
     if (!hex) return is_name(subject, json_string_value(name), json_string_length(name));
     return cr_json_read_hex(hex, bytes, subject->count) && is_name(subject, bytes, subject->count);
@@ -151,7 +132,7 @@ static bool is_proven(const struct cr_subject *subject, const struct cr_receipt 
 {
     if (strcmp(subject->route->start, "/v1/transactions/") == 0)
         return r->kind == CR_TREE_OF_LOG && is_name(subject, r->leaf.id.bytes, CR_HASH_BYTES);
-    if (subject->route->name == ID)
+    if (subject->route->name == CR_NAMED_ID)
         return r->has_balance && is_name(subject, r->account.bytes, CR_HASH_BYTES);
     return r->kind == CR_TREE_OF_STATE && !r->has_balance &&
            is_name(subject, r->key.bytes, r->key.count);
@@ -175,17 +156,15 @@ bool cr_subject_check(const struct cr_subject *subject, const struct cr_credenti
                       const struct cr_pool_reply *reply, const json_t *json,
                       char why[CR_JSON_WHY_BYTES])
 {
-    const struct cr_read_route *route = subject->route;
+    const struct cr_route *route = subject->route;
     if (!route) return true;
-    if (route->answer == RECEIPT) return check_receipt(subject, &known->trust, reply, why);
-    if (route->answer == MODULE) {
+    if (route->kind == CR_ROUTE_RECEIPT) return check_receipt(subject, &known->trust, reply, why);
+    if (route->kind == CR_ROUTE_MODULE) {
         const struct cr_hash hash = cr_hash_of(reply->body ? reply->body : "", reply->body_bytes);
         return is_name(subject, hash.bytes, CR_HASH_BYTES) ||
                cr_json_refuse(why, "its module has another hash");
     }
-    if (!route->has) return true; /* it is not JSON */
-    return (json_object_get(json, route->has) &&
-            (!route->names || is_named(subject, json_object_get(json, route->names)))) ||
+    return !route->names || is_named(subject, json_object_get(json, route->names)) ||
            cr_json_refuse(why, "its answer is about something else");
 }
 
@@ -212,8 +191,8 @@ static json_t *without_progress(const struct cr_subject *subject, json_t *answer
     const char *next = cr_client_text(answer, "next");
     char commit[24];
     if (json_object_get(answer, "type")) return json_incref(json_object_get(answer, "type"));
-    if (subject->route->answer == DATED) return without_dates(answer);
-    if (!json_object_get(answer, "records") || subject->route->name != NO_NAME)
+    if (subject->route->kind == CR_ROUTE_DATED) return without_dates(answer);
+    if (!json_object_get(answer, "records") || subject->route->name != CR_NAMED_NONE)
         return json_incref(answer);
     const size_t count = (size_t)snprintf(commit, sizeof commit, "%" PRIu64 ".",
                                           cr_client_number(answer, "commit_index"));

@@ -5,12 +5,13 @@
 #define CR_CLIENT_SUBJECT_H
 
 #include "client/pool.h"
+#include "client/routes.h"
 #include "ledger/entry.h"
 
 struct cr_subject {
-    const struct cr_read_route *route; /* NULL: nothing is known about its answers */
-    bool is_of_node;                   /* not of the ledger */
-    bool needs_parameter;              /* a proxy could rewrite the key in its path */
+    const struct cr_route *route; /* NULL: nothing is known about its answers */
+    bool is_of_node;              /* not of the ledger */
+    bool needs_parameter;         /* a proxy could rewrite the key in its path */
     size_t count;
     uint8_t name[CR_STATE_KEY_BYTES_MAX]; /* a key, a prefix or an id */
 };
@@ -20,6 +21,10 @@ CR_MUST_CHECK bool cr_subject_of(const char *path, struct cr_subject *out);
 /* The path to send, from malloc: with `needs_parameter` it has the key in its query. */
 char *cr_subject_path(const struct cr_subject *subject, const char *path);
 
+/* That a success must have as a whole, or NULL. */
+const struct cr_shape_member *cr_subject_shape(const struct cr_subject *subject);
+/* Whether its answer is compared or verified, so that another node may have a better one. */
+bool cr_subject_is_checked(const struct cr_subject *subject);
 /* Whether honest nodes differ in their answers, and nothing proves them. */
 bool cr_subject_varies(const struct cr_subject *subject);
 /* Whether all nodes with the same commits give the same answer, and whether that is JSON. */

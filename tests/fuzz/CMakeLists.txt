@@ -65,6 +65,7 @@ cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes
 cr_fuzz(epoch_json_fuzz audit)
 cr_fuzz(recovery_manifest_fuzz audit RUNS 1000) # each may clear two megabytes
 cr_fuzz(config_fuzz config)
+cr_fuzz(shape_fuzz client RUNS 4000)
 cr_fuzz(url_fuzz client)
 cr_fuzz(tokens_fuzz api client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys

@@ -14,7 +14,7 @@ static void open_collection(void)
     const struct cr_seal_pin pin = {.genesis_id = {{1}}, .manager = {{2}}, .name = "deals"};
     struct cr_collection *collection;
     start(false, CR_TRANSPORT_TCP);
-    add(0, "{\"result\":\"ok\"}");
+    add(0, "{\"result\":\"ok\",\"operations\":[]}");
     assert_non_null(mkdtemp(folder));
     (void)snprintf(path, sizeof path, "%s/deals.json", folder);
     assert_int_equal(cr_seal_pin_save(path, &pin, why), CR_OK);

@@ -14,9 +14,11 @@ static const char *page_of(const char *path, unsigned long pages)
     const char *cursor = strstr(path, "cursor=1.");
     const unsigned long number = cursor ? strtoul(cursor + strlen("cursor=1."), NULL, 10) : 1;
     if (number < pages) (void)snprintf(next, sizeof next, ",\"next\":\"1.%lu\"", number + 1);
-    (void)snprintf(page, sizeof page,
-                   "{\"commit_index\":1,\"records\":[{\"key\":\"g/%07lu\",\"value\":\"\"}]%s}",
-                   number, next);
+    (void)snprintf(
+        page, sizeof page,
+        "{\"commit_index\":1,\"records\":[{\"key\":\"g/%07lu\",\"value\":\"\"" REST_OF_RECORD
+        "}]%s}",
+        number, next);
     return page;
 }
 

@@ -7,6 +7,7 @@
 #include "http/testing.h"
 
 #include "client/call.h"
+#include "client/testing/node_answers.h"
 #include "http/quic_listener.h"
 #include "http/tcp_listener.h"
 #include "os/clock.h"

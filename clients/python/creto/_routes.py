@@ -1,0 +1,425 @@
+# SPDX-License-Identifier: Apache-2.0
+# Written by `make golden`, from docs/openapi.json. Do not edit.
+# docs/internals/routes.md explains the notation.
+
+ROUTES: dict[str, list[str]] = {
+    "/v1/transactions": ["outcomes", "Outcomes", ""],
+    "/v1/transactions/query": ["varying", "", ""],
+    "/v1/transactions/{id}": ["compared", "FoundOutcome", "id"],
+    "/v1/transactions/{id}/contents": ["compared", "Contents", "id"],
+    "/v1/transactions/{id}/receipt": ["receipt", "", ""],
+    "/v1/accounts/{id}": ["compared", "Account", "id"],
+    "/v1/transactions/latest": ["single", "LatestTransactions", ""],
+    "/v1/ids/{digits}": ["single", "Ids", ""],
+    "/v1/accounts/{id}/transactions": ["compared", "AccountTransactions", ""],
+    "/v1/state": ["compared", "Records", ""],
+    "/v1/state/{key}": ["compared", "Record", "key"],
+    "/v1/proofs": ["single", "Proofs", ""],
+    "/v1/proofs/{key}": ["single", "Proof", ""],
+    "/v1/accounts/{id}/receipt": ["receipt", "", ""],
+    "/v1/receipts/{key}": ["receipt", "", ""],
+    "/v1/history/{key}": ["compared", "History", "key"],
+    "/v1/commits": ["varying", "Commits", ""],
+    "/v1/events": ["single", "Events", ""],
+    "/v1/committees": ["single", "Committees", ""],
+    "/v1/cosigners": ["single", "Cosigners", ""],
+    "/v1/tlog/state": ["single", "", ""],
+    "/v1/tlog/proof": ["single", "Inclusion", ""],
+    "/tlog/checkpoint": ["local", "", ""],
+    "/tlog/tile/{tile}": ["local", "", ""],
+    "/v1/validators": ["varying", "Validators", ""],
+    "/v1/offences": ["varying", "Offences", ""],
+    "/v1/protocol": ["single", "Protocol", ""],
+    "/v1/epochs/{epoch}": ["single", "Certificate", ""],
+    "/v1/service/{epoch}": ["single", "Service", ""],
+    "/v1/rewards/{epoch}": ["single", "Rewards", ""],
+    "/v1/settings": ["varying", "Settings", ""],
+    "/v1/proposals": ["compared", "Proposals", ""],
+    "/v1/proposals/{id}": ["compared", "Proposal", "id"],
+    "/v1/trials": ["single", "Trial", ""],
+    "/v1/contracts": ["dated", "Contracts", ""],
+    "/v1/contracts/{id}": ["dated", "Contract", "id"],
+    "/v1/contracts/{id}/query/{function}": ["dated", "Query", ""],
+    "/v1/code/{id}": ["module", "", ""],
+    "/v1/organisations/{id}": ["single", "Organisation", ""],
+    "/v1/prefixes/{key}": ["compared", "Prefix", ""],
+    "/v1/status": ["local", "Status", ""],
+    "/v1/node/status": ["local", "NodeStatus", ""],
+    "/v1/node/dag": ["local", "Dag", ""],
+    "/metrics": ["local", "", ""],
+    "/startupz": ["local", "Health", ""],
+    "/livez": ["local", "Health", ""],
+    "/readyz": ["local", "Health", ""],
+    "/": ["local", "", ""],
+    "/page/{file}": ["local", "", ""],
+}
+
+SHAPES: dict[str, list[str]] = {
+    "Operation": [
+        "op:text key?bytes value?bytes to?hash amount?number",
+        "op=transfer => to:any amount:any",
+        "op=put => key:any value:any",
+        "op=delete => key:any",
+    ],
+    "Trap": [
+        "reason:text text:text code:hash function?count name?bytes",
+    ],
+    "Step": [
+        "operation:count actions?[Operation] fuel_used:count output?bytes message?bytes trap?Trap",
+        "output => actions:any",
+        "actions => output:any",
+    ],
+    "Outcome": [
+        "id?hash state:text result?text outcome?text commit_index?count position?count",
+        "timestamp_ms?integer operations?[text] first_commit?count detail?text published?flag",
+        "trace?[Step]|text",
+        "state=final => result:any commit_index:any position:any",
+        "state=rejected => result:any",
+        "state=rejected position => commit_index:any",
+        "state=rejected commit_index => position:any",
+        "state=expired => result:any",
+    ],
+    "Outcomes": [
+        "results:[Outcome]",
+    ],
+    "FoundOutcome": [
+        "id:any id?hash state:text result?text outcome?text commit_index?count position?count",
+        "timestamp_ms?integer operations?[text] first_commit?count detail?text published?flag",
+        "trace?[Step]|text",
+        "state=final => result:any commit_index:any position:any",
+        "state=rejected => result:any commit_index:any",
+        "state=rejected position => commit_index:any",
+        "state=rejected commit_index => position:any",
+        "state=expired => result:any",
+        "state=received => outcome:any",
+    ],
+    "Signature": [
+        "algorithm:text hex:hex",
+    ],
+    "Transaction": [
+        "chain:hex account:hash client_id:hex valid_until_commit:number mode?text",
+        "operations:[Operation] signature?Signature",
+    ],
+    "Movement": [
+        "kind:text account:hash amount:integer",
+    ],
+    "Contents": [
+        "id:hash state:text result:text outcome?text commit_index:count position:count",
+        "timestamp_ms?integer operations?[text] account:hash transaction:Transaction",
+        "proposal?flag movements?[Movement] binary?hex trace?[Step]|text",
+    ],
+    "Change": [
+        "from_epoch:count by_guardian:flag algorithm?text key?hex recovery?hash",
+        "recovery_from_ms?count",
+        "key => algorithm:any",
+        "algorithm => key:any",
+    ],
+    "Member": [
+        "account:hash weight:count is_group:flag",
+    ],
+    "Account": [
+        "id:hash algorithm?text key?hex balance:count registered_at:count organisation?hash",
+        "recovery?hash locked?flag change?Change may_leave_from_ms?count threshold?count",
+        "proposal_ttl_ms?count proposal_ttl_max?count members?[Member] contract?flag",
+        "key => algorithm:any",
+        "algorithm => key:any",
+        "threshold => members:any",
+        "members => threshold:any",
+    ],
+    "TransactionEvent": [
+        "commit_index?count position?count timestamp_ms?integer account?hash result?text",
+        "operations?[Operation] movements?[Movement] results?hex binary?hex trace?hex",
+        "position => commit_index:any position:any timestamp_ms:any id:hash account:any",
+        "position => result:any operations:any",
+        "result => commit_index:any position:any timestamp_ms:any id:hash account:any result:any",
+        "result => operations:any",
+    ],
+    "LatestTransactions": [
+        "transactions:[TransactionEvent] next?text first_commit?count",
+    ],
+    "Ids": [
+        "transactions:[hash] accounts:[hash]",
+    ],
+    "AccountTransaction": [
+        "state:text commit_index:count position:count timestamp_ms?integer id:hash account?hash",
+        "result:text operations?[Operation] movements?[Movement]",
+        "account => operations:any",
+        "operations => account:any",
+    ],
+    "AccountTransactions": [
+        "transactions:[AccountTransaction] next?text first_commit?count",
+    ],
+    "ListedRecord": [
+        "key:bytes version?count timestamp_ms?integer pruned?flag",
+        "owner => value?bytes owner?hash version:any",
+        "value owner => owner:any",
+    ],
+    "Records": [
+        "commit_index:count records:[ListedRecord] next?text first_commit?count",
+    ],
+    "Record": [
+        "key:bytes value:bytes version?count timestamp_ms?integer at?count",
+        "timestamp_ms => owner:hash version:any",
+    ],
+    "KeyProof": [
+        "key:bytes entry:hex|null proof:hex",
+    ],
+    "Proofs": [
+        "genesis_id:hash commit_index:count effects_digest:hash summary:hex proofs:[KeyProof]",
+    ],
+    "Proof": [
+        "genesis_id:hash commit_index:count effects_digest:hash key?bytes entry:hex|null",
+        "proof:hex summary:hex",
+    ],
+    "Version": [
+        "version:count value?bytes owner?hash transaction?hash timestamp_ms?integer deleted?flag",
+        "given?flag",
+        "value => owner:any",
+        "given => owner:any",
+        "!deleted !given => value:any",
+    ],
+    "History": [
+        "key:bytes versions:[Version] next?text first_commit?count",
+    ],
+    "Leader": [
+        "validator:count round:count digest:hash",
+    ],
+    "Commit": [
+        "index:count digest:hash effects_digest:hash state_root?hash leader_round?count",
+        "timestamp_ms:integer transactions:count leaders?[Leader] movements?[Movement]",
+        "transaction_list?[TransactionEvent]",
+    ],
+    "Commits": [
+        "commits:[Commit] next?count next_position?count",
+    ],
+    "CommitEvent": [
+        "commit_index:count timestamp_ms:integer digest:hash movements?[Movement]",
+        "transactions:count",
+    ],
+    "EpochEvent": [
+        "commit_index:count timestamp_ms:integer epoch:count",
+    ],
+    "Event": [
+        "id:text event:text data:object",
+        "event=transaction => data?TransactionEvent",
+        "event=commit => data?CommitEvent",
+        "event=epoch => data?EpochEvent",
+    ],
+    "Events": [
+        "events:[Event] next:text more?flag era:count",
+    ],
+    "Committees": [
+        "changes:[count] through:count",
+    ],
+    "Cosigner": [
+        "seat:count era:count key:hex consensus_key:hex signature:hex",
+    ],
+    "Cosigners": [
+        "cosigners:[Cosigner] next?count",
+    ],
+    "Inclusion": [
+        "leaf:hex path:[hash]",
+    ],
+    "Unbonding": [
+        "amount:count withdraw_from_ms?count withdraw_epoch:count",
+    ],
+    "Commission": [
+        "account:hash share_bps:count pending:count",
+    ],
+    "Validator": [
+        "seat:count name:text address:text validator:hash stake:count next_stake:count",
+        "signer?hash next_signer?hash owner?hash next_owner?hash next_is_final?flag state?text",
+        "ready?flag replaced?flag reputation?number jailed_for?text unjail_epoch?count",
+        "unjail_from_ms?count expelled?flag granted?count bonded?count leaving?count",
+        "unbonding?count unbondings?[Unbonding] pending?count slashed?count commission?Commission",
+        "state => owner:any reputation:any",
+        "reputation => state:any",
+        "bonded => leaving:any unbonding:any unbondings:any pending:any slashed:any",
+        "unbondings => bonded:any",
+        "next_signer => next_owner:any",
+        "next_owner => next_signer:any",
+        "jailed_for => unjail_epoch:any",
+    ],
+    "Supply": [
+        "genesis:count minted:count liquid:count bonded:count unbonding:count pending:count",
+        "pool:count burned:count",
+    ],
+    "Validators": [
+        "epoch:count validators:[Validator] operator?hash replace_ms?count supply?Supply",
+    ],
+    "Offence": [
+        "validator:text validator_index:count conflict:text account:hash epoch:integer",
+        "round:integer vertices:[hash] commit_index:count timestamp_ms?integer reporter:hash",
+        "charged?count",
+    ],
+    "Offences": [
+        "offences:[Offence]",
+    ],
+    "NextProtocol": [
+        "protocol:count stake:count quorum:count validators:[text] decided?flag",
+    ],
+    "Protocol": [
+        "epoch:count protocol:count known:count draft?count next:NextProtocol",
+    ],
+    "Seat": [
+        "seat:count name:text stake:count address?text consensus_key?hex transport_key?hex",
+        "consensus_algorithm?text transport_algorithm?text",
+    ],
+    "Vote": [
+        "seat:count consensus_key?hex signature:hex",
+    ],
+    "Certificate": [
+        "epoch:count origin:hash genesis_id:hash commit_index:count commit_digest:hash",
+        "effects_digest:hash validators_hash:hash validators:[Seat] protocol?count settings?hash",
+        "summary?hex votes:[Vote]",
+    ],
+    "Score": [
+        "seat:count name:text validator:hash stake:count score:number rounds_seen:count",
+        "uptime_bps:count reputation:number",
+    ],
+    "Service": [
+        "epoch:count commits:count rounds:count windows:count validators:[Score]",
+    ],
+    "Reward": [
+        "seat:count name:text validator:hash eligible:flag for_reputation:count for_stake:count",
+        "bonus:count reward:count",
+    ],
+    "Rewards": [
+        "epoch:count pool:count paid:count treasury:count carried:count validators:[Reward]",
+    ],
+    "NextSettings": [
+        "epoch:count decider:hash|null registrar:hash|null settings:counts hash:hash",
+    ],
+    "Takeover": [
+        "epoch:count from_ms?count decider:hash|null registrar:hash|null",
+    ],
+    "Settings": [
+        "epoch:count decider:hash|null registrar:hash|null settings:counts hash:hash",
+        "next:NextSettings takeover:Takeover|null",
+    ],
+    "Approval": [
+        "account:hash commit_index:count timestamp_ms?integer",
+    ],
+    "Proposal": [
+        "id:hash group?hash proposer?hash mode?text operations:[Operation] transaction?text",
+        "approvals?[Approval] valid_until_commit?integer expires_ms?count state:text weight?count",
+        "threshold?count last_result?text|null commit_index?count position?count",
+        "timestamp_ms?integer",
+        "proposer => group:any proposer:any mode:any approvals:any valid_until_commit:any",
+        "proposer => weight?any threshold?any last_result:any",
+        "mode => group:any proposer:any mode:any approvals:any valid_until_commit:any weight?any",
+        "mode => threshold?any last_result:any",
+        "state=open proposer => weight:any threshold:any",
+        "state=open mode => weight:any threshold:any",
+        "state=executed => commit_index:any position:any",
+    ],
+    "Proposals": [
+        "open:count proposals:[Proposal] next?text",
+    ],
+    "Trial": [
+        "commit_index?count trace?[Step]|text logs?[bytes] result:text operations:[text]",
+    ],
+    "Upgrade": [
+        "from_ms:count until_ms:count code?hash owner?hash notice_ms?count freeze?flag",
+        "input_hash:hash",
+    ],
+    "Contract": [
+        "id:hash code:hash code_bytes:count owner?hash notice_ms:count frozen:flag balance:count",
+        "deployed_at:count upgraded_at?count commit_index:count upgrade?Upgrade",
+    ],
+    "Contracts": [
+        "contracts:[Contract] next?text",
+    ],
+    "Query": [
+        "result:text commit_index:count logs?[bytes] fuel_used?count output?bytes message?bytes",
+        "trap?Trap",
+        "result=ok => fuel_used:any output:any",
+    ],
+    "Quota": [
+        "transactions:count bytes:count accounts:count",
+    ],
+    "Window": [
+        "first_commit:count last_commit:count ends_ms?count",
+    ],
+    "Organisation": [
+        "id:hash quota:Quota used:Quota commit_index:count window:Window",
+    ],
+    "Prefix": [
+        "prefix?bytes owner:hash",
+    ],
+    "Cause": [
+        "cause:text level:count text:text ended_ms?count",
+    ],
+    "Degraded": [
+        "level:count name:text since_ms:count causes:[Cause] ended:[Cause]",
+    ],
+    "Status": [
+        "chain:text validator:text|null commit_index:count ready:flag degraded_level:count",
+        "degraded:Degraded not_ready_because?text",
+    ],
+    "Breakers": [
+        "fetch?text range?text state?text",
+    ],
+    "Peer": [
+        "validator:text state:text silent_ms:count rtt_us:count member:flag leads:flag",
+        "breakers?Breakers",
+    ],
+    "Sync": [
+        "behind:count commits_per_s:count from:[text] forged:count",
+    ],
+    "Slots": [
+        "fast:count certified:count anchored:count skipped:count",
+    ],
+    "NodeStatus": [
+        "chain?text genesis_id:hash validator?text|null validator_index?count|null",
+        "validators?count epoch?count round?count next_epoch_rounds?count next_epoch_s?count",
+        "tx_ttl_max?count commit_index:count ordered_index?count first_commit?count",
+        "commit_digest?hash effects_digest?hash checkpoint_index?count state_root?hash",
+        "degraded_level?count degraded?Degraded peers?[Peer] peers_up?count stake_up?count",
+        "stake_quorum?count mempool_transactions?count syncing?flag sync?Sync probing?flag",
+        "halted?flag leaders_absent?count leaders_bad?count slots?Slots lacks_certificates?flag",
+        "lacks_cosigner_keys?flag contradicted_by?count wrong_clocks?text following?flag",
+        "ready:flag not_ready_because?text advice?text version?text",
+        "chain => chain:any validator:any validator_index:any validators:any epoch:any round:any",
+        "chain => ordered_index:any effects_digest:any checkpoint_index:any state_root:any",
+        "chain => degraded_level:any peers_up:any stake_up:any stake_quorum:any",
+        "chain => mempool_transactions:any syncing:any probing:any halted:any leaders_absent:any",
+        "chain => leaders_bad:any contradicted_by:any version:any",
+        "version => chain:any validator:any validator_index:any validators:any epoch:any",
+        "version => round:any ordered_index:any effects_digest:any checkpoint_index:any",
+        "version => state_root:any degraded_level:any peers_up:any stake_up:any stake_quorum:any",
+        "version => mempool_transactions:any syncing:any probing:any halted:any",
+        "version => leaders_absent:any leaders_bad:any contradicted_by:any version:any",
+    ],
+    "Lane": [
+        "name:text last_round?count slots_committed?count slots_skipped?count suspended?text",
+        "rounds:text parents?[text]",
+    ],
+    "Dag": [
+        "epoch:count first_round:count transactions?count final_p50_us?count final_p99_us?count",
+        "validators:[Lane]",
+    ],
+    "Health": [
+        "status:text because?text degraded?Degraded",
+    ],
+}
+
+CLASSES: dict[str, str] = {
+    "unknown-account": "refused",
+    "ttl-too-long": "refused",
+    "bad-signature": "refused",
+    "account-locked": "refused",
+    "not-admitted": "refused",
+    "known-key": "refused",
+    "fee-unpaid": "refused",
+    "needs-protocol": "refused",
+    "above-quota": "refused",
+    "over-quota": "passing",
+    "over-fuel": "passing",
+    "overloaded": "passing",
+    "unavailable": "passing",
+    "malformed": "invalid",
+    "wrong-chain": "invalid",
+    "unauthorized": "denied",
+    "forbidden": "denied",
+}

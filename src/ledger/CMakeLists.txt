@@ -19,7 +19,7 @@ cr_layer(ledger
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c ledger_test.c
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
         summary_test.c tlog_test.c trial_test.c
-        contracts/budgets_test.c contracts/calls_test.c contracts/contract_rules_test.c
+        contracts/budgets_test.c contracts/calls_test.c contracts/code_cache_test.c contracts/contract_rules_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         epochs/features_test.c epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c
         epochs/validators_test.c

@@ -61,12 +61,13 @@ static int load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *co
 {
     int code = read_file(path, bytes, count);
     if (code != CR_EXIT_OK) return code;
-    const size_t room = cr_wasm_load_bytes(cr_contract_environment.limits, *count);
+    const struct cr_wasm_environment environment = cr_contract_environment(CR_PROTOCOL_NEWEST);
+    const size_t room = cr_wasm_load_bytes(environment.limits, *count);
     void *memory = aligned_alloc(64, (room + 63) / 64 * 64);
     if (memory == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     struct cr_wasm_refusal refusal;
     const struct cr_wasm_module *module =
-        cr_wasm_load(&cr_contract_environment, bytes, *count, memory, &refusal);
+        cr_wasm_load(&environment, bytes, *count, memory, &refusal);
     if (module == NULL)
         code = report_refusal(path, &refusal);
     else if (functions != NULL)

@@ -134,7 +134,8 @@ static enum cr_result run(struct cr_runner *runner, const struct cr_contract *co
     enum cr_result result = cr_calls_pay(runner, CR_FUEL_PER_RUN + loading);
     if (result != CR_RESULT_OK) return result;
     const struct cr_wasm_module *module =
-        cr_code_cache_load(runner->cache, runner->context->state, &contract->code, runner->depth);
+        cr_code_cache_load(runner->cache, (uint32_t)runner->context->settings->rules,
+                           runner->context->state, &contract->code, runner->depth);
     if (module == NULL) return CR_RESULT_NO_SUCH_CODE; /* the backend has failed */
     bool runs;
     result = find_function(module, call, &function, &runs);

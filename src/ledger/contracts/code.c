@@ -70,8 +70,10 @@ void cr_code_put(const struct cr_state *state, const uint8_t *module, uint32_t c
  * further ones are loaded into the spare memory of their depth. */
 
 struct cr_code_cache {
-    const struct cr_wasm_environment *environment;
-    uint8_t *memory; /* CACHE_BYTES, and room to load one more */
+    cr_environment_of *environment_of;
+    uint32_t protocol;                      /* in which all its modules were loaded */
+    struct cr_wasm_environment environment; /* of that protocol */
+    uint8_t *memory;                        /* CACHE_BYTES, and room to load one more */
     size_t bytes_used;
     uint32_t count;
     struct cr_hash codes[CACHE_MODULES];
@@ -80,12 +82,12 @@ struct cr_code_cache {
     uint8_t *module_bytes;
 };
 
-struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena,
-                                         const struct cr_wasm_environment *environment)
+struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena, cr_environment_of *environment_of)
 {
-    const size_t load_bytes = cr_wasm_load_bytes(environment->limits, CR_MODULE_BYTES_MAX);
+    const struct cr_wasm_environment environment = environment_of(0);
+    const size_t load_bytes = cr_wasm_load_bytes(environment.limits, CR_MODULE_BYTES_MAX);
     struct cr_code_cache *cache = cr_arena_take(arena, 1, sizeof *cache);
-    struct cr_code_cache made = {.environment = environment};
+    struct cr_code_cache made = {.environment_of = environment_of, .environment = environment};
     made.memory = cr_arena_take_raw(arena, 1, CACHE_BYTES + load_bytes);
     made.module_bytes = cr_arena_take_raw(arena, 1, CR_MODULE_BYTES_MAX);
     for (uint32_t depth = 0; depth < CR_CALL_DEPTH_MAX; depth++)
@@ -94,11 +96,24 @@ struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena,
     return cache;
 }
 
-bool cr_code_cache_accepts(struct cr_code_cache *cache, const uint8_t *module, uint32_t count)
+/* A module that one protocol has accepted may be invalid in another. */
+static void use_protocol(struct cr_code_cache *cache, uint32_t protocol)
+{
+    if (protocol == cache->protocol) return;
+    const struct cr_wasm_environment environment = cache->environment_of(protocol);
+    CR_ASSERT(environment.limits == cache->environment.limits);
+    cache->environment = environment;
+    cache->protocol = protocol;
+    cache->bytes_used = cache->count = 0;
+}
+
+bool cr_code_cache_accepts(struct cr_code_cache *cache, uint32_t protocol, const uint8_t *module,
+                           uint32_t count)
 {
     struct cr_wasm_refusal refusal;
+    use_protocol(cache, protocol);
     return count <= CR_MODULE_BYTES_MAX &&
-           cr_wasm_load(cache->environment, module, count, cache->spare[0], &refusal) != NULL;
+           cr_wasm_load(&cache->environment, module, count, cache->spare[0], &refusal) != NULL;
 }
 
 static bool is_full(const struct cr_code_cache *cache)
@@ -106,12 +121,14 @@ static bool is_full(const struct cr_code_cache *cache)
     return cache->count == CACHE_MODULES || cache->bytes_used >= CACHE_BYTES;
 }
 
-const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache,
+const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache, uint32_t protocol,
                                                 const struct cr_state *state,
                                                 const struct cr_hash *code, uint32_t depth)
 {
     struct cr_wasm_refusal refusal;
     CR_ASSERT(depth < CR_CALL_DEPTH_MAX);
+    CR_ASSERT(depth == 0 || protocol == cache->protocol);
+    use_protocol(cache, protocol);
     for (uint32_t i = 0; i < cache->count; i++)
         if (cr_hash_equal(&cache->codes[i], code)) return cache->modules[i];
     if (is_full(cache) && depth == 0) cache->bytes_used = cache->count = 0;
@@ -119,7 +136,7 @@ const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache,
     const uint32_t count = cr_code_read(state, code, cache->module_bytes);
     uint8_t *memory = is_full(cache) ? cache->spare[depth] : cache->memory + cache->bytes_used;
     const struct cr_wasm_module *module =
-        cr_wasm_load(cache->environment, cache->module_bytes, count, memory, &refusal);
+        cr_wasm_load(&cache->environment, cache->module_bytes, count, memory, &refusal);
     if (module == NULL || is_full(cache)) return module;
     cache->codes[cache->count] = *code;
     cache->modules[cache->count++] = module;

@@ -25,14 +25,18 @@ void cr_code_put(const struct cr_state *state, const uint8_t *module, uint32_t c
 
 struct cr_code_cache;
 
-/* `environment` is borrowed. NULL when the arena only measures. */
-struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena,
-                                         const struct cr_wasm_environment *environment);
+/* What a module may use in a protocol. The limits are the same in all. */
+typedef struct cr_wasm_environment cr_environment_of(uint32_t protocol);
+
+/* NULL when the arena only measures. */
+struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena, cr_environment_of *environment_of);
 /* Only while no module of the cache runs. */
-bool cr_code_cache_accepts(struct cr_code_cache *cache, const uint8_t *module, uint32_t count);
+bool cr_code_cache_accepts(struct cr_code_cache *cache, uint32_t protocol, const uint8_t *module,
+                           uint32_t count);
 /* The module of a stored code, for a call within `depth` others. It is valid until the next call
- * with that depth or a lower one. NULL: the state backend has failed. */
-const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache,
+ * with that depth or a lower one. NULL: the state backend has failed, or the protocol lacks
+ * one of its imports. The protocol changes only while no module runs. */
+const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache, uint32_t protocol,
                                                 const struct cr_state *state,
                                                 const struct cr_hash *code, uint32_t depth);
 

@@ -26,7 +26,8 @@ static enum cr_result check_owner(const struct cr_state *state, const struct cr_
 
 enum cr_result cr_rule_code(const struct cr_context *context, const struct cr_op *op)
 {
-    if (!cr_code_cache_accepts(context->host->runner->cache, op->value, op->value_bytes))
+    if (!cr_code_cache_accepts(context->host->runner->cache, (uint32_t)context->settings->rules,
+                               op->value, op->value_bytes))
         return CR_RESULT_BAD_MODULE;
     cr_code_put(context->state, op->value, op->value_bytes);
     return CR_RESULT_OK;

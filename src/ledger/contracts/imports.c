@@ -459,17 +459,40 @@ HOST_FUNCTION(host_verify)
     return end_with(&r, is_good(&r) && is_valid(key, item));
 }
 
-static const struct cr_wasm_import imports[] = {
-    {"creto1", "input", "ii:i", host_input},      {"creto1", "output", "ii:", host_output},
-    {"creto1", "amount", ":I", host_amount},      {"creto1", "fail", "ii:", host_fail},
-    {"creto1", "log", "ii:", host_log},           {"creto1", "context", "ii:i", host_context},
-    {"creto1", "get", "iiii:i", host_get},        {"creto1", "read", "iiii:i", host_read},
-    {"creto1", "balance", "i:I", host_balance},   {"creto1", "weight", "ii:I", host_weight},
-    {"creto1", "put", "iiii:", host_put},         {"creto1", "delete", "ii:", host_delete},
-    {"creto1", "transfer", "iI:", host_transfer}, {"creto1", "emit", "iiii:", host_emit},
-    {"creto1", "call", "iiiiIiiii:i", host_call}, {"creto1", "blake3", "iiiii:", host_blake3},
-    {"creto1", "sha256", "iii:", host_sha256},    {"creto1", "verify", "iiiiiiii:i", host_verify},
-};
+/* Name, signature and first protocol. Rows are in the order of their protocols, and
+ * tests/golden/features.txt freezes the released ones. */
+#define HOST_FUNCTIONS(X)                 \
+    X(input, "ii:i", CR_PROTOCOL_3)       \
+    X(output, "ii:", CR_PROTOCOL_3)       \
+    X(amount, ":I", CR_PROTOCOL_3)        \
+    X(fail, "ii:", CR_PROTOCOL_3)         \
+    X(log, "ii:", CR_PROTOCOL_3)          \
+    X(context, "ii:i", CR_PROTOCOL_3)     \
+    X(get, "iiii:i", CR_PROTOCOL_3)       \
+    X(read, "iiii:i", CR_PROTOCOL_3)      \
+    X(balance, "i:I", CR_PROTOCOL_3)      \
+    X(weight, "ii:I", CR_PROTOCOL_3)      \
+    X(put, "iiii:", CR_PROTOCOL_3)        \
+    X(delete, "ii:", CR_PROTOCOL_3)       \
+    X(transfer, "iI:", CR_PROTOCOL_3)     \
+    X(emit, "iiii:", CR_PROTOCOL_3)       \
+    X(call, "iiiiIiiii:i", CR_PROTOCOL_3) \
+    X(blake3, "iiiii:", CR_PROTOCOL_3)    \
+    X(sha256, "iii:", CR_PROTOCOL_3)      \
+    X(verify, "iiiiiiii:i", CR_PROTOCOL_3)
 
-const struct cr_wasm_environment cr_contract_environment = {&cr_wasm_contract_limits, imports,
-                                                            CR_COUNT_OF(imports)};
+#define IMPORT(name, signature, since) {"creto1", #name, signature, host_##name},
+#define SINCE(name, signature, since)  since,
+static const struct cr_wasm_import imports[] = {HOST_FUNCTIONS(IMPORT)};
+static const uint32_t first_protocols[] = {HOST_FUNCTIONS(SINCE)};
+
+struct cr_wasm_environment cr_contract_environment(uint32_t protocol)
+{
+    struct cr_wasm_environment environment = {&cr_wasm_contract_limits, imports, 0};
+    for (uint32_t i = 0; i < CR_COUNT_OF(imports); i++) {
+        if (!cr_protocol_reaches(protocol, first_protocols[i])) continue;
+        CR_ASSERT(environment.imports_count == i);
+        environment.imports_count++;
+    }
+    return environment;
+}

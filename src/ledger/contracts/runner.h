@@ -8,13 +8,14 @@
 #define CR_LEDGER_CONTRACTS_RUNNER_H
 
 #include "wasm/wasm.h"
+#include "wire/features.h"
 
 struct cr_runner;
 
 /* Takes tens of MiB, of which it touches what contracts use. NULL when the arena only measures. */
 struct cr_runner *cr_runner_init(struct cr_arena *arena);
 
-/* The limits and host functions of contracts (docs/spec/host.md). */
-extern const struct cr_wasm_environment cr_contract_environment;
+/* The limits and host functions of contracts in a protocol (docs/spec/host.md). */
+struct cr_wasm_environment cr_contract_environment(uint32_t protocol);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What each protocol has: features, operations and settings. */
+/* What each protocol has: features, operations, settings and host functions. */
 #include "base/testing/golden.h"
 
+#include "ledger/contracts/runner.h"
 #include "ledger/governance/settings.h"
 #include "wire/op_form.h"
 
@@ -27,7 +28,12 @@ static void print_protocol(FILE *out, uint32_t protocol)
     for (uint32_t i = 0; cr_setting_at(i) != NULL; i++)
         if (cr_settings_store(&settings, cr_setting_at(i)))
             fprintf(out, " %u", cr_setting_at(i)->id);
-    fputs("\n", out);
+    fputs("\n  host functions:\n", out);
+    const struct cr_wasm_environment environment = cr_contract_environment(protocol);
+    for (uint32_t i = 0; i < environment.imports_count; i++) {
+        const struct cr_wasm_import *import = &environment.imports[i];
+        fprintf(out, "    %s.%s %s\n", import->module, import->name, import->signature);
+    }
 }
 
 /* `make golden` does not write this file: a difference would split released chains. */

@@ -59,6 +59,10 @@ function(cr_simd file)
     set_source_files_properties(${object} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
     target_sources(cr_crypto PRIVATE ${object})
 endfunction()
+# The self-test of each start runs the reference, whose Keccak is twice as fast if its loops are unrolled.
+if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
+    set_source_files_properties(mldsa/reference.c PROPERTIES COMPILE_OPTIONS "-O3;--param=max-completely-peel-times=24")
+endif()
 # Hexadecimal text of 9 KB; ISO C promises 4 KB.
 set_source_files_properties(mldsa/known_cases.c PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 cr_simd(mldsa/avx2.c -mavx2 -mbmi -mbmi2)

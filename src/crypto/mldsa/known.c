@@ -18,11 +18,8 @@ static void read_known(const struct cr_mldsa_known *known, struct cr_mldsa_spoil
     memset(out, 0, sizeof *out);
     out->key.alg = known->alg;
     (void)unhex(known->key, out->key.bytes, sizeof out->key.bytes);
-    out->item.message = out->message;
     out->item.message_bytes = unhex(known->message, out->message, sizeof out->message);
-    out->item.context = out->context;
     out->item.context_bytes = unhex(known->context, out->context, sizeof out->context);
-    out->item.signature = out->signature;
     out->item.signature_bytes = unhex(known->signature, out->signature, sizeof out->signature);
 }
 
@@ -82,11 +79,13 @@ static void spoil_norm(const struct cr_mldsa_params *p, struct cr_mldsa_spoilt *
     CR_ASSERT(cr_mldsa_reference_ctilde(&out->key, &out->item, out->signature));
 }
 
-void cr_mldsa_spoil(const struct cr_mldsa_known *known, enum cr_mldsa_spoil how,
-                    struct cr_mldsa_spoilt *out)
+/* `out` is what read_known has made, or a copy of that. */
+static void spoil(enum cr_mldsa_spoil how, struct cr_mldsa_spoilt *out)
 {
-    const struct cr_mldsa_params *p = cr_mldsa_params(known->alg);
-    read_known(known, out);
+    const struct cr_mldsa_params *p = cr_mldsa_params(out->key.alg);
+    out->item.message = out->message;
+    out->item.context = out->context;
+    out->item.signature = out->signature;
     uint8_t *y = out->signature + p->ctilde_bytes + (size_t)p->l * cr_mldsa_z_bytes(p);
     switch (how) {
     case CR_SPOIL_NOTHING: break;
@@ -108,6 +107,13 @@ void cr_mldsa_spoil(const struct cr_mldsa_known *known, enum cr_mldsa_spoil how,
     }
 }
 
+void cr_mldsa_spoil(const struct cr_mldsa_known *known, enum cr_mldsa_spoil how,
+                    struct cr_mldsa_spoilt *out)
+{
+    read_known(known, out);
+    spoil(how, out);
+}
+
 /* All cases of one level, each with the key that it is for. */
 struct cases {
     struct cr_mldsa_spoilt spoilt[CR_SPOILS];
@@ -125,8 +131,11 @@ static struct cr_prepared_key *prepare(const struct cr_mldsa_kernels *kernels,
 static void make_cases(const struct cr_mldsa_kernels *kernels, const struct cr_mldsa_known *known,
                        struct cases *cases)
 {
-    for (uint32_t how = 0; how < CR_SPOILS; how++)
-        cr_mldsa_spoil(known, (enum cr_mldsa_spoil)how, &cases->spoilt[how]);
+    cr_mldsa_spoil(known, CR_SPOIL_NOTHING, &cases->spoilt[CR_SPOIL_NOTHING]);
+    for (uint32_t how = CR_SPOIL_NOTHING + 1; how < CR_SPOILS; how++) {
+        cases->spoilt[how] = cases->spoilt[CR_SPOIL_NOTHING];
+        spoil((enum cr_mldsa_spoil)how, &cases->spoilt[how]);
+    }
     struct cr_prepared_key *key = prepare(kernels, &cases->spoilt[0].key, cases->key);
     for (uint32_t how = 0; how < CR_SPOILS; how++)
         cases->spoilt[how].item.key = key;

@@ -22,7 +22,7 @@ cr_layer(store
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
     TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c
         backup/backup_test.c backup/backup_history_test.c
-        history/handover_test.c history/history_test.c
+        history/commit_walk_test.c history/handover_test.c history/history_test.c
         index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c
         log/log_floor_test.c log/log_test.c log/log_write_test.c log/survey_test.c

@@ -93,7 +93,7 @@ check 'its contents are those of the group, without a signature' answers 0 "/v1/
     '[.result, .proposal, .account, .transaction.signature, .timestamp_ms > 0]' "[\"ok\",true,\"$pair\",null,true]"
 
 # Without a quorum node 0 stops at a round, so that all it takes meanwhile goes into one vertex. On a slow machine it
-# may not have stopped yet, or refuse already.
+# may not have stopped yet, or refuse already. unit.store.commit_walk always has both in one commit.
 sign() { # sign PERSON: the operation on its input
     "$creto" tx build - --account "$1.key" --genesis genesis.json --valid-until 50000 >"$1.json" &&
         works "$creto" tx sign "$1.json" --key "$1.key" --genesis genesis.json --yes

@@ -18,8 +18,9 @@ cr_layer(ledger
         tree/tree_save.c
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c ledger_test.c
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
-        summary_test.c tlog_test.c trial_test.c
+        state_proof_test.c summary_test.c tlog_test.c trial_test.c
         contracts/budgets_test.c contracts/calls_test.c contracts/code_cache_test.c contracts/contract_rules_test.c
+        contracts/host_checks_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         epochs/features_test.c epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c
         epochs/validators_test.c
@@ -31,6 +32,7 @@ cr_layer(ledger
         staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
         tree/subtree_test.c tree/tree_memory_test.c tree/tree_test.c
     USES base crypto wire wasm)
+cr_long(unit.ledger.draft_digests)
 target_link_libraries(calls_test PRIVATE cr_crypto_ossl)
 target_link_libraries(economy_oracle_test PRIVATE cr_dep_jansson)
 foreach(test digest_test summary_test economy_oracle_test)

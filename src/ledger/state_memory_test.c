@@ -223,12 +223,32 @@ static void proofs_are_the_documented_ones(void **unused)
     free(raw);
 }
 
+/* Goal: the bytes that are taken grow with an entry, and the room of an erased one is used again. */
+static void freed_memory_counts_and_is_used_again(void **unused)
+{
+    (void)unused;
+    static const uint8_t value[1000];
+    const struct cr_hash key = {{1}};
+    struct world *world = world_new();
+    const struct cr_state *state = &world->host.state;
+    assert_int_equal(cr_state_memory_bytes(state->context), 0);
+    state->put(state->context, &key, value, sizeof value);
+    const size_t taken = cr_state_memory_bytes(state->context);
+    assert_in_range(taken, sizeof value, 3 * sizeof value);
+    state->erase(state->context, &key);
+    assert_int_equal(cr_state_memory_bytes(state->context), taken);
+    state->put(state->context, &key, value, sizeof value);
+    assert_int_equal(cr_state_memory_bytes(state->context), taken);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(behaves_like_a_map),
         cmocka_unit_test(expiries_come_out_in_order),
         cmocka_unit_test(proofs_are_the_documented_ones),
+        cmocka_unit_test(freed_memory_counts_and_is_used_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -124,6 +124,32 @@ static void leaves_together_or_by_their_tips_give_the_same_log(void **state)
     }
 }
 
+static void a_leaf_decodes_to_what_was_encoded(void **state)
+{
+    (void)state;
+    struct cr_tlog_leaf decoded;
+    uint8_t bytes[CR_TLOG_LEAF_BYTES], again[CR_TLOG_LEAF_BYTES];
+    cr_tlog_encode(&(struct cr_tlog_leaf){1, 2, 3, {{4}}, 5, {{6}}}, bytes);
+    assert_true(cr_tlog_decode(bytes, &decoded));
+    cr_tlog_encode(&decoded, again);
+    assert_memory_equal(again, bytes, sizeof bytes);
+    bytes[0]++;
+    assert_false(cr_tlog_decode(bytes, &decoded));
+}
+
+static void a_push_returns_the_subtrees_that_it_completes(void **state)
+{
+    (void)state;
+    const struct cr_hash left = {{1}}, right = {{2}};
+    const struct cr_hash expected[] = {right, cr_tlog_hash_node(&left, &right)};
+    struct cr_hash completed[CR_TLOG_ROOTS_MAX];
+    struct cr_tlog log = {0};
+    assert_int_equal(cr_tlog_push(&log, left, completed), 1);
+    assert_int_equal(cr_tlog_push(&log, right, completed), 2);
+    assert_memory_equal(completed, expected, sizeof expected);
+    assert_int_equal(cr_tlog_push(&log, left, completed), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +157,8 @@ int main(void)
         cmocka_unit_test(a_leaf_is_as_documented),
         cmocka_unit_test(a_path_proves_only_its_leaf_at_its_place),
         cmocka_unit_test(leaves_together_or_by_their_tips_give_the_same_log),
+        cmocka_unit_test(a_leaf_decodes_to_what_was_encoded),
+        cmocka_unit_test(a_push_returns_the_subtrees_that_it_completes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

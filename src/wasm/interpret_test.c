@@ -98,8 +98,12 @@ static void instructions_have_their_prices(void **state)
     expect_price(6 + 4, WASM(CONST(1), CONST(1), OP_I32_REM_U, OP_DROP));
     expect_price(6 + 16, WASM(CONST(1), OP_F32_REINTERPRET_I32, OP_F32_NEG, OP_DROP));
     expect_price(4 + 32, WASM(CONST(1), OP_F32_CONVERT_I32_S, OP_PREFIX, 0, OP_DROP));
+    expect_price(10, WASM(CONST(1), CONST(1), CONST(1), OP_SELECT, OP_DROP));
+    wasm_global(&b, 0);
+    expect_price(4, WASM(OP_GLOBAL_GET, 0, OP_GLOBAL_SET, 0));
     expect_price(4, WASM(OP_BR, 0));
     expect_price(2 + 16, WASM(CONST(1), OP_BR_TABLE, 1, 0, 0));
+    expect_price(2 + 16, WASM(CONST(-1), OP_BR_TABLE, 1, 0, 0));
     expect_price(2, WASM(OP_RETURN));
     wasm_function(&b, "i:", 7, WASM(OP_NOP));
     expect_price(2 + 16 + 7, WASM(CONST(1), OP_CALL, 0));
@@ -340,6 +344,60 @@ static void the_self_test_notices_other_rounding(void **state)
     }
 }
 
+/* The instructions access `count` bytes at the address in their parameter. */
+static void expect_exact_bounds(uint32_t count, struct wasm_bytes instructions)
+{
+    wasm_memory(&b, 1, 1);
+    wasm_function(&b, "i:", 0, instructions);
+    const struct cr_wasm_module *module = load(0);
+    assert_int_equal(run_with(FUEL, module, 0, &(uint64_t){PAGE - count}), CR_WASM_OK);
+    assert_int_equal(run_with(FUEL, module, 0, &(uint64_t){PAGE - count + 1}),
+                     CR_WASM_OUT_OF_BOUNDS);
+    assert_int_equal(run_with(FUEL, module, 0, &(uint64_t){UINT32_MAX}), CR_WASM_OUT_OF_BOUNDS);
+}
+
+/* Goal: each access may end where the memory ends, but not a byte later, and no offset wraps. */
+static void accesses_have_exact_bounds(void **state)
+{
+    (void)state;
+#define ADDRESS OP_LOCAL_GET, 0
+    expect_exact_bounds(3 + 1, WASM(ADDRESS, OP_I32_LOAD8_S, 0, 3, OP_DROP));
+    expect_exact_bounds(3 + 8, WASM(ADDRESS, OP_I64_LOAD, 0, 3, OP_DROP));
+    expect_exact_bounds(3 + 1, WASM(ADDRESS, CONST(0), OP_I32_STORE8, 0, 3));
+    expect_exact_bounds(3 + 8, WASM(ADDRESS, OP_I64_CONST, 0, OP_I64_STORE, 0, 3));
+    for (uint8_t count = 0; count <= 2; count++) {
+        expect_exact_bounds(count, WASM(ADDRESS, CONST(0), CONST(count), OP_PREFIX, 10, 0, 0));
+        expect_exact_bounds(count, WASM(CONST(0), ADDRESS, CONST(count), OP_PREFIX, 10, 0, 0));
+        expect_exact_bounds(count, WASM(ADDRESS, CONST(0), CONST(count), OP_PREFIX, 11, 0));
+    }
+}
+
+/* Goal: a run ends if it cannot pay for pages or data, although nothing after them costs fuel. */
+static void pages_and_data_are_paid_before_the_run(void **state)
+{
+    (void)state;
+    expect_memory_price(1, 0, WASM(OP_NOP));
+    wasm_segment(&b, WASM_DATA, 0, wasm_text("seventeen bytes.."));
+    expect_memory_price(1, 16 + 1, WASM(OP_NOP));
+}
+
+/* Goal: an instance whose first frame does not fit traps before any of its functions runs. Method:
+ * the outer instance calls it from the depth in its argument. */
+static void no_instance_begins_on_a_full_stack(void **state)
+{
+    (void)state;
+    inner.function = wasm_function(&b, ":", 0, WASM(OP_NOP));
+    inner.module = load(1);
+    wasm_import(&b, "host", "nest", ":i");
+    wasm_function(&b, "i:", 0,
+                  WASM(OP_LOCAL_GET, 0, CONST(1), OP_I32_SUB, OP_LOCAL_TEE, 0, OP_IF, WASM_VOID,
+                       OP_LOCAL_GET, 0, OP_CALL, 1, OP_ELSE, OP_CALL, 0, OP_DROP, OP_END));
+    const struct cr_wasm_module *outer = load(0);
+    assert_int_equal(run_with(FUEL, outer, 1, &(uint64_t){1023}), CR_WASM_OK);
+    assert_int_equal(run_with(FUEL, outer, 1, &(uint64_t){1024}), CR_WASM_STACK_EXHAUSTED);
+    assert_int_equal(inner.trapped_function, UINT32_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +412,9 @@ int main(void)
         cmocka_unit_test(views_stay_in_the_memory),
         cmocka_unit_test(nans_are_canonical),
         cmocka_unit_test(the_self_test_notices_other_rounding),
+        cmocka_unit_test(accesses_have_exact_bounds),
+        cmocka_unit_test(pages_and_data_are_paid_before_the_run),
+        cmocka_unit_test(no_instance_begins_on_a_full_stack),
     };
     machine = wasm_machine(&cr_wasm_contract_limits);
     return cmocka_run_group_tests(tests, NULL, NULL);

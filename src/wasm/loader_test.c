@@ -303,6 +303,32 @@ static void functions_have_names(void **state)
         assert_null(cr_wasm_function_name(code.bytes, cut, 5, &count));
 }
 
+/* Goal: the first index beyond each list is refused, because the interpreter checks none of them.
+ * Method: a module with one function, one type, and no local or global. */
+static void indices_must_be_in_range(void **state)
+{
+    (void)state;
+    expect_refusal(with_body(WASM(OP_LOCAL_GET, 0, OP_DROP)), "unknown local", NULL);
+    expect_refusal(with_body(WASM(OP_GLOBAL_GET, 0, OP_DROP)), "unknown global", NULL);
+    expect_refusal(with_body(WASM(OP_BR, 1)), "unknown label", NULL);
+    expect_refusal(with_body(WASM(OP_CALL, 1)), "unknown function", NULL);
+    expect_refusal(with_body(WASM(OP_BLOCK, 1, OP_END)), "unknown type", NULL);
+    expect_refusal(with_entry(WASM_FUNCTIONS, WASM(0)), "unknown type", NULL);
+    with_body(WASM(OP_I32_CONST, 0, OP_CALL_INDIRECT, 1, 0));
+    wasm_table(&b, 1);
+    expect_refusal(wasm_finish(&b), "unknown type", NULL);
+    with_body(WASM(OP_NOP));
+    wasm_table(&b, 1);
+    wasm_segment(&b, WASM_ELEMENTS, 0, WASM(1));
+    expect_refusal(wasm_finish(&b), "unknown function", NULL);
+    with_body(WASM(OP_NOP));
+    wasm_start(&b, 1);
+    expect_refusal(wasm_finish(&b), "unknown function", NULL);
+    with_body(WASM(OP_NOP));
+    wasm_export(&b, "second", 1);
+    expect_refusal(wasm_finish(&b), "refers to nothing", NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -311,7 +337,7 @@ int main(void)
         cmocka_unit_test(imports_must_match),       cmocka_unit_test(limits_are_exact),
         cmocka_unit_test(segments_must_fit),        cmocka_unit_test(every_label_is_checked),
         cmocka_unit_test(dense_modules_fit),        cmocka_unit_test(exports_are_found),
-        cmocka_unit_test(functions_have_names),
+        cmocka_unit_test(functions_have_names),     cmocka_unit_test(indices_must_be_in_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,12 +23,15 @@ build: deps ## compile; programs appear in build/bin (PRESET=release|debug|clang
 test: ## run the quick tests (PRESET=...; ARGS="-R name" chooses among all tests)
 	@tools/deps --test
 	@tools/build $(PRESET)
-	@tools/run-tests $(PRESET) $(or $(ARGS),-LE long)
+	@tools/run-tests $(PRESET) $(or $(ARGS),-LE 'long|exhaustive')
 
-test-long: ## run the other tests: more seeds, coverage, slow end-to-end tests, released versions
+test-long: ## run the slow tests: crash points, long end-to-end tests, released versions
 	@tools/deps --contracts
 	@tools/build $(PRESET)
-	@tools/run-tests $(PRESET) -L long $(ARGS)
+	@tools/run-tests $(PRESET) -L 'long$(if $(filter 1,$(CR_EXHAUSTIVE)),|exhaustive)' $(ARGS)
+
+test-all: ## all tests and checks, with every seed and variant of which continuous integration takes a sample
+	@CR_EXHAUSTIVE=1 .ci/run
 
 test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root
 	@tools/ops
@@ -119,4 +122,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test test-long test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test test-long test-all test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The time of a write after a pause or an outage, and with wrong clocks. */
+#include "base/testing/sample.h"
 #include "base/testing/unit.h"
 
 #include "testing.h"
@@ -59,7 +60,8 @@ static void a_write_after_an_outage_has_its_time(void **state)
 {
     (void)state;
     const struct cr_testing_network network = with_short_epochs();
-    for (uint64_t busy_us = 0; busy_us < 60000; busy_us += 4100) {
+    const uint64_t step_us = test_is_exhaustive() ? 4100 : 7 * 4100;
+    for (uint64_t busy_us = 0; busy_us < 60000; busy_us += step_us) {
         struct cr_sim *sim = cr_testing_begin(4, busy_us, &network, &hooks);
         sim->nodes[WRONG].wall_offset_ms = -DAY_MS;
         cr_testing_start_all(sim);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When nodes propose: with leaders that are slow, crashed or back again, in idle networks, and in
  * networks in which nothing is committed. */
+#include "base/testing/sample.h"
 #include "base/testing/unit.h"
 
 #include "testing.h"
@@ -175,7 +176,7 @@ static void first_transaction_wakes_an_idle_network(void **state)
     (void)state;
     struct cr_testing_network network = cr_testing_lan;
     network.idle_delay_us = 400 * MS;
-    for (uint64_t seed = 0; seed < 20; seed++) {
+    for (uint64_t seed = 0; seed < 20; seed += test_is_exhaustive() ? 1 : 5) {
         start_all(4, seed, &network, NULL);
         run_for(100 * SECOND + seed * 1537 * MS);
         const uint32_t rounds = stats_of(0)->round;

@@ -8,9 +8,9 @@
 # it starts itself would starve beside the unit tests.
 set(next_port 10000)
 
-# cr_e2e([LONG] [VARIANT name SET variable=value] [TIMEOUT seconds] SCRIPTS name...)
+# cr_e2e([LONG | EXHAUSTIVE] [VARIANT name SET variable=value] [TIMEOUT seconds] SCRIPTS name...)
 function(cr_e2e)
-    cmake_parse_arguments(PARSE_ARGV 0 E "LONG" "VARIANT;SET;TIMEOUT" "SCRIPTS")
+    cmake_parse_arguments(PARSE_ARGV 0 E "LONG;EXHAUSTIVE" "VARIANT;SET;TIMEOUT" "SCRIPTS")
     if(NOT E_TIMEOUT)
         set(E_TIMEOUT 1200)
     endif()
@@ -22,6 +22,8 @@ function(cr_e2e)
             E2E_API_PORT=${next_port} E2E_P2P_PORT=${p2p_port} ${E_SET})
         if(E_LONG)
             cr_long(${name})
+        elseif(E_EXHAUSTIVE)
+            cr_exhaustive(${name})
         endif()
         math(EXPR next_port "${next_port} + 100")
     endforeach()
@@ -30,32 +32,40 @@ endfunction()
 
 if(NOT CR_SANITIZE) # these link or preload code without sanitizers
     cr_e2e(LONG TIMEOUT 1800 SCRIPTS released degraded)
-    cr_e2e(SCRIPTS client_failover embed environment hung_disk)
+    cr_e2e(LONG SCRIPTS client_failover embed hung_disk)
+    cr_e2e(SCRIPTS environment)
 endif()
 
-cr_e2e(SCRIPTS access accounts advice alone amnesia backup backup_history bad_input books catch_up commit_under_load
-    conditions connections consortium contracts crash damage debug_mldsa disk_full economy epoch_counts epochs everyday
-    gateway gateway_recovery gateway_signing greedy groups halt help history http key_twice kill_all kill_one localnet
-    lying_api maintenance metrics mistakes names operations owners partition pay_once preview proofs protocol_1
-    protocol_3 pruned receipts recover replace resources retry rotation rows saved_files second_attempt
-    second_validator service settings staking state_sync stored trusted_epoch validators)
+cr_e2e(SCRIPTS access alone amnesia backup backup_history bad_input books commit_under_load conditions connections
+    contracts crash debug_mldsa disk_full epoch_counts epochs everyday gateway gateway_recovery gateway_signing greedy
+    groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition
+    pay_once preview proofs protocol_1 pruned receipts replace resources retry rows saved_files second_attempt
+    second_validator service settings staking stored validators)
 
 # Each of these takes about 30 s or more.
-cr_e2e(LONG SCRIPTS byzantine contract_history draft flood kept_history last_copy lying_server manual old_age operator
-    protocol repair rotation_away signer signers years)
+cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage draft economy flood
+    kept_history kill_all last_copy lying_server manual metrics old_age operations operator protocol protocol_3 recover
+    repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)
 
 # The day of a contract's author, without a node. The kits need Rust and npm.
 cr_e2e(SCRIPTS contract_scripts)
 cr_e2e(LONG SCRIPTS contract_kits)
 
-cr_e2e(SCRIPTS sealed_approval second_decoder tables)
+cr_e2e(SCRIPTS second_decoder tables)
 if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(LONG SCRIPTS sealed)
+    cr_program(grant SOURCES e2e/grant.c USES client)
+    set_target_properties(grant PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
 
 # Bridges.
 cr_e2e(LONG SCRIPTS link evm)
 
 # The same scripts on networks that begin with another protocol.
-cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up commit_under_load kill_one validators)
-cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts recover state_sync stored)
+cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load validators)
+cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_one)
+cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts stored)
+cr_e2e(EXHAUSTIVE VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS recover state_sync)
+
+# These two take minutes. They begin first, so that they do not run alone at the end.
+set_tests_properties(e2e.evm e2e.link PROPERTIES COST 2000)

@@ -145,6 +145,11 @@ function(cr_long)
     set_property(TEST ${ARGN} APPEND PROPERTY LABELS long)
 endfunction()
 
+# cr_exhaustive(test...): more seeds or variants of other tests. Only `make test-all` runs these.
+function(cr_exhaustive)
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS exhaustive)
+endfunction()
+
 # A libFuzzer target, in the preset fuzz. `ctest -L fuzz` replays tests/fuzz/corpus/<name>; `make fuzz`
 # searches for new inputs.
 function(cr_fuzzer name)

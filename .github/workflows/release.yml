@@ -8,7 +8,7 @@ jobs:
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: {fetch-depth: 0, persist-credentials: false}
-      - run: .github/run env CR_DEPS_LOCKED=1 TIDY_COMMITS= sh -c '.ci/run && make test-ops'
+      - run: .github/run env CR_DEPS_LOCKED=1 make test-all test-ops
       - run: mkdir dist && cp build/deb/*.deb build/deb/tree/creto.cdx.json build/image/creto.tar dist
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4
         with: {name: dist, path: dist}

@@ -53,11 +53,25 @@ static void misuse_is_caught(void **state)
     expect_assert_failure(cr_arena_init(&arena, memory + 1, 1));
 }
 
+/* Goal: raw memory is not touched, so that pages which nobody uses cost nothing. */
+static void raw_memory_keeps_its_bytes(void **state)
+{
+    (void)state;
+    _Alignas(64) uint8_t bytes[128] = {7};
+    struct cr_arena arena;
+    cr_arena_init(&arena, bytes, sizeof bytes);
+    assert_ptr_equal(cr_arena_take_raw(&arena, 3, 1), bytes);
+    assert_int_equal(bytes[0], 7);
+    assert_ptr_equal(cr_arena_take_raw(&arena, 1, 64), bytes + 64);
+    expect_assert_failure(cr_arena_take_raw(&arena, 1, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(measure_and_take_agree),
         cmocka_unit_test(misuse_is_caught),
+        cmocka_unit_test(raw_memory_keeps_its_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

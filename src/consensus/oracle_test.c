@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/testing/sample.h"
 #include "base/testing/unit.h"
 
 #include "consensus/testing/scene.h"
@@ -272,7 +273,8 @@ static void try_seed(uint64_t seed, struct totals *totals)
 static uint64_t count_seeds(void)
 {
     const char *more = getenv("CR_SEEDS");
-    return more != NULL ? strtoull(more, NULL, 10) : 3000;
+    if (more != NULL) return strtoull(more, NULL, 10);
+    return test_is_exhaustive() ? 3000 : 600;
 }
 
 /* Goal: the implementation, with its masks and caches, agrees with the oracle on decisions,

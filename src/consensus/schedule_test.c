@@ -506,6 +506,19 @@ static void restarts_change_no_byte(void **state)
     assert_true(changes > 100);
 }
 
+static void a_low_reputation_begins_the_epoch_as_bad(void **state)
+{
+    (void)state;
+    const uint64_t reputation[CR_VALIDATORS_MAX] = {CR_SCORE_ONE, CR_SCORE_ONE, 0, CR_SCORE_ONE};
+    const struct cr_committee c = equal(4);
+    struct cr_schedule s;
+    cr_schedule_init(&s, &c);
+    cr_schedule_begin(&s, reputation);
+    assert_int_equal(cr_authors_count(&s.bad), 1);
+    assert_true(cr_authors_has(&s.bad, 2));
+    assert_int_equal(s.bad_changes_total, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -521,6 +534,7 @@ int main(void)
         cmocka_unit_test(scores_are_frozen),
         cmocka_unit_test(support_counts_each_author_once),
         cmocka_unit_test(restarts_change_no_byte),
+        cmocka_unit_test(a_low_reputation_begins_the_epoch_as_bad),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -156,6 +156,29 @@ static void a_suspicion_wakes_an_idle_network_only_as_far_as_needed(void **state
     free_core();
 }
 
+/* Goal: the host learns the commit since which a watched member is silent. Method: validator 0 signs
+ * nothing, while the rounds of the others are 100 ms apart. */
+static void a_silent_member_raises_the_alarm(void **state)
+{
+    (void)state;
+    struct cr_core_config config = usual_config();
+    config.silence.limit_ms = 4000;
+    cr_authors_add(&config.silence.watched, SELF);
+    start_configured(&config, (struct cr_event){0}, 0);
+    for (uint32_t round = 1; cr_core_alarm_index(core) == 0; round++) {
+        assert_true(round < 200);
+        wait_us(100000);
+        for (uint32_t author = 1; author < NODES; author++) {
+            struct cr_header *header = write_header(round, author, round == 1 ? ALL : OTHERS);
+            header->timestamp_ms += now_us / 1000;
+            deliver(header);
+        }
+    }
+    assert_true(commits > 1);
+    assert_int_equal(cr_core_alarm_index(core), commits);
+    free_core();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +189,7 @@ int main(void)
         cmocka_unit_test(a_range_leaves_a_suspected_peer_at_once),
         cmocka_unit_test(a_range_has_the_timeout_of_its_peer_even_if_all_fail),
         cmocka_unit_test(a_late_vertex_is_no_wrong_clock),
+        cmocka_unit_test(a_silent_member_raises_the_alarm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,11 +142,36 @@ static void the_head_may_lie_a_window_behind_the_log(void **state)
     restart_from(1);
 }
 
+/* Goal: a fresh core that loads the image of another has its vertices, and needs only the others. */
+static void an_image_brings_back_the_vertices(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = usual_config();
+    start_core(0, 0);
+    deliver(write_header(1, 1, ALL));
+    const size_t count = cr_core_image_bytes(core);
+    uint8_t *image = test_malloc(count);
+    memcpy(image, cr_core_image(core), count);
+    free_core();
+
+    make_core((const uint64_t[]){1, 1, 1, 1}, NODES, &config);
+    assert_true(cr_core_load(core, image, count));
+    for (uint32_t author = 1; author <= 2; author++) {
+        const struct cr_header *header = write_header(1, author, ALL);
+        const struct cr_hash digest = digest_of(header);
+        assert_int_equal(cr_core_admit_requested(core, header, &digest),
+                         author == 1 ? CR_VERDICT_KNOWN : CR_VERDICT_OK);
+    }
+    test_free(image);
+    free_core();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_head_may_lie_between_the_commits_of_a_step),
         cmocka_unit_test(the_head_may_lie_a_window_behind_the_log),
+        cmocka_unit_test(an_image_brings_back_the_vertices),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "base/testing/unit.h"
 #include "crypto/hash.h"
 #include "crypto/mldsa.h"
+#include "crypto/mldsa/sign.h"
 
 /* Goal: sizes are those of FIPS 204, table 2; other algorithm numbers are refused. */
 static void sizes_and_names(void **state)
@@ -62,8 +63,18 @@ static void verifier_must_be_chosen(void **state)
     static const struct cr_verifier none = {.name = "none"};
     expect_assert_failure(cr_verifier());
     expect_assert_failure(cr_verifier_use(NULL));
+    assert_false(cr_verifier_is_set());
     cr_verifier_use(&none);
+    assert_true(cr_verifier_is_set());
     assert_ptr_equal(cr_verifier(), &none);
+}
+
+static void a_wipe_clears_exactly_its_bytes(void **state)
+{
+    (void)state;
+    char secret[] = "abcd";
+    cr_mldsa_wipe(secret + 1, 2);
+    assert_memory_equal(secret, "a\0\0d", 4);
 }
 
 int main(void)
@@ -73,6 +84,7 @@ int main(void)
         cmocka_unit_test(parsing),
         cmocka_unit_test(account),
         cmocka_unit_test(verifier_must_be_chosen),
+        cmocka_unit_test(a_wipe_clears_exactly_its_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

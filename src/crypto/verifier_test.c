@@ -87,12 +87,43 @@ static void cross_check(void **state)
     verifier->forget(key);
 }
 
+/* Goal: a back end is found by its name if, and only if, this processor supports it. */
+static void supported_back_ends_have_names(void **state)
+{
+    (void)state;
+    assert_ptr_equal(cr_mldsa_kernels("avx2"), cr_mldsa_avx2());
+    assert_ptr_equal(cr_mldsa_kernels("avx512"), cr_mldsa_avx512());
+    assert_ptr_equal(cr_mldsa_kernels("neon"), cr_mldsa_neon());
+}
+
+static void a_single_signature_binds_context_and_digest(void **state)
+{
+    (void)state;
+    const uint8_t context[] = {1, 2};
+    const struct cr_hash digest = {{1}}, other = {{2}};
+    struct cr_secret_key *secret;
+    struct cr_public_key key;
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    size_t count;
+    cr_verifier_use(cr_verifier_start(NULL));
+    assert_int_equal(cr_secret_key_new(CR_ALG_MLDSA44, &secret), CR_OK);
+    assert_int_equal(cr_sign(secret, context, 2, digest.bytes, CR_HASH_BYTES, signature, &count),
+                     CR_OK);
+    cr_secret_key_public(secret, &key);
+    cr_secret_key_free(secret);
+    assert_true(cr_signature_is_valid(&key, context, 2, &digest, signature));
+    assert_false(cr_signature_is_valid(&key, context, 1, &digest, signature));
+    assert_false(cr_signature_is_valid(&key, context, 2, &other, signature));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(choice),
         cmocka_unit_test(verdicts),
         cmocka_unit_test(cross_check),
+        cmocka_unit_test(supported_back_ends_have_names),
+        cmocka_unit_test(a_single_signature_binds_context_and_digest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -369,6 +369,35 @@ static void builder_keeps_to_its_buffer(void **state)
     }
 }
 
+static void an_operation_outside_its_limits_has_no_size(void **state)
+{
+    (void)state;
+    struct cr_op put = {.type = CR_OP_PUT, .key_bytes = 3, .value_bytes = CR_STATE_VALUE_BYTES_MAX};
+    assert_int_equal(cr_op_bytes(&put), 1 + 2 + 3 + 4 + CR_STATE_VALUE_BYTES_MAX);
+    put.value_bytes++;
+    assert_int_equal(cr_op_bytes(&put), 0);
+}
+
+/* Goal: a known id is taken as it is given, but the form is still checked. */
+static void a_known_id_is_not_computed_again(void **state)
+{
+    (void)state;
+    static const uint8_t zeros[CR_MLDSA44_SIG_BYTES];
+    uint8_t encoded[4096];
+    struct cr_tx_builder builder;
+    struct cr_hash id;
+    struct cr_tx tx;
+    cr_tx_begin(&builder, encoded, sizeof encoded, &(struct cr_tx){.valid_until_commit = 9});
+    cr_tx_add(&builder, &(struct cr_op){.type = CR_OP_TRANSFER});
+    assert_int_equal(cr_tx_end(&builder, &id), CR_OK);
+    const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA44, zeros, sizeof zeros);
+    id.bytes[0]++;
+    assert_int_equal(cr_tx_decode_known(encoded, count, &id, &tx), CR_OK);
+    assert_true(cr_hash_equal(&tx.id, &id));
+    assert_int_equal(tx.valid_until_commit, 9);
+    assert_int_not_equal(cr_tx_decode_known(encoded, count - 1, &id, &tx), CR_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +412,8 @@ int main(void)
         cmocka_unit_test(builder_keeps_the_limits),
         cmocka_unit_test(builder_keeps_the_largest_size),
         cmocka_unit_test(builder_keeps_to_its_buffer),
+        cmocka_unit_test(an_operation_outside_its_limits_has_no_size),
+        cmocka_unit_test(a_known_id_is_not_computed_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

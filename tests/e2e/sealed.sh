@@ -164,6 +164,12 @@ check 'all generations' equal \
     "$(by c watch --after 0.0 --prefix deals/1 --limit 3 --seal deals.json |
         jq '.operations[-1].value' | xargs)" \
     'TOPSECRET 1 TOPSECRET 2 TOPSECRET 3'
+library_grant() { "$CRETO_BIN_DIR/../tests/grant" "$(url 0)" trust.json deals.json a.age "$(id_of "$1")"; }
+rm c.age && works by c seal key c.age
+check 'another new key opens nothing' fails_with 4 'not sealed to a generation' read_by c 1
+check 'the C library grants, too' eval 'library_grant c | works by a tx submit -'
+check 'then the key opens the value' equal "$(read_by c 1)" 'TOPSECRET 3'
+check 'the library refuses a removed reader' fails_with 1 'is no reader' library_grant b
 cp c.age second.age && rm c.age
 works by c seal key c.age && works by a seal renew deals.json
 works by c delete "$(by a seal show deals.json --json | jq -r --arg id "$(id_of c)" '.readers[] |

@@ -2,17 +2,25 @@
 #
 # cr_fuzz(x_fuzz layer... [RUNS n]): x_fuzz.c twice. With libFuzzer where the preset has it (cr_fuzzer), and as
 # x_fuzz_replay in every preset: the seeds in corpus/x_fuzz and n mutations of them, 20,000 if nothing is said.
+# The test fuzz.x_fuzz.replay has the first quarter of the mutations, and fuzz.x_fuzz.rest the others.
+
+add_library(cr_fuzz_replay OBJECT replay.c)
+target_link_libraries(cr_fuzz_replay PUBLIC cr_base)
 
 function(cr_fuzz name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" RUNS "")
     if(NOT arg_RUNS)
         set(arg_RUNS 20000)
     endif()
-    cr_program(${name}_replay SOURCES ${name}.c replay.c USES base ${arg_UNPARSED_ARGUMENTS})
+    cr_program(${name}_replay SOURCES ${name}.c USES fuzz_replay ${arg_UNPARSED_ARGUMENTS})
     set_target_properties(${name}_replay PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-    cr_test(fuzz.${name}.replay
-        COMMAND ${name}_replay ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${arg_RUNS})
+    set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    math(EXPR quarter "${arg_RUNS} / 4")
+    math(EXPR rest "${arg_RUNS} - ${quarter}")
+    cr_test(fuzz.${name}.replay COMMAND ${name}_replay ${corpus} ${quarter})
+    cr_test(fuzz.${name}.rest COMMAND ${name}_replay ${corpus} ${rest} ${quarter})
+    cr_exhaustive(fuzz.${name}.rest)
     cr_fuzzer(${name} SOURCES ${name}.c USES ${arg_UNPARSED_ARGUMENTS})
 endfunction()
 
@@ -27,7 +35,7 @@ cr_fuzz(tx_fuzz wire)
 cr_fuzz(tx_message_fuzz wire)
 cr_fuzz(commit_fuzz wire)
 cr_fuzz(message_fuzz wire)
-cr_fuzz(mldsa_fuzz crypto RUNS 2000) # unit.crypto_ossl.verify has 20,000 of its own
+cr_fuzz(mldsa_fuzz crypto RUNS 2000) # unit.crypto_ossl.verify has more of its own
 cr_fuzz(schedule_fuzz consensus)
 cr_fuzz(wasm_load_fuzz wasm)
 cr_fuzz(wasm_run_fuzz wasm RUNS 4000) # each may clear pages and run twice

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tests whole verifications: all verifiers must agree, and match the expected result where it is
  * known. Signatures with exactly one defect are made under keys with t1 = 0 (reference.h). */
+#include "base/testing/sample.h"
 #include "base/testing/unit.h"
 
 #include <stdio.h>
@@ -471,7 +472,8 @@ static void mutations(void **state)
 {
     (void)state;
     const char *count_text = getenv("CR_MUTATIONS"), *first_text = getenv("CR_FIRST_BATCH");
-    const uint64_t count = count_text ? strtoull(count_text, NULL, 10) : 20000;
+    const uint64_t usual = test_is_exhaustive() ? 20000 : 4000;
+    const uint64_t count = count_text ? strtoull(count_text, NULL, 10) : usual;
     const uint64_t first = first_text ? strtoull(first_text, NULL, 10) : 0;
     uint64_t accepted = 0;
     make_seeds();

@@ -24,15 +24,13 @@ static void begin_order(const struct cr_receipt_order *first, const char *ending
 /* The newest version that is not a GIVE. */
 static bool find_put(struct cr_urls *urls, const struct cr_receipt_order *order, struct cr_hash *id)
 {
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/", why[CR_WHY_BYTES];
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
     bool is_found = false;
     cr_record_key_add(order->key, path, sizeof path);
     for (uint32_t node = 0; node < urls->count && !is_found; node++) {
-        struct cr_call *call;
-        json_t *answer = cr_cli_get_from(urls, node, path, &call, why) == CR_EXIT_OK
-                             ? cr_call_parse(&call->reply)
-                             : NULL;
-        const json_t *versions = json_object_get(answer, "versions");
+        struct cr_read history;
+        const bool is_read = cr_cli_read(urls, CR_GET_FROM(node, path), &history) == CR_FOUND;
+        const json_t *versions = is_read ? json_object_get(history.json, "versions") : NULL;
         for (size_t i = 0; i < json_array_size(versions) && !is_found; i++) {
             const json_t *version = json_array_get(versions, i);
             is_found =
@@ -40,8 +38,7 @@ static bool find_put(struct cr_urls *urls, const struct cr_receipt_order *order,
                 !json_object_get(version, "given") &&
                 cr_json_read_hex(json_object_get(version, "transaction"), id->bytes, sizeof *id);
         }
-        json_decref(answer);
-        cr_call_free(call);
+        cr_read_free(&history);
     }
     return is_found;
 }
@@ -49,14 +46,19 @@ static bool find_put(struct cr_urls *urls, const struct cr_receipt_order *order,
 void cr_cli_receipt_add_put(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     struct cr_hash id;
-    if (!order->receipt.has_record || order->path == NULL || !find_put(urls, order, &id)) return;
+    if (!order->receipt.has_record || order->path == NULL) return;
     begin_order(order, CR_PUT_ENDING);
     the.order.id = &id;
     the.order.puts = &order->receipt;
     the.order.is_optional = true;
-    if (cr_cli_receipt_fetch(urls, &the.order) == CR_EXIT_OK &&
-        cr_receipt_puts(&the.order.receipt, &order->receipt, NULL))
+    if (find_put(urls, order, &id) && cr_cli_receipt_fetch(urls, &the.order) == CR_EXIT_OK &&
+        cr_receipt_puts(&the.order.receipt, &order->receipt, NULL)) {
         CR_ASSERT(cr_receipt_add(&order->receipt, &the.order.receipt));
+        return;
+    }
+    (void)cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: no node says who has written the record, so the receipt has no proof of that; a node with the whole history can give one");
 }
 
 /* Any receipt of a later state will do, so it asks for a record that need not exist. */
@@ -98,8 +100,19 @@ int cr_cli_receipt_set_aside(const struct cr_receipt_order *order, const struct 
     return cr_cli_fail(CR_EXIT_OK, "the receipt from before the recovery is now %s", to);
 }
 
+/* Removes the files that the fetch has just made, which would block a repetition of the command. */
+static void remove_fetched(const struct cr_receipt_order *order)
+{
+    (void)snprintf(the.path, sizeof the.path, "%s.tx", order->path);
+    if (order->is_large) (void)unlink(the.path);
+    (void)unlink(order->path);
+}
+
 int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order)
 {
-    const int code = cr_cli_receipt_fetch(urls, order);
-    return code == CR_EXIT_OK && order->is_dated ? add_date(urls, order) : code;
+    int code = cr_cli_receipt_fetch(urls, order);
+    if (code != CR_EXIT_OK || !order->is_dated) return code;
+    code = add_date(urls, order);
+    if (code == CR_EXIT_UNKNOWN) remove_fetched(order);
+    return code;
 }

@@ -180,8 +180,8 @@ static int save_transaction(struct cr_urls *urls, struct cr_receipt_order *order
 
 static int save(struct cr_urls *urls, struct cr_receipt_order *order, struct cr_reader text)
 {
-    const bool is_large = order->id != NULL && order->receipt.tx.ops_count == 0;
-    const int code = is_large ? save_transaction(urls, order) : CR_EXIT_OK;
+    order->is_large = order->id != NULL && order->receipt.tx.ops_count == 0;
+    const int code = order->is_large ? save_transaction(urls, order) : CR_EXIT_OK;
     if (code != CR_EXIT_OK) return code;
     if (order->path != NULL) return cr_cli_save(order->path, text.bytes, text.count);
     (void)fwrite(text.bytes, 1, text.count, stdout);

@@ -36,6 +36,7 @@ struct cr_receipt_order {
     bool is_optional; /* it is not printed if no node has it */
 
     bool is_found; /* though perhaps it could not be saved */
+    bool is_large; /* its transaction is saved as FILE.tx */
     struct cr_receipt receipt;
 };
 

@@ -16,8 +16,8 @@ cr_layer(cli
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c
-        link/advance.c link/commands.c link/compare.c link/condition.c link/import.c link/link.c link/metrics.c
-        link/new.c link/relay.c link/sender.c link/source.c link/watch.c
+        ../link/advance.c link/commands.c ../link/compare.c link/condition.c ../link/import.c ../link/link.c ../link/metrics.c
+        link/new.c ../link/relay.c ../link/sender.c ../link/source.c ../link/watch.c
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
@@ -39,7 +39,7 @@ cr_layer(cli
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
-    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client gateway node
+    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client link gateway node
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)
 
 # The kits and examples, which contract/templates.c takes into the program as text.

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 
 #include "cli/contract/send.h"
-#include "cli/link/link.h"
 #include "config/config_text.h"
 #include "config/quantity.h"
+#include "link/link.h"
 
 static struct cr_link the;
 

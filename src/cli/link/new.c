@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "cli/contract/send.h"
-#include "cli/link/relay.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
 #include "config/quantity.h"
 #include "ledger/governance/settings.h"
+#include "link/relay_internal.h"
 #include "wire/features.h"
 
 #define PERIOD_PRESET_MS (14 * CR_DAY_MS)

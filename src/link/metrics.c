@@ -2,8 +2,8 @@
 /* metrics.c: the metrics of a relayer, for Prometheus (docs/guides/link.md). */
 #include <inttypes.h>
 
-#include "cli/link/relay.h"
 #include "http/tcp_listener.h"
+#include "link/relay_internal.h"
 #include "os/clock.h"
 
 enum { CONNECTIONS_MAX = 16 };

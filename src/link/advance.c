@@ -2,8 +2,8 @@
 /* advance.c: keeps the link's epoch and table of validators current. */
 #include <inttypes.h>
 
-#include "cli/link/relay.h"
 #include "ledger/epochs/validators.h"
+#include "link/relay_internal.h"
 #include "os/report.h"
 
 enum { BEGINNING_BYTES = CR_EPOCH_CERT_HEAD_BYTES - 2 };

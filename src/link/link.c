@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/link/link.h"
+#include "link/link.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

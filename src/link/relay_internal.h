@@ -3,11 +3,11 @@
  * source: it verifies what it sends, and so does the contract.
  *
  * The functions print nothing. After a failure, link.why explains it. */
-#ifndef CR_CLI_LINK_RELAY_H
-#define CR_CLI_LINK_RELAY_H
+#ifndef CR_LINK_RELAY_INTERNAL_H
+#define CR_LINK_RELAY_INTERNAL_H
 
 #include "audit/epoch_chain.h"
-#include "cli/link/link.h"
+#include "link/link.h"
 #include "receipt/note.h"
 
 struct cr_relay {

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
-#include "cli/link/relay.h"
 #include "client/trace.h"
+#include "link/relay_internal.h"
 
 enum {
     TIMEOUT_MS = 20 * 1000,

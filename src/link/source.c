@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "audit/epoch_json.h"
-#include "cli/link/relay.h"
+#include "link/relay_internal.h"
 
 enum { TIMEOUT_MS = 5000, REPLY_BYTES_MAX = 4 << 20 };
 

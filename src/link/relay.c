@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto link relay, creto link import */
-#include "cli/link/relay.h"
+#include "link/relay_internal.h"
 
 #include <inttypes.h>
 #include <poll.h>

@@ -3,7 +3,7 @@
  * of the source. A stolen quorum or a fork shows as a commit that its nodes do not have. */
 #include <inttypes.h>
 
-#include "cli/link/relay.h"
+#include "link/relay_internal.h"
 #include "os/report.h"
 
 enum { UNCHECKED_MAX = 10 * 1000 };

@@ -3,7 +3,7 @@
  * records of the source, and the link's records "at", which have their version and owner. */
 #include <inttypes.h>
 
-#include "cli/link/relay.h"
+#include "link/relay_internal.h"
 #include "os/clock.h"
 
 enum { PAGE = 1000, SLICE_US = 1000 * 1000 };

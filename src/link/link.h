@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link.h: reads the contract of a link (docs/spec/link.md). The functions print nothing: after a
  * failure, `why` explains it. */
-#ifndef CR_CLI_LINK_LINK_H
-#define CR_CLI_LINK_LINK_H
+#ifndef CR_LINK_LINK_H
+#define CR_LINK_LINK_H
 
 #include "cli/contract/lookup.h"
 #include "cli/record_word.h"

@@ -2,9 +2,9 @@
 /* import.c: gives the link proofs of changed keys, with the cosignatures of a quorum. */
 #include <inttypes.h>
 
-#include "cli/link/relay.h"
 #include "ledger/entry.h"
 #include "ledger/state_proof.h"
+#include "link/relay_internal.h"
 #include "os/report.h"
 
 enum {

@@ -16,8 +16,7 @@ cr_layer(cli
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c
-        ../link/advance.c link/commands.c ../link/compare.c link/condition.c ../link/import.c ../link/link.c ../link/metrics.c
-        link/new.c ../link/relay.c ../link/sender.c ../link/source.c ../link/watch.c
+        link/commands.c link/condition.c link/new.c link/relay_commands.c link/words.c
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c

@@ -29,19 +29,20 @@ struct proven {
 };
 
 /* The import that is being prepared. */
-static struct {
+struct batch {
     struct proven records[CR_LINK_RECORDS_MAX];
     uint32_t count;
     uint8_t summary_bytes[CR_SUMMARY_BYTES];
     struct cr_summary summary;
     struct cr_authors signers;
+    bool has_unknown_signer; /* the read of an endorsement has failed */
     uint8_t signatures[CR_VALIDATORS_MAX][CR_MLDSA44_SIG_BYTES];
     uint8_t bundle[CR_LINK_BUNDLE_BYTES_MAX];
-} the;
+};
 
 void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *key, bool is_hearsay)
 {
-    const struct cr_record_key *prefix = &relay->link.prefix;
+    const struct cr_record_key *prefix = &relay->link->prefix;
     char hex[2 * sizeof key->bytes + 1];
     if (key->count < prefix->count || memcmp(key->bytes, prefix->bytes, prefix->count) != 0) return;
     cr_hex_encode(key->bytes, key->count, hex);
@@ -55,17 +56,16 @@ void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *ke
 
 /* ---- proofs ---- */
 
-static void choose_keys(const struct cr_relay *relay, char path[PATH_BYTES])
+static void choose_keys(const struct cr_relay *relay, struct batch *batch, char path[PATH_BYTES])
 {
     size_t end = (size_t)snprintf(path, PATH_BYTES, "/v1/proofs?keys=");
     const char *hex;
     json_t *is_hearsay;
-    the.count = 0;
     json_object_foreach(relay->changed, hex, is_hearsay)
     {
-        if (the.count == CR_LINK_RECORDS_MAX || end + strlen(hex) + 2 > PATH_BYTES) break;
-        end += (size_t)snprintf(path + end, PATH_BYTES - end, "%s%s", the.count ? "," : "", hex);
-        struct proven *record = &the.records[the.count++];
+        if (batch->count == CR_LINK_RECORDS_MAX || end + strlen(hex) + 2 > PATH_BYTES) break;
+        end += (size_t)snprintf(path + end, PATH_BYTES - end, "%s%s", batch->count ? "," : "", hex);
+        struct proven *record = &batch->records[batch->count++];
         record->is_hearsay = json_is_true(is_hearsay);
         record->key.count = strlen(hex) / 2;
         CR_ASSERT(cr_hex_decode(hex, strlen(hex), record->key.bytes, record->key.count) == CR_OK);
@@ -79,33 +79,37 @@ static bool read_hex(const json_t *text, uint8_t *out, size_t room, size_t *coun
     return json_is_null(text) || (*count <= room && cr_json_read_hex(text, out, *count));
 }
 
-static bool read_proof(const json_t *json, struct proven *r)
+static bool read_proof(const json_t *json, const struct cr_hash *top, struct proven *r)
 {
     if (!read_hex(json_object_get(json, "proof"), r->proof, sizeof r->proof, &r->proof_bytes) ||
         !read_hex(json_object_get(json, "entry"), r->entry, sizeof r->entry, &r->entry_bytes))
         return false;
     const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, r->key.bytes, r->key.count);
     const struct cr_state_value entry = {r->entry, (uint32_t)r->entry_bytes};
-    return cr_state_proof_check(&the.summary.top, &key, entry.count > 0 ? &entry : NULL, r->proof,
+    return cr_state_proof_check(top, &key, entry.count > 0 ? &entry : NULL, r->proof,
                                 r->proof_bytes) == CR_OK;
 }
 
-static bool fetch_proofs(struct cr_relay *relay)
+static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
 {
-    const char *url = relay->source.list[relay->node];
+    const char *url = cr_relay_url(relay);
     char path[PATH_BYTES];
-    choose_keys(relay, path);
-    json_t *json = cr_source_get(&relay->source, relay->node, path, relay->link.why);
-    if (json == NULL) return false;
+    choose_keys(relay, batch, path);
+    struct cr_read read;
+    if (cr_read(relay->source, CR_SOURCE_GET(relay->node, path), &read) != CR_FOUND)
+        return cr_link_fail_read(relay->link, &read);
+    json_t *json = cr_read_take(&read);
     bool are_true =
-        cr_json_read_hex(json_object_get(json, "summary"), the.summary_bytes, CR_SUMMARY_BYTES) &&
-        cr_summary_decode(the.summary_bytes, CR_SUMMARY_BYTES, &the.summary) == CR_OK;
-    for (uint32_t i = 0; i < the.count && are_true; i++)
-        are_true = read_proof(json_array_get(json_object_get(json, "proofs"), i), &the.records[i]);
+        cr_json_read_hex(json_object_get(json, "summary"), batch->summary_bytes,
+                         CR_SUMMARY_BYTES) &&
+        cr_summary_decode(batch->summary_bytes, CR_SUMMARY_BYTES, &batch->summary) == CR_OK;
+    for (uint32_t i = 0; i < batch->count && are_true; i++)
+        are_true = read_proof(json_array_get(json_object_get(json, "proofs"), i),
+                              &batch->summary.top, &batch->records[i]);
     json_decref(json);
-    if (!are_true) return cr_link_fail(&relay->link, "%s has sent a false proof", url);
-    return the.summary.index >= relay->commit_least ||
-           cr_link_fail(&relay->link, "%s is behind the other nodes", url);
+    if (!are_true) return cr_link_fail(relay->link, "%s has sent a false proof", url);
+    return batch->summary.index >= relay->commit_least ||
+           cr_link_fail(relay->link, "%s is behind the other nodes", url);
 }
 
 /* ---- cosignatures ---- */
@@ -126,37 +130,62 @@ static bool is_of_seat(const struct cr_link *link, uint32_t seat, const struct c
 
 static bool read_endorsement(const json_t *json, struct cr_endorsement *e)
 {
-    cr_store_le(e->era, cr_client_number(json, "era"), sizeof e->era);
+    uint64_t era;
+    if (!cr_link_read_number(json, "era", &era)) return false;
+    cr_store_le(e->era, era, sizeof e->era);
     return cr_json_read_hex(json_object_get(json, "key"), e->key, sizeof e->key) &&
            cr_json_read_hex(json_object_get(json, "consensus_key"), e->consensus_key,
                             sizeof e->consensus_key) &&
            cr_json_read_hex(json_object_get(json, "signature"), e->signature, sizeof e->signature);
 }
 
-/* Whether the holder of the seat has endorsed the key of this line. That endorsement is kept. */
-static bool find_endorsement(struct cr_relay *relay, uint32_t seat,
-                             const struct cr_cosignature *line, const struct cr_tree_head *head)
+/* Reads the endorsements from *from on, and sets it to those of the next page, or to 0 after the last.
+ * The caller owns the list. NULL: the read has failed. */
+static json_t *fetch_endorsements(struct cr_relay *relay, uint64_t *from)
 {
-    struct cr_link *link = &relay->link;
+    char path[48];
+    struct cr_endorsement e;
+    struct cr_read read;
+    (void)snprintf(path, sizeof path, "/v1/cosigners?from=%" PRIu64, *from);
+    if (cr_read(relay->source, CR_SOURCE_GET(relay->node, path), &read) != CR_FOUND) {
+        (void)cr_link_fail_read(relay->link, &read);
+        return NULL;
+    }
+    *from = 0;
+    json_t *list = json_incref(json_object_get(read.json, "cosigners"));
+    bool is_read = json_is_array(list) && (json_object_get(read.json, "next") == NULL ||
+                                           cr_link_read_number(read.json, "next", from));
+    for (size_t i = 0; i < json_array_size(list) && is_read; i++)
+        is_read = read_endorsement(json_array_get(list, i), &e);
+    cr_read_free(&read);
+    if (is_read) return list;
+    json_decref(list);
+    (void)cr_link_fail(relay->link, "%s sends a malformed list of cosigners", cr_relay_url(relay));
+    return NULL;
+}
+
+/* Finds the endorsement that the holder of the seat has given to the key of this line, and keeps it. */
+static enum cr_found find_endorsement(struct cr_relay *relay, uint32_t seat,
+                                      const struct cr_cosignature *line,
+                                      const struct cr_tree_head *head)
+{
+    const struct cr_link *link = relay->link;
     struct cr_endorsement e = relay->endorsements[seat];
     bool is_found = is_of_seat(link, seat, &e) && has_signed(&e, line, head);
     uint64_t from = seat;
     for (uint32_t pages = 0; !is_found && pages < KEY_PAGES_MAX; pages++) {
-        char path[48];
-        (void)snprintf(path, sizeof path, "/v1/cosigners?from=%" PRIu64, from);
-        json_t *page = cr_source_get(&relay->source, relay->node, path, link->why);
-        const json_t *list = json_object_get(page, "cosigners");
+        json_t *list = fetch_endorsements(relay, &from);
+        if (list == NULL) return CR_FAILED;
         for (size_t i = 0; i < json_array_size(list) && !is_found; i++) {
             is_found = read_endorsement(json_array_get(list, i), &e) &&
                        is_of_seat(link, seat, &e) && has_signed(&e, line, head) &&
                        cr_endorsement_is_valid(&e, &link->genesis_id);
         }
-        from = cr_client_number(page, "next");
-        json_decref(page);
+        json_decref(list);
         if (from == 0) break;
     }
     if (is_found) relay->endorsements[seat] = e;
-    return is_found;
+    return is_found ? CR_FOUND : CR_ABSENT;
 }
 
 /* CR_VALIDATORS_MAX: no validator with stake has this name. */
@@ -175,43 +204,49 @@ static uint32_t find_seat(const struct cr_link *link, const char *cosigner)
 }
 
 /* Returns their stake. The link takes the time of a signature from the summary. */
-static uint64_t take_cosignatures(struct cr_relay *relay, struct cr_reader *note)
+static uint64_t take_cosignatures(struct cr_relay *relay, struct batch *batch,
+                                  struct cr_reader *note)
 {
-    const struct cr_link *link = &relay->link;
-    const struct cr_tree_head head = cr_tree_head_of(
-        cr_client_text(link->status, "chain"), &link->genesis_id, CR_TREE_OF_STATE, &the.summary);
+    const struct cr_link *link = relay->link;
+    const struct cr_tree_head head =
+        cr_tree_head_of(cr_client_text(link->status, "chain"), &link->genesis_id, CR_TREE_OF_STATE,
+                        &batch->summary);
     struct cr_authors tried = {0};
     struct cr_cosignature line;
     uint64_t stake = 0;
-    the.signers = (struct cr_authors){0};
     (void)cr_tree_head_read(note);
     while (stake < cr_link_quorum(link) && cr_cosignature_next(note, &line)) {
         const uint32_t seat = find_seat(link, line.name);
         if (seat == CR_VALIDATORS_MAX || cr_authors_has(&tried, seat)) continue;
         cr_authors_add(&tried, seat);
-        cr_store_be(line.value.time_s, the.summary.timestamp_ms / 1000, sizeof line.value.time_s);
-        if (!find_endorsement(relay, seat, &line, &head)) continue;
-        cr_authors_add(&the.signers, seat);
-        memcpy(the.signatures[seat], line.value.signature, CR_MLDSA44_SIG_BYTES);
+        cr_store_be(line.value.time_s, batch->summary.timestamp_ms / 1000,
+                    sizeof line.value.time_s);
+        const enum cr_found found = find_endorsement(relay, seat, &line, &head);
+        batch->has_unknown_signer |= found == CR_FAILED;
+        if (found != CR_FOUND) continue;
+        cr_authors_add(&batch->signers, seat);
+        memcpy(batch->signatures[seat], line.value.signature, CR_MLDSA44_SIG_BYTES);
         stake += cr_link_stake(link, seat);
     }
     return stake;
 }
 
-static bool fetch_cosignatures(struct cr_relay *relay)
+static bool fetch_cosignatures(struct cr_relay *relay, struct batch *batch)
 {
-    struct cr_link *link = &relay->link;
+    struct cr_link *link = relay->link;
     char path[32 + 2 * CR_SUMMARY_BYTES] = "/v1/tlog/state?summary=";
-    size_t count;
-    cr_hex_encode(the.summary_bytes, CR_SUMMARY_BYTES, path + strlen(path));
-    struct cr_call *call = cr_source_call(&relay->source, relay->node, path, link->why);
-    if (call == NULL) return false;
-    const uint8_t *text = cr_call_body(call, &count);
-    const uint64_t stake = take_cosignatures(relay, &(struct cr_reader){text, count, 0, false});
-    cr_call_free(call);
-    return stake >= cr_link_quorum(link) ||
-           cr_link_fail(link, "the cosigners of %s are no quorum of the link's epoch %" PRIu64,
-                        relay->source.list[relay->node], link->epoch);
+    struct cr_question *question = CR_SOURCE_GET(relay->node, path);
+    struct cr_read read;
+    question->is_raw = true;
+    cr_hex_encode(batch->summary_bytes, CR_SUMMARY_BYTES, path + strlen(path));
+    if (cr_read(relay->source, question, &read) != CR_FOUND) return cr_link_fail_read(link, &read);
+    struct cr_reader note = cr_reader_of((const uint8_t *)read.body, read.body_bytes);
+    const uint64_t stake = take_cosignatures(relay, batch, &note);
+    cr_read_free(&read);
+    if (stake >= cr_link_quorum(link)) return true;
+    if (batch->has_unknown_signer) return false; /* `why` has the failed read */
+    return cr_link_fail(link, "the cosigners of %s are no quorum of the link's epoch %" PRIu64,
+                        cr_relay_url(relay), link->epoch);
 }
 
 /* ---- the transaction ---- */
@@ -228,14 +263,14 @@ static json_t *key_call(struct cr_relay *relay, uint32_t seat)
 
 /* A hostile validator can replace its key before each import. So a key that the link has lost
  * again goes into the transaction of every import. NULL: sending the others has failed. */
-static json_t *make_key_calls(struct cr_relay *relay)
+static json_t *make_key_calls(struct cr_relay *relay, const struct batch *batch)
 {
     json_t *beside = json_array(), *earlier = json_array();
     bool is_sent = true;
-    for (uint32_t seat = 0; seat < relay->link.seats_count && is_sent; seat++) {
-        if (!cr_authors_has(&the.signers, seat)) continue;
+    for (uint32_t seat = 0; seat < relay->link->seats_count && is_sent; seat++) {
+        if (!cr_authors_has(&batch->signers, seat)) continue;
         const bool is_held = cr_link_has_mark(relay->endorsements[seat].key, CR_MLDSA44_KEY_BYTES,
-                                              relay->link.seats[seat].cosigner_mark);
+                                              relay->link->seats[seat].cosigner_mark);
         const bool is_replaced = !is_held && cr_authors_has(&relay->known_keys, seat);
         if (is_replaced) cr_authors_add(&relay->fickle, seat);
         if (is_held) cr_authors_add(&relay->known_keys, seat);
@@ -270,28 +305,28 @@ static bool is_invented(const struct proven *record)
     return record->is_hearsay && record->entry_bytes == 0;
 }
 
-/* Lowers the.count to the records that fit. Returns how many it has written. */
-static uint32_t write_bundle(struct cr_writer *out)
+/* Lowers batch->count to the records that fit. Returns how many it has written. */
+static uint32_t write_bundle(struct batch *batch, struct cr_writer *out)
 {
-    const uint64_t signers = cr_authors_count(&the.signers);
+    const uint64_t signers = cr_authors_count(&batch->signers);
     uint64_t fuel = signers * FUEL_PER_SIGNER, trace = 0;
     uint32_t written = 0;
-    cr_write_bytes(out, the.summary_bytes, CR_SUMMARY_BYTES);
+    cr_write_bytes(out, batch->summary_bytes, CR_SUMMARY_BYTES);
     cr_write_le(out, signers, 2);
     for (uint32_t seat = 0; seat < CR_VALIDATORS_MAX; seat++) {
-        if (!cr_authors_has(&the.signers, seat)) continue;
+        if (!cr_authors_has(&batch->signers, seat)) continue;
         cr_write_le(out, seat, 2);
-        cr_write_bytes(out, the.signatures[seat], CR_MLDSA44_SIG_BYTES);
+        cr_write_bytes(out, batch->signatures[seat], CR_MLDSA44_SIG_BYTES);
     }
     uint8_t *count_at = out->bytes + out->position;
     cr_write_le(out, 0, 1);
-    for (uint32_t i = 0; i < the.count; i++) {
-        const struct proven *r = &the.records[i];
+    for (uint32_t i = 0; i < batch->count; i++) {
+        const struct proven *r = &batch->records[i];
         if (is_invented(r)) continue;
         fuel += FUEL_PER_RECORD + 32 * r->entry_bytes;
         trace += TRACE_BYTES_PER_RECORD + r->key.count + r->entry_bytes;
         if (written > 0 && (fuel > FUEL || trace > TRACE_BYTES)) {
-            the.count = i;
+            batch->count = i;
             break;
         }
         write_sized(out, r->key.bytes, r->key.count);
@@ -302,21 +337,21 @@ static uint32_t write_bundle(struct cr_writer *out)
     return written;
 }
 
-static bool import_some(struct cr_relay *relay)
+static bool import_some(struct cr_relay *relay, struct batch *batch)
 {
-    struct cr_writer bundle = cr_writer_of(the.bundle, sizeof the.bundle);
-    if (!fetch_proofs(relay) || !fetch_cosignatures(relay)) return false;
-    const uint32_t written = write_bundle(&bundle);
+    struct cr_writer bundle = cr_writer_of(batch->bundle, sizeof batch->bundle);
+    if (!fetch_proofs(relay, batch) || !fetch_cosignatures(relay, batch)) return false;
+    const uint32_t written = write_bundle(batch, &bundle);
     if (written > 0) {
-        json_t *keys = make_key_calls(relay);
+        json_t *keys = make_key_calls(relay, batch);
         if (keys == NULL || !cr_relay_call(relay, keys, "import", &bundle)) return false;
         cr_report(CR_LOG_LEVEL_INFO, "link", "imported", "records=%" PRIu32 " commit=%" PRIu64,
-                  written, the.summary.index);
+                  written, batch->summary.index);
     }
     relay->imported += written;
-    for (uint32_t i = 0; i < the.count; i++) {
+    for (uint32_t i = 0; i < batch->count; i++) {
         char hex[2 * CR_LINK_KEY_BYTES_MAX + 1];
-        cr_hex_encode(the.records[i].key.bytes, the.records[i].key.count, hex);
+        cr_hex_encode(batch->records[i].key.bytes, batch->records[i].key.count, hex);
         json_object_del(relay->changed, hex);
     }
     return true;
@@ -325,9 +360,13 @@ static bool import_some(struct cr_relay *relay)
 bool cr_relay_import(struct cr_relay *relay)
 {
     for (uint32_t failures = 0; json_object_size(relay->changed) > 0;) {
-        if (failures == relay->source.count || !cr_link_read_seats(&relay->link)) return false;
-        failures = import_some(relay) ? 0 : failures + 1;
-        if (failures > 0) cr_relay_next_node(relay);
+        if (failures == cr_source_count(relay->source) || !cr_link_read_seats(relay->link))
+            return false;
+        struct batch *batch = calloc(1, sizeof *batch);
+        if (batch == NULL) return cr_link_fail(relay->link, "out of memory");
+        failures = import_some(relay, batch) ? 0 : failures + 1;
+        free(batch);
+        if (failures > 0) relay->node = cr_source_next(relay->source, relay->node);
     }
     return true;
 }

@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <string.h>
 
-#include "cli/account_word.h"
 #include "client/trace.h"
 
 bool cr_link_fail(struct cr_link *link, const char *format, ...)
@@ -19,29 +19,86 @@ bool cr_link_fail(struct cr_link *link, const char *format, ...)
     return false;
 }
 
-static bool query(struct cr_link *link, const char *function, uint8_t out[CR_CALL_BYTES_MAX],
-                  size_t *count)
+bool cr_link_fail_read(struct cr_link *link, struct cr_read *read)
 {
-    char path[CR_QUERY_PATH_BYTES];
-    struct cr_question question;
-    json_t *answer = NULL;
-    int status = 0;
-    if (cr_query_question(link->id, function, path, &question, link->why) != CR_OK ||
-        cr_ask_json(link->home.client, &question, &status, &answer, link->why) != CR_OK)
-        return false;
-    const bool is_read = (status == 200 && cr_json_read_bytes(json_object_get(answer, "output"),
-                                                              out, CR_CALL_BYTES_MAX, count)) ||
-                         cr_link_fail(link, "the contract %s does not answer as a link does: %s",
-                                      link->id, cr_client_result(answer));
-    link->read_at = cr_client_number(answer, "commit_index");
-    json_decref(answer);
+    CR_ASSERT(read->err != CR_OK);
+    cr_read_free(read);
+    return cr_link_fail(link, "%s", read->why);
+}
+
+/* ---- members ---- */
+
+bool cr_link_read_number(const json_t *object, const char *name, uint64_t *out)
+{
+    if (!cr_json_is_count(json_object_get(object, name))) return false;
+    *out = cr_client_number(object, name);
+    return true;
+}
+
+bool cr_link_read_hash(const json_t *object, const char *name, struct cr_hash *out)
+{
+    return cr_json_read_hex(json_object_get(object, name), out->bytes, sizeof out->bytes);
+}
+
+bool cr_link_read_commit(const json_t *object, struct cr_link_commit *out)
+{
+    return cr_link_read_number(object, "commit", &out->index) &&
+           cr_link_read_number(object, "time_ms", &out->time_ms) &&
+           cr_link_read_hash(object, "effects_digest", &out->effects_digest);
+}
+
+bool cr_link_read_import(const json_t *value, struct cr_link_import *out)
+{
+    json_t *at = json_loads(cr_client_word(value), 0, NULL);
+    struct cr_link_import import = {.exists = json_object_get(at, "owner") ||
+                                              json_object_get(at, "version")};
+    const bool is_read = cr_link_read_commit(at, &import.commit) &&
+                         (!import.exists || (cr_link_read_hash(at, "owner", &import.owner) &&
+                                             cr_link_read_number(at, "version", &import.version)));
+    json_decref(at);
+    if (is_read) *out = import;
     return is_read;
 }
 
-static bool read_hash(const json_t *status, const char *name, struct cr_hash *out)
+/* ---- queries ---- */
+
+struct output {
+    uint64_t commit_index;
+    size_t count;
+    uint8_t bytes[CR_CALL_BYTES_MAX];
+};
+
+static enum cr_found take_output(struct cr_link *link, const json_t *answer, struct output *out)
 {
-    *out = (struct cr_hash){{0}};
-    return cr_json_read_hex(json_object_get(status, name), out->bytes, sizeof out->bytes);
+    const char *result = cr_client_text(answer, "result");
+    if (result[0] != 0 && strcmp(result, "ok") != 0) {
+        (void)cr_link_fail(link, "the contract %s does not answer as a link does: %s", link->id,
+                           result);
+        return CR_ABSENT;
+    }
+    if (result[0] != 0 && cr_link_read_number(answer, "commit_index", &out->commit_index) &&
+        cr_json_read_bytes(json_object_get(answer, "output"), out->bytes, sizeof out->bytes,
+                           &out->count))
+        return CR_FOUND;
+    (void)cr_link_fail(link, "a node of the home chain sends a malformed answer to a query");
+    return CR_FAILED;
+}
+
+/* CR_ABSENT: the function fails, or the contract does not have it. */
+static enum cr_found query(struct cr_link *link, const char *function, struct output *out)
+{
+    char path[CR_QUERY_PATH_BYTES];
+    struct cr_question question;
+    struct cr_read read;
+    if (cr_query_question(link->id, function, path, &question, link->why) != CR_OK)
+        return CR_FAILED;
+    if (cr_read(link->home, &question, &read) != CR_FOUND) {
+        (void)cr_link_fail_read(link, &read);
+        return CR_FAILED;
+    }
+    const enum cr_found found = take_output(link, read.json, out);
+    cr_read_free(&read);
+    return found;
 }
 
 static bool read_state(const json_t *status, enum cr_link_state *out)
@@ -54,85 +111,61 @@ static bool read_state(const json_t *status, enum cr_link_state *out)
     return false;
 }
 
-bool cr_link_read(struct cr_link *link)
+/* Fills the members that link->status has. Only an open link must have a table. */
+static bool read_status(struct cr_link *link)
 {
-    uint8_t text[CR_CALL_BYTES_MAX];
-    size_t count;
-    if (!query(link, "status", text, &count)) return false;
+    const json_t *status = link->status;
+    link->validators_hash = (struct cr_hash){{0}};
+    link->expires_ms = 0;
+    const bool has_table = cr_link_read_hash(status, "validators_hash", &link->validators_hash) &&
+                           cr_link_read_number(status, "expires_ms", &link->expires_ms);
+    return read_state(status, &link->state) && (has_table || link->state != CR_LINK_OPEN) &&
+           cr_link_read_number(status, "generation", &link->generation) &&
+           cr_link_read_number(status, "epoch", &link->epoch) &&
+           cr_link_read_number(status, "period_ms", &link->period_ms) &&
+           cr_link_read_number(status, "time_ms", &link->time_ms) &&
+           cr_link_read_hash(status, "genesis_id", &link->genesis_id) &&
+           cr_link_read_hash(status, "origin", &link->origin) &&
+           json_is_string(json_object_get(status, "chain")) &&
+           json_is_string(json_object_get(status, "admin")) &&
+           json_is_array(json_object_get(status, "watchers")) &&
+           cr_json_read_bytes(json_object_get(status, "prefix"), link->prefix.bytes,
+                              CR_LINK_KEY_BYTES_MAX, &link->prefix.count);
+}
+
+enum cr_found cr_link_read(struct cr_link *link)
+{
+    struct output output;
+    const enum cr_found found = query(link, "status", &output);
+    if (found != CR_FOUND) return found;
+    struct cr_link next = *link;
+    next.status = json_loadb((char *)output.bytes, output.count, JSON_ALLOW_NUL, NULL);
+    next.read_at = output.commit_index;
+    if (!read_status(&next)) {
+        json_decref(next.status);
+        (void)cr_link_fail(link, "the contract %s is no link", link->id);
+        return CR_ABSENT;
+    }
     json_decref(link->status);
-    const json_t *status = link->status = json_loadb((char *)text, count, JSON_ALLOW_NUL, NULL);
-    link->generation = cr_client_number(status, "generation");
-    link->epoch = cr_client_number(status, "epoch");
-    link->period_ms = cr_client_number(status, "period_ms");
-    link->expires_ms = cr_client_number(status, "expires_ms");
-    link->time_ms = cr_client_number(status, "time_ms");
-    (void)read_hash(status, "validators_hash", &link->validators_hash); /* none while it waits */
-    return (read_state(status, &link->state) &&
-            read_hash(status, "genesis_id", &link->genesis_id) &&
-            read_hash(status, "origin", &link->origin) &&
-            cr_json_read_bytes(json_object_get(status, "prefix"), link->prefix.bytes,
-                               CR_LINK_KEY_BYTES_MAX, &link->prefix.count)) ||
-           cr_link_fail(link, "the contract %s is no link", link->id);
+    *link = next;
+    return CR_FOUND;
 }
 
 bool cr_link_read_seats(struct cr_link *link)
 {
-    uint8_t bytes[CR_CALL_BYTES_MAX];
-    size_t count;
-    if (!query(link, "seats", bytes, &count)) return false;
-    if (count > sizeof link->seats) return cr_link_fail(link, "the link names too many seats");
-    memcpy(link->seats, bytes, count);
-    link->seats_count = (uint32_t)(count / sizeof link->seats[0]);
+    struct output output;
+    if (query(link, "seats", &output) != CR_FOUND) return false;
+    if (output.count > sizeof link->seats || output.count % sizeof link->seats[0] != 0)
+        return cr_link_fail(link, "the link's list of seats is malformed");
+    memcpy(link->seats, output.bytes, output.count);
+    link->seats_count = (uint32_t)(output.count / sizeof link->seats[0]);
     link->total = 0;
     for (uint32_t seat = 0; seat < link->seats_count; seat++)
         link->total += cr_link_stake(link, seat);
-    return true;
+    return link->total > 0 || cr_link_fail(link, "the link names no validator with stake");
 }
 
-int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *nodes)
-{
-    json_t *contract = NULL;
-    int code = cr_cli_contract_id(word, link->id);
-    if (code == CR_EXIT_OK) code = cr_cli_urls(nodes, &link->home);
-    if (code == CR_EXIT_OK) code = cr_cli_contract_find(&link->home, link->id, &contract);
-    json_decref(contract);
-    if (code != CR_EXIT_OK || cr_link_read(link)) return code;
-    return cr_cli_fail(CR_EXIT_FAILED, "%s", link->why);
-}
-
-int cr_link_fail_closed(const struct cr_link *link)
-{
-    if (link->state == CR_LINK_WAITING)
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "the link has no table yet; start 'creto link relay'");
-    return cr_cli_fail(CR_EXIT_FAILED,
-                       "the link is %s; its admin opens it again with 'creto link trust'",
-                       cr_client_text(link->status, "state"));
-}
-
-bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_record_key *out)
-{
-    if (!cr_record_key_read(word, false, out)) return false;
-    if (out->count >= link->prefix.count && out->count <= CR_LINK_KEY_BYTES_MAX &&
-        memcmp(out->bytes, link->prefix.bytes, link->prefix.count) == 0)
-        return true;
-    (void)cr_cli_fail(CR_EXIT_USAGE,
-                      "'%s': keys of this link begin with '%s', and have at most %d bytes", word,
-                      cr_client_text(link->status, "prefix"), CR_LINK_KEY_BYTES_MAX);
-    return false;
-}
-
-json_t *cr_link_watchers(const struct cr_words *words, int *code)
-{
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < words->count && *code == CR_EXIT_OK; i++) {
-        char id[CR_ID_TEXT_BYTES] = "";
-        *code = cr_cli_account_hex(words->list[i], id);
-        json_array_append_new(list, json_string(id));
-    }
-    if (*code == CR_EXIT_OK) return list;
-    json_decref(list);
-    return NULL;
-}
+/* ---- keys and marks ---- */
 
 struct cr_record_key cr_link_key(const struct cr_link *link, const char *kind,
                                  const struct cr_record_key *key)

@@ -4,18 +4,19 @@
 #ifndef CR_LINK_LINK_H
 #define CR_LINK_LINK_H
 
-#include "cli/contract/lookup.h"
-#include "cli/record_word.h"
+#include "client/read.h"
+#include "client/record_key.h"
 #include "wire/link_format.h"
+#include "json/value.h"
 
 enum cr_link_state { CR_LINK_WAITING, CR_LINK_OPEN, CR_LINK_FROZEN, CR_LINK_EXPIRED };
 
 struct cr_link {
-    struct cr_urls home; /* the nodes of the chain that has the contract */
-    char id[CR_ID_TEXT_BYTES];
+    struct cr_client *home; /* borrowed: the nodes of the chain that has the contract */
+    char id[2 * CR_HASH_BYTES + 1];
 
-    /* As of the last cr_link_read. */
-    json_t *status;
+    /* As of the last cr_link_read that has succeeded. */
+    json_t *status;   /* owned */
     uint64_t read_at; /* a commit of the home chain */
     enum cr_link_state state;
     uint64_t generation, epoch, period_ms, expires_ms, time_ms;
@@ -33,24 +34,38 @@ struct cr_link {
 /* Sets `why`, and returns false. */
 bool cr_link_fail(struct cr_link *link, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* The same with the reason of a read that has found nothing. Releases the read. */
+bool cr_link_fail_read(struct cr_link *link, struct cr_read *read);
 
-/* `word` is a CONTRACT. Also reads it. This one prints a failure, and returns the exit code. */
-int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *nodes);
-/* So do these two. The first is for a link that is not open. */
-int cr_link_fail_closed(const struct cr_link *link);
-bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_record_key *out);
+/* CR_ABSENT: the contract is no link. */
+CR_MUST_CHECK enum cr_found cr_link_read(struct cr_link *link);
+/* The link must have a table. */
+CR_MUST_CHECK bool cr_link_read_seats(struct cr_link *link);
 
-bool cr_link_read(struct cr_link *link);
-bool cr_link_read_seats(struct cr_link *link);
+/* A commit of the source that the link has accepted. */
+struct cr_link_commit {
+    uint64_t index, time_ms;
+    struct cr_hash effects_digest;
+};
+
+/* What a record "at" says about the last import of a key. */
+struct cr_link_import {
+    struct cr_link_commit commit;
+    bool exists; /* else the source had no such record, and the rest is zero */
+    struct cr_hash owner;
+    uint64_t version;
+};
+
+/* These return false if a member is missing or mistyped. */
+CR_MUST_CHECK bool cr_link_read_number(const json_t *object, const char *name, uint64_t *out);
+CR_MUST_CHECK bool cr_link_read_hash(const json_t *object, const char *name, struct cr_hash *out);
+CR_MUST_CHECK bool cr_link_read_commit(const json_t *object, struct cr_link_commit *out);
+/* `value` is that of a record "at": a string with JSON. */
+CR_MUST_CHECK bool cr_link_read_import(const json_t *value, struct cr_link_import *out);
 
 /* The whole key of the record that the link has for a key of the source. `kind`: "at" or "is". */
 struct cr_record_key cr_link_key(const struct cr_link *link, const char *kind,
                                  const struct cr_record_key *key);
-
-#define CR_OPT_WATCHERS(list) \
-    CR_OPT_LIST("watcher", "ACCOUNT", list, "may freeze the link; up to 16")
-/* Their ids, for an input. NULL: it has printed a failure, and set *code. */
-json_t *cr_link_watchers(const struct cr_words *words, int *code);
 
 static inline uint64_t cr_link_stake(const struct cr_link *link, uint32_t seat)
 {

@@ -2,17 +2,19 @@
 /* metrics.c: the metrics of a relayer, for Prometheus (docs/guides/link.md). */
 #include <inttypes.h>
 
-#include "http/tcp_listener.h"
 #include "link/relay_internal.h"
 #include "os/clock.h"
 
 enum { CONNECTIONS_MAX = 16 };
 
-static const struct cr_relay *served;
+struct request {
+    const struct cr_relay *relay;
+    struct cr_http_stream *stream;
+};
 
-static size_t write_metrics(char *out, size_t room)
+static size_t write_metrics(const struct cr_relay *relay, char *out, size_t room)
 {
-    const struct cr_link *link = &served->link;
+    const struct cr_link *link = relay->link;
     const struct {
         const char *name, *type, *help;
         uint64_t value;
@@ -22,10 +24,10 @@ static size_t write_metrics(char *out, size_t room)
          (cr_max(link->expires_ms, link->time_ms) - link->time_ms) / 1000},
         {"period_seconds", "gauge", "The trusting period", link->period_ms / 1000},
         {"lag_seconds", "gauge", "Time since the link was last known to have every change",
-         (cr_now_us() - served->current_us) / 1000000},
-        {"imported_total", "counter", "Records and absences that were imported", served->imported},
-        {"passed_over_total", "counter", "Keys that are too long", served->passed_over},
-        {"failures_total", "counter", "Attempts that have failed", served->failures},
+         (cr_now_us() - relay->current_us) / 1000000},
+        {"imported_total", "counter", "Records and absences that were imported", relay->imported},
+        {"passed_over_total", "counter", "Keys that are too long", relay->passed_over},
+        {"failures_total", "counter", "Attempts that have failed", relay->failures},
     };
     size_t count = 0;
     for (size_t i = 0; i < CR_COUNT_OF(list); i++) {
@@ -42,48 +44,43 @@ static size_t write_metrics(char *out, size_t room)
 
 static void *on_head(void *context, struct cr_http_stream *stream)
 {
-    (void)context;
-    return stream;
+    struct request *request = malloc(sizeof *request);
+    if (request != NULL) *request = (struct request){context, stream};
+    return request;
 }
 
-static void on_data(void *stream, const uint8_t *bytes, size_t count)
+static void on_data(void *request, const uint8_t *bytes, size_t count)
 {
-    (void)stream, (void)bytes, (void)count;
+    (void)request, (void)bytes, (void)count;
 }
 
 static void on_end(void *context)
 {
     static const struct cr_http_field type = {"Content-Type", "text/plain; version=0.0.4"};
-    struct cr_http_stream *stream = context;
+    const struct request *request = context;
+    struct cr_http_stream *stream = request->stream;
     char text[4096];
     const bool is_known = strcmp(cr_http_head_find(&stream->head, ":path"), "/metrics") == 0;
-    cr_http_answer(stream, &(struct cr_http_message){
-                               .status = is_known ? 200 : 404,
-                               .fields = &type,
-                               .fields_count = 1,
-                               .body = text,
-                               .body_count = is_known ? write_metrics(text, sizeof text) : 0});
+    cr_http_answer(
+        stream, &(struct cr_http_message){
+                    .status = is_known ? 200 : 404,
+                    .fields = &type,
+                    .fields_count = 1,
+                    .body = text,
+                    .body_count = is_known ? write_metrics(request->relay, text, sizeof text) : 0});
 }
 
-static void on_closed(void *stream)
+enum cr_err cr_relay_serve_metrics(struct cr_relay *relay, const char *address)
 {
-    (void)stream;
-}
-
-int cr_relay_serve_metrics(struct cr_relay *relay, const char *address)
-{
-    static const struct cr_http_handler handler = {
-        .head = on_head, .data = on_data, .end = on_end, .closed = on_closed};
-    static struct cr_http_figures figures;
-    static struct cr_http_tcp_listener *listener;
-    struct cr_http_tcp_config config = {.loop = &relay->link.home.client->pool.loop,
-                                        .address = address};
-    char why[200] = "out of memory";
-    served = relay;
-    config.server = cr_http_server_new(config.loop, &handler, CONNECTIONS_MAX, &figures);
-    const enum cr_err err =
-        config.server != NULL ? cr_http_tcp_listen(&config, &listener, why) : CR_ERR_FULL;
-    if (err == CR_OK) return CR_EXIT_OK;
-    return cr_cli_fail(err == CR_ERR_BUSY ? CR_EXIT_CONFLICT : CR_EXIT_USAGE,
-                       "%s; choose another --metrics", why);
+    CR_ASSERT(relay->metrics.server == NULL);
+    const struct cr_http_handler handler = {
+        .context = relay, .head = on_head, .data = on_data, .end = on_end, .closed = free};
+    struct cr_loop *loop = &relay->link->home->pool.loop;
+    relay->metrics.server =
+        cr_http_server_new(loop, &handler, CONNECTIONS_MAX, &relay->metrics.figures);
+    if (relay->metrics.server == NULL)
+        return cr_client_fail(relay->link->why, CR_ERR_FULL, "out of memory");
+    const struct cr_http_tcp_config config = {
+        .loop = loop, .server = relay->metrics.server, .address = address};
+    return cr_http_tcp_listen(&config, &relay->metrics.listener, relay->link->why);
 }

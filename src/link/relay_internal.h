@@ -1,60 +1,71 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* relay.h: what the files of a relayer share. It keeps nothing on disk, and trusts no node of the
- * source: it verifies what it sends, and so does the contract.
- *
- * The functions print nothing. After a failure, link.why explains it. */
+/* relay_internal.h: what the files of a relayer share. A function that returns false has set `why`
+ * of the link. */
 #ifndef CR_LINK_RELAY_INTERNAL_H
 #define CR_LINK_RELAY_INTERNAL_H
 
-#include "audit/epoch_chain.h"
-#include "link/link.h"
+#include <stdlib.h>
+#include <string.h>
+
+#include "http/tcp_listener.h"
+#include "link/relay.h"
+#include "link/source.h"
 #include "receipt/note.h"
 
-struct cr_relay {
-    struct cr_link link;
-    struct cr_urls source;
-    uint32_t node; /* of the source, whose turn it is */
+enum { CR_RELAY_UNCHECKED_MAX = 10 * 1000 };
 
-    struct cr_client_key *key;
-    char account[CR_ID_TEXT_BYTES];
-    const char *scratch; /* the beginning of the keys of its own records */
+/* What a relayer follows while the link is open. */
+struct cr_relay_feeds {
+    uint64_t generation;
+    struct cr_call *changes, *accepted; /* at the source; of the link */
+    bool has_position, has_home_position;
+    uint64_t first_commit; /* of the source; it sees all changes after that */
+    bool is_held;          /* `changes` is done, and goes on when its keys are imported */
+};
+
+struct cr_relay {
+    /* As in struct cr_relay_config. */
+    struct cr_link *link;
+    struct cr_client *source;
+    const struct cr_client_key *key;
+    const char *account, *scratch;
+
+    uint32_t node;      /* of the source, whose turn it is */
+    uint64_t chores_us; /* when they are due */
+    struct cr_relay_feeds feeds;
 
     /* The keys to import, in hexadecimal. True: only a node's list says that it exists. */
     json_t *changed;
     uint64_t commit_least;      /* that an import must have */
-    json_t *unchecked;          /* of a watcher: what the link has accepted, as in its events */
     struct cr_authors compared; /* the nodes of the source whose list has ended */
+    struct cr_relay_walk *walks[CR_VALIDATORS_MAX]; /* NULL: this node's list is not being read */
+
+    bool is_watcher;
+    struct cr_link_commit unchecked[CR_RELAY_UNCHECKED_MAX];
+    uint32_t unchecked_count;
 
     struct cr_endorsement endorsements[CR_VALIDATORS_MAX]; /* the last one of each seat */
     struct cr_authors known_keys, fickle; /* the link has had their keys; and has lost them */
     uint64_t imported, passed_over, failures;
     uint64_t current_us; /* when nothing was left to import */
+
+    struct {
+        json_t *failures; /* their texts are the keys */
+        uint64_t forget_us;
+        bool has_state;
+        enum cr_link_state state;
+    } logged;
+    struct {
+        struct cr_http_figures figures;
+        struct cr_http_server *server;
+        struct cr_http_tcp_listener *listener;
+    } metrics;
 };
 
-#define CR_OPT_SOURCE(nodes) \
-    CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source; one must be honest")
-
-/* ---- source.c ---- */
-
-/* Opens a second client, with the files for access that `home` names. Prints a failure, and returns
- * the exit code. */
-int cr_source_open(struct cr_nodes *nodes, const struct cr_nodes *home, struct cr_urls *out);
-/* GET from one node. NULL: there is no answer with the status 200. The caller frees the result. */
-struct cr_call *cr_source_call(struct cr_urls *source, uint32_t node, const char *path,
-                               char why[CR_WHY_BYTES]);
-json_t *cr_source_get(struct cr_urls *source, uint32_t node, const char *path,
-                      char why[CR_WHY_BYTES]);
-/* The answer of /v1/epochs/N with all its keys, which is also read into *out. */
-json_t *cr_source_epoch(struct cr_urls *source, uint32_t node, uint64_t epoch,
-                        struct cr_epoch_proof *out, char why[CR_WHY_BYTES]);
-/* Passes over nodes that seem to be down, unless all do. */
-void cr_relay_next_node(struct cr_relay *relay);
-/* Sets relay->commit_least to the newest commit that enough nodes have reached. */
-bool cr_relay_find_present(struct cr_relay *relay);
-/* So many nodes of the source include an honest one. */
-static inline uint32_t cr_relay_enough_nodes(const struct cr_relay *relay)
+/* Of the node whose turn it is. */
+static inline const char *cr_relay_url(const struct cr_relay *relay)
 {
-    return (relay->source.count - 1) / 3 + 1;
+    return cr_source_url(relay->source, relay->node);
 }
 
 /* ---- sender.c ---- */
@@ -92,15 +103,16 @@ void cr_relay_forget_comparisons(struct cr_relay *relay);
 
 /* ---- watch.c ---- */
 
-/* `accepted` has "commit", "time_ms" and "effects_digest". Does nothing unless it is a watcher. */
-void cr_relay_note_accepted(struct cr_relay *relay, const json_t *accepted);
+/* Does nothing unless it is a watcher. */
+void cr_relay_note_accepted(struct cr_relay *relay, const struct cr_link_commit *accepted);
 /* Freezes the link if enough nodes of the source contradict one of these. */
 bool cr_relay_watch(struct cr_relay *relay);
 
-/* ---- metrics.c ---- */
+/* ---- events.c ---- */
 
-/* Serves them while the client of the home chain runs. Prints a failure, and returns the exit
- * code. */
-int cr_relay_serve_metrics(struct cr_relay *relay, const char *address);
+/* Each takes the events of a page: of the source, and of the link. False: one is malformed, so a
+ * change may have been missed. */
+bool cr_relay_take_source_events(struct cr_relay *relay, const json_t *events);
+bool cr_relay_take_link_events(struct cr_relay *relay, const json_t *events);
 
 #endif

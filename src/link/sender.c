@@ -2,10 +2,11 @@
 /* sender.c: the transactions of a relayer. A bundle that exceeds the input of a call lies in
  * records of the relayer while the call runs. Their names are random, so that nobody can take them
  * first. */
-#include <stdlib.h>
 #include <sys/random.h>
 
+#include "client/fuel.h"
 #include "client/trace.h"
+#include "ledger/ledger.h"
 #include "link/relay_internal.h"
 
 enum {
@@ -25,7 +26,7 @@ struct parts {
 static json_t *call_of(const struct cr_relay *relay, const char *function, const uint8_t *input,
                        size_t count)
 {
-    return json_pack("{s:s, s:s, s:s, s:{s:o}}", "op", "call", "contract", relay->link.id,
+    return json_pack("{s:s, s:s, s:s, s:{s:o}}", "op", "call", "contract", relay->link->id,
                      "function", function, "input", "hex", cr_json_hex(input, count));
 }
 
@@ -43,11 +44,11 @@ json_t *cr_relay_small_call(const struct cr_relay *relay, const char *function,
 
 static bool await_outcome(struct cr_relay *relay, const struct cr_bytes *tx)
 {
-    struct cr_link *link = &relay->link;
+    struct cr_link *link = relay->link;
     struct cr_call_result result;
     struct cr_call *call;
-    if (cr_client_submit(link->home.client, tx, 1, TIMEOUT_MS, &call) != CR_OK)
-        return cr_link_fail(link, "%s", cr_client_error(link->home.client));
+    if (cr_client_submit(link->home, tx, 1, TIMEOUT_MS, &call) != CR_OK)
+        return cr_link_fail(link, "%s", cr_client_error(link->home));
     const enum cr_err err = cr_call_wait(call);
     const bool is_final = cr_call_outcome(call, 0, &result) == CR_OUTCOME_FINAL;
     if (!is_final) {
@@ -58,46 +59,96 @@ static bool await_outcome(struct cr_relay *relay, const struct cr_bytes *tx)
     return is_final;
 }
 
-/* A dry run that fails before the call has only the name of its result. */
-static bool explain(struct cr_relay *relay)
+static bool has_result(const json_t *trial, enum cr_result result)
 {
-    struct cr_link *link = &relay->link;
-    if (strcmp(link->why, "reserved") == 0) {
+    return strcmp(cr_client_text(trial, "result"), cr_result_label(result)) == 0;
+}
+
+/* Whether the dry run has succeeded. If the operator can cure its failure, `why` says how. */
+static bool judge_trial(struct cr_relay *relay, const json_t *trial)
+{
+    struct cr_link *link = relay->link;
+    const char *result = cr_client_text(trial, "result");
+    if (result[0] == 0) return cr_link_fail(link, "the answer to a dry run has no result");
+    if (has_result(trial, CR_RESULT_OK)) return true;
+    if (has_result(trial, CR_RESULT_RESERVED)) {
         return cr_link_fail(link,
                             "'%s' is reserved for another account; name a prefix for the "
                             "relayer's records with --scratch",
                             relay->scratch);
     }
-    if (strcmp(link->why, "unknown-account") == 0) {
+    if (has_result(trial, CR_RESULT_UNKNOWN_ACCOUNT)) {
         return cr_link_fail(link,
                             "there is no account %s; run 'creto account register', or name "
                             "that of this key with --account",
                             relay->account);
     }
-    if (strcmp(link->why, "fee-unpaid") == 0)
+    if (has_result(trial, CR_RESULT_FEE_UNPAID))
         return cr_link_fail(link, "the account %s has too little money for the fee",
                             relay->account);
+    (void)cr_client_explain_step(result, cr_client_failed_step(json_object_get(trial, "trace")),
+                                 link->why);
     return false;
 }
 
+/* Returns the answer to a dry run, which the caller owns. NULL: there is none. */
+static json_t *fetch_trial(struct cr_link *link, const struct cr_terms *terms,
+                           const struct cr_tx_file *file)
+{
+    struct cr_tx fields = {.valid_until_commit = terms->valid_until_commit};
+    struct cr_tx_builder builder;
+    struct cr_question question;
+    struct cr_read read = {0};
+    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
+    if (bytes == NULL) {
+        (void)cr_link_fail(link, "out of memory");
+        return NULL;
+    }
+    memcpy(fields.chain, terms->genesis_id, sizeof fields.chain);
+    CR_ASSERT(cr_hex_decode(terms->account, strlen(terms->account), fields.account.bytes,
+                            CR_HASH_BYTES) == CR_OK);
+    cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, &fields);
+    if (cr_fuel_question(file, NULL, &builder, &question, link->why) == CR_OK &&
+        cr_read(link->home, &question, &read) != CR_FOUND)
+        (void)cr_link_fail(link, "no node makes the dry run: %s", read.why);
+    free(bytes);
+    return cr_read_take(&read);
+}
+
 /* The dry run that finds the fuel also keeps a call that would fail from costing a fee. */
+static bool sign_with_fuel(struct cr_relay *relay, const struct cr_tx_file *file,
+                           struct cr_bytes *out)
+{
+    struct cr_link *link = relay->link;
+    struct cr_terms terms;
+    if (cr_client_terms(link->home, &terms, link->why) != CR_OK) return false;
+    terms.account = relay->account;
+    json_t *trial = fetch_trial(link, &terms, file);
+    if (trial == NULL || !judge_trial(relay, trial)) {
+        json_decref(trial);
+        return false;
+    }
+    json_t *amounts = cr_fuel_choose(file, json_object_get(trial, "trace"));
+    json_t *fuelled = amounts != NULL ? cr_fuel_add(file, amounts) : NULL;
+    char *text = json_dumps(fuelled, JSON_COMPACT);
+    json_decref(fuelled);
+    json_decref(amounts);
+    json_decref(trial);
+    if (text == NULL) return cr_link_fail(link, "out of memory");
+    const enum cr_err err = cr_client_sign(relay->key, &terms, text, out, link->why);
+    free(text);
+    return err == CR_OK;
+}
+
 bool cr_relay_submit(struct cr_relay *relay, json_t *operations)
 {
-    struct cr_client *client = relay->link.home.client;
-    char *why = relay->link.why, *text = json_dumps(operations, JSON_COMPACT), *fuelled = NULL;
-    struct cr_terms terms;
+    const struct cr_tx_file file = {.operations = operations};
     struct cr_bytes tx = {0};
-    json_decref(operations);
-    if (text == NULL) return cr_link_fail(&relay->link, "out of memory");
-    enum cr_err err = cr_client_terms(client, &terms, why);
-    terms.account = relay->account;
-    if (err == CR_OK) err = cr_client_add_fuel(client, relay->key, &terms, text, &fuelled, why);
-    if (err == CR_OK) err = cr_client_sign(relay->key, &terms, fuelled, &tx, why);
-    const bool is_final = err == CR_OK && await_outcome(relay, &tx);
+    if (operations == NULL) return cr_link_fail(relay->link, "out of memory");
+    const bool is_final = sign_with_fuel(relay, &file, &tx) && await_outcome(relay, &tx);
     free(tx.bytes);
-    free(fuelled);
-    free(text);
-    return is_final || explain(relay);
+    json_decref(operations);
+    return is_final;
 }
 
 /* ---- large bundles ---- */
@@ -159,13 +210,13 @@ static bool call_in_steps(struct cr_relay *relay, json_t *list, const char *func
     is_done = is_done && cr_relay_submit(relay, json_incref(list));
     json_decref(list);
 
-    memcpy(why, relay->link.why, sizeof why);
+    memcpy(why, relay->link->why, sizeof why);
     if (stored > 0) {
         json_t *deletes = json_array();
         add_deletes(deletes, parts, stored);
         (void)cr_relay_submit(relay, deletes);
     }
-    return is_done || cr_link_fail(&relay->link, "%s", why);
+    return is_done || cr_link_fail(relay->link, "%s", why);
 }
 
 bool cr_relay_call(struct cr_relay *relay, json_t *before, const char *function,

@@ -1,97 +1,74 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* source.c: requests to single nodes of the source. */
+#include "link/source.h"
+
 #include <inttypes.h>
+#include <string.h>
 
 #include "audit/epoch_json.h"
-#include "link/relay_internal.h"
+#include "link/link.h"
 
-enum { TIMEOUT_MS = 5000, REPLY_BYTES_MAX = 4 << 20 };
-
-int cr_source_open(struct cr_nodes *nodes, const struct cr_nodes *home, struct cr_urls *out)
+uint32_t cr_source_next(const struct cr_client *source, uint32_t last)
 {
-    if (nodes->api == NULL)
-        return cr_cli_fail(CR_EXIT_USAGE, "--from is missing: the URLs of nodes of the source");
-    nodes->client.token_file = home->client.token_file;
-    nodes->client.ca_file = home->client.ca_file;
-    nodes->client.cert_file = home->client.cert_file;
-    return cr_cli_urls(nodes, out);
-}
-
-struct cr_call *cr_source_call(struct cr_urls *source, uint32_t node, const char *path,
-                               char why[CR_WHY_BYTES])
-{
-    const struct cr_question question = {
-        .request = {.method = "GET", .path = path, .reply_bytes_max = REPLY_BYTES_MAX},
-        .timeout_ms = TIMEOUT_MS,
-        .is_pinned = true,
-        .node = node};
-    struct cr_call *call = cr_ask(source->client, &question);
-    const enum cr_err err = call != NULL ? cr_call_wait(call) : CR_ERR_FULL;
-    if (err == CR_OK && cr_call_status(call) == 200) return call;
-    if (err == CR_OK) {
-        json_t *problem = cr_call_parse(&call->reply);
-        (void)cr_client_fail(why, CR_OK, "%s answers %d: %s", source->list[node],
-                             cr_call_status(call), cr_client_text(problem, "detail"));
-        json_decref(problem);
-    } else {
-        (void)cr_client_fail(why, err, "%s", call != NULL ? cr_call_error(call) : "out of memory");
+    const uint32_t count = cr_source_count(source);
+    CR_ASSERT(count > 0);
+    for (uint32_t step = 1; step <= count; step++) {
+        const uint32_t node = (last + step) % count;
+        if (!source->pool.nodes[node]->is_suspected) return node;
     }
-    cr_call_free(call);
-    return NULL;
+    return (last + 1) % count;
 }
 
-json_t *cr_source_get(struct cr_urls *source, uint32_t node, const char *path,
-                      char why[CR_WHY_BYTES])
-{
-    struct cr_call *call = cr_source_call(source, node, path, why);
-    json_t *json = call != NULL ? cr_call_parse(&call->reply) : NULL;
-    if (call != NULL && json == NULL)
-        (void)cr_client_fail(why, CR_OK, "%s answers with no JSON", source->list[node]);
-    cr_call_free(call);
-    return json;
-}
-
-json_t *cr_source_epoch(struct cr_urls *source, uint32_t node, uint64_t epoch,
-                        struct cr_epoch_proof *out, char why[CR_WHY_BYTES])
+enum cr_found cr_source_epoch(struct cr_client *source, uint32_t node, uint64_t epoch,
+                              struct cr_epoch_proof *proof, struct cr_read *read)
 {
     char path[48];
     (void)snprintf(path, sizeof path, "/v1/epochs/%" PRIu64 "?full=1", epoch);
-    json_t *json = cr_source_get(source, node, path, why);
-    if (json == NULL) return NULL;
-    const bool is_read = cr_epoch_proof_from_json(json, 0, out);
-    if (is_read && out->cert.epoch.number == epoch) return json;
-    (void)cr_client_fail(why, CR_OK, "%s has no usable certificate of epoch %" PRIu64 ": %s",
-                         source->list[node], epoch, is_read ? "it is of another one" : out->text);
-    json_decref(json);
-    return NULL;
+    const enum cr_found found = cr_read(source, CR_SOURCE_GET(node, path), read);
+    if (found != CR_FOUND) return found;
+    const bool is_read = cr_epoch_proof_from_json(read->json, 0, proof);
+    if (is_read && proof->cert.epoch.number == epoch) return CR_FOUND;
+    read->err = cr_client_fail(
+        read->why, CR_ERR_MISMATCH, "%s has no usable certificate of epoch %" PRIu64 ": %s",
+        cr_source_url(source, node), epoch, is_read ? "it is of another one" : proof->text);
+    return CR_FAILED;
 }
 
-void cr_relay_next_node(struct cr_relay *relay)
+enum cr_found cr_source_latest(struct cr_client *source, uint32_t node,
+                               struct cr_source_latest *out, char why[CR_WHY_BYTES])
 {
-    const uint32_t count = relay->source.count, last = relay->node;
-    CR_ASSERT(count > 0);
-    for (uint32_t step = 1; step <= count; step++) {
-        relay->node = (last + step) % count;
-        if (!relay->source.client->pool.nodes[relay->node]->is_suspected) return;
+    struct cr_read read;
+    enum cr_found found = cr_read(source, CR_SOURCE_GET(node, "/v1/epochs/latest"), &read);
+    if (found != CR_FOUND) {
+        memcpy(why, read.why, CR_WHY_BYTES);
+    } else if (!cr_link_read_number(read.json, "epoch", &out->epoch) || out->epoch < 2 ||
+               !cr_link_read_hash(read.json, "validators_hash", &out->validators_hash)) {
+        (void)snprintf(why, CR_WHY_BYTES, "%s sends a malformed certificate",
+                       cr_source_url(source, node));
+        found = CR_FAILED;
     }
-    relay->node = (last + 1) % count;
+    cr_read_free(&read);
+    return found;
 }
 
-bool cr_relay_find_present(struct cr_relay *relay)
+bool cr_source_present(struct cr_client *source, uint64_t *out, char why[CR_WHY_BYTES])
 {
-    uint64_t newest[CR_VALIDATORS_MAX];
-    for (uint32_t node = 0; node < relay->source.count; node++) {
-        json_t *status = cr_source_get(&relay->source, node, "/v1/node/status", relay->link.why);
-        newest[node] = cr_client_number(status, "commit_index");
-        json_decref(status);
+    uint64_t newest[CR_VALIDATORS_MAX], present = 0;
+    uint32_t count = 0;
+    (void)snprintf(why, CR_WHY_BYTES, "too few nodes of the source name their newest commit");
+    for (uint32_t node = 0; node < cr_source_count(source); node++) {
+        struct cr_read read;
+        if (cr_read(source, CR_SOURCE_GET(node, "/v1/node/status"), &read) != CR_FOUND)
+            memcpy(why, read.why, CR_WHY_BYTES);
+        else if (cr_link_read_number(read.json, "commit_index", &newest[count]))
+            count++;
+        cr_read_free(&read);
     }
-    relay->commit_least = 0;
-    for (uint32_t node = 0; node < relay->source.count; node++) {
+    for (uint32_t i = 0; i < count; i++) {
         uint32_t reached = 0;
-        for (uint32_t other = 0; other < relay->source.count; other++)
-            reached += newest[other] >= newest[node];
-        if (reached >= cr_relay_enough_nodes(relay))
-            relay->commit_least = cr_max(relay->commit_least, newest[node]);
+        for (uint32_t k = 0; k < count; k++)
+            reached += newest[k] >= newest[i];
+        if (reached >= cr_source_enough(source)) present = cr_max(present, newest[i]);
     }
-    return relay->commit_least > 0;
+    if (present > 0) *out = present;
+    return present > 0;
 }

@@ -23,7 +23,7 @@ def changed(text):
 
 def invented_page():
     records = [{"key": f"other/{next(numbers):012}", "owner": 64 * "0", "version": 1} for _ in range(70)]
-    return {"records": records, "next": "more", "commit_index": 1 << 40}
+    return {"records": records, "next": f"more{next(numbers)}", "commit_index": 1 << 40}
 
 
 def lie(answer):
@@ -61,7 +61,7 @@ def ask_and_lie(path):
 
 def ask_or_reserve(path):
     if path.startswith("/v1/state?"):
-        return invent({**invented_page(), "records": [{"key": "cargo/old", "version": 1}]})
+        return invent({**invented_page(), "records": [{"key": "cargo/old", "owner": 64 * "0", "version": 1}]})
     return invent({"owner": 64 * "0"}) if path.startswith("/v1/prefixes/") else ask(path)
 
 

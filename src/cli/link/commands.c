@@ -3,11 +3,12 @@
 #include <inttypes.h>
 
 #include "cli/contract/send.h"
+#include "cli/link/words.h"
 #include "config/config_text.h"
 #include "config/quantity.h"
-#include "link/link.h"
 
 static struct cr_link the;
+static struct cr_urls home;
 
 static struct {
     struct cr_words words, watchers;
@@ -22,11 +23,18 @@ static int open_link(const struct cr_command *command, int words, char **word)
     const struct cr_option list[] = {CR_OPT_JSON(&given.json), CR_OPT_NODES(&given.nodes)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
     if (code >= 0) return code;
-    code = cr_link_open(&the, given.words.list[0], &given.nodes);
+    code = cr_link_open(&the, given.words.list[0], &given.nodes, &home);
     return code == CR_EXIT_OK ? -1 : code;
 }
 
 /* ---- get ---- */
+
+static int fail_malformed(void)
+{
+    return cr_cli_fail(
+        CR_EXIT_UNKNOWN,
+        "what the link has for this key is unknown: the node's answers are malformed, or contradict each other; try another node");
+}
 
 /* As of the commit of the status, so that the three reads fit together. */
 static int read_own(const char *kind, const struct cr_record_key *key, json_t **value)
@@ -36,18 +44,21 @@ static int read_own(const char *kind, const struct cr_record_key *key, json_t **
     json_t *record;
     cr_record_key_add(&whole, path, sizeof path);
     (void)snprintf(path + strlen(path), sizeof path - strlen(path), "?at=%" PRIu64, the.read_at);
-    const int code = cr_cli_look_up(&the.home, path, &record);
+    const int code = cr_cli_look_up(&home, path, &record);
     *value = json_incref(json_object_get(record, "value"));
+    const bool is_malformed = record != NULL && !json_is_string(*value) && !json_is_object(*value);
     json_decref(record);
-    return code;
+    return is_malformed ? fail_malformed() : code;
 }
 
-static int print_import(json_t *at, json_t *value)
+static int print_import(const json_t *text, json_t *value)
 {
     char age[CR_QUANTITY_BYTES] = "0s";
-    const uint64_t commit = cr_client_number(at, "commit");
-    const uint64_t age_s =
-        (the.time_ms - cr_min(cr_client_number(at, "time_ms"), the.time_ms)) / 1000;
+    struct cr_link_import import;
+    if (!cr_link_read_import(text, &import) || import.exists != (value != NULL))
+        return fail_malformed();
+    const uint64_t commit = import.commit.index;
+    const uint64_t age_s = (the.time_ms - cr_min(import.commit.time_ms, the.time_ms)) / 1000;
     if (age_s > 0) (void)cr_quantity_text(age_s, 1000000, age);
     if (value == NULL) {
         return cr_cli_fail(CR_EXIT_NOT_FOUND,
@@ -55,8 +66,9 @@ static int print_import(json_t *at, json_t *value)
                            age);
     }
     if (given.json) {
+        json_t *at = json_loads(cr_client_word(text), 0, NULL);
         json_object_set(at, "value", value);
-        cr_cli_print_json(json_incref(at));
+        cr_cli_print_json(at);
         return CR_EXIT_OK;
     }
     (void)cr_print_quoted(value);
@@ -74,14 +86,12 @@ static int run_get(const struct cr_command *command, int words, char **word)
     if (!cr_link_read_key(&the, given.words.list[1], &key)) return CR_EXIT_USAGE;
     code = read_own("at", &key, &text);
     if (code == CR_EXIT_OK) code = read_own("is", &key, &value);
-    json_t *at = json_loads(cr_client_word(text), 0, NULL);
-    if (code == CR_EXIT_OK && at == NULL) {
+    if (code == CR_EXIT_OK && text == NULL && value == NULL) {
         code = cr_cli_fail(CR_EXIT_NOT_FOUND,
                            "the link has not imported this key, so the source may have it; 'creto "
                            "link import' finds out");
     }
-    if (code == CR_EXIT_OK) code = print_import(at, value);
-    json_decref(at);
+    if (code == CR_EXIT_OK) code = print_import(text, value);
     json_decref(value);
     json_decref(text);
     return code;
@@ -119,7 +129,13 @@ static json_t *make_call(const char *word, const char *function, struct cr_urls 
     json_t *contract;
     *code = cr_cli_contract_find(urls, word, &contract);
     if (*code != CR_EXIT_OK) return NULL;
-    (void)cr_json_read_hex(json_object_get(contract, "owner"), given.admin.bytes, CR_HASH_BYTES);
+    if (!json_is_null(json_object_get(contract, "owner")) &&
+        !cr_link_read_hash(contract, "owner", &given.admin)) {
+        *code =
+            cr_cli_fail(CR_EXIT_UNKNOWN, "the node does not say who owns the link; try another");
+        json_decref(contract);
+        return NULL;
+    }
     json_t *op = json_pack("{s:s, s:O, s:s}", "op", "call", "contract",
                            json_object_get(contract, "id"), "function", function);
     json_decref(contract);

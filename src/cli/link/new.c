@@ -5,11 +5,12 @@
 #include <unistd.h>
 
 #include "cli/contract/send.h"
+#include "cli/link/words.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
 #include "config/quantity.h"
 #include "ledger/governance/settings.h"
-#include "link/relay_internal.h"
+#include "link/source.h"
 #include "wire/features.h"
 
 #define PERIOD_PRESET_MS (14 * CR_DAY_MS)
@@ -41,9 +42,13 @@ static struct {
 
 static bool try_epoch(uint32_t node, uint64_t epoch, char why[CR_WHY_BYTES])
 {
-    json_t *json = cr_source_epoch(&the.source, node, epoch, &the.proof, why);
-    json_decref(json);
-    if (json == NULL) return false;
+    struct cr_read read;
+    const enum cr_found found = cr_source_epoch(the.source.client, node, epoch, &the.proof, &read);
+    cr_read_free(&read);
+    if (found != CR_FOUND) {
+        memcpy(why, read.why, CR_WHY_BYTES);
+        return false;
+    }
     if (cr_epoch_chain_add(&the.chain, &the.proof)) return true;
     (void)cr_client_fail(why, CR_OK, "the certificate of epoch %" PRIu64 " proves nothing: %s",
                          epoch, the.chain.text);
@@ -55,15 +60,15 @@ static bool walk(uint32_t node, char why[CR_WHY_BYTES])
     struct cr_epoch_chain *chain = &the.chain;
     if (chain->epoch < chain->trusted.number && !try_epoch(node, chain->trusted.number, why))
         return false;
-    json_t *json = cr_source_get(&the.source, node, "/v1/epochs/latest", why);
-    const uint64_t latest = cr_client_number(json, "epoch");
-    json_decref(json);
-    if (latest == 0) {
+    struct cr_source_latest newest;
+    const enum cr_found found = cr_source_latest(the.source.client, node, &newest, why);
+    if (found == CR_ABSENT) {
         char cause[CR_WHY_BYTES];
         memcpy(cause, why, sizeof cause);
         (void)cr_client_fail(why, CR_OK, "%s. The first epoch must have ended", cause);
-        return false;
     }
+    if (found != CR_FOUND) return false;
+    const uint64_t latest = newest.epoch;
     if (cr_era_start(latest) > chain->epoch) return try_epoch(node, cr_era_start(latest), why);
     for (uint64_t stride = latest; stride > 0 && chain->epoch < latest;) {
         stride = cr_min(stride, latest - chain->epoch);
@@ -116,23 +121,34 @@ static int check_fuel(void)
 
 /* ---- the period, and the prefix ---- */
 
-/* Sets *out to a member of the answer, or to NULL if that is 404. All nodes must say the same. */
-static int ask_all(const char *path, const char *member, json_t **out)
+/* Releases the read. */
+static int fail_node(struct cr_read *read)
 {
-    char why[CR_WHY_BYTES];
+    if (read->status != 0) return cr_cli_read_failure(read);
+    cr_read_free(read);
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; each node of --from must answer", read->why);
+}
+
+static int fail_member(uint32_t node, const char *path, const char *member)
+{
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s has no valid '%s' at %s; leave that node out of --from",
+                       the.source.list[node], member, path);
+}
+
+/* Sets *out to a member of the answer, or to NULL if the thing is absent. All nodes must say the same. */
+static int ask_all(const char *path, const char *member, json_type type, json_t **out)
+{
     *out = NULL;
     for (uint32_t node = 0; node < the.source.count; node++) {
-        const struct cr_question question = {
-            .request = {.method = "GET", .path = path}, .is_pinned = true, .node = node};
-        json_t *answer = NULL;
-        int status = 0;
-        if (cr_ask_json(the.source.client, &question, &status, &answer, why) != CR_OK)
-            return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; each node of --from must answer", why);
-        if (status != 200 && status != 404) return cr_cli_problem(status, answer);
-        json_t *said = status == 200 ? json_object_get(answer, member) : NULL;
+        struct cr_read read;
+        const enum cr_found found = cr_read(the.source.client, CR_GET_FROM(node, path), &read);
+        if (found != CR_FOUND && found != CR_ABSENT) return fail_node(&read);
+        json_t *said = json_object_get(read.json, member);
         if (node == 0) *out = json_incref(said);
+        const bool is_valid = found == CR_ABSENT || (said != NULL && json_typeof(said) == type);
         const bool is_same = said == *out || json_equal(said, *out);
-        json_decref(answer);
+        cr_read_free(&read);
+        if (!is_valid) return fail_member(node, path, member);
         if (!is_same) {
             return cr_cli_fail(CR_EXIT_UNKNOWN,
                                "%s and %s answer differently at %s; one is behind, or lies",
@@ -147,15 +163,19 @@ static int choose_period(void)
 {
     char most_text[CR_QUANTITY_BYTES], least_text[CR_QUANTITY_BYTES];
     json_t *settings;
-    const int code = ask_all("/v1/settings", "settings", &settings);
-    const uint64_t most = cr_client_number(settings, "unbonding_ms") / 3 * 2;
-    const uint64_t by_time = cr_client_number(settings, "epoch_ms");
-    const uint64_t by_rounds =
-        cr_client_number(settings, "epoch_rounds") * the.genesis.params.idle_delay_us / 1000;
-    const uint64_t least = 3 * (by_rounds > 0 ? cr_min(by_time, by_rounds) : by_time);
+    uint64_t unbonding_ms, by_time, rounds;
+    const int code = ask_all("/v1/settings", "settings", JSON_OBJECT, &settings);
+    const bool is_read = cr_link_read_number(settings, "unbonding_ms", &unbonding_ms) &&
+                         cr_link_read_number(settings, "epoch_ms", &by_time) &&
+                         cr_link_read_number(settings, "epoch_rounds", &rounds);
     json_decref(settings);
+    if (code != CR_EXIT_OK) return code;
+    if (!is_read) return fail_member(0, "/v1/settings", "settings");
+    const uint64_t most = unbonding_ms / 3 * 2;
+    const uint64_t by_rounds = rounds * the.genesis.params.idle_delay_us / 1000;
+    const uint64_t least = 3 * (by_rounds > 0 ? cr_min(by_time, by_rounds) : by_time);
     if (given.period_ms == 0) given.period_ms = cr_min(PERIOD_PRESET_MS, most);
-    if (code != CR_EXIT_OK || (given.period_ms >= least && given.period_ms <= most)) return code;
+    if (given.period_ms >= least && given.period_ms <= most) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "--period: it must have three epochs of the source (%s), and at most two "
                        "thirds of its unbonding_ms (%s)",
@@ -173,12 +193,12 @@ static int find_writer(const struct cr_record_key *prefix, char owner[CR_ID_TEXT
     if (strspn(given.prefix, "0123456789abcdef") == 2 * sizeof(struct cr_hash) &&
         given.prefix[2 * sizeof(struct cr_hash)] == '/') {
         (void)snprintf(path, sizeof path, "/v1/contracts/%s", owner);
-        code = ask_all(path, "id", &answer);
+        code = ask_all(path, "id", JSON_STRING, &answer);
     }
     if (code == CR_EXIT_OK && answer == NULL) {
         (void)snprintf(path, sizeof path, "/v1/prefixes/");
         cr_record_key_add(prefix, path, sizeof path);
-        code = ask_all(path, "owner", &answer);
+        code = ask_all(path, "owner", JSON_STRING, &answer);
         (void)snprintf(owner, CR_ID_TEXT_BYTES, "%s", cr_client_word(answer));
     }
     json_decref(answer);
@@ -189,12 +209,14 @@ static int find_writer(const struct cr_record_key *prefix, char owner[CR_ID_TEXT
                        given.prefix);
 }
 
-/* `shown` has the keys that an earlier node has listed. */
-static void show_strangers(const json_t *records, const char *owner, json_t *shown)
+/* `shown` has the keys that an earlier node has listed. False: a record is malformed. */
+static bool show_strangers(const json_t *records, const char *owner, json_t *shown)
 {
     uint32_t count = 0;
     for (size_t i = 0; i < json_array_size(records) && count < STRANGERS_SHOWN; i++) {
         const json_t *record = json_array_get(records, i);
+        if (!json_object_get(record, "key") || !json_is_string(json_object_get(record, "owner")))
+            return false;
         if (strcmp(cr_client_text(record, "owner"), owner) == 0) continue;
         count++;
         char *key = json_dumps(json_object_get(record, "key"), JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
@@ -205,23 +227,29 @@ static void show_strangers(const json_t *records, const char *owner, json_t *sho
         }
         free(key);
     }
+    return true;
 }
 
 /* A reservation ends no ownership, and a stranger may have given its record to the owner. */
 static int show_records(const struct cr_record_key *prefix, const char *owner)
 {
-    char path[64 + 3 * sizeof prefix->bytes] = "/v1/state?limit=1000&values=0&prefix=";
-    char why[CR_WHY_BYTES];
+    char path[64 + 3 * sizeof prefix->bytes] = "/v1/state?values=0&prefix=";
     json_t *shown = json_object();
     size_t most = 0;
     int code = CR_EXIT_OK;
     cr_record_key_add(prefix, path, sizeof path);
     for (uint32_t node = 0; node < the.source.count && code == CR_EXIT_OK; node++) {
-        json_t *page = cr_source_get(&the.source, node, path, why);
-        if (page == NULL) code = cr_cli_fail(CR_EXIT_UNKNOWN, "%s", why);
-        show_strangers(json_object_get(page, "records"), owner, shown);
-        most = cr_max(most, json_array_size(json_object_get(page, "records")));
-        json_decref(page);
+        struct cr_pages pages = {.client = the.source.client,
+                                 .question = *CR_SOURCE_GET(node, path),
+                                 .list = "records",
+                                 .limit = 1000};
+        if (cr_pages_next(&pages) != CR_FOUND)
+            code = cr_cli_fail(CR_EXIT_UNKNOWN, "the records below the prefix are unknown: %s",
+                               pages.page.why);
+        else if (!show_strangers(pages.items, owner, shown))
+            code = fail_member(node, path, "records");
+        most = cr_max(most, json_array_size(pages.items));
+        cr_read_free(&pages.page);
     }
     json_decref(shown);
     if (code != CR_EXIT_OK || most == 0) return code;

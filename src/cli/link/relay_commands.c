@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto link relay, creto link import */
+#include <inttypes.h>
+#include <signal.h>
+
+#include "cli/account_word.h"
+#include "cli/link/words.h"
+#include "cli/passphrase.h"
+#include "cli/signer.h"
+#include "client/sign.h"
+#include "link/relay.h"
+#include "os/clock.h"
+#include "os/report.h"
+
+enum { IMPORT_US = 30 * 1000 * 1000, RETRY_US = 250 * 1000 };
+
+static struct {
+    struct cr_nodes home, source;
+    struct cr_words words;
+    const char *key, *account, *scratch, *metrics;
+} given;
+
+static struct {
+    struct cr_urls home, source;
+    struct cr_link link;
+    struct cr_client_key *key;
+    char account[CR_ID_TEXT_BYTES];
+    struct cr_relay *relay;
+} the;
+
+static int load_key(const char *path)
+{
+    struct cr_secret_key *secret;
+    struct cr_public_key public;
+    const int code = cr_cli_secret_key_load(path, &secret);
+    if (code != CR_EXIT_OK) return code;
+    cr_secret_key_public(secret, &public);
+    cr_hex_encode(cr_public_key_account(&public).bytes, CR_HASH_BYTES, the.account);
+    the.key = cr_client_key_of(secret);
+    if (the.key == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    return given.account != NULL ? cr_cli_account_hex(given.account, the.account) : CR_EXIT_OK;
+}
+
+/* -1: go on. Else the exit code. */
+static int open_relay(const struct cr_command *command, int words, char **word, bool lasts)
+{
+    const struct cr_option list[] = {
+        CR_OPT_SOURCE(&given.source),
+        CR_OPT_TEXT("key", "FILE", &given.key, "the key that signs; default: $CRETO_KEY"),
+        CR_OPT_TEXT("account", "ACCOUNT", &given.account,
+                    "its account, if the key of that has changed"),
+        CR_OPT_TEXT("scratch", "PREFIX", &given.scratch,
+                    "for its records while a large call runs; default: link/"),
+        CR_OPT_PASSPHRASE,
+        CR_OPT_NODES(&given.home),
+        CR_OPT_TEXT("metrics", "HOST:PORT", &given.metrics, "serve /metrics there"),
+    };
+    given.scratch = "link/";
+    int code =
+        cr_options_read(command, words, word, list, CR_COUNT_OF(list) - !lasts, &given.words);
+    if (code >= 0) return code;
+    given.source.client.keeps_warm = given.home.client.keeps_warm = lasts;
+    const char *key = cr_cli_signer(given.key, &given.home, NULL);
+    if (key == NULL) return CR_EXIT_USAGE;
+    code = load_key(key);
+    if (code == CR_EXIT_OK) code = cr_source_open(&given.source, &given.home, &the.source);
+    if (code == CR_EXIT_OK)
+        code = cr_link_open(&the.link, given.words.list[0], &given.home, &the.home);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_relay_config config = {.link = &the.link,
+                                           .source = the.source.client,
+                                           .key = the.key,
+                                           .account = the.account,
+                                           .scratch = given.scratch};
+    the.relay = cr_relay_open(&config);
+    return the.relay != NULL ? -1 : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+}
+
+/* It has no state, so any signal may end it. */
+static int run_relay(const struct cr_command *command, int words, char **word)
+{
+    const int code = open_relay(command, words, word, true);
+    if (code >= 0) return code;
+    const enum cr_err err =
+        given.metrics != NULL ? cr_relay_serve_metrics(the.relay, given.metrics) : CR_OK;
+    if (err != CR_OK) {
+        return cr_cli_fail(err == CR_ERR_BUSY ? CR_EXIT_CONFLICT : CR_EXIT_USAGE,
+                           "%s; choose another --metrics", the.link.why);
+    }
+    cr_progress_end();
+    (void)signal(SIGPIPE, SIG_IGN);
+    for (;;)
+        cr_relay_wait(the.relay, cr_relay_step(the.relay));
+}
+
+static int run_import(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_link *link = &the.link;
+    const int code = open_relay(command, words, word, false);
+    if (code >= 0) return code;
+    for (uint32_t i = 1; i < given.words.count; i++) {
+        struct cr_record_key key;
+        if (!cr_link_read_key(link, given.words.list[i], &key)) return CR_EXIT_USAGE;
+        cr_relay_request_key(the.relay, &key);
+    }
+    cr_report_level(CR_LOG_LEVEL_ERROR);
+    const uint64_t until_us = cr_now_us() + IMPORT_US;
+    uint64_t commit;
+    while (!cr_relay_import_now(the.relay, &commit)) {
+        if (link->state >= CR_LINK_FROZEN) return cr_link_fail_closed(link);
+        if (cr_now_us() >= until_us) return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", link->why);
+        cr_progress("trying again: %s", link->why);
+        cr_relay_wait(the.relay, cr_now_us() + RETRY_US);
+    }
+    printf("imported  as of commit %" PRIu64 " or later\n", commit);
+    return CR_EXIT_OK;
+}
+
+const struct cr_command cr_link_relay_commands[] = {
+    {"link relay", "LINK", run_relay, "Keep a link current: import each change of the source",
+     "  $ creto link relay port.json --from https://a.port.example,https://b.port.example\n\n"
+     "Anybody may run it, and one honest relayer is enough. It keeps no state, and runs until it\n"
+     "is ended. With the key of a watcher it freezes the link if the source contradicts it.\n",
+     NULL},
+    {"link import", "LINK KEY...", run_import, "Import keys of the source as they are now",
+     "  $ creto link import port.json cargo/7 --from https://a.port.example\n\n"
+     "A relayer imports only changes. This also proves that a key is unchanged, or absent.\n",
+     NULL},
+    {0},
+};

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* words.h: the arguments that the commands of a link share. The functions print a failure. */
+#ifndef CR_CLI_LINK_WORDS_H
+#define CR_CLI_LINK_WORDS_H
+
+#include "cli/contract/lookup.h"
+#include "cli/record_word.h"
+#include "link/link.h"
+
+/* `word` is a CONTRACT. Opens *home, and reads the link from it. Returns the exit code. */
+int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *nodes,
+                 struct cr_urls *home);
+/* Returns the exit code for a link that is not open. */
+int cr_link_fail_closed(const struct cr_link *link);
+/* False: the exit code is CR_EXIT_USAGE. */
+bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_record_key *out);
+
+#define CR_OPT_WATCHERS(list) \
+    CR_OPT_LIST("watcher", "ACCOUNT", list, "may freeze the link; up to 16")
+/* Their ids, for an input. NULL: it has printed a failure, and set *code. */
+json_t *cr_link_watchers(const struct cr_words *words, int *code);
+
+#define CR_OPT_SOURCE(nodes) \
+    CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source; one must be honest")
+/* Opens a second client, with the files for access that `home` names. Returns the exit code. */
+int cr_source_open(struct cr_nodes *nodes, const struct cr_nodes *home, struct cr_urls *out);
+
+#endif

@@ -62,7 +62,7 @@ def ask_and_lie(path):
 def ask_or_reserve(path):
     if path.startswith("/v1/state?"):
         return invent({**invented_page(), "records": [{"key": "cargo/old", "owner": 64 * "0", "version": 1}]})
-    return invent({"owner": 64 * "0"}) if path.startswith("/v1/prefixes/") else ask(path)
+    return invent({"prefix": "cargo/", "owner": 64 * "0"}) if path.startswith("/v1/prefixes/") else ask(path)
 
 
 answer_to = {"false": ask_and_lie, "replay": functools.cache(ask), "reserved": ask_or_reserve}[MODE]

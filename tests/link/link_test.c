@@ -3,7 +3,7 @@
  * source is generated, and signs what the test wants. The only argument is the module. */
 #include "base/prng.h"
 #include "crypto/verifier.h"
-#include "source.h"
+#include "home.h"
 
 enum { SEATS = 4, QUORUM = 3, COSIGNER_BYTES = 2 + CR_MLDSA44_SIG_BYTES };
 #define FALSE_TIME "the time of the commit is not within 10 minutes of ours"

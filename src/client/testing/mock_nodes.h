@@ -27,6 +27,11 @@ static struct mock {
     uint32_t requests, cuts;                      /* so many requests lose their connection */
     char url[64], chain[4], token[64], path[256]; /* the last two: of the last request */
     const char *(*answer_to)(const char *path);   /* may be NULL. It sets `answer` */
+    /* May be NULL. It sets any members for the answer, and can read the request's body. */
+    void (*prepare)(struct mock *mock, const char *path);
+    const uint8_t *body;
+    size_t body_bytes;
+    bool is_text; /* the answer is a node's own, although it is no JSON */
     struct cr_http_figures figures;
     struct cr_http_server *server;
     struct cr_http_tcp_listener *tcp;
@@ -46,23 +51,38 @@ static inline void turn(uint64_t until_us)
 struct request {
     struct mock *mock;
     struct cr_http_stream *stream;
+    uint8_t *body;
+    size_t body_bytes;
 };
 
 static inline void *on_head(void *mock, struct cr_http_stream *stream)
 {
-    return memcpy(malloc(sizeof(struct request)), &(struct request){mock, stream},
+    return memcpy(malloc(sizeof(struct request)), &(struct request){.mock = mock, .stream = stream},
                   sizeof(struct request));
 }
 
-static inline void on_data(void *request, const uint8_t *bytes, size_t count)
+static inline void on_data(void *context, const uint8_t *bytes, size_t count)
 {
-    (void)request, (void)bytes, (void)count;
+    struct request *request = context;
+    if (count == 0) return;
+    request->body = realloc(request->body, request->body_bytes + count);
+    memcpy(request->body + request->body_bytes, bytes, count);
+    request->body_bytes += count;
+}
+
+static inline void free_request(void *request)
+{
+    free(((struct request *)request)->body);
+    free(request);
 }
 
 static inline void on_end(void *context)
 {
     struct mock *mock = ((struct request *)context)->mock;
     struct cr_http_stream *stream = ((struct request *)context)->stream;
+    mock->body = ((struct request *)context)->body;
+    mock->body_bytes = ((struct request *)context)->body_bytes;
+    if (mock->prepare) mock->prepare(mock, cr_http_head_find(&stream->head, ":path"));
     const struct cr_http_field fields[] = {
         {"Creto-Level", "0"}, {"Creto-Chain", mock->chain}, {"Creto-Stale", mock->stale}};
     const bool is_probe = strcmp(cr_http_head_find(&stream->head, ":path"), "/readyz") == 0;
@@ -84,11 +104,12 @@ static inline void on_end(void *context)
                                 : !is_probe && mock->status  ? mock->status
                                 : strcmp(body, DENIED) == 0  ? 401
                                                              : 200;
+        const bool is_foreign = body[0] != '{' && !mock->is_text;
         cr_http_answer(stream, &(struct cr_http_message){.status = status,
                                                          .fields = fields,
-                                                         .fields_count = body[0] != '{' ? 0
-                                                                         : mock->stale  ? 3
-                                                                                        : 2,
+                                                         .fields_count = is_foreign    ? 0
+                                                                         : mock->stale ? 3
+                                                                                       : 2,
                                                          .body = body,
                                                          .body_count = strlen(body)});
     }
@@ -123,7 +144,7 @@ static inline struct mock *add_at(const char *before, const char *after, uint8_t
 {
     struct mock *mock = &mocks[mocks_count++];
     const struct cr_http_handler handler = {
-        .context = mock, .head = on_head, .data = on_data, .end = on_end, .closed = free};
+        .context = mock, .head = on_head, .data = on_data, .end = on_end, .closed = free_request};
     struct cr_secret_key *key = test_transport_key(seat, &test_expected);
     struct cr_net_failure failure;
     mock->answer = answer;

@@ -1,0 +1,691 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rules of a relayer, against mock nodes. tests/link has those of the contract. */
+#include "link/testing/chains.h"
+
+/* A step has failed for this reason, and has sent no call. */
+#define EXPECT_FAILURE(is_done, reason)                                                        \
+    do {                                                                                       \
+        the_link.why[0] = 0;                                                                   \
+        assert_false(is_done);                                                                 \
+        if (strstr(the_link.why, reason) == NULL) fail_msg("the reason is: %s", the_link.why); \
+        assert_string_equal(sent.calls, "");                                                   \
+    } while (0)
+
+/* The calls since the last time. */
+#define EXPECT_CALLS(functions)                     \
+    do {                                            \
+        assert_string_equal(sent.calls, functions); \
+        sent.calls[0] = 0;                          \
+    } while (0)
+
+static void note_change(const char *text, bool is_hearsay)
+{
+    struct cr_record_key key = {.count = strlen(text)};
+    memcpy(key.bytes, text, key.count);
+    cr_relay_note_change(relay, &key, is_hearsay);
+}
+
+/* The last character of each key that waits for its import. */
+static const char *changed_keys(void)
+{
+    static uint8_t text[16];
+    const char *hex;
+    json_t *is_hearsay;
+    size_t count = 0;
+    json_object_foreach(relay->changed, hex, is_hearsay)
+    {
+        assert_int_equal(cr_hex_decode(hex + strlen(hex) - 2, 2, &text[count++], 1), CR_OK);
+    }
+    text[count] = 0;
+    return (const char *)text;
+}
+
+/* ---- reading the link ---- */
+
+static void a_failed_query_differs_from_a_contract_that_is_no_link(void **state)
+{
+    (void)state;
+    start_relay(1);
+    json_t *answer = serve_query(STATUS_QUERY, json_string("{}"))->answer;
+    assert_int_equal(cr_link_read(&the_link), CR_ABSENT);
+    json_object_del(answer, "output");
+    assert_int_equal(cr_link_read(&the_link), CR_FAILED);
+    json_object_set_new(answer, "result", json_string("trapped"));
+    assert_int_equal(cr_link_read(&the_link), CR_ABSENT);
+    refuse(STATUS_QUERY, 503);
+    assert_int_equal(cr_link_read(&the_link), CR_FAILED);
+}
+
+/* Each member in turn is missing, and then mistyped. */
+static void an_incomplete_status_changes_nothing(void **state)
+{
+    (void)state;
+    start_relay(1);
+    const char *name;
+    json_t *value;
+    json_object_foreach(the_link.status, name, value)
+    {
+        assert_int_equal(change_status(name, NULL), CR_ABSENT);
+        assert_int_equal(change_status(name, json_true()), CR_ABSENT);
+        assert_int_equal(the_link.state, CR_LINK_OPEN);
+        assert_int_equal(the_link.expires_ms, NOW_MS + PERIOD_MS);
+    }
+    serve_query(SEATS_QUERY, json_string(""));
+    EXPECT_FAILURE(cr_link_read_seats(&the_link), "no validator");
+    serve_query(SEATS_QUERY, json_string("half a seat"));
+    EXPECT_FAILURE(cr_link_read_seats(&the_link), "malformed");
+}
+
+static void one_node_of_four_cannot_choose_the_present(void **state)
+{
+    (void)state;
+    start_relay(4);
+    uint64_t present;
+    serve_height(9999)->node = 0;
+    serve_height(1)->node = 1;
+    assert_true(cr_source_present(client, &present, why));
+    assert_int_equal(present, 1000);
+    refuse("/v1/node/status", 503);
+    serve_height(9999)->node = 0;
+    EXPECT_FAILURE(cr_source_present(client, &present, the_link.why), "503");
+}
+
+/* ---- sending ---- */
+
+static bool send_bytes(size_t count)
+{
+    struct cr_writer *out = begin_bundle();
+    for (size_t i = 0; i < count; i++)
+        cr_write_le(out, i % 251, 1);
+    memset(&sent, 0, sizeof sent);
+    return cr_relay_call(relay, json_array(), "import", out);
+}
+
+static void nothing_is_sent_unless_the_dry_run_succeeds(void **state)
+{
+    (void)state;
+    start_relay(1);
+    serve_trial("reserved");
+    EXPECT_FAILURE(send_bytes(1), "--scratch");
+    serve_trial("unknown-account");
+    EXPECT_FAILURE(send_bytes(1), "creto account register");
+    serve_trial("fee-unpaid");
+    EXPECT_FAILURE(send_bytes(1), "too little money");
+    serve_trial("contract-failed");
+    EXPECT_FAILURE(send_bytes(1), "contract-failed");
+    refuse("/v1/trials", 503);
+    EXPECT_FAILURE(send_bytes(1), "no node makes the dry run");
+    json_object_del(serve_trial("ok")->answer, "result");
+    EXPECT_FAILURE(send_bytes(1), "dry run");
+}
+
+/* The first size just exceeds the input of a call, and the second one a transaction. */
+static void a_large_bundle_arrives_whole_and_leaves_no_records(void **state)
+{
+    (void)state;
+    start_relay(1);
+    const size_t counts[] = {CR_CALL_BYTES_MAX - 1, 300000};
+    for (size_t i = 0; i < CR_COUNT_OF(counts); i++) {
+        assert_true(send_bytes(counts[i]));
+        EXPECT_CALLS("import ");
+        assert_int_equal(sent.count, counts[i]);
+        assert_memory_equal(sent.bundle, bundle.bytes, counts[i]);
+        assert_int_equal(sent.deletes, sent.puts);
+    }
+}
+
+/* ---- epochs ---- */
+
+static void let_time_pass(uint64_t ms)
+{
+    assert_int_equal(change_status("time_ms", cr_json_number(NOW_MS + ms)), CR_FOUND);
+}
+
+static void expect_advance(uint64_t epoch, uint32_t votes)
+{
+    assert_true(cr_relay_keep_up(relay));
+    EXPECT_CALLS("advance ");
+    assert_int_equal(cr_load_le(sent.bundle, 8), epoch);
+    assert_int_equal(cr_load_le(sent.bundle + CR_EPOCH_CERT_HEAD_BYTES - 2 + CR_SUMMARY_BYTES, 2),
+                     votes);
+}
+
+static void a_link_advances_after_a_third_of_its_period(void **state)
+{
+    (void)state;
+    start_relay(1);
+    serve_epoch(9, SEATS);
+    let_time_pass(PERIOD_MS / 3 - 1);
+    assert_true(cr_relay_keep_up(relay));
+    EXPECT_CALLS("");
+    let_time_pass(PERIOD_MS / 3);
+    expect_advance(9, QUORUM);
+}
+
+/* The link holds only two of the keys that have signed the newest certificate. */
+static void new_keys_are_reached_through_an_earlier_epoch(void **state)
+{
+    (void)state;
+    start_relay(1);
+    rotate(0);
+    serve_epoch(7, SEATS);
+    rotate(1);
+    serve_epoch(9, SEATS);
+    expect_advance(7, QUORUM);
+}
+
+static void a_false_vote_or_table_is_not_sent(void **state)
+{
+    (void)state;
+    start_relay(1);
+    rotate(3);
+    json_t *votes = json_object_get(serve_epoch(6, QUORUM), "votes");
+    json_array_set_new(votes, 0, vote_json(0, &source.genesis_id));
+    EXPECT_FAILURE(cr_relay_keep_up(relay), "creto link trust");
+    json_t *table = json_object_get(serve_epoch(6, QUORUM), "validators");
+    json_object_set_new(json_array_get(table, 0), "stake", json_integer(99));
+    EXPECT_FAILURE(cr_relay_keep_up(relay), "creto link trust");
+}
+
+static void a_failed_read_is_no_gap_in_the_certificates(void **state)
+{
+    (void)state;
+    start_relay(1);
+    let_time_pass(PERIOD_MS / 2);
+    json_t *latest = serve_epoch(9, SEATS);
+    refuse("/v1/epochs/9?", 410);
+    EXPECT_FAILURE(cr_relay_keep_up(relay), "creto link trust");
+    refuse("/v1/epochs/9?", 503);
+    EXPECT_FAILURE(cr_relay_keep_up(relay), "answers 503");
+    json_object_del(latest, "epoch");
+    EXPECT_FAILURE(cr_relay_keep_up(relay), mocks[0].url);
+}
+
+static void a_recovery_is_reported_if_more_than_a_third_has_signed(void **state)
+{
+    (void)state;
+    start_relay(1);
+    const uint64_t era = cr_era_start(FIRST_EPOCH) + CR_ERA_EPOCHS;
+    serve_epoch(era, 1);
+    EXPECT_FAILURE(cr_relay_keep_up(relay), "no certificate");
+    serve_epoch(era, 2);
+    expect_advance(era, 2);
+}
+
+static void a_waiting_link_gets_only_the_table_of_its_origin(void **state)
+{
+    (void)state;
+    start_relay(1);
+    assert_int_equal(change_status("state", json_string("waiting")), CR_FOUND);
+    assert_int_equal(change_status("validators_hash", NULL), CR_FOUND);
+    expect_advance(FIRST_EPOCH, 0);
+    serve_epoch(FIRST_EPOCH, SEATS);
+    EXPECT_FAILURE(cr_relay_keep_up(relay), "another origin");
+}
+
+/* ---- imports ---- */
+
+static bool import_cargo(void)
+{
+    note_change("cargo/7", false);
+    return cr_relay_import(relay);
+}
+
+static void a_key_waits_until_its_import_is_final(void **state)
+{
+    (void)state;
+    start_relay(1);
+    serve_record("cargo/7", "cleared");
+    serve_outcome("rejected", "contract-failed");
+    assert_false(import_cargo());
+    assert_string_equal(changed_keys(), "7");
+
+    drop_last_route();
+    memset(&sent, 0, sizeof sent);
+    assert_true(cr_relay_import(relay));
+    EXPECT_CALLS("import ");
+    assert_string_equal(changed_keys(), "");
+    assert_int_equal(relay->imported, 1);
+}
+
+static void a_false_or_old_proof_is_skipped_for_that_of_another_node(void **state)
+{
+    (void)state;
+    start_relay(2);
+    struct fact *f = serve_record("cargo/7", "cleared");
+    relay->commit_least = f->summary.index + 1;
+    EXPECT_FAILURE(import_cargo(), "behind");
+    relay->commit_least--;
+    f->entry.count = 0;
+    struct route *lie = serve_proof(f);
+    EXPECT_FAILURE(import_cargo(), "false proof");
+    lie->node = relay->node;
+    assert_true(import_cargo());
+    EXPECT_CALLS("import ");
+}
+
+static void an_import_needs_a_quorum_of_endorsed_cosigners(void **state)
+{
+    (void)state;
+    start_relay(1);
+    const struct fact *f = serve_record("cargo/7", "cleared");
+    serve_note(f, "011");
+    EXPECT_FAILURE(import_cargo(), "no quorum");
+    serve_note(f, "012");
+    json_t *list = serve_cosigners();
+    json_object_set(json_array_get(list, 2), "signature",
+                    json_object_get(json_array_get(list, 1), "signature"));
+    EXPECT_FAILURE(import_cargo(), "no quorum");
+    refuse("/v1/cosigners", 503);
+    EXPECT_FAILURE(import_cargo(), "answers 503");
+    serve_cosigners();
+    assert_true(import_cargo());
+}
+
+/* The same absence is imported if an event or a user names the key. */
+static void invented_foreign_and_long_keys_cost_no_fee(void **state)
+{
+    (void)state;
+    start_relay(1);
+    char long_key[CR_LINK_KEY_BYTES_MAX + 2];
+    (void)snprintf(long_key, sizeof long_key, "cargo/%0171d", 0);
+    serve_record("cargo/7", NULL);
+    note_change("other/1", false);
+    note_change(long_key, false);
+    note_change("cargo/7", true);
+    assert_string_equal(changed_keys(), "7");
+    assert_int_equal(relay->passed_over, 1);
+    assert_true(cr_relay_import(relay));
+    EXPECT_CALLS("");
+    assert_true(import_cargo());
+    EXPECT_CALLS("import ");
+}
+
+static void a_cosigner_key_that_was_replaced_goes_with_every_import(void **state)
+{
+    (void)state;
+    start_relay(1);
+    serve_record("cargo/7", "cleared");
+    assert_true(import_cargo());
+    EXPECT_CALLS("import ");
+    serve_seats(1);
+    assert_true(import_cargo());
+    EXPECT_CALLS("key import ");
+    serve_seats(0);
+    assert_true(import_cargo());
+    EXPECT_CALLS("key import ");
+}
+
+static void no_failed_read_lets_a_single_import_succeed(void **state)
+{
+    (void)state;
+    start_relay(1);
+    static const char *const paths[] = {STATUS_QUERY, SEATS_QUERY, "/v1/node/status",
+                                        "/v1/proofs", "/v1/tlog",  "/v1/cosigners",
+                                        "/v1/trials"};
+    static const unsigned statuses[] = {404, 410, 503};
+    uint64_t commit;
+    serve_record("cargo/7", "cleared");
+    note_change("cargo/7", false);
+    for (size_t i = 0; i < CR_COUNT_OF(paths); i++) {
+        for (size_t k = 0; k < CR_COUNT_OF(statuses); k++) {
+            refuse(paths[i], statuses[k]);
+            EXPECT_FAILURE(cr_relay_import_now(relay, &commit), " answers ");
+            drop_last_route();
+        }
+    }
+    assert_true(cr_relay_import_now(relay, &commit));
+    EXPECT_CALLS("import ");
+    assert_int_equal(commit, 1000);
+}
+
+/* ---- watching ---- */
+
+/* The link has accepted this commit, with the digest ONES. */
+enum { ACCEPTED = 900 };
+
+static json_t *accepted_json(void)
+{
+    return json_pack("{s:i, s:o, s:s}", "commit", ACCEPTED, "time_ms", cr_json_number(NOW_MS),
+                     "effects_digest", ONES);
+}
+
+static void note_accepted(void)
+{
+    struct cr_link_commit commit;
+    json_t *json = accepted_json();
+    assert_true(cr_link_read_commit(json, &commit));
+    json_decref(json);
+    relay->is_watcher = true;
+    cr_relay_note_accepted(relay, &commit);
+}
+
+/* It is the answer for every index. A NULL `effects` leaves that member out. */
+static struct route *serve_commit(int index, uint64_t time_ms, const char *effects)
+{
+    return serve("/v1/commits",
+                 json_pack("{s:[{s:i, s:s, s:o, s:i, s:s*}]}", "commits", "index", index, "digest",
+                           ONES, "timestamp_ms", cr_json_number(time_ms), "transactions", 0,
+                           "effects_digest", effects));
+}
+
+static void expect_watch(const char *calls, uint32_t unchecked)
+{
+    assert_true(cr_relay_watch(relay));
+    EXPECT_CALLS(calls);
+    assert_int_equal(relay->unchecked_count, unchecked);
+}
+
+/* In the end two nodes confirm the commit and two contradict it, as after a fork. */
+static void two_nodes_of_four_decide_for_a_watcher(void **state)
+{
+    (void)state;
+    start_relay(4);
+    note_accepted();
+    serve_commit(ACCEPTED, NOW_MS, ONES)->node = 0;
+    serve_commit(ACCEPTED, NOW_MS, TWOS)->node = 2;
+    expect_watch("", 1);
+    serve_commit(ACCEPTED, NOW_MS, ONES)->node = 1;
+    expect_watch("", 0);
+    note_accepted();
+    serve_commit(ACCEPTED, NOW_MS, TWOS)->node = 3;
+    expect_watch("freeze ", 1);
+}
+
+static void a_failed_read_neither_freezes_nor_confirms(void **state)
+{
+    (void)state;
+    start_relay(1);
+    note_accepted();
+    refuse("/v1/commits", 503);
+    expect_watch("", 1);
+    refuse("/v1/node/status", 503);
+    expect_watch("", 1);
+    serve_commit(ACCEPTED, NOW_MS, NULL);
+    expect_watch("", 1);
+}
+
+/* A node that has pruned the commit has no objection. */
+static void a_missing_commit_is_false_once_its_time_has_passed(void **state)
+{
+    (void)state;
+    start_relay(1);
+    note_accepted();
+    serve_height(ACCEPTED - 1);
+    serve_commit(ACCEPTED - 1, NOW_MS, TWOS);
+    expect_watch("", 1);
+    serve_commit(ACCEPTED - 1, NOW_MS + 1, TWOS);
+    expect_watch("freeze ", 1);
+    refuse("/v1/commits", 410);
+    json_object_set_new(serve_height(1000)->answer, "first_commit", json_integer(ACCEPTED + 1));
+    expect_watch("", 0);
+}
+
+/* The oldest and the newest stay. */
+static void unchecked_commits_are_bounded(void **state)
+{
+    (void)state;
+    start_relay(1);
+    relay->is_watcher = true;
+    for (uint64_t i = 0; i <= CR_RELAY_UNCHECKED_MAX; i++)
+        cr_relay_note_accepted(relay, &(struct cr_link_commit){i, 0, cr_hash_of(&i, sizeof i)});
+    assert_int_equal(relay->unchecked_count, CR_RELAY_UNCHECKED_MAX);
+    assert_int_equal(relay->unchecked[0].index, 0);
+    assert_int_equal(relay->unchecked[CR_RELAY_UNCHECKED_MAX - 1].index, CR_RELAY_UNCHECKED_MAX);
+}
+
+/* ---- comparing ---- */
+
+#define SOURCE_LIST "/v1/state?prefix=cargo/"
+#define LINK_LIST   "/v1/state?prefix=" LINK
+
+static json_t *source_record(char name, int version, const char *owner)
+{
+    return json_pack("{s:o, s:i, s:s*}", "key", json_sprintf("cargo/%c", name), "version", version,
+                     "owner", owner);
+}
+
+/* Its owner at the source is ONES. Version 0 is an absence. */
+static json_t *link_record(char name, int version)
+{
+    json_t *at = accepted_json();
+    if (version > 0)
+        json_object_update_new(at, json_pack("{s:i, s:s}", "version", version, "owner", ONES));
+    return json_pack("{s:s, s:i, s:o, s:o}", "owner", LINK, "version", 1, "key",
+                     json_sprintf(LINK "/1/at/cargo/%c", name), "value", as_text(at));
+}
+
+static json_t *serve_page(const char *path, json_t *records, const char *next)
+{
+    return serve(path, json_pack("{s:i, s:o*, s:s*}", "commit_index", 1000, "records", records,
+                                 "next", next))
+        ->answer;
+}
+
+/* Runs the slices of a new comparison until it ends or fails. */
+static bool compare(void)
+{
+    cr_relay_forget_comparisons(relay);
+    while (!cr_authors_has(&relay->compared, 0))
+        if (!cr_relay_compare(relay, 0)) return false;
+    return true;
+}
+
+/* b has another version and c another owner; d is new and f deleted. No proofs are served, so the keys keep waiting. */
+static void a_comparison_finds_each_kind_of_difference(void **state)
+{
+    (void)state;
+    start_relay(1);
+    serve_page(SOURCE_LIST,
+               json_pack("[o,o]", source_record('a', 1, ONES), source_record('b', 2, ONES)),
+               "1000.b");
+    serve_page("/v1/state?cursor=1000.b",
+               json_pack("[o,o]", source_record('c', 1, TWOS), source_record('d', 1, ONES)), NULL);
+    serve_page(LINK_LIST,
+               json_pack("[o,o,o,o,o]", link_record('a', 1), link_record('b', 1),
+                         link_record('c', 1), link_record('e', 0), link_record('f', 1)),
+               NULL);
+    for (uint32_t slices = 0; slices < 20 && !strchr(changed_keys(), 'f'); slices++)
+        (void)cr_relay_compare(relay, 0);
+    assert_string_equal(changed_keys(), "bcdf");
+    assert_true(cr_authors_is_empty(&relay->compared));
+}
+
+static void a_bad_list_is_no_empty_list(void **state)
+{
+    (void)state;
+    start_relay(1);
+    serve_page(LINK_LIST, json_pack("[o]", link_record('a', 1)), NULL);
+    serve_page(SOURCE_LIST, json_pack("[o]", source_record('a', 1, ONES)), NULL);
+    assert_true(compare());
+    relay->commit_least = 1001;
+    EXPECT_FAILURE(compare(), "behind");
+    relay->commit_least = 0;
+    serve_page(LINK_LIST, json_pack("[{s:i, s:s}]", "version", 1, "key", LINK "/1/at/cargo/a"),
+               NULL);
+    EXPECT_FAILURE(compare(), "the home chain lists records that are malformed");
+    drop_last_route();
+    serve_page(SOURCE_LIST,
+               json_pack("[o,o]", source_record('a', 1, ONES), source_record('a', 1, ONES)), NULL);
+    EXPECT_FAILURE(compare(), "out of order");
+    serve_page(SOURCE_LIST, json_pack("[o]", source_record('a', 1, NULL)), NULL);
+    EXPECT_FAILURE(compare(), "malformed");
+    serve_page(SOURCE_LIST, json_array(), "1000.gone");
+    EXPECT_FAILURE(compare(), "cannot be listed");
+    serve_page(SOURCE_LIST, NULL, NULL);
+    EXPECT_FAILURE(compare(), "cannot be listed");
+    assert_string_equal(changed_keys(), "");
+}
+
+static void a_watcher_freezes_before_an_import_replaces_the_forgery(void **state)
+{
+    (void)state;
+    start_relay(1);
+    relay->is_watcher = true;
+    serve_page(SOURCE_LIST, json_array(), NULL);
+    serve_page(LINK_LIST, json_pack("[o]", link_record('7', 1)), NULL);
+    serve_record("cargo/7", NULL);
+    serve_commit(ACCEPTED, NOW_MS, TWOS);
+    assert_int_equal(change_status("state", json_string("frozen")), CR_FOUND);
+    the_link.state = CR_LINK_OPEN; /* until the relayer reads it again */
+    assert_false(compare());
+    EXPECT_CALLS("freeze ");
+}
+
+/* ---- events ---- */
+
+/* One transaction with this operation. With NULL it has no member "operations". */
+static json_t *events_of(json_t *op)
+{
+    json_t *data = json_loads("{\"movements\":[]" REST_OF_EVENT "}", 0, NULL);
+    json_object_set_new(data, "operations", json_pack("[o]", op));
+    return json_pack("[{s:s, s:s, s:o}]", "id", "1001.0", "event", "transaction", "data", data);
+}
+
+static bool take(bool (*take_events)(struct cr_relay *, const json_t *), json_t *op)
+{
+    json_t *events = events_of(op);
+    const bool is_taken = take_events(relay, events);
+    json_decref(events);
+    return is_taken;
+}
+
+static json_t *op_of(const char *name, const char *key)
+{
+    return json_pack("{s:s*, s:s*}", "op", name, "key", key);
+}
+
+static json_t *import_put(char name, int version)
+{
+    json_t *op = link_record(name, version);
+    json_object_set_new(op, "op", json_string("put"));
+    return op;
+}
+
+static json_t *accepted_event(const char *contract, json_t *generation)
+{
+    json_t *data = accepted_json();
+    json_object_set_new(data, "generation", generation);
+    return json_pack("{s:s, s:s, s:s, s:o}", "op", "event", "name", "accepted", "account", contract,
+                     "data", as_text(data));
+}
+
+static void a_malformed_event_is_no_event_without_changes(void **state)
+{
+    (void)state;
+    start_relay(1);
+    assert_true(take(cr_relay_take_source_events, op_of("give", "cargo/1")));
+    assert_true(take(cr_relay_take_source_events, op_of("check", "cargo/2")));
+    assert_true(take(cr_relay_take_source_events, op_of("transfer", NULL)));
+    assert_string_equal(changed_keys(), "1");
+    assert_false(take(cr_relay_take_source_events, op_of("delete", NULL)));
+    assert_false(take(cr_relay_take_source_events, op_of(NULL, NULL)));
+    assert_false(take(cr_relay_take_source_events, NULL));
+    assert_false(take(cr_relay_take_link_events, op_of("put", LINK "/1/at/cargo/1")));
+    assert_false(take(cr_relay_take_link_events, op_of("event", NULL)));
+    assert_false(take(cr_relay_take_link_events, accepted_event(LINK, NULL)));
+}
+
+static void a_record_from_before_the_start_is_proven_again(void **state)
+{
+    (void)state;
+    start_relay(1);
+    relay->feeds.first_commit = ACCEPTED;
+    assert_true(take(cr_relay_take_link_events, import_put('a', 1)));
+    relay->feeds.first_commit = ACCEPTED + 1;
+    assert_true(take(cr_relay_take_link_events, import_put('b', 1)));
+    assert_true(take(cr_relay_take_link_events, import_put('c', 0)));
+    assert_string_equal(changed_keys(), "b");
+}
+
+static void a_watcher_checks_only_what_this_generation_of_its_link_accepts(void **state)
+{
+    (void)state;
+    start_relay(1);
+    relay->is_watcher = true;
+    relay->feeds.generation = 2;
+    assert_true(take(cr_relay_take_link_events, accepted_event(ONES, json_integer(2))));
+    assert_true(take(cr_relay_take_link_events, accepted_event(LINK, json_integer(1))));
+    assert_int_equal(relay->unchecked_count, 0);
+    assert_true(take(cr_relay_take_link_events, accepted_event(LINK, json_integer(2))));
+    assert_int_equal(relay->unchecked_count, 1);
+}
+
+/* ---- steps ---- */
+
+/* The chores are due at each step. */
+#define STEP_UNTIL(condition)                                               \
+    for (const uint64_t until_us = cr_now_us() + 30000000; !(condition);) { \
+        assert_true(cr_now_us() < until_us);                                \
+        cr_relay_wait(relay, cr_now_us() + 10000);                          \
+        relay->chores_us = 0;                                               \
+        (void)cr_relay_step(relay);                                         \
+    }
+
+static void serve_events(const char *path, json_t *events, const char *next)
+{
+    serve(path, json_pack("{s:o, s:s, s:i, s:b}", "events", events, "next", next, "era", 0, "more",
+                          false));
+}
+
+static void events_wait_for_their_import_and_a_new_generation_starts_over(void **state)
+{
+    (void)state;
+    start_relay(1);
+    const char *const changes = "/v1/events?limit=1000&type";
+    serve_page("/v1/state", json_array(), NULL);
+    serve_events("/v1/events", json_array(), "1000");
+    STEP_UNTIL(cr_authors_has(&relay->compared, 0));
+    assert_true(relay->is_watcher);
+
+    serve_events(changes, events_of(op_of("delete", "cargo/7")), "1001");
+    STEP_UNTIL(relay->failures > 0);
+    assert_true(relay->feeds.is_held);
+    assert_int_equal(relay->commit_least, 1001);
+    serve_events(changes, json_array(), "1001");
+    serve_record("cargo/7", NULL);
+    STEP_UNTIL(!relay->feeds.is_held);
+    EXPECT_CALLS("import ");
+
+    assert_int_equal(change_status("generation", json_integer(2)), CR_FOUND);
+    relay->chores_us = 0;
+    (void)cr_relay_step(relay);
+    assert_true(cr_authors_is_empty(&relay->compared));
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, stop_relay)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_failed_query_differs_from_a_contract_that_is_no_link),
+        TEST(an_incomplete_status_changes_nothing),
+        TEST(one_node_of_four_cannot_choose_the_present),
+        TEST(nothing_is_sent_unless_the_dry_run_succeeds),
+        TEST(a_large_bundle_arrives_whole_and_leaves_no_records),
+        TEST(a_link_advances_after_a_third_of_its_period),
+        TEST(new_keys_are_reached_through_an_earlier_epoch),
+        TEST(a_false_vote_or_table_is_not_sent),
+        TEST(a_failed_read_is_no_gap_in_the_certificates),
+        TEST(a_recovery_is_reported_if_more_than_a_third_has_signed),
+        TEST(a_waiting_link_gets_only_the_table_of_its_origin),
+        TEST(a_key_waits_until_its_import_is_final),
+        TEST(a_false_or_old_proof_is_skipped_for_that_of_another_node),
+        TEST(an_import_needs_a_quorum_of_endorsed_cosigners),
+        TEST(invented_foreign_and_long_keys_cost_no_fee),
+        TEST(a_cosigner_key_that_was_replaced_goes_with_every_import),
+        TEST(no_failed_read_lets_a_single_import_succeed),
+        TEST(two_nodes_of_four_decide_for_a_watcher),
+        TEST(a_failed_read_neither_freezes_nor_confirms),
+        TEST(a_missing_commit_is_false_once_its_time_has_passed),
+        TEST(unchecked_commits_are_bounded),
+        TEST(a_comparison_finds_each_kind_of_difference),
+        TEST(a_bad_list_is_no_empty_list),
+        TEST(a_watcher_freezes_before_an_import_replaces_the_forgery),
+        TEST(a_malformed_event_is_no_event_without_changes),
+        TEST(a_record_from_before_the_start_is_proven_again),
+        TEST(a_watcher_checks_only_what_this_generation_of_its_link_accepts),
+        TEST(events_wait_for_their_import_and_a_new_generation_starts_over),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

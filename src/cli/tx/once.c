@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/tx/once.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "cli/network.h"
+#include "cli/requests.h"
 #include "cli/shell.h"
+#include "json/op.h"
 
 struct cr_words cr_once_words;
 
@@ -37,43 +40,148 @@ void cr_once_add_put(json_t *operations, const char *value)
     }
 }
 
-/* Anybody can write a free key, and give that record to the sender. Only its history tells. */
-static bool has_written(const struct cr_record_key *key, const json_t *record,
-                        const struct cr_hash *sender)
+/* ---- who has used the key ----
+ * Anybody can write a free key, and give that record to the sender. So its owner does not tell. */
+
+enum writer { WRITER_UNKNOWN, WRITER_SENDER, WRITER_OTHER };
+
+enum { EVENT_PAGES_MAX = 1000, PAGE_BYTES_MAX = 4 << 20 };
+
+/* Reads the path that has the key between these two texts. */
+static enum cr_found read_with_key(const char *before, const struct cr_record_key *key,
+                                   const char *after, struct cr_read *out)
 {
-    char own[2 * CR_HASH_BYTES + 1];
-    json_t *history = cr_record_fetch("history", key, "?limit=1");
-    const json_t *newest = json_array_get(json_object_get(history, "versions"), 0);
-    cr_hex_encode(sender->bytes, CR_HASH_BYTES, own);
-    const bool has =
-        json_equal(json_object_get(newest, "version"), json_object_get(record, "version")) &&
-        json_object_get(newest, "transaction") != NULL &&
-        json_object_get(newest, "given") == NULL &&
-        strcmp(cr_client_text(newest, "owner"), own) == 0;
-    json_decref(history);
-    return has;
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 160];
+    (void)snprintf(path, sizeof path, "%s", before);
+    cr_record_key_add(key, path, sizeof path);
+    (void)snprintf(path + strlen(path), sizeof path - strlen(path), "%s", after);
+    return cr_read(cr_network_client(), CR_GET(path, .request.reply_bytes_max = PAGE_BYTES_MAX),
+                   out);
+}
+
+/* Of a version that a PUT has made. */
+static enum writer writer_of(const json_t *version, const struct cr_hash *sender)
+{
+    struct cr_hash owner;
+    if (!cr_json_read_hex(json_object_get(version, "owner"), owner.bytes, CR_HASH_BYTES))
+        return WRITER_UNKNOWN;
+    return cr_hash_equal(&owner, sender) ? WRITER_SENDER : WRITER_OTHER;
+}
+
+/* Finds the last PUT. One that was given away in its own commit has left no version, and cannot be
+ * that of --once, unless the sender has sent both at the same time. */
+static enum writer judge_history(const json_t *history, const json_t *record,
+                                 const struct cr_hash *sender)
+{
+    const json_t *versions = json_object_get(history, "versions");
+    const json_t *newest = json_object_get(json_array_get(versions, 0), "version");
+    if (!json_equal(newest, json_object_get(record, "version"))) return WRITER_UNKNOWN;
+    for (size_t i = 0; i < json_array_size(versions); i++) {
+        const json_t *version = json_array_get(versions, i);
+        if (json_object_get(version, "transaction") == NULL) return WRITER_UNKNOWN; /* pruned */
+        if (json_object_get(version, "deleted") != NULL) return WRITER_OTHER;
+        if (json_object_get(version, "given") == NULL) return writer_of(version, sender);
+    }
+    const bool has_more =
+        json_object_get(history, "next") != NULL || cr_client_number(history, "first_commit") > 1;
+    return has_more ? WRITER_UNKNOWN : WRITER_OTHER;
+}
+
+static enum writer ask_history(const struct cr_record_key *key, const json_t *record,
+                               const struct cr_hash *sender)
+{
+    struct cr_read read;
+    const bool is_found = read_with_key("/v1/history/", key, "?limit=100", &read) == CR_FOUND;
+    const enum writer writer = is_found ? judge_history(read.json, record, sender) : WRITER_UNKNOWN;
+    cr_read_free(&read);
+    return writer;
+}
+
+/* Updates whether the last change of the record in its commit is a PUT. */
+static void note_event(const json_t *data, const json_t *record, bool *is_put)
+{
+    const json_t *operations = json_object_get(data, "operations");
+    if (cr_client_number(data, "commit_index") != cr_client_number(record, "version")) return;
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        const json_t *op = json_array_get(operations, i);
+        const char *name = cr_client_text(op, "op");
+        if (strcmp(name, "check") != 0 &&
+            json_equal(json_object_get(op, "key"), json_object_get(record, "key")))
+            *is_put = strcmp(name, "put") == 0;
+    }
+}
+
+/* A node without an index has no history of records, but it has the events of each commit. */
+static enum writer ask_events(const struct cr_record_key *key, const json_t *record,
+                              const struct cr_hash *sender)
+{
+    const uint64_t commit = cr_client_number(record, "version");
+    char after[64];
+    bool is_put = false;
+    (void)snprintf(after, sizeof after, "&after=%" PRIu64, commit - 1);
+    for (uint32_t page = 0; page < EVENT_PAGES_MAX; page++) {
+        struct cr_read read;
+        const enum cr_found found =
+            read_with_key("/v1/events?limit=100&prefix=", key, after, &read);
+        const json_t *events = json_object_get(read.json, "events");
+        const char *next = cr_client_text(read.json, "next");
+        const bool is_page = found == CR_FOUND && json_is_array(events) && next[0] != 0 &&
+                             next[strspn(next, "0123456789.")] == 0;
+        const bool is_last =
+            strtoull(next, NULL, 10) > commit || json_is_false(json_object_get(read.json, "more"));
+        for (size_t i = 0; i < json_array_size(events); i++)
+            note_event(json_object_get(json_array_get(events, i), "data"), record, &is_put);
+        (void)snprintf(after, sizeof after, "&after=%.48s", next);
+        cr_read_free(&read);
+        if (!is_page) break;
+        if (is_last) return is_put ? writer_of(record, sender) : WRITER_UNKNOWN;
+    }
+    return WRITER_UNKNOWN;
+}
+
+static int explain_record(const char *name, const json_t *record, const struct cr_hash *sender)
+{
+    const struct cr_record_key key = key_of(name);
+    char quoted[CR_SHELL_WORD_BYTES];
+    const char *word = cr_shell_word(name, quoted);
+    enum writer writer = ask_history(&key, record, sender);
+    if (writer == WRITER_UNKNOWN) writer = ask_events(&key, record, sender);
+    switch (writer) {
+    case WRITER_SENDER:
+        return cr_cli_fail(
+            CR_EXIT_CONFLICT,
+            "--once: this key was used in %s, so nothing was done now; see: %s history %s",
+            cr_network_commit(record, "version").text, cr_shell_program(), word);
+    case WRITER_OTHER:
+        return cr_cli_fail(
+            CR_EXIT_FAILED,
+            "--once: nothing was done now. The key is taken, but another account has written it; see: %s history %s",
+            cr_shell_program(), word);
+    case WRITER_UNKNOWN:
+        return cr_cli_fail(
+            CR_EXIT_UNKNOWN,
+            "--once: nothing was done now. The key is taken, but no node says who has written it; "
+            "run the same command again, or name an archive node that has an index with --api");
+    }
+    CR_UNREACHABLE();
 }
 
 static int check_key(const char *name, const struct cr_hash *sender)
 {
+    struct cr_read read;
     const struct cr_record_key key = key_of(name);
-    char word[CR_SHELL_WORD_BYTES];
-    json_t *record = cr_record_fetch("state", &key, "");
-    if (record == NULL) return CR_EXIT_OK;
-    const struct cr_phrase written = cr_network_commit(record, "version");
-    const bool is_own = has_written(&key, record, sender);
-    json_decref(record);
-    if (is_own) {
-        return cr_cli_fail(
-            CR_EXIT_CONFLICT,
-            "--once: this key was used in %s, so nothing was done now; see: %s history %s",
-            written.text, cr_shell_program(), cr_shell_word(name, word));
+    const enum cr_found found = read_with_key("/v1/state/", &key, "", &read);
+    int code = CR_EXIT_OK;
+    if (found == CR_FOUND) {
+        code = explain_record(name, read.json, sender);
+    } else if (found != CR_ABSENT || read.warning[0] != 0) {
+        code = cr_cli_fail(read.err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_UNKNOWN,
+                           "--once: nothing was done now, and it is not known whether this key "
+                           "was used: %s; run the same command again",
+                           found == CR_ABSENT ? read.warning : read.why);
     }
-    return cr_cli_fail(
-        CR_EXIT_FAILED,
-        "--once: nothing was done now. The key is taken, but another account has written it, or "
-        "this node no longer knows who; see: %s history %s",
-        cr_shell_program(), cr_shell_word(name, word));
+    cr_read_free(&read);
+    return code;
 }
 
 int cr_once_check(const struct cr_hash *sender)

@@ -16,7 +16,8 @@ extern struct cr_words cr_once_words; /* the keys; without any, the functions do
 int cr_once_add_check(json_t *operations);
 /* Appends the puts of the records. Call it after the other one. */
 void cr_once_add_put(json_t *operations, const char *value);
-/* CR_EXIT_OK: all keys are free. */
+/* CR_EXIT_OK: all keys are free. CR_EXIT_CONFLICT: the sender has used one. CR_EXIT_FAILED:
+ * another account has. CR_EXIT_UNKNOWN: no node says which of these holds. */
 int cr_once_check(const struct cr_hash *sender);
 
 #endif

@@ -11,7 +11,8 @@ file(CREATE_LINK ${CMAKE_SOURCE_DIR}/src/client ${CMAKE_CURRENT_BINARY_DIR}/cret
 cr_program(follow SOURCES follow.c USES client)
 cr_program(call SOURCES call.c USES client) # tests/e2e/contracts.sh runs this one
 cr_program(sealed SOURCES sealed.c USES client) # and tests/e2e/sealed.sh this one
+cr_program(pay_once SOURCES pay_once.c USES client) # and tests/e2e/idempotency.sh this one
 cr_program(rules_client SOURCES ../tests/interop/rules/client.c USES client) # for tests/interop/rules.sh
-foreach(program pay follow call sealed rules_client)
+foreach(program pay pay_once follow call sealed rules_client)
     target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 endforeach()

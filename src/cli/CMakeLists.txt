@@ -32,6 +32,7 @@ cr_layer(cli
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
         tx/dry_run.c tx/file.c tx/offline.c tx/once.c tx/result.c tx/tx_report.c
+        tx/submit_actions.c tx/submit_entry.c tx/submit_send.c tx/submit_sign.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS options_test.c shell_test.c

@@ -3,12 +3,12 @@ find_package(Threads REQUIRED)
 cr_layer(client
     SOURCES agree.c answers.c ask.c attempts.c call.c client.c credentials.c deliver.c follow.c fuel.c links.c
         pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
-        routes.c shape.c
+        fate.c pay_once.c pending_ids.c routes.c shape.c submit_once.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
         seal/plain.c seal/read.c seal/write.c
     TESTS ask_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/plain_test.c seal/prover_test.c
-        event_loop_test.c
+        event_loop_test.c pay_once_test.c
     USES base crypto wire ledger peer os json age receipt store http config audit
     LIBS cr_dep_jansson Threads::Threads)
 cr_test(unit.client.routes_golden COMMAND ${CMAKE_SOURCE_DIR}/clients/write_routes.py)

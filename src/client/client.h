@@ -3,7 +3,7 @@
  * connections. See creto-client(3), or docs/guides/clients.md.
  *
  * A client and its calls belong to one thread at a time. They work only inside cr_client_run,
- * cr_call_wait, cr_client_terms and cr_client_add_fuel. After a failure, `why` has a sentence for
+ * cr_call_wait and the other functions that block. After a failure, `why` has a sentence for
  * people. */
 #ifndef CR_CLIENT_CLIENT_H
 #define CR_CLIENT_CLIENT_H
@@ -171,6 +171,31 @@ const char *cr_call_error(const struct cr_call *call);
 const char *cr_call_warning(const struct cr_call *call);
 /* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
 void cr_call_free(struct cr_call *call);
+
+/* ---- paying once ---- */
+
+struct cr_keyed_request {
+    const char *folder; /* must exist and persist; it keeps a file for each idempotency key */
+    const char *idempotency_key; /* 1 to 255 bytes that name the payment, such as "order-4711" */
+    const char *operations;      /* as for cr_client_sign; a dry run finds fuel that is left out */
+    const char *account;         /* as in cr_terms */
+    uint32_t timeout_ms;         /* of the wait for the outcome; 0: no limit */
+};
+struct cr_keyed_result {
+    enum cr_outcome outcome; /* FINAL or REJECTED; after an error OPEN */
+    struct cr_call_result transaction;
+    char *json; /* the outcome with its "operations" and "trace", or NULL; the caller frees it */
+};
+/* Signs, stores and sends the operations, and blocks. They execute at most once for an idempotency
+ * key, so the call is safe to repeat after any error or crash, also by another process.
+ *
+ * CR_OK: *out has the outcome, which may be a rejection. A repetition gets the same one.
+ * CR_ERR_UNAVAILABLE, CR_ERR_BUSY: the outcome is not known yet; repeat the call.
+ * CR_ERR_EXISTS: the key was used for other operations. CR_ERR_MISMATCH: the dry run fails.
+ * CR_ERR_IO, CR_ERR_CORRUPT: the folder or the file of this key cannot be used. */
+enum cr_err cr_client_submit_once(struct cr_client *client, const struct cr_client_key *key,
+                                  const struct cr_keyed_request *request,
+                                  struct cr_keyed_result *out, char why[CR_WHY_BYTES]);
 
 /* ---- contracts ---- */
 

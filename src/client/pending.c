@@ -16,6 +16,7 @@
 #include "config/path.h"
 #include "config/text_file.h"
 #include "crypto/hash.h"
+#include "wire/op_form.h"
 #include "json/parse.h"
 
 enum { FORMAT = 1, FILE_BYTES_MAX = 8 << 20 }; /* twice the largest file of operations */
@@ -216,17 +217,25 @@ static enum cr_err write_temporary(const struct cr_pending *p, char path[CR_PATH
     return err;
 }
 
+static bool set_content(struct cr_pending *p, const struct cr_tx *tx, const uint8_t *bytes,
+                        const json_t *operations, bool once)
+{
+    json_t *json =
+        json_pack("{s:i, s:o, s:I, s:b, s:O, s:o}", "format", FORMAT, "id", cr_json_id(&tx->id),
+                  "signed_at", (json_int_t)time(NULL), "once", once, "operations", operations,
+                  "transaction", cr_json_hex(bytes, tx->bytes_count));
+    json_decref(p->json);
+    p->json = json;
+    return json != NULL && decode(p);
+}
+
 enum cr_err cr_pending_create(const char *folder, const char *name, const struct cr_tx *tx,
                               const uint8_t *bytes, const json_t *operations, bool once,
                               struct cr_pending *out)
 {
     char path[CR_PATH_BYTES_MAX], aside[CR_PATH_BYTES_MAX];
     if (!set_names(out, folder, name) || !path_of(out, path)) return CR_ERR_TOO_BIG;
-    out->json =
-        json_pack("{s:i, s:o, s:I, s:b, s:O, s:o}", "format", FORMAT, "id", cr_json_id(&tx->id),
-                  "signed_at", (json_int_t)time(NULL), "once", once, "operations", operations,
-                  "transaction", cr_json_hex(bytes, tx->bytes_count));
-    if (out->json == NULL || !decode(out)) return CR_ERR_FULL;
+    if (!set_content(out, tx, bytes, operations, once)) return CR_ERR_FULL;
     enum cr_err err = write_temporary(out, aside, &out->fd);
     if (err != CR_OK) return err;
     if (link(aside, path) != 0) err = errno == EEXIST ? CR_ERR_BUSY : cr_path_error(errno);
@@ -234,14 +243,11 @@ enum cr_err cr_pending_create(const char *folder, const char *name, const struct
     return err == CR_OK ? sync_folder(folder) : err;
 }
 
-/* Adds the outcome to the file and keeps it. */
-static enum cr_err keep_outcome(struct cr_pending *p, json_t *outcome, uint64_t era)
+static enum cr_err rewrite_file(struct cr_pending *p)
 {
     char path[CR_PATH_BYTES_MAX], aside[CR_PATH_BYTES_MAX];
     int fd = -1;
     if (!path_of(p, path)) return CR_ERR_TOO_BIG;
-    json_object_set(p->json, "outcome", outcome);
-    json_object_set_new(p->json, "era", cr_json_number(era));
     const enum cr_err err = write_temporary(p, aside, &fd);
     if (err != CR_OK) return err;
     if (rename(aside, path) != 0) {
@@ -255,6 +261,21 @@ static enum cr_err keep_outcome(struct cr_pending *p, json_t *outcome, uint64_t 
     return sync_folder(p->folder);
 }
 
+enum cr_err cr_pending_replace(struct cr_pending *p, const struct cr_tx *tx, const uint8_t *bytes)
+{
+    CR_ASSERT(p->fd >= 0);
+    const json_t *operations = json_object_get(p->json, "operations");
+    return set_content(p, tx, bytes, operations, p->once) ? rewrite_file(p) : CR_ERR_FULL;
+}
+
+enum cr_err cr_pending_keep_outcome(struct cr_pending *p, json_t *outcome, uint64_t era)
+{
+    if (p->fd < 0) return CR_OK;
+    const bool is_whole = json_object_set(p->json, "outcome", outcome) == 0 &&
+                          json_object_set_new(p->json, "era", cr_json_number(era)) == 0;
+    return is_whole ? rewrite_file(p) : CR_ERR_FULL;
+}
+
 enum cr_err cr_pending_remove(struct cr_pending *p)
 {
     char path[CR_PATH_BYTES_MAX];
@@ -266,50 +287,36 @@ enum cr_err cr_pending_remove(struct cr_pending *p)
     return unlink(path) == 0 || errno == ENOENT ? CR_OK : cr_path_error(errno);
 }
 
-bool cr_pending_reopen(struct cr_pending *p, uint64_t era)
-{
-    p->was_refused =
-        cr_delivery_judge(200, json_object_get(p->json, "outcome")) == CR_DELIVERY_REFUSED;
-    if (p->was_refused) json_object_del(p->json, "outcome");
-    return (uint64_t)json_integer_value(json_object_get(p->json, "era")) != era &&
-           json_object_del(p->json, "outcome") == 0;
-}
-
-static bool can_move_money(const struct cr_op *op)
-{
-    const enum cr_op_type type = op->type;
-    if (type == CR_OP_APPROVE) return !op->flags[0]; /* unless it withdraws */
-    return type == CR_OP_TRANSFER || type == CR_OP_BOND || type == CR_OP_UNBOND ||
-           type == CR_OP_PROPOSE || cr_op_runs_code(type);
-}
-
-/* A node may keep a payment that it has refused, and submit it when the cause is gone. So the next
- * attempt must have the same id. Only the user's own --ttl causes "ttl-too-long". */
-static bool may_return(const struct cr_pending *p, const struct cr_delivery_end *end)
-{
-    struct cr_op op;
-    if (end->delivery != CR_DELIVERY_REFUSED ||
-        strcmp(cr_client_result(end->item), "ttl-too-long") == 0)
-        return false;
-    for (size_t position = 0; cr_tx_op_next(&p->tx, &position, &op);)
-        if (can_move_money(&op)) return true;
-    return false;
-}
-
-enum cr_err cr_pending_finish(struct cr_pending *p, const struct cr_delivery_end *end, uint64_t era)
-{
-    const bool executed =
-        end->delivery == CR_DELIVERY_FINAL || end->delivery == CR_DELIVERY_REJECTED;
-    if (p->fd < 0 || json_object_get(p->json, "outcome") != NULL) return CR_OK;
-    if (p->once && end->delivery == CR_DELIVERY_RECEIVED) return CR_OK;
-    if ((p->once && executed) || may_return(p, end)) return keep_outcome(p, end->item, era);
-    return cr_pending_remove(p);
-}
-
 void cr_pending_close(struct cr_pending *p)
 {
     if (p->fd >= 0) (void)close(p->fd); /* everything is synced; this releases the lock */
     p->fd = -1;
     json_decref(p->json);
     p->json = NULL;
+}
+
+/* ---- for pay_once.h ---- */
+
+struct cr_pay_entry cr_pending_entry(const struct cr_tx *tx, const json_t *stored)
+{
+    struct cr_pay_entry entry = cr_fate_read_entry(stored, tx->valid_until_commit);
+    struct cr_op op;
+    entry.exists = true;
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        entry.moves_money |= cr_op_moves_money(&op);
+    return entry;
+}
+
+void cr_pending_apply_verdict(const struct cr_pending *p, enum cr_pay_verdict verdict,
+                              struct cr_delivery_end *end)
+{
+    if (verdict == CR_PAY_AS_STORED) {
+        json_t *outcome = json_incref(json_object_get(p->json, "outcome"));
+        json_decref(end->item);
+        *end =
+            (struct cr_delivery_end){.delivery = cr_delivery_judge(200, outcome), .item = outcome};
+    } else if (verdict == CR_PAY_NODES_BEHIND) {
+        json_decref(end->item);
+        *end = (struct cr_delivery_end){.text = CR_PAY_NODES_BEHIND_TEXT};
+    }
 }

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "client/deliver.h"
+#include "client/fate.h"
 #include "config/config.h"
 #include "wire/tx.h"
 
@@ -20,9 +20,7 @@ struct cr_pending {
     char name[CR_PENDING_NAME_BYTES];
     int fd;       /* locked; -1: no file */
     json_t *json; /* the content of the file */
-    bool
-        once; /* signed with --id: the file is kept for ever, so the command never executes twice */
-    bool was_refused; /* by all nodes, in the last run; cr_pending_reopen sets it */
+    bool once;    /* signed with --id or an idempotency key: the file keeps its outcome */
     size_t bytes_count;
     uint8_t bytes[CR_TX_BYTES_MAX]; /* the signed transaction ... */
     struct cr_tx tx;                /* ... decoded */
@@ -51,15 +49,20 @@ CR_MUST_CHECK enum cr_err cr_pending_create(const char *folder, const char *name
                                             const struct cr_tx *tx, const uint8_t *bytes,
                                             const json_t *operations, bool once,
                                             struct cr_pending *out);
-/* A recovery may have undone any outcome, so one of another era is open again. True: it was.
- * A refusal is always open again. */
-bool cr_pending_reopen(struct cr_pending *pending, uint64_t era);
-/* Call it last, after the outcome was reported. From then on the same command signs a new
- * transaction, or with --id reports the same outcome again. `era`: before it was sent. */
-CR_MUST_CHECK enum cr_err cr_pending_finish(struct cr_pending *pending,
-                                            const struct cr_delivery_end *end, uint64_t era);
+/* Replaces the transaction of an open file, and drops its outcome. */
+CR_MUST_CHECK enum cr_err cr_pending_replace(struct cr_pending *pending, const struct cr_tx *tx,
+                                             const uint8_t *bytes);
+/* `era`: before the transaction was sent. This and the next do nothing if no file is open. */
+CR_MUST_CHECK enum cr_err cr_pending_keep_outcome(struct cr_pending *pending, json_t *outcome,
+                                                  uint64_t era);
 CR_MUST_CHECK enum cr_err cr_pending_remove(struct cr_pending *pending);
 void cr_pending_close(struct cr_pending *pending);
+
+/* Describes a transaction for pay_once.h. `stored` is the JSON of its file; NULL: it is new. */
+struct cr_pay_entry cr_pending_entry(const struct cr_tx *tx, const json_t *stored);
+/* Turns the last answer in *end, if any, into what is to be reported. */
+void cr_pending_apply_verdict(const struct cr_pending *pending, enum cr_pay_verdict verdict,
+                              struct cr_delivery_end *end);
 
 /* What an error of these functions means, for a message that names the file. */
 const char *cr_pending_error_text(enum cr_err err);

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/pending.h"
+#include "client/pending_ids.h"
 #include "config/path.h"
 
 static char folder[] = "/tmp/creto-pending.XXXXXX";
@@ -73,7 +73,6 @@ static void create(bool once)
  * and after the outcome was reported the file is gone. */
 static void later_process_continues_the_same_transaction(void **state)
 {
-    const struct cr_delivery_end final = {.delivery = CR_DELIVERY_FINAL};
     const struct cr_tx tx = make_tx();
     char id[2 * CR_HASH_BYTES + 1];
     (void)state;
@@ -88,28 +87,32 @@ static void later_process_continues_the_same_transaction(void **state)
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_OK);
     assert_true(cr_hash_equal(&other.tx.id, &tx.id));
     assert_memory_equal(other.bytes, bytes, tx.bytes_count);
-    assert_int_equal(cr_pending_finish(&other, &final, 0), CR_OK);
+    assert_int_equal(cr_pending_remove(&other), CR_OK);
     cr_pending_close(&other);
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_ERR_NOT_FOUND);
     cr_pending_close(&other);
 }
 
 /* Must hold: the file of a transaction with --id stays, first without and then with its outcome.
- * That counts only in its era. */
+ * A replacement has no outcome. */
 static void outcomes_of_transactions_with_an_id_are_kept(void **state)
 {
     json_t *item = json_loads("{\"state\":\"final\",\"commit_index\":3}", 0, NULL);
-    const struct cr_delivery_end received = {.delivery = CR_DELIVERY_RECEIVED};
-    const struct cr_delivery_end final = {.delivery = CR_DELIVERY_FINAL, .item = item};
+    const struct cr_tx next = make_tx();
     (void)state;
     create(true);
-    assert_int_equal(cr_pending_finish(&pending, &received, 0), CR_OK);
-    assert_int_equal(cr_pending_finish(&pending, &final, 1000000000), CR_OK);
+    assert_int_equal(cr_pending_keep_outcome(&pending, item, 1000000000), CR_OK);
     cr_pending_close(&pending);
     assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_OK);
-    assert_false(cr_pending_reopen(&other, 1000000000));
+    const struct cr_pay_entry entry = cr_pending_entry(&other.tx, other.json);
+    assert_int_equal(entry.outcome, CR_FATE_FINAL);
+    assert_int_equal(entry.era, 1000000000);
+    assert_int_equal(entry.commit_index, 3);
     assert_true(json_equal(json_object_get(other.json, "outcome"), item));
-    assert_true(cr_pending_reopen(&other, 2000000000));
+    assert_int_equal(cr_pending_replace(&other, &next, bytes), CR_OK);
+    cr_pending_close(&other);
+    assert_int_equal(cr_pending_open(folder, pending.name, &other), CR_OK);
+    assert_true(other.once);
     assert_null(json_object_get(other.json, "outcome"));
     assert_int_equal(cr_pending_remove(&other), CR_OK);
     cr_pending_close(&other);
@@ -208,20 +211,10 @@ static void removed_new_file_is_made_again(void **state)
 static bool is_kept_after_a_refusal(struct cr_op op)
 {
     const struct cr_tx tx = make_tx_of(op);
-    json_t *item = json_pack("{s:s}", "result", "over-quota"), *operations = json_array();
-    const struct cr_delivery_end refused = {.delivery = CR_DELIVERY_REFUSED, .item = item};
-    char name[CR_PENDING_NAME_BYTES];
-    cr_pending_name(&tx, NULL, operations, name);
-    assert_int_equal(cr_pending_create(folder, name, &tx, bytes, operations, false, &pending),
-                     CR_OK);
-    assert_int_equal(cr_pending_finish(&pending, &refused, 0), CR_OK);
-    cr_pending_close(&pending);
-    const bool is_kept = cr_pending_open(folder, name, &other) == CR_OK;
-    assert_int_equal(cr_pending_remove(&other), CR_OK);
-    cr_pending_close(&other);
-    json_decref(operations);
-    json_decref(item);
-    return is_kept;
+    const struct cr_pay pay = {.options = {.closes_failures = true},
+                               .entry = cr_pending_entry(&tx, NULL),
+                               .answer = CR_FATE_REFUSED};
+    return cr_pay_closing(&pay) == CR_PAY_STORE_OUTCOME;
 }
 
 /* Must hold: what can move money is not signed anew, since the node may still have it. */
@@ -238,6 +231,58 @@ static void refused_payments_are_kept(void **state)
     assert_false(is_kept_after_a_refusal((struct cr_op){.type = CR_OP_APPROVE, .flags = {true}}));
     assert_false(
         is_kept_after_a_refusal((struct cr_op){.type = CR_OP_DELETE, .key = text, .key_bytes = 1}));
+}
+
+/* Must hold: a node cannot have a payment forgotten by calling an allowed lifetime too long. */
+static void only_a_lifetime_above_the_limit_is_too_long(void **state)
+{
+    const struct cr_client_chain chain = {.commit_index = 5, .tx_ttl_max = 100};
+    const struct cr_delivery_end end = {.delivery = CR_DELIVERY_REFUSED,
+                                        .item = json_pack("{s:s}", "result", "ttl-too-long")};
+    (void)state;
+    assert_int_equal(cr_fate_of(&end, 105, &chain), CR_FATE_REFUSED);
+    assert_int_equal(cr_fate_of(&end, 106, &chain), CR_FATE_TOO_EARLY);
+    json_decref(end.item);
+}
+
+static enum cr_err find_same_id(const char *name, struct cr_tx tx)
+{
+    struct cr_hash found;
+    int lock;
+    const enum cr_err err = cr_pending_find_same_id(folder, name, &tx, &found, &lock);
+    assert_int_equal(close(lock), 0);
+    if (err == CR_OK) assert_true(cr_hash_equal(&found, &pending.tx.id));
+    return err;
+}
+
+/* Set up: a file whose chain, account and client id are zero. Must hold: it is found without a
+ * cache, with one, and with any byte of that changed. A damaged file leaves the answer open. */
+static void a_used_id_is_found_whatever_the_cache_says(void **state)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const struct cr_tx same = {0};
+    (void)state;
+    create(true);
+    assert_int_equal(find_same_id("", same), CR_OK);
+    assert_int_equal(find_same_id("", same), CR_OK);
+    assert_int_equal(find_same_id(pending.name, same), CR_ERR_NOT_FOUND);
+    assert_int_equal(find_same_id("", (struct cr_tx){.client_id = {1}}), CR_ERR_NOT_FOUND);
+    assert_int_equal(find_same_id("", (struct cr_tx){.chain = {1}}), CR_ERR_NOT_FOUND);
+    assert_int_equal(find_same_id("", (struct cr_tx){.account = {{1}}}), CR_ERR_NOT_FOUND);
+    assert_true(cr_path_join(path, folder, CR_PENDING_IDS_FILE));
+    const int cache = open(path, O_WRONLY);
+    for (off_t at = 0; at < 64; at++) {
+        assert_int_equal(pwrite(cache, "x", 1, at), 1);
+        assert_int_equal(find_same_id("", same), CR_OK);
+        assert_int_equal(lseek(cache, 0, SEEK_END), 64);
+    }
+    assert_int_equal(ftruncate(pending.fd, 10), 0);
+    assert_int_equal(find_same_id("", same), CR_ERR_CORRUPT);
+    assert_int_equal(cr_pending_remove(&pending), CR_OK);
+    assert_int_equal(find_same_id("", same), CR_ERR_NOT_FOUND);
+    cr_pending_close(&pending);
+    assert_int_equal(close(cache), 0);
+    assert_int_equal(unlink(path), 0);
 }
 
 static int make_folder(void **state)
@@ -264,6 +309,8 @@ int main(void)
         cmocka_unit_test(a_locked_file_is_open_for_writing),
         cmocka_unit_test(removed_new_file_is_made_again),
         cmocka_unit_test(refused_payments_are_kept),
+        cmocka_unit_test(only_a_lifetime_above_the_limit_is_too_long),
+        cmocka_unit_test(a_used_id_is_found_whatever_the_cache_says),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

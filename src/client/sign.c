@@ -6,14 +6,9 @@
 
 #include "client/credentials.h"
 #include "client/fuel.h"
+#include "client/read.h"
 #include "client/seal/plain.h"
 #include "client/trace.h"
-
-struct cr_client_key {
-    struct cr_secret_key *secret;
-    struct cr_public_key public;
-    struct cr_hash account;
-};
 
 struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret)
 {
@@ -66,13 +61,40 @@ enum cr_err cr_sign_built(const struct cr_secret_key *key, enum cr_alg alg,
                           CR_TX_BYTES_MAX / 1024);
 }
 
+enum cr_err cr_sign_again(const struct cr_secret_key *key, enum cr_alg alg, const struct cr_tx *tx,
+                          uint8_t bytes[CR_TX_BYTES_MAX], struct cr_tx *out, char why[CR_WHY_BYTES])
+{
+    struct cr_tx_builder builder;
+    struct cr_op op;
+    size_t count = 0;
+    cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, tx);
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        cr_tx_add(&builder, &op);
+    const enum cr_err err = cr_sign_built(key, alg, &builder, &count, why);
+    if (err != CR_OK) return err;
+    if (cr_tx_decode(bytes, count, out) == CR_OK && cr_hash_equal(&out->id, &tx->id)) return CR_OK;
+    return cr_client_fail(why, CR_ERR_CORRUPT, "the stored transaction cannot be signed again");
+}
+
+bool cr_sign_hash_operations(const struct cr_tx_file *file, const struct cr_public_key *signer,
+                             uint8_t scratch[CR_TX_BYTES_MAX], struct cr_hash *out)
+{
+    struct cr_tx_builder builder;
+    struct cr_tx_file_failure failure;
+    const struct cr_tx fields = {.flags = file->independent ? CR_TX_INDEPENDENT : 0};
+    cr_tx_begin(&builder, scratch, CR_TX_BYTES_MAX, &fields);
+    if (cr_tx_file_add(file, signer, &builder, &failure) != CR_OK) return false;
+    *out = cr_hash_of(scratch, builder.bytes_count);
+    return true;
+}
+
 static bool read_id(const char *word, struct cr_hash *out)
 {
     return cr_hex_decode(word, strlen(word), out->bytes, CR_HASH_BYTES) == CR_OK;
 }
 
-static enum cr_err make_fields(const struct cr_client_key *key, const struct cr_terms *terms,
-                               struct cr_tx *out, char why[CR_WHY_BYTES])
+enum cr_err cr_sign_fields(const struct cr_client_key *key, const struct cr_terms *terms,
+                           struct cr_tx *out, char why[CR_WHY_BYTES])
 {
     *out = (struct cr_tx){.account = key->account, .valid_until_commit = terms->valid_until_commit};
     if (terms->account && !read_id(terms->account, &out->account))
@@ -82,19 +104,31 @@ static enum cr_err make_fields(const struct cr_client_key *key, const struct cr_
     return CR_OK;
 }
 
-static enum cr_err build(const struct cr_client_key *key, struct cr_tx *fields,
+enum cr_err cr_sign_parse(const char *operations, json_t **root, struct cr_tx_file *file,
+                          char why[CR_WHY_BYTES])
+{
+    struct cr_tx_file_failure failure;
+    *root = cr_tx_file_parse(operations, strlen(operations), read_id, &failure);
+    const enum cr_err err = *root ? cr_tx_file_read(*root, file, &failure) : CR_ERR_MALFORMED;
+    return err == CR_OK ? CR_OK : cr_client_fail(why, err, "%s", failure.text);
+}
+
+enum cr_err cr_sign_text(const struct cr_client_key *key, struct cr_tx *fields,
                          const char *operations, struct cr_bytes *out, char why[CR_WHY_BYTES])
 {
     struct cr_tx_file_failure failure;
     struct cr_tx_file file = {0};
     struct cr_tx_builder builder;
-    json_t *root = cr_tx_file_parse(operations, strlen(operations), read_id, &failure);
-    enum cr_err err = root ? cr_tx_file_read(root, &file, &failure) : CR_ERR_MALFORMED;
-    fields->flags = file.independent ? CR_TX_INDEPENDENT : 0;
-    cr_tx_begin(&builder, out->bytes, CR_TX_BYTES_MAX, fields);
-    if (err == CR_OK) err = cr_tx_file_add(&file, &key->public, &builder, &failure);
+    json_t *root;
+    enum cr_err err = cr_sign_parse(operations, &root, &file, why);
+    if (err == CR_OK) {
+        fields->flags = file.independent ? CR_TX_INDEPENDENT : 0;
+        cr_tx_begin(&builder, out->bytes, CR_TX_BYTES_MAX, fields);
+        err = cr_tx_file_add(&file, &key->public, &builder, &failure);
+        if (err != CR_OK) err = cr_client_fail(why, err, "%s", failure.text);
+    }
     json_decref(root);
-    if (err != CR_OK) return cr_client_fail(why, err, "%s", failure.text);
+    if (err != CR_OK) return err;
     return cr_sign_built(key->secret, key->public.alg, &builder, &out->count, why);
 }
 
@@ -103,12 +137,12 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
 {
     struct cr_tx fields;
     *out = (struct cr_bytes){0};
-    enum cr_err err = make_fields(key, terms, &fields, why);
+    enum cr_err err = cr_sign_fields(key, terms, &fields, why);
     if (err != CR_OK) return err;
     struct cr_bytes built = {.bytes = malloc(CR_TX_BYTES_MAX)};
     if (!built.bytes) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
     const uint8_t *bytes = built.bytes;
-    err = build(key, &fields, operations, &built, why);
+    err = cr_sign_text(key, &fields, operations, &built, why);
     if (built.count > 0) out->bytes = malloc(built.count);
     if (out->bytes) memcpy(out->bytes, bytes, out->count = built.count);
     free(built.bytes);
@@ -121,14 +155,16 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
 static enum cr_err ask_for_dry_run(struct cr_client *client, const struct cr_question *question,
                                    json_t **answer, char why[CR_WHY_BYTES])
 {
-    int status;
-    const enum cr_err err = cr_ask_json(client, question, &status, answer, why);
-    if (err != CR_OK) return err;
-    const char *result = cr_client_result(*answer);
-    if (status != 200) {
-        return cr_client_fail(why, status == 400 ? CR_ERR_MALFORMED : CR_ERR_UNAVAILABLE,
-                              "no node makes the dry run: %d %s", status, result);
+    struct cr_read read;
+    const enum cr_found found = cr_read(client, question, &read);
+    *answer = cr_read_take(&read);
+    if (found != CR_FOUND) {
+        const enum cr_err refusal = read.status == 400 ? CR_ERR_MALFORMED : CR_ERR_UNAVAILABLE;
+        return cr_client_fail(why, read.status == 0 ? read.err : refusal,
+                              "no node makes the dry run: %s", read.why);
     }
+    const char *result = cr_client_result(*answer);
+    if (result[0] == 0) return cr_client_fail(why, CR_ERR_UNAVAILABLE, "the dry run has no result");
     if (strcmp(result, "ok") == 0) return CR_OK;
     (void)cr_client_explain_step(result, cr_client_failed_step(json_object_get(*answer, "trace")),
                                  why);
@@ -150,17 +186,14 @@ enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_
                                const struct cr_terms *terms, const char *operations, char **out,
                                char why[CR_WHY_BYTES])
 {
-    struct cr_tx_file_failure failure;
     struct cr_tx_file file = {0};
     struct cr_tx_builder builder;
     struct cr_question question;
     struct cr_tx fields;
-    json_t *answer = NULL,
-           *root = cr_tx_file_parse(operations, strlen(operations), read_id, &failure);
+    json_t *answer = NULL, *root;
     uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
-    enum cr_err err = make_fields(key, terms, &fields, why);
-    if (!root || cr_tx_file_read(root, &file, &failure) != CR_OK)
-        err = cr_client_fail(why, CR_ERR_MALFORMED, "%s", failure.text);
+    enum cr_err err = cr_sign_fields(key, terms, &fields, why);
+    if (cr_sign_parse(operations, &root, &file, why) != CR_OK) err = CR_ERR_MALFORMED;
     if (!bytes) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
     if (err == CR_OK) {
         fields.flags = file.independent ? CR_TX_INDEPENDENT : 0;

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signing.c: POST /v1/operations. An Idempotency-Key leads to one transaction, which is in the
- * journal before any node sees it. A repeated request sends the same bytes, or gets the stored
- * outcome. Only a transaction that has expired is replaced. Fuel that a request leaves out is
- * found by a dry run, and the journal keeps it. */
-#include <inttypes.h>
+/* signing.c: POST /v1/operations. It performs the actions of client/pay_once.h on the journal's
+ * entry for an Idempotency-Key. Fuel that a request leaves out is found by a dry run, and the
+ * journal keeps it. */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "client/fate.h"
 #include "client/fuel.h"
 #include "client/sign.h"
 #include "client/trace.h"
 #include "gateway/forward.h"
 #include "gateway/journal.h"
 #include "os/report.h"
+#include "wire/op_form.h"
 #include "json/tx_file.h"
 
 enum { KEY_BYTES_MAX = 255, GRACE_US = 4 * 1000 * 1000 };
@@ -35,7 +35,10 @@ struct cr_signing {
     struct cr_client_chain chain;
     json_t *entry; /* as the journal has it; NULL: none */
     uint64_t deadline_us;
-    bool has_signed, has_trace;
+    bool has_trace;
+    struct cr_pay pay;
+    json_t *signed_entry;       /* between CR_PAY_SIGN and CR_PAY_STORE */
+    struct cr_delivery_end end; /* the last answer */
 };
 
 /* The entry that names the account and the chain of all others. */
@@ -89,6 +92,8 @@ void cr_gateway_signing_free(struct cr_signing *signing)
     if (!signing) return;
     json_decref(signing->root);
     json_decref(signing->entry);
+    json_decref(signing->signed_entry);
+    json_decref(signing->end.item);
     free(signing);
 }
 
@@ -232,92 +237,6 @@ static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s,
     return fault;
 }
 
-static void take_outcome(struct cr_forward *forward);
-
-static void send_entry(struct cr_forward *forward, bool sent_before)
-{
-    struct cr_signing *s = forward->signing;
-    struct cr_parcel parcel;
-    char why[CR_WHY_BYTES];
-    if (sign_entry(forward->gateway->signer, s, &parcel, why) != CR_OK) {
-        answer_open(forward, "unavailable", why);
-        return;
-    }
-    const struct cr_delivery_order order = {
-        .parcels = &parcel, .count = 1, .deadline_us = s->deadline_us, .sent_before = sent_before};
-    cr_gateway_await(forward, cr_delivery_start(forward->gateway->client, &order), take_outcome);
-}
-
-static void sign_anew(struct cr_forward *forward, json_t *fuel)
-{
-    struct cr_gateway_signer *signer = forward->gateway->signer;
-    const char *fault = store(signer, forward->signing, new_entry(signer, forward->signing, fuel));
-    forward->signing->has_signed = true;
-    if (fault)
-        refuse_for_journal(forward, fault);
-    else
-        send_entry(forward, false);
-}
-
-static void keep_outcome(struct cr_forward *forward, const struct cr_delivery_end *end)
-{
-    struct cr_signing *s = forward->signing;
-    json_t *next = json_copy(s->entry), *outcome = end->item;
-    json_object_set(outcome, "id", json_object_get(s->entry, "id"));
-    json_object_set_new(outcome, "state",
-                        json_string(end->delivery == CR_DELIVERY_FINAL ? "final" : "rejected"));
-    json_object_set_new(outcome, "outcome", json_string("definite"));
-    const bool is_whole = json_object_set(next, "outcome", outcome) == 0 &&
-                          json_object_set_new(next, "era", cr_json_number(s->chain.era)) == 0;
-    /* Without it, the next request asks the nodes again. */
-    const char *fault = is_whole ? store(forward->gateway->signer, s, json_incref(next)) : NULL;
-    if (fault) report_journal(forward->gateway->signer, fault);
-    json_decref(next);
-    answer_outcome(forward, outcome);
-}
-
-static void take_recovery(struct cr_forward *forward)
-{
-    json_t *outcome = json_object_get(forward->signing->entry, "outcome");
-    json_t *problem = cr_call_parse(&forward->call->reply);
-    if (cr_client_number(outcome, "commit_index") <= cr_client_number(problem, "kept_commit"))
-        answer_outcome(forward, outcome);
-    else
-        answer_open(forward, "pruned",
-                    "a recovery may have undone it, and no node has that history");
-    json_decref(problem);
-}
-
-/* The nodes have pruned the outcome. The stored one stands if the recovery has kept its commit,
- * which they tell a follower of the earlier era. */
-static void ask_for_recovery(struct cr_forward *forward)
-{
-    char path[64];
-    (void)snprintf(path, sizeof path, "/v1/events?after=0.0.%" PRIu64,
-                   cr_client_number(forward->signing->entry, "era"));
-    const struct cr_question question = {.request = {.method = "GET", .path = path}};
-    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_recovery);
-}
-
-static void take_outcome(struct cr_forward *forward)
-{
-    struct cr_delivery_end end;
-    cr_delivery_end_of(forward->call, 0, &end);
-    const char *label = cr_client_result(end.item);
-    const enum cr_result refusal = cr_tx_result_named(label);
-    if (end.delivery == CR_DELIVERY_FINAL || end.delivery == CR_DELIVERY_REJECTED)
-        keep_outcome(forward, &end);
-    else if (end.delivery == CR_DELIVERY_EXPIRED && !forward->signing->has_signed)
-        sign_anew(forward, json_object_get(forward->signing->entry, "fuel"));
-    else if (strcmp(label, "pruned") == 0 && json_object_get(forward->signing->entry, "outcome"))
-        ask_for_recovery(forward);
-    else if (refusal != CR_RESULT_OK) /* such as unknown-account: it may still execute */
-        answer_open(forward, label, cr_result_text(refusal));
-    else
-        answer_open(forward, "unavailable", cr_call_error(forward->call));
-    json_decref(end.item);
-}
-
 /* False: the request is answered. */
 static bool read_entry(struct cr_forward *forward)
 {
@@ -351,17 +270,19 @@ static const char *claim_journal(struct cr_gateway_signer *signer, const struct 
     return fault;
 }
 
-/* After an outcome without effect the caller may have paid by another key, so that one stands. A
- * recovery may have undone any other. */
-static bool still_holds(const struct cr_signing *s, const json_t *outcome)
-{
-    const uint32_t failed = cr_client_count_failed(outcome);
-    return strcmp(cr_client_text(outcome, "state"), "final") != 0 ||
-           (failed > 0 && failed == json_array_size(json_object_get(outcome, "operations"))) ||
-           cr_client_number(s->entry, "era") == s->chain.era;
-}
+/* ---- signing, after a dry run if need be ---- */
 
-/* ---- the dry run ---- */
+/* Performs the next action. Each action ends with a call of it, or with an answer. */
+static void advance(struct cr_forward *forward);
+
+/* `fuel` may be NULL. */
+static void sign_anew(struct cr_forward *forward, json_t *fuel)
+{
+    struct cr_signing *s = forward->signing;
+    s->signed_entry = new_entry(forward->gateway->signer, s, fuel);
+    s->pay.entry = (struct cr_pay_entry){.exists = true, .valid_until = valid_until_of(s)};
+    advance(forward);
+}
 
 /* Nothing is signed. The rejection is stored like any other, so the key keeps its answer. */
 static void keep_failed_dry_run(struct cr_forward *forward, const json_t *answer)
@@ -429,6 +350,120 @@ static void ask_for_dry_run(struct cr_forward *forward)
         answer_open(forward, "unavailable", why);
 }
 
+/* ---- the actions ---- */
+
+static void sign_request(struct cr_forward *forward)
+{
+    const struct cr_signing *s = forward->signing;
+    if (!s->entry && cr_fuel_is_missing(&s->file))
+        ask_for_dry_run(forward);
+    else
+        sign_anew(forward, json_object_get(s->entry, "fuel"));
+}
+
+static void store_entry(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    const char *fault = store(forward->gateway->signer, s, json_incref(s->signed_entry));
+    if (fault)
+        refuse_for_journal(forward, fault);
+    else
+        advance(forward);
+}
+
+static void take_answer(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_decref(s->end.item);
+    cr_delivery_end_of(forward->call, 0, &s->end);
+    s->pay.answer = cr_fate_of(&s->end, s->pay.entry.valid_until, &s->chain);
+    advance(forward);
+}
+
+static void send_entry(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    struct cr_parcel parcel;
+    char why[CR_WHY_BYTES];
+    if (sign_entry(forward->gateway->signer, s, &parcel, why) != CR_OK) {
+        answer_open(forward, "unavailable", why);
+        return;
+    }
+    const struct cr_delivery_order order = {.parcels = &parcel,
+                                            .count = 1,
+                                            .deadline_us = s->deadline_us,
+                                            .sent_before = cr_pay_was_sent(&s->pay)};
+    cr_gateway_await(forward, cr_delivery_start(forward->gateway->client, &order), take_answer);
+}
+
+static void take_kept_commit(struct cr_forward *forward)
+{
+    json_t *problem = cr_call_parse(&forward->call->reply);
+    forward->signing->pay.kept_commit = cr_client_number(problem, "kept_commit");
+    json_decref(problem);
+    advance(forward);
+}
+
+static void ask_for_kept_commit(struct cr_forward *forward)
+{
+    char path[CR_KEPT_PATH_BYTES];
+    const struct cr_question question = {
+        .request = {.method = "GET",
+                    .path = cr_fate_kept_path(forward->signing->pay.entry.era, path)}};
+    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_kept_commit);
+}
+
+static void store_outcome(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_t *next = json_copy(s->entry), *outcome = s->end.item;
+    json_object_set(outcome, "id", json_object_get(s->entry, "id"));
+    json_object_set_new(outcome, "state",
+                        json_string(s->end.delivery == CR_DELIVERY_FINAL ? "final" : "rejected"));
+    json_object_set_new(outcome, "outcome", json_string("definite"));
+    const bool is_whole = json_object_set(next, "outcome", outcome) == 0 &&
+                          json_object_set_new(next, "era", cr_json_number(s->chain.era)) == 0;
+    /* Without it, the next request asks the nodes again. */
+    const char *fault = is_whole ? store(forward->gateway->signer, s, json_incref(next)) : NULL;
+    if (fault) report_journal(forward->gateway->signer, fault);
+    json_decref(next);
+    advance(forward);
+}
+
+static void report_verdict(struct cr_forward *forward)
+{
+    const struct cr_signing *s = forward->signing;
+    const char *label = cr_client_result(s->end.item);
+    const enum cr_result refusal = cr_tx_result_named(label);
+    if (s->pay.verdict == CR_PAY_AS_STORED)
+        answer_outcome(forward, json_object_get(s->entry, "outcome"));
+    else if (s->pay.verdict == CR_PAY_NODES_BEHIND)
+        answer_open(forward, "unavailable", CR_PAY_NODES_BEHIND_TEXT);
+    else if (s->end.delivery == CR_DELIVERY_FINAL || s->end.delivery == CR_DELIVERY_REJECTED)
+        answer_outcome(forward, s->end.item);
+    else if (s->pay.answer == CR_FATE_PRUNED && cr_pay_is_reopened(&s->pay))
+        answer_open(forward, label, "a recovery may have undone it, and no node has that history");
+    else if (refusal != CR_RESULT_OK) /* such as unknown-account: it may still execute */
+        answer_open(forward, label, cr_result_text(refusal));
+    else
+        answer_open(forward, "unavailable", cr_call_error(forward->call));
+}
+
+static void advance(struct cr_forward *forward)
+{
+    switch (cr_pay_next(&forward->signing->pay)) {
+    case CR_PAY_SIGN: sign_request(forward); break;
+    case CR_PAY_STORE: store_entry(forward); break;
+    case CR_PAY_SEND: send_entry(forward); break;
+    case CR_PAY_ASK_KEPT: ask_for_kept_commit(forward); break;
+    case CR_PAY_STORE_OUTCOME: store_outcome(forward); break;
+    case CR_PAY_REPORT: report_verdict(forward); break; /* without options it is the last action */
+    case CR_PAY_BEGIN:
+    case CR_PAY_FORGET:
+    case CR_PAY_DONE: CR_UNREACHABLE();
+    }
+}
+
 static void take_status(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
@@ -446,15 +481,13 @@ static void take_status(struct cr_forward *forward)
     const char *fault = claim_journal(forward->gateway->signer, &s->chain.genesis_id);
     if (fault) refuse_for_journal(forward, fault);
     if (fault || !read_entry(forward)) return;
-    json_t *outcome = json_object_get(s->entry, "outcome");
-    if (!s->entry && cr_fuel_is_missing(&s->file))
-        ask_for_dry_run(forward);
-    else if (!s->entry)
-        sign_anew(forward, NULL);
-    else if (outcome && still_holds(s, outcome))
-        answer_outcome(forward, outcome);
-    else
-        send_entry(forward, true);
+    s->pay = (struct cr_pay){
+        .entry = cr_fate_read_entry(s->entry, cr_client_number(s->entry, "valid_until")),
+        .era = s->chain.era,
+        .height = s->chain.commit_index};
+    if (s->entry && !json_object_get(s->entry, "id")) /* its dry run has failed */
+        s->pay.entry.outcome = CR_FATE_REJECTED;
+    advance(forward);
 }
 
 /* ---- the request ---- */
@@ -466,14 +499,7 @@ static bool find_no_account(const char *word, struct cr_hash *out)
     return false;
 }
 
-/* A caller must not get a power that outlasts its token, such as a new key for the account. */
-static bool is_everyday(const struct cr_op *op)
-{
-    return op->type == CR_OP_REGISTER || op->type == CR_OP_TRANSFER || op->type == CR_OP_PUT ||
-           op->type == CR_OP_DELETE || op->type == CR_OP_CHECK || op->type == CR_OP_GIVE;
-}
-
-/* A contract can grant such a power, too, so the operator chooses the contracts. Returns why the
+/* A caller must not get a power that outlasts its token. A contract can grant one, so the operator chooses the contracts. Returns why the
  * operation is not signed, or NULL. */
 static const char *find_objection(const struct cr_gateway_options *options, const struct cr_op *op)
 {
@@ -485,7 +511,7 @@ static const char *find_objection(const struct cr_gateway_options *options, cons
     }
     if (op->type == CR_OP_CODE || op->type == CR_OP_DEPLOY)
         return options->calls_any ? NULL : "a gateway deploys only with --contract any";
-    return is_everyday(op)
+    return cr_op_has(op->type, CR_TRAIT_GATEWAY_SIGNS)
                ? NULL
                : "a gateway signs only register, transfer, put, delete, check and give, "
                  "and with --contract also call, code and deploy";

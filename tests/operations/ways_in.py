@@ -12,7 +12,7 @@ WAYS = []
 FINAL_OR_REJECTED = (0, 1)
 
 
-@way(WAYS, "src/cli/tx/tx.c", "src/cli/tx/tx_report.c")
+@way(WAYS, "src/cli/tx/submit_sign.c", "src/cli/tx/submit_send.c", "src/cli/tx/tx_report.c")
 def online(op):
     answer = creto("tx", "submit", "-", "--as", "client.key", "--json", stdin=for_file(op), codes=FINAL_OR_REJECTED)
     return json.loads(answer)["id"]

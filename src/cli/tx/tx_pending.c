@@ -11,7 +11,7 @@
 
 #include "cli/query/query.h"
 #include "cli/shell.h"
-#include "cli/tx/tx_report.h"
+#include "cli/tx/submit.h"
 #include "client/pending.h"
 #include "os/clock.h"
 #include "json/tx.h"
@@ -156,6 +156,19 @@ static int check_chain(const struct cr_tx *tx, struct cr_urls *urls, struct cr_c
                        urls->list[urls->client->favourite]);
 }
 
+/* A stored outcome is left to the command that has stored it. */
+static enum cr_err close_entry(struct cr_pending *p, const struct cr_delivery_end *end,
+                               const struct cr_client_chain *chain)
+{
+    const struct cr_pay pay = {.options = cr_submit_pay_options(p->once),
+                               .entry = cr_pending_entry(&p->tx, p->json),
+                               .answer = cr_fate_of(end, p->tx.valid_until_commit, chain)};
+    const enum cr_pay_action action = cr_pay_closing(&pay);
+    if (action == CR_PAY_DONE || pay.entry.outcome != CR_FATE_UNKNOWN) return CR_OK;
+    return action == CR_PAY_FORGET ? cr_pending_remove(p)
+                                   : cr_pending_keep_outcome(p, end->item, chain->era);
+}
+
 static int send_kept(struct kept *kept, struct cr_urls *urls)
 {
     const struct cr_tx *tx = &kept->pending.tx;
@@ -181,9 +194,8 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                                                          .is_strict = kept->is_strict,
                                                          .kept = true,
                                                          .nodes = &kept->nodes});
-    const enum cr_err err = code == CR_EXIT_UNKNOWN || end.is_denied
-                                ? CR_OK
-                                : cr_pending_finish(&kept->pending, &end, chain.era);
+    const enum cr_err err =
+        cr_submit_is_unfinished(code) ? CR_OK : close_entry(&kept->pending, &end, &chain);
     if (err != CR_OK)
         (void)cr_cli_fail(0, "%s/%s: %s", kept->path, kept->pending.name, cr_err_text(err));
     json_decref(end.item);

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/contract/lookup.h"
+#include "cli/signer.h"
+#include "cli/tx/dry_run.h"
+#include "cli/tx/submit.h"
+#include "cli/tx/trial.h"
+#include "client/fuel.h"
+#include "client/sign.h"
+
+static int sign(struct cr_submit *s, struct cr_tx_builder *builder)
+{
+    char why[CR_WHY_BYTES];
+    size_t count;
+    const enum cr_err err = cr_sign_built(s->key, s->public.alg, builder, &count, why);
+    if (err != CR_OK) {
+        return cr_cli_fail(err == CR_ERR_CRYPTO ? CR_EXIT_FAILED : CR_EXIT_USAGE, "%s: %s",
+                           s->subject, why);
+    }
+    CR_ASSERT(cr_tx_decode(s->bytes, count, &s->tx) == CR_OK); /* made by this command */
+    return CR_EXIT_OK;
+}
+
+/* A module does not fit a proposal, so the member stores it first. */
+static int amend(struct cr_submit *s, bool is_proposal, json_t *operations)
+{
+    struct cr_tx_draft draft = {.operations = operations,
+                                .urls = &s->urls,
+                                .nodes = &s->nodes,
+                                .sender = &s->from,
+                                .signer = &s->fields.account,
+                                .genesis_id = &s->chain.genesis_id,
+                                .trust_flag = s->receipt.trust_flag,
+                                .is_local = cr_cli_is_local_chain(&s->nodes, &s->chain.genesis_id),
+                                .is_exact = cr_submit_is_exact(s)};
+    int code = s->own->amend(&draft);
+    if (code == CR_EXIT_OK && draft.code != NULL && is_proposal && !s->is_dry) {
+        code = cr_submit_send_aside(s, draft.code,
+                                    "the module is not stored yet, and nothing was proposed");
+    } else if (draft.code != NULL) {
+        json_array_insert(operations, 0, draft.code);
+    }
+    json_decref(draft.code);
+    return code;
+}
+
+/* Makes a dry run if the user wants one, or has left out fuel. Replaces *operations. */
+static int try_and_add_fuel(struct cr_submit *s, const struct cr_tx *fields, bool is_proposal,
+                            json_t **operations)
+{
+    const struct cr_tx_file file = {*operations, s->sender.file.independent};
+    const bool lacks_fuel = cr_fuel_is_missing(&file);
+    struct cr_tx_builder builder;
+    json_t *answer = NULL;
+    if (!lacks_fuel && !s->is_dry) return CR_EXIT_OK;
+    if (cr_submit_is_exact(s) && !s->is_dry) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--id with --valid-until repeats a transaction only if its fuel is the "
+                           "same: name the fuel, which --dry-run measures");
+    }
+    int code = lacks_fuel && s->own->amend == NULL ? cr_cli_need_contracts(&s->urls) : CR_EXIT_OK;
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, fields);
+    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, &file, &s->public, &builder, &answer);
+    if (code == CR_EXIT_OK)
+        code = s->is_dry ? cr_dry_run_show(answer, s->json) : cr_dry_run_check(answer, is_proposal);
+    const struct cr_tx_outcome outcome = {
+        .result = cr_tx_result_named(cr_client_text(answer, "result")), .sender = &s->from};
+    if (code == CR_EXIT_FAILED && s->own->conclude != NULL) code = s->own->conclude(&outcome, code);
+    json_t *amounts = cr_fuel_choose(&file, json_object_get(answer, "trace"));
+    json_t *fuelled = cr_fuel_add(&file, amounts);
+    json_decref(*operations);
+    *operations = fuelled;
+    json_decref(amounts);
+    json_decref(answer);
+    return code;
+}
+
+int cr_submit_sign(struct cr_submit *s)
+{
+    struct cr_tx_builder builder;
+    struct cr_tx_file_failure failure;
+    struct cr_group_path path;
+    s->fields.valid_until_commit =
+        s->valid_until > 0 ? s->valid_until : s->chain.commit_index + s->ttl;
+    s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
+    s->sender.signer = s->fields.account;
+    int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
+    s->from = fields.account;
+    json_t *operations = json_deep_copy(s->sender.file.operations);
+    if (s->own->amend != NULL) code = amend(s, path.count > 0, operations);
+    if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &fields, path.count > 0, &operations);
+    const struct cr_tx_file file = {operations, s->sender.file.independent};
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (code == CR_EXIT_OK && cr_tx_file_add(&file, &s->public, &builder, &failure) != CR_OK)
+        code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    json_decref(operations);
+    if (code != CR_EXIT_OK || s->is_dry) return code;
+    if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);
+    if (code == CR_EXIT_OK) code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
+    if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
+    return code == CR_EXIT_OK ? sign(s, &builder) : code;
+}

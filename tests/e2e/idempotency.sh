@@ -1,0 +1,85 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: an idempotency key of the C library, an --id and a --once each stand for one payment.
+# Method: one node, at first without an index, and examples/pay_once.c. The balance of the shop counts the payments.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+export XDG_DATA_HOME=$home/data
+idle_ms=20
+must 'a node comes up' eval 'CRETO_STORAGE_INDEX=none up 1'
+by() { "$creto" "${@:2}" --key "$1.key" --api "$(url 0)"; }
+shop=$("$creto" key new shop.key --json | jq -r .account)
+must 'the shop registers' works by shop account register
+has_received() { equal "$(get 0 "/v1/accounts/$shop" | jq .balance)" "$1"; }
+transfer() { echo "{\"op\":\"transfer\",\"to\":\"$shop\",\"amount\":$1}"; }
+library() { "$CRETO_BIN_DIR/pay_once" "$(url 0)" "$1.key" "${@:2}"; } # library SIGNER FOLDER KEY OPERATIONS
+edit() { jq "$1" "$2" >edited && mv edited "$2"; }
+
+# ---- the library ----
+check 'a missing folder is not taken for an empty one' fails_with 2 'must exist' library client paid a "$(transfer 1)"
+mkdir paid refused others
+check 'a key is needed' fails_with 2 CR_ERR_MALFORMED library client paid '' "$(transfer 1)"
+check 'and so are operations' fails_with 2 CR_ERR_MALFORMED library client paid a '{"op":"pay"}'
+first=$(library client paid a "$(transfer 1)")
+check 'it pays' has_received 1
+check 'another spelling gets the same outcome' equal "$(library client paid a "[$(transfer 1)]")" "$first"
+check 'other operations are refused' fails_with 2 CR_ERR_EXISTS library client paid a "$(transfer 2)"
+file=$(echo paid/*)
+edit 'del(.outcome, .era)' "$file" # as a crash leaves it
+check 'a lost outcome is found again' fails_with 0 "$(jq .id <<<"$first")" library client paid a "$(transfer 1)"
+while_locked() { { flock 9 && "$@"; } 9<"$file"; }
+check 'a key has one call at a time' fails_with 5 CR_ERR_BUSY while_locked library client paid a "$(transfer 1)"
+truncate -s 100 "$file"
+check 'a damaged file stops it' fails_with 2 CR_ERR_CORRUPT library client paid a "$(transfer 1)"
+check 'none of these has paid' has_received 1
+
+works "$creto" key new late.key
+check 'a refusal leaves the outcome open' fails_with 5 unknown-account library late refused b "$(transfer 1)"
+works by late account register
+check 'a payment without money is rejected' fails_with 1 overdraft library late others c "$(transfer 1)"
+works by client transfer late.key 10
+check 'the rejection stands' fails_with 1 overdraft library late others c "$(transfer 1)"
+# The digits from 128 on are the last valid commit, which becomes 1.
+edit '.transaction |= .[:128] + "0100000000000000" + .[144:]' refused/*
+for _ in 1 2; do check 'an expired payment is replaced' works library late refused b "$(transfer 1)"; done
+check 'once' has_received 2
+
+# ---- --id ----
+pay_with_id() { by client transfer shop.key "$1" --id "$(printf %032x 1)" "${@:2}"; }
+first=$(pay_with_id 10 --json 2>warnings | jq -r .id)
+check 'a new --id has no warning' equal "$(<warnings)" ''
+check '--unique allows a repetition' fails_with 0 'nothing new' pay_with_id 10 --unique
+check 'but no other operations' fails_with 7 "other operations, in transaction $first" pay_with_id 20 --unique
+check 'which are not paid' has_received 12
+check 'without it they have a warning' fails_with 0 'warning: this --id was used' pay_with_id 20
+check 'and are paid' has_received 32
+for n in 1 2 3 4; do by client put "race/$n" v --id "$(printf %032x 2)" --unique >>race.txt 2>&1 & done
+wait
+check 'one of four simultaneous commands gets an id' equal "$(grep -c ^final race.txt)" 1
+
+# ---- exit code 5 after a final transaction ----
+pay_unheard() { by client transfer shop.key 100 >/dev/full; }
+check 'an outcome cannot be printed' fails_with 5 'run the same command again' pay_unheard
+check 'the repetition prints it' fails_with 0 'nothing new' by client transfer shop.key 100
+check 'and pays nothing' has_received 132
+
+# ---- --once ----
+pay_rent() { by client transfer shop.key 1000 --once "rent/$1" "${@:2}"; }
+must 'the node has no index' contains "$(curl --silent "$(url 0)/v1/history/rent/1")" not-indexed
+must 'a rent is paid' works pay_rent 1
+check 'the node knows that all the same' fails_with 7 'was used in commit' pay_rent 1
+group=$(by client group new --threshold 1 --member client.key --json | jq -r .group)
+works by client transfer "$group" 5000
+must 'a group pays one' works pay_rent 2 --as "$group"
+check 'and it knows that, too' fails_with 7 'was used in commit' pay_rent 2 --as "$group"
+works by shop put rent/3 transfer
+check 'the record of another account is no payment' fails_with 1 'another account' pay_rent 3
+works by shop record give rent/3 client.key
+works by client record give rent/1 shop.key
+check 'who has written a given record is unknown' fails_with 5 'no node says who' pay_rent 3
+localnet down
+must 'the node gets an index' start_network 1
+must 'and builds it' wait_until 20 eval 'get 0 /v1/history/rent/3 >/dev/null'
+check 'then the gift is no payment' wait_until 5 fails_with 1 'another account' pay_rent 3
+check 'and a payment stays one after its record was given away' wait_until 5 fails_with 7 'was used' pay_rent 1
+check 'two rents were paid' has_received 2132

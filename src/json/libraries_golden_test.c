@@ -86,6 +86,16 @@ static void print_actions(FILE *out, const char *indent)
     print_forms(out, indent, true);
 }
 
+static void print_runs(FILE *out)
+{
+    const char *separator = "";
+    for (enum cr_op_type type = CR_OP_CHECK; type <= CR_OP_START; type++) {
+        if (!cr_op_runs_code(type)) continue;
+        fprintf(out, "%s\"%s\"", separator, cr_op_form_find(type)->name);
+        separator = ", ";
+    }
+}
+
 static void print_traps(FILE *out, const char *indent)
 {
     for (uint32_t reason = 0; reason <= UINT8_MAX; reason++) {
@@ -125,7 +135,9 @@ static void print_typescript(FILE *out)
     print_results(out, "  ");
     fputs("};\n\nexport const SETTINGS: Record<number, string> = {\n", out);
     print_settings(out, "  ");
-    fputs("};\n", out);
+    fputs("};\n\nexport const RUNS_CODE = [", out);
+    print_runs(out);
+    fputs("];\n", out);
 }
 
 static void print_python(FILE *out)
@@ -142,7 +154,9 @@ static void print_python(FILE *out)
     print_results(out, "    ");
     fputs("}\n\nSETTINGS: dict[int, str] = {\n", out);
     print_settings(out, "    ");
-    fputs("}\n", out);
+    fputs("}\n\nRUNS_CODE: list[str] = [", out);
+    print_runs(out);
+    fputs("]\n", out);
 }
 
 static void the_tables_of_the_libraries_are_current(void **state)

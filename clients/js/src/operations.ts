@@ -13,7 +13,7 @@ import {
   toText,
 } from "./bytes.js";
 import { readProfile, readSettings, writeProfile, writeSettings } from "./governance.js";
-import { ACTIONS, OPERATIONS } from "./tables.js";
+import { ACTIONS, OPERATIONS, RUNS_CODE } from "./tables.js";
 
 export const ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"] as const;
 export type Algorithm = (typeof ALGORITHMS)[number];
@@ -56,8 +56,7 @@ export type Action = { account: string } & (
  */
 export type Effect = Operation | Action;
 
-export const runsCode = (effect: Effect): effect is Run =>
-  ["deploy", "call", "upgrade"].includes(effect.op);
+export const runsCode = (effect: Effect): effect is Run => RUNS_CODE.includes(effect.op);
 
 export const changesContract = ({ code, owner, notice_ms, freeze }: Run) =>
   Boolean(code || owner || freeze) || notice_ms !== undefined;

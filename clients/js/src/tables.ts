@@ -184,3 +184,5 @@ export const SETTINGS: Record<number, string> = {
   64: "fuel_per_second",
   65: "deployers",
 };
+
+export const RUNS_CODE = ["deploy", "call", "upgrade"];

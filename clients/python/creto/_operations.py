@@ -6,7 +6,7 @@ from typing import Any, Literal, NamedTuple
 
 from ._bytes import Reader, demand, encode_id, little_endian, sized, to_bytes, to_text
 from ._governance import read_profile, read_settings, write_profile, write_settings
-from ._tables import ACTIONS, OPERATIONS
+from ._tables import ACTIONS, OPERATIONS, RUNS_CODE
 
 # As in docs/reference/json-operations.md.
 Operation = Mapping[str, Any]
@@ -28,7 +28,7 @@ FORMS_OF_ACTIONS = {op: parse_form(row) for op, row in ACTIONS.items()}
 
 
 def runs_code(operation: Operation) -> bool:
-    return operation.get("op") in ("deploy", "call", "upgrade")
+    return operation.get("op") in RUNS_CODE
 
 
 def changes_contract(upgrade: Operation) -> bool:

@@ -181,3 +181,5 @@ SETTINGS: dict[int, str] = {
     64: "fuel_per_second",
     65: "deployers",
 }
+
+RUNS_CODE: list[str] = ["deploy", "call", "upgrade"]

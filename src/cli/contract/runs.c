@@ -9,6 +9,7 @@
 #include "cli/tx/result.h"
 #include "client/trace.h"
 #include "wasm/wasm.h"
+#include "json/op.h"
 #include "json/trace.h"
 
 static bool is_op(const json_t *op, const char *name)
@@ -119,7 +120,7 @@ bool cr_cli_runs_code(const json_t *operations)
 {
     for (size_t i = 0; i < json_array_size(operations); i++) {
         const json_t *op = json_array_get(operations, i);
-        if (is_op(op, "deploy") || is_op(op, "call") || is_op(op, "upgrade")) return true;
+        if (cr_op_json_has(op, CR_TRAIT_RUNS_CODE)) return true;
     }
     return false;
 }

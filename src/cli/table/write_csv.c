@@ -7,6 +7,7 @@
 
 #include "cli/table/csv.h"
 #include "cli/table/rows.h"
+#include "json/op.h"
 
 static bool is_terminal;
 
@@ -182,11 +183,7 @@ static void print_member(json_t *op, const char *name)
 /* In these the member "account" is who has acted. In a GIVE, it is the receiver. */
 static bool is_of_contract(const json_t *op)
 {
-    static const char *const actions[] = {"put", "delete", "transfer", "event", "start"};
-    bool is_action = false;
-    for (size_t i = 0; i < CR_COUNT_OF(actions); i++)
-        is_action |= strcmp(cr_client_text(op, "op"), actions[i]) == 0;
-    return is_action && json_object_get(op, "account") != NULL;
+    return cr_op_json_has(op, CR_TRAIT_ACTION) && json_object_get(op, "account") != NULL;
 }
 
 /* `name` is the member for the column "op": a movement has "kind". */

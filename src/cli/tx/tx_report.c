@@ -303,24 +303,6 @@ static void add_operations(const struct cr_tx_report *r, const char *id)
         cr_network_warn("no node says which operation has failed");
 }
 
-static bool waits_for_epoch(const json_t *op)
-{
-    static const char *const names[] = {"validator-add",
-                                        "validator-stake",
-                                        "validator-standby",
-                                        "settings",
-                                        "decider",
-                                        "profile",
-                                        "join",
-                                        "bond",
-                                        "unbond",
-                                        "unjail"};
-    const char *name = cr_client_text(op, "op");
-    for (size_t i = 0; i < CR_COUNT_OF(names); i++)
-        if (strcmp(name, names[i]) == 0) return true;
-    return false;
-}
-
 /* A guardian's change waits longer than the account's own, so the node is asked. 0: none. */
 static uint64_t epoch_of_new_key(const json_t *op)
 {
@@ -336,9 +318,9 @@ static uint64_t epoch_of_new_key(const json_t *op)
 
 static void say_from_when(const json_t *operations)
 {
-    bool waits = waits_for_epoch(operations);
+    bool waits = cr_op_json_has(operations, CR_TRAIT_WAITS_FOR_EPOCH);
     for (size_t i = 0; i < json_array_size(operations); i++)
-        waits |= waits_for_epoch(json_array_get(operations, i));
+        waits |= cr_op_json_has(json_array_get(operations, i), CR_TRAIT_WAITS_FOR_EPOCH);
     json_t *answer = waits ? cr_network_detail("/v1/validators", "when this takes effect") : NULL;
     const uint64_t epoch =
         answer != NULL ? cr_client_number(answer, "epoch") + 1

@@ -40,11 +40,15 @@ SPARSE_IN_SCRIPTS = {
     **SPARSE,
     "Record": Sparse("version", "owner", signs="timestamp_ms"),
     "ListedRecord": Sparse("version", "value owner", signs="owner"),
-    "Events": Sparse("more"),
+    "Events": Sparse("events more", signs="more"),
+    "Account": Sparse("registered_at threshold", signs="key contract proposal_ttl_max"),
+    "Commits": Sparse(mistypes="next"),
+    "Commit": Sparse("effects_digest transactions", "digest", signs="effects_digest transactions"),
+    "Contract": Sparse("code_bytes notice_ms frozen balance deployed_at", "code", signs="frozen balance"),
     "TransactionEvent": Sparse("commit_index position timestamp_ms account result operations", "id",
                                signs="position result"),
-    "Proposal": Sparse("group proposer mode approvals valid_until_commit last_result weight threshold",
-                       signs="proposer mode"),
+    "Proposal": Sparse("group proposer mode operations approvals valid_until_commit last_result weight threshold",
+                       signs="group mode"),
     "NodeStatus": Sparse(" ".join({*SCHEMAS["NodeStatus"]["required"]} - {"genesis_id", "commit_index", "ready"}),
                          signs="chain version"),
 }
@@ -91,7 +95,7 @@ def members_of(schema: Schema, conditions: tuple[str, ...] = ()) -> Iterator[Mem
     assert schema.keys() <= OBJECT_KEYWORDS, f"clients cannot check {schema.keys() - OBJECT_KEYWORDS}"
     properties, required = schema.get("properties", {}), schema.get("required", [])
     for name, member in properties.items():
-        yield Member(name, type_of(member), name in required, conditions)
+        yield Member(name, type_of(member) if member else "any", name in required, conditions)
     for name in required:
         if name not in properties:
             yield Member(name, "any", True, conditions)
@@ -127,7 +131,8 @@ def relax(member: Member, sparse: Sparse) -> Iterator[Member]:
         yield member._replace(is_required=False)
         member = member._replace(type="any")
     for sign in sparse.signs.split():
-        yield member._replace(conditions=(*member.conditions, sign))
+        if (member.name, member.type) != (sign, "any"):
+            yield member._replace(conditions=(*member.conditions, sign))
 
 
 def read_shapes(routes: list[Route], sparse: dict[str, Sparse]) -> Shapes:

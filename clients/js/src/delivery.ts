@@ -6,10 +6,10 @@ import { type Answer, type Nodes, type Peer, pause, resultOf } from "./nodes.js"
 import { runsCode } from "./operations.js";
 import {
   hasFailed,
+  isRefusal,
   type Outcome,
   OutcomeOpen,
   outcomeOf,
-  REMEDIES,
   Refused,
   readOutcome,
 } from "./outcomes.js";
@@ -40,7 +40,7 @@ class Parcel {
   /** The refusal of the transaction itself, or else that of the token or the chain. */
   get refusal(): string | undefined {
     if (this.mayBeSomewhere) return undefined;
-    const refusals = this.#results.filter((result) => REMEDIES.has(result));
+    const refusals = this.#results.filter(isRefusal);
     const own = refusals.find((result) => !isDenial(result) && result !== "wrong-chain");
     const isAway = (word: string | NodeError) => typeof word !== "string" && wasNotSent(word);
     const away = [...this.words.values()].filter(isAway).length;
@@ -50,12 +50,12 @@ class Parcel {
 
   /** Whether asking again can bring the outcome. */
   get mayChange(): boolean {
-    return !this.outcome && !this.refusal && this.#results.some((result) => !REMEDIES.has(result));
+    return !this.outcome && !this.refusal && this.#results.some((result) => !isRefusal(result));
   }
 
   /** Whether two nodes hold or refuse it, so that a node which hangs need not get it. */
   get isAnswered(): boolean {
-    return this.#results.filter((r) => r === "received" || REMEDIES.has(r)).length >= 2;
+    return this.#results.filter((r) => r === "received" || isRefusal(r)).length >= 2;
   }
 
   get reason(): string {
@@ -126,7 +126,7 @@ class Delivery {
       if (reply.retryAfter) this.#retryAt.set(node, performance.now() + 1000 * reply.retryAfter);
       for (const parcel of batch) {
         parcel.words.set(node, reply);
-        parcel.mayBeSomewhere ||= !wasNotSent(reply) && !REMEDIES.has(reply.result);
+        parcel.mayBeSomewhere ||= !wasNotSent(reply) && !isRefusal(reply.result);
       }
       return;
     }
@@ -137,7 +137,7 @@ class Delivery {
             .then((known) => checkTrace(node, parcel.transaction, known))
             .catch(asFailure)
         : result;
-      parcel.mayBeSomewhere ||= outcome !== undefined || !REMEDIES.has(result);
+      parcel.mayBeSomewhere ||= outcome !== undefined || !isRefusal(result);
       if (typeof word === "string" || word instanceof NodeError) parcel.words.set(node, word);
       else this.#takeClaim(node, parcel, word, reply.stale);
     }

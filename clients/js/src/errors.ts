@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a caller is told besides results: the failure of a request, and warnings.
+import { CLASSES } from "./routes.js";
 
 export function demand(holds: unknown, why: string): asserts holds {
   if (!holds) throw new Error(why);
@@ -41,7 +42,7 @@ export class NodeError extends Error {
   }
 }
 
-export const isDenial = (result: string) => result === "unauthorized" || result === "forbidden";
+export const isDenial = (result: string) => CLASSES[result] === "denied";
 
 /** For `catch`: a NodeError is a result. Any other error, as of `onWarning`, goes to the caller. */
 export function asFailure(error: unknown): NodeError {

@@ -31,7 +31,7 @@ interface Page extends Notes {
 interface PageJson {
   events: { id: string; event: string; data: object }[];
   next: string;
-  era?: number;
+  era: number;
   more?: boolean;
 }
 
@@ -55,7 +55,7 @@ function queryOf(filter: Record<string, string | string[] | undefined>): string 
 }
 
 function readPage(text: string, from = -1n): Omit<Page, "node"> {
-  const { events, next, era = 0, more } = parseJson<PageJson>(text);
+  const { events, next, era, more } = parseJson<PageJson>(text);
   demand(Array.isArray(events) && Number.isSafeInteger(era), "it sends no page of events");
   let last = from;
   const reported = events.map(({ id, event, data }) => {

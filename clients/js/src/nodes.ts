@@ -3,6 +3,7 @@
 // which answers count (docs/reference/client-rules.md).
 import { parseJson } from "./bytes.js";
 import { isDenial, NodeError, type Warnings } from "./errors.js";
+import { checkShape } from "./shape.js";
 import { TokenFile } from "./tokens.js";
 import {
   baseOf,
@@ -225,6 +226,7 @@ export class Nodes {
       throw new NodeError(`${node.url} serves another chain`, 421, "wrong-chain");
     if (status !== 200 && !(request.body && status === 202)) throw readProblem(node.url, exchange);
     try {
+      checkShape(request.path, text);
       return read(text);
     } catch (error) {
       if (error instanceof NodeError) throw error;

@@ -4,6 +4,7 @@ import { canonical, parseJson } from "./bytes.js";
 import { asFailure, demand, NodeError } from "./errors.js";
 import { type Answer, type Nodes, resultOf } from "./nodes.js";
 import { askNodes, NO_OUTCOME } from "./reads.js";
+import { CLASSES } from "./routes.js";
 import { readTrace, type TraceStep } from "./steps.js";
 import { pathOfId } from "./subject.js";
 import type { Transaction } from "./transaction.js";
@@ -43,7 +44,10 @@ export class OutcomeOpen extends Error {
 }
 
 /** Results that are not stored for the id, so the transaction can still execute later. */
-export const REMEDIES = new Map([
+export const isRefusal = (result: string) =>
+  ["refused", "denied"].includes(CLASSES[result]) || result === "wrong-chain";
+
+const REMEDIES = new Map([
   ["unknown-account", 'register the account first, by { op: "register" }'],
   ["ttl-too-long", "validUntil is too far ahead; wait for the chain to come closer"],
   ["bad-signature", "the account has another key; check the key and the option account"],
@@ -72,7 +76,7 @@ export class Refused extends OutcomeOpen {
   ) {
     super(transaction, result);
     this.message =
-      `the nodes refuse ${transaction.id} (${result}): ${REMEDIES.get(result)}. ` +
+      `the nodes refuse ${transaction.id} (${result}): ${REMEDIES.get(result) ?? "remove the cause"}. ` +
       `The same bytes stay valid until commit ${transaction.valid_until_commit}`;
   }
 }

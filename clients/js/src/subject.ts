@@ -4,36 +4,7 @@ import { canonical, fromHex, parseJson, type Text, toBytes, toHex } from "./byte
 import { demand } from "./errors.js";
 import type { Answer } from "./nodes.js";
 import type { Question } from "./reads.js";
-
-interface Route {
-  /** The first group is the key or the id. */
-  form: RegExp;
-  /** A member of each success. */
-  has?: string;
-  /** The member that repeats the key or the id. */
-  names?: "key" | "id";
-  /** Honest nodes may give different answers, so `agree` does not apply. */
-  varies?: true;
-}
-
-const KEY_ROUTE = /^(\/v1\/(?:state|history|prefixes|proofs|receipts)\/)([^?]*)\??(.*)$/s;
-
-const ROUTES: Route[] = [
-  { form: /^\/v1\/state$/, has: "records" },
-  { form: /^\/v1\/state\/(.*)$/, has: "value", names: "key" },
-  { form: /^\/v1\/history\/(.*)$/, has: "versions", names: "key" },
-  { form: /^\/v1\/prefixes\//, has: "owner" },
-  { form: /^\/v1\/proofs\//, has: "proof", varies: true },
-  { form: /^\/v1\/accounts\/(\w{64})$/, has: "balance", names: "id" },
-  { form: /^\/v1\/accounts\/\w{64}\/transactions$/, has: "transactions" },
-  { form: /^\/v1\/transactions\/(\w{64})(\/contents)?$/, has: "state", names: "id" },
-  { form: /^\/v1\/proposals$/, has: "proposals" },
-  { form: /^\/v1\/proposals\/(\w{64})$/, has: "state", names: "id" },
-  { form: /^\/v1\/contracts\/(\w{64})$/, has: "code", names: "id" },
-  { form: /^\/v1\/validators$/, has: "validators", varies: true },
-  { form: /^\/v1\/offences$/, has: "offences", varies: true },
-  { form: /^\/v1\/commits$/, has: "commits", varies: true },
-];
+import { type Route, routeOf } from "./shape.js";
 
 export const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
 
@@ -41,6 +12,9 @@ function fromPercent(text: string): Uint8Array {
   const parts = text.split(/%([0-9a-f]{2})/i);
   return fromHex(parts.map((part, i) => (i % 2 ? part : toHex(toBytes(part)))).join(""));
 }
+
+/** The parts before and after the question mark. */
+const splitPath = (path: string) => /^([^?]*)\??(.*)$/s.exec(path)?.slice(1) ?? [];
 
 /** The path of a key, before `protectKey`. */
 export const pathOf = (route: string, key: Text | Uint8Array) => `/v1/${route}/${percent(key)}`;
@@ -55,7 +29,9 @@ export function pathOfId(route: string, id: string): string {
  * that is harmless, because version 0.3.0 knows no such parameter.
  */
 export function protectKey(path: string): string {
-  const [, start, name, query] = KEY_ROUTE.exec(path) ?? [];
+  const start = routeOf(path)?.path.match(/^(.*){key}$/)?.[1];
+  if (!start) return path;
+  const [name, query] = splitPath(path.slice(start.length));
   if (!name || /(^|&)key=/.test(query)) return path;
   const key = fromPercent(name);
   const text = new TextDecoder("latin1").decode(key);
@@ -71,12 +47,20 @@ function isNamed(answer: Answer, { names }: Route, name: string, query: string):
   return percent(answer.key as Text) === percent(fromPercent(given ?? name));
 }
 
+/** The times of an upgrade are estimates, which move with the commit. */
+function withoutDates(contract: Answer): Answer {
+  const upgrade = contract.upgrade && { ...contract.upgrade, from_ms: 0, until_ms: 0 };
+  return { ...contract, commit_index: 0, upgrade };
+}
+
 /**
  * A contract and the first page of records name their commit, the page also in `next`.
  * After a state sync a node may not know yet whether a transaction has a trace.
  */
 function gistOf(answer: Answer, route: Route, isFirstPage: boolean): string {
-  if (route.has === "code") return canonical({ ...answer, commit_index: undefined });
+  if (route.shape === "Contracts")
+    return canonical({ ...answer, contracts: (answer.contracts as Answer[]).map(withoutDates) });
+  if (route.kind === "dated") return canonical(withoutDates(answer));
   if (answer.trace === "unavailable") return canonical({ ...answer, trace: undefined });
   const { records, next, commit_index: commit } = answer;
   if (!isFirstPage || !Number.isSafeInteger(commit)) return canonical(answer);
@@ -91,16 +75,14 @@ const commitOf = ({ next, commit_index }: Answer) =>
 
 /** How the JSON of any GET route is asked for, checked and compared. */
 export function questionOf<T>(path: string): Question<T> {
-  const [, place, query] = /^([^?]*)\??(.*)$/s.exec(path) ?? [];
-  const route = ROUTES.find(({ form }) => form.test(place));
+  const [place, query] = splitPath(path);
+  const route = routeOf(place);
   const name = route?.form.exec(place)?.[1] ?? "";
-  const isOfNode = !place.startsWith("/v1/") || /^\/v1\/(node\/|status$)/.test(place);
+  const isOfNode = route ? route.kind === "local" : !place.startsWith("/v1/");
   const isFirstPage = place === "/v1/state" && !/(^|&)(at|cursor)=/.test(query);
   const read = (text: string) => {
     const answer = parseJson<Answer>(text);
-    if (!route?.has) return answer as T;
-    const isRight = answer?.[route.has] !== undefined && isNamed(answer, route, name, query);
-    demand(isRight, "its answer is about something else");
+    demand(!route || isNamed(answer, route, name, query), "its answer is about something else");
     return answer as T;
   };
   return {
@@ -108,7 +90,9 @@ export function questionOf<T>(path: string): Question<T> {
     read,
     isFixed: isOfNode,
     gist:
-      route && !route.varies ? (value) => gistOf(value as Answer, route, isFirstPage) : undefined,
+      route && ["compared", "dated"].includes(route.kind)
+        ? (value) => gistOf(value as Answer, route, isFirstPage)
+        : undefined,
     commit: (value) => commitOf(value as Answer),
     pathAt: isFirstPage ? (commit) => `${place}?${query && `${query}&`}at=${commit}` : undefined,
   };

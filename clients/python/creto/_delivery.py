@@ -12,14 +12,16 @@ from ._http import Request
 from ._nodes import Nodes, Peer, Reply, canonical, result_of
 from ._operations import runs_code
 from ._results import Outcome
+from ._routes import CLASSES
 from ._steps import fits_operations, read_trace
 from ._transaction import Transaction
 
 BATCH_MAX, BATCH_BYTES_MAX = 4096, 1 << 20
 WAIT_SECONDS = 2
 
-# These are not stored for the id, so the transaction can still execute later. With what to do first.
-REFUSALS = {
+# These are not stored for the id, so the transaction can still execute later.
+REFUSALS = {label for label, kind in CLASSES.items() if kind in ("refused", "denied")} | {"wrong-chain", "certificate"}
+REMEDIES = {
     "unknown-account": "register the account",
     "ttl-too-long": "wait until valid_until is near enough",
     "bad-signature": "check that the key is the account's current one",
@@ -58,7 +60,7 @@ class Refused(OutcomeOpen):
     def __init__(self, transaction: Transaction, result: str) -> None:
         super().__init__(transaction, result)
         self.result = result
-        self.args = (f"the nodes refuse {transaction.id} ({result}): {REFUSALS.get(result, 'remove the cause')}, "
+        self.args = (f"the nodes refuse {transaction.id} ({result}): {REMEDIES.get(result, 'remove the cause')}, "
                      "and then submit the same bytes again. They can execute until commit "
                      f"{transaction.valid_until_commit}, so sign no replacement before that, except with `once`",)
 

@@ -4,7 +4,9 @@ import sys
 import warnings
 from typing import Any
 
-DENIALS = ("unauthorized", "forbidden")
+from ._routes import CLASSES
+
+DENIALS = tuple(label for label, kind in CLASSES.items() if kind == "denied")
 
 
 def restore_error(kind: type[Exception], args: tuple[object, ...]) -> Exception:

@@ -15,6 +15,7 @@ from ._bytes import demand, encode_id
 from ._errors import DENIALS, NodeError, most_telling, warn
 from ._http import Clock, Exchange, Request, Response, Stop, Transport
 from ._proxy import choose_proxy
+from ._shape import check_shape
 from ._tokens import TokenFile, address_of
 
 T = TypeVar("T")
@@ -190,6 +191,7 @@ class Nodes:
                 raise problem
             return problem
         try:
+            check_shape(request.path, response.body)
             return read(response.body)
         except MALFORMED as error:
             why = str(error) if type(error) is ValueError else "its answer is not that of a node"

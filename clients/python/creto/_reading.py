@@ -55,7 +55,7 @@ class Reading:
             results = answer.get("operations")
             if answer["state"] != "final" or isinstance(results, list) and results.count("ok") < len(results):
                 return self._nodes.agree_on_failure
-        return self._agree if self._subject.route else 1
+        return self._agree if self._subject.is_compared else 1
 
     def essence_of(self, answer: Any) -> str:
         """Equal for nodes that agree."""
@@ -63,7 +63,7 @@ class Reading:
 
     def _count_needed(self, reply: Reply[Any]) -> int:
         if isinstance(reply.content, NodeError):
-            return self._agree if self._subject.route or self._request.body is not None else 1
+            return self._agree if self._subject.is_compared or self._request.body is not None else 1
         return self.needed_for(reply.content)
 
     def _essence_of(self, reply: Reply[Any]) -> str:

@@ -11,7 +11,8 @@ createServer(async (request, response) => {
   const answer = await fetch(process.env.NODES.split(",")[0] + url, { method, body, headers });
   let text = await answer.text();
   if (body) text = text.replace(/"state".*/, '"state":"expired","result":"expired"}]}');
-  if (url.startsWith("/v1/events")) text = '{"events":[],"next":"99999999999.0","era":0}';
+  if (url.startsWith("/v1/events"))
+    text = '{"events":[],"next":"99999999999.0","more":false,"era":0}';
   if (url.startsWith("/v1/committees")) text = '{"changes":[2,3,4000],"through":5000}';
   if (url.startsWith("/v1/epochs")) text = text.replace('"summary"', '"hidden"');
   if (url.includes("receipt")) text = text.replace(/—.*\n$/, "");

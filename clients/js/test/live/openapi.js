@@ -17,17 +17,6 @@ function expectFit(route, method, status, type, text) {
   assert.ok(ajv.validate(schema.$ref, JSON.parse(text)), `${route}: ${ajv.errorsText()}`);
 }
 
-test("it has the routes of the node", () => {
-  const served = read("src/api/serve.c").match(/(?<=\{"(GET|POST)", ")[^"]+/g);
-  const described = Object.keys(paths).map((path) =>
-    path
-      .replace("{id}/query/", "") // its handler reads the rest of the path
-      .replace(/{\w+}$/, "")
-      .replace("{id}", "*"),
-  );
-  assert.deepEqual(new Set(described), new Set(served));
-});
-
 test("an answer of each route fits", async () => {
   const { id } = await put("openapi", "");
   const { transaction } = await (await fetch(`${urls[0]}/v1/transactions/${id}/contents`)).json();

@@ -100,19 +100,27 @@ int cr_cli_receipt_set_aside(const struct cr_receipt_order *order, const struct 
     return cr_cli_fail(CR_EXIT_OK, "the receipt from before the recovery is now %s", to);
 }
 
-/* Removes the files that the fetch has just made, which would block a repetition of the command. */
-static void remove_fetched(const struct cr_receipt_order *order)
+static void remove_beside(const struct cr_receipt_order *order, const char *ending)
 {
-    (void)snprintf(the.path, sizeof the.path, "%s.tx", order->path);
-    if (order->is_large) (void)unlink(the.path);
-    (void)unlink(order->path);
+    (void)snprintf(the.path, sizeof the.path, "%s%s", order->path, ending);
+    (void)unlink(the.path); /* if it stays, the next run names it */
+}
+
+void cr_cli_receipt_remove(struct cr_receipt_order *order)
+{
+    if (order->has_saved_date) remove_beside(order, CR_DATE_ENDING);
+    if (order->is_saved && order->is_large) remove_beside(order, ".tx");
+    if (order->is_saved) remove_beside(order, "");
+    order->is_saved = order->has_saved_date = false;
 }
 
 int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     int code = cr_cli_receipt_fetch(urls, order);
+    order->is_saved = code == CR_EXIT_OK && order->path != NULL;
     if (code != CR_EXIT_OK || !order->is_dated) return code;
     code = add_date(urls, order);
-    if (code == CR_EXIT_UNKNOWN) remove_fetched(order);
+    order->has_saved_date = code == CR_EXIT_OK;
+    if (code == CR_EXIT_UNKNOWN) cr_cli_receipt_remove(order);
     return code;
 }

@@ -35,8 +35,9 @@ struct cr_receipt_order {
     uint64_t commit_least;
     bool is_optional; /* it is not printed if no node has it */
 
-    bool is_found; /* though perhaps it could not be saved */
-    bool is_large; /* its transaction is saved as FILE.tx */
+    bool is_found;                 /* though perhaps it could not be saved */
+    bool is_large;                 /* its transaction is saved as FILE.tx */
+    bool is_saved, has_saved_date; /* by cr_cli_receipt_fetch_dated */
     struct cr_receipt receipt;
 };
 
@@ -58,6 +59,9 @@ int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct c
 
 /* The fetch, and then that of FILE.date if the order `is_dated`. */
 int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *order);
+/* Removes the files that this fetch has made. They would block the repetition of a command that
+ * exits with 5. */
+void cr_cli_receipt_remove(struct cr_receipt_order *order);
 /* If the file of the order is a receipt of this transaction, it becomes FILE.before-ERA, with its
  * companions. */
 int cr_cli_receipt_set_aside(const struct cr_receipt_order *order, const struct cr_hash *id,

@@ -5,7 +5,6 @@
 
 #include "cli/network.h"
 #include "cli/query/query.h"
-#include "client/seal/head.h"
 #include "json/op.h"
 
 #define HEAD_ENDING "/.seal"
@@ -98,14 +97,27 @@ int cr_cli_check_proposed_heads(const json_t *proposal, bool prints)
                        cr_client_text(proposal, "id"));
 }
 
-bool cr_cli_proposes_head(const json_t *proposal)
+static bool find_head(const json_t *proposal, struct cr_seal_head *out)
 {
     json_t *operations = all_operations(proposal);
-    struct cr_seal_head head;
     bool has_head = false;
     for (size_t i = 0; i < json_array_size(operations) && !has_head; i++)
-        has_head = read_head(json_array_get(operations, i), &head);
+        has_head = read_head(json_array_get(operations, i), out);
     json_decref(operations);
+    return has_head;
+}
+
+bool cr_cli_proposes_head(const json_t *proposal)
+{
+    struct cr_seal_head head;
+    return find_head(proposal, &head);
+}
+
+bool cr_cli_find_head(const struct cr_tx *tx, struct cr_seal_head *out)
+{
+    json_t *contents = json_pack("{s:o}", "operations", cr_json_operations(tx));
+    const bool has_head = find_head(contents, out);
+    json_decref(contents);
     return has_head;
 }
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
+#include "cli/seal/proposed.h"
 #include "cli/seal/put.h"
 
 enum { PROOF_ATTEMPTS = 6, PROOF_PAUSE_US = 200 * 1000 };
@@ -211,12 +212,26 @@ static int prove_next(void)
     struct cr_collection *c = the.collection;
     for (uint32_t i = 0; i < PROOF_ATTEMPTS; i++) {
         (void)usleep(i * PROOF_PAUSE_US);
-        if (cr_seal_prove_head(c, CR_SEAL_MANAGER) == CR_OK &&
-            cr_seal_head_equal(&c->current.head, &the.next))
-            return CR_EXIT_OK;
+        if (cr_seal_prove_head(c, CR_SEAL_MANAGER) != CR_OK) continue;
+        if (cr_seal_head_equal(&c->current.head, &the.next)) return CR_EXIT_OK;
+        if (c->current.head.generation > the.next.generation)
+            return cr_cli_fail(CR_EXIT_CONFLICT,
+                               "the readers have changed again since; look at 'creto seal show'");
     }
     return cr_cli_fail(CR_EXIT_UNKNOWN, "no receipt shows the new head, so do not rely on it yet; "
                                         "look at 'creto seal show', also with other nodes");
+}
+
+/* Goes on where an earlier run has stopped, so that the change is still proven and granted. */
+static int resume_change(const struct cr_tx_outcome *outcome)
+{
+    if (!cr_cli_find_head(outcome->resumed, &the.next))
+        return cr_cli_fail(CR_EXIT_FAILED,
+                           "the pending transaction changes no readers; look at 'creto seal show'");
+    the.words.trust = outcome->trust_flag;
+    if (the.change.is_first) the.words.file = the.out;
+    return cr_cli_collection_open(outcome->urls, &the.words, the.change.is_first ? NULL : &the.pin,
+                                  &the.collection);
 }
 
 static int conclude_change(const struct cr_tx_outcome *outcome, int code)
@@ -224,13 +239,15 @@ static int conclude_change(const struct cr_tx_outcome *outcome, int code)
     if (outcome->result == CR_RESULT_CHECK_FAILED)
         return cr_cli_fail(CR_EXIT_CONFLICT, "the head or the key of a reader has changed "
                                              "meanwhile; run the command again");
+    const bool is_executed = outcome->is_executed || outcome->resumed != NULL;
+    if (code == CR_EXIT_OK && outcome->resumed != NULL) code = resume_change(outcome);
+    if (code == CR_EXIT_OK && is_executed) code = prove_next();
     if (code != CR_EXIT_OK) return code;
-    if (outcome->is_executed && (code = prove_next()) != CR_EXIT_OK) return code;
     if (outcome->prints && the.next.generation > 0) print_readers();
-    if (!outcome->is_executed && the.with_history)
+    if (!is_executed && the.with_history)
         return cr_cli_fail(code, "the history is not granted yet: once the account is a reader, "
                                  "run 'creto seal grant'");
-    if (!outcome->is_executed) return code;
+    if (!is_executed) return code;
     for (uint32_t i = 0; the.with_history && i < the.change.added_count && code == CR_EXIT_OK; i++)
         code = send_grants(&the.change.added[i], NULL);
     if (code != CR_EXIT_OK)

@@ -112,11 +112,6 @@ static int add_receipt(struct cr_submit *s, const struct cr_tx *tx,
     s->receipt.id = &tx->id;
     s->receipt.state = end->delivery;
     if (cr_cli_receipt_fetch_dated(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
-    if (s->receipt.is_found && s->receipt.is_dated) {
-        return cr_cli_fail(CR_EXIT_UNKNOWN,
-                           "its receipt has no date yet; do not repeat the command, but use "
-                           "'creto tx receipt --dated'");
-    }
     return cr_cli_fail(CR_EXIT_UNKNOWN, "there is no receipt for this outcome yet; %s",
                        s->pending.fd >= 0
                            ? "run the same command again, which sends nothing new"
@@ -129,7 +124,10 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
     if (end->delivery == CR_DELIVERY_FINAL) cr_submit_approve_again(s);
     const bool is_new = !cr_hash_is_zero(&s->from);
     const struct cr_hash *named = s->as != NULL ? &s->sender.as : &tx->account;
-    struct cr_tx_outcome outcome = {.sender = is_new ? &s->from : named, .prints = !s->json};
+    struct cr_tx_outcome outcome = {.sender = is_new ? &s->from : named,
+                                    .prints = !s->json,
+                                    .urls = &s->urls,
+                                    .trust_flag = s->receipt.trust_flag};
     int code = cr_tx_report(
         &(struct cr_tx_report){.tx = tx,
                                .operations = s->sender.file.operations,
@@ -142,11 +140,14 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
                                .kept = s->pending.fd >= 0,
                                .may_differ = depends_on_state(s) && !cr_submit_is_exact(s),
                                .nodes = &s->nodes});
+    if (outcome.is_executed && !is_new && s->pay.verdict == CR_PAY_AS_ANSWERED)
+        outcome.resumed = tx;
     outcome.is_executed &= is_new;
     code = add_receipt(s, tx, end, code);
-    return s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied
-               ? s->own->conclude(&outcome, code)
-               : code;
+    if (s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied)
+        code = s->own->conclude(&outcome, code);
+    if (cr_submit_is_unfinished(code) && s->pending.fd >= 0) cr_cli_receipt_remove(&s->receipt);
+    return code;
 }
 
 static int fail_paid_earlier(const struct cr_tx *tx)

@@ -41,15 +41,6 @@ void cr_network_warn(const char *warning)
     (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", warning);
 }
 
-int cr_network_fail(enum cr_err err, const char *why)
-{
-    if (err == CR_ERR_PERMISSION &&
-        (strstr(why, "another chain") || strstr(why, "the genesis") || strstr(why, "TLS 1.3 off")))
-        return cr_cli_fail(CR_EXIT_AUTH, "%s", why);
-    if (err == CR_ERR_PERMISSION) return cr_cli_fail(CR_EXIT_AUTH, "%s; " CR_ACCESS_HINT, why);
-    return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED, "%s", why);
-}
-
 int cr_cli_exit_of_read(const struct cr_read *read)
 {
     CR_ASSERT(read->err != CR_OK);
@@ -98,34 +89,6 @@ json_t *cr_network_detail(const char *path, const char *what)
 {
     json_t *answer;
     (void)read_detail(path, what, &answer);
-    return answer;
-}
-
-/* *answer is NULL also if there is no such thing. */
-static enum cr_err call(const char *path, json_t **answer, char why[CR_WHY_BYTES])
-{
-    const struct cr_question question = {.request = {.method = "GET", .path = path}};
-    int status;
-    *answer = NULL;
-    if (nodes == NULL) return cr_client_fail(why, CR_ERR_UNAVAILABLE, "this command asks no node");
-    const enum cr_err err = cr_ask_json(nodes->client, &question, &status, answer, why);
-    if (err != CR_OK || status == 200) return err;
-    json_decref(*answer);
-    *answer = NULL;
-    if (status == 404) return CR_OK;
-    return cr_client_fail(why, CR_ERR_UNAVAILABLE, "the node answers %d to GET %s", status, path);
-}
-
-bool cr_network_look_up(const char *path, json_t **answer)
-{
-    char why[CR_WHY_BYTES];
-    return call(path, answer, why) == CR_OK;
-}
-
-json_t *cr_network_ask(const char *path)
-{
-    json_t *answer;
-    (void)cr_network_look_up(path, &answer);
     return answer;
 }
 

@@ -20,8 +20,6 @@ struct cr_urls {
 void cr_network_prefer_ready(struct cr_urls *urls);
 /* Prints that of a call, unless it is empty or was the last one. */
 void cr_network_warn(const char *warning);
-/* Prints such an error, and returns the exit code. */
-int cr_network_fail(enum cr_err err, const char *why);
 /* The exit code of a read that has found nothing. */
 int cr_cli_exit_of_read(const struct cr_read *read);
 /* Prints why a read has found nothing, releases the read, and returns that code. */
@@ -43,10 +41,6 @@ struct cr_client *cr_network_client(void);
 /* Reads what only adds a name, a date or a hint to a result, and never decides one. NULL: there is
  * no such thing, or it has warned that `what` is not known. */
 json_t *cr_network_detail(const char *path, const char *what);
-/* The answer to a GET, or NULL. Prints nothing. */
-json_t *cr_network_ask(const char *path);
-/* The same. False: no node has answered. True and NULL: there is no such thing. */
-bool cr_network_look_up(const char *path, json_t **answer);
 
 /* "10.50", or "1050 units" if the decimals are unknown. */
 struct cr_phrase cr_network_amount(uint64_t units);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cli/network.h"
 #include "client/url.h"
 
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out)
@@ -20,16 +19,6 @@ bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out
     if (!is_hex || cr_hex_decode(word, strlen(word), out->bytes, out->count) == CR_OK) return true;
     (void)cr_cli_fail(CR_EXIT_USAGE, "--hex: '%s' is not pairs of hexadecimal digits", word);
     return false;
-}
-
-json_t *cr_record_fetch(const char *route, const struct cr_record_key *key, const char *query)
-{
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 32];
-    if (key->count == 0) return NULL;
-    (void)snprintf(path, sizeof path, "/v1/%s/", route);
-    cr_record_key_add(key, path, sizeof path);
-    (void)snprintf(path + strlen(path), sizeof path - strlen(path), "%s", query);
-    return cr_network_ask(path);
 }
 
 json_t *cr_record_json(const uint8_t *bytes, size_t count)

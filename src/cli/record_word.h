@@ -10,8 +10,6 @@
 
 /* False: the exit code is CR_EXIT_USAGE. */
 bool cr_record_key_read(const char *word, bool is_hex, struct cr_record_key *out);
-/* The answer to GET /v1/ROUTE/KEY and this query, or NULL. Prints nothing. */
-json_t *cr_record_fetch(const char *route, const struct cr_record_key *key, const char *query);
 /* Text, or {"hex": ...} if the bytes are no text. */
 json_t *cr_record_json(const uint8_t *bytes, size_t count);
 /* Whether a value has the text of a key file or of an identity. It prints nothing. */

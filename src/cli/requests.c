@@ -20,17 +20,6 @@ enum cr_found cr_cli_read(struct cr_urls *urls, const struct cr_question *questi
     return found;
 }
 
-int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int *status,
-                json_t **out)
-{
-    char why[CR_WHY_BYTES];
-    cr_progress("asking for %s", request->path);
-    const enum cr_err err =
-        cr_ask_json(urls->client, &(struct cr_question){.request = *request}, status, out, why);
-    if (err == CR_OK) cr_network_warn(why);
-    return err == CR_OK ? CR_EXIT_OK : cr_network_fail(err, why);
-}
-
 int cr_cli_call_failure(const struct cr_call *call)
 {
     struct cr_read read;
@@ -85,17 +74,6 @@ int cr_cli_get_from(struct cr_urls *urls, uint32_t node, const char *path, struc
         cr_client_text(problem, json_object_get(problem, "detail") ? "detail" : "state"));
     json_decref(problem);
     return exit_of(status);
-}
-
-int cr_cli_problem(int status, json_t *problem)
-{
-    const char *title = cr_client_text(problem, "title");
-    const char *detail =
-        json_string_value(json_object_get(problem, "detail")); /* may quote a key */
-    if (detail == NULL) detail = "";
-    const bool both = title[0] != 0 && detail[0] != 0;
-    return cr_cli_fail(exit_of(status), "the node answers %d%s%s%s%s", status,
-                       title[0] || detail[0] ? ": " : "", title, both ? ": " : "", detail);
 }
 
 int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t **out)

@@ -13,9 +13,6 @@ CR_MUST_CHECK enum cr_found cr_cli_read(struct cr_urls *urls, const struct cr_qu
 /* All of these print what is wrong and return the exit code, CR_EXIT_OK (0) on success. If no node
  * answers, it is CR_EXIT_UNKNOWN. */
 
-/* cr_ask_json. An answer with an error status is a success here; see cr_cli_problem. */
-int cr_cli_call(struct cr_urls *urls, const struct cr_http_request *request, int *status,
-                json_t **out);
 /* GET. A status other than 200 is a failure. */
 CR_MUST_CHECK int cr_cli_get_json(struct cr_urls *urls, const char *path, json_t **out);
 /* GET. *out is NULL if there is no such thing. */
@@ -27,8 +24,6 @@ int cr_cli_show(struct cr_urls *urls, const char *path, bool json,
  * the failure. The caller frees *out in any case. */
 int cr_cli_get_from(struct cr_urls *urls, uint32_t node, const char *path, struct cr_call **out,
                     char why[CR_WHY_BYTES]);
-/* Prints an answer with an error status (RFC 9457). */
-int cr_cli_problem(int status, json_t *problem);
 /* For a call that has ended with an error. */
 int cr_cli_call_failure(const struct cr_call *call);
 int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out);

@@ -447,29 +447,3 @@ struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *quest
     cr_call_start(client, &a->call);
     return &a->call;
 }
-
-enum cr_err cr_ask_json(struct cr_client *client, const struct cr_question *question, int *status,
-                        json_t **answer, char why[CR_WHY_BYTES])
-{
-    struct cr_call *call = cr_ask(client, question);
-    *answer = NULL;
-    *status = 0;
-    if (!call) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
-    enum cr_err err = cr_call_wait(call);
-    const struct cr_pool_reply *reply = &call->reply;
-    *status = reply->status;
-    (void)snprintf(why, CR_WHY_BYTES, "%s", cr_call_warning(call));
-    if (err == CR_OK) *answer = cr_call_parse(reply);
-    if (err != CR_OK) {
-        const bool is_unreachable =
-            reply->err == CR_ERR_UNAVAILABLE && !strstr(reply->text, "proxy");
-        err = cr_client_fail(why, err == CR_ERR_IO ? CR_ERR_UNAVAILABLE : err, "%s%s",
-                             cr_call_error(call), is_unreachable ? "; is the node running?" : "");
-    } else if (!*answer && reply->status <= 400) {
-        err =
-            cr_client_fail(why, CR_ERR_MALFORMED, "%s answers %d without JSON; is it a creto node?",
-                           client->pool.nodes[reply->node]->url.origin, reply->status);
-    }
-    cr_call_free(call);
-    return err;
-}

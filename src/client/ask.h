@@ -19,15 +19,8 @@ struct cr_question {
 bool cr_ask_path_ok(const char *path);
 /* NULL: out of memory. */
 struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *question);
-/* Blocks. The caller owns *answer; it is NULL if an error status has no JSON. Errors are those of
- * cr_pool_reply, but CR_ERR_UNAVAILABLE for all ways not to answer. After a success `why` has
- * the warning, or is empty. */
-CR_MUST_CHECK enum cr_err cr_ask_json(struct cr_client *client, const struct cr_question *question,
-                                      int *status, json_t **answer, char why[CR_WHY_BYTES]);
 
 /* The status of the first node that is ready; with `agree`, one that no liar has chosen. */
 extern const struct cr_question cr_status_question;
-CR_MUST_CHECK enum cr_err cr_ask_chain(struct cr_client *client, struct cr_client_chain *out,
-                                       char why[CR_WHY_BYTES]);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/testing/mock_nodes.h"
 
-#include "client/ask.h"
+#include "client/read.h"
 
 #define RECORD(key, value) "{\"key\":\"" key "\",\"value\":\"" value "\"" REST_OF_RECORD "}"
 #define PAGE(commit, next) \
@@ -203,7 +203,7 @@ static void no_liar_chooses_what_is_signed(void **state)
         add(0, lies[i / 2]);
         for (uint32_t seat = 1; seat < NODES; seat++)
             add((uint8_t)seat, STATUS(ID, "1000", "160"));
-        assert_int_equal(cr_ask_chain(client, &chain, why), CR_OK);
+        assert_int_equal(cr_read_chain(client, &chain, &(struct cr_read){0}), CR_OK);
         assert_int_equal(chain.commit_index, 1000);
         assert_int_equal(chain.tx_ttl_max, 160);
         assert_int_equal(chain.genesis_id.bytes[0] & chain.genesis_id.bytes[31], 0x11);

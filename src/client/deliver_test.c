@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "client/ask.h"
 #include "client/deliver.h"
+#include "client/read.h"
 #include "client/testing/node_answers.h"
 #include "os/clock.h"
 
@@ -281,13 +281,14 @@ static void chain_comes_from_a_node_that_is_ready(void **state)
     write_script(0, none, none, starting);
     write_script(1, none, none, ready);
     start_all(2);
-    assert_int_equal(cr_ask_chain(client, &chain, why), CR_OK);
+    struct cr_read read;
+    assert_int_equal(cr_read_chain(client, &chain, &read), CR_OK);
     stop_all();
     assert_int_equal(chain.commit_index, 7);
     assert_int_equal(chain.chain[0], 0x11);
     start_all(1);
-    assert_int_equal(cr_ask_chain(client, &chain, why), CR_ERR_UNAVAILABLE);
-    assert_non_null(strstr(why, "no node says which chain it serves"));
+    assert_int_equal(cr_read_chain(client, &chain, &read), CR_ERR_UNAVAILABLE);
+    assert_non_null(strstr(read.why, "no node says which chain it serves"));
     stop_all();
 }
 

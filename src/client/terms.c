@@ -24,20 +24,14 @@ enum cr_err cr_read_chain(struct cr_client *client, struct cr_client_chain *out,
     return read->err;
 }
 
-enum cr_err cr_ask_chain(struct cr_client *client, struct cr_client_chain *out,
-                         char why[CR_WHY_BYTES])
-{
-    struct cr_read read;
-    const enum cr_err err = cr_read_chain(client, out, &read);
-    return cr_client_fail(why, err, "%s", err == CR_OK ? read.warning : read.why);
-}
-
 enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES])
 {
     const struct cr_credentials *known = &client->pool.credentials;
     struct cr_client_chain chain;
     *out = (struct cr_terms){0};
-    const enum cr_err err = cr_ask_chain(client, &chain, why);
+    struct cr_read read;
+    const enum cr_err err = cr_read_chain(client, &chain, &read);
+    (void)snprintf(why, CR_WHY_BYTES, "%s", err == CR_OK ? read.warning : read.why);
     if (err != CR_OK) return err;
     if (known->seats && !client->pool.options.agree &&
         !cr_hash_equal(&known->genesis_id, &chain.genesis_id))

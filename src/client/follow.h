@@ -9,7 +9,7 @@
 #define CR_CLIENT_FOLLOW_H
 
 #include "client/call.h"
-#include "store/history/event_id.h"
+#include "json/event_id.h"
 
 struct cr_follow_order {
     const char *query; /* "limit=1000&prefix=a", without `after`; is copied */

@@ -5,7 +5,7 @@ cr_layer(store
         backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
         backup/copy_epochs.c backup/copy_file.c backup/copy_floor.c backup/copy_history.c backup/copy_log.c
         backup/backup_merge.c backup/backup_signatures.c backup/pieces.c backup/segments.c backup/view.c
-        history/backfill.c history/event_id.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
+        history/backfill.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
         history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
         history/history_merge.c history/leaves.c history/merge.c history/replay.c history/tiles.c history/transcriber.c
         history/backfill_serve.c history/handover.c history/piece_mark.c

@@ -4,7 +4,10 @@
 #define CR_API_ROUTES_EVENT_FILTER_H
 
 #include "http/target.h"
-#include "store/history/event_id.h"
+#include "store/history/replay.h"
+#include "json/event_id.h"
+
+_Static_assert((int)CR_POSITION_MAX < (int)CR_POSITION_OF_COMMIT, "ids ascend");
 
 enum { CR_FILTER_VALUES_MAX = 8 };
 

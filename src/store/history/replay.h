@@ -5,17 +5,7 @@
 
 #include "store/history/commit_walk.h"
 #include "store/history/history.h"
-
-/* A place in the agreed order. */
-struct cr_place {
-    uint64_t commit;
-    uint32_t position;
-};
-
-static inline bool cr_place_is_before(struct cr_place a, struct cr_place b)
-{
-    return a.commit != b.commit ? a.commit < b.commit : a.position < b.position;
-}
+#include "wire/place.h"
 
 /* False ends the replay. Of the end of a commit only time, digest, `txs_count` and movements
  * are set. */

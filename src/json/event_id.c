@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/history/event_id.h"
+#include "json/event_id.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-_Static_assert((int)CR_POSITION_MAX < (int)CR_POSITION_OF_COMMIT, "ids ascend");
+#include "wire/commit.h"
 
 bool cr_event_id_read(const char *text, size_t count, struct cr_event_id *out)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* event_id.h: how nodes and clients name a place in the order (docs/reference/http-events.md). */
-#ifndef CR_STORE_HISTORY_EVENT_ID_H
-#define CR_STORE_HISTORY_EVENT_ID_H
+#ifndef CR_JSON_EVENT_ID_H
+#define CR_JSON_EVENT_ID_H
 
-#include "store/history/replay.h"
+#include "wire/place.h"
 
 enum {
     /* Positions above those of all transactions. */

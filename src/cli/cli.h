@@ -71,6 +71,11 @@ int cr_cli_check_only_name(const char *key_path);            /* before a secret 
 int cr_cli_save(const char *path, const void *bytes, size_t count); /* a new file */
 int cr_cli_save_json(const char *path, const json_t *json,
                      enum cr_err (*write)(const char *path, const char *text));
+/* Opens a stream of json/stream.h; "-" is standard input. Closing it prints its failure and returns
+ * the exit code, which is `code` if the stream has not failed. */
+struct cr_json_stream;
+void cr_cli_stream_open(struct cr_json_stream *stream, const char *path);
+CR_MUST_CHECK int cr_cli_stream_close(struct cr_json_stream *stream, const char *path, int code);
 /* Reads a JSON file, or standard input if `path` is "-". NULL: printed the failure and set the exit
  * code. */
 json_t *cr_cli_load_json(const char *path, int *code);

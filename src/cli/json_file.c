@@ -8,6 +8,7 @@
 #include "cli/cli.h"
 #include "config/text_file.h"
 #include "json/parse.h"
+#include "json/stream.h"
 
 /* The first has room for the largest transaction, with each of its bytes escaped. */
 enum { MIB_MAX = 4, LONG_MIB_MAX = 2048 };
@@ -67,6 +68,21 @@ json_t *cr_cli_load_long_json(const char *path, int *code)
 {
     if (strcmp(path, "-") != 0) cr_progress("checking %s", path);
     return load(path, LONG_MIB_MAX, code);
+}
+
+void cr_cli_stream_open(struct cr_json_stream *stream, const char *path)
+{
+    const bool is_input = strcmp(path, "-") == 0;
+    if (!is_input) cr_progress("checking %s", path);
+    cr_json_stream_open(stream, is_input ? stdin : fopen(path, "re"));
+}
+
+int cr_cli_stream_close(struct cr_json_stream *stream, const char *path, int code)
+{
+    if (cr_json_stream_close(stream)) return code;
+    const enum cr_err err =
+        stream->read_error != 0 ? cr_path_error(stream->read_error) : CR_ERR_MALFORMED;
+    return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", name_of(path), stream->why);
 }
 
 static void warn_of_overwritten(const char *name, const json_t *root)

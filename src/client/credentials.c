@@ -14,8 +14,8 @@
 #include "config/path.h"
 #include "crypto/verifier.h"
 #include "http/tls.h"
-#include "json/list_file.h"
 #include "json/parse.h"
+#include "json/stream.h"
 
 enum cr_err cr_client_fail(char why[CR_WHY_BYTES], enum cr_err err, const char *format, ...)
 {
@@ -156,7 +156,7 @@ static enum cr_err read_validators(const struct cr_client_options *options, stru
             why, CR_ERR_CONFIG,
             "the trusted epoch is not NUMBER:ORIGIN; 'creto epoch show' prints both");
     }
-    if (options->epochs && !cr_list_file_read(options->epochs, add_epoch, r, fault))
+    if (options->epochs && !cr_json_stream_each(options->epochs, add_epoch, r, fault))
         return cr_client_fail(why, CR_ERR_CONFIG, "%s proves nothing: %s", options->epochs, fault);
     if (r->chain.epoch < r->chain.trusted.number)
         return cr_client_fail(why, CR_ERR_CONFIG,

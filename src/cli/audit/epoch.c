@@ -9,13 +9,13 @@
 
 #include "audit/epoch_json.h"
 #include "cli/audit/epoch.h"
-#include "cli/json_stream.h"
 #include "cli/requests.h"
 #include "cli/shell.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
 #include "crypto/new_file.h"
 #include "wire/features.h"
+#include "json/stream.h"
 
 /* ---- show ---- */
 
@@ -247,13 +247,13 @@ static int read_file(struct cr_roster *roster, struct cr_epoch_proof *proof, con
 {
     struct cr_json_stream stream;
     json_t *json;
-    int code = cr_json_stream_open(&stream, path);
-    while (code == CR_EXIT_OK && (json = cr_json_stream_next(&stream, &code)) != NULL) {
+    int code = CR_EXIT_OK;
+    cr_cli_stream_open(&stream, path);
+    while (code == CR_EXIT_OK && (json = cr_json_stream_next(&stream)) != NULL) {
         code = read_one(roster, proof, path, json);
         json_decref(json);
     }
-    cr_json_stream_close(&stream);
-    return code;
+    return cr_cli_stream_close(&stream, path, code);
 }
 
 int cr_cli_roster_read(struct cr_roster *roster, const struct cr_words *files)

@@ -7,9 +7,9 @@
 
 #include "audit/books.h"
 #include "cli/audit/receipts.h"
-#include "cli/json_stream.h"
 #include "cli/signer.h"
 #include "wire/features.h"
+#include "json/stream.h"
 
 /* What a receipt says about the state after its commit. */
 struct mark {
@@ -82,13 +82,14 @@ static int count_unlogged(const char *path)
         return cr_cli_fail(CR_EXIT_USAGE, "this chain began with protocol 1, so its export is read "
                                           "twice; save it in a file");
     }
-    int code = cr_json_stream_open(&the.export, path);
-    while (code == CR_EXIT_OK && (line = cr_json_stream_next(&the.export, &code)) != NULL) {
+    int code = CR_EXIT_OK;
+    cr_cli_stream_open(&the.export, path);
+    while (code == CR_EXIT_OK && (line = cr_json_stream_next(&the.export)) != NULL) {
         count += json_object_get(line, "binary") &&
                  cr_client_number(line, "commit_index") <= first->index;
         json_decref(line);
     }
-    cr_json_stream_close(&the.export);
+    code = cr_cli_stream_close(&the.export, path, code);
     the.unlogged = count - cr_min(count, first->log_size);
     return code;
 }
@@ -144,12 +145,13 @@ static int add_line(const json_t *line)
 static int read_export(const char *path)
 {
     json_t *line;
-    int code = cr_json_stream_open(&the.export, path);
-    while (code == CR_EXIT_OK && (line = cr_json_stream_next(&the.export, &code)) != NULL) {
+    int code = CR_EXIT_OK;
+    cr_cli_stream_open(&the.export, path);
+    while (code == CR_EXIT_OK && (line = cr_json_stream_next(&the.export)) != NULL) {
         code = add_line(line);
         json_decref(line);
     }
-    cr_json_stream_close(&the.export);
+    code = cr_cli_stream_close(&the.export, path, code);
     return code == CR_EXIT_OK ? check_marks_before(UINT64_MAX) : code;
 }
 

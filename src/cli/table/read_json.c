@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* read_json.c: makes records of JSON objects: of rows with key columns, of operations, and of what
  * `list --json`, `export` and `watch` have printed. */
-#include "cli/json_stream.h"
 #include "cli/table/source.h"
 #include "client/answers.h"
 #include "json/members.h"
+#include "json/stream.h"
 
 static struct cr_source_row row;
 
@@ -112,12 +112,12 @@ static int read_object(struct cr_source *source, json_t *object,
 int cr_source_read_json(struct cr_source *source, FILE *file)
 {
     struct cr_json_stream stream;
-    int code = cr_json_stream_take(&stream, source->name, file);
+    int code = CR_EXIT_OK;
+    cr_json_stream_open(&stream, file);
     stream.flags = JSON_DECODE_INT_AS_REAL; /* numbers of any length are taken as written */
-    for (json_t *object; code == CR_EXIT_OK && (object = cr_json_stream_next(&stream, &code));) {
+    for (json_t *object; code == CR_EXIT_OK && (object = cr_json_stream_next(&stream));) {
         code = read_object(source, object, &stream);
         json_decref(object);
     }
-    cr_json_stream_close(&stream);
-    return code;
+    return cr_cli_stream_close(&stream, source->name, code);
 }

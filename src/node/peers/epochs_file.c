@@ -16,5 +16,5 @@ bool cr_epochs_file_read(const char *path, const struct cr_genesis *genesis,
 {
     cr_epoch_chain_begin(&out->chain, genesis);
     out->chain.takes_any_recovery = true;
-    return cr_list_file_read(path, add_certificate, out, out->why);
+    return cr_json_stream_each(path, add_certificate, out, out->why);
 }

@@ -4,7 +4,7 @@
 #define CR_NODE_PEERS_EPOCHS_FILE_H
 
 #include "audit/epoch_chain.h"
-#include "json/list_file.h"
+#include "json/stream.h"
 
 #define CR_EPOCHS_FILE "epochs.json"
 

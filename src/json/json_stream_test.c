@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "json/list_file.h"
+#include "json/stream.h"
 
 enum { ITEM_BYTES_MAX = CR_LIST_ITEM_MIB_MAX << 20 };
 
@@ -36,7 +36,7 @@ static const char *read_file(const char *name)
 {
     static char why[CR_JSON_WHY_BYTES];
     uint32_t count = 0;
-    if (cr_list_file_read(name, count_item, &count, why))
+    if (cr_json_stream_each(name, count_item, &count, why))
         (void)snprintf(why, sizeof why, "%u", count);
     return why;
 }
@@ -59,17 +59,34 @@ static void brackets_and_commas_within_an_item_do_not_end_it(void **state)
                         "3");
 }
 
+static void lines_are_read_in_utf_16_too(void **state)
+{
+    (void)state;
+    char wide[] = "\xff\xfe{\0}\0\n\0{\0}";
+    struct cr_json_stream stream;
+    cr_json_stream_open(&stream, fmemopen(wide, sizeof wide, "r"));
+    for (size_t line = 1; line <= 2; line++) {
+        json_t *object = cr_json_stream_next(&stream);
+        assert_true(json_is_object(object));
+        assert_int_equal(stream.line, line);
+        json_decref(object);
+    }
+    assert_null(cr_json_stream_next(&stream));
+    assert_true(cr_json_stream_close(&stream));
+}
+
 static void mistakes_are_named(void **state)
 {
     (void)state;
-    assert_string_equal(read_text(""), "item 1: it is empty");
-    assert_string_equal(read_text("[{},]"), "item 2: it is empty");
-    assert_string_equal(read_text("[{}, {}"), "it ends within item 2");
-    assert_string_equal(read_text("{} [{}]"), "there is text before its list");
-    assert_string_equal(read_text("[{}] {}"), "there is text behind its list");
+    assert_string_equal(read_text(""), "it is empty");
+    assert_non_null(strstr(read_text("[{}, {}"), "line 1: the file ends within its list"));
+    assert_non_null(strstr(read_text("{}\n{\n"), "line 2: the file ends within this object"));
+    assert_non_null(strstr(read_text("{} [{}]"), "line 1: this is not JSON with objects"));
+    assert_non_null(strstr(read_text("[{}]\n{}\n"), "line 2: this is not JSON with objects"));
     assert_string_equal(read_text("[{}, {\"bad\": 1}, {}]"), "item 2: it is bad");
-    assert_non_null(strstr(read_text("[{\"a\": 1, \"a\": 2}]"), "item 1: line 1: duplicate"));
+    assert_non_null(strstr(read_text("[{\"a\": 1, \"a\": 2}]"), "line 1: duplicate"));
     assert_string_equal(read_file("/"), "Is a directory");
+    assert_string_equal(read_file(""), "No such file or directory");
 }
 
 /* Three items of the largest size are read; one more byte in an item is too much. */
@@ -78,27 +95,31 @@ static void the_limit_is_for_an_item_and_not_for_the_list(void **state)
     (void)state;
     static char text[3 * (ITEM_BYTES_MAX + 1) + 2];
     memset(text, ' ', sizeof text - 1);
-    for (size_t i = 0; i < 3; i++)
-        memcpy(text + i * (ITEM_BYTES_MAX + 1), i == 0 ? "[{}" : ",{}", 3);
+    for (size_t i = 0; i < 3; i++) {
+        char *before = text + i * (ITEM_BYTES_MAX + 1);
+        memcpy(before, i == 0 ? "[{" : ",{", 2);
+        before[ITEM_BYTES_MAX] = '}';
+    }
     text[sizeof text - 2] = ']';
     assert_string_equal(read_text(text), "3");
-    memcpy(text + ITEM_BYTES_MAX + 1, " ,{}", 4);
-    assert_string_equal(read_text(text), "item 1 is larger than 4 MiB");
+    memcpy(text + ITEM_BYTES_MAX, " },{", 4);
+    assert_non_null(strstr(read_text(text), "4 MiB: line 1: this object is too large"));
 }
 
 static void files_without_an_end_are_refused(void **state)
 {
     (void)state;
-    assert_string_equal(read_file("/dev/zero"), "item 1 is larger than 4 MiB");
+    assert_non_null(strstr(read_file("/dev/zero"), "not JSON"));
     assert_int_equal(unlink(path), 0);
     assert_int_equal(mkfifo(path, 0600), 0);
-    assert_string_equal(read_file(path), "item 1: it is empty");
+    assert_string_equal(read_file(path), "it is empty");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(brackets_and_commas_within_an_item_do_not_end_it),
+        cmocka_unit_test(lines_are_read_in_utf_16_too),
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(the_limit_is_for_an_item_and_not_for_the_list),
         cmocka_unit_test(files_without_an_end_are_refused),

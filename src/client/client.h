@@ -250,6 +250,14 @@ enum cr_err cr_client_verify_disclosure(struct cr_client *client,
                                         const struct cr_receipt_query *query, const char *secret,
                                         char **proven, char why[CR_WHY_BYTES]);
 
+/* Adds the validators and keys that the nodes can prove to the client's trust file, and blocks. A
+ * client without one begins at the genesis. The client uses the result at once but writes no file:
+ * store *text, and free it. After a success `why` is empty, or has a warning on each line.
+ * CR_ERR_UNAVAILABLE: try again. CR_ERR_MISMATCH: the nodes serve another chain or false
+ * certificates. CR_ERR_UNTRUSTED: a recovery needs `creto trust update --trusted`. */
+enum cr_err cr_client_update_trust(struct cr_client *client, const char *genesis_file, char **text,
+                                   char why[CR_WHY_BYTES]);
+
 /* ---- sealed records (docs/guides/sealed.md) ----
  * These functions block. Accounts are ids in hexadecimal. Operations are JSON for cr_client_sign,
  * which the caller submits and frees. CR_ERR_UNAVAILABLE: no node gives the proofs now.

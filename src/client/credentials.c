@@ -103,27 +103,34 @@ static enum cr_err load_tls(struct cr_credentials *c, char why[CR_WHY_BYTES])
     return CR_OK;
 }
 
+bool cr_credentials_use_trust(struct cr_credentials *c, json_t *json, char why[CR_JSON_WHY_BYTES])
+{
+    char chain[sizeof c->chain];
+    struct cr_trust next;
+    if (!cr_trust_read(json, &next, why)) return false;
+    cr_hex_encode(next.genesis_id.bytes, CR_TX_CHAIN_BYTES, chain);
+    if (c->chain[0] && strcmp(chain, c->chain) != 0)
+        return cr_json_refuse(why, "it is of another chain");
+    json_decref(c->trust_json);
+    c->trust_json = json_incref(json);
+    c->trust = next;
+    memcpy(c->chain, chain, sizeof chain);
+    return true;
+}
+
 static enum cr_err load_trust(struct cr_credentials *c, char why[CR_WHY_BYTES])
 {
     const char *path = c->paths[CR_FILE_TRUST];
-    char fault[CR_JSON_WHY_BYTES], chain[sizeof c->chain];
+    char fault[CR_JSON_WHY_BYTES];
     struct cr_text_file file;
-    struct cr_trust next;
     cr_credentials_start_crypto();
     if (!cr_text_file_open(path, 64 << 20, &file))
         return cr_client_fail(why, cr_path_error(errno), "%s: %s", path, strerror(errno));
     json_t *json = cr_json_parse(file.text, file.count, 0, fault);
     cr_text_file_free(&file);
-    bool is_valid = json && cr_trust_read(json, &next, fault);
-    if (is_valid) cr_hex_encode(next.genesis_id.bytes, CR_TX_CHAIN_BYTES, chain);
-    if (is_valid && c->chain[0] && strcmp(chain, c->chain) != 0)
-        is_valid = cr_json_refuse(fault, "it is of another chain");
-    json_decref(is_valid ? c->trust_json : json);
-    if (!is_valid) return cr_client_fail(why, CR_ERR_CONFIG, "%s: %s", path, fault);
-    c->trust_json = json;
-    c->trust = next;
-    memcpy(c->chain, chain, sizeof chain);
-    return CR_OK;
+    const bool is_valid = json && cr_credentials_use_trust(c, json, fault);
+    json_decref(json);
+    return is_valid ? CR_OK : cr_client_fail(why, CR_ERR_CONFIG, "%s: %s", path, fault);
 }
 
 /* ---- validators ---- */

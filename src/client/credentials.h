@@ -43,6 +43,9 @@ CR_MUST_CHECK enum cr_err cr_credentials_load(const struct cr_client_options *op
  * that file said before stays. */
 CR_MUST_CHECK enum cr_err cr_credentials_renew(struct cr_credentials *credentials,
                                                char why[CR_WHY_BYTES]);
+/* Replaces the trust file in memory, and keeps a reference. False: it is refused. */
+CR_MUST_CHECK bool cr_credentials_use_trust(struct cr_credentials *credentials, json_t *json,
+                                            char why[CR_JSON_WHY_BYTES]);
 void cr_credentials_free(struct cr_credentials *credentials);
 /* Reads the system's authorities when they are first needed, which takes some time. NULL:
  * failed. */

@@ -167,10 +167,10 @@ static enum cr_err extend_file(struct cr_trust_job *job)
     if (err == CR_OK) err = ask_each(job, &nodes, cr_trust_add_epochs);
     if (err != CR_OK) return err;
     if (job->missed_witness) {
-        return cr_client_fail(
-            job->why, CR_ERR_UNAVAILABLE,
-            "it is unknown which receipts the recovery has kept: %s; try again, or leave that node out",
-            job->missed_witness->fault);
+        return cr_client_fail(job->why, CR_ERR_UNAVAILABLE,
+                              "it is unknown which receipts the recovery has kept: %s; "
+                              "try again, or leave that node out",
+                              job->missed_witness->fault);
     }
     if (job->order->since > job->chain.epoch) {
         return cr_client_fail(job->why, CR_ERR_UNAVAILABLE,
@@ -212,7 +212,8 @@ static void report_shortcomings(const struct cr_trust_job *job)
     if (job->lacks_time) {
         cr_trust_report(
             job, CR_TRUST_NOTE,
-            "these nodes prove the last commit of some former validators, but not its time; a node with the whole history does");
+            "these nodes prove the last commit of some former validators, but not its time; "
+            "a node with the whole history does");
     }
 }
 

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who may call a gateway, and what it signs. */
+#include "gateway/testing.h"
+
+#define OTHER_HASH "\"cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd\""
+#define STATUS_OF(chain) \
+    "{\"ready\":true,\"commit_index\":1,\"epoch\":1,\"genesis_id\":" chain REST_OF_STATUS "}"
+#define PUT      "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\"}"
+#define CALL(id) "{\"op\":\"call\",\"function\":\"f\",\"fuel\":1000,\"contract\":" id "}"
+#define CODE     "{\"op\":\"code\",\"module\":\"0061736d01000000\"}"
+#define APPROVE  "{\"op\":\"approve\",\"proposal\":" SOME_HASH "}"
+#define JSON     "application/json"
+
+static void a_token_gives_only_its_right(void **state)
+{
+    (void)state;
+    OPEN_GATEWAY(.callers_file = callers_file);
+    EXPECT(200, "/livez");
+    EXPECT(401, "/livez%00");
+    EXPECT(401, "/metrics");
+    EXPECT(401, "/v1/thing", .token = "stranger");
+    assert_string_equal(reply_field("WWW-Authenticate"), "Bearer realm=\"creto\"");
+    EXPECT(403, "/v1/transactions", .token = "reader", .body = "{}");
+    EXPECT(403, "/v1/%74ransactions", .token = "reader", .body = "{}");
+    EXPECT(403, "/v1/operations", .token = "reader", .body = "{}");
+    EXPECT(404, "/v1/operations", .token = "writer", .body = "{}"); /* it has no key */
+    assert_int_equal(node->requests, 0);
+    EXPECT(200, "/v1/thing", .token = "reader");
+    assert_string_equal(node->token, "");
+}
+
+/* The gateway looks at the file once a second, and reads it when it has rested. */
+static void let_gateway_see_the_file(void)
+{
+    for (int looks = 0; looks < 2; looks++) {
+        gateway->renewed_us = 0;
+        cr_gateway_turn(gateway, 0);
+    }
+}
+
+static void tokens_change_with_their_file_unless_it_is_gone(void **state)
+{
+    (void)state;
+    OPEN_GATEWAY(.callers_file = callers_file);
+    assert_int_equal(unlink(callers_file), 0);
+    let_gateway_see_the_file();
+    EXPECT(401, "/v1/thing");
+    EXPECT(200, "/v1/thing", .token = "writer");
+    write_callers("successor");
+    let_gateway_see_the_file();
+    EXPECT(401, "/v1/thing", .token = "writer");
+    EXPECT(200, "/v1/thing", .token = "successor");
+}
+
+static void web_pages_are_refused(void **state)
+{
+    (void)state;
+    OPEN_GATEWAY(0);
+    EXPECT(403, "/v1/thing", .field = {"Origin", "https://page.example"});
+    EXPECT(403, "/v1/thing", .field = {"Sec-Fetch-Site", "cross-site"});
+    EXPECT(403, "/v1/thing", .host = "page.example");
+    EXPECT(200, "/v1/thing", .field = {"Sec-Fetch-Site", "none"});
+    OPEN_GATEWAY(.is_public = true);
+    EXPECT(200, "/v1/thing", .host = "gateway.example");
+    EXPECT(403, "/v1/thing", .field = {"Origin", "https://page.example"});
+}
+
+static void it_listens_on_the_loopback_unless_it_is_public(void **state)
+{
+    (void)state;
+    assert_int_equal(cr_gateway_open(client, &(struct cr_gateway_options){0}, &gateway, why),
+                     CR_OK);
+    assert_int_equal(cr_gateway_listen(gateway, "0.0.0.0:0", CONNECTIONS, why), CR_ERR_CONFIG);
+    assert_non_null(strstr(why, "--public"));
+    const char *taken = node->url + strlen("http://");
+    assert_int_equal(cr_gateway_listen(gateway, taken, CONNECTIONS, why), CR_ERR_BUSY);
+}
+
+/* ---- signing ---- */
+
+static const char *node_status;
+static uint32_t submissions;
+
+static const char *execute_everything(const char *path)
+{
+    if (!strstr(path, "/v1/transactions")) return node_status;
+    submissions++;
+    return "{\"results\":[{\"state\":\"final\",\"result\":\"ok\","
+           "\"commit_index\":7,\"position\":0}]}";
+}
+
+static struct cr_gateway_options prepare_signing(void)
+{
+    static struct cr_secret_key *key;
+    if (!key) key = test_transport_key(9, &(struct cr_public_key){0});
+    node_status = STATUS_OF(SOME_HASH);
+    node->answer_to = execute_everything;
+    return (struct cr_gateway_options){
+        .callers_file = callers_file, .key = key, .journal_file = journal_file};
+}
+
+/* Returns the status. The node must get a transaction exactly if that is a success. */
+static int post(const char *key, const char *operations)
+{
+    submissions = 0;
+    const int status = await_status(SEND("/v1/operations", .token = "writer", .type = JSON,
+                                         .field = {"Idempotency-Key", key}, .body = operations));
+    assert_int_equal(submissions > 0, status == 200);
+    return status;
+}
+
+static void it_signs_only_everyday_operations_and_chosen_contracts(void **state)
+{
+    (void)state;
+    struct cr_gateway_options options = prepare_signing();
+    open_gateway(options);
+    assert_int_equal(post("1", PUT), 200);
+    assert_int_equal(post("2", "[" PUT "," APPROVE "," PUT "]"), 403);
+    assert_int_equal(post("3", CALL(SOME_HASH)), 403);
+
+    memset(&options.contracts[options.contracts_count++], 0xab, CR_HASH_BYTES);
+    open_gateway(options);
+    assert_int_equal(post("4", CALL(SOME_HASH)), 200);
+    assert_int_equal(post("5", CALL(OTHER_HASH)), 403);
+    assert_int_equal(post("6", CODE), 403);
+
+    options.calls_any = true;
+    open_gateway(options);
+    assert_int_equal(post("7", CALL(OTHER_HASH)), 200);
+    assert_int_equal(post("8", CODE), 200);
+    assert_int_equal(post("9", APPROVE), 403);
+}
+
+static void a_request_to_sign_needs_json_and_a_key(void **state)
+{
+    (void)state;
+    open_gateway(prepare_signing());
+    EXPECT(415, "/v1/operations", .token = "writer", .type = "text/plain", .body = PUT);
+    EXPECT(400, "/v1/operations", .token = "writer", .type = JSON, .body = PUT);
+    assert_int_equal(post("\"\"", PUT), 400);
+    assert_int_equal(post("1", "{\"op\":\"put\"}"), 400);
+    assert_int_equal(node->requests, 0);
+}
+
+static void a_journal_serves_one_account_on_one_chain(void **state)
+{
+    (void)state;
+    struct cr_gateway_options options = prepare_signing();
+    open_gateway(options);
+    assert_int_equal(post("1", PUT), 200);
+    node_status = STATUS_OF(OTHER_HASH);
+    assert_int_equal(post("2", PUT), 503);
+    assert_true(reply_has("another chain"));
+    close_gateway();
+    options.account = &(struct cr_hash){{1}};
+    assert_int_equal(cr_gateway_open(client, &options, &gateway, why), CR_ERR_CONFIG);
+    assert_non_null(strstr(why, "another account"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GATEWAY_TEST(a_token_gives_only_its_right),
+        GATEWAY_TEST(tokens_change_with_their_file_unless_it_is_gone),
+        GATEWAY_TEST(web_pages_are_refused),
+        GATEWAY_TEST(it_listens_on_the_loopback_unless_it_is_public),
+        GATEWAY_TEST(it_signs_only_everyday_operations_and_chosen_contracts),
+        GATEWAY_TEST(a_request_to_sign_needs_json_and_a_key),
+        GATEWAY_TEST(a_journal_serves_one_account_on_one_chain),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -156,8 +156,8 @@ static void a_suspicion_wakes_an_idle_network_only_as_far_as_needed(void **state
     free_core();
 }
 
-/* Goal: the host learns the commit since which a watched member is silent. Method: validator 0 signs
- * nothing, while the rounds of the others are 100 ms apart. */
+/* Goal: the host learns the commit since which a watched member is silent. Method: validator 0
+ * signs nothing, while the rounds of the others are 100 ms apart. */
 static void a_silent_member_raises_the_alarm(void **state)
 {
     (void)state;

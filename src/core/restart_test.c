@@ -142,7 +142,7 @@ static void the_head_may_lie_a_window_behind_the_log(void **state)
     restart_from(1);
 }
 
-/* Goal: a fresh core that loads the image of another has its vertices, and needs only the others. */
+/* Goal: a fresh core that loads the image of another has its vertices, and admits only others. */
 static void an_image_brings_back_the_vertices(void **state)
 {
     (void)state;

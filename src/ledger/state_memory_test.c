@@ -223,7 +223,7 @@ static void proofs_are_the_documented_ones(void **unused)
     free(raw);
 }
 
-/* Goal: the bytes that are taken grow with an entry, and the room of an erased one is used again. */
+/* Goal: an entry takes memory, and the room of an erased one is used again. */
 static void freed_memory_counts_and_is_used_again(void **unused)
 {
     (void)unused;

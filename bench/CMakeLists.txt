@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # One program per question; tools/bench runs them all. suite/ measures real nodes.
+cr_rarely_sanitized()
 cr_program(ledger_bench SOURCES ledger_bench.c USES ledger os)
 cr_program(store_bench SOURCES store_bench.c USES os store)
 cr_program(state_bench SOURCES state_bench.c state_stores.c USES os store LIBS cr_dep_lmdb)

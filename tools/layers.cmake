@@ -118,6 +118,14 @@ function(cr_program name)
     target_link_libraries(${name} PRIVATE ${P_USES} ${P_LIBS})
 endfunction()
 
+# cr_rarely_sanitized(): the sanitized tests of `make check` run little or nothing of this folder. With sanitizers it
+# compiles five times as fast if it is not optimised, and clang gives the same warnings.
+function(cr_rarely_sanitized)
+    if(CR_SANITIZE AND NOT CR_FUZZ)
+        add_compile_options(-O0)
+    endif()
+endfunction()
+
 # cr_test(label.rest COMMAND ... [TIMEOUT seconds]): the first part of the name is
 # the label: unit, sim, e2e, fuzz or lint. e2e tests mostly wait, and the others compute; tests/slots.json says how many
 # of each kind run at once. A test can find the programs in $CRETO_BIN_DIR; exit code 77 means skipped.

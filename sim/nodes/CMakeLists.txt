@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Whole nodes on simulated machines (docs/internals/simulator-nodes.md).
+cr_rarely_sanitized()
 set(sources http.c keys.c kernel.c machine.c main.c naive.c network.c operator.c payers.c readers.c threads.c
     world.c)
 cr_program(creto-sim-nodes SOURCES ${sources} USES node)

@@ -2,6 +2,7 @@
 #
 # Everything but main.c, which the root makes into the program `creto`.
 find_package(Threads REQUIRED)
+cr_rarely_sanitized()
 cr_layer(cli
     SOURCES account_word.c assignments.c cli.c commands.c json_file.c load.c network.c nodes.c options.c
         output.c passphrase.c progress.c public_files.c record_word.c requests.c shell.c signer.c version.c

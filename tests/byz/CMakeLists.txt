@@ -5,6 +5,7 @@
 #
 # Only the files with a hook of node/byz.h, or with the version, are compiled again. The linker takes them in place of
 # those in the libraries.
+cr_rarely_sanitized()
 set(again node/host_io.c node/metrics/metrics.c node/node.c node/open.c node/open_api.c node/peers/log_server.c
     cli/main.c cli/version.c)
 list(TRANSFORM again PREPEND ${CMAKE_SOURCE_DIR}/src/)

@@ -91,16 +91,31 @@ static int extend(enum cr_err (*write)(const char *path, const char *text))
     return code;
 }
 
+/* Each --trusted counts, as if they were one with commas. The text lasts until the program ends. */
+static const char *join_with_commas(const struct cr_words *words)
+{
+    char *text = NULL;
+    size_t count;
+    FILE *out = open_memstream(&text, &count);
+    CR_ASSERT(out != NULL);
+    for (uint32_t i = 0; i < words->count; i++)
+        fprintf(out, "%s%s", i > 0 ? "," : "", words->list[i]);
+    CR_ASSERT(fclose(out) == 0);
+    return text;
+}
+
 static int read_options(const struct cr_command *command, int words, char **word, bool is_new)
 {
+    static struct cr_words trusted;
     const struct cr_option list[] = {
         CR_OPT_TEXT("out", "FILE", &given.path, "a new file; default: trust.json"),
         CR_OPT_GENESIS(&given.genesis_path),
-        CR_OPT_TEXT(
-            "trusted", "NUMBER:ORIGIN", &given.trusted,
-            "go on from this epoch, which somebody you trust has named; several with commas"),
+        CR_OPT_LIST(
+            "trusted", "NUMBER:ORIGIN", &trusted,
+            "go on from this epoch, which somebody you trust has named; several with commas",
+            .repeat = CR_REPEAT_EACH),
         CR_OPT_NUMBER("since", "EPOCH", &given.since, 1, INT64_MAX,
-                      "accept no validators of earlier epochs"),
+                      "accept no validators of earlier epochs", .repeat = CR_REPEAT_HIGHEST),
         CR_OPT_JSON(&given.json),
         CR_OPT_NODES(&given.nodes),
     };
@@ -108,6 +123,7 @@ static int read_options(const struct cr_command *command, int words, char **word
     int code = cr_options_read(command, words, word, list + !is_new, CR_COUNT_OF(list) - !is_new,
                                &given.words);
     if (code >= 0) return code;
+    if (trusted.count > 0) given.trusted = join_with_commas(&trusted);
     if (given.words.count > 0) given.path = given.words.list[0];
     code = cr_cli_genesis_load(given.genesis_path, &given.nodes, &the.genesis);
     return code == CR_EXIT_OK ? -1 : code;

@@ -18,6 +18,8 @@ static bool read_trusted(struct cr_trust_job *job, const char *text)
         (void)snprintf(one, sizeof one, "%.*s", (int)cr_min(count, sizeof one), text);
         if (!cr_config_parse_epoch(one, trusted) || trusted->number < trusted[-1].number)
             return false;
+        const bool is_repeated = job->trusted_count > 2 && trusted->number == trusted[-1].number;
+        if (is_repeated && !cr_hash_equal(&trusted->origin, &trusted[-1].origin)) return false;
         text += count;
         if (*text == 0 || job->trusted_count == CR_COUNT_OF(job->trusted)) return *text == 0;
     }

@@ -15,6 +15,9 @@ node_test() { works timeout 600 node --test-reporter=spec "$package/test/$1.test
 
 must 'the package is built, and installs' works "$CRETO_ROOT/tools/evm"
 check 'lint and types' works npm run --prefix "$package" check
+check 'a repeated option gets a warning' fails_with 2 '--api is given more than once' \
+    creto-evm configuration none --api '' --api ''
+check 'and one without effect' fails_with 2 '--from has no effect' creto-evm configuration none --api '' --from 1
 for name in attestors judge; do
     check "the rules of $name.wasm" \
         works "$creto" contract test "$CRETO_ROOT/contracts/attestors/$name.test" --modules "$package/dist/modules"

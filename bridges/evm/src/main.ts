@@ -79,14 +79,26 @@ function help(): string {
 
 function parse(args: string[]) {
   try {
-    return parseArgs({ args, options: OPTIONS, allowPositionals: true });
+    return parseArgs({ args, options: OPTIONS, allowPositionals: true, tokens: true });
   } catch (error) {
     throw new Failure(USAGE, explain(error));
   }
 }
 
+/** `names`: the options as they were typed, with repetitions. */
+function warnOfOptions(command: string, names: string[], options: Options): void {
+  const warn = (text: string) => console.error(`creto-evm: warning: ${text}`);
+  for (const [name, value] of Object.entries(options)) {
+    if (!Array.isArray(value) && names.indexOf(name) !== names.lastIndexOf(name))
+      warn(`--${name} is given more than once; only the last value counts`);
+  }
+  if (options.from && !options.watch) warn("--from has no effect without --watch");
+  if (command === "configuration" && options.rpc && (options.from || !options.watch))
+    warn("--rpc has no effect with --from, or without --watch");
+}
+
 async function main(args: string[]): Promise<unknown> {
-  const { values, positionals } = parse(args);
+  const { values, positionals, tokens } = parse(args);
   const [name = "help", ...words] = positionals;
   if (name === "help") return console.log(help());
   if (!Object.hasOwn(COMMANDS, name))
@@ -97,6 +109,8 @@ async function main(args: string[]): Promise<unknown> {
   const wanted = usage.split(" ").findIndex((word) => !/^[A-Z]+$/.test(word));
   if (words.length !== wanted || Object.keys(values).some((option) => !known.includes(option)))
     throw new Failure(USAGE, `usage: creto-evm ${name} ${usage}`);
+  const names = tokens.flatMap((token) => (token.kind === "option" ? [token.name] : []));
+  warnOfOptions(name, names, values);
   return run(words, values);
 }
 

@@ -14,7 +14,7 @@ from typing import Any
 from unittest import mock
 
 from creto.mirror import main
-from creto.mirror._command import open_database
+from creto.mirror._command import open_database, parse_arguments
 from creto.mirror._errors import Failure, Overtaken
 from creto.mirror._ledger import Head, follow_commits
 from creto.mirror._recovery import find_last_kept
@@ -204,6 +204,15 @@ class FromNowWithAgree(NodeTest):
 
 
 class Command(unittest.TestCase):
+    def test_an_option_that_does_not_count_gets_a_warning(self):
+        for arguments, warning in (("--agree 2 --agree=1", "--agree is given more than once"),
+                                   ("--timeout 5", "--timeout has no effect"),
+                                   ("--ca-file a --api http://127.0.0.1:1", "--ca-file has no effect"),
+                                   ("--once --timeout 5 --ca-file a --api https://127.0.0.1:1", "^$")):
+            with self.subTest(arguments), redirect_stderr(io.StringIO()) as errors:
+                parse_arguments(["a.db", *arguments.split()])
+                self.assertRegex(errors.getvalue(), warning)
+
     def test_no_mistake_shows_the_password_or_creates_a_file(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.addCleanup(os.chdir, os.getcwd())

@@ -6,10 +6,13 @@ import os
 import re
 import signal
 import ssl
+import sys
 import threading
 import warnings
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import closing
+from itertools import takewhile
 from typing import NoReturn
 
 from .._client import Client
@@ -30,6 +33,19 @@ class Parser(argparse.ArgumentParser):
         without_arguments = re.sub(r"(unrecognized arguments|invalid \w+ value|explicit argument).*", r"\1", message,
                                    flags=re.DOTALL)
         raise Failure(f"{without_arguments}; see creto-mirror --help", USAGE)
+
+
+def warn_of_options(arguments: Sequence[str], given: argparse.Namespace) -> None:
+    """Names the options that do not count, but not their values, which may hold a password."""
+    counts = Counter(word.partition("=")[0] for word in takewhile(lambda word: word != "--", arguments))
+    for option in ("--" + name.replace("_", "-") for name in vars(given)):
+        if counts[option] > 1:
+            report(f"warning: {option} is given more than once; only the last value counts")
+    if counts["--timeout"] and not given.once:
+        report("warning: --timeout has no effect without --once")
+    for option in "--ca-file", "--cert-file":
+        if counts[option] and "https://" not in given.api.lower():
+            report(f"warning: {option} has no effect without a node that has an https URL")
 
 
 def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
@@ -53,7 +69,9 @@ def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
         help="authorities for https; default: $CRETO_CA_FILE, or the system's")
     add("--cert-file", metavar="FILE", default=environment("CRETO_CERT_FILE"),
         help="a client certificate with its key; default: $CRETO_CERT_FILE")
-    return parser.parse_args(arguments)
+    given = parser.parse_args(arguments)
+    warn_of_options(sys.argv[1:] if arguments is None else arguments, given)
+    return given
 
 
 def make_tls(ca_file: str | None, cert_file: str | None) -> ssl.SSLContext:

@@ -73,6 +73,8 @@ class Mirror:
         if self._options.from_now and self._position.commit == 0:
             self._position = copy_state(client, self._store, self._position)
             self._note_progress()
+        elif self._options.from_now and self._position.start == 0 and not self._has_begun:
+            report("warning: --from-now has no effect on a mirror that has begun with the genesis")
         if (genesis := self._options.genesis) and self._position.start == 0:
             self._store.add_opening_balances(self._position, genesis.balances, time_of(genesis.timestamp_ms))
         if not self._has_begun and not self._options.once:

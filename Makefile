@@ -11,7 +11,7 @@ N        ?= 1000000
 .DEFAULT_GOAL := help
 
 help: ## show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-13s %s\n", $$1, $$2}' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' Makefile
 
 deps: ## install or fetch what the build needs (does nothing when all is there)
 	@tools/deps
@@ -32,6 +32,12 @@ test-long: ## run the slow tests: crash points, long end-to-end tests, released 
 
 test-all: ## all tests and checks, with every seed and variant of which continuous integration takes a sample
 	@CR_EXHAUSTIVE=1 .ci/run
+
+test-last-release: ## run the last release's tests of commands and libraries on this build (ARGS="-R name")
+	@tools/deps --check
+	@tools/python
+	@tools/build release
+	@tests/last_release/run $(ARGS)
 
 test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root
 	@tools/ops
@@ -122,4 +128,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test test-long test-all test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install deb image uninstall test test-long test-all test-last-release test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -19,6 +19,12 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: {fetch-depth: 0, persist-credentials: false}
       - run: .github/run make test-all
+  last-release:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with: {fetch-depth: 0, persist-credentials: false}
+      - run: .github/run make test-last-release
   mutants:
     runs-on: ubuntu-24.04
     strategy: # A job may take six hours, and a seeded bug some minutes.

@@ -36,7 +36,7 @@ cr_layer(cli
         tx/submit_actions.c tx/submit_entry.c tx/submit_send.c tx/submit_sign.c
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
-    TESTS options_test.c shell_test.c
+    TESTS commands_test.c options_test.c shell_test.c
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c

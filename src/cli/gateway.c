@@ -127,7 +127,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,
                     "pass over nodes that send a false receipt"),
         CR_OPT_HTTP3(&nodes),
-        CR_OPT_NODES(&nodes),
+        CR_OPT_NODES_WITH(&nodes, "api"),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
@@ -139,7 +139,11 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     options.key = key;
     options.account = given.account ? &account : NULL;
     cr_progress_end();
-    if (code == CR_EXIT_OK) code = serve(urls.client, &options, address);
+    if (code == CR_EXIT_OK) {
+        cr_passphrase_warn_if_unused();
+        cr_cli_warn_of_unused_certificates();
+        code = serve(urls.client, &options, address);
+    }
     cr_secret_key_free(key);
     cr_client_close(urls.client);
     return code;

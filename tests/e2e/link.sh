@@ -94,6 +94,8 @@ check 'link get says as of when' says '"cleared"  as of commit' link get cargo/7
 if_linked() { signs "$creto" put credit/7 released --if-linked "port.json:$1" "${@:2}"; }
 check '--if-linked holds' works if_linked cargo/7=cleared
 check 'but not for another value' fails_with 7 'another value' if_linked cargo/7=arrived
+check 'also if a true condition follows' fails_with 7 'another value' \
+    if_linked cargo/7=arrived --if-linked port.json:cargo/7=cleared
 check 'nor for an unknown key' fails_with 7 'not imported' if_linked cargo/8
 check 'nor for an old import' fails_with 7 'too old' if_linked cargo/7=cleared --linked-age 1ms
 check 'an absence is imported on request' works signs link import cargo/8 --from "$from"

@@ -83,6 +83,10 @@ check 'a restart changes nothing' ends_with 8
 check 'the other history has certificates, too' eval 'wait_until 10 certified && chain second'
 check 'to the genesis both are true' eval 'verify first >/dev/null && verify second >/dev/null'
 check 'to who trusts epoch 3 the first one is' eval 'verify first --trusted "3:$origin" >/dev/null'
+false_origin=$(printf %064d 1)
+check 'a false epoch counts before a true one' fails_with 4 'another history' \
+    verify first --trusted "2:$false_origin" --trusted "3:$origin"
+check 'and after it' fails_with 4 'another history' verify first --trusted "3:$origin" --trusted "2:$false_origin"
 text=$(verify second --trusted "3:$origin")
 check 'the second one is not' equal $? 4
 check 'and it says so' contains "$text" 'this is another history'

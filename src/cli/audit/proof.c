@@ -133,7 +133,8 @@ static bool has_room_for_put(const char *path)
         if (lstat(beside, &(struct stat){0}) != 0) continue;
         (void)cr_cli_fail(
             CR_EXIT_OK,
-            "warning: %s exists and is left as it is, so this receipt gets no proof of its writer; for that, move the file away and fetch the receipt again",
+            "warning: %s exists and is left as it is, so this receipt gets no proof of its "
+            "writer; for that, move the file away and fetch the receipt again",
             beside);
         return false;
     }

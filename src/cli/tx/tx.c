@@ -179,12 +179,24 @@ static int take_own_key(struct cr_submit *s)
     return load_key(s);
 }
 
+/* A proposal may have independent operations, too. */
+static bool may_fail_in_part(const struct cr_tx_file *file)
+{
+    for (size_t i = 0; i < cr_tx_file_count(file); i++) {
+        const char *name = cr_client_text(cr_tx_file_at(file, i), "op");
+        if (strcmp(name, "propose") == 0 || strcmp(name, "approve") == 0) return true;
+    }
+    return file->independent;
+}
+
 static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *root)
 {
     struct cr_tx_file_failure failure;
     if (cr_tx_file_read(root, &s->sender.file, &failure) != CR_OK) {
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
     }
+    if (!may_fail_in_part(&s->sender.file))
+        cr_options_warn_unused("strict", "without independent operations");
     int code = load_key(s);
     if (code == CR_EXIT_OK) code = set_client_id(s);
     if (code == CR_EXIT_OK && own->complete != NULL)

@@ -233,6 +233,7 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
     const char *named = kept.words.list[0];
     const bool is_file =
         !cr_cli_is_id(named) && (strpbrk(named, "./-") || access(named, F_OK) == 0);
+    if (is_file) cr_options_warn_unused("pending", "when a signed file is sent");
     if (code == CR_EXIT_OK) code = (is_file ? open_signed : open_id)(&kept, named);
     if (code != CR_EXIT_OK) return code;
     code = send_kept(&kept, &urls);

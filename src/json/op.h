@@ -45,7 +45,7 @@ json_t *cr_json_action(const struct cr_hash *account, const struct cr_op *action
 const char *cr_op_json_name(const struct cr_op *op);
 bool cr_op_json_is_name(const char *name);
 /* As cr_op_has, by the member "op". */
-bool cr_op_json_has(const json_t *op, enum cr_op_trait trait);
+bool cr_json_op_has(const json_t *op, enum cr_op_trait trait);
 /* Like cr_json_operations, for a person who decides: a PROPOSE also shows the id, group and
  * operations of its proposal. */
 json_t *cr_json_operations_opened(const struct cr_tx *tx);

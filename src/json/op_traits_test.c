@@ -7,7 +7,7 @@
 static bool name_has(const char *name, enum cr_op_trait trait)
 {
     json_t *op = json_pack("{s:s*}", "op", name);
-    const bool has = cr_op_json_has(op, trait);
+    const bool has = cr_json_op_has(op, trait);
     json_decref(op);
     return has;
 }

@@ -130,7 +130,7 @@ bool cr_op_json_is_name(const char *name)
     return type_named(name) != 0;
 }
 
-bool cr_op_json_has(const json_t *op, enum cr_op_trait trait)
+bool cr_json_op_has(const json_t *op, enum cr_op_trait trait)
 {
     const char *name = cr_json_word(json_object_get(op, "op"));
     return name != NULL && cr_op_has(type_named(name), trait);

@@ -26,7 +26,7 @@ static bool is_named(const json_t *op, const char *name)
 
 bool cr_tx_file_lacks_fuel(const json_t *op)
 {
-    return cr_op_json_has(op, CR_TRAIT_RUNS_CODE) && json_object_get(op, "fuel") == NULL;
+    return cr_json_op_has(op, CR_TRAIT_RUNS_CODE) && json_object_get(op, "fuel") == NULL;
 }
 
 static uint32_t flags_of(const struct cr_tx_file *file)

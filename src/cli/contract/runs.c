@@ -120,7 +120,7 @@ bool cr_cli_runs_code(const json_t *operations)
 {
     for (size_t i = 0; i < json_array_size(operations); i++) {
         const json_t *op = json_array_get(operations, i);
-        if (cr_op_json_has(op, CR_TRAIT_RUNS_CODE)) return true;
+        if (cr_json_op_has(op, CR_TRAIT_RUNS_CODE)) return true;
     }
     return false;
 }

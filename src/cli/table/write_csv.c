@@ -183,7 +183,7 @@ static void print_member(json_t *op, const char *name)
 /* In these the member "account" is who has acted. In a GIVE, it is the receiver. */
 static bool is_of_contract(const json_t *op)
 {
-    return cr_op_json_has(op, CR_TRAIT_ACTION) && json_object_get(op, "account") != NULL;
+    return cr_json_op_has(op, CR_TRAIT_ACTION) && json_object_get(op, "account") != NULL;
 }
 
 /* `name` is the member for the column "op": a movement has "kind". */

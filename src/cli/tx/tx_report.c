@@ -318,9 +318,9 @@ static uint64_t epoch_of_new_key(const json_t *op)
 
 static void say_from_when(const json_t *operations)
 {
-    bool waits = cr_op_json_has(operations, CR_TRAIT_WAITS_FOR_EPOCH);
+    bool waits = cr_json_op_has(operations, CR_TRAIT_WAITS_FOR_EPOCH);
     for (size_t i = 0; i < json_array_size(operations); i++)
-        waits |= cr_op_json_has(json_array_get(operations, i), CR_TRAIT_WAITS_FOR_EPOCH);
+        waits |= cr_json_op_has(json_array_get(operations, i), CR_TRAIT_WAITS_FOR_EPOCH);
     json_t *answer = waits ? cr_network_detail("/v1/validators", "when this takes effect") : NULL;
     const uint64_t epoch =
         answer != NULL ? cr_client_number(answer, "epoch") + 1

@@ -48,7 +48,7 @@ static void a_write_after_a_pause_has_its_time(void **state)
     (void)state;
     struct cr_sim *sim = cr_testing_begin(4, 1, &cr_testing_lan, &hooks);
     cr_testing_start_all(sim);
-    for (uint64_t pause_s = 1; pause_s < 40; pause_s += 3) {
+    for (uint64_t pause_s = 1; pause_s < 40; pause_s += test_is_exhaustive() ? 3 : 21) {
         cr_cluster_run_until(sim, sim->now_us + pause_s * SECOND);
         write_and_check(sim);
     }

@@ -35,7 +35,7 @@ include(tools/layers.cmake)
 # Bytes flow down this list; a layer may include only what stands above it.
 # The pure ones never call the operating system: tools/purity asks the linker.
 set(CR_PURE base crypto wire dag consensus wasm ledger peer core host)
-set(CR_LAYERS ${CR_PURE} os json age receipt store net http verify config audit api client link gateway node cli)
+set(CR_LAYERS ${CR_PURE} os json age receipt store net http verify config audit api client link gateway node repair cli)
 
 enable_testing()
 foreach(layer ${CR_LAYERS})

@@ -22,12 +22,12 @@ cr_layer(cli
         localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
         query/status.c query/transaction.c query/watch.c
-        recover/abandon.c recover/losses.c recover/recover.c
-        repair/findings.c repair/last_copy.c repair/plan.c repair/repair.c repair/stopped.c
+        ../repair/abandon.c ../repair/losses.c recover/recover.c
+        ../repair/findings.c ../repair/last_copy.c ../repair/plan.c repair/repair.c ../repair/stopped.c
         seal/collections.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
-        setup/backup.c setup/backup_home.c setup/backup_manifest.c setup/config.c setup/doctor.c setup/genesis.c
+        setup/backup.c setup/backup_home.c ../repair/backup_manifest.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
-        setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
+        setup/genesis_quotas.c setup/guard.c setup/init.c ../repair/key_copies.c setup/keys.c setup/signer.c
         setup/saved_protocol.c setup/signer_folder.c setup/token.c
         table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
@@ -40,7 +40,7 @@ cr_layer(cli
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
-    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client link gateway node
+    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client link gateway node repair
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)
 
 # The kits and examples, which contract/templates.c takes into the program as text.

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/setup/backup_manifest.h"
+#include "repair/backup_manifest.h"
 
 static void load(const uint8_t *bytes, size_t count)
 {

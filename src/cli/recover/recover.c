@@ -7,12 +7,12 @@
 
 #include "cli/cli.h"
 #include "cli/passphrase.h"
-#include "cli/recover/abandon.h"
 #include "config/config_text.h"
 #include "config/text_file.h"
 #include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
+#include "repair/abandon.h"
 #include "store/keys/key_folder.h"
 #include "store/repair/parts.h"
 #include "wire/features.h"

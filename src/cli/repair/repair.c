@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto repair: says what is wrong with a stopped node, shows a plan, applies it, and undoes it. */
-#include "cli/repair/repair.h"
+#include "repair/repair.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cli/setup/backup_manifest.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
 #include "node/peers/epochs_file.h"
+#include "repair/backup_manifest.h"
 #include "store/repair/supply.h"
 
 static struct {

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "cli/setup/backup_home.h"
-#include "cli/setup/backup_manifest.h"
 #include "cli/setup/saved_protocol.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "repair/backup_manifest.h"
 #include "store/history/merge.h"
 #include "wire/features.h"
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "cli/repair/stopped.h"
+#include "repair/stopped.h"
 #include "store/keys/key_folder.h"
 
 /* Opens the guard of a home folder. No node may be running there. */

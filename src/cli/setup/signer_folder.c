@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
-#include "cli/setup/key_copies.h"
 #include "node/signer/keyring.h"
 #include "node/signer/signed_headers.h"
 #include "os/clock.h"
+#include "repair/key_copies.h"
 #include "store/epochs.h"
 
 enum { ID_BYTES = 2 * CR_HASH_BYTES + 1, NAME_BYTES = CR_PATH_BYTES_MAX + ID_BYTES + 48 };

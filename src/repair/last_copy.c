@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "cli/repair/repair.h"
+#include "repair/repair.h"
 #include "store/log/survey.h"
 #include "wire/commit_record.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/recover/abandon.h"
+#include "repair/abandon.h"
 
 #include <errno.h>
 #include <inttypes.h>
 
-#include "cli/repair/plan.h"
-#include "cli/repair/stopped.h"
+#include "repair/plan.h"
+#include "repair/stopped.h"
 #include "store/repair/supply.h"
 
 struct sweep {

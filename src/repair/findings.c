@@ -3,9 +3,9 @@
  * if the other validators can make up for it. The rest is left to the operator. */
 #include <unistd.h>
 
-#include "cli/repair/repair.h"
 #include "node/peers/epochs_file.h"
 #include "node/signer/consensus_key.h"
+#include "repair/repair.h"
 #include "store/epochs.h"
 #include "store/repair/inspect.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/repair/plan.h"
+#include "repair/plan.h"
 
 #include <errno.h>
 #include <ftw.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stopped.h: the locks by which a command keeps a node from running, and the records of what its
  * key has signed. Functions print their failure and return the exit code. */
-#ifndef CR_CLI_REPAIR_STOPPED_H
-#define CR_CLI_REPAIR_STOPPED_H
+#ifndef CR_REPAIR_STOPPED_H
+#define CR_REPAIR_STOPPED_H
 
 #include "cli/cli.h"
 #include "store/keys/guard.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/setup/backup_manifest.h"
+#include "repair/backup_manifest.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/repair/stopped.h"
+#include "repair/stopped.h"
 
 #include <errno.h>
 #include <sys/file.h>

@@ -5,11 +5,11 @@
  *   findings.c   what is wrong with a node, and the steps that follow from it
  *   last_copy.c  whether what was set aside may be deleted
  *   plan.c       the moves of files */
-#ifndef CR_CLI_REPAIR_REPAIR_H
-#define CR_CLI_REPAIR_REPAIR_H
+#ifndef CR_REPAIR_REPAIR_H
+#define CR_REPAIR_REPAIR_H
 
-#include "cli/repair/plan.h"
-#include "cli/repair/stopped.h"
+#include "repair/plan.h"
+#include "repair/stopped.h"
 #include "store/backup/backup.h"
 
 struct cr_repair {

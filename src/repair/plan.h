@@ -4,8 +4,8 @@
  * Repair N moves a file into the folder set-aside-N on the file's own disk. Its moves are written
  * down before the first one, so an interrupted repair can be completed, and any can be undone.
  * Functions that return an exit code have printed their failure. */
-#ifndef CR_CLI_REPAIR_PLAN_H
-#define CR_CLI_REPAIR_PLAN_H
+#ifndef CR_REPAIR_PLAN_H
+#define CR_REPAIR_PLAN_H
 
 #include "cli/cli.h"
 #include "store/keys/guard.h"

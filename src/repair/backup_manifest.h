@@ -2,8 +2,8 @@
 /* backup_manifest.h: manifest.json, which lists the files of a backup and their chunks
  * (docs/spec/backups.md). Each manifest is stored twice. `until` is 0 for the newest backup of a
  * folder, or the last commit of a former one that was kept. */
-#ifndef CR_CLI_SETUP_BACKUP_MANIFEST_H
-#define CR_CLI_SETUP_BACKUP_MANIFEST_H
+#ifndef CR_REPAIR_BACKUP_MANIFEST_H
+#define CR_REPAIR_BACKUP_MANIFEST_H
 
 #include "cli/cli.h"
 #include "store/backup/backup.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto key backup, key restore, key destroy: the copies of a validator's keys. */
-#include "cli/setup/key_copies.h"
+#include "repair/key_copies.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "cli/passphrase.h"
-#include "cli/repair/stopped.h"
 #include "cli/shell.h"
 #include "config/text_file.h"
 #include "node/signer/consensus_key.h"
+#include "repair/stopped.h"
 #include "store/keys/key_folder.h"
 
 enum { KEY_FILE_BYTES_MAX = 16 * 1024 };

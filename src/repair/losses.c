@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/recover/losses.h"
+#include "repair/losses.h"
 
 #include <inttypes.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* abandon.h: makes room for the state of a recovery at a node that is not at its commit. */
-#ifndef CR_CLI_RECOVER_ABANDON_H
-#define CR_CLI_RECOVER_ABANDON_H
+#ifndef CR_REPAIR_ABANDON_H
+#define CR_REPAIR_ABANDON_H
 
-#include "cli/recover/losses.h"
+#include "repair/losses.h"
 
 /* Sets log and state aside as a repair does. History and certificates stay as far as they are on
  * the branch that counts. The node must be closed. Prints a failure and returns the exit code. */

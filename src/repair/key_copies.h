@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* key_copies.h: how commands destroy a secret key. */
-#ifndef CR_CLI_SETUP_KEY_COPIES_H
-#define CR_CLI_SETUP_KEY_COPIES_H
+#ifndef CR_REPAIR_KEY_COPIES_H
+#define CR_REPAIR_KEY_COPIES_H
 
 #include "base/base.h"
 

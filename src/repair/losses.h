@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* losses.h: what a node has that a recovery manifest leaves out. The reader of the node, if it has
  * one, must have begun. */
-#ifndef CR_CLI_RECOVER_LOSSES_H
-#define CR_CLI_RECOVER_LOSSES_H
+#ifndef CR_REPAIR_LOSSES_H
+#define CR_REPAIR_LOSSES_H
 
 #include "node/recovery/stopped_node.h"
 

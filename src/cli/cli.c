@@ -151,39 +151,13 @@ enum cr_err cr_cli_write_secret(const char *path, const char *text)
     return write_new(path, text, strlen(text), CR_READERS_OWNER);
 }
 
-/* Root may replace a file that the user of a node has to read. */
-static void copy_rights(const char *from, const char *to)
-{
-    struct stat old, status;
-    const int fd = stat(from, &old) == 0 ? open(to, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
-    if (fd < 0) return;
-    if (fstat(fd, &status) == 0 && status.st_nlink == 1 && fchown(fd, old.st_uid, old.st_gid) == 0)
-        (void)fchmod(fd, old.st_mode & 0666);
-    (void)close(fd);
-}
-
-/* Such a file must stay private even if copy_rights may not set its group. */
-static bool is_our_secret(const char *path)
-{
-    struct stat old;
-    return stat(path, &old) == 0 && old.st_uid == geteuid() && (old.st_mode & 077) == 0;
-}
-
 enum cr_err cr_cli_replace_file(const char *path, const char *text)
 {
     char aside[CR_PATH_BYTES_MAX + 64]; /* a name of its own: PATH.new may be a user's file */
     (void)snprintf(aside, sizeof aside, "%s.creto-%" PRIu64 "-%d", path, cr_wall_ms(),
                    (int)getpid());
-    const enum cr_err err =
-        is_our_secret(path) ? cr_cli_write_secret(aside, text) : cr_cli_write_new(aside, text);
-    if (err != CR_OK) return err;
-    copy_rights(path, aside);
-    if (rename(aside, path) == 0)
-        return cr_files_sync_parent(&cr_files_system, path) ? CR_OK : CR_ERR_IO;
-    const int number = errno;
-    (void)unlink(aside); /* made above */
-    errno = number;
-    return cr_path_error(number);
+    if (cr_files_replace(&cr_files_system, path, aside, text, strlen(text), false)) return CR_OK;
+    return cr_path_error(errno);
 }
 
 int cr_cli_check_written(const char *path, enum cr_err err)

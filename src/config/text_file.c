@@ -52,15 +52,13 @@ static bool too_large(void)
 }
 
 /* False: errno says why. */
-static bool read_all(int fd, size_t bytes_max, struct buffer *buffer)
+static bool read_all(cr_text_source *source, void *context, size_t bytes_max, struct buffer *buffer)
 {
-    struct stat status;
-    if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && (uint64_t)status.st_size > bytes_max)
-        return too_large();
     for (;;) {
         if (buffer->count == SHORT_BYTES_MAX && !has_digest(buffer)) return too_large();
         if (buffer->count == buffer->room && !grow(buffer)) return false;
-        const ssize_t got = read(fd, buffer->bytes + buffer->count, buffer->room - buffer->count);
+        const ssize_t got = source(context, buffer->bytes + buffer->count,
+                                   buffer->room - buffer->count, buffer->count);
         if (got == 0) return true;
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return false;
@@ -69,11 +67,13 @@ static bool read_all(int fd, size_t bytes_max, struct buffer *buffer)
     }
 }
 
-bool cr_text_file_read(int fd, size_t bytes_max, struct cr_text_file *out)
+bool cr_text_file_read_from(cr_text_source *source, void *context, size_t bytes_max,
+                            struct cr_text_file *out)
 {
     struct buffer raw = {0};
     char *text = NULL;
-    if (read_all(fd, bytes_max, &raw)) text = malloc(CR_TEXT_PLAIN_BYTES(raw.count) + 1);
+    if (read_all(source, context, bytes_max, &raw))
+        text = malloc(CR_TEXT_PLAIN_BYTES(raw.count) + 1);
     if (text != NULL) {
         const size_t count = cr_text_plain(raw.bytes, raw.count, text);
         text[count] = 0;
@@ -86,6 +86,20 @@ bool cr_text_file_read(int fd, size_t bytes_max, struct cr_text_file *out)
     wipe(raw.bytes, raw.count);
     errno = error;
     return text != NULL;
+}
+
+static ssize_t read_next(void *fd, void *bytes, size_t count, size_t offset)
+{
+    (void)offset; /* it may be a pipe */
+    return read(*(const int *)fd, bytes, count);
+}
+
+bool cr_text_file_read(int fd, size_t bytes_max, struct cr_text_file *out)
+{
+    struct stat status;
+    if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && (uint64_t)status.st_size > bytes_max)
+        return too_large();
+    return cr_text_file_read_from(read_next, &fd, bytes_max, out);
 }
 
 bool cr_text_file_open(const char *path, size_t bytes_max, struct cr_text_file *out)

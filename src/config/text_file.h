@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 struct cr_text_file {
     char *text; /* ends with a zero byte */
@@ -19,6 +20,10 @@ struct cr_text_file {
 bool cr_text_file_open(const char *path, size_t bytes_max, struct cr_text_file *out);
 /* The same for a file that is already open: reads it to its end. */
 bool cr_text_file_read(int fd, size_t bytes_max, struct cr_text_file *out);
+/* The same for any source that works like pread. The offsets follow each other. */
+typedef ssize_t cr_text_source(void *context, void *bytes, size_t count, size_t offset);
+bool cr_text_file_read_from(cr_text_source *source, void *context, size_t bytes_max,
+                            struct cr_text_file *out);
 /* Wipes the text from memory, because somebody may have passed a file with a secret key. */
 void cr_text_file_free(struct cr_text_file *file);
 

@@ -155,10 +155,17 @@ json_t *cr_json_stream_next(struct cr_json_stream *s)
 bool cr_json_stream_each(const char *path, cr_json_stream_taker *take, void *context,
                          char why[CR_JSON_WHY_BYTES])
 {
-    struct cr_json_stream stream;
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    cr_json_stream_open(&stream, fd < 0 ? NULL : fdopen(fd, "r"));
-    if (fd >= 0 && stream.file == NULL) (void)close(fd);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+    if (fd >= 0 && file == NULL) (void)close(fd);
+    return cr_json_stream_each_from(file, take, context, why);
+}
+
+bool cr_json_stream_each_from(FILE *file, cr_json_stream_taker *take, void *context,
+                              char why[CR_JSON_WHY_BYTES])
+{
+    struct cr_json_stream stream;
+    cr_json_stream_open(&stream, file);
     stream.mib_max = CR_LIST_ITEM_MIB_MAX;
     const char *refusal = NULL;
     size_t number = 0;

@@ -44,5 +44,8 @@ typedef const char *cr_json_stream_taker(void *context, const json_t *object);
  * file without JSON and objects above CR_LIST_ITEM_MIB_MAX. False: `why` explains it. */
 CR_MUST_CHECK bool cr_json_stream_each(const char *path, cr_json_stream_taker *take, void *context,
                                        char why[CR_JSON_WHY_BYTES]);
+/* The same for a file that it takes, as cr_json_stream_open does. */
+CR_MUST_CHECK bool cr_json_stream_each_from(FILE *file, cr_json_stream_taker *take, void *context,
+                                            char why[CR_JSON_WHY_BYTES]);
 
 #endif

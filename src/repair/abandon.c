@@ -45,7 +45,8 @@ static int make_plan(struct cr_plan *plan, const struct cr_losses *losses)
                      losses->common);
     for (size_t i = 0; i < CR_COUNT_OF(parts); i++)
         cr_plan_set_part_aside(plan, parts[i]);
-    if (!cr_part_list(plan->data, CR_PART_HISTORY, sweep_history, &(struct sweep){plan, losses}))
+    if (!cr_part_list(&cr_files_system, plan->data, CR_PART_HISTORY, sweep_history,
+                      &(struct sweep){plan, losses}))
         return cr_cli_fail(CR_EXIT_IO, "cannot list the history in %s: %s", plan->data,
                            strerror(errno));
     return losses->commits > 0 ? stage_certificates(plan, losses->common) : CR_EXIT_OK;

@@ -238,7 +238,7 @@ uint64_t cr_cli_manifest_clean(const char *folder)
     const bool is_listed = cr_files_sync_folder(&cr_files_system, fd) &&
                            cr_files_list(&cr_files_system, fd, add_manifest, &listing);
     if (is_listed && listing.is_complete && listing.all.files_count > 0)
-        cr_backup_clean(folder, &listing.all);
+        cr_backup_clean(&cr_files_system, folder, &listing.all);
     cr_backup_free(&listing.all);
     close(fd);
     return is_listed ? listing.former : UINT64_MAX;

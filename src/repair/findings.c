@@ -189,7 +189,8 @@ static void check_epochs_file(struct cr_repair *r)
 int cr_repair_find(struct cr_repair *r)
 {
     struct cr_store_failure failure;
-    const struct cr_inspection inspection = {.data = r->config.data,
+    const struct cr_inspection inspection = {.io = &cr_files_system,
+                                             .data = r->config.data,
                                              .genesis_id = r->genesis.id,
                                              .durable = r->stopped.record.log_sequence,
                                              .context = r,

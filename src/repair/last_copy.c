@@ -27,7 +27,7 @@ static bool find_gap(const char *data, const json_t *record, struct cr_commit_ra
     const json_t *moves = json_object_get(record, "moves");
     struct cr_commit_ranges present = {0};
     bool has_gap = false;
-    (void)!cr_part_list(data, CR_PART_HISTORY, add_piece, &present);
+    (void)!cr_part_list(&cr_files_system, data, CR_PART_HISTORY, add_piece, &present);
     cr_commit_ranges_join(&present);
     for (size_t i = 0; !has_gap && i < json_array_size(moves); i++) {
         const char *name = json_string_value(json_array_get(json_array_get(moves, i), 0));
@@ -92,7 +92,7 @@ static bool has_newer_state(const char *data, const json_t *record)
     uint64_t kept = 0, own = 0;
     for (size_t i = 0; i < json_array_size(moves); i++)
         (void)note_save(&kept, json_string_value(json_array_get(json_array_get(moves, i), 0)));
-    return cr_part_list(data, CR_PART_STATE, note_own_save, &own) && own < kept;
+    return cr_part_list(&cr_files_system, data, CR_PART_STATE, note_own_save, &own) && own < kept;
 }
 
 static int refuse_part(const char *what)

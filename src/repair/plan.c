@@ -239,7 +239,9 @@ void cr_plan_set_part_aside(struct cr_plan *plan, enum cr_part part)
 {
     if (has_part(plan->parts, part)) return;
     check_memory(plan, json_object_set_new(plan->parts, cr_part_name(part), json_true()));
-    if (cr_part_list(plan->data, part, move_aside, plan) || plan->code != CR_EXIT_OK) return;
+    if (cr_part_list(&cr_files_system, plan->data, part, move_aside, plan) ||
+        plan->code != CR_EXIT_OK)
+        return;
     plan->code = cr_cli_fail(CR_EXIT_IO, "cannot list the %s in %s: %s; is its disk mounted?",
                              cr_part_name(part), plan->data, strerror(errno));
 }

@@ -476,7 +476,13 @@ static enum cr_err read_vote(struct cr_epochs *e, struct cr_store_failure *failu
 enum cr_err cr_epochs_read_vote(const char *vote_path, uint64_t *epoch,
                                 struct cr_store_failure *failure)
 {
-    struct cr_epochs e = {.io = &cr_files_system};
+    return cr_epochs_read_vote_with(&cr_files_system, vote_path, epoch, failure);
+}
+
+enum cr_err cr_epochs_read_vote_with(const struct cr_files *io, const char *vote_path,
+                                     uint64_t *epoch, struct cr_store_failure *failure)
+{
+    struct cr_epochs e = {.io = io};
     /* Opening checks the length. */
     (void)snprintf(e.vote_path, sizeof e.vote_path, "%s", vote_path);
     const enum cr_err err = read_vote(&e, failure);

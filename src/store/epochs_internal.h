@@ -13,6 +13,9 @@ CR_MUST_CHECK enum cr_err cr_epochs_survey_with(const struct cr_files *io, const
                                                 cr_epochs_visit *visit, void *context,
                                                 struct cr_epochs_survey *out,
                                                 struct cr_store_failure *failure);
+CR_MUST_CHECK enum cr_err cr_epochs_read_vote_with(const struct cr_files *io, const char *vote_path,
+                                                   uint64_t *epoch,
+                                                   struct cr_store_failure *failure);
 /* Gives the intact records of an open file, with their heads, until `each` returns false. Any
  * sequence of them is a valid file. CR_ERR_FULL, CR_ERR_IO: errno says why. */
 typedef bool cr_epochs_each(void *context, const uint8_t *record, size_t count);

@@ -28,6 +28,21 @@ static int system_open(void *context, int folder, const char *name, int flags)
     return file >= 0 || errno != EPERM ? file : openat(folder, name, flags | O_CLOEXEC, 0600);
 }
 
+/* Root may replace a file that the user of a node has to read. A private file of ours stays private
+ * even if we may not set its group. */
+static int system_create_like(void *context, const char *path, const char *like)
+{
+    struct stat old;
+    (void)context;
+    const bool has_old = stat(like, &old) == 0;
+    if (!has_old && errno != ENOENT) return -1;
+    const bool is_private = has_old && old.st_uid == geteuid() && (old.st_mode & 077) == 0;
+    const int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_private ? 0600 : 0644);
+    if (file >= 0 && has_old && fchown(file, old.st_uid, old.st_gid) == 0)
+        (void)fchmod(file, old.st_mode & 0666);
+    return file;
+}
+
 static void system_close(void *context, int file)
 {
     (void)context;
@@ -158,6 +173,18 @@ static int system_make_folder(void *context, const char *path)
     return mkdir(path, 0700);
 }
 
+static int system_remove_folder(void *context, const char *path)
+{
+    (void)context;
+    return rmdir(path);
+}
+
+static int system_status(void *context, const char *path, struct stat *out, int flags)
+{
+    (void)context;
+    return fstatat(AT_FDCWD, path, out, flags);
+}
+
 static int system_list(void *context, int folder, cr_files_each *each, void *argument)
 {
     (void)context;
@@ -215,6 +242,7 @@ static uint64_t system_now_us(void *context)
 
 const struct cr_files cr_files_system = {
     .open = system_open,
+    .create_like = system_create_like,
     .close = system_close,
     .lock = system_lock,
     .size = system_size,
@@ -231,6 +259,8 @@ const struct cr_files cr_files_system = {
     .forget = system_forget,
     .direct = system_direct,
     .make_folder = system_make_folder,
+    .remove_folder = system_remove_folder,
+    .status = system_status,
     .list = system_list,
     .rename = system_rename,
     .link = system_link,
@@ -254,6 +284,13 @@ bool cr_files_has(const struct cr_files *files, int folder, const char *name)
     if (file < 0) return errno != ENOENT;
     cr_files_close(files, file);
     return true;
+}
+
+bool cr_files_is_absent(const struct cr_files *files, const char *path)
+{
+    if (errno != ENOENT) return false;
+    return files->status(files->context, path, &(struct stat){0}, AT_SYMLINK_NOFOLLOW) != 0 &&
+           errno == ENOENT;
 }
 
 bool cr_files_write(const struct cr_files *files, int file, const void *bytes, size_t count,
@@ -366,6 +403,24 @@ bool cr_files_sync_parent(const struct cr_files *files, const char *path)
     const bool done = cr_files_sync_folder(files, folder);
     cr_files_close(files, folder);
     return done;
+}
+
+bool cr_files_replace(const struct cr_files *files, const char *path, const char *temporary,
+                      const void *bytes, size_t count, bool is_secret)
+{
+    const int file =
+        is_secret ? cr_files_open(files, CR_NO_FOLDER, temporary, O_WRONLY | O_CREAT | O_EXCL)
+                  : files->create_like(files->context, temporary, path);
+    if (file < 0) return false;
+    const bool is_written =
+        cr_files_write(files, file, bytes, count, 0) && cr_files_sync(files, file);
+    cr_files_close(files, file);
+    if (is_written && files->rename(files->context, CR_NO_FOLDER, temporary, path) == 0)
+        return cr_files_sync_parent(files, path);
+    const int error = errno;
+    (void)cr_files_remove(files, CR_NO_FOLDER, temporary); /* made above */
+    errno = error;
+    return false;
 }
 
 enum cr_err cr_files_make_folder(const struct cr_files *files, const char *path,

@@ -7,6 +7,7 @@
 #define CR_STORE_FILES_H
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include "base/base.h"
@@ -30,6 +31,9 @@ struct cr_files {
     void *context; /* first argument of every call */
     /* openat: O_CLOEXEC is added, and a new file has mode 0600 */
     int (*open)(void *, int folder, const char *name, int flags);
+    /* Opens a new file for writing. It gets the owner and mode of the file `like`, as far as we may
+     * set them; mode 0644 if there is no such file. */
+    int (*create_like)(void *, const char *path, const char *like);
     void (*close)(void *, int file);
     int (*lock)(void *, int file);     /* flock, without waiting */
     int64_t (*size)(void *, int file); /* 0 for anything but a regular file */
@@ -57,6 +61,9 @@ struct cr_files {
     void (*direct)(void *, int file, bool on);
 
     int (*make_folder)(void *, const char *path); /* mode 0700 */
+    int (*remove_folder)(void *, const char *path);
+    /* fstatat. Callers use only the type, the size, the device, the inode and its count of links. */
+    int (*status)(void *, const char *path, struct stat *out, int flags);
     int (*list)(void *, int folder, cr_files_each *each, void *argument);
     int (*rename)(void *, int folder, const char *from, const char *to);
     int (*link)(void *, const char *from, const char *to);
@@ -89,6 +96,9 @@ static inline bool cr_files_list(const struct cr_files *files, int folder, cr_fi
 }
 /* False only if there is no such name. */
 bool cr_files_has(const struct cr_files *files, int folder, const char *name);
+/* After `path` could not be opened: whether it is certain that there is no such name. A dangling
+ * link is not absent, because it may point to a disk that is not mounted. */
+bool cr_files_is_absent(const struct cr_files *files, const char *path);
 
 /* Writes all of it: goes on after a short write and after EINTR. False: errno says why. */
 CR_MUST_CHECK bool cr_files_write(const struct cr_files *files, int file, const void *bytes,
@@ -118,6 +128,11 @@ CR_MUST_CHECK bool cr_files_allocate(const struct cr_files *files, int file, uin
 CR_MUST_CHECK bool cr_files_settle(const struct cr_files *files, int file);
 /* Syncs the folder that holds `path`. */
 CR_MUST_CHECK bool cr_files_sync_parent(const struct cr_files *files, const char *path);
+/* Writes the new file `temporary`, and durably renames it to `path`. A secret gets mode 0600; any
+ * other file keeps its owner and mode. False: errno says why. */
+CR_MUST_CHECK bool cr_files_replace(const struct cr_files *files, const char *path,
+                                    const char *temporary, const void *bytes, size_t count,
+                                    bool is_secret);
 /* Makes the folder `path` and its name durable, unless it is there. */
 CR_MUST_CHECK enum cr_err cr_files_make_folder(const struct cr_files *files, const char *path,
                                                struct cr_store_failure *failure);

@@ -168,12 +168,8 @@ static int create(struct wishes *wishes, struct cr_backup *older, struct cr_back
     if (code != CR_EXIT_OK && code != CR_EXIT_NOT_FOUND) return code;
     if (code == CR_EXIT_OK && !cr_hash_equal(&older->genesis_id, &backup->genesis_id))
         return refuse_chain(folder);
-    if (code == CR_EXIT_NOT_FOUND && !cr_backup_owns_chunks(folder)) {
-        return cr_cli_fail(CR_EXIT_CONFLICT,
-                           "%s/" CR_BACKUP_CHUNKS
-                           " has files that are no chunks of a backup; choose another folder",
-                           folder);
-    }
+    if (code == CR_EXIT_NOT_FOUND && cr_backup_claim_chunks(job) != CR_OK)
+        return fail_job(job, job->failure.err);
     cr_progress("backing up into %s", folder);
     const enum cr_err err = cr_backup_create(job, older, backup);
     code = err == CR_OK ? CR_EXIT_OK : fail_job(job, err);

@@ -18,5 +18,8 @@ struct cr_epochs_file {
 /* Verifies each certificate. False: out->why explains it. */
 bool cr_epochs_file_read(const char *path, const struct cr_genesis *genesis,
                          struct cr_epochs_file *out);
+/* The same for an open file, which it closes. */
+bool cr_epochs_file_read_from(FILE *file, const struct cr_genesis *genesis,
+                              struct cr_epochs_file *out);
 
 #endif

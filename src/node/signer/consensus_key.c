@@ -52,19 +52,25 @@ json_t *cr_consensus_key_reference(const struct cr_consensus_key *key)
                      cr_json_hex(key->public.bytes, CR_MLDSA65_KEY_BYTES));
 }
 
-struct cr_consensus_key *cr_consensus_key_read_reference(const char *path)
+struct cr_consensus_key *cr_consensus_key_from_reference(const json_t *json)
 {
     struct cr_public_key public = {.alg = CR_ALG_MLDSA65};
     struct cr_consensus_key *key = NULL;
-    struct stat file;
-    if (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_size > REFERENCE_BYTES_MAX)
-        return NULL;
-    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
     const char *socket = cr_json_word(json_object_get(json, "signer"));
     if (socket && socket[0] == '/' &&
         cr_json_read_hex(json_object_get(json, "consensus_key"), public.bytes,
                          CR_MLDSA65_KEY_BYTES))
         key = cr_consensus_key_at(socket, &public);
+    return key;
+}
+
+struct cr_consensus_key *cr_consensus_key_read_reference(const char *path)
+{
+    struct stat file;
+    if (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_size > REFERENCE_BYTES_MAX)
+        return NULL;
+    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
+    struct cr_consensus_key *key = cr_consensus_key_from_reference(json);
     json_decref(json);
     return key;
 }

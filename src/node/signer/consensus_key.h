@@ -29,7 +29,8 @@ struct cr_consensus_key *cr_consensus_key_at(const char *socket,
                                              const struct cr_public_key *public);
 /* The contents of a file that refers to a signer. */
 json_t *cr_consensus_key_reference(const struct cr_consensus_key *key);
-/* NULL: it is no such file. */
+/* Both: NULL if it is no such file. */
+struct cr_consensus_key *cr_consensus_key_from_reference(const json_t *json);
 struct cr_consensus_key *cr_consensus_key_read_reference(const char *path);
 /* Either kind of file, with the errors of cr_secret_key_load. It does not connect. */
 CR_MUST_CHECK enum cr_err cr_consensus_key_load(const char *path, struct cr_consensus_key **out);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chunks.c: reads, writes and deletes the chunks of a backup. */
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,14 +20,9 @@ int cr_backup_open_folder(const struct cr_files *io, const char *parent, const c
 {
     char path[PATH_MAX + 1]; /* a cut path is too long to be opened */
     (void)snprintf(path, sizeof path, "%s/%s", parent, name);
-    if (makes && mkdir(path, 0700) != 0 && errno != EEXIST) return -1;
+    if (makes && io->make_folder(io->context, path) != 0 && errno != EEXIST) return -1;
     if (makes && !cr_files_sync_parent(io, path)) return -1;
     return cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
-}
-
-static int open_chunks(const char *folder)
-{
-    return cr_backup_open_folder(&cr_files_system, folder, CR_BACKUP_CHUNKS, false);
 }
 
 _Static_assert((int)CR_LOG_SEGMENT_BYTES >= (int)CR_BACKUP_CHUNK_BYTES, "`image` holds a chunk");
@@ -46,7 +40,7 @@ enum cr_err cr_backup_begin(struct cr_backup_job *job, bool writes)
 
 void cr_backup_end(struct cr_backup_job *job)
 {
-    if (job->chunks >= 0) close(job->chunks);
+    if (job->chunks >= 0) cr_files_close(job->io, job->chunks);
     free(job->chunk);
     free(job->image);
 }
@@ -151,50 +145,70 @@ static struct cr_hash *sort_chunks(const struct cr_backup *backup, size_t *count
     return list;
 }
 
-void cr_backup_clean(const char *folder, const struct cr_backup *backup)
+static bool parse_chunk_name(const char *name, struct cr_hash *out)
 {
-    size_t count = 0;
-    struct cr_hash *list = sort_chunks(backup, &count);
-    const int fd = open_chunks(folder);
-    DIR *chunks = fd < 0 ? NULL : fdopendir(fd);
-    const struct dirent *entry;
-    while (list != NULL && chunks != NULL && (entry = readdir(chunks)) != NULL) {
-        struct cr_hash digest;
-        if (strlen(entry->d_name) != (size_t)2 * CR_HASH_BYTES ||
-            cr_hex_decode(entry->d_name, (size_t)2 * CR_HASH_BYTES, digest.bytes, CR_HASH_BYTES) !=
-                CR_OK)
-            continue;
-        if (bsearch(&digest, list, count, sizeof *list, compare_hashes) == NULL)
-            (void)unlinkat(fd, entry->d_name, 0); /* if it stays, the next backup deletes it */
-    }
-    if (chunks != NULL) closedir(chunks);
-    if (chunks == NULL && fd >= 0) close(fd);
-    free(list);
+    return strlen(name) == (size_t)2 * CR_HASH_BYTES &&
+           cr_hex_decode(name, strlen(name), out->bytes, CR_HASH_BYTES) == CR_OK;
 }
 
-static bool is_chunk(int chunks, const char *name, uint8_t *buffer)
+struct cleaning {
+    const struct cr_files *io;
+    int folder;
+    struct cr_hash *needed;
+    size_t count;
+};
+
+static bool remove_unneeded(void *argument, const char *name)
 {
+    const struct cleaning *c = argument;
+    struct cr_hash digest;
+    if (parse_chunk_name(name, &digest) &&
+        bsearch(&digest, c->needed, c->count, sizeof digest, compare_hashes) == NULL)
+        (void)cr_files_remove(c->io, c->folder, name);
+    return true;
+}
+
+/* If a chunk stays, the next backup deletes it. */
+void cr_backup_clean(const struct cr_files *io, const char *folder, const struct cr_backup *backup)
+{
+    struct cleaning c = {.io = io,
+                         .folder = cr_backup_open_folder(io, folder, CR_BACKUP_CHUNKS, false)};
+    if (c.folder < 0) return;
+    c.needed = sort_chunks(backup, &c.count);
+    if (c.needed != NULL) (void)cr_files_list(io, c.folder, remove_unneeded, &c);
+    cr_files_close(io, c.folder);
+    free(c.needed);
+}
+
+struct ownership {
+    struct cr_backup_job *job;
+    bool is_ours;
+};
+
+static bool check_chunk(void *argument, const char *name)
+{
+    struct ownership *ownership = argument;
+    const struct cr_backup_job *job = ownership->job;
     struct cr_hash digest;
     struct stat status;
-    return cr_hex_decode(name, strlen(name), digest.bytes, CR_HASH_BYTES) == CR_OK &&
-           fstatat(chunks, name, &status, 0) == 0 && status.st_size <= CR_BACKUP_CHUNK_BYTES &&
-           read_chunk(&cr_files_system, chunks, &digest, buffer, (size_t)status.st_size) == CR_OK;
+    if (strlen(name) != (size_t)2 * CR_HASH_BYTES) return true;
+    ownership->is_ours =
+        parse_chunk_name(name, &digest) && fstatat(job->chunks, name, &status, 0) == 0 &&
+        status.st_size <= CR_BACKUP_CHUNK_BYTES &&
+        read_chunk(job->io, job->chunks, &digest, job->chunk, (size_t)status.st_size) == CR_OK;
+    return ownership->is_ours;
 }
 
-bool cr_backup_owns_chunks(const char *folder)
+enum cr_err cr_backup_claim_chunks(struct cr_backup_job *job)
 {
-    const int fd = open_chunks(folder);
-    if (fd < 0) return true; /* there is nothing that it could delete */
-    DIR *chunks = fdopendir(fd);
-    uint8_t *buffer = malloc(CR_BACKUP_CHUNK_BYTES + 1);
-    const struct dirent *entry;
-    bool owns = chunks != NULL && buffer != NULL;
-    while (owns && (entry = readdir(chunks)) != NULL) {
-        if (strlen(entry->d_name) == (size_t)2 * CR_HASH_BYTES)
-            owns = is_chunk(fd, entry->d_name, buffer);
-    }
-    if (chunks != NULL) closedir(chunks);
-    if (chunks == NULL) close(fd);
-    free(buffer);
-    return owns;
+    struct ownership ownership = {.job = job, .is_ours = true};
+    enum cr_err err = cr_backup_begin(job, true);
+    if (err == CR_OK && !cr_files_list(job->io, job->chunks, check_chunk, &ownership))
+        err = cr_backup_cannot_read(job);
+    cr_backup_end(job);
+    if (ownership.is_ours) return err;
+    return cr_store_fail(&job->failure, CR_ERR_EXISTS,
+                         "%s/" CR_BACKUP_CHUNKS
+                         " has files that are no chunks of a backup; choose another folder",
+                         job->folder);
 }

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "store/backup/backup_internal.h"
 
@@ -37,10 +36,9 @@ enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *gene
         .job = job, .folder = {.io = job->io, .path = out->path, .genesis_id = *genesis_id}};
     (void)snprintf(out->path, sizeof out->path, "%s/%s", parent, name);
     out->folder.fd = cr_backup_open_folder(job->io, parent, name, makes);
-    if (out->folder.fd < 0) { /* a dangling link may point to a disk that is not mounted */
-        const bool is_absent = errno == ENOENT && lstat(out->path, &(struct stat){0}) != 0;
-        return is_absent && !makes ? CR_OK : fail_in(out, "open folder");
-    }
+    if (out->folder.fd < 0)
+        return !makes && cr_files_is_absent(job->io, out->path) ? CR_OK
+                                                                : fail_in(out, "open folder");
     if (!cr_files_list(job->io, out->folder.fd, list_piece, &listing)) return fail_in(out, "list");
     cr_commit_ranges_sort(&out->ranges);
     out->has_marks = listing.has_marks;
@@ -49,7 +47,8 @@ enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *gene
 
 void cr_pieces_close(struct cr_pieces *pieces)
 {
-    if (pieces->job != NULL && pieces->folder.fd >= 0) close(pieces->folder.fd);
+    if (pieces->job != NULL && pieces->folder.fd >= 0)
+        cr_files_close(pieces->job->io, pieces->folder.fd);
     free(pieces->ranges.list);
 }
 
@@ -106,8 +105,8 @@ enum cr_err cr_pieces_copy(const struct cr_pieces *from, const struct cr_pieces 
     const int target = cr_files_open(io, to->folder.fd, name, O_WRONLY | O_CREAT | O_TRUNC);
     const enum cr_err err =
         target < 0 ? fail_in(to, "write to") : copy_bytes(from, source, to, target);
-    if (target >= 0) close(target);
-    close(source);
+    if (target >= 0) cr_files_close(io, target);
+    cr_files_close(io, source);
     return err;
 }
 

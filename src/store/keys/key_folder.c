@@ -49,12 +49,12 @@ static enum cr_err make_folder(const struct cr_files *io, const char *path,
     return sync_new_name(io, io->make_folder(io->context, path), path, failure);
 }
 
-static bool is_empty(const struct cr_files *io, const char *path)
+/* False: errno says why. */
+static bool remove_if_empty(const struct cr_files *io, const char *path)
 {
-    const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY);
-    const bool is_empty = fd >= 0 && cr_files_size(io, fd) == 0;
-    if (fd >= 0) cr_files_close(io, fd);
-    return is_empty;
+    struct stat status;
+    if (io->status(io->context, path, &status, 0) != 0) return errno == ENOENT;
+    return status.st_size > 0 || cr_files_remove(io, CR_NO_FOLDER, path);
 }
 
 /* The key may have been an old one before, and was destroyed then. */
@@ -64,8 +64,7 @@ static enum cr_err keep_key(const struct cr_key_folder *keys, const struct cr_ha
     const struct cr_files *io = keys->io;
     const struct path from = path_of(keys, "", name + 1), to = old_path(keys, account, name);
     if (!cr_files_has(io, CR_NO_FOLDER, from.text)) return CR_OK;
-    if (is_empty(io, to.text) && !cr_files_remove(io, CR_NO_FOLDER, to.text))
-        return cr_store_fail_errno(failure, "replace", to.text);
+    if (!remove_if_empty(io, to.text)) return cr_store_fail_errno(failure, "replace", to.text);
     return sync_new_name(io, io->link(io->context, from.text, to.text), to.text, failure);
 }
 

@@ -7,6 +7,7 @@
 #include "store/log/segment.h"
 
 struct survey {
+    const struct cr_files *io;
     const char *path;
     const struct cr_hash *genesis_id;
     struct cr_hasher hasher;
@@ -21,11 +22,11 @@ struct survey {
 /* Fills *count with what the file has, at most a segment. */
 static enum cr_err read_segment(struct survey *survey, int folder, uint32_t index, size_t *count)
 {
-    const int fd = cr_segment_open(&cr_files_system, folder, index, O_RDONLY);
+    const int fd = cr_segment_open(survey->io, folder, index, O_RDONLY);
     if (fd < 0 && errno == ENOENT) return CR_ERR_NOT_FOUND;
     const ssize_t got =
-        fd < 0 ? -1 : cr_files_read(&cr_files_system, fd, survey->image, CR_LOG_SEGMENT_BYTES, 0);
-    if (fd >= 0) cr_files_close(&cr_files_system, fd);
+        fd < 0 ? -1 : cr_files_read(survey->io, fd, survey->image, CR_LOG_SEGMENT_BYTES, 0);
+    if (fd >= 0) cr_files_close(survey->io, fd);
     if (got < 0) return cr_store_fail_errno(survey->failure, "read a segment of", survey->path);
     *count = (size_t)got;
     return CR_OK;
@@ -98,7 +99,7 @@ static enum cr_err visit_segments(struct survey *survey, int folder)
         any = any || err == CR_OK;
         if (err == CR_OK) continue;
         if (err != CR_ERR_NOT_FOUND) return err;
-        if (!cr_files_list(&cr_files_system, folder, note_segment, &next))
+        if (!cr_files_list(survey->io, folder, note_segment, &next))
             return cr_store_fail_errno(survey->failure, "list", survey->path);
         if (next.found == 0) break;
         survey->out->damaged += any;
@@ -111,15 +112,22 @@ enum cr_err cr_log_survey(const char *path, const struct cr_hash *genesis_id, cr
                           void *context, struct cr_log_survey *out,
                           struct cr_store_failure *failure)
 {
+    return cr_log_survey_with(&cr_files_system, path, genesis_id, visit, context, out, failure);
+}
+
+enum cr_err cr_log_survey_with(const struct cr_files *io, const char *path,
+                               const struct cr_hash *genesis_id, cr_log_visit *visit, void *context,
+                               struct cr_log_survey *out, struct cr_store_failure *failure)
+{
     struct cr_log_survey seen = {0};
-    struct survey survey = {.path = path,
+    struct survey survey = {.io = io,
+                            .path = path,
                             .genesis_id = genesis_id,
                             .hasher = cr_record_hasher(genesis_id),
                             .visit = visit,
                             .context = context,
                             .out = &seen,
                             .failure = failure};
-    const struct cr_files *io = &cr_files_system;
     const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
     if (folder < 0) {
         const enum cr_err err = cr_store_fail_errno(failure, "open the log", path);

@@ -23,5 +23,10 @@ CR_MUST_CHECK enum cr_err cr_log_survey(const char *path, const struct cr_hash *
                                         cr_log_visit *visit, void *context,
                                         struct cr_log_survey *out,
                                         struct cr_store_failure *failure);
+/* The same on another disk. */
+CR_MUST_CHECK enum cr_err cr_log_survey_with(const struct cr_files *io, const char *path,
+                                             const struct cr_hash *genesis_id, cr_log_visit *visit,
+                                             void *context, struct cr_log_survey *out,
+                                             struct cr_store_failure *failure);
 
 #endif

@@ -7,11 +7,9 @@
 #include <stdlib.h>
 
 #include "store/backup/backup_internal.h"
-#include "store/epochs.h"
+#include "store/epochs_internal.h"
 #include "store/rows/run.h"
 #include "store/state/state_check.h"
-
-static const struct cr_files *const io = &cr_files_system;
 
 struct inspector {
     const struct cr_inspection *of;
@@ -21,6 +19,7 @@ struct inspector {
     char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
     uint64_t saved_commit;                /* 0: a start needs the whole log */
     uint32_t segments_end;
+    bool has_log;
 };
 
 struct path {
@@ -36,7 +35,7 @@ static struct path path_of(const struct inspector *in, const char *name)
 
 static int open_folder(const struct inspector *in, const char *name)
 {
-    return cr_files_open(io, CR_NO_FOLDER, path_of(in, name).text, O_RDONLY | O_DIRECTORY);
+    return cr_files_open(in->of->io, CR_NO_FOLDER, path_of(in, name).text, O_RDONLY | O_DIRECTORY);
 }
 
 static bool has_suffix(const char *name, const char *suffix)
@@ -68,9 +67,10 @@ static bool survey_file(void *argument, const char *name)
     struct inspector *in = argument;
     const char *last = strrchr(name, '/');
     uint32_t segment;
-    const int fd = cr_files_open(io, CR_NO_FOLDER, path_of(in, name).text, O_RDONLY);
+    const int fd = cr_files_open(in->of->io, CR_NO_FOLDER, path_of(in, name).text, O_RDONLY);
     if (fd < 0 && cr_files_is_obstacle(errno)) return judge(in, CR_ERR_IO, CR_DAMAGE_LOG, name);
-    if (fd >= 0) cr_files_close(io, fd);
+    if (fd >= 0) cr_files_close(in->of->io, fd);
+    in->has_log = in->has_log || cr_part_of(name) == CR_PART_LOG;
     if (last != NULL && cr_segment_parse_name(last + 1, &segment) && segment >= in->segments_end)
         in->segments_end = segment + 1;
     if (has_suffix(name, ".tree") && last == strchr(name, '/') && strcmp(name, in->newest_save) > 0)
@@ -80,7 +80,7 @@ static bool survey_file(void *argument, const char *name)
 
 static void visit(struct inspector *in, enum cr_part part, cr_files_each *each)
 {
-    if (in->err != CR_OK || cr_part_list(in->of->data, part, each, in)) return;
+    if (in->err != CR_OK || cr_part_list(in->of->io, in->of->data, part, each, in)) return;
     in->err = cr_store_fail_errno(in->failure, "list the folders in", in->of->data);
 }
 
@@ -89,7 +89,8 @@ static void visit(struct inspector *in, enum cr_part part, cr_files_each *each)
 static enum cr_err check_run(struct inspector *in, const char *name)
 {
     struct cr_store_failure ignored;
-    return cr_run_verify(io, CR_NO_FOLDER, path_of(in, name).text, &in->of->genesis_id, &ignored);
+    return cr_run_verify(in->of->io, CR_NO_FOLDER, path_of(in, name).text, &in->of->genesis_id,
+                         &ignored);
 }
 
 static enum cr_err check_save(struct inspector *in, const char *name, struct cr_checked_save *out)
@@ -97,8 +98,8 @@ static enum cr_err check_save(struct inspector *in, const char *name, struct cr_
     const int folder = open_folder(in, "state");
     if (folder < 0) return CR_ERR_IO;
     const enum cr_err err =
-        cr_state_check_save(io, folder, strchr(name, '/') + 1, &in->of->genesis_id, out);
-    cr_files_close(io, folder);
+        cr_state_check_save(in->of->io, folder, strchr(name, '/') + 1, &in->of->genesis_id, out);
+    cr_files_close(in->of->io, folder);
     return err;
 }
 
@@ -137,10 +138,11 @@ static bool check_history_file(void *argument, const char *name)
     struct cr_commit_range range;
     if (has_suffix(name, ".run")) return judge(in, check_run(in, name), CR_DAMAGE_IDS, name);
     if (!cr_piece_parse_name(strchr(name, '/') + 1, &range)) return true;
-    const struct cr_piece_folder folder = {io, open_folder(in, "history"), "", in->of->genesis_id};
+    const struct cr_piece_folder folder = {in->of->io, open_folder(in, "history"), "",
+                                           in->of->genesis_id};
     const enum cr_err err =
         folder.fd < 0 ? CR_ERR_IO : cr_piece_verify(&folder, range, &(struct cr_piece_check){0});
-    if (folder.fd >= 0) cr_files_close(io, folder.fd);
+    if (folder.fd >= 0) cr_files_close(in->of->io, folder.fd);
     return judge(in, err, CR_DAMAGE_PIECE, name);
 }
 
@@ -155,8 +157,8 @@ static bool check_certificates(void *argument, const char *name)
     struct inspector *in = argument;
     struct cr_epochs_survey survey;
     struct cr_store_failure ignored;
-    enum cr_err err =
-        cr_epochs_survey(path_of(in, name).text, pass_certificate, NULL, &survey, &ignored);
+    enum cr_err err = cr_epochs_survey_with(in->of->io, path_of(in, name).text, pass_certificate,
+                                            NULL, &survey, &ignored);
     if (err == CR_OK && survey.damaged_bytes > 0) err = CR_ERR_CORRUPT;
     return judge(in, err, CR_DAMAGE_CERTIFICATES, name);
 }
@@ -178,11 +180,12 @@ static void read_segment(struct inspector *in, uint32_t index, struct segment *o
     *out = (struct segment){0};
     cr_segment_name(index, name);
     (void)snprintf(out->name, sizeof out->name, "log/%s", name);
-    const int fd = cr_files_open(io, CR_NO_FOLDER, path_of(in, out->name).text, O_RDONLY);
+    const int fd = cr_files_open(in->of->io, CR_NO_FOLDER, path_of(in, out->name).text, O_RDONLY);
+    if (fd < 0 && cr_files_is_obstacle(errno)) (void)judge(in, CR_ERR_IO, CR_DAMAGE_LOG, out->name);
     if (fd < 0) return;
     out->exists = true;
-    const ssize_t count = cr_backup_read(io, fd, in->image, CR_LOG_SEGMENT_BYTES, 0);
-    cr_files_close(io, fd);
+    const ssize_t count = cr_backup_read(in->of->io, fd, in->image, CR_LOG_SEGMENT_BYTES, 0);
+    cr_files_close(in->of->io, fd);
     if (count < 0) (void)judge(in, CR_ERR_IO, CR_DAMAGE_LOG, out->name);
     if (count < CR_SEGMENT_HEADER_BYTES) return;
     const enum cr_segment_form form = cr_segment_header_decode(in->image, &header);
@@ -234,11 +237,11 @@ static void check_segments(struct inspector *in, const struct cr_log_floor *floo
 static void check_log(struct inspector *in)
 {
     struct cr_log_floor floor = {0};
-    if (in->err != CR_OK || !cr_part_exists(in->of->data, CR_PART_LOG)) return;
+    if (in->err != CR_OK || !in->has_log) return;
     const int folder = open_folder(in, "log");
     const enum cr_err err =
-        folder < 0 ? CR_ERR_IO : cr_log_floor_read(io, folder, &in->of->genesis_id, &floor);
-    if (folder >= 0) cr_files_close(io, folder);
+        folder < 0 ? CR_ERR_IO : cr_log_floor_read(in->of->io, folder, &in->of->genesis_id, &floor);
+    if (folder >= 0) cr_files_close(in->of->io, folder);
     if (err == CR_OK)
         check_segments(in, &floor);
     else

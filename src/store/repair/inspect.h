@@ -19,6 +19,7 @@ enum cr_damage {
 };
 
 struct cr_inspection {
+    const struct cr_files *io;
     const char *data;
     struct cr_hash genesis_id;
     uint64_t durable; /* by the guard, the log had this many records */

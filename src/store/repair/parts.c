@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "store/backup/backup.h"
 #include "store/rows/rows.h"
@@ -90,27 +89,26 @@ static bool list_file(void *argument, const char *name)
     return listing->goes_on;
 }
 
-static bool list_place(const char *data, struct listing *listing)
+static bool list_place(const struct cr_files *io, const char *data, struct listing *listing)
 {
-    const struct cr_files *io = &cr_files_system;
     char path[PATH_MAX];
     const int count = snprintf(path, sizeof path, "%s/%s", data, listing->place->folder);
     CR_ASSERT(count > 0 && count < PATH_MAX); /* configured paths are shorter */
     path[count - 1] = 0;
     const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
-    /* A dangling link may point to a disk that is not mounted. */
-    if (folder < 0) return errno == ENOENT && lstat(path, &(struct stat){0}) != 0;
+    if (folder < 0) return cr_files_is_absent(io, path);
     const bool is_listed = cr_files_list(io, folder, list_file, listing);
     cr_files_close(io, folder);
     return is_listed;
 }
 
-bool cr_part_list(const char *data, enum cr_part part, cr_files_each *each, void *argument)
+bool cr_part_list(const struct cr_files *io, const char *data, enum cr_part part,
+                  cr_files_each *each, void *argument)
 {
     struct listing listing = {.each = each, .argument = argument, .goes_on = true};
     for (size_t i = 0; listing.goes_on && i < CR_COUNT_OF(places); i++) {
         listing.place = &places[i];
-        if (places[i].part == part && !list_place(data, &listing)) return false;
+        if (places[i].part == part && !list_place(io, data, &listing)) return false;
     }
     return true;
 }
@@ -125,5 +123,5 @@ static bool note_file(void *found, const char *name)
 bool cr_part_exists(const char *data, enum cr_part part)
 {
     bool found = false;
-    return !cr_part_list(data, part, note_file, &found) || found;
+    return !cr_part_list(&cr_files_system, data, part, note_file, &found) || found;
 }

@@ -27,8 +27,8 @@ enum { CR_PART_NAME_BYTES = 128 }; /* of a file below the data folder: "log/0000
 
 const char *cr_part_name(enum cr_part part);
 /* Calls `each` with the name of each file below `data`. False: errno says why. */
-CR_MUST_CHECK bool cr_part_list(const char *data, enum cr_part part, cr_files_each *each,
-                                void *argument);
+CR_MUST_CHECK bool cr_part_list(const struct cr_files *io, const char *data, enum cr_part part,
+                                cr_files_each *each, void *argument);
 /* False only if it is certain that the part has no file. */
 bool cr_part_exists(const char *data, enum cr_part part);
 /* CR_PARTS: no node makes a file of this name. */

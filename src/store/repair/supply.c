@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
@@ -135,7 +134,7 @@ enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job, const struct cr_has
     if (job->chunk == NULL) err = cr_backup_out_of_memory(job);
     for (size_t i = 0; err == CR_OK && i < pieces->count; i++) {
         struct cr_piece_check check;
-        err = cr_pieces_copy_mark(&from, &own, pieces->list[i]);
+        if (from.has_marks) err = cr_pieces_copy_mark(&from, &own, pieces->list[i]);
         if (err == CR_OK) err = cr_pieces_copy(&from, &to, pieces->list[i]);
         if (err == CR_OK) err = cr_pieces_verify(&to, pieces->list[i], &check);
         if (err == CR_ERR_CORRUPT || err == CR_ERR_NOT_FOUND)
@@ -241,7 +240,7 @@ static enum cr_err keep_own(struct rewrite *r)
     if (fd < 0 && errno == ENOENT) return CR_OK;
     if (fd < 0 || cr_epochs_each_record(job->io, fd, keep_record, r) != CR_OK)
         r->err = cr_store_fail_errno(&job->failure, "read", path);
-    if (fd >= 0) close(fd);
+    if (fd >= 0) cr_files_close(job->io, fd);
     cr_commit_ranges_sort(&r->epochs);
     cr_commit_ranges_sort(&r->others);
     return r->err;
@@ -275,7 +274,7 @@ enum cr_err cr_supply_certificates(struct cr_backup_job *job, struct cr_supply_c
     if (err == CR_OK && order->backup != NULL) err = add_from_backup(&r);
     if (err == CR_OK && r.out >= 0 && !cr_files_sync(job->io, r.out))
         err = cr_store_fail_errno(&job->failure, "write", order->path);
-    if (r.out >= 0) close(r.out);
+    if (r.out >= 0) cr_files_close(job->io, r.out);
     free(r.epochs.list);
     free(r.others.list);
     return err;

@@ -249,7 +249,7 @@ static inline enum cr_err create(void)
     const enum cr_err err = cr_backup_create(job_for("data"), &backup, &out);
     cr_backup_free(err == CR_OK ? &backup : &out);
     if (err == CR_OK) backup = out;
-    cr_backup_clean(job.folder, &backup);
+    cr_backup_clean(job.io, job.folder, &backup);
     return err;
 }
 

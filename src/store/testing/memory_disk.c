@@ -391,6 +391,14 @@ static int memory_open(void *context, int folder, const char *name, int flags)
     return leave(disk, open_inode(disk, inode));
 }
 
+static int memory_create_like(void *context, const char *path, const char *like)
+{
+    struct cr_memory_disk *disk = enter(context);
+    (void)like; /* this disk has no owners or modes */
+    if (find(&disk->names, path) != NULL) return leave_unchanged(disk, refuse(EEXIST));
+    return leave(disk, create_file(disk, path));
+}
+
 static void memory_close(void *context, int file)
 {
     struct cr_memory_disk *disk = enter(context);
@@ -538,6 +546,35 @@ static int memory_make_folder(void *context, const char *path)
     return leave(disk, 0);
 }
 
+static int memory_remove_folder(void *context, const char *path)
+{
+    struct cr_memory_disk *disk = enter(context);
+    const struct name *found = find(&disk->names, path);
+    if (found == NULL) return leave_unchanged(disk, refuse(ENOENT));
+    if (found->inode->folder == NULL) return leave_unchanged(disk, refuse(ENOTDIR));
+    for (uint32_t i = 0; i < disk->names.count; i++)
+        if (name_in(path, disk->names.items[i].path) != NULL)
+            return leave_unchanged(disk, refuse(ENOTEMPTY));
+    if (fails(disk)) return leave(disk, -1);
+    change_name(disk, path, NULL, false);
+    return leave(disk, 0);
+}
+
+static int memory_status(void *context, const char *path, struct stat *out, int flags)
+{
+    struct cr_memory_disk *disk = enter(context);
+    const struct name *found = find(&disk->names, path);
+    (void)flags; /* this disk has no symbolic links */
+    if (found == NULL) return leave_unchanged(disk, refuse(ENOENT));
+    const struct inode *inode = found->inode;
+    *out = (struct stat){.st_mode = inode->folder != NULL ? S_IFDIR : S_IFREG,
+                         .st_size = (off_t)inode->count,
+                         .st_ino = inode->id};
+    for (uint32_t i = 0; i < disk->names.count; i++)
+        out->st_nlink += disk->names.items[i].inode == inode;
+    return leave_unchanged(disk, 0);
+}
+
 static int memory_sync_folder(void *context, int folder)
 {
     struct cr_memory_disk *disk = enter(context);
@@ -631,6 +668,7 @@ static uint64_t memory_now_us(void *context)
 
 static const struct cr_files table = {
     .open = memory_open,
+    .create_like = memory_create_like,
     .close = memory_close,
     .lock = memory_lock,
     .size = memory_size,
@@ -646,6 +684,8 @@ static const struct cr_files table = {
     .forget = memory_forget,
     .direct = memory_direct,
     .make_folder = memory_make_folder,
+    .remove_folder = memory_remove_folder,
+    .status = memory_status,
     .list = memory_list,
     .rename = memory_rename,
     .link = memory_link,

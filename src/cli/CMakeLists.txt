@@ -22,12 +22,12 @@ cr_layer(cli
         localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
         query/status.c query/transaction.c query/watch.c
-        ../repair/abandon.c ../repair/losses.c recover/recover.c
-        ../repair/findings.c ../repair/last_copy.c ../repair/plan.c repair/repair.c ../repair/stopped.c
+        recover/recover.c
+        repair/job.c repair/repair.c
         seal/collections.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
-        setup/backup.c setup/backup_home.c ../repair/backup_manifest.c setup/config.c setup/doctor.c setup/genesis.c
+        setup/backup.c setup/backup_home.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
-        setup/genesis_quotas.c setup/guard.c setup/init.c ../repair/key_copies.c setup/keys.c setup/signer.c
+        setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
         setup/saved_protocol.c setup/signer_folder.c setup/token.c
         table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c

@@ -1,2 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-cr_layer(repair USES node)
+cr_layer(repair
+    SOURCES abandon.c aside.c authorship.c backup_manifest.c findings.c job.c key_copies.c key_file.c last_copy.c
+        losses.c old_keys.c plan.c repair.c stopped.c
+    USES base crypto wire ledger os json store config node
+    LIBS cr_dep_jansson)

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "config/text_file.h"
+#include "repair/job.h"
+#include "store/backup/backup_internal.h"
 #include "json/members.h"
 
 enum { FORMAT = 2 };
@@ -126,14 +126,14 @@ static enum cr_err read_manifest(struct reading *reading, json_t *json, struct c
 }
 
 /* Appends to the lists of `out`. */
-static enum cr_err load(const char *folder, const char *name, struct reading *reading,
+static enum cr_err load(struct cr_backup_job *job, const char *name, struct reading *reading,
                         struct cr_backup *out)
 {
     struct cr_text_file file;
     json_error_t error;
-    if (!cr_path_join(reading->path, folder, name))
+    if (!cr_path_join(reading->path, job->folder, name))
         return fail(reading, CR_ERR_TOO_BIG, "the path is too long");
-    if (!cr_text_file_open(reading->path, INT32_MAX, &file)) {
+    if (!cr_repair_load_text(job->io, reading->path, INT32_MAX, &file)) {
         if (errno == EFBIG)
             return fail(reading, CR_ERR_CHECKSUM, "it is too large: 2 GiB of digests at most");
         if (errno == ENOENT) return fail(reading, CR_ERR_NOT_FOUND, "it is missing");
@@ -153,61 +153,73 @@ static bool is_lost(const struct reading *reading)
     return reading->err == CR_ERR_CHECKSUM || reading->err == CR_ERR_NOT_FOUND;
 }
 
-static int refuse(const struct reading *reading)
+static enum cr_err refuse(struct cr_backup_job *job, uint64_t until, const struct reading *reading)
 {
-    if (reading->err == CR_ERR_NOT_FOUND) return CR_EXIT_NOT_FOUND;
+    if (reading->err == CR_ERR_NOT_FOUND) {
+        return cr_store_fail(&job->failure, CR_ERR_NOT_FOUND, "there is no backup%s in %s",
+                             until != 0 ? " that ends with this commit" : "", job->folder);
+    }
     if (reading->format > FORMAT) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s was written by a newer program: use that one, or another folder",
-                           reading->path);
+        return cr_store_fail(&job->failure, CR_ERR_VERSION,
+                             "%s was written by a newer program: use that one, or another folder",
+                             reading->path);
     }
     if (reading->err != CR_ERR_CHECKSUM) {
-        return cr_cli_fail(cr_cli_exit_of(reading->err), "cannot read %s: %s", reading->path,
-                           reading->why);
+        return cr_store_fail(&job->failure, reading->err, "cannot read %s: %s", reading->path,
+                             reading->why);
     }
-    return cr_cli_fail(
-        CR_EXIT_VERIFICATION,
+    return cr_store_fail(
+        &job->failure, CR_ERR_CHECKSUM,
         "%s is damaged (%s): use another backup, or make a new one in another folder; "
         "'creto repair --from' can still take the history of this one",
         reading->path, reading->why);
 }
 
-int cr_cli_manifest_load(const char *folder, uint64_t until, struct cr_backup *out,
-                         bool *is_damaged)
+enum cr_err cr_backup_manifest_load(struct cr_backup_job *job, uint64_t until,
+                                    struct cr_backup *out, bool *is_damaged)
 {
     struct reading first = {0}, copy = {0};
     struct cr_backup spare = {0};
-    first.err = load(folder, name_of(until, false).text, &first, out);
+    first.err = load(job, name_of(until, false).text, &first, out);
     if (first.err != CR_OK) cr_backup_free(out);
-    if (first.err != CR_OK && !is_lost(&first)) return refuse(&first);
-    copy.err = load(folder, name_of(until, true).text, &copy, first.err == CR_OK ? &spare : out);
+    if (first.err != CR_OK && !is_lost(&first)) return refuse(job, until, &first);
+    copy.err = load(job, name_of(until, true).text, &copy, first.err == CR_OK ? &spare : out);
     cr_backup_free(&spare);
     const struct reading *good = first.err == CR_OK ? &first : &copy;
     const struct reading *other = first.err == CR_OK ? &copy : &first;
-    if (good->err != CR_OK) return refuse(first.err == CR_ERR_NOT_FOUND ? &copy : &first);
-    if (!is_lost(other) || good->format == 1) return CR_EXIT_OK; /* format 1 has no copy */
+    if (good->err != CR_OK) {
+        cr_backup_free(out);
+        /* A copy that could not be read may be intact. */
+        return refuse(job, until,
+                      first.err == CR_ERR_NOT_FOUND || !is_lost(&copy) ? &copy : &first);
+    }
+    if (other->err != CR_OK && other->err != CR_ERR_VERSION && !is_lost(other))
+        cr_backup_report(job, false, "warning: cannot read %s: %s", other->path, other->why);
+    if (!is_lost(other) || good->format == 1) return CR_OK; /* format 1 has no copy */
     *is_damaged = true;
-    return cr_cli_fail(CR_EXIT_OK,
-                       "%s is damaged (%s); %s is used, and 'creto backup new' writes both again",
-                       other->path, other->why, good->path);
+    cr_backup_report(job, false,
+                     "%s is damaged (%s); %s is used, and 'creto backup new' writes both again",
+                     other->path, other->why, good->path);
+    return CR_OK;
 }
 
 /* ---- all manifests of a folder ---- */
 
 struct listing {
-    const char *folder;
+    struct cr_backup_job *job;
     struct cr_backup all;
     bool is_complete;
     uint64_t former; /* the last commit of the newest former backup */
 };
 
 /* Writes both copies again if one is damaged. */
-static void restore_copy(const char *folder, uint64_t until)
+static void restore_copy(struct cr_backup_job *job, uint64_t until)
 {
     struct cr_backup backup = {0};
     bool is_damaged = false;
-    if (cr_cli_manifest_load(folder, until, &backup, &is_damaged) == CR_EXIT_OK && is_damaged)
-        (void)cr_cli_manifest_save(folder, until, &backup); /* the next load fails, too */
+    enum cr_err err = cr_backup_manifest_load(job, until, &backup, &is_damaged);
+    if (err == CR_OK && is_damaged) err = cr_backup_manifest_save(job, until, &backup);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) job->report(job->failure.text);
     cr_backup_free(&backup);
 }
 
@@ -220,27 +232,27 @@ static bool add_manifest(void *context, const char *name)
     const bool is_copy = strcmp(name, name_of(until, true).text) == 0;
     if (!is_copy && strcmp(name, name_of(until, false).text) != 0) return true;
     listing->former = cr_max(listing->former, until);
-    if (until > 0) restore_copy(listing->folder, until);
-    if (load(listing->folder, name, &reading, &listing->all) == CR_OK) return true;
+    if (until > 0) restore_copy(listing->job, until);
+    if (load(listing->job, name, &reading, &listing->all) == CR_OK) return true;
     listing->is_complete = false;
-    (void)cr_cli_fail(CR_EXIT_OK, "no old chunks are deleted while %s cannot be read%s",
-                      reading.path,
-                      until > 0 ? "; 'creto backup forget --until' gives that backup up" : "");
+    cr_backup_report(listing->job, false, "no old chunks are deleted while %s cannot be read%s",
+                     reading.path,
+                     until > 0 ? "; 'creto backup forget --until' gives that backup up" : "");
     return true;
 }
 
-uint64_t cr_cli_manifest_clean(const char *folder)
+uint64_t cr_backup_manifest_clean(struct cr_backup_job *job)
 {
-    struct listing listing = {.folder = folder, .is_complete = true};
-    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct listing listing = {.job = job, .is_complete = true};
+    const int fd = cr_files_open(job->io, CR_NO_FOLDER, job->folder, O_RDONLY | O_DIRECTORY);
     if (fd < 0) return UINT64_MAX;
     /* Without the sync, a power failure could bring back a manifest whose chunks are deleted. */
-    const bool is_listed = cr_files_sync_folder(&cr_files_system, fd) &&
-                           cr_files_list(&cr_files_system, fd, add_manifest, &listing);
+    const bool is_listed =
+        cr_files_sync_folder(job->io, fd) && cr_files_list(job->io, fd, add_manifest, &listing);
     if (is_listed && listing.is_complete && listing.all.files_count > 0)
-        cr_backup_clean(&cr_files_system, folder, &listing.all);
+        cr_backup_clean(job->io, job->folder, &listing.all);
     cr_backup_free(&listing.all);
-    close(fd);
+    cr_files_close(job->io, fd);
     return is_listed ? listing.former : UINT64_MAX;
 }
 
@@ -278,38 +290,45 @@ static char *text_of(const struct cr_backup *backup)
                   hex(&backup->genesis_id), "commit", (json_int_t)cr_backup_commit(backup), "files",
                   files, "history", history, "archive", backup->is_archive);
     char *text = NULL;
-    if (json != NULL && digest_of(json, &digest) &&
+    if (json != NULL && json_array_size(files) == backup->files_count && digest_of(json, &digest) &&
         json_object_set_new(json, "digest", hex(&digest)) == 0)
         text = json_dumps(json, JSON_INDENT(1) | JSON_SORT_KEYS);
     json_decref(json);
     return text;
 }
 
-int cr_cli_manifest_save(const char *folder, uint64_t until, const struct cr_backup *backup)
+enum cr_err cr_backup_manifest_save(struct cr_backup_job *job, uint64_t until,
+                                    const struct cr_backup *backup)
 {
-    char path[CR_PATH_BYTES_MAX] = "";
     char *text = text_of(backup);
-    if (text == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    if (text == NULL) return cr_backup_out_of_memory(job);
     enum cr_err err = CR_OK;
     for (uint32_t i = 0; err == CR_OK && i < 2; i++) {
-        const bool fits = cr_path_join(path, folder, name_of(until, i == 0).text);
-        err = fits ? cr_cli_replace_file(path, text) : CR_ERR_TOO_BIG;
+        const struct cr_repair_path path =
+            cr_repair_path("%s/%s", job->folder, name_of(until, i == 0).text);
+        if (!cr_repair_save(job->io, path.text, text, strlen(text), false))
+            err = cr_store_fail(&job->failure, cr_path_error(errno), "cannot write %s: %s",
+                                path.text, strerror(errno));
     }
     free(text);
-    if (err == CR_OK) return CR_EXIT_OK;
-    return cr_cli_fail(cr_cli_exit_of(err), "cannot write %s: %s", path, cr_cli_reason(err));
+    return err;
 }
 
-int cr_cli_manifest_remove(const char *folder, uint64_t until)
+enum cr_err cr_backup_manifest_remove(struct cr_backup_job *job, uint64_t until)
 {
-    char path[CR_PATH_BYTES_MAX];
     bool has_found = false;
     CR_ASSERT(until > 0);
-    for (uint32_t i = 0; i < 2 && cr_path_join(path, folder, name_of(until, i == 0).text); i++) {
-        if (unlink(path) == 0)
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct cr_repair_path path =
+            cr_repair_path("%s/%s", job->folder, name_of(until, i == 0).text);
+        if (cr_files_remove(job->io, CR_NO_FOLDER, path.text) &&
+            cr_files_sync_parent(job->io, path.text))
             has_found = true;
         else if (errno != ENOENT)
-            return cr_cli_fail(CR_EXIT_IO, "cannot delete %s: %s", path, strerror(errno));
+            return cr_store_fail(&job->failure, CR_ERR_IO, "cannot delete %s: %s", path.text,
+                                 strerror(errno));
     }
-    return has_found ? CR_EXIT_OK : CR_EXIT_NOT_FOUND;
+    if (has_found) return CR_OK;
+    return cr_store_fail(&job->failure, CR_ERR_NOT_FOUND,
+                         "%s has no former backup that ends with this commit", job->folder);
 }

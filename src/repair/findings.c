@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings.c: what is wrong with a node, and what follows from it. A step goes into the plan only
  * if the other validators can make up for it. The rest is left to the operator. */
-#include <unistd.h>
+#include <errno.h>
+#include <stdlib.h>
 
 #include "node/peers/epochs_file.h"
-#include "node/signer/consensus_key.h"
+#include "repair/key_file.h"
 #include "repair/repair.h"
-#include "store/epochs.h"
+#include "store/epochs_internal.h"
 #include "store/repair/inspect.h"
 
 static void add(struct cr_repair *r, const char *file, const char *problem, const char *remedy)
 {
-    json_array_append_new(r->findings, json_pack("{s:s, s:s, s:s}", "file", file, "problem",
-                                                 problem, "remedy", remedy));
+    json_t *finding =
+        json_pack("{s:s, s:s, s:s}", "file", file, "problem", problem, "remedy", remedy);
+    if (json_array_append_new(r->findings, finding) != 0)
+        cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
 }
 
 static void leave_to_operator(struct cr_repair *r, const char *file, const char *problem,
@@ -27,7 +30,7 @@ static void leave_to_operator(struct cr_repair *r, const char *file, const char 
 static void mend_log(struct cr_repair *r, const char *name)
 {
     static const char problem[] = "is damaged or missing, so the node cannot start";
-    if (r->config.archive || r->genesis.validators_count == 1) {
+    if (r->job->config->archive || r->genesis->validators_count == 1) {
         leave_to_operator(r, name, problem,
                           "this log may be the last copy. Restore a backup; or, if another node "
                           "has the whole log, run 'creto repair --set-aside log'");
@@ -93,21 +96,20 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
 
 static bool has_in_data(const struct cr_repair *r, const char *name)
 {
-    char path[CR_PATH_BYTES_MAX];
-    return cr_path_join(path, r->config.data, name) && access(path, F_OK) == 0;
+    return cr_repair_has(r->job, cr_repair_in_data(r->job, name).text);
 }
 
 static void find_obstacles(struct cr_repair *r)
 {
-    const bool has_log = cr_part_exists(r->config.data, CR_PART_LOG);
-    if (cr_part_exists(r->config.data, CR_PART_HALT)) {
+    const bool has_log = cr_repair_has_part(r->job, CR_PART_LOG);
+    if (cr_repair_has_part(r->job, CR_PART_HALT)) {
         leave_to_operator(r, "halted.json", "says why this node has halted",
                           "follow \"Safety halt\" in docs/guides/incidents.md");
     }
     if (has_in_data(r, CR_BACKUP_RESTORED) || (has_in_data(r, CR_BACKUP_RESTORING) && !has_log)) {
         leave_to_operator(r, CR_BACKUP_RESTORING, "is left by an interrupted restore",
                           "run 'creto backup restore' again");
-    } else if (!has_log && r->stopped.record.log_sequence > 0) {
+    } else if (!has_log && r->stopped->record.log_sequence > 0) {
         leave_to_operator(r, "log", "is missing, but this validator has had one",
                           "mount its disk. If the data is lost, run 'creto guard forget'");
     }
@@ -115,13 +117,24 @@ static void find_obstacles(struct cr_repair *r)
 
 /* ---- the keys ---- */
 
+static void add_unreadable(struct cr_repair *r, const char *name)
+{
+    leave_to_operator(r, name, "cannot be read",
+                      "check its disk and its owner, and run this again");
+}
+
+/* A key that is encrypted, or that this user may not use, is not checked. */
+static enum cr_err check_key(struct cr_repair *r, const char *name)
+{
+    const enum cr_err err =
+        r->job->check_secret(r->job->context, cr_repair_in_keys(r->job, name).text);
+    if (err == CR_ERR_IO) add_unreadable(r, name);
+    return err;
+}
+
 static void check_transport_key(struct cr_repair *r)
 {
-    char path[CR_PATH_BYTES_MAX];
-    struct cr_secret_key *key = NULL;
-    if (!cr_path_join(path, r->config.keys, "transport.key")) return;
-    const enum cr_err err = cr_secret_key_load(path, &key);
-    cr_secret_key_free(key);
+    const enum cr_err err = check_key(r, "transport.key");
     if (err == CR_ERR_NOT_FOUND || err == CR_ERR_MALFORMED)
         leave_to_operator(r, "transport.key", "is damaged or missing",
                           "run 'creto key restore' with the backup of the keys");
@@ -131,54 +144,88 @@ static void check_transport_key(struct cr_repair *r)
 static void check_next_keys(struct cr_repair *r)
 {
     static const char *const names[] = {"next/consensus.key", "next/transport.key"};
-    char path[CR_PATH_BYTES_MAX];
-    for (size_t i = 0; i < CR_COUNT_OF(names) && cr_path_join(path, r->config.keys, names[i]);
-         i++) {
-        struct cr_consensus_key *key = NULL;
-        if (cr_consensus_key_load(path, &key) == CR_ERR_MALFORMED)
+    struct cr_store_failure failure;
+    for (size_t i = 0; i < CR_COUNT_OF(names); i++) {
+        if (check_key(r, names[i]) == CR_ERR_MALFORMED &&
+            !cr_key_file_is_reference(r->job, cr_repair_in_keys(r->job, names[i]).text))
             leave_to_operator(r, names[i], "is damaged",
                               "run 'creto key restore --next' with the backup of these keys");
-        cr_consensus_key_free(key);
     }
-    if (!cr_path_join(path, r->config.keys, "next/guard") || access(path, F_OK) != 0) return;
-    struct cr_guard *guard = NULL;
-    const enum cr_err err =
-        cr_guard_open(path, &(struct cr_hash){0}, &guard, &(struct cr_guard_record){0},
-                      &(bool){false}, &(struct cr_store_failure){0});
-    cr_guard_close(guard);
+    const enum cr_err err = cr_stopped_try_next_guard(r->job, &(struct cr_hash){0}, &failure);
     if (err == CR_ERR_CORRUPT)
         leave_to_operator(r, "next/guard", "is damaged", "run 'creto guard forget'");
+    else if (err != CR_ERR_NOT_FOUND && err != CR_ERR_MISMATCH) /* no key has that account */
+        add_unreadable(r, "next/guard");
 }
 
 static void check_signing_records(struct cr_repair *r)
 {
-    char path[CR_PATH_BYTES_MAX];
     struct cr_store_failure failure;
-    if (r->stopped.guard_err == CR_ERR_MISMATCH) {
+    if (r->stopped->guard_err == CR_ERR_MISMATCH) {
         leave_to_operator(r, "guard", "is that of another consensus key",
                           "if the key is the wrong one, run 'creto key restore'; if it is the "
                           "right one, run 'creto guard forget'");
-    } else if (r->stopped.guard_err == CR_ERR_CORRUPT) {
+    } else if (r->stopped->guard_err == CR_ERR_CORRUPT) {
         add(r, "guard", "is damaged", "the node asks the others what its key has signed");
         r->forgets_guard = true;
         cr_plan_describe(&r->plan, "forget the guard");
     }
-    if (cr_path_join(path, r->config.keys, "epoch") &&
-        cr_epochs_read_vote(path, &(uint64_t){0}, &failure) == CR_ERR_CORRUPT) {
+    const enum cr_err err = cr_epochs_read_vote_with(
+        r->job->io, cr_repair_in_keys(r->job, "epoch").text, &(uint64_t){0}, &failure);
+    if (err == CR_ERR_CORRUPT) {
         add(r, "epoch", "is damaged", "the next vote on an epoch writes it again");
         r->forgets_vote = true;
         cr_plan_describe(&r->plan, "forget the last vote on an epoch");
+    } else if (err != CR_OK) {
+        add_unreadable(r, "epoch");
     }
+}
+
+/* ---- the keys of the peers ---- */
+
+struct stream {
+    const struct cr_files *io;
+    int fd;
+    uint64_t offset;
+    bool has_failed;
+};
+
+static ssize_t read_stream(void *context, char *bytes, size_t count)
+{
+    struct stream *stream = context;
+    const ssize_t got = cr_files_read(stream->io, stream->fd, bytes, count, stream->offset);
+    if (got > 0) stream->offset += (uint64_t)got;
+    /* A folder or a pipe in the place of the file is as wrong as damage. */
+    if (got < 0 && errno != EISDIR && errno != ESPIPE)
+        stream->has_failed = cr_files_is_obstacle(errno);
+    return got;
+}
+
+/* CR_ERR_CORRUPT: it proves nothing. CR_ERR_IO: that is not known. */
+static enum cr_err read_epochs_file(const struct cr_repair *r)
+{
+    const struct cr_files *io = r->job->io;
+    const struct cr_repair_path path = cr_repair_path("%s/" CR_EPOCHS_FILE, r->job->config->home);
+    struct stream stream = {
+        .io = io, .fd = cr_files_open(io, CR_NO_FOLDER, path.text, O_RDONLY | O_NONBLOCK)};
+    if (stream.fd < 0) return errno == ENOENT ? CR_OK : CR_ERR_IO;
+    struct cr_epochs_file *epochs = calloc(1, sizeof *epochs);
+    FILE *file =
+        epochs ? fopencookie(&stream, "r", (cookie_io_functions_t){.read = read_stream}) : NULL;
+    stream.has_failed = file == NULL;
+    const bool is_proof = file != NULL && cr_epochs_file_read_from(file, r->genesis, epochs);
+    free(epochs);
+    cr_files_close(io, stream.fd);
+    if (stream.has_failed) return CR_ERR_IO;
+    return is_proof ? CR_OK : CR_ERR_CORRUPT;
 }
 
 static void check_epochs_file(struct cr_repair *r)
 {
-    static struct cr_epochs_file file;
-    char path[CR_PATH_BYTES_MAX];
-    if (!cr_path_join(path, r->config.home, CR_EPOCHS_FILE) || access(path, F_OK) != 0) return;
-    if (access(path, R_OK) != 0) {
+    const enum cr_err err = read_epochs_file(r);
+    if (err == CR_ERR_IO) {
         leave_to_operator(r, CR_EPOCHS_FILE, "cannot be read", "give it to the user of the node");
-    } else if (!cr_epochs_file_read(path, &r->genesis, &file)) {
+    } else if (err == CR_ERR_CORRUPT) {
         add(r, CR_EPOCHS_FILE, "proves nothing, so the node cannot start",
             "the node starts without it. If it then logs unknown-keys, run 'creto init --epochs'");
         r->forgets_epochs_file = true;
@@ -186,13 +233,13 @@ static void check_epochs_file(struct cr_repair *r)
     }
 }
 
-int cr_repair_find(struct cr_repair *r)
+void cr_repair_find(struct cr_repair *r)
 {
     struct cr_store_failure failure;
-    const struct cr_inspection inspection = {.io = &cr_files_system,
-                                             .data = r->config.data,
-                                             .genesis_id = r->genesis.id,
-                                             .durable = r->stopped.record.log_sequence,
+    const struct cr_inspection inspection = {.io = r->job->io,
+                                             .data = r->job->config->data,
+                                             .genesis_id = r->genesis->id,
+                                             .durable = r->stopped->record.log_sequence,
                                              .context = r,
                                              .found = on_damage};
     check_transport_key(r);
@@ -200,13 +247,12 @@ int cr_repair_find(struct cr_repair *r)
     check_signing_records(r);
     check_epochs_file(r);
     find_obstacles(r);
-    cr_progress("reading all files in %s", r->config.data);
+    if (!cr_repair_ok(r->job)) return;
     const enum cr_err err = cr_inspect(&inspection, &failure);
-    cr_progress_end();
-    if (err == CR_OK) return CR_EXIT_OK;
-    return cr_cli_fail(cr_cli_exit_of(err), "%s%s", failure.text,
-                       err == CR_ERR_MISMATCH
-                           ? ": put the right genesis.json back; or, if the data is the mistake, "
-                             "run 'creto repair --set-aside data'"
-                           : "");
+    if (err == CR_OK) return;
+    cr_repair_fail(r->job, err, "%s%s", failure.text,
+                   err == CR_ERR_MISMATCH
+                       ? ": put the right genesis.json back; or, if the data is the mistake, "
+                         "run 'creto repair --set-aside data'"
+                       : "");
 }

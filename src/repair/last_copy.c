@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* last_copy.c: files that were set aside may go only when the node has others in their place. */
+#include "repair/last_copy.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "repair/repair.h"
+#include "store/backup/backup.h"
 #include "store/log/survey.h"
 #include "wire/commit_record.h"
 
@@ -22,15 +23,14 @@ static bool add_piece(void *ranges, const char *name)
 }
 
 /* Finds commits that only the pieces of this repair have. */
-static bool find_gap(const char *data, const json_t *record, struct cr_commit_range *out)
+static bool find_gap(struct cr_repair_job *job, const json_t *record, struct cr_commit_range *out)
 {
-    const json_t *moves = json_object_get(record, "moves");
     struct cr_commit_ranges present = {0};
     bool has_gap = false;
-    (void)!cr_part_list(&cr_files_system, data, CR_PART_HISTORY, add_piece, &present);
+    cr_repair_list_part(job, CR_PART_HISTORY, add_piece, &present);
     cr_commit_ranges_join(&present);
-    for (size_t i = 0; !has_gap && i < json_array_size(moves); i++) {
-        const char *name = json_string_value(json_array_get(json_array_get(moves, i), 0));
+    for (size_t i = 0; !has_gap && i < cr_aside_moves_count(record); i++) {
+        const char *name = cr_aside_move(record, i).from;
         has_gap = parse_piece(name, out) && cr_commit_ranges_miss(&present, out);
     }
     free(present.list);
@@ -57,13 +57,19 @@ static bool note_commit(void *context, enum cr_log_kind kind, const uint8_t *bod
     return true;
 }
 
-static int find_reach(const char *path, const struct cr_hash *genesis_id, struct reach *out)
+static struct reach find_reach(struct cr_repair_job *job, const char *name,
+                               const struct cr_hash *genesis_id)
 {
+    struct reach reach = {0};
     struct cr_log_survey survey;
     struct cr_store_failure failure;
-    const enum cr_err err = cr_log_survey(path, genesis_id, note_commit, out, &survey, &failure);
-    if (err == CR_OK || err == CR_ERR_NOT_FOUND || err == CR_ERR_MISMATCH) return CR_EXIT_OK;
-    return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    struct cr_repair_path path = cr_repair_in_data(job, name);
+    *strrchr(path.text, '/') = 0; /* `name` ends with a slash */
+    const enum cr_err err =
+        cr_log_survey_with(job->io, path.text, genesis_id, note_commit, &reach, &survey, &failure);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND && err != CR_ERR_MISMATCH)
+        cr_repair_fail(job, err, "%s", failure.text);
+    return reach;
 }
 
 static bool note_save(void *newest, const char *name)
@@ -81,65 +87,56 @@ static bool note_own_save(void *newest, const char *name)
     return strstr(name, "/aside/") != NULL || note_save(newest, name);
 }
 
-static bool has_part(const json_t *record, enum cr_part part)
+static bool has_newer_state(struct cr_repair_job *job, const json_t *record)
 {
-    return json_object_get(json_object_get(record, "parts"), cr_part_name(part)) != NULL;
-}
-
-static bool has_newer_state(const char *data, const json_t *record)
-{
-    const json_t *moves = json_object_get(record, "moves");
     uint64_t kept = 0, own = 0;
-    for (size_t i = 0; i < json_array_size(moves); i++)
-        (void)note_save(&kept, json_string_value(json_array_get(json_array_get(moves, i), 0)));
-    return cr_part_list(&cr_files_system, data, CR_PART_STATE, note_own_save, &own) && own < kept;
+    for (size_t i = 0; i < cr_aside_moves_count(record); i++)
+        (void)note_save(&kept, cr_aside_move(record, i).from);
+    cr_repair_list_part(job, CR_PART_STATE, note_own_save, &own);
+    return own < kept;
 }
 
-static int refuse_part(const char *what)
+static void refuse_part(struct cr_repair_job *job, const char *what)
 {
-    return cr_cli_fail(
-        CR_EXIT_CONFLICT,
-        "this repair has %s that the node lacks: let the node run until it is ready, "
-        "and stop it by SIGTERM; if it cannot get ready, undo the repair",
-        what);
+    cr_repair_fail(job, CR_ERR_EXISTS,
+                   "this repair has %s that the node lacks: let the node run until it is ready, "
+                   "and stop it by SIGTERM; if it cannot get ready, undo the repair",
+                   what);
 }
 
 /* After a recovery the numbers of commits say nothing, but the members have gone on. */
-static int check_log_and_state(const struct cr_repair *r, const json_t *record)
+static void check_log_and_state(struct cr_repair_job *job, const struct cr_genesis *genesis,
+                                const json_t *record)
 {
-    const char *data = r->config.data;
-    char path[CR_PATH_BYTES_MAX];
-    struct reach own = {0}, kept = {0};
-    if (!cr_path_join(path, data, "log"))
-        return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", data);
-    int code = find_reach(path, &r->genesis.id, &own);
-    if (code == CR_EXIT_OK && has_part(record, CR_PART_LOG))
-        code = find_reach(cr_plan_kept_path(data, record, "log/").text, &r->genesis.id, &kept);
-    if (code != CR_EXIT_OK || (kept.last > 0 && own.era > kept.era)) return code;
-    const bool needs_whole_log = r->config.archive || r->genesis.validators_count == 1;
-    if (has_part(record, CR_PART_LOG) &&
-        (own.last < cr_max(kept.last, 1) || (needs_whole_log && own.first > cr_max(kept.first, 1))))
-        return refuse_part("commits");
-    /* Its numbers may be those of another chain. */
-    const bool is_comparable = !has_part(record, CR_PART_LOG) || kept.last > 0;
-    return is_comparable && has_newer_state(data, record) ? refuse_part("a state") : CR_EXIT_OK;
+    bool is_comparable = true;
+    if (cr_aside_has_part(record, CR_PART_LOG)) {
+        const struct cr_aside_name folder = cr_aside_kept_name(cr_aside_number(record), "log/");
+        const struct reach own = find_reach(job, "log/", &genesis->id);
+        const struct reach kept = find_reach(job, folder.text, &genesis->id);
+        if (kept.last > 0 && own.era > kept.era) return;
+        const bool needs_whole_log = job->config->archive || genesis->validators_count == 1;
+        if (own.last < cr_max(kept.last, 1)) refuse_part(job, "commits");
+        if (needs_whole_log && own.first > cr_max(kept.first, 1)) refuse_part(job, "commits");
+        is_comparable = kept.last > 0; /* or else its numbers may be those of another chain */
+    }
+    if (is_comparable && has_newer_state(job, record)) refuse_part(job, "a state");
 }
 
-int cr_repair_check_replaced(const struct cr_repair *repair, const json_t *record)
+void cr_last_copy_check(struct cr_repair_job *job, const struct cr_genesis *genesis,
+                        const json_t *record)
 {
-    const struct cr_config *config = &repair->config;
+    const struct cr_config *config = job->config;
     struct cr_commit_range gap;
-    if (!cr_plan_keeps_files(config->data, record)) return CR_EXIT_OK;
-    const int code = check_log_and_state(repair, record);
-    if (code != CR_EXIT_OK) return code;
-    if (has_part(record, CR_PART_CERTIFICATES) &&
-        !cr_part_exists(config->data, CR_PART_CERTIFICATES))
-        return refuse_part("certificates");
+    if (cr_aside_count(job, record).present == 0) return;
+    check_log_and_state(job, genesis, record);
+    if (cr_aside_has_part(record, CR_PART_CERTIFICATES) &&
+        !cr_repair_has_part(job, CR_PART_CERTIFICATES))
+        refuse_part(job, "certificates");
     const bool may_forget = !config->archive && (cr_config_is_set(config, "storage.keep_days") ||
                                                  cr_config_is_set(config, "storage.keep_bytes"));
-    if (may_forget || !find_gap(config->data, record, &gap)) return CR_EXIT_OK;
-    return cr_cli_fail(CR_EXIT_CONFLICT,
-                       "this repair has the node's only history of commits %" PRIu64 " to %" PRIu64
-                       ": let the node run until it has fetched them",
-                       gap.first, gap.last);
+    if (may_forget || !find_gap(job, record, &gap)) return;
+    cr_repair_fail(job, CR_ERR_EXISTS,
+                   "this repair has the node's only history of commits %" PRIu64 " to %" PRIu64
+                   ": let the node run until it has fetched them",
+                   gap.first, gap.last);
 }

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "repair/losses.h"
 
-#include <inttypes.h>
-
-#include "cli/cli.h"
+#include "json/value.h"
 
 /* The distance between two listed commits grows by one after so many commits. */
 enum { DENSE_COMMITS = 2048 };
@@ -93,30 +91,4 @@ struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
     const uint64_t older = first > 0 ? cr_min((uint64_t)first - 1, node->head.index) : 0;
     if (older > cr_history_floor(node->history)) losses.older_until = older;
     return losses;
-}
-
-void cr_losses_print(const struct cr_losses *losses)
-{
-    const char *source = losses->is_claimed ? ", the author claims" : "";
-    char time[CR_UTC_TIME_BYTES];
-    if (losses->commits == 0) {
-        printf("loses       nothing that this node has%s\n", source);
-    } else {
-        printf("%-11s %s%" PRIu64 " transaction%s of this node, from commit %" PRIu64
-               " to commit %" PRIu64 " of %s%s\n",
-               losses->is_exact ? "loses" : "may lose", losses->is_partial ? "at least " : "",
-               losses->transactions, losses->transactions == 1 ? "" : "s", losses->common + 1,
-               losses->common + losses->commits, cr_utc_time(losses->last_ms, time), source);
-    }
-    if (losses->commits > 0 && !losses->is_exact) {
-        puts("            not all of these commits can be compared; without a "
-             "fork, those up to the kept one stay");
-    }
-    if (losses->is_log_short)
-        puts("warning     this node's log ends before its history; see docs/guides/recovery.md");
-    if (losses->older_until > 0) {
-        printf("warning     the author does not have this node's history up to commit %" PRIu64
-               "; see docs/guides/recovery.md\n",
-               losses->older_until);
-    }
 }

@@ -22,6 +22,5 @@ struct cr_losses {
 };
 struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
                                 const struct cr_commit *recovery, const json_t *manifest);
-void cr_losses_print(const struct cr_losses *losses);
 
 #endif

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* repair.h: one run of `creto repair`.
+/* repair.h: plans and applies one repair of a stopped node (docs/spec/repairs.md).
  *
- *   repair.c     the command, and the steps that its options ask for
- *   findings.c   what is wrong with a node, and the steps that follow from it
- *   last_copy.c  whether what was set aside may be deleted
- *   plan.c       the moves of files */
+ * The caller locks the node (stopped.h), and calls cr_repair_init, one of the functions that plan,
+ * and cr_repair_apply. Only the last one changes files. If a repair was interrupted (plan.h), the
+ * caller completes it instead. Failures stay in the job. */
 #ifndef CR_REPAIR_REPAIR_H
 #define CR_REPAIR_REPAIR_H
 
@@ -12,10 +11,11 @@
 #include "repair/stopped.h"
 #include "store/backup/backup.h"
 
+/* It must not be moved after cr_repair_init. */
 struct cr_repair {
-    struct cr_config config;
-    struct cr_genesis genesis;
-    struct cr_stopped stopped;
+    struct cr_repair_job *job;
+    const struct cr_genesis *genesis;
+    const struct cr_stopped *stopped;
     json_t *findings; /* objects with `file`, `problem` and `remedy` */
     bool needs_operator;
 
@@ -23,11 +23,32 @@ struct cr_repair {
     /* Steps that are more than moves. */
     bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, rewrites_certificates;
     struct cr_commit_ranges pieces; /* to copy */
+    json_t *undone, *discarded;     /* the record of an earlier repair, or NULL */
+
+    /* Where pieces and certificates come from. */
+    struct cr_repair_path source;
+    struct cr_backup backup; /* without files: the source is the folder of a node */
+    struct cr_backup_job supply;
 };
 
-/* Reads all files. Prints a failure and returns the exit code. */
-int cr_repair_find(struct cr_repair *repair);
-/* Refuses to discard a repair that may have the last copy of something. Likewise. */
-int cr_repair_check_replaced(const struct cr_repair *repair, const json_t *record);
+/* It borrows all arguments. Call cr_repair_deinit also after a failure. */
+void cr_repair_init(struct cr_repair *repair, struct cr_repair_job *job,
+                    const struct cr_genesis *genesis, const struct cr_stopped *stopped);
+void cr_repair_deinit(struct cr_repair *repair);
+
+/* Reads all files, lists what is wrong, and plans what the other validators can make up for. */
+void cr_repair_find(struct cr_repair *repair);
+/* These two can be combined. CR_PARTS stands for all parts but the halt. */
+void cr_repair_plan_set_aside(struct cr_repair *repair, enum cr_part part);
+void cr_repair_plan_clear_halt(struct cr_repair *repair);
+/* Plans to put back the state that the node has set aside by itself. */
+void cr_repair_plan_recall(struct cr_repair *repair);
+/* Plans to copy what the node lacks from a backup, or from the folder of another node. */
+void cr_repair_plan_supply(struct cr_repair *repair, const char *from);
+/* Both: CR_ERR_NOT_FOUND if there is no such repair. */
+void cr_repair_plan_undo(struct cr_repair *repair, uint64_t number);
+void cr_repair_plan_discard(struct cr_repair *repair, uint64_t number);
+
+void cr_repair_apply(struct cr_repair *repair);
 
 #endif

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stopped.h: the locks by which a command keeps a node from running, and the records of what its
- * key has signed. Functions print their failure and return the exit code. */
+ * key has signed. Failures stay in the job. */
 #ifndef CR_REPAIR_STOPPED_H
 #define CR_REPAIR_STOPPED_H
 
-#include "cli/cli.h"
+#include "repair/job.h"
 #include "store/keys/guard.h"
 
 struct cr_stopped {
@@ -15,17 +15,22 @@ struct cr_stopped {
 };
 #define CR_STOPPED_NONE ((struct cr_stopped){.guard_lock = -1, .data_lock = -1})
 
-/* It refuses a running node. Unlock also after a failure. */
-int cr_stopped_lock(const struct cr_config *config, struct cr_stopped *out);
+/* CR_ERR_BUSY: the node runs. Unlock also after a failure. */
+void cr_stopped_lock(struct cr_repair_job *job, struct cr_stopped *out);
 /* A guard that is missing, damaged or of another key is no failure. */
-int cr_stopped_open_guard(const struct cr_config *config, const struct cr_public_key *key,
-                          struct cr_stopped *stopped);
-void cr_stopped_unlock(struct cr_stopped *stopped);
+void cr_stopped_open_guard(struct cr_repair_job *job, const struct cr_public_key *key,
+                           struct cr_stopped *stopped);
+void cr_stopped_unlock(const struct cr_repair_job *job, struct cr_stopped *stopped);
 
-/* Renames NAME in the home folder to NAME.forgotten-N. */
-int cr_stopped_set_aside(const struct cr_config *config, const char *name);
-/* Removes keys/NAME, and keeps a copy as NAME.forgotten-N; `kept` has
- * CR_PATH_BYTES_MAX bytes for its path. A copy of a guard never counts as the newest one. */
-int cr_stopped_forget(const struct cr_config *config, const char *name, char *kept);
+/* Renames a file to PATH.forgotten-N. */
+void cr_stopped_set_aside(struct cr_repair_job *job, const char *path);
+/* Removes the guard keys/NAME if there is one, and keeps a copy as NAME.forgotten-N: a copy never
+ * counts as the newest guard. `kept` gets its path, and may be NULL. */
+void cr_stopped_forget_guard(struct cr_repair_job *job, const char *name,
+                             struct cr_repair_path *kept);
+/* Tries keys/next/guard with this account, and returns the error of cr_guard_open.
+ * CR_ERR_NOT_FOUND: there is none. The error does not end the job. */
+enum cr_err cr_stopped_try_next_guard(struct cr_repair_job *job, const struct cr_hash *owner,
+                                      struct cr_store_failure *failure);
 
 #endif

@@ -77,7 +77,7 @@ check 'also a second one, of a node without data' \
 survives_kills() { # survives_kills PREPARE COMMAND...: the result is that of a run without a kill
     local call at wanted
     eval "$1" && works repair "${@:2}" && wanted=$(files) || return
-    for call in rename mkdir unlink; do
+    for call in renameat mkdir unlinkat; do
         for ((at = 1; ; at += at < 4 ? 1 : 9)); do
             eval "$1"
             { strace -o /dev/null -e inject="$call:signal=KILL:when=$at" "$creto" repair --home copy "${@:2}"; } \
@@ -86,6 +86,7 @@ survives_kills() { # survives_kills PREPARE COMMAND...: the result is that of a 
             [ ! -e copy/data/repairing ] || fails_with 74 interrupted in_copy config check || return
             works repair "${@:2}" && equal "$(files)" "$wanted" || { echo "      at $call $at"; return 1; }
         done
+        ((at > 1)) || { echo "      the command makes no call $call"; return 1; }
     done
 }
 if [ "${CRETO_NODE_SANDBOX:-}" != false ]; then # sanitizers do not run under strace

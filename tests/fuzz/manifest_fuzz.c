@@ -1,22 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "file.h"
 
+#include <jansson.h>
 #include <string.h>
 
 #include "repair/backup_manifest.h"
+
+static void ignore(const char *text)
+{
+    (void)text;
+}
 
 static void load(const uint8_t *bytes, size_t count)
 {
     static struct fuzz_file file;
     struct cr_backup backup = {0};
     bool is_damaged;
-    FILE *const said = stderr;
     (void)fuzz_file_set(&file, bytes, count);
-    stderr = fuzz_nowhere();
-    const int code =
-        cr_cli_manifest_load(fuzz_folder_with(&file, "manifest.json"), 0, &backup, &is_damaged);
-    stderr = said;
-    for (uint32_t i = 0; code == CR_EXIT_OK && i < backup.files_count; i++) {
+    struct cr_backup_job job = {.io = &cr_files_system,
+                                .folder = fuzz_folder_with(&file, "manifest.json"),
+                                .report = ignore};
+    const enum cr_err err = cr_backup_manifest_load(&job, 0, &backup, &is_damaged);
+    for (uint32_t i = 0; err == CR_OK && i < backup.files_count; i++) {
         const char *name = backup.files[i].name;
         CR_ASSERT(name[0] != '/' && strstr(name, "../") == NULL);
     }

@@ -3,23 +3,21 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "cli/cli.h"
 #include "cli/passphrase.h"
+#include "cli/repair/job.h"
 #include "config/config_text.h"
-#include "config/text_file.h"
 #include "ledger/epochs/validators.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include "repair/abandon.h"
+#include "repair/authorship.h"
+#include "repair/plan.h"
 #include "store/keys/key_folder.h"
-#include "store/repair/parts.h"
 #include "wire/features.h"
 
 enum {
     HOUR_MS = 60 * 60 * 1000,
-    PROPOSED_BYTES_MAX = 1024 * 1024,
     NUMBERS_AHEAD_MAX = 16, /* a signature uses up all numbers up to its own */
 };
 
@@ -28,6 +26,7 @@ struct recovery {
     uint64_t number;
     bool as_json;
     struct cr_config config;
+    struct cr_repair_job *job;
     struct cr_stopped_node node;
     json_t *json; /* of the manifest */
     struct cr_recovery_manifest manifest;
@@ -125,15 +124,9 @@ static void write_origin(const struct recovery *r, char out[2 * CR_HASH_BYTES + 
 /* All other nodes take their state from the one that has made the manifest. */
 static int check_author(const struct recovery *r)
 {
-    char path[CR_PATH_BYTES_MAX], origin[2 * CR_HASH_BYTES + 1];
-    struct cr_text_file file;
-    if (r->continues || r->is_applied || !cr_path_join(path, r->config.data, CR_PROPOSED) ||
-        !cr_text_file_open(path, PROPOSED_BYTES_MAX, &file))
-        return CR_EXIT_OK;
-    write_origin(r, origin);
-    const bool is_author = strstr(file.text, origin) != NULL;
-    cr_text_file_free(&file);
-    if (!is_author) return CR_EXIT_OK;
+    if (r->continues || r->is_applied) return CR_EXIT_OK;
+    if (!cr_authorship_has(r->job, &r->manifest.chain.committee.origin))
+        return cr_cli_job_result(r->job);
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "this node has made %s, but is no longer at its commit, so perhaps no node "
                        "has that state: keep it stopped, and make a new manifest; if members have "
@@ -143,14 +136,8 @@ static int check_author(const struct recovery *r)
 
 static int note_author(const struct recovery *r)
 {
-    char path[CR_PATH_BYTES_MAX], origin[2 * CR_HASH_BYTES + 1];
-    write_origin(r, origin);
-    if (!cr_path_join(path, r->config.data, CR_PROPOSED))
-        return cr_cli_check_written(r->config.data, CR_ERR_TOO_BIG);
-    const int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    const bool is_noted = fd >= 0 && dprintf(fd, "%s\n", origin) > 0 && fsync(fd) == 0;
-    if (fd >= 0) cr_files_close(&cr_files_system, fd);
-    return cr_cli_check_written(path, is_noted ? CR_OK : CR_ERR_IO);
+    cr_authorship_add(r->job, &r->manifest.chain.committee.origin);
+    return cr_cli_job_result(r->job);
 }
 
 /* A chain of protocol 1 cannot bring back a time that was set far ahead. */
@@ -210,6 +197,32 @@ static int examine(struct recovery *r)
 
 /* ---- output ---- */
 
+static void print_losses(const struct cr_losses *losses)
+{
+    const char *source = losses->is_claimed ? ", the author claims" : "";
+    char time[CR_UTC_TIME_BYTES];
+    if (losses->commits == 0) {
+        printf("loses       nothing that this node has%s\n", source);
+    } else {
+        printf("%-11s %s%" PRIu64 " transaction%s of this node, from commit %" PRIu64
+               " to commit %" PRIu64 " of %s%s\n",
+               losses->is_exact ? "loses" : "may lose", losses->is_partial ? "at least " : "",
+               losses->transactions, losses->transactions == 1 ? "" : "s", losses->common + 1,
+               losses->common + losses->commits, cr_utc_time(losses->last_ms, time), source);
+    }
+    if (losses->commits > 0 && !losses->is_exact) {
+        puts("            not all of these commits can be compared; without a "
+             "fork, those up to the kept one stay");
+    }
+    if (losses->is_log_short)
+        puts("warning     this node's log ends before its history; see docs/guides/recovery.md");
+    if (losses->older_until > 0) {
+        printf("warning     the author does not have this node's history up to commit %" PRIu64
+               "; see docs/guides/recovery.md\n",
+               losses->older_until);
+    }
+}
+
 static void print_members(const struct recovery *r)
 {
     const struct cr_epoch_chain *chain = &r->manifest.chain;
@@ -256,7 +269,7 @@ static void print_report(const struct recovery *r)
     if (!r->next) {
         printf("keeps       all up to commit %" PRIu64 " of %s, and nothing later\n",
                m->commit.index - 1, cr_utc_time(m->commit.timestamp_ms, time));
-        cr_losses_print(&r->losses);
+        print_losses(&r->losses);
         printf("state       %s\n", is_checked ? "checked: this node is at that commit"
                                               : "not checked: this node is not at that commit");
         print_members(r);
@@ -392,8 +405,21 @@ static int abandon_branch(struct recovery *r)
     const struct cr_public_key key = *r->node.key;
     cr_stopped_node_close(&r->node);
     r->node = (struct cr_stopped_node){0};
-    const int code = cr_abandon_branch(&r->config, &key, &r->losses, &r->repair_number);
+    r->repair_number = cr_abandon_branch(r->job, &key, &r->losses);
+    const int code = cr_cli_job_result(r->job);
     return code == CR_EXIT_OK ? cr_stopped_node_open(&r->config, &r->node) : code;
+}
+
+static int complete_interrupted(const struct recovery *r)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_public_key key;
+    if (cr_plan_is_interrupted(r->job)) {
+        const int code = cr_cli_validator_key(&r->config, "consensus.key", path, &key);
+        if (code != CR_EXIT_OK) return code;
+        cr_abandon_complete(r->job, &key);
+    }
+    return cr_cli_job_result(r->job);
 }
 
 static int apply(struct recovery *r)
@@ -430,6 +456,7 @@ static int run(const struct cr_command *command, int words, char **word,
                int (*step)(struct recovery *))
 {
     static struct recovery r;
+    static struct cr_cli_job job;
     struct cr_words files = {0};
     const struct cr_option of_others[] = {
         CR_OPT_HOME(&r.home),
@@ -462,7 +489,8 @@ static int run(const struct cr_command *command, int words, char **word,
     (void)signal(SIGXFSZ, SIG_IGN);
     cr_report_level(CR_LOG_LEVEL_WARN);
     cr_secret_key_unlock_by(cr_passphrase_ask);
-    if (step == apply) code = cr_abandon_complete(&r.config);
+    r.job = cr_cli_job_init(&job, &r.config);
+    if (step == apply) code = complete_interrupted(&r);
     if (code != CR_EXIT_OK) return code;
     code = cr_stopped_node_open(&r.config, &r.node);
     if (code == CR_EXIT_OK) code = step(&r);

@@ -46,6 +46,7 @@ static int read_options(const struct cr_command *command, int words, char **word
 
 static int fail_job(const struct cr_backup_job *job, enum cr_err err)
 {
+    if (err == CR_OK) return CR_EXIT_OK;
     return cr_cli_fail(cr_cli_exit_of(err), "%s", job->failure.text);
 }
 
@@ -86,11 +87,13 @@ static int refuse_chain(const char *folder)
 
 /* `backup new --repair` gives up lost history for the whole folder, but rewrites only the newest
  * manifest. So a former backup expects no pieces that the newest one does not. */
-static void narrow_history(const char *folder, struct cr_backup *former)
+static void narrow_history(struct cr_backup_job *job, struct cr_backup *former)
 {
     struct cr_backup newest = {0};
     struct cr_commit_ranges both = {0};
-    bool is_known = cr_cli_manifest_load(folder, 0, &newest, &(bool){false}) == CR_EXIT_OK;
+    const enum cr_err err = cr_backup_manifest_load(job, 0, &newest, &(bool){false});
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) report(job->failure.text);
+    bool is_known = err == CR_OK;
     for (size_t i = 0; is_known && i < former->history.count; i++) {
         for (size_t k = 0; is_known && k < newest.history.count; k++) {
             const struct cr_commit_range a = former->history.list[i], b = newest.history.list[k];
@@ -107,13 +110,12 @@ static void narrow_history(const char *folder, struct cr_backup *former)
 /* Loads the backup in a folder, and locks it: meanwhile nobody deletes its chunks. */
 static int open_backup(struct wishes *wishes, struct cr_backup *out, int *lock)
 {
-    const char *folder = wishes->job.folder;
-    *lock = cr_cli_lock(folder);
-    const int code = cr_cli_manifest_load(folder, wishes->until, out, &wishes->is_manifest_damaged);
-    if (code == CR_EXIT_OK && wishes->until != 0) narrow_history(folder, out);
-    if (code != CR_EXIT_NOT_FOUND) return code;
-    return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no backup%s in %s",
-                       wishes->until != 0 ? " that ends with this commit" : "", folder);
+    struct cr_backup_job *job = &wishes->job;
+    *lock = cr_cli_lock(job->folder);
+    const enum cr_err err =
+        cr_backup_manifest_load(job, wishes->until, out, &wishes->is_manifest_damaged);
+    if (err == CR_OK && wishes->until != 0) narrow_history(job, out);
+    return fail_job(job, err);
 }
 
 static void close_backup(struct cr_backup *backup, int lock)
@@ -147,10 +149,10 @@ static void print_backup(const struct wishes *wishes, const struct cr_backup *ba
 
 /* ---- create ---- */
 
-static int keep_older(const char *folder, const struct cr_backup *older)
+static int keep_older(struct cr_backup_job *job, const struct cr_backup *older)
 {
     const uint64_t until = cr_backup_commit(older);
-    const int code = cr_cli_manifest_save(folder, until, older);
+    const int code = fail_job(job, cr_backup_manifest_save(job, until, older));
     if (code != CR_EXIT_OK) return code;
     return cr_cli_fail(CR_EXIT_OK,
                        "the former backup has commits that the node no longer has, so it is "
@@ -164,20 +166,19 @@ static int create(struct wishes *wishes, struct cr_backup *older, struct cr_back
 {
     struct cr_backup_job *job = &wishes->job;
     const char *folder = job->folder;
-    int code = cr_cli_manifest_load(folder, 0, older, &wishes->is_manifest_damaged);
-    if (code != CR_EXIT_OK && code != CR_EXIT_NOT_FOUND) return code;
-    if (code == CR_EXIT_OK && !cr_hash_equal(&older->genesis_id, &backup->genesis_id))
+    enum cr_err err = cr_backup_manifest_load(job, 0, older, &wishes->is_manifest_damaged);
+    if (err == CR_OK && !cr_hash_equal(&older->genesis_id, &backup->genesis_id))
         return refuse_chain(folder);
-    if (code == CR_EXIT_NOT_FOUND && cr_backup_claim_chunks(job) != CR_OK)
-        return fail_job(job, job->failure.err);
+    if (err == CR_ERR_NOT_FOUND) err = cr_backup_claim_chunks(job);
+    if (err != CR_OK) return fail_job(job, err);
     cr_progress("backing up into %s", folder);
-    const enum cr_err err = cr_backup_create(job, older, backup);
-    code = err == CR_OK ? CR_EXIT_OK : fail_job(job, err);
-    if (code == CR_EXIT_OK && job->needs_older) code = keep_older(folder, older);
-    if (code == CR_EXIT_OK) code = cr_cli_manifest_save(folder, 0, backup);
+    err = cr_backup_create(job, older, backup);
+    int code = fail_job(job, err);
+    if (code == CR_EXIT_OK && job->needs_older) code = keep_older(job, older);
+    if (code == CR_EXIT_OK) code = fail_job(job, cr_backup_manifest_save(job, 0, backup));
     /* Chunks of a failed backup would fill the disk, but they help the next try with a busy
      * node. */
-    const uint64_t former = err != CR_ERR_BUSY ? cr_cli_manifest_clean(folder) : UINT64_MAX;
+    const uint64_t former = err != CR_ERR_BUSY ? cr_backup_manifest_clean(job) : UINT64_MAX;
     /* A former backup can use no piece that reaches beyond it. */
     if (code == CR_EXIT_OK && former != UINT64_MAX &&
         cr_backup_merge(job, backup, former, CR_MERGE_COMMITS) != CR_OK)
@@ -266,13 +267,13 @@ static int run_backup_forget(const struct cr_command *command, int words, char *
     int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
     if (until == 0) return cr_cli_fail(CR_EXIT_USAGE, "name the former backup with --until COMMIT");
-    const char *folder = wishes.job.folder;
     code = open_backup(&wishes, &newest, &lock); /* without it, the former one is the last copy */
     if (code == CR_EXIT_OK) {
-        code = cr_cli_manifest_remove(folder, until);
-        (void)cr_cli_manifest_clean(folder);
-        if (code == CR_EXIT_NOT_FOUND)
-            (void)cr_cli_fail(code, "%s has no former backup that ends with this commit", folder);
+        const enum cr_err err = cr_backup_manifest_remove(&wishes.job, until);
+        if (err != CR_OK)
+            code = cr_cli_fail(err == CR_ERR_NOT_FOUND ? CR_EXIT_NOT_FOUND : CR_EXIT_IO, "%s",
+                               wishes.job.failure.text);
+        (void)cr_backup_manifest_clean(&wishes.job);
     }
     if (code == CR_EXIT_OK) printf("deleted the former backup up to commit %" PRIu64 "\n", until);
     close_backup(&newest, lock);
@@ -292,7 +293,9 @@ static int prepare_guard(const struct cr_config *config, struct cr_guard **guard
     bool found;
     const int code = cr_cli_validator_key(config, "consensus.key", path, &key);
     if (code != CR_EXIT_OK) return code;
-    if (!cr_path_join(path, config->keys, "guard") || access(path, F_OK) != 0) return CR_EXIT_OK;
+    if (!cr_path_join(path, config->keys, "guard") ||
+        !cr_files_has(&cr_files_system, CR_NO_FOLDER, path))
+        return CR_EXIT_OK;
     const struct cr_hash owner = cr_public_key_account(&key);
     const enum cr_err err = cr_guard_open(path, &owner, guard, &record, &found, &failure);
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);

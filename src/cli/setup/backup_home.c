@@ -7,6 +7,7 @@
 
 #include "config/genesis/genesis_file.h"
 #include "config/text_file.h"
+#include "store/files.h"
 
 #define GENESIS "genesis.json"
 
@@ -49,7 +50,8 @@ static int restore_file(const char *kept, const char *name, const char *to)
 {
     char from[CR_PATH_BYTES_MAX];
     if (!cr_path_join(from, kept, name)) return refuse_length(kept);
-    if (access(to, F_OK) == 0 || access(from, F_OK) != 0) return CR_EXIT_OK;
+    if (access(to, F_OK) == 0 || !cr_files_has(&cr_files_system, CR_NO_FOLDER, from))
+        return CR_EXIT_OK;
     const int code = copy(from, to, cr_cli_write_new);
     return code == CR_EXIT_OK ? cr_cli_fail(code, "took %s from the backup", to) : code;
 }

@@ -2,8 +2,8 @@
 /* creto guard: shows the last round that the key of a validator has signed, and whether the file is
  * reliable. */
 #include <inttypes.h>
-#include <unistd.h>
 
+#include "cli/repair/job.h"
 #include "repair/stopped.h"
 #include "store/keys/key_folder.h"
 
@@ -19,7 +19,7 @@ static int open_guard(const char *flag, char path[CR_PATH_BYTES_MAX], struct cr_
     if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", path, &public);
     if (code != CR_EXIT_OK) return code;
     CR_ASSERT(cr_path_join(path, config.keys, "guard")); /* a shorter name */
-    if (access(path, F_OK) != 0) {
+    if (!cr_files_has(&cr_files_system, CR_NO_FOLDER, path)) {
         return cr_cli_fail(CR_EXIT_NOT_FOUND,
                            "there is no %s; the next start makes one and asks the others", path);
     }
@@ -52,9 +52,12 @@ static enum cr_err check_forgotten(const char *keys, const struct cr_hash *owner
         struct cr_guard_record record;
         bool found;
         (void)snprintf(name, sizeof name, "guard.forgotten-%u", number);
-        if (!cr_path_join(path, keys, name) || access(path, F_OK) != 0) break;
-        if (cr_guard_open(path, owner, &guard, &record, &found, failure) == CR_OK)
-            err = cr_guard_check_newest(adopted, guard, failure);
+        if (!cr_path_join(path, keys, name) || !cr_files_has(&cr_files_system, CR_NO_FOLDER, path))
+            break;
+        err = cr_guard_open(path, owner, &guard, &record, &found, failure);
+        if (err == CR_OK) err = cr_guard_check_newest(adopted, guard, failure);
+        /* The one that is locked is `adopted` itself. */
+        if (err == CR_ERR_CORRUPT || err == CR_ERR_MISMATCH || err == CR_ERR_BUSY) err = CR_OK;
         cr_guard_close(guard);
     }
     return err;
@@ -72,7 +75,8 @@ static int adopt_from(const char *flag, const char *file, bool json)
     int code = cr_cli_config_load(flag, &config);
     if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", path, &public);
     if (code != CR_EXIT_OK) return code;
-    if (access(file, F_OK) != 0) return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no %s", file);
+    if (!cr_files_has(&cr_files_system, CR_NO_FOLDER, file))
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "there is no %s", file);
     CR_ASSERT(cr_path_join(path, config.keys, "guard")); /* a shorter name */
     const struct cr_hash owner = cr_public_key_account(&public);
     enum cr_err err = cr_guard_open(file, &owner, &other, &record, &found, &failure);
@@ -129,28 +133,28 @@ static int run_guard_adopt(const struct cr_command *command, int words, char **w
 
 /* The guard of the next keys may be as old, and takes over when their epoch has begun. */
 static int forget_guards(const struct cr_config *config, const struct cr_public_key *key,
-                         char *kept)
+                         struct cr_repair_path *kept)
 {
-    static const char *const names[] = {"next/guard", "guard"};
     const struct cr_hash account = cr_public_key_account(key);
+    const struct cr_key_folder keys = {&cr_files_system, config->keys};
     struct cr_store_failure failure;
-    char path[CR_PATH_BYTES_MAX];
-    if (cr_key_folder_recover(&(struct cr_key_folder){&cr_files_system, config->keys}, &account,
-                              &failure) != CR_OK)
-        return cr_cli_fail(CR_EXIT_IO, "%s", failure.text);
-    int code = CR_EXIT_OK;
-    for (size_t i = 0; code == CR_EXIT_OK && i < CR_COUNT_OF(names); i++) {
-        if (cr_path_join(path, config->keys, names[i]) && access(path, F_OK) == 0)
-            code = cr_stopped_forget(config, names[i], kept);
-    }
-    return code;
+    struct cr_stopped stopped;
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, config);
+    cr_stopped_lock(job, &stopped);
+    if (cr_repair_ok(job) && cr_key_folder_recover(&keys, &account, &failure) != CR_OK)
+        cr_repair_fail(job, CR_ERR_UNAVAILABLE, "%s", failure.text);
+    cr_stopped_forget_guard(job, "next/guard", kept);
+    cr_stopped_forget_guard(job, "guard", kept);
+    cr_stopped_unlock(job, &stopped);
+    return cr_cli_job_result(job);
 }
 
 static int run_guard_forget(const struct cr_command *command, int words, char **word)
 {
     static struct cr_config config;
-    char path[CR_PATH_BYTES_MAX], kept[CR_PATH_BYTES_MAX] = "";
-    struct cr_stopped stopped = CR_STOPPED_NONE;
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_repair_path kept = {""};
     struct cr_public_key public;
     const char *flag = NULL;
     const struct cr_option list[] = {CR_OPT_HOME(&flag)};
@@ -158,12 +162,10 @@ static int run_guard_forget(const struct cr_command *command, int words, char **
     if (code >= 0) return code;
     code = cr_cli_config_load(flag, &config);
     if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", path, &public);
-    if (code == CR_EXIT_OK) code = cr_stopped_lock(&config, &stopped);
-    if (code == CR_EXIT_OK) code = forget_guards(&config, &public, kept);
-    cr_stopped_unlock(&stopped);
+    if (code == CR_EXIT_OK) code = forget_guards(&config, &public, &kept);
     if (code != CR_EXIT_OK) return code;
     puts("the next start asks the other validators what this key has signed");
-    if (kept[0] != 0) printf("a copy of the guard is in %s\n", kept);
+    if (kept.text[0] != 0) printf("a copy of the guard is in %s\n", kept.text);
     return CR_EXIT_OK;
 }
 

@@ -9,7 +9,7 @@
 #include "node/signer/keyring.h"
 #include "node/signer/signed_headers.h"
 #include "os/clock.h"
-#include "repair/key_copies.h"
+#include "repair/key_file.h"
 #include "store/epochs.h"
 
 enum { ID_BYTES = 2 * CR_HASH_BYTES + 1, NAME_BYTES = CR_PATH_BYTES_MAX + ID_BYTES + 48 };
@@ -149,7 +149,8 @@ static int remove_key(const struct folder *folder, const struct key *key)
     const struct name path = name_of(folder, key, "key");
     printf("%s %s\n", folder->applies ? "destroyed" : "with --apply, this destroys", path.text);
     if (!folder->applies) return CR_EXIT_OK;
-    const bool is_done = cr_cli_overwrite_key(path.text) && unlink(path.text) == 0;
+    const bool is_done =
+        cr_key_file_overwrite(&cr_files_system, path.text) && unlink(path.text) == 0;
     return cr_cli_check_written(path.text, is_done ? CR_OK : CR_ERR_IO);
 }
 

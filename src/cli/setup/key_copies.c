@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto key backup, key restore, key destroy: the copies of a validator's keys. */
+#include "repair/key_copies.h"
+
+#include "cli/passphrase.h"
+#include "cli/repair/job.h"
+#include "repair/old_keys.h"
+
+static int run_key_backup(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words folder;
+    static struct cr_config config;
+    const char *home = NULL;
+    bool takes_next = false;
+    const struct cr_option list[] = {
+        CR_OPT_SWITCH("next", &takes_next, "the keys that 'validator rotate' has just made"),
+        CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
+    if (code >= 0) return code;
+    code = cr_cli_config_load(home, &config);
+    if (code != CR_EXIT_OK) return code;
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, &config);
+    const bool has_secret = cr_keys_back_up(job, folder.list[0], takes_next);
+    code = cr_cli_job_result(job);
+    if (code == CR_EXIT_OK) {
+        printf("%s in %s; keep that folder offline\n",
+               has_secret ? "both keys are" : "only the transport key is", folder.list[0]);
+    }
+    return code;
+}
+
+/* ---- restore ---- */
+
+static void restore_keys(struct cr_repair_job *job, const char *folder, bool replaces)
+{
+    bool is_copied[CR_KEY_ROLES];
+    cr_keys_restore(job, folder, replaces, is_copied);
+    for (uint32_t role = CR_KEY_ROLES; cr_repair_ok(job) && role-- > 0;) {
+        printf("%s: %s\n", cr_key_file_path(job->config->keys, role).text,
+               is_copied[role] ? "restored" : "is this key already");
+    }
+}
+
+static int run_key_restore(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words folder;
+    static struct cr_config config;
+    const char *home = NULL;
+    bool replaces = false, are_next = false, is_old = false;
+    const struct cr_option list[] = {
+        CR_OPT_SWITCH("next", &are_next, "as the keys of a rotation that the chain has accepted"),
+        CR_OPT_SWITCH("old", &is_old, "as the key before a rotation, whose signer is lost"),
+        CR_OPT_SWITCH("replace", &replaces,
+                      "also where there are other keys, or a signer has them"),
+        CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
+    if (code >= 0) return code;
+    if (is_old && (are_next || replaces))
+        return cr_cli_fail(CR_EXIT_USAGE, "--old cannot be combined with --next or --replace");
+    code = cr_cli_config_load(home, &config);
+    if (code != CR_EXIT_OK) return code;
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, &config);
+    if (is_old) {
+        struct cr_repair_path old;
+        if (cr_keys_restore_old(job, folder.list[0], &old) && cr_repair_ok(job))
+            printf("%s: restored\n", old.text);
+    } else if (are_next) {
+        cr_keys_restore_next(job, folder.list[0]);
+        if (cr_repair_ok(job)) printf("%s/next: restored\n", config.keys);
+    } else {
+        restore_keys(job, folder.list[0], replaces);
+    }
+    return cr_cli_job_result(job);
+}
+
+/* ---- destroy ---- */
+
+struct listing {
+    const char *verb;
+    uint32_t count;
+};
+
+static void print_fate(void *context, enum cr_old_key_fate fate, const char *path)
+{
+    struct listing *listing = context;
+    listing->count++;
+    switch (fate) {
+    case CR_OLD_KEY_DESTROYED: printf("%s %s\n", listing->verb, path); return;
+    case CR_OLD_KEYS_DISPLACED:
+        printf("kept %s: 'key restore --replace' has put these keys aside, so the chain may still "
+               "name them; if the node is ready without them, add --displaced\n",
+               path);
+        return;
+    case CR_OLD_KEYS_UNUSED:
+        printf("kept %s: 'validator rotate --fresh' has put these keys aside; if neither the "
+               "chain nor an open proposal names them, add --displaced\n",
+               path);
+        return;
+    }
+}
+
+static int run_key_destroy(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_config config;
+    struct listing listing = {0};
+    struct cr_old_keys_order order = {.context = &listing, .found = print_fate};
+    const char *home = NULL;
+    const struct cr_option list[] = {
+        CR_OPT_SWITCH("apply", &order.applies, "do it; without this the keys are only listed"),
+        CR_OPT_SWITCH("displaced", &order.takes_displaced,
+                      "also those put aside by 'restore --replace' or 'rotate --fresh'"),
+        CR_OPT_SWITCH("signer-lost", &order.is_signer_lost,
+                      "also give up old keys whose signer is lost"),
+        CR_OPT_HOME(&home)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = cr_cli_config_load(home, &config);
+    if (code == CR_EXIT_OK) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
+    if (code != CR_EXIT_OK) return code;
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, &config);
+    listing.verb = order.applies ? "destroyed" : "would destroy";
+    cr_old_keys_destroy(job, &order);
+    if (cr_repair_ok(job) && listing.count == 0) puts("there are no old keys");
+    return cr_cli_job_result(job);
+}
+
+const struct cr_command cr_key_copies_commands[] = {
+    {"key backup", "FOLDER", run_key_backup, "Copy the two keys of a validator into a folder",
+     "  $ creto key backup /media/safe/keys-2027 --home /var/lib/creto\n", NULL},
+    {"key restore", "FOLDER", run_key_restore,
+     "Give a stopped node its keys back, also on a new disk",
+     "  $ creto key restore /media/safe/keys-2027 --home /var/lib/creto\n"
+     "\nOnly when no other machine can run with these keys.\n",
+     NULL},
+    {"key destroy", "", run_key_destroy, "Overwrite the keys that rotations have replaced",
+     "  $ creto key destroy --home /var/lib/creto --apply\n"
+     "\nFirst make a backup in the epoch of the new keys: see docs/guides/keys.md.\n",
+     NULL},
+    {0},
+};

@@ -2,5 +2,6 @@
 cr_layer(repair
     SOURCES abandon.c aside.c authorship.c backup_manifest.c findings.c job.c key_copies.c key_file.c last_copy.c
         losses.c old_keys.c plan.c repair.c stopped.c
+    TESTS backup_manifest_test.c key_copies_test.c losses_test.c repair_test.c
     USES base crypto wire ledger os json store config node
     LIBS cr_dep_jansson)

@@ -79,6 +79,7 @@ cr_fuzz(tokens_fuzz api client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
 cr_fuzz(signer_fuzz node RUNS 4000)
 cr_fuzz(manifest_fuzz repair)
+cr_fuzz(repair_record_fuzz repair RUNS 4000)
 cr_fuzz(export_fuzz audit RUNS 4000)
 cr_fuzz(proof_file_fuzz cli)
 cr_fuzz(contract_script_fuzz cli)

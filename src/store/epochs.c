@@ -545,12 +545,14 @@ enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
 
 /* ---- surveys ---- */
 
-static bool visit_record(const struct walk *walk, const struct cr_epochs_record *record,
-                         uint8_t *body, cr_epochs_visit *visit, void *context, bool *go_on)
+static bool visit_record(struct walk *walk, const struct cr_epochs_record *record, uint8_t *body,
+                         cr_epochs_visit *visit, void *context, bool *go_on)
 {
     struct cr_epoch_cert cert;
     struct cr_reader reader = cr_reader_of(body, record->bytes);
-    if (read_body(walk->io, walk->fd, place_of(record), body) != CR_OK) return false;
+    const enum cr_err err = read_body(walk->io, walk->fd, place_of(record), body);
+    if (err == CR_ERR_UNAVAILABLE) walk->failed = true;
+    if (err != CR_OK) return false;
     if (record->kind == CR_EPOCHS_KEY) return true;
     if (cr_epoch_cert_read(&reader, &cert) != CR_OK) return false;
     *go_on = visit(context, &cert);
@@ -580,7 +582,7 @@ enum cr_err cr_epochs_survey_with(const struct cr_files *io, const char *path,
     if (err == CR_OK && !begin_walk(&walk, io, fd))
         err = cr_store_fail_errno(failure, "look at", path);
     bool go_on = err == CR_OK;
-    while (go_on && find_record(&walk, &record)) {
+    while (go_on && !walk.failed && find_record(&walk, &record)) {
         const bool whole = visit_record(&walk, &record, body, visit, context, &go_on);
         out->records += whole;
         if (!whole) out->damaged_bytes += HEAD_BYTES + record.bytes;

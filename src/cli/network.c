@@ -109,6 +109,13 @@ static uint64_t setting(const char *name)
 
 /* ---- amounts ---- */
 
+/* Only a chain of protocol 1, which has no settings, names none. */
+static bool are_decimals_known(void)
+{
+    return json_is_null(settings) ||
+           json_object_get(json_object_get(settings, "settings"), "token_decimals") != NULL;
+}
+
 static uint32_t decimals(void)
 {
     return (uint32_t)cr_min(setting("token_decimals"), DECIMALS_MAX);
@@ -118,7 +125,7 @@ struct cr_phrase cr_network_amount(uint64_t units)
 {
     struct cr_phrase phrase;
     (void)cr_amount_text(units, decimals(), phrase.text);
-    if (json_is_false(settings))
+    if (!are_decimals_known())
         (void)snprintf(phrase.text, sizeof phrase.text, "%" PRIu64 " units", units);
     return phrase;
 }
@@ -148,6 +155,9 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
     json_decref(settings);
     settings = cr_read_take(&read);
     if (found == CR_ABSENT) settings = json_null();
+    if (!are_decimals_known())
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "the node's settings have no token_decimals; ask another one");
     if (written == decimals()) return CR_EXIT_OK;
     if (decimals() == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "'%s': amounts on this network are whole numbers", word);

@@ -58,6 +58,9 @@ if(NOT CR_SANITIZE) # it preloads a clock
     set_target_properties(grant PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
 
+# Each request of each command fails.
+cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
+
 # Bridges.
 cr_e2e(LONG SCRIPTS link evm)
 
@@ -67,5 +70,5 @@ cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_on
 cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts stored)
 cr_e2e(EXHAUSTIVE VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS recover state_sync)
 
-# These two take minutes. They begin first, so that they do not run alone at the end.
-set_tests_properties(e2e.evm e2e.link PROPERTIES COST 2000)
+# These take minutes. They begin first, so that they do not run alone at the end.
+set_tests_properties(e2e.evm e2e.link e2e.sweep PROPERTIES COST 2000)

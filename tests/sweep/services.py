@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Drives the commands whose result is not their exit code and output. Each function gets the running process, and
+returns what an ordinary command would: an exit code, output and messages."""
+import json
+from pathlib import Path
+
+from proxy import Request
+from world import PATIENCE_S, wait_until
+
+UNKNOWN = 5
+
+
+def to_its_end(world, process):
+    output, messages = process.communicate(timeout=PATIENCE_S)
+    return process.returncode, output, messages
+
+
+def serving(world, process, use):
+    """Tries `use` until it has a result, and stops the service."""
+    result = wait_until(lambda: use() if process.poll() is None else to_its_end(world, process))
+    process.terminate()
+    process.wait(PATIENCE_S)
+    return result
+
+
+def relay(world, process):
+    def read_record():
+        record = world.net.run(f"link get {process.args[3]} cargo/7")
+        return record.returncode == 0 and (0, record.stdout, "")
+    return serving(world, process, read_record)
+
+
+def gateway(world, process):
+    headers = {"Authorization": f"Bearer {Path('token').read_text()}", "Content-Type": "application/json",
+               "Idempotency-Key": Path.cwd().name}
+    payment = json.dumps({"op": "transfer", "to": world.shop_id, "amount": 7}).encode()
+
+    def pay():
+        try:
+            answer = Request(world.port + 3, "POST", "/v1/operations", headers, payment).forward()
+        except ConnectionRefusedError:
+            return None
+        if answer.status == 202 or answer.status >= 500:
+            return UNKNOWN, "", answer.body.decode()
+        return int(answer.status != 200), answer.body.decode(), ""
+    return serving(world, process, pay)
+
+
+def doctor(world, process):
+    """Its exit code is also about this machine, so only the findings about the node count."""
+    _, output, messages = to_its_end(world, process)
+    findings = [each for each in json.loads(output)["checks"] if each["check"] in ("version", "capacity")]
+    failures = [each["found"] for each in findings if not each["ok"] and "see docs" not in each["advice"]]
+    if failures:
+        return UNKNOWN, "", failures[0]
+    return 0, str([each for each in findings if each["check"] == "version"]), messages
+
+
+def bench(world, process):
+    """Its figures differ in each run, so only its verdict counts."""
+    code, output, messages = to_its_end(world, process)
+    return code, "", output + messages if code else ""

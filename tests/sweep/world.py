@@ -1,0 +1,288 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The networks on which the scenarios run, and what they share: accounts, a group, a contract, a link."""
+import itertools
+import json
+import os
+import re
+import shlex
+import subprocess
+import time
+from functools import cached_property
+from pathlib import Path
+
+from proxy import Proxy, Request
+
+CRETO = str(Path(os.environ["CRETO_BIN_DIR"], "creto").absolute())
+ID = re.compile(r"\b[0-9a-f]{32,}\b")
+PATIENCE_S = 120
+
+
+def wait_until(condition):
+    until = time.monotonic() + PATIENCE_S
+    while not (result := condition()):
+        assert time.monotonic() < until, "waited in vain"
+        time.sleep(0.02)
+    return result
+
+
+class Network:
+    """One validator. After its first epochs no further one ends, so that runs of a command can be compared."""
+
+    def __init__(self, world, name, port, settings):
+        self.world, self.home, self.port = world, world.folder / name, port
+        self.url, self.proxy = f"http://127.0.0.1:{port}", world.proxy.add_node(port)
+        self.key, self.genesis = self.home / "client.key", self.home / "genesis.json"
+        self.trust = self.home / "trust.json"
+        self.do(f"localnet up -n 1 --home {self.home} --api-port {port} --p2p-port {port + 20} "
+                f"--set epoch_rounds=8,idle_delay_us=20000,unbonding_ms=21d{settings}")
+        wait_until(lambda: self.get("/v1/settings")["epoch"] > 2)
+        self.do("settings set epoch_rounds=0 epoch_ms=6h idle_delay_us=400ms")
+        wait_until(lambda: self.get("/v1/settings")["settings"]["epoch_rounds"] == 0)
+        epoch = self.get("/v1/settings")["epoch"]
+        wait_until(lambda: self.get("/v1/epochs/latest").get("epoch") == epoch)
+        self.do(f"trust new --genesis {self.genesis} --out {self.trust}")
+
+    def get(self, path):
+        return Request(self.port, "GET", path, {}).forward().json()
+
+    def environment(self, url):
+        user = Path.cwd() / ".user"
+        return {**os.environ, "CRETO_API": url, "CRETO_KEY": str(self.key), "CRETO_TRUST": str(self.trust),
+                "XDG_DATA_HOME": str(user), "XDG_STATE_HOME": str(user)}
+
+    def run(self, line):
+        return subprocess.run([CRETO, *shlex.split(line)], env=self.environment(self.url), capture_output=True,
+                              text=True, stdin=subprocess.DEVNULL, timeout=PATIENCE_S)
+
+    def do(self, line, code=0):
+        """Runs a command without the proxy, and returns its output."""
+        done = self.run(line)
+        assert done.returncode == code, f"creto {line} exits with {done.returncode}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def json(self, line, code=0):
+        return json.loads(self.do(f"{line} --json", code))
+
+    def position(self):
+        return self.get("/v1/events?limit=1")["next"]
+
+    def transactions_after(self, position):
+        """The results and operations of all transactions since then; also rejected ones, which cost a fee."""
+        transactions, more = [], True
+        while more:
+            page = self.get(f"/v1/events?result=all&limit=1000&after={position}")
+            transactions += [event["data"] for event in page["events"]]
+            position, more = page["next"], page["more"]
+        return [(each["result"], [(op["op"], op.get("amount")) for op in each["operations"]]) for each in transactions]
+
+
+def shared(make):
+    """A thing of the world that is made when a scenario first needs it. Its files are in the world's folder."""
+    def make_there(world):
+        before = Path.cwd()
+        os.chdir(world.folder)
+        try:
+            return make(world)
+        finally:
+            os.chdir(before)
+    return cached_property(make_there)
+
+
+class World:
+    """Takes four ports from `port` on, and four from 20 above it."""
+
+    def __init__(self, folder, port):
+        self.folder, self.port, self.proxy = folder, port, Proxy()
+        self.modules = folder.parent
+        self.numbers = itertools.count(100000)
+        self.ids = set()  # which are the same in each run of a command
+        folder.mkdir()
+
+    def do(self, line, code=0):
+        return self.net.do(line, code)
+
+    def json(self, line, code=0):
+        return self.net.json(line, code)
+
+    def keep(self, text):
+        self.ids.update(ID.findall(text))
+        return text
+
+    # ---- new things, for one run ----
+
+    def name(self):
+        return f"fresh{next(self.numbers)}"
+
+    def file(self, content):
+        path = Path(self.name()).absolute()
+        path.write_text(content if isinstance(content, str) else json.dumps(content))
+        return path
+
+    def key(self):
+        path = Path(self.name()).absolute()
+        self.do(f"key new {path}")
+        return path
+
+    def account(self):
+        key = self.key()
+        self.do(f"account register --key {key}")
+        return key
+
+    def record(self):
+        key = self.name()
+        self.do(f"put {key} value")
+        return key
+
+    def newcomer(self, network=None):
+        name, number = self.name(), next(self.numbers)
+        self.do(f"init --home {name} --name {name} "
+                f"--address 127.0.{number // 250 % 250}.{number % 250 + 1}:{self.port + 23} --stake 0 "
+                f"--api-listen 127.0.0.1:{self.port + 3} --genesis {(network or self.net).genesis}")
+        return name
+
+    def new_staker(self):
+        name = self.newcomer(self.economy)
+        self.economy.do(f"validator join {name}/validator.json 100.00")
+        return name
+
+    def new_group(self, threshold, *members):
+        options = "".join(f" --member {member}" for member in members)
+        return self.json(f"group new --threshold {threshold}{options} --salt {next(self.numbers):032}")["group"]
+
+    def proposal(self, line, code=0):
+        return self.json(line, code)["proposal"]["id"]
+
+    def payments(self, *amounts):
+        """A file of independent payments."""
+        operations = [{"op": "transfer", "to": self.shop_id, "amount": amount} for amount in amounts]
+        return self.file({"mode": "independent", "operations": operations})
+
+    def new_contract(self, options=""):
+        return self.json(f"contract deploy {self.modules}/counter.wasm {options}")["contract"]
+
+    def new_collection(self, *readers):
+        path = Path(self.name()).absolute()
+        options = "".join(f" --reader {reader}" for reader in (self.net.key, *readers))
+        assert self.identity
+        self.do(f"seal new {path.name}{options} --out {path}")
+        return path
+
+    def link_options(self, url):
+        return f"--genesis {self.source.genesis} --prefix cargo/ --from {url} --module {self.modules}/link.wasm"
+
+    def new_link(self):
+        path = Path(self.name()).absolute()
+        self.do(f"link new {path} {self.link_options(self.source.url)}")
+        return path
+
+    # ---- shared things ----
+
+    @shared
+    def net(self):
+        return Network(self, "net", self.port, ",token_decimals=2")
+
+    @shared
+    def economy(self):
+        return Network(self, "economy", self.port + 1,
+                       ",token_decimals=2,economy=1,vote_value=100000,emission=1000,emission_ms=1s,open_joining=1")
+
+    @shared
+    def source(self):
+        source = Network(self, "source", self.port + 2, "")
+        source.do(f"prefix set cargo/ {source.key}")
+        source.do("put cargo/7 arrived")
+        return source
+
+    @shared
+    def observer(self):
+        name = self.newcomer()
+        self.do(f"validator add {name}/validator.json --owner {self.net.key}")
+        return name
+
+    @shared
+    def rotated_home(self):
+        """The first rotation differs from later ones: it registers an account."""
+        self.do(f"validator rotate --home {self.net.home}/node0")
+        return self.net.home / "node0"
+
+    @shared
+    def staker(self):
+        return self.new_staker()
+
+    @shared
+    def link(self):
+        link = self.new_link()
+        self.do(f"link import {link} cargo/7 --from {self.source.url}")
+        return link
+
+    @shared
+    def shop(self):
+        return self.account()
+
+    @shared
+    def shop_id(self):
+        return self.keep(self.json(f"key show {self.shop}")["account"])
+
+    @shared
+    def saver(self):
+        """An account whose balance stays."""
+        key = self.account()
+        self.keep(self.do(f"transfer {key} 10.50") + self.do(f"key show {key}"))
+        return key
+
+    @shared
+    def payment(self):
+        return self.keep(self.json(f"transfer {self.shop_id} 2.50")["id"])
+
+    @shared
+    def invoices(self):
+        for line in ("invoice/1 open", "invoice/1 paid", "invoice/2 open"):
+            self.keep(self.do(f"put {line}"))
+        return "invoice/"
+
+    @shared
+    def towns(self):
+        """More records than one page has."""
+        table = self.file("key,value\n" + "".join(f"{number},x\n" for number in range(1001)))
+        self.do(f"import {table} --prefix town/ --key-column key --value-column value")
+        return "town/"
+
+    @shared
+    def group(self):
+        """The default key alone decides for it."""
+        group = self.keep(self.new_group(1, self.net.key, self.shop))
+        self.do(f"transfer {group} 1000.00")
+        return group
+
+    @shared
+    def pair(self):
+        """A group that needs both the default key and the shop."""
+        group = self.keep(self.new_group(2, self.net.key, self.shop))
+        self.do(f"transfer {group} 1000.00")
+        return group
+
+    @shared
+    def parent(self):
+        """A group that needs both `group` and the saver."""
+        return self.keep(self.new_group(2, self.group, self.saver))
+
+    @shared
+    def open_proposal(self):
+        return self.keep(self.proposal(f"transfer {self.shop} 90.00 --as {self.pair}"))
+
+    @shared
+    def contract(self):
+        return self.keep(self.new_contract())
+
+    @shared
+    def identity(self):
+        self.do("seal key own.age")
+        self.do(f"seal key shop.age --key {self.shop}")
+        return self.folder / "own.age"
+
+    @shared
+    def collection(self):
+        """With the record NAME/1."""
+        path = self.new_collection()
+        self.do(f"put {path.name}/1 secret --seal {path}")
+        return path

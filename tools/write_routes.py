@@ -39,6 +39,7 @@ SPARSE = {"Prefix": Sparse("prefix")}
 SPARSE_IN_SCRIPTS = {
     **SPARSE,
     "Record": Sparse("version", "owner", signs="timestamp_ms"),
+    "Records": Sparse("commit_index"),
     "ListedRecord": Sparse("version", "value owner", signs="owner"),
     "Events": Sparse("events more", signs="more"),
     "Account": Sparse("registered_at threshold", signs="key contract proposal_ttl_max"),
@@ -48,7 +49,9 @@ SPARSE_IN_SCRIPTS = {
     "TransactionEvent": Sparse("commit_index position timestamp_ms account result operations", "id",
                                signs="position result"),
     "Proposal": Sparse("group proposer mode operations approvals valid_until_commit last_result weight threshold",
-                       signs="group mode"),
+                       "id", signs="mode approvals"),
+    "Proposals": Sparse("open"),
+    "Lane": Sparse(mistypes="parents"),
     "NodeStatus": Sparse(" ".join({*SCHEMAS["NodeStatus"]["required"]} - {"genesis_id", "commit_index", "ready"}),
                          signs="chain version"),
 }

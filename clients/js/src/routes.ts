@@ -160,7 +160,7 @@ export const SHAPES: Record<string, string[]> = {
     "owner => value?bytes owner?hash version:any",
   ],
   "Records": [
-    "commit_index:count records:[ListedRecord] next?text first_commit?count",
+    "commit_index?count records:[ListedRecord] next?text first_commit?count",
   ],
   "Record": [
     "key:bytes value:bytes version?count timestamp_ms?integer at?count",
@@ -309,20 +309,20 @@ export const SHAPES: Record<string, string[]> = {
     "account:hash commit_index:count timestamp_ms?integer",
   ],
   "Proposal": [
-    "id:hash group?hash proposer?hash mode?text operations?[Operation] transaction?text",
+    "mode => id:hash group:any proposer:any operations:any approvals:any",
+    "mode => valid_until_commit:any weight?any threshold?any last_result:any",
+    "approvals => id:hash group:any proposer:any mode:any operations:any",
+    "approvals => valid_until_commit:any weight?any threshold?any last_result:any",
+    "group?hash proposer?hash mode?text operations?[Operation] transaction?text",
     "approvals?[Approval] valid_until_commit?integer expires_ms?count state:text weight?count",
     "threshold?count last_result?text|null commit_index?count position?count",
     "timestamp_ms?integer",
-    "mode => group:any proposer:any operations:any approvals:any valid_until_commit:any",
-    "mode => weight?any threshold?any last_result:any",
-    "group => proposer:any mode:any operations:any approvals:any valid_until_commit:any",
-    "group => weight?any threshold?any last_result:any",
-    "state=open group => weight:any threshold:any",
     "state=open mode => weight:any threshold:any",
+    "state=open approvals => weight:any threshold:any",
     "state=executed => commit_index:any position:any",
   ],
   "Proposals": [
-    "open:count proposals:[Proposal] next?text",
+    "open?count proposals:[Proposal] next?text",
   ],
   "Trial": [
     "commit_index?count trace?[Step]|text logs?[bytes] result:text operations:[text]",
@@ -403,7 +403,7 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "Lane": [
     "name:text last_round?count slots_committed?count slots_skipped?count suspended?text",
-    "rounds:text parents?[text]",
+    "rounds:text",
   ],
   "Dag": [
     "epoch:count first_round:count transactions?count final_p50_us?count final_p99_us?count",

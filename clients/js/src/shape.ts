@@ -80,7 +80,7 @@ function checkValue(value: unknown, type: string, path: string): void {
     return;
   }
   const [typeName, has] = TYPES[type] ?? TYPES.object;
-  if (!has(value)) refuse(path, `is not ${typeName}`);
+  if (!has(value)) refuse(path, `is ${value === null ? "null, " : ""}not ${typeName}`);
   for (const member of shapes.get(type) ?? []) {
     if (!member.conditions.every((holds) => holds(value as Json))) continue;
     const inner = (value as Json)[member.name];

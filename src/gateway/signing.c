@@ -499,8 +499,8 @@ static bool find_no_account(const char *word, struct cr_hash *out)
     return false;
 }
 
-/* A caller must not get a power that outlasts its token. A contract can grant one, so the operator chooses the contracts. Returns why the
- * operation is not signed, or NULL. */
+/* A caller must not get a power that outlasts its token. A contract can grant one, so the operator
+ * chooses the contracts. Returns why the operation is not signed, or NULL. */
 static const char *find_objection(const struct cr_gateway_options *options, const struct cr_op *op)
 {
     if (op->type == CR_OP_CALL) {

@@ -220,4 +220,6 @@ check 'the same command has the same transaction' \
 check 'which has run once' equal "$(count)" 8
 check 'the approver has approved again' eval 'wait $approver && contains "$(<approved)" "output    \"late\""'
 check 'and says so' contains "$(<approved)" 'further approvals sent'
+call_once() { "$CRETO_BIN_DIR/pay_once" "$CRETO_API" client.key . order-1 "$(calling counter.json add)"; }
+for _ in 1 2; do check 'the library finds the fuel for an idempotency key' says '"output":"9"' call_once; done
 check 'all nodes agree' agree 0 1 2 3

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: after a recovery, a gateway with a key answers truly for each Idempotency-Key (docs/guides/gateway.md).
+# So do a command with --id and the C library, which follow the same rule.
 # Method: two nodes go back to a backup. The gateway asks the one that begins with a snapshot, and has no history.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
@@ -17,12 +18,18 @@ send() { # send KEY OPERATION: prints the status
 }
 send_put() { send "$1" "{\"op\":\"put\",\"key\":\"$1\",\"value\":\"v\"}"; }
 send_check() { send check '{"op":"check","key":"lost","absent":true}'; }
+mkdir pending
+by_command() { put 1 "$1" v --id "$(printf %032x 1)" --pending pending; }
+by_library() { "$CRETO_BIN_DIR/pay_once" "$(url 1)" client.key pending "$1" '{"op":"put","key":"'"$1"'","value":"v"}'; }
 
+command_id=$(by_command kept-command | jq .id)
+library_id=$(by_library kept-library | jq .id)
 must 'a write is final' equal "$(send_put kept)" 200
 kept=$(<answer)
 must 'and runs out' wait_until 60 reached 0 $(($(commit_of 1) + 110))
 must 'then comes the backup' on 0 backup new saved
 must 'and a success and a rejection' equal "$(send_put lost) $(send_check)" '200 422'
+must 'and a write of the library' works by_library lost-library
 localnet down
 rm -r node{0,1}/data
 must 'the nodes recover from the backup' eval 'on 0 backup restore saved && on 0 recover new m.json &&
@@ -34,3 +41,6 @@ check 'the rejection stands' equal "$(send_check)" 422
 check 'the lost write is made again' eval '[ "$(send_put lost)" = 200 ] && works get 1 /v1/state/lost'
 check 'the node has pruned the kept one' test "$(field 1 .first_commit)" -gt $(($(jq .commit_index <<<"$kept") + 100))
 check 'but the gateway knows it' equal "$(send_put kept) $(<answer)" "200 $kept"
+check 'so does the command' fails_with 0 "${command_id:?}" by_command kept-command
+check 'and the library' fails_with 0 "${library_id:?}" by_library kept-library
+check 'which makes its lost write again' eval 'works by_library lost-library && works get 1 /v1/state/lost-library'

@@ -155,7 +155,8 @@ static int explain_record(const char *name, const json_t *record, const struct c
     case WRITER_OTHER:
         return cr_cli_fail(
             CR_EXIT_FAILED,
-            "--once: nothing was done now. The key is taken, but another account has written it; see: %s history %s",
+            "--once: nothing was done now. The key is taken, but another account has written it; "
+            "see: %s history %s",
             cr_shell_program(), word);
     case WRITER_UNKNOWN:
         return cr_cli_fail(

@@ -35,47 +35,6 @@ int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out)
                                                             : cr_cli_read_failure(&read);
 }
 
-static int exit_of(int status)
-{
-    int code = CR_EXIT_FAILED;
-    if (status == 401 || status == 403) code = CR_EXIT_AUTH;
-    if (status == 404) code = CR_EXIT_NOT_FOUND;
-    if (status == 409) code = CR_EXIT_CONFLICT;
-    if (status == 202 || status == 408 || status == 410 || status == 429 || status >= 500)
-        code = CR_EXIT_UNKNOWN;
-    return code;
-}
-
-int cr_cli_get_from(struct cr_urls *urls, uint32_t node, const char *path, struct cr_call **out,
-                    char why[CR_WHY_BYTES])
-{
-    const struct cr_question question = {
-        .request = {.method = "GET", .path = path, .reply_bytes_max = 4 << 20},
-        .is_pinned = true,
-        .node = node};
-    *out = NULL;
-    if (urls->count > 1 && cr_authors_has(&urls->silent, node)) {
-        (void)cr_client_fail(why, CR_OK, "no answer from %s", urls->list[node]);
-        return CR_EXIT_UNKNOWN;
-    }
-    cr_progress("asking for %s", path);
-    *out = cr_ask(urls->client, &question);
-    const enum cr_err err = *out ? cr_call_wait(*out) : CR_ERR_FULL;
-    if (urls->client->pool.nodes[node]->is_suspected) cr_authors_add(&urls->silent, node);
-    if (err != CR_OK) {
-        (void)snprintf(why, CR_WHY_BYTES, "%s", *out ? cr_call_error(*out) : "out of memory");
-        return err == CR_ERR_PERMISSION ? CR_EXIT_AUTH : CR_EXIT_UNKNOWN;
-    }
-    const int status = (*out)->reply.status;
-    if (status == 200) return CR_EXIT_OK;
-    json_t *problem = cr_call_parse(&(*out)->reply);
-    (void)cr_client_fail(
-        why, CR_OK, "%s answers %d: %s", urls->list[node], status,
-        cr_client_text(problem, json_object_get(problem, "detail") ? "detail" : "state"));
-    json_decref(problem);
-    return exit_of(status);
-}
-
 int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t **out)
 {
     struct cr_read read;

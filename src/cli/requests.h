@@ -20,10 +20,6 @@ CR_MUST_CHECK int cr_cli_look_up(struct cr_urls *urls, const char *path, json_t 
 /* GET, and prints the answer: as JSON, or else with `print`. */
 int cr_cli_show(struct cr_urls *urls, const char *path, bool json,
                 void (*print)(const json_t *answer));
-/* GET from one node, for an answer that the caller verifies. It prints nothing: `why` has
- * the failure. The caller frees *out in any case. */
-int cr_cli_get_from(struct cr_urls *urls, uint32_t node, const char *path, struct cr_call **out,
-                    char why[CR_WHY_BYTES]);
 /* For a call that has ended with an error. */
 int cr_cli_call_failure(const struct cr_call *call);
 int cr_cli_chain(struct cr_urls *urls, struct cr_client_chain *out);

@@ -20,7 +20,7 @@ class Scenario:
     code: int = 0  # of the undisturbed run
     network: str = "net"
     varies: str = ""  # a pattern of output that differs from run to run
-    details: str = ""  # a pattern of the lines and files that may be left out, if the command says what it does not know
+    details: str = ""  # a pattern of the lines and files that a command may leave out with a warning
     drive: Callable | None = None  # for a command that does not end by itself, or has exit codes of its own
     takes_timeout: bool = True  # if its command has that option
     counted: Callable = list  # chooses the transactions that a repetition must not add to

@@ -5,8 +5,8 @@
  * the disk could not answer never leads to a move or a deletion. What a function of this layer
  * returns counts only if the job has not failed.
  *
- * CR_ERR_UNAVAILABLE means that the disk has refused a call; the task can be repeated when the cause
- * is removed. A job borrows all that it points to, and belongs to one thread. */
+ * CR_ERR_UNAVAILABLE means that the disk has refused a call; the task can be repeated when the
+ * cause is removed. A job borrows all that it points to, and belongs to one thread. */
 #ifndef CR_REPAIR_JOB_H
 #define CR_REPAIR_JOB_H
 

@@ -75,8 +75,8 @@ static void a_secret_in_a_backup_is_never_replaced(void **state)
 {
     (void)state;
     SWEEP(back_up, .check = check_backup_is_durable);
-    assert_text("media/consensus.key", "secret a");
-    assert_text("media/transport.key", "secret t");
+    ASSERT_TEXT("media/consensus.key", "secret a");
+    ASSERT_TEXT("media/transport.key", "secret t");
     put_reference("keys/consensus.key", 'a');
     SWEEP(back_up);
     assert_true(has_secret);
@@ -119,10 +119,10 @@ static void other_keys_are_replaced_only_on_request_and_are_kept(void **state)
     replaces = true;
     SWEEP(restore, .deletes = "keys/old/*", .takes_eio_for_damage = true,
           .check = check_replacement);
-    assert_text("keys/consensus.key", "secret b");
-    assert_text("keys/transport.key", "secret u");
-    assert_text(old('a', "consensus.key").text, "secret a");
-    assert_text(old('a', "transport.key").text, "secret t");
+    ASSERT_TEXT("keys/consensus.key", "secret b");
+    ASSERT_TEXT("keys/transport.key", "secret u");
+    ASSERT_TEXT(old('a', "consensus.key").text, "secret a");
+    ASSERT_TEXT(old('a', "transport.key").text, "secret t");
     assert_false(has("keys/consensus.key.forgotten-1"));
 }
 
@@ -133,8 +133,8 @@ static void a_key_whose_old_place_is_taken_is_kept(void **state)
     put(old('a', "transport.key").text, "secret v");
     replaces = true;
     SWEEP(restore);
-    assert_text("keys/consensus.key.forgotten-1", "secret a");
-    assert_text("keys/transport.key.forgotten-1", "secret t");
+    ASSERT_TEXT("keys/consensus.key.forgotten-1", "secret a");
+    ASSERT_TEXT("keys/transport.key.forgotten-1", "secret t");
 }
 
 /* The guard stays, because it may be that of the restored key. */
@@ -145,7 +145,7 @@ static void a_damaged_key_and_another_transport_key_are_kept(void **state)
     put_guard("keys/guard", 'b');
     replaces = true;
     SWEEP(restore);
-    assert_text("keys/consensus.key", "secret b");
+    ASSERT_TEXT("keys/consensus.key", "secret b");
     assert_true(has("keys/guard"));
 }
 
@@ -158,7 +158,7 @@ static void a_key_stays_at_its_signer(void **state)
     assert_int_equal(text_of("keys/consensus.key")[0], '{');
     replaces = true;
     SWEEP(restore, .deletes = "keys/consensus.key");
-    assert_text("keys/consensus.key", "secret b");
+    ASSERT_TEXT("keys/consensus.key", "secret b");
 }
 
 static void next_keys_replace_only_damaged_ones(void **state)
@@ -168,7 +168,7 @@ static void next_keys_replace_only_damaged_ones(void **state)
     SWEEP(restore_next, .result = CR_ERR_EXISTS);
     put("keys/next/consensus.key", "damaged");
     SWEEP(restore_next);
-    assert_text("keys/next/consensus.key", "secret b");
+    ASSERT_TEXT("keys/next/consensus.key", "secret b");
 }
 
 static void an_old_key_gets_its_secret_back(void **state)
@@ -178,7 +178,7 @@ static void an_old_key_gets_its_secret_back(void **state)
     put_reference(old('b', "consensus.key").text, 'b');
     SWEEP(restore_old, .deletes = "keys/old/*");
     assert_true(has_secret);
-    assert_text(old('b', "consensus.key").text, "secret b");
+    ASSERT_TEXT(old('b', "consensus.key").text, "secret b");
 }
 
 static void forget_guard(void)

@@ -235,10 +235,10 @@ static void all_data_is_set_aside_or_none(void **state)
     part = CR_PARTS;
     SWEEP(set_aside, .check = check_guard_and_undo);
     assert_false(has(SEGMENT) || has("data/epochs") || has("data" PIECE(1)));
-    assert_text("data/state/set-aside-1/1.dat", "entries");
+    ASSERT_TEXT("data/state/set-aside-1/1.dat", "entries");
     assert_true(has("data/log/notes") && has("data/halted.json"));
     SWEEP(clear_halt);
-    assert_text("data/set-aside-2/halted.json", "halt");
+    ASSERT_TEXT("data/set-aside-2/halted.json", "halt");
 }
 
 /* The node has made a new log, and an index of it. */
@@ -274,12 +274,12 @@ static void the_former_state_comes_back(void **state)
     SWEEP(recall, .result = CR_ERR_NOT_FOUND);
     put("data/state/aside/complete", "");
     SWEEP(recall);
-    assert_text("data/state/1.dat", "entries");
-    assert_text("data/state/2.dat", "former");
+    ASSERT_TEXT("data/state/1.dat", "entries");
+    ASSERT_TEXT("data/state/2.dat", "former");
     number = 1;
     assert_int_equal(run(undo), CR_OK);
     assert_int_equal(warnings, 0);
-    assert_text("data/state/2.dat", "present");
+    ASSERT_TEXT("data/state/2.dat", "present");
 }
 
 static void files_without_a_record_are_not_taken_for_moved_ones(void **state)
@@ -452,8 +452,8 @@ static void damaged_records_of_the_keys_are_kept(void **state)
     put("home/epochs.json", "damaged proof");
     SWEEP(mend, .deletes = "keys/guard", .takes_eio_for_damage = true);
     assert_false(has("keys/guard") || has("keys/epoch") || has("home/epochs.json"));
-    assert_text("keys/guard.forgotten-1", "damaged");
-    assert_text("keys/epoch.forgotten-2", "damaged vote");
+    ASSERT_TEXT("keys/guard.forgotten-1", "damaged");
+    ASSERT_TEXT("keys/epoch.forgotten-2", "damaged vote");
 }
 
 static void mend_without_operator(void)

@@ -16,10 +16,11 @@ static void lock_guard(struct cr_repair_job *job, struct cr_stopped *out)
 {
     const struct cr_repair_path path = cr_repair_in_keys(job, "guard");
     out->guard_lock = cr_files_open(job->io, CR_NO_FOLDER, path.text, O_RDWR);
-    if (out->guard_lock < 0 && errno != ENOENT)
+    if (out->guard_lock < 0 && errno != ENOENT) {
         cr_repair_fail(job, CR_ERR_PERMISSION,
                        "cannot open %s: %s; run this as the user of the node", path.text,
                        strerror(errno));
+    }
     if (out->guard_lock < 0 || job->io->lock(job->io->context, out->guard_lock) == 0) return;
     if (errno == EWOULDBLOCK)
         refuse_running(job);

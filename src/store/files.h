@@ -62,7 +62,7 @@ struct cr_files {
 
     int (*make_folder)(void *, const char *path); /* mode 0700 */
     int (*remove_folder)(void *, const char *path);
-    /* fstatat. Callers use only the type, the size, the device, the inode and its count of links. */
+    /* fstatat. Callers use only type, size, device, inode and the count of links. */
     int (*status)(void *, const char *path, struct stat *out, int flags);
     int (*list)(void *, int folder, cr_files_each *each, void *argument);
     int (*rename)(void *, int folder, const char *from, const char *to);

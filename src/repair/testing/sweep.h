@@ -99,7 +99,7 @@ static inline const char *text_of(const char *path)
     return file.is_there ? (const char *)file.bytes : "no file";
 }
 
-#define assert_text(path, text) assert_string_equal(text_of(path), text)
+#define ASSERT_TEXT(path, text) assert_string_equal(text_of(path), text)
 
 /* ---- made-up keys: "secret X", or JSON that ends with the same X, has the public key X ---- */
 
@@ -268,8 +268,7 @@ struct sweep {
     enum cr_err result;        /* of the undisturbed run; a refusal must change nothing */
     const char *deletes;       /* pattern of the files that it is meant to delete, or NULL */
     bool takes_eio_for_damage; /* so EIO may lead to another plan, but to no loss */
-    bool
-        is_optional; /* after a failure or a power cut, it may silently leave work for the next run */
+    bool is_optional;          /* if disturbed, it may silently leave work for the next run */
     void (*check)(void); /* more rules, on a copy of each disk that a disturbance leaves; or NULL */
 };
 

@@ -100,7 +100,7 @@ CR_MUST_CHECK enum cr_err cr_backup_merge(struct cr_backup_job *job, const struc
 /* Deletes chunks that this backup does not have. */
 void cr_backup_clean(const struct cr_files *io, const char *folder, const struct cr_backup *backup);
 /* For a folder without a manifest: checks that a backup has written all files that look like
- * chunks, because cleaning would delete those of another program, too. CR_ERR_EXISTS: it has not. */
+ * chunks, because cleaning would delete those of another program. CR_ERR_EXISTS: it has not. */
 CR_MUST_CHECK enum cr_err cr_backup_claim_chunks(struct cr_backup_job *job);
 
 /* Reads everything, and recomputes the digests of state, commits and history. CR_ERR_CORRUPT:

@@ -146,6 +146,40 @@ static void stop_liars(void)
         cr_testing_stop(sim, liar);
 }
 
+/* A binary tree of copies by the first two liars, with a root by `author`. */
+/* NOLINTNEXTLINE(misc-no-recursion): `depth` bounds it */
+static uint32_t forge_tree(struct cr_attack *attack, uint32_t author, uint32_t round,
+                           uint32_t depth)
+{
+    struct cr_forgery forgery = {.author = author, .round = round};
+    for (uint32_t liar = correct; depth > 1 && liar < correct + 2; liar++)
+        cr_forgery_build_on(&forgery, forge_tree(attack, liar, round - 1, depth - 1));
+    return cr_attack_forge(attack, &forgery);
+}
+
+/* Each of seven correct nodes is shown a tree of 2,047 copies, root first. A node has room for 7,680
+ * copies: for its own tree, but not for all. Without bars the chain stalls. */
+static void the_others_go_on_after_more_copies_than_fit(void **state)
+{
+    (void)state;
+    begin(10, 0);
+    /* This turns off the bound on copies, which would end a run without bars before its stall. */
+    sim->plan.expect = CR_EXPECT_NOTICED;
+    cr_testing_start_all(sim);
+    run_to_round(20);
+    for (uint32_t victim = 0; victim < correct; victim++) {
+        struct cr_attack attack = attack_on(victim);
+        const uint32_t first = sim->adversary.forged_count;
+        (void)forge_tree(&attack, sim->nodes_count - 1, attack.round - 1, 11);
+        hides = false;
+        for (uint32_t i = sim->adversary.forged_count; i > first; i--)
+            cr_attack_show_part(&attack, i - 1, i);
+        hides = true;
+    }
+    stop_liars();
+    expect_commits();
+}
+
 static void others_get_what_one_has_built_on(void **state)
 {
     (void)state;
@@ -304,6 +338,7 @@ static void one_archive_brings_a_new_node_through_a_flood(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(the_others_go_on_after_more_copies_than_fit, end),
         cmocka_unit_test_teardown(others_get_what_one_has_built_on, end),
         cmocka_unit_test_teardown(restarts_keep_the_lists, end),
         cmocka_unit_test_teardown(a_barred_validator_completes_a_quorum, end),

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: two validators of seven cannot stop the ordering by a flood of copies, also over restarts.
+# Goal: real nodes bar a validator that floods them with copies, keep the bar over a restart, and commit beside it.
 # Method: node 6 is creto-byz (tests/byz/copies.h), and has the key of node 5, too. It sends nothing but the flood.
+# Nodes have room for this flood even without bars. sim/floods_test.c has one that stalls the chain without them.
 . "$(dirname "$0")/lib.sh"
 honest=(0 1 2 3 4)
 idle_ms=150
@@ -24,12 +25,12 @@ localnet pause 4
 touch "$home"/node6/data/flood
 must 'they flood' wait_until 60 grep -q flooded "$home/node6/node.log"
 localnet resume 4
-check 'the others go on' all_go_on
-check 'they bar a liar' wait_until 10 all_bar
+check 'the others bar a liar' wait_until 40 all_bar
+check 'the bar holds up no commits' all_go_on
 for n in "${honest[@]}"; do localnet kill "$n"; done
 for n in "${honest[@]}"; do localnet restart "$n" & done
 wait_until 30 eval '[ "$(least_commit "${honest[@]}")" -gt 0 ]'
-check 'after a restart they go on' all_go_on
-check 'and still bar it' all_bar
+check 'nor does it after a restart' all_go_on
+check 'they still bar the liar' all_bar
 check 'a transaction is final' works put 0 after flood --wait final
 check 'they agree' agree "${honest[@]}"

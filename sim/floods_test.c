@@ -157,8 +157,8 @@ static uint32_t forge_tree(struct cr_attack *attack, uint32_t author, uint32_t r
     return cr_attack_forge(attack, &forgery);
 }
 
-/* Each of seven correct nodes is shown a tree of 2,047 copies, root first. A node has room for 7,680
- * copies: for its own tree, but not for all. Without bars the chain stalls. */
+/* Each of seven correct nodes is shown a tree of 2,047 copies, root first. A node has room for
+ * 7,680 copies: for its own tree, but not for all. Without bars the chain stalls. */
 static void the_others_go_on_after_more_copies_than_fit(void **state)
 {
     (void)state;

@@ -139,8 +139,8 @@ static bool read_endorsement(const json_t *json, struct cr_endorsement *e)
            cr_json_read_hex(json_object_get(json, "signature"), e->signature, sizeof e->signature);
 }
 
-/* Reads the endorsements from *from on, and sets it to those of the next page, or to 0 after the last.
- * The caller owns the list. NULL: the read has failed. */
+/* Reads the endorsements from *from on, and sets it to those of the next page, or to 0 after the
+ * last. The caller owns the list. NULL: the read has failed. */
 static json_t *fetch_endorsements(struct cr_relay *relay, uint64_t *from)
 {
     char path[48];
@@ -164,7 +164,8 @@ static json_t *fetch_endorsements(struct cr_relay *relay, uint64_t *from)
     return NULL;
 }
 
-/* Finds the endorsement that the holder of the seat has given to the key of this line, and keeps it. */
+/* Finds the endorsement that the holder of the seat has given to the key of this line, and keeps
+ * it. */
 static enum cr_found find_endorsement(struct cr_relay *relay, uint32_t seat,
                                       const struct cr_cosignature *line,
                                       const struct cr_tree_head *head)

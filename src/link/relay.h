@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* relay.h: a relayer keeps a link current (docs/guides/link.md). It keeps nothing on disk, and trusts
- * no node of the source: it verifies what it sends, and so does the contract.
+/* relay.h: a relayer keeps a link current (docs/guides/link.md). It keeps nothing on disk, and
+ * trusts no node of the source: it verifies what it sends, and so does the contract.
  *
  * It belongs to the thread of its two clients, and its functions block. They print only log events.
  * After a failure, `why` of the link explains it. */

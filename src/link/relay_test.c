@@ -471,7 +471,8 @@ static bool compare(void)
     return true;
 }
 
-/* b has another version and c another owner; d is new and f deleted. No proofs are served, so the keys keep waiting. */
+/* b has another version and c another owner; d is new and f deleted. No proofs are served, so the
+ * keys keep waiting. */
 static void a_comparison_finds_each_kind_of_difference(void **state)
 {
     (void)state;

@@ -31,9 +31,9 @@ static int open_link(const struct cr_command *command, int words, char **word)
 
 static int fail_malformed(void)
 {
-    return cr_cli_fail(
-        CR_EXIT_UNKNOWN,
-        "what the link has for this key is unknown: the node's answers are malformed, or contradict each other; try another node");
+    return cr_cli_fail(CR_EXIT_UNKNOWN,
+                       "what the link has for this key is unknown: the node's answers are "
+                       "malformed, or contradict each other; try another node");
 }
 
 /* As of the commit of the status, so that the three reads fit together. */

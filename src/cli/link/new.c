@@ -135,7 +135,8 @@ static int fail_member(uint32_t node, const char *path, const char *member)
                        the.source.list[node], member, path);
 }
 
-/* Sets *out to a member of the answer, or to NULL if the thing is absent. All nodes must say the same. */
+/* Sets *out to a member of the answer, or to NULL if the thing is absent. All nodes must say the
+ * same. */
 static int ask_all(const char *path, const char *member, json_type type, json_t **out)
 {
     *out = NULL;

@@ -5,7 +5,7 @@ cr_layer(client
         pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
         fate.c pay_once.c pending_ids.c routes.c shape.c submit_once.c
         seal/collection.c seal/current.c seal/head.c seal/identities.c seal/library.c seal/manage.c seal/prover.c
-        seal/plain.c seal/read.c seal/write.c
+        seal/plain.c seal/open.c seal/write.c
         trust/epochs.c trust/job.c trust/keys.c trust/public.c trust/update.c
     TESTS ask_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/plain_test.c seal/prover_test.c

@@ -5,7 +5,7 @@
  *   collection.c  its file, and what a client remembers of it
  *   current.c     proves the head
  *   write.c       seals values
- *   read.c        opens grants and values
+ *   open.c        opens grants and values
  *   manage.c      changes readers
  *   library.c     the functions of client.h */
 #ifndef CR_CLIENT_SEAL_COLLECTION_H
@@ -95,7 +95,7 @@ CR_MUST_CHECK enum cr_err cr_seal_add_put(struct cr_collection *c, const struct 
                                           struct cr_state_value key, struct cr_state_value value,
                                           json_t *operations);
 
-/* ---- read.c ---- */
+/* ---- open.c ---- */
 
 struct cr_unsealed {
     struct cr_plaintext value;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* read.c: finds the generations that a reader was granted, and opens values with them (rule 8). */
+/* open.c: finds the generations that a reader was granted, and opens values with them (rule 8). */
 #include <stdlib.h>
 
 #include "client/seal/collection.h"

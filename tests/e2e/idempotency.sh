@@ -67,6 +67,12 @@ check 'and pays nothing' has_received 132
 pay_rent() { by client transfer shop.key 1000 --once "rent/$1" "${@:2}"; }
 must 'the node has no index' contains "$(curl --silent "$(url 0)/v1/history/rent/1")" not-indexed
 must 'a rent is paid' works pay_rent 1
+echo 'state/rent/1 404' >lies
+python3 "$CRETO_ROOT/tests/e2e/seal_liar.py" "$(url 0)" $((api_port + 1)) 2>proxy.log &
+started+=($!)
+must 'a proxy stands for a node that is behind' wait_until 20 alive 1
+check 'which does not turn the paid rent into a refusal' fails_with 5 'does not show its record' \
+    "$creto" transfer shop.key 1000 --once rent/1 --key client.key --api "$(url 1)" --pending behind
 check 'the node knows that all the same' fails_with 7 'was used in commit' pay_rent 1
 group=$(by client group new --threshold 1 --member client.key --json | jq -r .group)
 works by client transfer "$group" 5000

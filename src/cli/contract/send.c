@@ -128,9 +128,9 @@ static int amend_shared(struct cr_tx_draft *draft)
 
 static int explain_once(const struct cr_tx_outcome *outcome, int code)
 {
-    const int once_code =
-        outcome->result == CR_RESULT_CHECK_FAILED ? cr_once_check(outcome->sender) : CR_EXIT_OK;
-    return once_code != CR_EXIT_OK ? once_code : code;
+    if (outcome->result != CR_RESULT_CHECK_FAILED) return code;
+    const int once_code = cr_once_check(outcome->sender);
+    return once_code != CR_EXIT_OK ? once_code : cr_once_fail_unseen(code);
 }
 
 /* ---- deploy ---- */

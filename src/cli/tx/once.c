@@ -192,3 +192,12 @@ int cr_once_check(const struct cr_hash *sender)
         code = check_key(cr_once_words.list[i], sender);
     return code;
 }
+
+int cr_once_fail_unseen(int code)
+{
+    if (cr_once_words.count == 0) return code;
+    return cr_cli_fail(CR_EXIT_UNKNOWN,
+                       "--once: nothing was done now. The key was taken, but the node does not"
+                       " show its record; run the same command again, after 'creto tx forget' "
+                       "if the record was deleted");
+}

@@ -19,5 +19,8 @@ void cr_once_add_put(json_t *operations, const char *value);
 /* CR_EXIT_OK: all keys are free. CR_EXIT_CONFLICT: the sender has used one. CR_EXIT_FAILED:
  * another account has. CR_EXIT_UNKNOWN: no node says which of these holds. */
 int cr_once_check(const struct cr_hash *sender);
+/* For a failed check that neither cr_once_check nor another condition explains: the node is behind.
+ * Without --once it returns `code`. */
+int cr_once_fail_unseen(int code);
 
 #endif

@@ -115,7 +115,7 @@ static int explain_condition(const struct cr_tx_outcome *outcome, int code)
     const int once_code = cr_once_check(outcome->sender);
     if (once_code != CR_EXIT_OK) return once_code;
     if (cr_sealed_put_explain() != CR_EXIT_OK) return CR_EXIT_CONFLICT;
-    if (!given.if_absent && !expects_record()) return code;
+    if (!given.if_absent && !expects_record()) return cr_once_fail_unseen(code);
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/state/";
     struct cr_read read;
     cr_record_key_add(&given.key, path, sizeof path);

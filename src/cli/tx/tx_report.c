@@ -150,7 +150,8 @@ struct runs {
     bool is_missing;     /* code has taken effect, and no node says how */
 };
 
-/* A proposal has no trace. Nor has an outcome, if the nodes that have confirmed it differ in that. */
+/* A proposal has no trace. Nor has an outcome, if the nodes that have confirmed it differ in
+ * that. */
 static struct runs find_runs(const struct cr_tx_report *r, const char *id, json_t *proposal)
 {
     const char *state = cr_client_text(proposal, "state");
@@ -245,10 +246,10 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
             failure);
     }
     if (results->err != CR_OK) {
-        return cr_cli_fail(
-            CR_EXIT_UNKNOWN,
-            "the proposal is executed, but no node says what its operations have done (%s); ask: %s tx status %s",
-            results->why, cr_shell_program(), id);
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "the proposal is executed, but no node says what its operations have "
+                           "done (%s); ask: %s tx status %s",
+                           results->why, cr_shell_program(), id);
     }
     if (strcmp(state, "open") != 0) return cr_tx_judge_operations(results->json, is_strict);
     if (cr_proposing_waits_for_fuel(proposal)) {

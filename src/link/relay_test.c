@@ -316,6 +316,17 @@ static void a_cosigner_key_that_was_replaced_goes_with_every_import(void **state
     EXPECT_CALLS("key import ");
 }
 
+static void expect_import_needs(const char *path)
+{
+    static const unsigned statuses[] = {404, 410, 503};
+    uint64_t commit;
+    for (size_t i = 0; i < CR_COUNT_OF(statuses); i++) {
+        refuse(path, statuses[i]);
+        EXPECT_FAILURE(cr_relay_import_now(relay, &commit), " answers ");
+        drop_last_route();
+    }
+}
+
 static void no_failed_read_lets_a_single_import_succeed(void **state)
 {
     (void)state;
@@ -323,17 +334,11 @@ static void no_failed_read_lets_a_single_import_succeed(void **state)
     static const char *const paths[] = {STATUS_QUERY, SEATS_QUERY, "/v1/node/status",
                                         "/v1/proofs", "/v1/tlog",  "/v1/cosigners",
                                         "/v1/trials"};
-    static const unsigned statuses[] = {404, 410, 503};
     uint64_t commit;
     serve_record("cargo/7", "cleared");
     note_change("cargo/7", false);
-    for (size_t i = 0; i < CR_COUNT_OF(paths); i++) {
-        for (size_t k = 0; k < CR_COUNT_OF(statuses); k++) {
-            refuse(paths[i], statuses[k]);
-            EXPECT_FAILURE(cr_relay_import_now(relay, &commit), " answers ");
-            drop_last_route();
-        }
-    }
+    for (size_t i = 0; i < CR_COUNT_OF(paths); i++)
+        expect_import_needs(paths[i]);
     assert_true(cr_relay_import_now(relay, &commit));
     EXPECT_CALLS("import ");
     assert_int_equal(commit, 1000);

@@ -244,11 +244,12 @@ static int show_records(const struct cr_record_key *prefix, const char *owner)
                                  .question = *CR_SOURCE_GET(node, path),
                                  .list = "records",
                                  .limit = 1000};
-        if (cr_pages_next(&pages) != CR_FOUND)
+        if (cr_pages_next(&pages) != CR_FOUND) {
             code = cr_cli_fail(CR_EXIT_UNKNOWN, "the records below the prefix are unknown: %s",
                                pages.page.why);
-        else if (!show_strangers(pages.items, owner, shown))
+        } else if (!show_strangers(pages.items, owner, shown)) {
             code = fail_member(node, path, "records");
+        }
         most = cr_max(most, json_array_size(pages.items));
         cr_read_free(&pages.page);
     }

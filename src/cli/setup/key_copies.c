@@ -51,8 +51,8 @@ static int run_key_restore(const struct cr_command *command, int words, char **w
     const struct cr_option list[] = {
         CR_OPT_SWITCH("next", &are_next, "as the keys of a rotation that the chain has accepted"),
         CR_OPT_SWITCH("old", &is_old, "as the key before a rotation, whose signer is lost"),
-        CR_OPT_SWITCH("replace", &replaces,
-                      "also where there are other keys, or a signer has them"),
+        CR_OPT_SWITCH("replace", &replaces, "also where there are other keys, or a signer has them",
+                      .overridden_by = "next"),
         CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
     if (code >= 0) return code;

@@ -82,7 +82,7 @@ static void run_to_round(uint32_t round)
 /* In this network, two seconds have 80 rounds. */
 static void expect_commits(void)
 {
-    uint64_t before[CR_SIM_NODES_MAX];
+    uint64_t before[CR_SIM_NODES_MAX] = {0};
     for (uint32_t i = 0; i < correct; i++)
         before[i] = sim->nodes[i].commit_index;
     run_for(2 * SECOND);

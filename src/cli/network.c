@@ -74,11 +74,17 @@ int cr_cli_unknown(const char *what, struct cr_read *read)
                        read->needs_access ? "; " CR_ACCESS_HINT : "");
 }
 
+/* What the protocol of the chain does not have is absent, like the settings in protocol 1. */
+static enum cr_found read_feature(const char *path, struct cr_read *out)
+{
+    const enum cr_found found = cr_read(nodes->client, CR_GET(path), out);
+    return strcmp(cr_client_result(out->problem), "needs-protocol") == 0 ? CR_ABSENT : found;
+}
+
 static enum cr_found read_detail(const char *path, const char *what, json_t **out)
 {
     struct cr_read read = {0};
-    const enum cr_found found =
-        nodes != NULL ? cr_read(nodes->client, CR_GET(path), &read) : CR_FAILED;
+    const enum cr_found found = nodes != NULL ? read_feature(path, &read) : CR_FAILED;
     if (nodes != NULL && found != CR_FOUND && found != CR_ABSENT)
         (void)cr_cli_fail(CR_EXIT_OK, "warning: no node says %s: %s", what, read.why);
     *out = cr_read_take(&read);
@@ -148,7 +154,7 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units)
     if (written == 0 && or_units) return CR_EXIT_OK;
     cr_progress("looking for a node that is ready");
     CR_ASSERT(nodes != NULL);
-    const enum cr_found found = cr_read(nodes->client, CR_GET("/v1/settings"), &read);
+    const enum cr_found found = read_feature("/v1/settings", &read);
     if (read.err == CR_ERR_PERMISSION) return cr_cli_read_failure(&read);
     if (found != CR_FOUND && found != CR_ABSENT)
         return cr_cli_unknown("how many decimals an amount has", &read);

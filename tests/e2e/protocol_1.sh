@@ -20,6 +20,7 @@ found() {
 
 must 'one node comes up' up 1 --protocol 1
 check 'it has no settings' contains "$(ask settings)" 'settings need protocol 2'
+check 'so its amounts are whole numbers' works decide transfer "$home/client.key" 1
 check 'so the time of the next epoch is not guessed' contains "$(ask validator list)" 'comes first (epoch 2)'
 check 'it refuses their operations' contains "$(decide decider set "$home/client.key")" \
     "needs a newer protocol than this chain has; see who is ready"

@@ -104,6 +104,8 @@ class Omit(Mistype):
         cases = super().cases(number, request, sampler)
         if request.path == "/v1/settings":  # its schema does not name the settings
             cases.append(cls(number, ("settings", "token_decimals")))
+        if request.path.startswith("/v1/state?prefix=town/"):  # only a client that asks for values gets them
+            cases.append(cls(number, ("records", 0, "value")))
         return cases
 
     def change(self, holder, name):

@@ -12,10 +12,24 @@ struct cr_option cr_cli_limit_option(struct cr_query *query)
                                            "how many at most; default: all");
 }
 
+/* The shape of a page allows records without values, for clients that ask for none. */
+static bool has_all_values(const json_t *page)
+{
+    const json_t *records = json_object_get(page, "records");
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        const json_t *record = json_array_get(records, i);
+        if (!json_object_get(record, "value") && !json_object_get(record, "pruned")) return false;
+    }
+    return true;
+}
+
 static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_item_visit *visit,
                       void *context)
 {
     cr_network_warn(pages->page.warning);
+    if (!has_all_values(pages->page.json))
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "the node lists a record without its value; ask another one");
     int code = cr_cli_open_answer(query, pages->page.json);
     const json_t *items = json_object_get(pages->page.json, pages->list);
     for (size_t i = 0; i < json_array_size(items) && code == CR_EXIT_OK; i++) {

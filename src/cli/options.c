@@ -401,3 +401,10 @@ void cr_options_print_help(const struct cr_command *command, const struct cr_opt
     print_shared(list, count);
     printf("\nexample:\n%s", command->example);
 }
+
+const char *cr_options_last(const char *name)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(typed); i++)
+        if (typed[i].name != NULL && strcmp(typed[i].name, name) == 0) return typed[i].value;
+    return NULL;
+}

@@ -131,5 +131,7 @@ void cr_options_print_help(const struct cr_command *command, const struct cr_opt
 /* "-n, --nodes N". Returns `out`. */
 enum { CR_OPTION_FORM_BYTES = 48 };
 const char *cr_option_form(const struct cr_option *option, char out[CR_OPTION_FORM_BYTES]);
+/* The last value that the user has given to an option of the command, or NULL. */
+const char *cr_options_last(const char *name);
 
 #endif

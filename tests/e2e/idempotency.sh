@@ -88,4 +88,36 @@ must 'the node gets an index' start_network 1
 must 'and builds it' wait_until 20 eval 'get 0 /v1/history/rent/3 >/dev/null'
 check 'then the gift is no payment' wait_until 5 fails_with 1 'another account' pay_rent 3
 check 'and a payment stays one after its record was given away' wait_until 5 fails_with 7 'was used' pay_rent 1
+check 'a paid key counts behind that of a stranger' fails_with 7 'was used' pay_rent 3 --once rent/1
+head -c 8192 /dev/zero >large
+works by shop put rent/4 @large
+for _ in {1..15}; do works by shop record give rent/4 client.key && works by client record give rent/4 shop.key; done
+check 'gifts that fill pages hide no writer' fails_with 1 'another account' pay_rent 4
+works by client put rent/5 note && works by client record give rent/5 shop.key
+jq -n '{op: "delete"}, {op: "put", value: "transfer"}, {op: "give", account: "client.key"} | .key = "rent/5"' |
+    jq -s . | works by shop tx submit -
+check 'nor does a gift hide a new record' fails_with 1 'another account' pay_rent 5
 check 'two rents were paid' has_received 2132
+
+# ---- a change of readers, which has several transactions ----
+export CRETO_TRUST=trust.json
+works "$creto" trust new --genesis genesis.json --api "$(url 0)"
+for name in client shop late; do works by $name seal key $name.age; done
+works by client seal new deals --reader client.key --out deals.json --id "$(printf %032d 71)"
+works by client put deals/1 early --seal deals.json
+check '--unique refuses a second collection' fails_with 7 'other operations' \
+    by client seal new more --reader client.key --out more.json --id "$(printf %032d 71)" --unique
+check 'before it has any effect' equal "$(get 0 '/v1/state?prefix=more/' | jq -c .records)" '[]'
+add_shop=(seal add deals.json shop.key --history --identity client.age --key client.key --api "$(url 1)")
+echo '.grant/ 503' >lies
+check 'a reader is added, but the grants cannot be read' fails_with 5 'must still give' "$creto" "${add_shop[@]}"
+: >lies
+works by client seal renew deals.json
+check 'the repetition grants the history, also after a further change' works "$creto" "${add_shop[@]}"
+check 'which the reader opens' \
+    equal "$("$creto" get deals/1 --seal deals.json --identity shop.age --api "$(url 0)")" early
+works "$creto" key new other.key && works by other seal key other.age --register
+check 'a wrong identity grants nothing' fails_with 6 'must still give' \
+    by client seal add deals.json late.key --history --identity other.age --receipt added
+check 'and the receipt of the change stays' test -s added
+check 'a dry run does not mind that file' works by client tx submit - --dry-run --receipt added < <(transfer 1)

@@ -100,6 +100,9 @@ check 'nor for an unknown key' fails_with 7 'not imported' if_linked cargo/8
 check 'nor for an old import' fails_with 7 'too old' if_linked cargo/7=cleared --linked-age 1ms
 check 'an absence is imported on request' works signs link import cargo/8 --from "$from"
 check 'and then holds' works if_linked cargo/8
+works if_linked cargo/8 --linked-age 2h --id "$(printf %032d 1)" # all that 0.4.0 made of the next command
+check 'a command with repeated conditions finds what 0.4.0 has signed for it' says 'nothing new was sent' \
+    if_linked cargo/7=cleared --if-linked port.json:cargo/8 --linked-age 1h --linked-age 2h --id "$(printf %032d 1)"
 check 'a key outside the prefix is refused' fails_with 2 "begin with 'cargo/'" link get other/7
 is_current() { fetch_from 8 /metrics | grep -qE '^creto_link_lag_seconds.* [01]$'; }
 check 'a list without end holds up nothing' wait_until 30 is_current

@@ -121,6 +121,5 @@ int cr_cli_receipt_fetch_dated(struct cr_urls *urls, struct cr_receipt_order *or
     if (code != CR_EXIT_OK || !order->is_dated) return code;
     code = add_date(urls, order);
     order->has_saved_date = code == CR_EXIT_OK;
-    if (code == CR_EXIT_UNKNOWN) cr_cli_receipt_remove(order);
     return code;
 }

@@ -145,6 +145,7 @@ static int get_receipt(struct cr_query *query, struct cr_receipt_order *order)
 {
     int code = cr_cli_receipt_prepare(order);
     if (code == CR_EXIT_OK) code = cr_cli_receipt_fetch_dated(&query->urls, order);
+    if (code == CR_EXIT_UNKNOWN) cr_cli_receipt_remove(order);
     if (code == CR_EXIT_OK && order->key != NULL && has_room_for_put(order->path))
         cr_cli_receipt_add_put(&query->urls, order);
     if (code == CR_EXIT_OK && query->json)

@@ -3,11 +3,12 @@
 
 #include "cli/contract/lookup.h"
 #include "cli/contract/send.h"
+#include "config/quantity.h"
 
 struct cr_linked cr_linked;
 
 /* A value that is not UTF-8 goes as its hash. NULL: the key is not UTF-8. */
-static json_t *make_input(const char *key)
+static json_t *make_input(const char *key, uint64_t age_ms)
 {
     const char *equals = strchrnul(key, '=');
     json_t *input = json_pack("{s:s%}", "key", key, (size_t)(equals - key));
@@ -19,16 +20,15 @@ static json_t *make_input(const char *key)
         json_object_set_new(input, value ? "value" : "value_blake3",
                             value ? value : cr_json_id(&hash));
     }
-    if (cr_linked.age_ms > 0)
-        json_object_set_new(input, "age_ms", cr_json_number(cr_linked.age_ms));
+    if (age_ms > 0) json_object_set_new(input, "age_ms", cr_json_number(age_ms));
     return input;
 }
 
-static int add_call(json_t *operations, const char *word)
+static int add_call(json_t *operations, const char *word, uint64_t age_ms)
 {
     char link[CR_PATH_BYTES_MAX], id[CR_ID_TEXT_BYTES];
     const char *colon = strchr(word, ':');
-    json_t *input = colon != NULL ? make_input(colon + 1) : NULL;
+    json_t *input = colon != NULL ? make_input(colon + 1, age_ms) : NULL;
     if (input == NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "--if-linked: write it like port.json:cargo/7=cleared");
     (void)snprintf(link, sizeof link, "%.*s", (int)(colon - word), word);
@@ -46,6 +46,23 @@ int cr_linked_add_check(json_t *operations)
     if (cr_linked.words.count == 0 && cr_linked.age_ms > 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--linked-age needs --if-linked");
     for (uint32_t i = 0; i < cr_linked.words.count && code == CR_EXIT_OK; i++)
-        code = add_call(operations, cr_linked.words.list[i]);
+        code = add_call(operations, cr_linked.words.list[i], cr_linked.age_ms);
     return code;
+}
+
+json_t *cr_linked_former_operations(const json_t *operations)
+{
+    const char *word = cr_options_last("if-linked"), *age = cr_options_last("linked-age");
+    uint64_t age_ms = 0;
+    if (age != NULL) CR_ASSERT(cr_quantity_read(age, strlen(age), 1000, &age_ms));
+    if (cr_linked.words.count <= 1 && age_ms == cr_linked.age_ms) return NULL;
+    json_t *former = json_array();
+    for (size_t i = 0, calls = 0; i < json_array_size(operations); i++) {
+        json_t *op = json_array_get(operations, i);
+        if (strcmp(cr_client_text(op, "op"), "call") != 0)
+            json_array_append(former, op);
+        else if (calls++ == 0)
+            (void)add_call(former, word, age_ms); /* cr_linked_add_check has accepted it */
+    }
+    return former;
 }

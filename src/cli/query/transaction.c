@@ -111,7 +111,9 @@ static int run_tx_receipt(const struct cr_command *command, int words, char **wo
     order.id = &id;
     code = cr_cli_urls(&query.nodes, &query.urls);
     if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&order);
-    return code == CR_EXIT_OK ? cr_cli_receipt_fetch_dated(&query.urls, &order) : code;
+    if (code == CR_EXIT_OK) code = cr_cli_receipt_fetch_dated(&query.urls, &order);
+    if (code == CR_EXIT_UNKNOWN) cr_cli_receipt_remove(&order);
+    return code;
 }
 
 const struct cr_command cr_transaction_commands[] = {

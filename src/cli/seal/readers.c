@@ -206,6 +206,16 @@ static void print_readers(void)
     (void)fflush(stdout); /* advice follows on stderr */
 }
 
+/* Whether a later head still has the readers as this command has left them. */
+static bool keeps_change(const struct cr_seal_head *head)
+{
+    for (uint32_t i = 0; i < the.change.added_count; i++)
+        if (cr_seal_head_find(head, &the.change.added[i]) == NULL) return false;
+    for (uint32_t i = 0; i < the.change.removed_count; i++)
+        if (cr_seal_head_find(head, &the.change.removed[i]) != NULL) return false;
+    return true;
+}
+
 /* One node could pretend that a reader was removed. The proof also makes this user remember it. */
 static int prove_next(void)
 {
@@ -214,9 +224,10 @@ static int prove_next(void)
         (void)usleep(i * PROOF_PAUSE_US);
         if (cr_seal_prove_head(c, CR_SEAL_MANAGER) != CR_OK) continue;
         if (cr_seal_head_equal(&c->current.head, &the.next)) return CR_EXIT_OK;
-        if (c->current.head.generation > the.next.generation)
-            return cr_cli_fail(CR_EXIT_CONFLICT,
-                               "the readers have changed again since; look at 'creto seal show'");
+        if (c->current.head.generation <= the.next.generation) continue;
+        if (keeps_change(&c->current.head)) return CR_EXIT_OK;
+        return cr_cli_fail(CR_EXIT_CONFLICT,
+                           "the readers have changed again since; look at 'creto seal show'");
     }
     return cr_cli_fail(CR_EXIT_UNKNOWN, "no receipt shows the new head, so do not rely on it yet; "
                                         "look at 'creto seal show', also with other nodes");

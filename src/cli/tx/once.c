@@ -45,7 +45,7 @@ void cr_once_add_put(json_t *operations, const char *value)
 
 enum writer { WRITER_UNKNOWN, WRITER_SENDER, WRITER_OTHER };
 
-enum { EVENT_PAGES_MAX = 1000, PAGE_BYTES_MAX = 4 << 20 };
+enum { PAGES_MAX = 1000, PAGE_BYTES_MAX = 4 << 20 };
 
 /* Reads the path that has the key between these two texts. */
 static enum cr_found read_with_key(const char *before, const struct cr_record_key *key,
@@ -68,32 +68,45 @@ static enum writer writer_of(const json_t *version, const struct cr_hash *sender
     return cr_hash_equal(&owner, sender) ? WRITER_SENDER : WRITER_OTHER;
 }
 
-/* Finds the last PUT. One that was given away in its own commit has left no version, and cannot be
- * that of --once, unless the sender has sent both at the same time. */
-static enum writer judge_history(const json_t *history, const json_t *record,
+/* Of the newest version that is not a GIVE. A PUT that was given away in its own commit has left no
+ * version, so the value tells whether this is still the same record. */
+static enum writer judge_version(const json_t *version, const json_t *record,
                                  const struct cr_hash *sender)
 {
-    const json_t *versions = json_object_get(history, "versions");
-    const json_t *newest = json_object_get(json_array_get(versions, 0), "version");
-    if (!json_equal(newest, json_object_get(record, "version"))) return WRITER_UNKNOWN;
-    for (size_t i = 0; i < json_array_size(versions); i++) {
-        const json_t *version = json_array_get(versions, i);
-        if (json_object_get(version, "transaction") == NULL) return WRITER_UNKNOWN; /* pruned */
-        if (json_object_get(version, "deleted") != NULL) return WRITER_OTHER;
-        if (json_object_get(version, "given") == NULL) return writer_of(version, sender);
+    if (json_object_get(version, "transaction") == NULL) return WRITER_UNKNOWN; /* pruned */
+    const bool is_same =
+        json_equal(json_object_get(version, "value"), json_object_get(record, "value"));
+    return is_same ? writer_of(version, sender) : WRITER_OTHER;
+}
+
+static enum writer walk_history(struct cr_pages *pages, const json_t *record,
+                                const struct cr_hash *sender)
+{
+    for (uint32_t count = 0; count < PAGES_MAX && cr_pages_next(pages) == CR_FOUND; count++) {
+        const json_t *newest = json_object_get(json_array_get(pages->items, 0), "version");
+        if (count == 0 && !json_equal(newest, json_object_get(record, "version"))) break;
+        for (size_t i = 0; i < json_array_size(pages->items); i++) {
+            const json_t *version = json_array_get(pages->items, i);
+            if (json_object_get(version, "given") == NULL)
+                return judge_version(version, record, sender);
+        }
+        const bool is_pruned = cr_client_number(pages->page.json, "first_commit") > 1;
+        if (pages->is_done) return is_pruned ? WRITER_UNKNOWN : WRITER_OTHER;
     }
-    const bool has_more =
-        json_object_get(history, "next") != NULL || cr_client_number(history, "first_commit") > 1;
-    return has_more ? WRITER_UNKNOWN : WRITER_OTHER;
+    return WRITER_UNKNOWN;
 }
 
 static enum writer ask_history(const struct cr_record_key *key, const json_t *record,
                                const struct cr_hash *sender)
 {
-    struct cr_read read;
-    const bool is_found = read_with_key("/v1/history/", key, "?limit=100", &read) == CR_FOUND;
-    const enum writer writer = is_found ? judge_history(read.json, record, sender) : WRITER_UNKNOWN;
-    cr_read_free(&read);
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
+    cr_record_key_add(key, path, sizeof path);
+    struct cr_pages pages = {.client = cr_network_client(),
+                             .question = *CR_GET(path, .request.reply_bytes_max = PAGE_BYTES_MAX),
+                             .list = "versions",
+                             .limit = 100};
+    const enum writer writer = walk_history(&pages, record, sender);
+    cr_read_free(&pages.page);
     return writer;
 }
 
@@ -119,7 +132,7 @@ static enum writer ask_events(const struct cr_record_key *key, const json_t *rec
     char after[64];
     bool is_put = false;
     (void)snprintf(after, sizeof after, "&after=%" PRIu64, commit - 1);
-    for (uint32_t page = 0; page < EVENT_PAGES_MAX; page++) {
+    for (uint32_t page = 0; page < PAGES_MAX; page++) {
         struct cr_read read;
         const enum cr_found found =
             read_with_key("/v1/events?limit=100&prefix=", key, after, &read);
@@ -185,11 +198,15 @@ static int check_key(const char *name, const struct cr_hash *sender)
     return code;
 }
 
+/* "Paid before" goes before "unknown", and that before "refused". */
 int cr_once_check(const struct cr_hash *sender)
 {
     int code = CR_EXIT_OK;
-    for (uint32_t i = 0; i < cr_once_words.count && code == CR_EXIT_OK; i++)
-        code = check_key(cr_once_words.list[i], sender);
+    for (uint32_t i = 0; i < cr_once_words.count; i++) {
+        const int one = check_key(cr_once_words.list[i], sender);
+        if (one == CR_EXIT_CONFLICT) return one;
+        if (one != CR_EXIT_OK && (code == CR_EXIT_OK || code == CR_EXIT_FAILED)) code = one;
+    }
     return code;
 }
 

@@ -139,6 +139,7 @@ static int submit(const struct cr_command *command, int words, char **word,
                   struct cr_tx_command own)
 {
     own.check_proposal = cr_once_check;
+    own.former = cr_linked_former_operations;
     own.conclude = explain_condition;
     return cr_tx_submit_with(command, words, word, &own);
 }

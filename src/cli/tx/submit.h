@@ -39,6 +39,7 @@ struct cr_submit {
     struct cr_client_chain chain;
     uint64_t begin_us;
     uint32_t further_approvals;
+    bool has_sent_aside;
     struct cr_tx fields;
     struct cr_pending pending;
     struct cr_receipt_order receipt;
@@ -65,12 +66,14 @@ int cr_submit_perform(struct cr_submit *s);
 struct cr_pay_options cr_submit_pay_options(bool has_key);
 /* Whether a report with this exit code has left something unknown. Then the pending file stays as
  * it is, so that the same command can be repeated. */
-bool cr_submit_is_unfinished(int code);
+bool cr_submit_is_unfinished(int code, const struct cr_delivery_end *end);
 
 /* ---- submit_entry.c ---- */
 int cr_submit_find_folder(struct cr_submit *s);
 /* Opens and locks `pending`, if an earlier run has left a file. */
 int cr_submit_open_entry(struct cr_submit *s);
+/* Refuses a used --id with --unique, before `amend` can have effects. Storing checks it again. */
+int cr_submit_check_unique(const struct cr_submit *s);
 /* Stores `tx`. It also succeeds if the command goes on without a file. */
 int cr_submit_store_entry(struct cr_submit *s);
 

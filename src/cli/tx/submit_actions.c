@@ -21,9 +21,9 @@ struct cr_pay_options cr_submit_pay_options(bool has_key)
                                    .reports_first = true};
 }
 
-bool cr_submit_is_unfinished(int code)
+bool cr_submit_is_unfinished(int code, const struct cr_delivery_end *end)
 {
-    return code == CR_EXIT_UNKNOWN || code == CR_EXIT_AUTH;
+    return code == CR_EXIT_UNKNOWN || end->is_denied;
 }
 
 /* ---- before a transaction is sent ---- */
@@ -107,11 +107,16 @@ static int add_receipt(struct cr_submit *s, const struct cr_tx *tx,
         return code;
     if (s->receipt.path == s->own->receipt && (!is_final || tx->ops[0] == CR_OP_PROPOSE))
         return code; /* its place is kept for one that shows the effect */
-    if (cr_submit_is_unfinished(code) && s->pending.fd >= 0)
+    if (cr_submit_is_unfinished(code, end) && s->pending.fd >= 0)
         return code; /* its file would stop the repetition of the command */
     s->receipt.id = &tx->id;
     s->receipt.state = end->delivery;
     if (cr_cli_receipt_fetch_dated(&s->urls, &s->receipt) == CR_EXIT_OK) return code;
+    if (s->receipt.is_saved && s->pending.fd < 0) {
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "its receipt has no date yet; do not repeat the command, but use "
+                           "'creto tx receipt --dated'");
+    }
     return cr_cli_fail(CR_EXIT_UNKNOWN, "there is no receipt for this outcome yet; %s",
                        s->pending.fd >= 0
                            ? "run the same command again, which sends nothing new"
@@ -146,7 +151,8 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
     code = add_receipt(s, tx, end, code);
     if (s->own->conclude != NULL && code != CR_EXIT_UNKNOWN && !end->is_denied)
         code = s->own->conclude(&outcome, code);
-    if (cr_submit_is_unfinished(code) && s->pending.fd >= 0) cr_cli_receipt_remove(&s->receipt);
+    if (cr_submit_is_unfinished(code, end) && s->pending.fd >= 0)
+        cr_cli_receipt_remove(&s->receipt);
     return code;
 }
 
@@ -180,10 +186,10 @@ static int report_verdict(struct cr_submit *s)
     cr_pending_apply_verdict(&s->pending, s->pay.verdict, &s->end);
     const int code = print_outcome(s, &s->tx, &s->end);
     if (s->pay.verdict == CR_PAY_PAID_EARLIER) return fail_paid_earlier(&s->tx);
-    if (cr_submit_is_unfinished(code))
+    if (cr_submit_is_unfinished(code, &s->end))
         warn_of_repetition(s);
     else if (cr_pay_is_repeated(&s->pay) && !cr_pay_is_reopened(&s->pay) &&
-             s->further_approvals == 0)
+             s->further_approvals == 0 && !s->has_sent_aside)
         fputs(NOTHING_NEW, stderr);
     return code;
 }
@@ -193,6 +199,7 @@ static int report_verdict(struct cr_submit *s)
 static int sign_transaction(struct cr_submit *s)
 {
     int code = free_receipt_path(s, false);
+    if (code == CR_EXIT_OK && s->own->amend != NULL) code = cr_submit_check_unique(s);
     if (code == CR_EXIT_OK) code = cr_submit_sign(s);
     if (code != CR_EXIT_OK) return code;
     s->pay.entry = cr_pending_entry(&s->tx, NULL);
@@ -255,7 +262,7 @@ static int perform_actions(struct cr_submit *s)
             break;
         case CR_PAY_REPORT:
             reported = report_verdict(s);
-            if (cr_submit_is_unfinished(reported)) return reported;
+            if (cr_submit_is_unfinished(reported, &s->end)) return reported;
             break;
         case CR_PAY_STORE_OUTCOME:
             code = judge_change(s, cr_pending_keep_outcome(&s->pending, s->end.item, pay->era));

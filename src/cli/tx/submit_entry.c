@@ -98,6 +98,22 @@ static enum cr_err take_over(struct cr_submit *s, const json_t *root)
     return same ? err : CR_ERR_NOT_FOUND;
 }
 
+/* A command that is repeated after an upgrade must find its payment. */
+static enum cr_err open_former(struct cr_submit *s)
+{
+    char name[CR_PENDING_NAME_BYTES];
+    json_t *root = s->own->former(s->root);
+    if (root == NULL) return CR_ERR_NOT_FOUND;
+    name_file(s, s->client_id, root, name);
+    json_decref(root);
+    const enum cr_err err = cr_pending_open(s->folder, name, &s->pending);
+    if (err == CR_OK)
+        cr_network_warn("an earlier run has signed this with only the last of its conditions");
+    else if (err != CR_ERR_NOT_FOUND)
+        memcpy(s->name, name, sizeof name); /* the message names this file */
+    return err;
+}
+
 static bool may_hold_payment(struct cr_submit *s)
 {
     const bool may = cr_pending_look(s->folder, s->name, &s->pending) != CR_OK ||
@@ -133,6 +149,7 @@ int cr_submit_open_entry(struct cr_submit *s)
     enum cr_err err = cr_pending_open(s->folder, s->name, &s->pending);
     if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = open_by_id(s, s->root);
     if (err == CR_ERR_NOT_FOUND && s->client_id != NULL) err = take_over(s, s->root);
+    if (err == CR_ERR_NOT_FOUND && s->own->former != NULL) err = open_former(s);
     if (err == CR_OK) return CR_EXIT_OK;
     if (err == CR_ERR_BUSY) return meet_another(s);
     cr_pending_close(&s->pending);
@@ -146,12 +163,12 @@ int cr_submit_open_entry(struct cr_submit *s)
 /* ---- storing ---- */
 
 /* Scripts may give one --id to all parts of a job, so only --unique makes its reuse a failure. */
-static int check_id(const struct cr_submit *s, int *lock)
+static int check_id(const struct cr_submit *s, const struct cr_tx *tx, int *lock)
 {
     char hex[2 * CR_HASH_BYTES + 1];
     struct cr_hash other;
     const char *level = s->is_unique ? "" : "warning: ";
-    const enum cr_err err = cr_pending_find_same_id(s->folder, s->name, &s->tx, &other, lock);
+    const enum cr_err err = cr_pending_find_same_id(s->folder, s->name, tx, &other, lock);
     if (err == CR_ERR_NOT_FOUND) return CR_EXIT_OK;
     if (err != CR_OK) {
         return cr_cli_fail(s->is_unique ? CR_EXIT_USAGE : CR_EXIT_OK,
@@ -165,6 +182,14 @@ static int check_id(const struct cr_submit *s, int *lock)
                        hex,
                        s->is_unique ? "these were not sent, and need an --id of their own"
                                     : "these are sent as well, which --unique would prevent");
+}
+
+int cr_submit_check_unique(const struct cr_submit *s)
+{
+    int lock = -1;
+    const int code = s->is_unique ? check_id(s, &s->fields, &lock) : CR_EXIT_OK;
+    if (lock >= 0) (void)close(lock);
+    return code;
 }
 
 static int create_entry(struct cr_submit *s)
@@ -185,7 +210,7 @@ int cr_submit_store_entry(struct cr_submit *s)
                            cr_err_text(err));
     }
     int lock = -1;
-    int code = s->client_id != NULL ? check_id(s, &lock) : CR_EXIT_OK;
+    int code = s->client_id != NULL ? check_id(s, &s->tx, &lock) : CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = create_entry(s);
     if (lock >= 0) (void)close(lock); /* the file is only a cache */
     return code;

@@ -67,6 +67,7 @@ static int send_aside(struct cr_submit *s, const json_t *op, struct cr_delivery_
 int cr_submit_send_aside(struct cr_submit *s, const json_t *operations, const char *otherwise)
 {
     struct cr_delivery_end end = {0};
+    s->has_sent_aside = true;
     int code = send_aside(s, operations, &end);
     const char *result = cr_client_result(end.item);
     if (code == CR_EXIT_OK && end.is_denied) {

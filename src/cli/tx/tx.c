@@ -44,7 +44,7 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_SWITCH("register", &s->registers, "register the account first when it is new",
                       .overridden_by = "dry-run"),
         CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails",
-                      .overridden_by = "dry-run wait=accepted wait=none"),
+                      .overridden_by = "dry-run"),
         CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none",
                     .overridden_by = "dry-run"),
         CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s",
@@ -159,8 +159,8 @@ static int prepare_receipt(struct cr_submit *s)
     if (code == CR_EXIT_OK && !cr_protocol_has(protocol, CR_FEATURE_RECEIPTS))
         return cr_cli_fail(CR_EXIT_USAGE,
                            "receipts need protocol 2 (docs/guides/upgrade.md); nothing was sent");
-    s->receipt.may_exist = s->client_id != NULL && s->chain.era > 0 && !s->is_dry &&
-                           s->receipt.path != NULL && access(s->receipt.path, F_OK) == 0;
+    s->receipt.may_exist = s->client_id != NULL && s->chain.era > 0 && s->receipt.path != NULL &&
+                           access(s->receipt.path, F_OK) == 0;
     if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&s->receipt);
     if (code == CR_EXIT_OK && s->receipt.trust.chain != NULL &&
         !cr_hash_equal(&s->receipt.trust.genesis_id, &s->chain.genesis_id))
@@ -208,7 +208,7 @@ static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *roo
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
     if (code == CR_EXIT_OK) code = cr_cli_check_sealed(&s->chain.genesis_id, &s->sender.file);
-    if (code == CR_EXIT_OK && (s->receipt.path != NULL || s->receipt.is_dated))
+    if (code == CR_EXIT_OK && !s->is_dry && (s->receipt.path != NULL || s->receipt.is_dated))
         code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
     uint64_t by_time = 0;

@@ -47,6 +47,8 @@ struct cr_tx_command {
     /* May be NULL. Adds what depends on the state of the chain, and so must not name the pending
      * file. It is not called for a retry. Prints a failure and returns the exit code. */
     int (*amend)(struct cr_tx_draft *draft);
+    /* May be NULL. The operations by which an older version named the pending file, or NULL. */
+    json_t *(*former)(const json_t *root);
     const bool *is_dry; /* may be NULL. The value of an own option --dry-run */
     /* May be NULL. The value of an own option --home, whose node is asked as with the shared
      * one. */

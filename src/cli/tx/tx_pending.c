@@ -195,7 +195,7 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
                                                          .kept = true,
                                                          .nodes = &kept->nodes});
     const enum cr_err err =
-        cr_submit_is_unfinished(code) ? CR_OK : close_entry(&kept->pending, &end, &chain);
+        cr_submit_is_unfinished(code, &end) ? CR_OK : close_entry(&kept->pending, &end, &chain);
     if (err != CR_OK)
         (void)cr_cli_fail(0, "%s/%s: %s", kept->path, kept->pending.name, cr_err_text(err));
     json_decref(end.item);

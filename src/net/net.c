@@ -201,7 +201,7 @@ static void bury(struct cr_net *net, struct cr_conn *conn)
         peer->conn = NULL;
         if (is_up(net, conn->peer)) {
             record_of(net, conn->peer)->renewal_until_us =
-                conn->code == CR_CONN_CODE_KEY ? net->now_us + RENEWAL_GRACE_US : 0;
+                is_renewed(net, conn) ? net->now_us + RENEWAL_GRACE_US : 0;
             set_down(net, conn->peer, conn->reason);
         }
     }

@@ -215,11 +215,24 @@ static void a_peer_stays_reachable_during_a_renewal(void **state)
     expect_down_after(20, false);
 
     run_until(all_up, "they connect again");
+    run_for(1100);
     world.nodes[0].peers[1].key = &world.publics[NODES_MAX];
     cr_net_drop_replaced_keys(world.nodes[0].net);
     expect_down_after(20, true);
     expect_down_after(1800, true);
     expect_down_after(300, false);
+    stop();
+}
+
+/* Goal: a peer cannot stay reachable by ending each new connection as if for a renewal. */
+static void a_young_connection_is_not_renewed(void **state)
+{
+    (void)state;
+    start(2);
+    run_until(all_up, "they connect");
+    world.nodes[0].peers[1].key = &world.publics[NODES_MAX];
+    cr_net_drop_replaced_keys(world.nodes[0].net);
+    expect_down_after(20, false);
     stop();
 }
 
@@ -528,6 +541,7 @@ int main(void)
         cmocka_unit_test(wrong_keys_are_refused),
         cmocka_unit_test(replaced_keys_are_dropped),
         cmocka_unit_test(a_peer_stays_reachable_during_a_renewal),
+        cmocka_unit_test(a_young_connection_is_not_renewed),
         cmocka_unit_test(another_genesis_is_refused),
         cmocka_unit_test(bad_configurations_are_refused),
         cmocka_unit_test(killed_peers_come_back),

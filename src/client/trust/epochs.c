@@ -190,6 +190,17 @@ static enum cr_err fail_at_gap(struct cr_trust_job *job)
     return CR_ERR_TRUNCATED;
 }
 
+/* The nodes that still answer have no certificate between the last proven epoch and the trial. */
+static void check_gap(struct cr_trust_job *job)
+{
+    bool has_change = has_changed(job, &job->trial);
+    const uint64_t last = cr_min(job->trial.epoch, job->through);
+    for (uint64_t epoch = cr_max(job->chain.epoch, job->after); epoch < last; epoch++)
+        has_change |= !cr_authors_is_empty(&job->listers[epoch - job->after]);
+    for (uint32_t node = 0; node < job->nodes_count && has_change; node++)
+        if (job->nodes[node].failure != CR_OK) job->missed_prover = &job->nodes[node];
+}
+
 static enum cr_err walk(struct cr_trust_job *job, uint32_t node, uint64_t last)
 {
     struct cr_epoch_chain *chain = &job->chain;
@@ -202,9 +213,11 @@ static enum cr_err walk(struct cr_trust_job *job, uint32_t node, uint64_t last)
             continue;
         }
         if (err == CR_ERR_NOT_FOUND) err = try_everywhere(job, epoch);
+        const bool is_gap = err == CR_ERR_NOT_FOUND;
         while (err == CR_ERR_NOT_FOUND && epoch < cr_min(last, chain->epoch + GAP_MAX))
             err = try_everywhere(job, ++epoch);
         if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? fail_at_gap(job) : err;
+        if (is_gap) check_gap(job);
         if (epoch == chain->epoch + 1) check_lists(job);
         *chain = job->trial;
         add_committee(job);

@@ -36,6 +36,8 @@ struct cr_trust_job {
     bool lacks_time; /* of the end of some committee */
     /* A node that has failed, and that alone may know what a recovery has kept; or NULL. */
     const struct cr_trust_node *missed_witness;
+    /* The same for the certificates of a gap in which the committee has changed. */
+    const struct cr_trust_node *missed_prover;
     char why[CR_WHY_BYTES];
 
     /* The rest belongs to epochs.c. */

@@ -17,6 +17,7 @@ static json_t *certificates[LAST_EPOCH + 1], *recovery_certificate, *endorsement
 static struct scene {
     uint64_t latest;
     bool has_second, second_has_pruned;
+    uint32_t second_lacks; /* a bit for the certificate of each epoch */
     /* The first node changes its answers to the paths with this text, or its n-th answer. */
     const char *path;
     uint32_t nth, requests;
@@ -95,6 +96,10 @@ static const char *answer_as_first(const char *path)
 static const char *answer_as_second(const char *path)
 {
     const bool is_pruned = the.second_has_pruned && strstr(path, "/commits");
+    uint64_t epoch;
+    if (read_path(path, "/v1/epochs/", &epoch) && epoch <= LAST_EPOCH &&
+        (the.second_lacks >> epoch & 1))
+        return serve(&mocks[1], NULL);
     return serve(&mocks[1], is_pruned ? NULL : true_answer(path));
 }
 
@@ -261,6 +266,22 @@ static void one_honest_node_shows_what_another_hides(void **state)
     expect(ALL_COMMITTEES, NULL);
 }
 
+/* The first gap hides a whole committee, the second one the end of one, and the third nothing. */
+static void no_change_is_skipped_that_a_failed_node_may_prove(void **state)
+{
+    (void)state;
+    struct scene scene = {
+        .path = "epochs/2", .status = 503, .body = PROBLEM("unavailable"), .has_second = true};
+    scene.second_lacks = 1 << 5 | 1 << 6;
+    assert_int_equal(make_file(scene), CR_ERR_UNAVAILABLE);
+    assert_non_null(strstr(why, mocks[0].url));
+    scene.second_lacks = 1 << 10;
+    assert_int_equal(make_file(scene), CR_ERR_UNAVAILABLE);
+    scene.second_lacks = 1 << 2;
+    assert_int_equal(make_file(scene), CR_OK);
+    expect(ALL_COMMITTEES, mocks[0].url);
+}
+
 /* One of two nodes is more than a third, so the honest one does not outvote it. */
 static void false_certificates_and_other_chains_are_refused(void **state)
 {
@@ -403,6 +424,7 @@ int main(void)
         cmocka_unit_test(a_missing_summary_comes_from_another_node_or_is_named),
         cmocka_unit_test(a_summary_of_another_commit_is_ignored),
         cmocka_unit_test(one_honest_node_shows_what_another_hides),
+        cmocka_unit_test(no_change_is_skipped_that_a_failed_node_may_prove),
         cmocka_unit_test(false_certificates_and_other_chains_are_refused),
         cmocka_unit_test(keys_must_be_endorsed_and_are_bounded),
         cmocka_unit_test(an_update_drops_only_what_the_order_says),

@@ -174,6 +174,12 @@ static enum cr_err extend_file(struct cr_trust_job *job)
                               "try again, or leave that node out",
                               job->missed_witness->fault);
     }
+    if (job->missed_prover) {
+        return cr_client_fail(job->why, CR_ERR_UNAVAILABLE,
+                              "no other node proves a change of the validators: %s; "
+                              "try again, or leave that node out",
+                              job->missed_prover->fault);
+    }
     if (job->order->since > job->chain.epoch) {
         return cr_client_fail(job->why, CR_ERR_UNAVAILABLE,
                               "--since: these nodes prove only epoch %" PRIu64, job->chain.epoch);

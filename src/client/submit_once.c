@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/ask.h"
 #include "client/fate.h"
 #include "client/fuel.h"
 #include "client/pending.h"
-#include "client/read.h"
 #include "client/seal/plain.h"
 #include "client/sign.h"
 #include "os/clock.h"
@@ -46,20 +46,26 @@ static enum cr_err explain_file(const struct run *r, enum cr_err err)
 
 /* ---- before the first action ---- */
 
-/* A node that is not ready may have missed a recovery. */
+/* A node that is not ready, or stale, may have missed a recovery. cr_read shows no headers. */
 static enum cr_err read_chain(struct run *r)
 {
-    struct cr_read read;
-    const enum cr_err err = cr_client_terms(r->client, &r->terms, r->why);
+    enum cr_err err = cr_client_terms(r->client, &r->terms, r->why);
     if (err != CR_OK) return err == CR_ERR_PERMISSION ? err : CR_ERR_UNAVAILABLE;
     r->terms.account = r->request->account;
-    const bool is_found = cr_read(r->client, &cr_status_question, &read) == CR_FOUND;
-    const bool is_current = is_found && cr_client_chain_read(read.json, &r->chain) &&
-                            json_is_true(json_object_get(read.json, "ready"));
-    cr_read_free(&read);
-    if (is_current) return CR_OK;
-    return cr_client_fail(r->why, CR_ERR_UNAVAILABLE, "%s",
-                          is_found ? "no node is ready; try again" : read.why);
+    struct cr_call *call = cr_ask(r->client, &cr_status_question);
+    if (call == NULL) return cr_client_fail(r->why, CR_ERR_FULL, "out of memory");
+    const bool is_answered = cr_call_wait(call) == CR_OK;
+    json_t *status = is_answered ? cr_call_parse(&call->reply) : NULL;
+    const bool is_current = is_answered && cr_client_chain_read(status, &r->chain) &&
+                            json_is_true(json_object_get(status, "ready")) &&
+                            !cr_pool_reply_staleness(&call->reply);
+    if (!is_current) {
+        err = cr_client_fail(r->why, CR_ERR_UNAVAILABLE, "%s",
+                             is_answered ? "no node is ready; try again" : cr_call_error(call));
+    }
+    json_decref(status);
+    cr_call_free(call);
+    return err;
 }
 
 static enum cr_err name_entry(struct run *r)

@@ -16,6 +16,7 @@ struct list {
     size_t index;       /* of the next record in the page */
     bool is_ready;      /* else `record` has been used */
     bool has_ended;
+    bool is_unreadable, has_unreadable; /* `record`; any record so far. Only of the link */
     struct cr_record_key key;
     struct cr_link_import record; /* a record of the source has no commit */
 };
@@ -23,6 +24,7 @@ struct list {
 /* Each node has its own, and they go on in slices. So a list without end holds up nothing. */
 struct cr_relay_walk {
     struct list source, link;
+    bool only_watches; /* imports have failed, so it notes no more changes */
 };
 
 static bool turn_page(struct cr_relay *relay, struct list *list)
@@ -56,7 +58,11 @@ static bool take_key(struct list *list, const json_t *record)
 
 static bool take_version(struct list *list, const json_t *record)
 {
-    if (list->skip > 0) return cr_link_read_import(json_object_get(record, "value"), &list->record);
+    if (list->skip > 0) {
+        list->is_unreadable = !cr_link_read_import(json_object_get(record, "value"), &list->record);
+        list->has_unreadable |= list->is_unreadable;
+        return true; /* a forgery may come after it */
+    }
     list->record.exists = true;
     return cr_link_read_hash(record, "owner", &list->record.owner) &&
            cr_link_read_number(record, "version", &list->record.version);
@@ -90,8 +96,12 @@ static void compare_import(struct cr_relay *relay, const struct list *link,
     if (held->exists != listed->exists || held->version != listed->version ||
         !cr_hash_equal(&held->owner, &listed->owner))
         cr_relay_note_change(relay, &link->key, !held->exists);
-    if (held->commit.time_ms + relay->link->period_ms > relay->link->time_ms)
-        cr_relay_note_accepted(relay, &held->commit);
+}
+
+static void watch_import(struct cr_relay *relay, const struct cr_link_commit *commit)
+{
+    if (commit->is_impossible || commit->time_ms + relay->link->period_ms > relay->link->time_ms)
+        cr_relay_note_accepted(relay, commit);
 }
 
 /* A watcher looks first, because an import would replace the traces of a forgery. */
@@ -102,14 +112,30 @@ static bool catch_up(struct cr_relay *relay)
     return cr_relay_import(relay);
 }
 
-/* The list with the lesser key moves on. One that has ended comes last. */
-static void compare_next(struct cr_relay *relay, struct list *source, struct list *link)
+/* Bounds the work that waits. A forger can make all imports fail, so a watcher goes on without. */
+static bool make_room(struct cr_relay *relay, struct cr_relay_walk *walk)
 {
+    const size_t changes = walk->only_watches ? 0 : json_object_size(relay->changed);
+    if (changes + relay->unchecked_count < CR_LINK_RECORDS_MAX) return true;
+    if (walk->only_watches) return cr_relay_watch(relay);
+    if (catch_up(relay)) return true;
+    walk->only_watches = relay->is_watcher;
+    return false;
+}
+
+/* The list with the lesser key moves on. One that has ended comes last. */
+static void compare_next(struct cr_relay *relay, struct cr_relay_walk *walk)
+{
+    struct list *source = &walk->source, *link = &walk->link;
     const struct cr_link_import absent = {0};
     int order = source->has_ended ? 1 : -1;
     if (!source->has_ended && !link->has_ended) order = compare_keys(&source->key, &link->key);
-    if (order < 0) cr_relay_note_change(relay, &source->key, true);
-    if (order >= 0) compare_import(relay, link, order == 0 ? &source->record : &absent);
+    if (order < 0 && !walk->only_watches) cr_relay_note_change(relay, &source->key, true);
+    if (order >= 0 && !link->is_unreadable) {
+        if (!walk->only_watches)
+            compare_import(relay, link, order == 0 ? &source->record : &absent);
+        watch_import(relay, &link->record.commit);
+    }
     source->is_ready = order > 0;
     link->is_ready = order < 0;
 }
@@ -158,23 +184,28 @@ static bool end_walk(struct cr_relay *relay, uint32_t node)
     return false;
 }
 
+/* A walk that has left something out is made again. */
+static bool finish_walk(struct cr_relay *relay, uint32_t node)
+{
+    const bool is_read = !relay->walks[node]->link.has_unreadable;
+    if (is_read && !relay->walks[node]->only_watches) cr_authors_add(&relay->compared, node);
+    (void)end_walk(relay, node);
+    return is_read || cr_link_fail(relay->link, "the home chain lists records that are malformed");
+}
+
 bool cr_relay_compare(struct cr_relay *relay, uint32_t node)
 {
     const uint64_t until_us = cr_now_us() + SLICE_US;
     if (relay->walks[node] == NULL && !begin_walk(relay, node)) return end_walk(relay, node);
     struct list *source = &relay->walks[node]->source, *link = &relay->walks[node]->link;
     do {
-        const size_t work = json_object_size(relay->changed) + relay->unchecked_count;
-        if (work >= CR_LINK_RECORDS_MAX && !catch_up(relay)) return false;
+        if (!make_room(relay, relay->walks[node])) return false;
         if (!source->is_ready || !link->is_ready) {
             if (!step(relay, source->is_ready ? link : source)) return end_walk(relay, node);
         } else if (!source->has_ended || !link->has_ended) {
-            compare_next(relay, source, link);
+            compare_next(relay, relay->walks[node]);
         } else {
-            if (!catch_up(relay)) return false;
-            cr_authors_add(&relay->compared, node);
-            (void)end_walk(relay, node);
-            return true;
+            return catch_up(relay) && finish_walk(relay, node);
         }
     } while (cr_now_us() < until_us);
     return catch_up(relay);

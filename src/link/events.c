@@ -48,7 +48,8 @@ static bool take_link_operation(struct cr_relay *relay, const json_t *op)
     if (!has_text(op, "op", "event")) return true;
     if (has_text(op, "name", "") || has_text(op, "account", "")) return false;
     if (!has_text(op, "name", "accepted") || !has_text(op, "account", relay->link->id)) return true;
-    json_t *data = json_loads(cr_client_text(op, "data"), 0, NULL);
+    const char *text = cr_client_text(op, "data");
+    json_t *data = cr_link_parse(text, strlen(text));
     const bool is_read =
         cr_link_read_number(data, "generation", &generation) && cr_link_read_commit(data, &commit);
     json_decref(data);
@@ -56,20 +57,21 @@ static bool take_link_operation(struct cr_relay *relay, const json_t *op)
     return is_read;
 }
 
-/* Both filters take only transactions. */
+/* Both filters take only transactions. A malformed operation does not hide those after it. */
 static bool take_operations(struct cr_relay *relay, const json_t *events,
                             bool (*take)(struct cr_relay *, const json_t *))
 {
+    bool is_whole = true;
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *data = json_object_get(json_array_get(events, i), "data");
         const json_t *operations = json_object_get(data, "operations");
-        if (!json_is_array(operations)) return false;
+        if (!json_is_array(operations)) is_whole = false;
         for (size_t k = 0; k < json_array_size(operations); k++) {
             const json_t *op = json_array_get(operations, k);
-            if (has_text(op, "op", "") || !take(relay, op)) return false;
+            if (has_text(op, "op", "") || !take(relay, op)) is_whole = false;
         }
     }
-    return true;
+    return is_whole;
 }
 
 bool cr_relay_take_source_events(struct cr_relay *relay, const json_t *events)

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/trace.h"
@@ -26,6 +27,58 @@ bool cr_link_fail_read(struct cr_link *link, struct cr_read *read)
     return cr_link_fail(link, "%s", read->why);
 }
 
+/* ---- the JSON of the contract ---- */
+
+static size_t count_digits(const char *text, size_t count)
+{
+    size_t digits = 0;
+    while (digits < count && text[digits] >= '0' && text[digits] <= '9')
+        digits++;
+    return digits;
+}
+
+static bool is_huge_number(const char *text, size_t count)
+{
+    static const char most[] = "9223372036854775807";
+    if (count < strlen(most) || count_digits(text, count) < count) return false;
+    return count > strlen(most) || memcmp(text, most, count) > 0;
+}
+
+/* The bytes of the string, number or other character at the beginning. */
+static size_t measure_token(const char *text, size_t count)
+{
+    if (text[0] != '"') return cr_max(count_digits(text, count), 1);
+    size_t end = 1;
+    while (end < count && text[end] != '"')
+        end += text[end] == '\\' ? 2 : 1;
+    return cr_min(end + 1, count);
+}
+
+json_t *cr_link_parse(const char *text, size_t count)
+{
+    uint8_t quoted[2 * CR_CALL_BYTES_MAX];
+    struct cr_writer out = cr_writer_of(quoted, sizeof quoted);
+    if (count > CR_CALL_BYTES_MAX) return NULL;
+    for (size_t at = 0; at < count;) {
+        const size_t bytes = measure_token(text + at, count - at);
+        const bool is_huge = is_huge_number(text + at, bytes);
+        if (is_huge) cr_write_le(&out, '"', 1);
+        cr_write_bytes(&out, text + at, bytes);
+        if (is_huge) cr_write_le(&out, '"', 1);
+        at += bytes;
+    }
+    return json_loadb((const char *)quoted, out.position, JSON_ALLOW_NUL, NULL);
+}
+
+/* For a number that the signers of the source choose. */
+static bool read_any_number(const json_t *object, const char *name, uint64_t *out)
+{
+    const char *text = cr_client_text(object, name);
+    if (!is_huge_number(text, strlen(text))) return cr_link_read_number(object, name, out);
+    *out = strtoull(text, NULL, 10);
+    return true;
+}
+
 /* ---- members ---- */
 
 bool cr_link_read_number(const json_t *object, const char *name, uint64_t *out)
@@ -42,20 +95,23 @@ bool cr_link_read_hash(const json_t *object, const char *name, struct cr_hash *o
 
 bool cr_link_read_commit(const json_t *object, struct cr_link_commit *out)
 {
-    return cr_link_read_number(object, "commit", &out->index) &&
-           cr_link_read_number(object, "time_ms", &out->time_ms) &&
-           cr_link_read_hash(object, "effects_digest", &out->effects_digest);
+    if (!read_any_number(object, "commit", &out->index) ||
+        !read_any_number(object, "time_ms", &out->time_ms))
+        return false;
+    out->is_impossible = out->index > INT64_MAX || out->time_ms > INT64_MAX;
+    return cr_link_read_hash(object, "effects_digest", &out->effects_digest);
 }
 
 bool cr_link_read_import(const json_t *value, struct cr_link_import *out)
 {
-    json_t *at = json_loads(cr_client_word(value), 0, NULL);
+    json_t *at = cr_link_parse(json_string_value(value), json_string_length(value));
     struct cr_link_import import = {.exists = json_object_get(at, "owner") ||
                                               json_object_get(at, "version")};
     const bool is_read = cr_link_read_commit(at, &import.commit) &&
                          (!import.exists || (cr_link_read_hash(at, "owner", &import.owner) &&
-                                             cr_link_read_number(at, "version", &import.version)));
+                                             read_any_number(at, "version", &import.version)));
     json_decref(at);
+    import.commit.is_impossible |= import.version > INT64_MAX;
     if (is_read) *out = import;
     return is_read;
 }
@@ -117,11 +173,12 @@ static bool read_status(struct cr_link *link)
     const json_t *status = link->status;
     link->validators_hash = (struct cr_hash){{0}};
     link->expires_ms = 0;
+    if (!read_any_number(status, "commit", &link->epoch_commit)) link->epoch_commit = 0;
     const bool has_table = cr_link_read_hash(status, "validators_hash", &link->validators_hash) &&
-                           cr_link_read_number(status, "expires_ms", &link->expires_ms);
+                           read_any_number(status, "expires_ms", &link->expires_ms);
     return read_state(status, &link->state) && (has_table || link->state != CR_LINK_OPEN) &&
            cr_link_read_number(status, "generation", &link->generation) &&
-           cr_link_read_number(status, "epoch", &link->epoch) &&
+           read_any_number(status, "epoch", &link->epoch) &&
            cr_link_read_number(status, "period_ms", &link->period_ms) &&
            cr_link_read_number(status, "time_ms", &link->time_ms) &&
            cr_link_read_hash(status, "genesis_id", &link->genesis_id) &&
@@ -139,7 +196,7 @@ enum cr_found cr_link_read(struct cr_link *link)
     const enum cr_found found = query(link, "status", &output);
     if (found != CR_FOUND) return found;
     struct cr_link next = *link;
-    next.status = json_loadb((char *)output.bytes, output.count, JSON_ALLOW_NUL, NULL);
+    next.status = cr_link_parse((const char *)output.bytes, output.count);
     next.read_at = output.commit_index;
     if (!read_status(&next)) {
         json_decref(next.status);

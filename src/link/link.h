@@ -20,6 +20,7 @@ struct cr_link {
     uint64_t read_at; /* a commit of the home chain */
     enum cr_link_state state;
     uint64_t generation, epoch, period_ms, expires_ms, time_ms;
+    uint64_t epoch_commit; /* of the source; 0 while the link waits */
     struct cr_hash genesis_id, origin, validators_hash;
     struct cr_record_key prefix;
 
@@ -46,6 +47,7 @@ CR_MUST_CHECK bool cr_link_read_seats(struct cr_link *link);
 struct cr_link_commit {
     uint64_t index, time_ms;
     struct cr_hash effects_digest;
+    bool is_impossible; /* it has come with a number from 2^63 on, which no chain reaches */
 };
 
 /* What a record "at" says about the last import of a key. */
@@ -55,6 +57,10 @@ struct cr_link_import {
     struct cr_hash owner;
     uint64_t version;
 };
+
+/* Parses JSON that the contract has written; the caller owns the result. A forger can make it write
+ * numbers from 2^63 on, which jansson refuses. They become strings. NULL: it is no JSON. */
+json_t *cr_link_parse(const char *text, size_t count);
 
 /* These return false if a member is missing or mistyped. */
 CR_MUST_CHECK bool cr_link_read_number(const json_t *object, const char *name, uint64_t *out);

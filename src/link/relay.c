@@ -35,14 +35,14 @@ static bool check(struct cr_relay *relay, bool is_done)
 
 /* ---- following ---- */
 
+/* The unchecked commits stay: the link may have no other trace of them. */
 static void stop_following(struct cr_relay *relay)
 {
     struct cr_relay_feeds *feeds = &relay->feeds;
     cr_call_free(feeds->changes);
     cr_call_free(feeds->accepted);
-    *feeds = (struct cr_relay_feeds){0};
+    *feeds = (struct cr_relay_feeds){.generation = feeds->generation};
     json_object_clear(relay->changed);
-    relay->unchecked_count = 0;
     relay->commit_least = 0;
     cr_relay_forget_comparisons(relay);
 }
@@ -137,7 +137,8 @@ static void do_chores(struct cr_relay *relay)
     struct cr_link *link = relay->link;
     if (!check(relay, cr_link_read(link) == CR_FOUND)) return;
     relay->node = cr_source_next(relay->source, relay->node);
-    if (link->state == CR_LINK_OPEN) (void)check(relay, cr_relay_watch(relay));
+    if (link->generation != feeds->generation) relay->unchecked_count = 0;
+    (void)check(relay, cr_relay_watch(relay));
     (void)check(relay, cr_relay_keep_up(relay));
     report_state(relay);
     if (link->state != CR_LINK_OPEN || link->generation != feeds->generation) stop_following(relay);

@@ -105,7 +105,7 @@ void cr_relay_forget_comparisons(struct cr_relay *relay);
 
 /* Does nothing unless it is a watcher. */
 void cr_relay_note_accepted(struct cr_relay *relay, const struct cr_link_commit *accepted);
-/* Freezes the link if enough nodes of the source contradict one of these. */
+/* Freezes an open link if one of these is impossible, or enough nodes contradict it. */
 bool cr_relay_watch(struct cr_relay *relay);
 
 /* ---- events.c ---- */

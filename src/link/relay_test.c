@@ -410,7 +410,6 @@ static void a_failed_read_neither_freezes_nor_confirms(void **state)
     expect_watch("", 1);
 }
 
-/* A node that has pruned the commit has no objection. */
 static void a_missing_commit_is_false_once_its_time_has_passed(void **state)
 {
     (void)state;
@@ -421,9 +420,6 @@ static void a_missing_commit_is_false_once_its_time_has_passed(void **state)
     expect_watch("", 1);
     serve_commit(ACCEPTED - 1, NOW_MS + 1, TWOS);
     expect_watch("freeze ", 1);
-    refuse("/v1/commits", 410);
-    json_object_set_new(serve_height(1000)->answer, "first_commit", json_integer(ACCEPTED + 1));
-    expect_watch("", 0);
 }
 
 /* The oldest and the newest stay. */
@@ -433,7 +429,8 @@ static void unchecked_commits_are_bounded(void **state)
     start_relay(1);
     relay->is_watcher = true;
     for (uint64_t i = 0; i <= CR_RELAY_UNCHECKED_MAX; i++)
-        cr_relay_note_accepted(relay, &(struct cr_link_commit){i, 0, cr_hash_of(&i, sizeof i)});
+        cr_relay_note_accepted(relay, &(struct cr_link_commit){
+                                          .index = i, .effects_digest = cr_hash_of(&i, sizeof i)});
     assert_int_equal(relay->unchecked_count, CR_RELAY_UNCHECKED_MAX);
     assert_int_equal(relay->unchecked[0].index, 0);
     assert_int_equal(relay->unchecked[CR_RELAY_UNCHECKED_MAX - 1].index, CR_RELAY_UNCHECKED_MAX);
@@ -659,6 +656,164 @@ static void events_wait_for_their_import_and_a_new_generation_starts_over(void *
     assert_true(cr_authors_is_empty(&relay->compared));
 }
 
+/* ---- what a forger can write ---- */
+
+#define TWO_TO_63 "9223372036854775808"
+
+/* Replaces a number in the JSON text that is this member of `holder`. Returns `holder`. */
+static json_t *forge(json_t *holder, const char *member, const char *name, const char *digits)
+{
+    json_t *rest = json_loads(cr_client_text(holder, member), 0, NULL);
+    json_object_del(rest, name);
+    rest = as_text(rest);
+    json_object_set_new(holder, member,
+                        json_sprintf("{\"%s\":%s,%s", name, digits, json_string_value(rest) + 1));
+    json_decref(rest);
+    return holder;
+}
+
+/* No node of the source shows any commit yet. */
+static void start_watcher(void)
+{
+    start_relay(1);
+    relay->is_watcher = true;
+    relay->feeds.generation = 1;
+    serve_page("/v1/state", json_array(), NULL);
+}
+
+/* One transaction with this operation, and then the link's event. */
+static json_t *accepted_after(json_t *op)
+{
+    json_t *events = events_of(op), *data = json_object_get(json_array_get(events, 0), "data");
+    json_array_append_new(json_object_get(data, "operations"),
+                          accepted_event(LINK, json_integer(1)));
+    return events;
+}
+
+static void a_huge_version_does_not_hide_its_commit(void **state)
+{
+    (void)state;
+    start_watcher();
+    json_t *events = accepted_after(forge(import_put('7', 1), "value", "version", TWO_TO_63));
+    assert_true(cr_relay_take_link_events(relay, events));
+    json_decref(events);
+    serve_commit(ACCEPTED, NOW_MS, TWOS);
+    expect_watch("freeze ", 1);
+}
+
+static void a_huge_number_in_an_event_is_a_contradiction(void **state)
+{
+    (void)state;
+    start_watcher();
+    static const struct {
+        const char *name, *digits, *calls;
+    } rows[] = {
+        {"commit", TWO_TO_63, "freeze "},
+        {"commit", "9223372036854775807", ""},
+        {"time_ms", "18446744073709551615", "freeze "},
+    };
+    for (size_t i = 0; i < CR_COUNT_OF(rows); i++) {
+        json_t *op = accepted_event(LINK, json_integer(1));
+        relay->unchecked_count = 0;
+        assert_true(
+            take(cr_relay_take_link_events, forge(op, "data", rows[i].name, rows[i].digits)));
+        expect_watch(rows[i].calls, 1);
+    }
+}
+
+static void expect_comparison_freezes(void)
+{
+    cr_relay_forget_comparisons(relay);
+    relay->unchecked_count = 0;
+    sent.calls[0] = 0;
+    for (uint32_t slices = 0; slices < 500 && sent.calls[0] == 0; slices++)
+        (void)cr_relay_compare(relay, 0);
+    assert_non_null(strstr(sent.calls, "freeze "));
+    assert_true(cr_authors_is_empty(&relay->compared));
+}
+
+static void a_huge_number_in_a_record_is_a_contradiction(void **state)
+{
+    (void)state;
+    start_watcher();
+    static const char *const names[] = {"version", "commit", "time_ms"};
+    for (size_t i = 0; i < CR_COUNT_OF(names); i++) {
+        json_t *record = forge(link_record('7', 1), "value", names[i], "18446744073709551615");
+        serve_page(LINK_LIST, json_pack("[o]", record), NULL);
+        expect_comparison_freezes();
+    }
+}
+
+/* The contract does not compare the commit of an epoch with that of its summary. */
+static void a_huge_commit_in_the_status_is_a_contradiction(void **state)
+{
+    (void)state;
+    start_watcher();
+    assert_int_equal(change_status("prefix", json_string("\"" TWO_TO_63 "\\")), CR_FOUND);
+    expect_watch("", 0);
+    forge(routes[routes_count - 1].answer, "output", "commit", TWO_TO_63);
+    assert_int_equal(cr_link_read(&the_link), CR_FOUND);
+    assert_string_equal(cr_client_text(the_link.status, "prefix"), "\"" TWO_TO_63 "\\");
+    expect_watch("freeze ", 0);
+    relay->is_watcher = false;
+    expect_watch("", 0);
+}
+
+static void an_unreadable_record_does_not_end_the_walk(void **state)
+{
+    (void)state;
+    start_watcher();
+    json_t *unreadable = forge(link_record('a', 1), "value", "version", "?");
+    serve_page(LINK_LIST, json_pack("[o,o]", unreadable, link_record('b', 0)), NULL);
+    serve_commit(ACCEPTED, NOW_MS, TWOS);
+    expect_comparison_freezes();
+}
+
+/* The source contradicts the commit only after the relayer has started over. */
+static void an_unreadable_record_does_not_end_the_page(void **state)
+{
+    (void)state;
+    start_watcher();
+    serve_events("/v1/events", json_array(), "1000");
+    STEP_UNTIL(cr_authors_has(&relay->compared, 0));
+    serve_events("/v1/events?limit=1000&event",
+                 accepted_after(forge(import_put('7', 1), "value", "version", "?")), "1001");
+    STEP_UNTIL(relay->feeds.accepted == NULL);
+    drop_last_route();
+    STEP_UNTIL(relay->feeds.accepted != NULL);
+    serve_commit(ACCEPTED, NOW_MS, TWOS);
+    expect_watch("freeze ", 1);
+}
+
+/* All imports fail after a forger has replaced the link's table. */
+static void failing_imports_do_not_hold_up_a_watcher(void **state)
+{
+    (void)state;
+    start_watcher();
+    json_t *records = json_array();
+    for (int i = 0; i < CR_LINK_RECORDS_MAX + 5; i++)
+        json_array_append_new(records, source_record((char)('0' + i), 1, ONES));
+    serve_page(SOURCE_LIST, records, NULL);
+    serve_page(LINK_LIST, json_pack("[o]", link_record('z', 1)), NULL);
+    serve_commit(ACCEPTED, NOW_MS, TWOS);
+    expect_comparison_freezes();
+    assert_true(json_object_size(relay->changed) <= CR_LINK_RECORDS_MAX);
+}
+
+static void a_pruned_commit_is_false_if_it_is_newer_than_a_kept_one(void **state)
+{
+    (void)state;
+    start_watcher();
+    note_accepted();
+    json_object_set_new(serve_height(1000)->answer, "first_commit", json_integer(ACCEPTED + 1));
+    serve_commit(ACCEPTED + 1, NOW_MS - 1, TWOS);
+    expect_watch("freeze ", 1);
+    refuse("/v1/commits", 503);
+    expect_watch("", 1);
+    serve_commit(ACCEPTED + 1, NOW_MS, TWOS);
+    expect_watch("", 0);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, stop_relay)
 
 int main(void)
@@ -692,6 +847,14 @@ int main(void)
         TEST(a_record_from_before_the_start_is_proven_again),
         TEST(a_watcher_checks_only_what_this_generation_of_its_link_accepts),
         TEST(events_wait_for_their_import_and_a_new_generation_starts_over),
+        TEST(a_huge_version_does_not_hide_its_commit),
+        TEST(a_huge_number_in_an_event_is_a_contradiction),
+        TEST(a_huge_number_in_a_record_is_a_contradiction),
+        TEST(a_huge_commit_in_the_status_is_a_contradiction),
+        TEST(an_unreadable_record_does_not_end_the_walk),
+        TEST(an_unreadable_record_does_not_end_the_page),
+        TEST(failing_imports_do_not_hold_up_a_watcher),
+        TEST(a_pruned_commit_is_false_if_it_is_newer_than_a_kept_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

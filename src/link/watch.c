@@ -20,7 +20,7 @@ void cr_relay_note_accepted(struct cr_relay *relay, const struct cr_link_commit 
 {
     const uint32_t count = relay->unchecked_count;
     if (!relay->is_watcher) return;
-    if (count > 0 &&
+    if (count > 0 && !accepted->is_impossible &&
         cr_hash_equal(&relay->unchecked[count - 1].effects_digest, &accepted->effects_digest))
         return;
     if (count == CR_RELAY_UNCHECKED_MAX) remove_unchecked(relay, count / 2); /* no node answers */
@@ -43,8 +43,16 @@ static bool fetch_commit(struct cr_relay *relay, uint32_t node, uint64_t index,
     return is_read && out->index == index;
 }
 
-/* The time of a chain never falls. So a node that is past the time of the commit, but not at its
- * number, will never have it. A node that has pruned the commit has no objection. */
+/* The time of a chain never falls. So a pruned commit is not newer than the first kept one. */
+static enum verdict judge_pruned(struct cr_relay *relay, uint32_t node, uint64_t first,
+                                 const struct cr_link_commit *accepted)
+{
+    struct cr_link_commit kept;
+    if (!fetch_commit(relay, node, first, &kept)) return UNKNOWN;
+    return accepted->time_ms > kept.time_ms ? CONTRADICTED : CONFIRMED;
+}
+
+/* A node that is past the time of the commit, but not at its number, will never have it. */
 static enum verdict judge_missing(struct cr_relay *relay, uint32_t node,
                                   const struct cr_link_commit *accepted)
 {
@@ -58,7 +66,7 @@ static enum verdict judge_missing(struct cr_relay *relay, uint32_t node,
         cr_link_read_number(read.json, "first_commit", &first) && first > accepted->index;
     cr_read_free(&read);
     if (!is_read) return UNKNOWN;
-    if (is_pruned) return CONFIRMED;
+    if (is_pruned) return judge_pruned(relay, node, first, accepted);
     if (newest == 0 || newest >= accepted->index) return UNKNOWN;
     if (!fetch_commit(relay, node, newest, &commit)) return UNKNOWN;
     return commit.time_ms > accepted->time_ms ? CONTRADICTED : UNKNOWN;
@@ -78,6 +86,7 @@ static enum verdict judge_at(struct cr_relay *relay, uint32_t node,
 static enum verdict judge(struct cr_relay *relay, const struct cr_link_commit *accepted)
 {
     uint32_t counts[VERDICTS] = {0};
+    if (accepted->is_impossible) return CONTRADICTED;
     for (uint32_t node = 0; node < cr_source_count(relay->source); node++) {
         const bool is_down = relay->source->pool.nodes[node]->is_suspected;
         counts[is_down ? UNKNOWN : judge_at(relay, node, accepted)]++;
@@ -86,9 +95,9 @@ static enum verdict judge(struct cr_relay *relay, const struct cr_link_commit *a
     return counts[CONFIRMED] >= cr_source_enough(relay->source) ? CONFIRMED : UNKNOWN;
 }
 
-static bool freeze(struct cr_relay *relay, const struct cr_link_commit *accepted)
+static bool freeze(struct cr_relay *relay, uint64_t commit)
 {
-    cr_report(CR_LOG_LEVEL_ERROR, "link", "contradicted", "commit=%" PRIu64, accepted->index);
+    cr_report(CR_LOG_LEVEL_ERROR, "link", "contradicted", "commit=%" PRIu64, commit);
     json_t *call = json_pack("[{s:s, s:s, s:s}]", "op", "call", "contract", relay->link->id,
                              "function", "freeze");
     return cr_relay_submit(relay, call) && cr_link_read(relay->link) == CR_FOUND;
@@ -96,10 +105,14 @@ static bool freeze(struct cr_relay *relay, const struct cr_link_commit *accepted
 
 bool cr_relay_watch(struct cr_relay *relay)
 {
+    const struct cr_link *link = relay->link;
+    if (link->state != CR_LINK_OPEN) return true;
+    if (relay->is_watcher && link->epoch_commit > INT64_MAX)
+        return freeze(relay, link->epoch_commit);
     for (uint32_t i = 0; i < relay->unchecked_count;) {
         const struct cr_link_commit *accepted = &relay->unchecked[i];
         const enum verdict verdict = judge(relay, accepted);
-        if (verdict == CONTRADICTED) return freeze(relay, accepted);
+        if (verdict == CONTRADICTED) return freeze(relay, accepted->index);
         if (verdict == CONFIRMED)
             remove_unchecked(relay, i);
         else

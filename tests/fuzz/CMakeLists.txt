@@ -87,6 +87,7 @@ cr_fuzz(quantity_fuzz config)
 cr_fuzz(pending_fuzz client RUNS 4000)
 cr_fuzz(tx_file_fuzz json)
 cr_fuzz(sealed_fuzz client)
+cr_fuzz(link_json_fuzz link RUNS 4000)
 cr_fuzz(table_fuzz cli RUNS 4000) # each makes files
 
 # The sources of a contract count as system headers, because only clang for WebAssembly knows their attributes.

@@ -66,7 +66,7 @@ static int print_import(const json_t *text, json_t *value)
                            age);
     }
     if (given.json) {
-        json_t *at = json_loads(cr_client_word(text), 0, NULL);
+        json_t *at = cr_link_parse(json_string_value(text), json_string_length(text));
         json_object_set(at, "value", value);
         cr_cli_print_json(at);
         return CR_EXIT_OK;

@@ -71,11 +71,32 @@ static void print_settings(const json_t *answer)
     }
 }
 
+/* The shape of the answer does not name the settings. But every protocol with settings has
+ * token_decimals, and a later one only adds some. */
+static bool is_complete(const json_t *answer)
+{
+    const json_t *running = json_object_get(answer, "settings");
+    const json_t *next = json_object_get(json_object_get(answer, "next"), "settings");
+    return json_object_get(running, "token_decimals") != NULL &&
+           json_object_size(running) <= json_object_size(next);
+}
+
 static int run_settings(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
-    return code >= 0 ? code : cr_cli_show(&query.urls, "/v1/settings", query.json, print_settings);
+    json_t *answer;
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
+    if (code >= 0) return code;
+    code = cr_cli_get_json(&query.urls, "/v1/settings", &answer);
+    if (code != CR_EXIT_OK) return code;
+    if (!is_complete(answer))
+        code = cr_cli_fail(CR_EXIT_UNKNOWN, "the node leaves out a setting; ask another one");
+    else if (query.json)
+        cr_cli_print_json(json_incref(answer));
+    else
+        print_settings(answer);
+    json_decref(answer);
+    return code;
 }
 
 /* ---- changing settings ---- */

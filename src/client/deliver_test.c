@@ -60,8 +60,10 @@ static void only_final_answers_end_the_delivery(void **state)
 /* ---- scripted nodes ---- */
 
 enum { NODES = 3, STEPS = 4 };
-#define LISTED(item)    "{\"results\":[" item "]}"
-#define FINAL           LISTED("{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":0}")
+#define LISTED(item) "{\"results\":[" item "]}"
+#define FINAL                                        \
+    LISTED("{\"state\":\"final\",\"result\":\"ok\"," \
+           "\"commit_index\":9,\"position\":0}")
 #define EXPIRED         LISTED("{\"state\":\"expired\",\"result\":\"expired\"}")
 #define UNKNOWN_ACCOUNT LISTED("{\"state\":\"unknown\",\"result\":\"unknown-account\"}")
 #define OVERLOADED      LISTED("{\"state\":\"unknown\",\"result\":\"overloaded\"}")

@@ -5,9 +5,10 @@
 #include "client/trace.h"
 
 #define ID "0000000000000000000000000000000000000000000000000000000000000007"
-#define FINAL(output)                                                                                       \
-    "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":0,\"trace\":[{\"operation\":1," \
-    "\"fuel_used\":5,\"output\":" output ",\"actions\":[{\"op\":\"start\",\"contract\":\"" ID               \
+#define FINAL(output)                                                                         \
+    "{\"state\":\"final\",\"result\":\"ok\",\"commit_index\":9,\"position\":0,"               \
+    "\"trace\":[{\"operation\":1,"                                                            \
+    "\"fuel_used\":5,\"output\":" output ",\"actions\":[{\"op\":\"start\",\"contract\":\"" ID \
     "\"}]}]}"
 #define ANSWER(commit, output) \
     "{\"result\":\"ok\",\"commit_index\":" commit ",\"fuel_used\":5,\"output\":\"" output "\"}"

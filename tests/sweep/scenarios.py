@@ -219,7 +219,7 @@ scenario("validator stake", lambda w: "node0 1")
 scenario("validator remove", lambda w: w.observer)
 scenario("validator standby", lambda w: f"{w.observer} 1")
 scenario("validator profile", lambda w: f"{w.observer} --owner {w.account()}")
-scenario("validator rotate", lambda w: f"--home {w.rotated_home} --fresh --api {w.net.proxy}")
+scenario("validator rotate", lambda w: f"--home {w.rotated_home} --api {w.net.proxy}")
 scenario("validator pardon", lambda w: "node0", code=1)
 scenario("validator offer", lambda w: f"--home {w.newcomer(w.economy)} --owner {w.shop}", network="economy",
          varies=r"127[.\d]+")

@@ -13,4 +13,4 @@ cr_layer(client
         trust/trust_update_test.c
     USES base crypto wire ledger peer os json age receipt http config audit
     LIBS cr_dep_jansson Threads::Threads)
-cr_test(unit.client.routes_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/write_routes.py)
+cr_test(unit.routes_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/write_routes.py)

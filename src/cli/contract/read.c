@@ -174,14 +174,15 @@ static int run_code(const struct cr_command *command, int words, char **word)
     if (code != CR_EXIT_OK) return code;
     const enum cr_found found = cr_cli_code_read(hash, &module);
     const size_t count = module.body_bytes;
-    if (found == CR_FOUND)
+    if (found == CR_FOUND) {
         code = cr_cli_save(query.words.list[1], module.body, count);
-    else if (found == CR_ABSENT)
+    } else if (found == CR_ABSENT) {
         code = cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract or code %s", hash);
-    else
+    } else {
         code =
             cr_cli_fail(CR_EXIT_UNKNOWN, "no node sends the code %s (%s); try another with --api",
                         hash, module.why);
+    }
     cr_read_free(&module);
     if (code == CR_EXIT_OK && query.json)
         cr_cli_print_json(json_pack("{s:s, s:I}", "code", hash, "bytes", (json_int_t)count));

@@ -233,12 +233,13 @@ check 'but opens unproven' equal "$(read_by c 1 --api "$liar" --unproven)" 'TOPS
 check 'the manager writes the head again' works by a seal renew deals.json --unproven --api "$liar"
 
 # ---- a group of 32 readers ----
-readers=(--reader a.key --reader c.key)
+readers=(--reader a.key --reader c.key) publishers=()
 for n in {3..32}; do
     readers+=(--reader r$n.key)
     { "$creto" key new r$n.key && by r$n seal key r$n.age --register; } &>/dev/null &
+    publishers+=($!)
 done
-wait $(jobs -p | tail -n 30)
+wait "${publishers[@]}"
 group=$(by a group new --threshold 2 --member a.key --member c.key --json | jq -r .group)
 approve() { works by c proposal approve "$(jq -r .proposal.id)"; }
 name=$(printf %0100d 0)

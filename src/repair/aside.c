@@ -50,6 +50,15 @@ struct cr_aside_name cr_aside_staged_name(uint64_t number, const char *name)
     return aside_name(number, STAGED, name);
 }
 
+struct cr_repair_path cr_aside_folder(const struct cr_repair_job *job, uint64_t number,
+                                      const char *name)
+{
+    const struct cr_aside_name kept = cr_aside_kept_name(number, name);
+    struct cr_repair_path path = cr_repair_in_data(job, number > 0 ? kept.text : name);
+    *strrchr(path.text, '/') = 0;
+    return path;
+}
+
 /* ---- a record ---- */
 
 uint64_t cr_aside_number(const json_t *record)

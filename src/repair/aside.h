@@ -21,6 +21,10 @@ struct cr_aside_name {
 /* Where repair `number` keeps the file `name`, and where it prepares a new one. */
 struct cr_aside_name cr_aside_kept_name(uint64_t number, const char *name);
 struct cr_aside_name cr_aside_staged_name(uint64_t number, const char *name);
+/* The path of the folder in which it keeps the files of the folder `name`, such as "log/" or "".
+ * Number 0 stands for the files in use. */
+struct cr_repair_path cr_aside_folder(const struct cr_repair_job *job, uint64_t number,
+                                      const char *name);
 
 /* ---- a record ---- */
 

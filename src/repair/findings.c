@@ -6,6 +6,7 @@
 
 #include "node/peers/epochs_file.h"
 #include "repair/key_file.h"
+#include "repair/members.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
 #include "store/repair/inspect.h"
@@ -30,7 +31,8 @@ static void leave_to_operator(struct cr_repair *r, const char *file, const char 
 static void mend_log(struct cr_repair *r, const char *name)
 {
     static const char problem[] = "is damaged or missing, so the node cannot start";
-    if (r->job->config->archive || r->genesis->validators_count == 1) {
+    if (r->job->config->archive ||
+        cr_members_find(r->job, r->genesis, &r->stopped->account).is_alone) {
         leave_to_operator(r, name, problem,
                           "this log may be the last copy. Restore a backup; or, if another node "
                           "has the whole log, run 'creto repair --set-aside log'");

@@ -29,6 +29,16 @@ void cr_repair_fail_errno(struct cr_repair_job *job, const char *what, const cha
     cr_repair_fail(job, cr_path_error(errno), "cannot %s %s: %s", what, path, strerror(errno));
 }
 
+void cr_repair_check_read(struct cr_repair_job *job, int error, enum cr_err err, const char *path)
+{
+    errno = error;
+    if (error == EACCES) cr_repair_fail_errno(job, "read", path);
+    if (error != 0) cr_repair_fail_disk(job, "read", path);
+    if (err == CR_ERR_FULL) cr_repair_fail(job, err, "out of memory");
+    if (err == CR_ERR_VERSION)
+        cr_repair_fail(job, err, "%s was written by a newer program: use that one", path);
+}
+
 void cr_repair_warn(const struct cr_repair_job *job, const char *format, ...)
 {
     char text[sizeof job->failure.text];

@@ -43,6 +43,9 @@ __attribute__((format(printf, 3, 4))) void cr_repair_fail(struct cr_repair_job *
 void cr_repair_fail_disk(struct cr_repair_job *job, const char *what, const char *path);
 /* The same, as the error that errno stands for. */
 void cr_repair_fail_errno(struct cr_repair_job *job, const char *what, const char *path);
+/* After a reader of `path` has returned `err`: fails unless that is a verdict on the file's bytes.
+ * `error` is an errno that the disk has given meanwhile, or 0. */
+void cr_repair_check_read(struct cr_repair_job *job, int error, enum cr_err err, const char *path);
 __attribute__((format(printf, 2, 3))) void cr_repair_warn(const struct cr_repair_job *job,
                                                           const char *format, ...);
 

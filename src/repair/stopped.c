@@ -47,8 +47,8 @@ void cr_stopped_open_guard(struct cr_repair_job *job, const struct cr_public_key
 {
     struct cr_store_failure failure;
     bool found;
+    const struct cr_hash owner = stopped->account = cr_public_key_account(key);
     if (!cr_repair_ok(job) || stopped->guard_lock < 0) return;
-    const struct cr_hash owner = cr_public_key_account(key);
     cr_files_close(job->io, stopped->guard_lock); /* the guard takes this lock itself */
     stopped->guard_lock = -1;
     const enum cr_err err =

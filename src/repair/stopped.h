@@ -12,6 +12,7 @@ struct cr_stopped {
     struct cr_guard *guard;        /* NULL: there is none that can be used */
     struct cr_guard_record record; /* likewise zeros */
     enum cr_err guard_err;         /* CR_ERR_CORRUPT; CR_ERR_MISMATCH: it is of another key */
+    struct cr_hash account;        /* of the key that cr_stopped_open_guard has got */
 };
 #define CR_STOPPED_NONE ((struct cr_stopped){.guard_lock = -1, .data_lock = -1})
 

@@ -12,11 +12,11 @@ cr_layer(store
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
         log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
-        repair/inspect.c repair/parts.c repair/supply.c
+        repair/inspect.c repair/parts.c repair/patient_disk.c repair/supply.c
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
-        state/state_check.c
+        state/state_check.c state/state_peek.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c

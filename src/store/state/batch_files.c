@@ -86,7 +86,8 @@ static enum cr_err open_file(struct cr_batch_files *files, uint32_t number,
     char name[NAME_BYTES];
     uint8_t header[CR_BATCH_FILE_HEADER_BYTES] = {0};
     name_of(number, name);
-    const int fd = cr_files_open(files->io, files->folder, name, O_RDWR);
+    const int mode = files->file_bytes == CR_BATCH_FILES_READ_ONLY ? O_RDONLY : O_RDWR;
+    const int fd = cr_files_open(files->io, files->folder, name, mode);
     if (fd < 0 && errno == ENOENT) return CR_OK; /* removed before an older one */
     if (fd < 0) return fail_at(files, number, "open", failure);
     set_fd(files, number, fd);
@@ -619,6 +620,7 @@ enum cr_err cr_batch_files_replay(struct cr_batch_files *files, const struct cr_
         return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", files->path);
     files->end = at;
     memcpy(files->chain.newest, at.check, sizeof at.check);
+    if (files->file_bytes == CR_BATCH_FILES_READ_ONLY) return CR_OK;
     return remove_rest(files, failure);
 }
 

@@ -36,6 +36,9 @@ struct cr_batch_point {
 
 struct cr_batch_files;
 
+/* In place of `file_bytes`: nothing may be added, and a replay deletes nothing. */
+enum { CR_BATCH_FILES_READ_ONLY = 0 };
+
 /* Opens the files in this folder; there may be none. A file has at most `file_bytes`,
  * which is at most CR_BATCH_FILE_BYTES. CR_ERR_VERSION (a newer program), CR_ERR_MISMATCH (another
  * genesis): nothing was changed. */

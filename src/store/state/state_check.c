@@ -163,6 +163,11 @@ const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *sa
     return &saved->save.head;
 }
 
+const struct cr_batch_point *cr_saved_state_point(const struct cr_saved_state *saved)
+{
+    return &saved->save.point;
+}
+
 const struct cr_state *cr_saved_state_entries(const struct cr_saved_state *saved)
 {
     return &saved->state;

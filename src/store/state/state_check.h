@@ -26,6 +26,8 @@ CR_MUST_CHECK enum cr_err cr_saved_state_open(const struct cr_files *io, int fol
                                               struct cr_saved_state **out);
 void cr_saved_state_close(struct cr_saved_state *saved);
 const struct cr_ledger_head *cr_saved_state_head(const struct cr_saved_state *saved);
+/* Where the executions after it begin. */
+const struct cr_batch_point *cr_saved_state_point(const struct cr_saved_state *saved);
 /* It has only `get`, whose value is valid until the next call. */
 const struct cr_state *cr_saved_state_entries(const struct cr_saved_state *saved);
 

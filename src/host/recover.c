@@ -196,6 +196,7 @@ static enum cr_err roll_forward(struct cr_host *host, struct cr_log_position pos
         enum cr_err err = read_next(host, &position, &kind, &count);
         if (err == CR_ERR_NOT_FOUND) return CR_OK;
         if (err != CR_OK) return damaged(failure, err, "cannot be read", &here);
+        if (kind == CR_LOG_BLANK) continue;
         if (kind == CR_LOG_COMMIT) {
             err = on_commit(host, &here, count, failure);
             if (err != CR_OK) return err;

@@ -11,7 +11,7 @@ cr_layer(store
         history/backfill_serve.c history/handover.c history/piece_mark.c
         index/index.c index/index_builder.c
         keys/guard.c keys/key_folder.c
-        log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
+        log/hole.c log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
         repair/inspect.c repair/parts.c repair/patient_disk.c repair/supply.c
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c
         state/aside.c state/state_memory.c state/state_scrub.c

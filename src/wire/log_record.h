@@ -10,6 +10,7 @@ enum { CR_LOG_RECORD_BYTES_MAX = 4 * 1024 * 1024 };
 enum cr_log_kind {
     CR_LOG_VERTEX = 1, /* an encoded vertex (wire/vertex.h) */
     CR_LOG_COMMIT = 2, /* an encoded commit record (wire/commit_record.h) */
+    CR_LOG_BLANK = 3,  /* zeros, in place of a lost record that nothing needs */
 };
 
 /* Where a record lies. Totally ordered by sequence. */

@@ -41,17 +41,23 @@ enum cr_err cr_log_fail(struct cr_log *log, const char *what, uint32_t index,
     return failure->err;
 }
 
-void cr_log_buffer_header(struct cr_log *log, uint32_t index)
+void cr_log_encode_header(const struct cr_log *log, uint32_t index, uint64_t first_sequence,
+                          uint8_t out[CR_SEGMENT_HEADER_BYTES])
 {
-    CR_ASSERT(log->buffer_count == 0);
     const struct cr_segment_header header = {
         .version = CR_LOG_VERSION,
         .index = index,
         .genesis_id = log->genesis_id,
-        .first_sequence = log->sequence_next,
+        .first_sequence = first_sequence,
         .segment_bytes = log->options.segment_bytes,
     };
-    cr_segment_header_encode(&header, log->buffer);
+    cr_segment_header_encode(&header, out);
+}
+
+void cr_log_buffer_header(struct cr_log *log, uint32_t index)
+{
+    CR_ASSERT(log->buffer_count == 0);
+    cr_log_encode_header(log, index, log->sequence_next, log->buffer);
     log->buffer_count = CR_SEGMENT_HEADER_BYTES;
 }
 
@@ -64,6 +70,7 @@ void cr_log_close(struct cr_log *log)
     if (log->folder >= 0) cr_files_close(log->options.io, log->folder); /* releases the lock */
     pthread_mutex_destroy(&log->floor_lock);
     pthread_mutex_destroy(&log->floor_file_lock);
+    pthread_mutex_destroy(&log->suspects_lock);
     free(log->pages);
     free(log->path);
     free(log);

@@ -9,7 +9,7 @@
  * place or another chain is not taken for ours. Every byte: docs/spec/log.md.
  *
  * Recovery: the log ends with the valid records of the last segment that has a header. What follows
- * them is a torn tail and is cut off, unless the guard knows that it was durable: CR_ERR_CORRUPT.
+ * them is a torn tail and is cut off, unless it was durable: then the damage is a hole (hole.h).
  * Older segments are not read; every read checks its record.
  *
  * Thread rule: one thread appends and syncs; any thread may read (pread), and ask for
@@ -82,8 +82,8 @@ CR_MUST_CHECK enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position
                                       enum cr_log_kind *kind, uint8_t *buffer, size_t buffer_bytes,
                                       size_t *count);
 
-/* Reads and checks all records of a full segment. True for a pruned one and for the newest, which
- * each start checks. `buffer` holds CR_LOG_RECORD_BYTES_MAX. */
+/* Reads and checks the durable records of a segment, as far as they are not pruned. `buffer`
+ * holds CR_LOG_RECORD_BYTES_MAX. */
 bool cr_log_segment_is_intact(struct cr_log *log, uint32_t segment, uint8_t *buffer);
 
 /* From any thread. The floor never decreases. */

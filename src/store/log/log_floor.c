@@ -56,31 +56,48 @@ static enum cr_err decode(const uint8_t bytes[FLOOR_BYTES], const struct cr_hash
     return CR_OK;
 }
 
-static enum cr_err read_file(const struct cr_files *io, int folder,
-                             const struct cr_hash *genesis_id, struct cr_log_floor *out,
-                             bool *is_fenced)
+/* Without a file the log is whole. False: errno says why. */
+static bool read_file(const struct cr_files *io, int folder, const struct cr_hash *genesis_id,
+                      uint8_t bytes[FLOOR_BYTES])
 {
-    uint8_t bytes[FLOOR_BYTES] = {0};
     const int fd = cr_files_open(io, folder, CR_LOG_FLOOR_NAME, O_RDONLY);
-    if (fd < 0 && errno != ENOENT) return CR_ERR_IO;
     if (fd < 0) {
-        *out = (struct cr_log_floor){.position.sequence = 1};
-        return CR_OK;
+        encode(&(struct cr_log_floor){.position.sequence = 1}, VERSION, genesis_id, bytes);
+        return errno == ENOENT;
     }
-    const ssize_t got = cr_files_read(io, fd, bytes, sizeof bytes, 0);
+    memset(bytes, 0, FLOOR_BYTES);
+    const ssize_t got = cr_files_read(io, fd, bytes, FLOOR_BYTES, 0);
     cr_files_close(io, fd);
-    return got < 0 ? CR_ERR_IO : decode(bytes, genesis_id, out, is_fenced);
+    return got >= 0;
+}
+
+/* No other node has this file. But it is so short that each value of each byte can be tried. */
+static bool correct(uint8_t bytes[FLOOR_BYTES])
+{
+    enum { CHECK_AT = FLOOR_BYTES - CR_HASH_BYTES };
+    for (size_t at = 0; at < FLOOR_BYTES; at++) {
+        for (unsigned i = 0; i < 256; i++, bytes[at]++) {
+            const struct cr_hash check = cr_hash_of(bytes, CHECK_AT);
+            if (memcmp(check.bytes, bytes + CHECK_AT, CR_HASH_BYTES) == 0) return i > 0;
+        }
+    }
+    return false;
 }
 
 enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
                               const struct cr_hash *genesis_id, struct cr_log_floor *out)
 {
-    return read_file(io, folder, genesis_id, out, &(bool){false});
+    uint8_t bytes[FLOOR_BYTES];
+    if (!read_file(io, folder, genesis_id, bytes)) return CR_ERR_IO;
+    return decode(bytes, genesis_id, out, &(bool){false});
 }
 
 enum cr_err cr_log_floor_load(struct cr_log *log)
 {
-    return read_file(log->options.io, log->folder, &log->genesis_id, &log->floor, &log->is_fenced);
+    uint8_t bytes[FLOOR_BYTES];
+    if (!read_file(log->options.io, log->folder, &log->genesis_id, bytes)) return CR_ERR_IO;
+    log->was_floor_corrected = correct(bytes);
+    return decode(bytes, &log->genesis_id, &log->floor, &log->is_fenced);
 }
 
 struct cr_log_floor cr_log_floor(struct cr_log *log)

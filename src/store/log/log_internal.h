@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdatomic.h>
 
+#include "store/log/hole.h"
 #include "store/log/segment.h"
 
 enum { CR_LOG_PAGE_BYTES = CR_FILES_DIRECT_BYTES };
@@ -15,6 +16,7 @@ struct cr_log_options {
     uint32_t segment_bytes;
     uint32_t buffer_bytes; /* of the write buffer; a record of the greatest size fits */
     bool zero_first;       /* writes zeros into segment 0, as into the later ones */
+    bool only_reads;       /* opening changes nothing, and nothing may be appended */
     const struct cr_files *io;
 };
 
@@ -61,8 +63,12 @@ struct cr_log {
 
     struct cr_segment_files files;
 
+    pthread_mutex_t suspects_lock;
+    uint32_t suspects[CR_LOG_SUSPECTS_MAX], suspects_count; /* the oldest first */
+
     pthread_mutex_t floor_file_lock; /* held while `is_fenced`, `floor` or their file changes */
     bool is_fenced;
+    bool was_floor_corrected; /* when it was read */
     pthread_mutex_t floor_lock;
     struct cr_log_floor floor;
     uint32_t first_file; /* older segments are deleted; owned by the pruning thread */
@@ -79,7 +85,7 @@ void cr_log_floor_encode(const struct cr_log_floor *floor, const struct cr_hash 
 CR_MUST_CHECK enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
                                             const struct cr_hash *genesis_id,
                                             struct cr_log_floor *out);
-/* The same, into a log that is being opened. */
+/* The same, into a log that is being opened. It corrects one wrong byte. */
 CR_MUST_CHECK enum cr_err cr_log_floor_load(struct cr_log *log);
 void cr_log_delete_pruned(struct cr_log *log);
 
@@ -88,6 +94,8 @@ enum cr_err cr_log_fail(struct cr_log *log, const char *what, uint32_t index,
                         struct cr_store_failure *failure);
 /* "<path>/00000007.seg" */
 void cr_log_segment_path(const struct cr_log *log, uint32_t index, char *out, size_t out_bytes);
+void cr_log_encode_header(const struct cr_log *log, uint32_t index, uint64_t first_sequence,
+                          uint8_t out[CR_SEGMENT_HEADER_BYTES]);
 /* Puts the header of segment `index` into the (empty) buffer. */
 void cr_log_buffer_header(struct cr_log *log, uint32_t index);
 /* Writes the next slice of zeros into an unused segment. False: it is full of them, or failed. */

@@ -24,6 +24,12 @@ _Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEA
     "If the log is lost, run 'creto guard forget' and start again: then " \
     "the other validators are asked"
 
+enum {
+    SECTOR_BYTES = 512,
+    REFETCH_BYTES_MAX = 256 * 1024, /* so much behind damage may be cut off and fetched again */
+    LAST_HOLE_RECORDS_MAX = 8,
+};
+
 struct recovery {
     struct cr_log *log;
     uint32_t files_count; /* the segments from the floor to files_count - 1 are there */
@@ -32,6 +38,7 @@ struct recovery {
     uint64_t sequence;    /* of the next record */
     uint8_t *image;       /* of one segment */
     size_t image_bytes;   /* bytes read from the file; the rest of the image is zero */
+    size_t lost_end;      /* behind the last page of the image that the disk could not read */
     struct cr_store_failure *failure;
 };
 
@@ -99,6 +106,21 @@ static bool count_file(void *argument, const char *name)
     return true;
 }
 
+/* Missing segments are holes. But if the first one is missing, the floor may be what is lost. */
+static bool note_missing_files(struct cr_log *log, const struct count *count)
+{
+    if (count->end - count->floor - count->found > cr_min(count->found, CR_LOG_SUSPECTS_MAX))
+        return false;
+    for (uint32_t i = count->floor; i < count->end; i++) {
+        char name[CR_SEGMENT_NAME_BYTES];
+        cr_segment_name(i, name);
+        if (cr_files_has(log->options.io, log->folder, name)) continue;
+        if (i == 0) return false;
+        cr_log_suspect(log, i);
+    }
+    return true;
+}
+
 /* Segments are numbered without gaps; anything else in the folder is not ours. */
 static enum cr_err count_files(struct recovery *recovery)
 {
@@ -107,7 +129,7 @@ static enum cr_err count_files(struct recovery *recovery)
     struct count count = {.floor = floor, .end = floor > 0 ? floor + 1 : 0, .least = floor};
     if (!cr_files_list(log->options.io, log->folder, count_file, &count))
         return cr_store_fail_errno(recovery->failure, "list", log->path);
-    if (count.found != count.end - floor) {
+    if (count.found != count.end - floor && !note_missing_files(log, &count)) {
         char what[100];
         (void)snprintf(what, sizeof what,
                        "the log has %" PRIu32 " of its %" PRIu32 " segment files", count.found,
@@ -124,17 +146,29 @@ static enum cr_err load(struct recovery *recovery, uint32_t index, size_t count)
 {
     const struct cr_files *io = recovery->log->options.io;
     const int fd = cr_segment_open(io, recovery->log->folder, index, O_RDONLY);
+    if (fd < 0 && errno == ENOENT) return corrupt(recovery, index, 0);
     if (fd < 0) return fail_file(recovery, "open", index);
     CR_ASSERT(recovery->image != NULL);
     /* Only the newest segments can hold what was never synced: a segment is synced before the next
      * one gets its header. */
     const bool is_settled = index + 2 < recovery->files_count || cr_files_settle(io, fd);
-    const ssize_t got = is_settled ? cr_files_read(io, fd, recovery->image, count, 0) : -1;
+    recovery->lost_end = 0;
+    const ssize_t got =
+        is_settled ? cr_segment_salvage(io, fd, recovery->image, count, 0, &recovery->lost_end)
+                   : -1;
     cr_files_close(io, fd);
     if (got < 0) return fail_file(recovery, is_settled ? "read" : "sync", index);
     recovery->image_bytes = (size_t)got;
     memset(recovery->image + got, 0, count - (size_t)got);
     return CR_OK;
+}
+
+/* A page that the disk cannot read may have the newest records, unless intact ones follow it. */
+static enum cr_err check_readable_from(const struct recovery *recovery, uint32_t index, size_t from)
+{
+    if (recovery->lost_end <= from) return CR_OK;
+    errno = EIO;
+    return fail_file(recovery, "read", index);
 }
 
 static enum cr_err refuse_genesis(const struct recovery *recovery, const struct cr_hash *theirs)
@@ -189,31 +223,112 @@ static enum cr_err find_last(struct recovery *recovery)
                                  recovery->log->path, header.version, CR_LOG_VERSION);
         case CR_SEGMENT_VALID: break;
         }
+        if (header.index < i) continue; /* a misplaced write */
         recovery->used_count = i + 1;
         recovery->sequence = header.first_sequence;
         return check_header(recovery, i, &header);
     }
-    return floor > 0 ? corrupt(recovery, floor, 0) : CR_OK;
+    recovery->used_count = floor;
+    return CR_OK;
+}
+
+/* A loss of power leaves sectors that still have their zeros. */
+static bool looks_torn(const uint8_t *image, size_t from, size_t end)
+{
+    for (size_t count; from < end; from += count) {
+        count = SECTOR_BYTES - from % SECTOR_BYTES;
+        if (cr_is_zero(image + from, count)) return true;
+    }
+    return false;
+}
+
+/* Finds the end of the records in the image. It passes holes, but stops at a torn tail. */
+static struct cr_log_position find_end(struct recovery *recovery, struct cr_log_position at)
+{
+    struct cr_log *log = recovery->log;
+    const uint8_t *image = recovery->image;
+    const size_t size = log->options.segment_bytes;
+    cr_segment_pass(&log->hasher, image, size, &at);
+    for (struct cr_log_position next = at; cr_segment_resume(&log->hasher, image, size, &next);) {
+        const struct cr_log_position behind_hole = next;
+        cr_segment_pass(&log->hasher, image, size, &next);
+        const bool is_long = next.offset - at.offset > REFETCH_BYTES_MAX;
+        if (at.sequence > recovery->durable &&
+            (!is_long || looks_torn(image, at.offset, behind_hole.offset)))
+            break;
+        cr_log_suspect(log, at.segment);
+        at = next;
+    }
+    return at;
+}
+
+/* The log ends in the image, at this position. */
+static void set_end(struct recovery *recovery, struct cr_log_position end)
+{
+    struct cr_log *log = recovery->log;
+    const uint32_t kept = end.offset % CR_LOG_PAGE_BYTES;
+    recovery->used_count = end.segment + 1;
+    recovery->sequence = end.sequence;
+    log->index = end.segment;
+    log->offset = end.offset;
+    log->bytes = (uint64_t)log->index * log->options.segment_bytes + end.offset;
+    memcpy(log->pages, recovery->image + end.offset - kept, kept);
+}
+
+/* The segment after the last header is in use if that header was lost, and not just torn. */
+static enum cr_err scan_without_header(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const size_t size = log->options.segment_bytes;
+    struct cr_log_position at = {recovery->sequence, recovery->used_count, CR_SEGMENT_HEADER_BYTES};
+    if (at.segment == recovery->files_count) return CR_OK;
+    enum cr_err err = load(recovery, at.segment, CR_SEGMENT_HEADER_BYTES);
+    if (err != CR_OK) return err;
+    if (at.sequence > recovery->durable && cr_is_zero(recovery->image, CR_SEGMENT_HEADER_BYTES))
+        return CR_OK;
+    err = load(recovery, at.segment, size);
+    if (err != CR_OK || !cr_segment_resume(&log->hasher, recovery->image, size, &at)) return err;
+    cr_log_suspect(log, at.segment);
+    set_end(recovery, find_end(recovery, at));
+    return check_readable_from(recovery, log->index, log->offset);
+}
+
+/* If the last durable records are damaged, nothing tells where they end. Then their hole takes the
+ * rest of the segment. A log that simply ends too early is an old copy, and has no hole. */
+static enum cr_err end_with_hole(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    const uint32_t size = log->options.segment_bytes;
+    const enum cr_err err = load(recovery, log->index, size);
+    if (err != CR_OK) return err;
+    if (recovery->durable - recovery->sequence >= LAST_HOLE_RECORDS_MAX ||
+        recovery->image_bytes < size ||
+        cr_is_zero(recovery->image + log->offset, size - log->offset))
+        return corrupt(recovery, log->index, log->offset);
+    cr_log_suspect(log, log->index);
+    set_end(recovery, (struct cr_log_position){recovery->durable + 1, log->index, size});
+    return CR_OK;
 }
 
 /* Finds the end of the log. */
 static enum cr_err scan_last(struct recovery *recovery)
 {
     struct cr_log *log = recovery->log;
-    if (recovery->used_count > 0) {
-        log->index = recovery->used_count - 1;
-        const enum cr_err err = load(recovery, log->index, log->options.segment_bytes);
+    const uint32_t floor = log->floor.position.segment;
+    enum cr_err err = CR_OK;
+    if (recovery->used_count > floor) {
+        const struct cr_log_position first = {recovery->sequence, recovery->used_count - 1,
+                                              CR_SEGMENT_HEADER_BYTES};
+        err = load(recovery, first.segment, log->options.segment_bytes);
         if (err != CR_OK) return err;
-        const struct cr_segment_scan scan = cr_segment_scan(
-            &log->hasher, recovery->image, log->options.segment_bytes, recovery->sequence);
-        recovery->sequence = scan.sequence_next;
-        log->offset = scan.end;
-        const uint32_t kept = scan.end % CR_LOG_PAGE_BYTES;
-        memcpy(log->pages, recovery->image + scan.end - kept, kept);
-        log->bytes = (uint64_t)log->index * log->options.segment_bytes + scan.end;
+        set_end(recovery, find_end(recovery, first));
+        err = check_readable_from(recovery, log->index, log->offset);
     }
+    if (err == CR_OK) err = scan_without_header(recovery);
+    if (err != CR_OK) return err;
+    if (floor > 0 && recovery->used_count == floor) return corrupt(recovery, floor, 0);
     if (recovery->sequence - 1 >= recovery->durable) return CR_OK;
-    if (recovery->used_count > 0) return corrupt(recovery, log->index, log->offset);
+    if (recovery->used_count > 0) return end_with_hole(recovery);
     return cr_store_fail(recovery->failure, CR_ERR_CORRUPT,
                          "the log '%s' is empty, but the guard knows %" PRIu64
                          " durable records: is another folder configured? " DELETE_GUARD,
@@ -226,7 +341,8 @@ static enum cr_err check_unused(struct recovery *recovery)
 {
     const size_t count = recovery->log->options.segment_bytes;
     for (uint32_t i = recovery->used_count; i < recovery->files_count; i++) {
-        const enum cr_err err = load(recovery, i, count);
+        enum cr_err err = load(recovery, i, count);
+        if (err == CR_OK) err = check_readable_from(recovery, i, 0);
         if (err != CR_OK) return err;
         const bool has_header = !cr_is_zero(recovery->image, CR_SEGMENT_HEADER_BYTES);
         const bool has_records =
@@ -308,23 +424,34 @@ static enum cr_err take_over(struct recovery *recovery)
         if (log->spare.fd < 0) return fail_file(recovery, "open", log->index + 1);
         log->spare.zeroed = log->options.segment_bytes; /* skip zeroing */
     }
-    log->segments = log->index + 1;
-    log->sequence_next = recovery->sequence;
-    log->written = log->durable = recovery->sequence - 1; /* cr_files_settle has synced the rest */
     return CR_OK;
 }
 
-static enum cr_err recover(struct recovery *recovery)
+/* Changes nothing. */
+static enum cr_err examine(struct recovery *recovery)
 {
     enum cr_err err = read_floor(recovery);
     if (err == CR_OK) err = count_files(recovery);
     if (err == CR_OK) err = find_last(recovery);
     if (err == CR_OK) err = scan_last(recovery);
-    if (err == CR_OK) err = check_unused(recovery);
-    if (err == CR_OK) err = repair(recovery);
+    return err == CR_OK ? check_unused(recovery) : err;
+}
+
+static enum cr_err recover(struct recovery *recovery)
+{
+    struct cr_log *log = recovery->log;
+    enum cr_err err = examine(recovery);
+    if (err != CR_OK) return err;
+    log->segments = log->index + 1;
+    log->sequence_next = recovery->sequence;
+    log->written = log->durable = recovery->sequence - 1; /* cr_files_settle has synced the rest */
+    if (log->options.only_reads) return CR_OK;
+    err = repair(recovery);
     if (err == CR_OK) err = take_over(recovery);
-    if (err == CR_OK) cr_log_delete_pruned(recovery->log);
-    return err;
+    if (err != CR_OK) return err;
+    cr_log_delete_pruned(log);
+    const struct cr_log_floor floor = log->floor;
+    return log->was_floor_corrected ? cr_log_prune(log, &floor, recovery->failure) : CR_OK;
 }
 
 static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id,
@@ -340,6 +467,7 @@ static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id
     cr_segment_files_init(&log->files, options->io, -1);
     pthread_mutex_init(&log->floor_lock, NULL);
     pthread_mutex_init(&log->floor_file_lock, NULL);
+    pthread_mutex_init(&log->suspects_lock, NULL);
     log->path = strdup(path);
     const size_t pages = options->buffer_bytes / CR_LOG_PAGE_BYTES + 3;
     log->buffer = log->pages = aligned_alloc(CR_LOG_PAGE_BYTES, pages * CR_LOG_PAGE_BYTES);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reading the log, from any thread. Only what was written is readable, so a reader never meets a
  * record that is being written. */
+#include <string.h>
+
 #include "store/log/log_internal.h"
 
 /* Reads at one place. CR_ERR_NOT_FOUND: the segment ends here and the record is not in it. */
@@ -36,35 +38,30 @@ static enum cr_err read_first_sequence(struct cr_log *log, uint32_t segment, uin
     case CR_SEGMENT_BAD: return CR_ERR_CHECKSUM;
     case CR_SEGMENT_VALID: break;
     }
+    if (header.index != segment) return CR_ERR_CHECKSUM;
     *out = header.first_sequence;
-    return CR_OK;
-}
-
-/* Does segment `at->segment` begin with record `at->sequence`? Then sets the offset. */
-static enum cr_err find_first(struct cr_log *log, struct cr_log_position *at)
-{
-    uint64_t first = 0;
-    const enum cr_err err = read_first_sequence(log, at->segment, &first);
-    if (err != CR_OK) return err;
-    if (first != at->sequence) return CR_ERR_NOT_FOUND;
-    at->offset = CR_SEGMENT_HEADER_BYTES;
     return CR_OK;
 }
 
 /* Finds the record, unless it comes after `last`. The position after the last record of a segment
  * is also that of the first record of the next one: a sequential reader learns only there that the
- * segment is over. */
+ * segment is over. Damage between the records of two segments hides none of them. */
 static enum cr_err locate(struct cr_log *log, uint64_t last, struct cr_log_position *at,
                           struct cr_record_header *header)
 {
     if (at->sequence == 0 || at->sequence > last) return CR_ERR_NOT_FOUND;
-    if (at->offset >= CR_SEGMENT_HEADER_BYTES) {
-        const enum cr_err err = read_header(log, at, header);
-        if (err != CR_ERR_NOT_FOUND) return err;
-        at->segment++;
+    at->offset = cr_max32(at->offset, CR_SEGMENT_HEADER_BYTES);
+    const enum cr_err err = read_header(log, at, header);
+    if (err == CR_OK) return CR_OK;
+    struct cr_log_position next = {at->sequence, at->segment, CR_SEGMENT_HEADER_BYTES};
+    for (uint64_t first = at->sequence; first == at->sequence;) { /* a segment may be empty */
+        next.segment++;
+        const enum cr_err of_next = read_header(log, &next, header);
+        if (of_next == CR_OK) *at = next;
+        if (of_next == CR_OK || of_next == CR_ERR_IO) return of_next;
+        if (read_first_sequence(log, next.segment, &first) != CR_OK) break;
     }
-    const enum cr_err err = find_first(log, at);
-    return err != CR_OK ? err : locate(log, last, at, header); /* a segment may have no records */
+    return err;
 }
 
 static enum cr_err read_at(struct cr_log *log, uint64_t last, struct cr_log_position *at,
@@ -87,11 +84,48 @@ static enum cr_err read_at(struct cr_log *log, uint64_t last, struct cr_log_posi
     return CR_OK;
 }
 
-/* Counts failed reads. Start-up skips old records, so only this counter reveals damage in them. */
-static enum cr_err noted(struct cr_log *log, enum cr_err err)
+static void remove_suspect(struct cr_log *log, uint32_t segment)
 {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < log->suspects_count; i++)
+        if (log->suspects[i] != segment) log->suspects[kept++] = log->suspects[i];
+    log->suspects_count = kept;
+}
+
+void cr_log_suspect(struct cr_log *log, uint32_t segment)
+{
+    pthread_mutex_lock(&log->suspects_lock);
+    remove_suspect(log, segment);
+    if (log->suspects_count == CR_LOG_SUSPECTS_MAX) remove_suspect(log, log->suspects[0]);
+    log->suspects[log->suspects_count++] = segment;
+    pthread_mutex_unlock(&log->suspects_lock);
+}
+
+void cr_log_acquit(struct cr_log *log, uint32_t segment)
+{
+    pthread_mutex_lock(&log->suspects_lock);
+    remove_suspect(log, segment);
+    pthread_mutex_unlock(&log->suspects_lock);
+}
+
+uint32_t cr_log_suspects(struct cr_log *log, uint32_t out[CR_LOG_SUSPECTS_MAX])
+{
+    pthread_mutex_lock(&log->suspects_lock);
+    const uint32_t count = log->suspects_count;
+    memcpy(out, log->suspects, count * sizeof out[0]);
+    pthread_mutex_unlock(&log->suspects_lock);
+    return count;
+}
+
+/* Notes failed reads. A start skips old records, so only these reveal damage in them. */
+static enum cr_err noted(struct cr_log *log, const struct cr_log_position *at, enum cr_err err)
+{
+    if (err == CR_OK) return CR_OK;
     if (err == CR_ERR_CHECKSUM || err == CR_ERR_IO)
         atomic_fetch_add_explicit(&log->unreadable, 1, memory_order_relaxed);
+    if (err != CR_ERR_TOO_BIG && at->sequence <= cr_log_durable(log) &&
+        at->sequence >= cr_log_floor(log).position.sequence)
+        cr_log_suspect(log, at->segment);
     return err;
 }
 
@@ -101,7 +135,7 @@ enum cr_err cr_log_read(struct cr_log *log, const struct cr_log_position *positi
     struct cr_log_position at = *position;
     /* Pairs with the release in write_buffer. */
     const uint64_t written = atomic_load_explicit(&log->written, memory_order_acquire);
-    return noted(log, read_at(log, written, &at, kind, buffer, buffer_bytes, count));
+    return noted(log, &at, read_at(log, written, &at, kind, buffer, buffer_bytes, count));
 }
 
 static struct cr_log_position behind(const struct cr_log_position *at, size_t body_bytes)
@@ -121,9 +155,9 @@ enum cr_err cr_log_next(struct cr_log *log, struct cr_log_position *position,
     const enum cr_err err = read_at(log, durable, &at, kind, buffer, buffer_bytes, count);
     /* A misdirected read or write must not look like the end of the log: the node would start
      * without the records after it. */
-    if (err == CR_ERR_NOT_FOUND && at.sequence <= durable) return noted(log, CR_ERR_CHECKSUM);
+    if (err == CR_ERR_NOT_FOUND && at.sequence <= durable) return noted(log, &at, CR_ERR_CHECKSUM);
     if (err == CR_OK) *position = behind(&at, *count);
-    return noted(log, err);
+    return at.sequence <= durable ? noted(log, &at, err) : err;
 }
 
 enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position *position,
@@ -145,19 +179,33 @@ enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position *position,
     return CR_OK;
 }
 
+struct cr_log_position cr_log_segment_start(struct cr_log *log, uint32_t segment)
+{
+    const struct cr_log_position floor = cr_log_floor(log).position;
+    struct cr_log_position at = {.segment = segment, .offset = CR_SEGMENT_HEADER_BYTES};
+    for (; at.segment > floor.segment; at.segment--)
+        if (read_first_sequence(log, at.segment, &at.sequence) == CR_OK) return at;
+    return floor;
+}
+
 bool cr_log_segment_is_intact(struct cr_log *log, uint32_t segment, uint8_t *buffer)
 {
-    struct cr_log_position at = {.segment = segment};
-    uint64_t end = 0;
-    if (read_first_sequence(log, segment + 1, &end) != CR_OK) return true;
-    enum cr_err err = read_first_sequence(log, segment, &at.sequence);
-    while (err == CR_OK && at.sequence < end) {
+    const uint64_t durable = cr_log_durable(log);
+    uint64_t end = durable + 1;
+    if (segment >= log->segments) return true; /* it is only prepared */
+    (void)read_first_sequence(log, segment + 1, &end);
+    struct cr_log_position at = cr_log_segment_start(log, segment);
+    enum cr_err err = read_first_sequence(log, segment, &(uint64_t){0});
+    while (err == CR_OK && at.sequence < end && at.segment == segment) {
         enum cr_log_kind kind;
         size_t count = 0;
         err = read_at(log, end - 1, &at, &kind, buffer, CR_LOG_RECORD_BYTES_MAX, &count);
         at = behind(&at, count);
     }
     if (err == CR_OK || segment < cr_log_floor(log).position.segment) return true;
-    (void)noted(log, CR_ERR_CHECKSUM);
+    if (err == CR_ERR_NOT_FOUND && at.segment < segment && segment + 1 == log->segments)
+        return true; /* its header is still in the buffer */
+    atomic_fetch_add_explicit(&log->unreadable, 1, memory_order_relaxed);
+    cr_log_suspect(log, segment);
     return false;
 }

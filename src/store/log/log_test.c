@@ -102,6 +102,55 @@ static uint64_t check_log(struct cr_log *log)
     return cr_log_durable(log);
 }
 
+/* Walks from the first record to the first error. */
+static enum cr_err walk_log(struct cr_log *log)
+{
+    uint8_t body[SEGMENT]; /* a damaged length may fill a segment */
+    enum cr_log_kind kind;
+    size_t count;
+    struct cr_log_position position = {.sequence = 1};
+    enum cr_err err;
+    do
+        err = cr_log_next(log, &position, &kind, body, sizeof body, &count);
+    while (err == CR_OK);
+    return err;
+}
+
+/* The log does not pass for one that has all of these records. */
+static void assert_incomplete(const char *path, uint64_t durable)
+{
+    struct cr_log *log;
+    const enum cr_err err = open_log(path, durable, &log);
+    if (err == CR_ERR_CORRUPT) return;
+    assert_int_equal(err, CR_OK);
+    assert_int_equal(walk_log(log), CR_ERR_CHECKSUM);
+    cr_log_close(log);
+}
+
+/* Writes the true records into all holes, and returns how many that were. */
+static uint64_t fill_holes(struct cr_log *log)
+{
+    uint8_t bytes[SEGMENT];
+    struct cr_log_patch patch = {.bytes = bytes};
+    struct cr_log_hole hole;
+    uint64_t filled = 0;
+    size_t count;
+    for (struct cr_log_position at = {.sequence = 1}; at.sequence <= cr_log_durable(log);) {
+        if (cr_log_next(log, &at, &patch.kind, bytes, sizeof bytes, &count) == CR_OK) continue;
+        assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
+        assert_true(hole.first.sequence == at.sequence);
+        for (; at.sequence < hole.next.sequence; filled++) {
+            patch.position = at;
+            patch.count = (uint32_t)body_of(at.sequence, cr_log_patch_body(&patch), &patch.kind);
+            cr_log_patch_seal(log, &patch);
+            assert_int_equal(cr_log_fill(log, &hole, &patch, &failure), CR_OK);
+            assert_int_equal(cr_log_next(log, &at, &patch.kind, bytes, sizeof bytes, &count),
+                             CR_OK);
+        }
+    }
+    return filled;
+}
+
 /* Goal: the folder holds exactly the first records, at least `least`, and accepts more. */
 static uint64_t check_folder(const char *path, uint64_t durable, uint64_t least)
 {
@@ -356,29 +405,15 @@ static void torn_at_every_byte(void **state)
                 end_copy(original);
                 continue;
             }
-            if (whole < all) assert_int_equal(open_log(path, all, &log), CR_ERR_CORRUPT);
+            if (whole < all) assert_incomplete(path, all);
             assert_true(check_folder(path, before, whole) == whole);
             end_copy(original);
         }
     }
 }
 
-/* Walks from the first record to the first error. */
-static enum cr_err walk_log(struct cr_log *log)
-{
-    uint8_t body[SEGMENT]; /* a damaged length may fill a segment */
-    enum cr_log_kind kind;
-    size_t count;
-    struct cr_log_position position = {.sequence = 1};
-    enum cr_err err;
-    do
-        err = cr_log_next(log, &position, &kind, body, sizeof body, &count);
-    while (err == CR_OK);
-    return err;
-}
-
-/* Goal: no flipped byte of a header or a record goes unnoticed. Method: flip each byte. Start-up
- * finds it in the last segment; in an older one, reading the record does. */
+/* Goal: a flipped byte is noticed, and costs one record at most. Method: flip each byte, repair the
+ * log, and compare the files. */
 static void every_flipped_byte_is_found(void **state)
 {
     (void)state;
@@ -399,23 +434,65 @@ static void every_flipped_byte_is_found(void **state)
             used = positions[i].offset + CR_RECORD_HEADER_BYTES +
                    (uint32_t)body_of(i + 1, body, &kind);
         }
+        static struct test_file before, after;
+        file_load(victim.text, &before);
         for (uint32_t offset = 0; offset < used; offset++) {
-            const uint64_t bit = 8 * offset + offset % 8;
-            cr_memory_disk_flip(test_disk, victim.text, bit);
-            const enum cr_err err = open_log(path, all, &log);
-            if (segment < end.segment) {
-                assert_int_equal(err, CR_OK);
-                assert_int_equal(walk_log(log), CR_ERR_CHECKSUM);
-                cr_log_close(log);
-            } else {
-                assert_true(err == CR_ERR_CORRUPT || err == CR_ERR_VERSION);
-            }
-            cr_memory_disk_flip(test_disk, victim.text, bit);
+            uint8_t buffer[SEGMENT];
+            cr_memory_disk_flip(test_disk, victim.text, 8 * offset + offset % 8);
+            assert_int_equal(open_log(path, all, &log), CR_OK);
+            assert_false(cr_log_segment_is_intact(log, segment, buffer));
+            assert_int_equal(fill_holes(log), offset >= CR_SEGMENT_HEADER_BYTES);
+            assert_int_equal(cr_log_restore_header(log, segment, &failure), CR_OK);
+            cr_log_close(log);
+            file_load(victim.text, &after);
+            assert_memory_equal(before.bytes, after.bytes, before.count);
         }
     }
     assert_int_equal(open_log(path, all, &log), CR_OK);
     assert_true(check_log(log) == all);
     cr_log_close(log);
+}
+
+static void lost_sectors_and_segments_are_holes(void **state)
+{
+    static const uint8_t zeros[512];
+    static const char victim[] = "log/00000001.seg";
+    struct cr_log *log;
+    (void)state;
+    make_log("log", 120, NULL);
+    for (uint32_t offset = 0; offset <= SEGMENT; offset += sizeof zeros) {
+        if (offset < SEGMENT)
+            file_write(victim, offset, zeros, sizeof zeros);
+        else
+            assert_true(cr_files_remove(test_files, CR_NO_FOLDER, victim));
+        assert_int_equal(open_log("log", 120, &log), CR_OK);
+        assert_in_range(fill_holes(log), offset < SEGMENT ? 0 : 10, offset < SEGMENT ? 10 : 50);
+        assert_true(check_log(log) == 120);
+        cr_log_close(log);
+    }
+}
+
+/* A client can compute checksums, and guess the numbers of records. */
+static void a_record_inside_a_value_ends_no_hole(void **state)
+{
+    (void)state;
+    for (uint64_t guess = 1; guess < 12; guess++) {
+        uint8_t value[200] = {0};
+        struct cr_log_position at, next[5];
+        struct cr_log_hole hole;
+        struct cr_log *log;
+        use_new_disk();
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        cr_log_patch_seal(
+            log, &(struct cr_log_patch){{.sequence = guess}, CR_LOG_VERTEX, value + 50, 9});
+        assert_int_equal(
+            cr_log_append(log, CR_LOG_VERTEX, value, sizeof value, NULL, 0, &at, &failure), CR_OK);
+        append_many(log, 5, next);
+        cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * at.offset);
+        assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
+        assert_memory_equal(&hole.next, &next[0], sizeof hole.next);
+        cr_log_close(log);
+    }
 }
 
 /* Goal: damage that happens while the log is open is found by the reader. */
@@ -432,7 +509,7 @@ static void reader_finds_damage(void **state)
     assert_int_equal(open_log(path, 1, &log), CR_OK);
     const struct cr_log_position end = cr_log_end(log);
     const struct cr_log_position at = {.sequence = 1};
-    for (uint32_t offset = 0; offset < end.offset; offset++) {
+    for (uint32_t offset = CR_SEGMENT_HEADER_BYTES; offset < end.offset; offset++) {
         cr_memory_disk_flip(test_disk, victim, 8 * offset + 4);
         const enum cr_err err = cr_log_read(log, &at, &kind, body, sizeof body, &count);
         assert_true(err == CR_ERR_CHECKSUM || err == CR_ERR_NOT_FOUND);
@@ -480,7 +557,7 @@ static void foreign_records(void **state)
     memmove(ours.bytes + positions[3].offset, ours.bytes + positions[4].offset,
             SEGMENT - positions[4].offset);
     file_save(segment, &ours);
-    assert_int_equal(open_log(path, 4, &log), CR_ERR_CORRUPT);
+    assert_incomplete(path, 4);
     assert_true(check_folder(path, 3, 3) == 3);
 }
 
@@ -524,13 +601,7 @@ static void misplaced_records(void **state)
             assert_true(walk.sequence == i + 1);
         }
         cr_log_close(log);
-        if (positions[i].segment == 0) { /* only the last segment is read at a start */
-            assert_int_equal(open_log(path, COUNT, &log), CR_OK);
-            assert_int_equal(walk_log(log), CR_ERR_CHECKSUM);
-            cr_log_close(log);
-        } else {
-            assert_int_equal(open_log(path, COUNT, &log), CR_ERR_CORRUPT);
-        }
+        assert_incomplete(path, COUNT);
         file_write(name, positions[i].offset, records[i], RECORD);
         assert_int_equal(open_log(path, COUNT, &log), CR_OK);
     }
@@ -619,7 +690,8 @@ static void refusals(void **state)
     assert_int_equal(open_real(path, 0, &log), CR_ERR_VERSION);
 
     after = before;
-    after.bytes[8] = CR_LOG_VERSION + 1;
+    cr_segment_header_encode(&(struct cr_segment_header){.version = CR_LOG_VERSION + 1},
+                             after.bytes);
     after.bytes[SEGMENT / 2] ^= 1; /* would count as damage in our own log */
     file_save(first, &after);
     before = after;
@@ -943,7 +1015,7 @@ static void pruning_survives_a_crash_after_each_call(void **state)
     assert_true(floors_seen[0] > 0 && floors_seen[1] > 0);
 }
 
-static void a_damaged_or_missing_floor_is_refused(void **state)
+static void a_damaged_floor_is_corrected_or_refused(void **state)
 {
     struct cr_log_position positions[200];
     struct cr_log *log;
@@ -956,9 +1028,15 @@ static void a_damaged_or_missing_floor_is_refused(void **state)
     for (uint64_t byte = 0; byte < (uint64_t)file_bytes("log/floor"); byte++) {
         struct cr_memory_disk *original = begin_copy();
         cr_memory_disk_flip(test_disk, "log/floor", 8 * byte);
-        assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        struct cr_log_floor stored;
+        assert_int_equal(cr_log_floor_read(test_files, log->folder, &genesis, &stored), CR_OK);
+        assert_memory_equal(&stored, &floor, sizeof floor);
+        cr_log_close(log);
         end_copy(original);
     }
+    file_write("log/floor", 12, (const uint8_t *)"no", 2);
+    assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
     assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "log/floor"));
     assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
 }
@@ -967,7 +1045,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(pruning_survives_a_crash_after_each_call),
-        DISK_TEST(a_damaged_or_missing_floor_is_refused),
+        DISK_TEST(a_damaged_floor_is_corrected_or_refused),
         DISK_TEST(round_trip),
         DISK_TEST(documented_bytes),
         DISK_TEST(reading_edges),
@@ -975,6 +1053,8 @@ int main(void)
         DISK_TEST(torn_at_every_byte),
         DISK_TEST(every_flipped_byte_is_found),
         DISK_TEST(reader_finds_damage),
+        DISK_TEST(lost_sectors_and_segments_are_holes),
+        DISK_TEST(a_record_inside_a_value_ends_no_hole),
         DISK_TEST(foreign_records),
         DISK_TEST(misplaced_records),
         DISK_TEST(old_tail_does_not_return),

@@ -27,6 +27,16 @@ void cr_segment_header_encode(const struct cr_segment_header *header,
     cr_write_bytes(&writer, hash.bytes, CR_RECORD_CHECKSUM_BYTES);
 }
 
+/* Whether the checksum is right for a header of our version. */
+static bool has_our_checksum(const uint8_t bytes[CR_SEGMENT_HEADER_BYTES])
+{
+    uint8_t ours[SEGMENT_CHECKSUM_AT];
+    memcpy(ours, bytes, sizeof ours);
+    cr_store_le(ours + sizeof segment_magic, CR_LOG_VERSION, 4);
+    const struct cr_hash hash = cr_hash_of(ours, sizeof ours);
+    return memcmp(hash.bytes, bytes + SEGMENT_CHECKSUM_AT, CR_RECORD_CHECKSUM_BYTES) == 0;
+}
+
 enum cr_segment_form cr_segment_header_decode(const uint8_t bytes[CR_SEGMENT_HEADER_BYTES],
                                               struct cr_segment_header *out)
 {
@@ -36,7 +46,7 @@ enum cr_segment_form cr_segment_header_decode(const uint8_t bytes[CR_SEGMENT_HEA
     struct cr_reader reader = cr_reader_of(bytes, CR_SEGMENT_HEADER_BYTES);
     (void)cr_read_bytes(&reader, sizeof segment_magic); /* compared above */
     struct cr_segment_header header = {.version = (uint32_t)cr_read_le(&reader, 4)};
-    if (header.version > CR_LOG_VERSION) { /* its checksum may lie elsewhere */
+    if (header.version > CR_LOG_VERSION && !has_our_checksum(bytes)) { /* it may lie elsewhere */
         *out = header;
         return CR_SEGMENT_NEWER;
     }
@@ -45,10 +55,7 @@ enum cr_segment_form cr_segment_header_decode(const uint8_t bytes[CR_SEGMENT_HEA
     header.first_sequence = cr_read_le(&reader, 8);
     header.segment_bytes = (uint32_t)cr_read_le(&reader, 4);
     if (cr_read_le(&reader, 4) != 0) return CR_SEGMENT_BAD;
-    const struct cr_hash hash = cr_hash_of(bytes, SEGMENT_CHECKSUM_AT);
-    if (memcmp(hash.bytes, bytes + SEGMENT_CHECKSUM_AT, CR_RECORD_CHECKSUM_BYTES) != 0) {
-        return CR_SEGMENT_BAD;
-    }
+    if (header.version != CR_LOG_VERSION || !has_our_checksum(bytes)) return CR_SEGMENT_BAD;
     *out = header;
     return CR_SEGMENT_VALID;
 }
@@ -104,7 +111,7 @@ bool cr_record_decode(const uint8_t bytes[CR_RECORD_HEADER_BYTES], struct cr_rec
     const uint64_t kind = cr_read_le(&reader, 4);
     if (header.sequence == 0) return false;
     if (header.bytes > CR_LOG_RECORD_BYTES_MAX) return false;
-    if (kind != CR_LOG_VERTEX && kind != CR_LOG_COMMIT) return false;
+    if (kind < CR_LOG_VERTEX || kind > CR_LOG_BLANK) return false;
     header.kind = (enum cr_log_kind)kind;
     *out = header;
     return true;

@@ -48,26 +48,99 @@ int cr_segment_create(const struct cr_files *io, int folder, uint32_t index, uin
     return -1;
 }
 
+ssize_t cr_segment_salvage(const struct cr_files *io, int fd, uint8_t *bytes, size_t count,
+                           size_t offset, size_t *lost_end)
+{
+    const size_t page = CR_FILES_DIRECT_BYTES;
+    ssize_t got = cr_files_read(io, fd, bytes, count, offset);
+    if (got >= 0 || cr_files_is_obstacle(errno)) return got;
+    for (size_t done = 0, part; done < count; done += part) {
+        part = cr_min(count - done, page - (offset + done) % page);
+        got = cr_files_read(io, fd, bytes + done, part, offset + done);
+        if (got >= 0 && (size_t)got < part) return (ssize_t)done + got;
+        if (got >= 0) continue;
+        if (cr_files_is_obstacle(errno)) return -1;
+        memset(bytes + done, 0, part);
+        *lost_end = offset + done + part;
+    }
+    return (ssize_t)count;
+}
+
+/* ---- records ---- */
+
+/* Whether a valid record begins at `least`, with that number or one up to `most`. */
+static bool has_record(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                       struct cr_log_position least, uint64_t most, struct cr_record_header *out)
+{
+    const size_t body = (size_t)least.offset + CR_RECORD_HEADER_BYTES;
+    /* The lowest byte of the kind spares a search the decoding of nearly every place. */
+    if (body > image_bytes || image[body - 4] == 0 || image[body - 4] > CR_LOG_BLANK) return false;
+    return cr_record_decode(image + least.offset, out) && out->sequence >= least.sequence &&
+           out->sequence <= most && out->bytes <= image_bytes - body &&
+           cr_record_is_valid(hasher, out, image + body);
+}
+
+void cr_segment_pass(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                     struct cr_log_position *at)
+{
+    struct cr_record_header header;
+    for (; has_record(hasher, image, image_bytes, *at, at->sequence, &header); at->sequence++)
+        at->offset += CR_RECORD_HEADER_BYTES + header.bytes;
+}
+
+static bool is_zero_from(const uint8_t *image, size_t image_bytes, size_t offset)
+{
+    return offset >= image_bytes || cr_is_zero(image + offset, image_bytes - offset);
+}
+
 struct cr_segment_scan cr_segment_scan(const struct cr_hasher *hasher, const uint8_t *image,
                                        size_t image_bytes, uint64_t sequence)
 {
-    size_t at = CR_SEGMENT_HEADER_BYTES;
-    while (at < image_bytes && image_bytes - at >= CR_RECORD_HEADER_BYTES) {
-        struct cr_record_header header;
-        const size_t body = at + CR_RECORD_HEADER_BYTES;
-        if (!cr_record_decode(image + at, &header)) break;
-        if (header.sequence != sequence) break;
-        if (header.bytes > image_bytes - body) break;
-        if (!cr_record_is_valid(hasher, &header, image + body)) break;
-        at = body + header.bytes;
-        sequence++;
+    struct cr_log_position at = {.sequence = sequence, .offset = CR_SEGMENT_HEADER_BYTES};
+    cr_segment_pass(hasher, image, image_bytes, &at);
+    return (struct cr_segment_scan){.end = at.offset,
+                                    .sequence_next = at.sequence,
+                                    .is_clean = is_zero_from(image, image_bytes, at.offset)};
+}
+
+/* Valid records in a row. */
+struct run {
+    struct cr_log_position first, end;
+};
+
+/* Finds the next run from `from` on, with that number or a greater one. */
+static bool find_run(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                     struct cr_log_position from, struct run *out)
+{
+    struct cr_record_header header;
+    if (is_zero_from(image, image_bytes, from.offset)) return false;
+    for (; !has_record(hasher, image, image_bytes, from, UINT64_MAX, &header); from.offset++)
+        if (from.offset >= image_bytes) return false;
+    from.sequence = header.sequence;
+    out->first = out->end = from;
+    cr_segment_pass(hasher, image, image_bytes, &out->end);
+    return true;
+}
+
+bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                       struct cr_log_position *at)
+{
+    struct cr_record_header header;
+    struct cr_log_position from = *at;
+    struct run best, later;
+    if (has_record(hasher, image, image_bytes, from, from.sequence, &header)) return true;
+    from.sequence++;
+    if (!find_run(hasher, image, image_bytes, from, &best)) return false;
+    /* A misplaced write, or a value of a client, can look like records. Then the numbers of the
+     * true ones behind it do not go on from there. */
+    for (from.offset = best.end.offset; find_run(hasher, image, image_bytes, from, &later);
+         from.offset = later.end.offset) {
+        if (later.first.sequence > best.end.sequence) continue;
+        if (later.first.sequence <= best.first.sequence || later.end.sequence > best.end.sequence)
+            best = later;
     }
-    const size_t rest = at < image_bytes ? image_bytes - at : 0;
-    return (struct cr_segment_scan){
-        .end = (uint32_t)at,
-        .sequence_next = sequence,
-        .is_clean = cr_is_zero(image + at, rest),
-    };
+    *at = best.first;
+    return true;
 }
 
 void cr_segment_files_init(struct cr_segment_files *files, const struct cr_files *io, int folder)

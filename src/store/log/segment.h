@@ -33,6 +33,17 @@ struct cr_segment_scan {
 struct cr_segment_scan cr_segment_scan(const struct cr_hasher *hasher, const uint8_t *image,
                                        size_t image_bytes, uint64_t sequence);
 
+/* Moves *at behind the valid records that begin there. */
+void cr_segment_pass(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                     struct cr_log_position *at);
+/* Moves *at, where a record should begin, to the next intact record. False: there is none. */
+bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                       struct cr_log_position *at);
+/* Like cr_files_read, but a page that the disk cannot read becomes zeros, and *lost_end the offset
+ * behind it. */
+CR_MUST_CHECK ssize_t cr_segment_salvage(const struct cr_files *io, int fd, uint8_t *bytes,
+                                         size_t count, size_t offset, size_t *lost_end);
+
 /* Open files for readers, by segment number modulo CR_SEGMENT_FILES. A reader holds the lock of its
  * slot during one pread; the appending thread uses a file of its own and takes no lock. */
 struct cr_segment_files {

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/log/hole.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "store/log/log_internal.h"
+
+static enum cr_err fail(const struct cr_log *log, const char *what, uint32_t segment,
+                        struct cr_store_failure *failure)
+{
+    char path[512];
+    cr_log_segment_path(log, segment, path, sizeof path);
+    return cr_store_fail_errno(failure, what, path);
+}
+
+/* A missing file reads as zeros. False: errno has an obstacle. */
+static bool salvage(const struct cr_log *log, uint32_t segment, uint32_t offset, uint8_t *out,
+                    size_t count)
+{
+    const struct cr_files *io = log->options.io;
+    memset(out, 0, count);
+    const int fd = cr_segment_open(io, log->folder, segment, O_RDONLY);
+    if (fd < 0) return errno == ENOENT;
+    const ssize_t got = cr_segment_salvage(io, fd, out, count, offset, &(size_t){0});
+    cr_files_close(io, fd);
+    return got >= 0;
+}
+
+void cr_log_read_remains(struct cr_log *log, const struct cr_log_position *at, uint8_t *out,
+                         size_t count)
+{
+    (void)salvage(log, at->segment, at->offset, out, count);
+}
+
+/* ---- finding ---- */
+
+static struct cr_log_position start_of(uint32_t segment, uint64_t sequence)
+{
+    return (struct cr_log_position){sequence, segment, CR_SEGMENT_HEADER_BYTES};
+}
+
+/* The search has passed the end of a segment, and `image` has the next one. True: its header ends
+ * the hole. The hole may also turn out to begin here. */
+static bool enter_segment(const uint8_t *image, uint32_t segment, bool was_zero,
+                          struct cr_log_hole *hole)
+{
+    struct cr_segment_header header;
+    const bool is_known =
+        cr_segment_header_decode(image, &header) == CR_SEGMENT_VALID && header.index == segment;
+    if (is_known && header.first_sequence > hole->first.sequence) {
+        hole->next = start_of(segment, header.first_sequence);
+        return true;
+    }
+    if (is_known || was_zero) hole->first = start_of(segment, hole->first.sequence);
+    return false;
+}
+
+static enum cr_err find_next(struct cr_log *log, uint8_t *image, struct cr_log_hole *hole,
+                             struct cr_store_failure *failure)
+{
+    const uint32_t size = log->options.segment_bytes;
+    const uint64_t durable = cr_log_durable(log);
+    const uint32_t segments = (uint32_t)log->segments;
+    bool was_zero = false; /* the rest of the last segment, behind its records */
+    for (uint32_t segment = hole->first.segment; segment < segments; segment++) {
+        if (!salvage(log, segment, 0, image, size)) return fail(log, "read", segment, failure);
+        if (segment > hole->first.segment && enter_segment(image, segment, was_zero, hole))
+            return CR_OK;
+        const uint32_t from =
+            segment == hole->first.segment ? hole->first.offset : CR_SEGMENT_HEADER_BYTES;
+        hole->next = (struct cr_log_position){hole->first.sequence, segment, from};
+        if (cr_segment_resume(&log->hasher, image, size, &hole->next)) return CR_OK;
+        was_zero = from > CR_SEGMENT_HEADER_BYTES && cr_is_zero(image + from, size - from);
+    }
+    hole->next = start_of(segments, durable + 1);
+    return CR_OK;
+}
+
+static void measure(const struct cr_log *log, struct cr_log_hole *hole)
+{
+    hole->is_open_ended = hole->next.segment == hole->first.segment + 1 &&
+                          hole->next.offset == CR_SEGMENT_HEADER_BYTES;
+    if (hole->is_open_ended)
+        hole->bytes = log->options.segment_bytes - hole->first.offset;
+    else if (hole->next.segment == hole->first.segment)
+        hole->bytes = hole->next.offset - hole->first.offset;
+}
+
+enum cr_err cr_log_find_hole(struct cr_log *log, const struct cr_log_position *at,
+                             struct cr_log_hole *out, struct cr_store_failure *failure)
+{
+    const uint32_t size = log->options.segment_bytes;
+    struct cr_log_hole hole = {.first = *at};
+    hole.first.offset = (uint32_t)cr_min(cr_max(at->offset, CR_SEGMENT_HEADER_BYTES), size);
+    if (at->sequence > cr_log_durable(log)) return CR_ERR_NOT_FOUND;
+    uint8_t *image = malloc(size);
+    if (image == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    const enum cr_err err = find_next(log, image, &hole, failure);
+    free(image);
+    if (err != CR_OK) return err;
+    if (hole.next.sequence == hole.first.sequence ||
+        at->sequence < cr_log_floor(log).position.sequence)
+        return CR_ERR_NOT_FOUND;
+    measure(log, &hole);
+    *out = hole;
+    return CR_OK;
+}
+
+/* ---- writing ---- */
+
+/* To change a part of a page the kernel must read it. So a page that the disk cannot read is
+ * written as a whole, which also makes the disk replace it. */
+static bool replace_if_unreadable(const struct cr_files *io, int fd, size_t offset)
+{
+    uint8_t page[CR_LOG_PAGE_BYTES];
+    size_t lost_end = 0;
+    offset -= offset % sizeof page;
+    if (cr_segment_salvage(io, fd, page, sizeof page, offset, &lost_end) < 0) return false;
+    return lost_end == 0 || cr_files_write(io, fd, page, sizeof page, offset);
+}
+
+static bool write_durably(const struct cr_log *log, int fd, uint32_t offset, const uint8_t *bytes,
+                          size_t count)
+{
+    const struct cr_files *io = log->options.io;
+    const uint32_t size = log->options.segment_bytes;
+    if (cr_files_size(io, fd) < size &&
+        !(cr_files_allocate(io, fd, size) && cr_files_sync_folder(io, log->folder)))
+        return false;
+    if (cr_files_write(io, fd, bytes, count, offset)) return cr_files_sync(io, fd);
+    return errno == EIO && replace_if_unreadable(io, fd, offset) &&
+           replace_if_unreadable(io, fd, offset + count - 1) &&
+           cr_files_write(io, fd, bytes, count, offset) && cr_files_sync(io, fd);
+}
+
+/* The lock keeps a segment that is being pruned from coming back. */
+static enum cr_err write_at(struct cr_log *log, uint32_t segment, uint32_t offset,
+                            const uint8_t *bytes, size_t count, struct cr_store_failure *failure)
+{
+    pthread_mutex_lock(&log->floor_file_lock);
+    const bool is_pruned = segment < log->floor.position.segment;
+    const int fd =
+        is_pruned ? -1 : cr_segment_open(log->options.io, log->folder, segment, O_RDWR | O_CREAT);
+    pthread_mutex_unlock(&log->floor_file_lock);
+    if (is_pruned) return CR_OK;
+    if (fd < 0) return fail(log, "open", segment, failure);
+    const bool is_written = write_durably(log, fd, offset, bytes, count);
+    cr_files_close(log->options.io, fd);
+    return is_written ? CR_OK : fail(log, "repair", segment, failure);
+}
+
+void cr_log_patch_seal(const struct cr_log *log, struct cr_log_patch *patch)
+{
+    struct cr_log_position *at = &patch->position;
+    const struct cr_record_header fields = {
+        .sequence = at->sequence, .bytes = patch->count, .kind = patch->kind};
+    at->offset = cr_max32(at->offset, CR_SEGMENT_HEADER_BYTES);
+    if (at->offset + CR_RECORD_HEADER_BYTES + patch->count > log->options.segment_bytes)
+        *at = start_of(at->segment + 1, at->sequence);
+    cr_record_encode(&log->hasher, &fields, cr_log_patch_body(patch), NULL, 0, patch->bytes);
+}
+
+static bool fits(const struct cr_log *log, const struct cr_log_hole *hole,
+                 const struct cr_log_patch *patch)
+{
+    const struct cr_log_position *at = &patch->position, *first = &hole->first, *next = &hole->next;
+    const uint32_t end = at->offset + CR_RECORD_HEADER_BYTES + patch->count;
+    if (at->sequence < first->sequence || at->sequence >= next->sequence) return false;
+    if (at->segment < first->segment || at->segment > next->segment) return false;
+    if (at->segment == first->segment && at->offset < first->offset) return false;
+    if (at->segment < next->segment) return end <= log->options.segment_bytes;
+    return at->sequence + 1 == next->sequence ? end == next->offset : end < next->offset;
+}
+
+enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_hole *hole,
+                        const struct cr_log_patch *patch, struct cr_store_failure *failure)
+{
+    const struct cr_log_position *at = &patch->position;
+    if (!fits(log, hole, patch)) return CR_ERR_MISMATCH;
+    const enum cr_err err = write_at(log, at->segment, at->offset, patch->bytes,
+                                     CR_RECORD_HEADER_BYTES + patch->count, failure);
+    if (err != CR_OK || at->offset > CR_SEGMENT_HEADER_BYTES) return err;
+    return cr_log_restore_header(log, at->segment, failure);
+}
+
+enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
+                                  struct cr_store_failure *failure)
+{
+    uint8_t bytes[CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEADER_BYTES];
+    struct cr_segment_header header;
+    struct cr_record_header first;
+    if (!salvage(log, segment, 0, bytes, sizeof bytes)) return fail(log, "read", segment, failure);
+    if (cr_segment_header_decode(bytes, &header) == CR_SEGMENT_VALID && header.index == segment)
+        return CR_OK;
+    if (!cr_record_decode(bytes + CR_SEGMENT_HEADER_BYTES, &first)) return CR_OK;
+    uint8_t *body = malloc(first.bytes + 1);
+    if (body == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    const bool is_intact = salvage(log, segment, sizeof bytes, body, first.bytes) &&
+                           cr_record_is_valid(&log->hasher, &first, body);
+    free(body);
+    if (!is_intact) return CR_OK;
+    cr_log_encode_header(log, segment, first.sequence, bytes);
+    return write_at(log, segment, 0, bytes, CR_SEGMENT_HEADER_BYTES, failure);
+}

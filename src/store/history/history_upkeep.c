@@ -134,10 +134,18 @@ uint64_t cr_history_secured(struct cr_history *h)
 {
     uint64_t commit = cr_log_floor(h->log).commit;
     struct cr_piece_entry entry;
-    while (cr_history_find(h, commit + 1, &entry) && entry.has_ids &&
-           entry.health == CR_PIECE_INTACT)
-        commit = entry.range.last;
-    return commit;
+    pthread_mutex_lock(&h->lock);
+    const uint64_t unreadable = h->unreadable;
+    pthread_mutex_unlock(&h->lock);
+    for (;;) {
+        const bool has_piece = cr_history_find(h, commit + 1, &entry);
+        if (has_piece && entry.has_ids && entry.health == CR_PIECE_INTACT)
+            commit = entry.range.last;
+        else if (!has_piece && commit < unreadable)
+            commit++; /* the log has lost it, too */
+        else
+            return commit;
+    }
 }
 
 /* ---- scrubbing ---- */

@@ -171,6 +171,7 @@ static void consider_history(struct cr_leaves *leaves, const struct goal *goal, 
     struct cr_history_cursor *cursor = &leaves->replay->cursor;
     struct cr_history_stats stats;
     cr_history_stats(cursor->history, &stats);
+    consider_head(leaves, stats.newest, goal, best); /* the way to it may lead through a gap */
     if (best->next.commit > stats.newest) return;
     const uint64_t commit = find_piece(leaves, goal, stats.newest);
     if (commit == 0 || cr_history_cursor_open(cursor, commit) != CR_OK) return;

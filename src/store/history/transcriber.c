@@ -44,6 +44,20 @@ static bool has_summaries(struct cr_transcriber *t, uint64_t epoch)
     return epoch >= t->summaries_epoch;
 }
 
+/* Of a commit without transactions only the epoch is not in its row. So its record may be lost. */
+static bool describe_empty(struct cr_transcriber *t, const struct cr_commit_row *row,
+                           struct cr_handover_visit *visit)
+{
+    struct cr_ledger_head head;
+    if (row->txs_count > 0 ||
+        !cr_protocol_has(t->history->genesis->protocol, CR_FEATURE_SUMMARIES) ||
+        row->index <= cr_log_floor(t->history->log).commit)
+        return false;
+    visit->commit.closing =
+        cr_state_reader_old_head(t->reader, row->index, &head) && head.epoch.index == row->index;
+    return true;
+}
+
 static enum cr_err add_commit(struct cr_transcriber *t, uint64_t index, bool *is_closing)
 {
     const struct cr_summaries *chain = &t->writer->chain;
@@ -53,7 +67,7 @@ static enum cr_err add_commit(struct cr_transcriber *t, uint64_t index, bool *is
     struct cr_ledger_head head;
     if (!cr_state_reader_commit(t->reader, index, &row)) return CR_ERR_CORRUPT;
     const enum cr_err err = cr_commit_walk_items(&t->walk, t->history->options.handover, &visit);
-    if (err != CR_OK) return err;
+    if (err != CR_OK && !describe_empty(t, &row, &visit)) return err;
     struct cr_history_item end = {.commit = index,
                                   .timestamp_ms = row.timestamp_ms,
                                   .digest = row.digest,
@@ -124,8 +138,16 @@ static void give_up(struct cr_transcriber *t, const struct cr_gap *gap, uint64_t
     pthread_mutex_unlock(&h->lock);
     cr_report(CR_LOG_LEVEL_ERROR, "store", "history-gap",
               "commit=%" PRIu64 " text=\"the log is damaged here; the history of this commit is "
-              "fetched from a peer\"",
+              "fetched from a peer, if one has it\"",
               commit);
+}
+
+/* A piece that follows a gap gives no receipts. It ends where the next one can begin at a head. */
+static bool can_resume(struct cr_transcriber *t, uint64_t commit)
+{
+    struct cr_ledger_head head;
+    return t->unreadable > 0 && t->writer->chain.is_broken &&
+           cr_state_reader_old_head(t->reader, commit, &head);
 }
 
 static enum cr_err add_commits(struct cr_transcriber *t, const struct cr_gap *gap,
@@ -144,8 +166,8 @@ static enum cr_err add_commits(struct cr_transcriber *t, const struct cr_gap *ga
             return CR_OK;
         }
         if (err != CR_OK) return err;
-        may_end =
-            may_end || w->bytes >= t->history->options.piece_bytes || commit + 1 == t->unreadable;
+        may_end = may_end || w->bytes >= t->history->options.piece_bytes ||
+                  commit + 1 == t->unreadable || can_resume(t, commit);
         t->is_complete = commit == gap->range.last || (may_end && !gap->is_repair) || w->error != 0;
     }
     return CR_OK;

@@ -24,6 +24,9 @@ struct cr_log_reader {
     enum cr_err (*peek)(void *context, struct cr_log_position *position, enum cr_log_kind *kind,
                         uint8_t *buffer, size_t buffer_bytes, size_t *count);
     struct cr_log_floor (*floor)(void *context); /* NULL: the log is never pruned */
+    /* Moves *position, at which `next` has failed, behind that hole. False: there is no hole. NULL:
+     * every hole fails a recovery. */
+    bool (*skip)(void *context, struct cr_log_position *position);
 
     /* Opens and closes a snapshot of the executed state. Use the calls below only between a `begin`
      * that returned CR_OK and `end`. If that returns an error, what was not found may exist:

@@ -5,10 +5,13 @@
  *      head. An empty or rebuilt state begins at the genesis.
  *   2. Restore the core: the head of the last logged commit, then every logged vertex above its
  *      horizon. A vertex is committed if the state knows its position.
+ *
+ * With io.log.skip, both pass holes whose records they do not need (docs/spec/lost-records.md).
  */
 #include <string.h>
 
 #include "host/host_internal.h"
+#include "host/stand_ins.h"
 #include "wire/draft.h"
 
 /* Hash table from digest to position in the log, for the vertices that a later commit can contain.
@@ -36,7 +39,16 @@ struct places {
     uint32_t horizon; /* ... nor those of this epoch up to this round */
 };
 
+/* What the last walk through the log has passed. */
+struct holes {
+    struct cr_log_position first;
+    uint64_t last, records;
+};
+
 struct cr_recovery {
+    struct holes holes;
+    struct cr_stand_ins stand_ins;
+    uint32_t own_listed; /* the round of our newest vertex or draft in the window */
     struct places places;
     struct cr_log_position *vertices; /* vertex positions of the commit being executed */
     struct cr_vertex vertex;
@@ -185,6 +197,25 @@ static enum cr_err read_next(struct cr_host *host, struct cr_log_position *posit
                      count);
 }
 
+/* The same, but it passes holes if it may. *here: the record that was read, or has failed. */
+static enum cr_err read_next_intact(struct cr_host *host, struct cr_log_position *position,
+                                    struct cr_log_position *here, enum cr_log_kind *kind,
+                                    size_t *count)
+{
+    const struct cr_log_reader *log = &host->io.log;
+    struct holes *holes = &host->recovery->holes;
+    for (;;) {
+        *here = *position;
+        const enum cr_err err = read_next(host, position, kind, count);
+        if (err == CR_OK || err == CR_ERR_NOT_FOUND) return err;
+        if (!log->skip || !log->skip(log->context, position)) return err;
+        CR_ASSERT(position->sequence > here->sequence);
+        if (holes->records == 0) holes->first = *here;
+        holes->last = position->sequence - 1;
+        holes->records += position->sequence - here->sequence;
+    }
+}
+
 static enum cr_err roll_forward(struct cr_host *host, struct cr_log_position position,
                                 struct cr_host_failure *failure)
 {
@@ -192,8 +223,8 @@ static enum cr_err roll_forward(struct cr_host *host, struct cr_log_position pos
     for (;;) {
         enum cr_log_kind kind;
         size_t count;
-        const struct cr_log_position here = position;
-        enum cr_err err = read_next(host, &position, &kind, &count);
+        struct cr_log_position here;
+        enum cr_err err = read_next_intact(host, &position, &here, &kind, &count);
         if (err == CR_ERR_NOT_FOUND) return CR_OK;
         if (err != CR_OK) return damaged(failure, err, "cannot be read", &here);
         if (kind == CR_LOG_BLANK) continue;
@@ -211,38 +242,129 @@ static enum cr_err roll_forward(struct cr_host *host, struct cr_log_position pos
     }
 }
 
-/* Finds where to begin reading: at the scan position of the executed head, or at the first record
- * if nothing of the log was executed. */
-static enum cr_err find_begin(struct cr_host *host, struct cr_log_position *begin,
-                              struct cr_host_failure *failure)
+/* Reads the record of an executed commit. CR_ERR_NOT_FOUND: the log ends before it.
+ * CR_ERR_CORRUPT: the state does not know where it is. */
+static enum cr_err read_executed(struct cr_host *host, uint64_t index,
+                                 struct cr_commit_place *place, size_t *count)
 {
-    struct cr_recovery *r = host->recovery;
     const struct cr_log_reader *log = &host->io.log;
-    const uint64_t index = host->io.head(host->io.context)->index;
-    struct cr_commit_place place = {0};
     enum cr_log_kind kind;
-    size_t count;
+    if (!log->find_commit(log->context, index, place)) return CR_ERR_CORRUPT;
+    const enum cr_err err = cr_log_reader_read(log, &place->position, &kind, host->log_record,
+                                               CR_LOG_RECORD_BYTES_MAX, count);
+    return err == CR_OK && kind != CR_LOG_COMMIT ? CR_ERR_CORRUPT : err;
+}
+
+/* Sets where to begin reading: at the scan position of the executed head, or at the first record if
+ * nothing of the log was executed. If holes may be passed, an earlier commit will do. But no core
+ * may append to a log that ends before the head: the state names positions there. */
+static enum cr_err find_begin(struct cr_host *host, bool with_core, struct cr_host_failure *failure)
+{
+    const struct cr_log_reader *log = &host->io.log;
     const struct cr_log_floor floor = cr_log_reader_floor(log);
-    *begin = r->scan = floor.position;
+    uint64_t index = host->io.head(host->io.context)->index;
+    struct cr_commit_place place = {.position.sequence = 1};
+    size_t count = 0;
+    host->recovery->scan = floor.position;
     if (index == floor.commit) return CR_OK;
 
     enum cr_err err = log->begin(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
-    const bool found = log->find_commit(log->context, index, &place);
+    enum cr_err read = read_executed(host, index, &place, &count);
+    const bool may_pass =
+        log->skip && read != CR_ERR_CORRUPT && (read != CR_ERR_NOT_FOUND || !with_core);
+    while (may_pass && read != CR_OK && --index > floor.commit)
+        read = read_executed(host, index, &place, &count);
     err = log->end(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
-    if (found)
-        err = cr_log_reader_read(log, &place.position, &kind, host->log_record,
-                                 CR_LOG_RECORD_BYTES_MAX, &count);
-    if (!found || err != CR_OK || kind != CR_LOG_COMMIT) {
-        *failure = (struct cr_host_failure){.problem = CR_HOST_STATE_AHEAD,
-                                            .err = CR_ERR_CORRUPT,
-                                            .sequence = found ? place.position.sequence : 1};
-        return CR_ERR_CORRUPT;
+    if (read == CR_OK) return on_commit(host, &place.position, count, failure);
+    if (may_pass) return CR_OK;
+    *failure = (struct cr_host_failure){
+        .problem = CR_HOST_STATE_AHEAD, .err = CR_ERR_CORRUPT, .sequence = place.position.sequence};
+    return CR_ERR_CORRUPT;
+}
+
+/* ---- a window with holes ---- */
+
+static bool has_one_member(const struct cr_host *host)
+{
+    return cr_authors_count(&host->view.committee.members) == 1;
+}
+
+static bool are_listed(const struct cr_recovery *r, const struct cr_commit_view *commit)
+{
+    for (uint32_t i = 0; i < commit->head.vertices_count; i++) {
+        const struct cr_ref vertex = cr_commit_view_vertex(commit, i);
+        if (vertex.round > r->head.gc_round &&
+            find_place(&r->places, &vertex.digest)->position.sequence == 0)
+            return false;
     }
-    err = on_commit(host, &place.position, count, failure);
-    *begin = r->scan;
-    return err;
+    return true;
+}
+
+/* Whether the log has all committed vertices above the horizon: the scores depend on their parents.
+ * Only the commits name them, so if a commit is lost, all lost records must be commits. */
+static bool has_committed_vertices(struct cr_host *host)
+{
+    const struct cr_recovery *r = host->recovery;
+    uint64_t lost_commits = 0;
+    for (uint64_t index = r->head.commit_index; index > host->view.epoch.index; index--) {
+        struct cr_commit_place place;
+        struct cr_commit_record record;
+        struct cr_commit_view commit;
+        size_t count = 0;
+        const enum cr_err err = read_executed(host, index, &place, &count);
+        if (err == CR_ERR_CORRUPT) return false;
+        if (place.position.sequence < r->scan.sequence) break;
+        lost_commits += err != CR_OK;
+        if (err != CR_OK) continue;
+        if (cr_commit_record_open(host->log_record, count, &record, &commit) != CR_OK ||
+            !are_listed(r, &commit))
+            return false;
+    }
+    return lost_commits == 0 || lost_commits == r->holes.records;
+}
+
+/* Whether a hole may have taken our newest vertex. The guard does not know a later record. */
+static bool may_have_lost_own(const struct cr_host *host)
+{
+    const struct cr_recovery *r = host->recovery;
+    const struct cr_guard_record *guard = &host->config.guard;
+    const uint64_t epoch = host->view.epoch.number;
+    if (guard->epoch > epoch) return true;
+    if (!cr_host_is_member(&host->view)) return false;
+    if (r->holes.last > guard->log_sequence) return true;
+    return guard->epoch == epoch && guard->round > cr_max32(r->own_listed, r->head.gc_round);
+}
+
+static enum cr_err restore_stand_ins(struct cr_host *host)
+{
+    struct cr_recovery *r = host->recovery;
+    const struct cr_log_position newest = host->newest;
+    for (uint32_t round = r->head.gc_round + 1; round < r->head.leader_round; round++) {
+        if (!cr_stand_ins_make(&r->stand_ins, &host->view.committee, round, &r->vertex)) continue;
+        const uint32_t body = host->io.restore(host->io.context, &r->vertex, 0, &r->holes.first);
+        if (body == CR_HOST_NO_BODY) return CR_ERR_FULL;
+        /* Each start must meet the hole until the horizon has passed this round. */
+        cr_host_note_position(host, round, &r->holes.first);
+        cr_host_step(host,
+                     &(struct cr_event){.kind = CR_EVENT_RESTORE_VERTEX,
+                                        .committed = true,
+                                        .vertex = {&r->vertex.header, r->vertex.digest, body}});
+    }
+    host->newest = newest;
+    return CR_OK;
+}
+
+/* CR_ERR_CHECKSUM: the core needs one of the lost records. */
+static enum cr_err bridge_holes(struct cr_host *host)
+{
+    const struct cr_recovery *r = host->recovery;
+    if (may_have_lost_own(host)) return CR_ERR_CHECKSUM;
+    if (!has_one_member(host)) return has_committed_vertices(host) ? CR_OK : CR_ERR_CHECKSUM;
+    if (r->own_listed > r->stand_ins.highest + 1) return CR_ERR_CHECKSUM; /* a draft's parent */
+    if (!cr_stand_ins_suffice(&r->stand_ins, r->head.leader_round)) return CR_ERR_CHECKSUM;
+    return restore_stand_ins(host);
 }
 
 /* ---- the core ---- */
@@ -280,19 +402,26 @@ static enum cr_err list_window(struct cr_host *host, struct cr_log_position *pos
     const struct cr_header *header = &r->vertex.header;
     enum cr_err err = CR_OK;
     clear_places(&r->places);
+    r->holes = (struct holes){0};
+    r->stand_ins.horizon = r->head.gc_round;
     while (err == CR_OK) {
         enum cr_log_kind kind;
         size_t count;
-        const struct cr_log_position here = *position;
-        err = read_next(host, position, &kind, &count);
+        struct cr_log_position here;
+        err = read_next_intact(host, position, &here, &kind, &count);
         if (err != CR_OK || kind != CR_LOG_VERTEX) continue;
         err = cr_vertex_decode(host->log_record, count, &r->vertex);
         if (err != CR_OK) continue;
-        if (cr_draft_epoch(&r->vertex) == host->view.epoch.number) r->draft = here;
-        if (header->epoch != host->view.epoch.number || header->round <= r->head.gc_round) continue;
+        const bool is_draft = cr_draft_epoch(&r->vertex) == host->view.epoch.number;
+        const bool is_of_epoch = header->epoch == host->view.epoch.number;
+        if (is_draft) r->draft = here;
+        if ((is_draft || is_of_epoch) && header->author == host->view.self)
+            r->own_listed = cr_max32(r->own_listed, header->round);
+        if (!is_of_epoch || header->round <= r->head.gc_round) continue;
         if (find_place(&r->places, &r->vertex.digest)->position.sequence > 0) continue;
         if (!add_place(&r->places, &r->vertex, &here)) return CR_ERR_FULL;
         cr_host_note_position(host, header->round, &here);
+        if (has_one_member(host)) cr_stand_ins_note(&r->stand_ins, &r->vertex);
     }
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }
@@ -352,6 +481,10 @@ static enum cr_err restore_window(struct cr_host *host, struct cr_host_failure *
     enum cr_err err = log->begin(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
     err = list_window(host, &position);
+    if (err == CR_OK && host->recovery->holes.records > 0) {
+        position = host->recovery->holes.first;
+        err = bridge_holes(host);
+    }
     for (uint32_t round = 1; err == CR_OK && round > 0;)
         err = restore_round(host, &round, &position);
     if (err == CR_OK && host->recovery->draft.sequence > 0) err = restore_draft(host);
@@ -383,13 +516,18 @@ static enum cr_err reconcile_guard(struct cr_host *host, struct cr_host_failure 
 static enum cr_err restore_core(struct cr_host *host, struct cr_host_failure *failure)
 {
     struct cr_recovery *r = host->recovery;
+    const struct cr_ledger_head *executed = host->io.head(host->io.context);
+    if (executed->index > cr_max(r->head.commit_index, executed->epoch.index)) {
+        return damaged(failure, CR_ERR_CORRUPT, "the last commit of the state is lost",
+                       r->holes.records > 0 ? &r->holes.first : &r->scan);
+    }
     enum cr_err err = cr_host_begin_epoch(host, failure);
     if (err != CR_OK) return err;
     if (r->head.commit_index > host->view.epoch.index) {
         struct cr_event event = {.kind = CR_EVENT_RESTORE_HEAD, .head = &r->head};
         cr_host_step(host, &event);
     } else {
-        r->head.gc_round = 0; /* that commit belongs to the epoch before */
+        r->head.gc_round = r->head.leader_round = 0; /* that commit belongs to the epoch before */
     }
     host->newest = r->scan;
     err = restore_window(host, failure);
@@ -425,10 +563,9 @@ size_t cr_host_recovery_bytes(void)
 static enum cr_err read_log(struct cr_host *host, struct cr_arena *arena, bool with_core,
                             struct cr_host_failure *failure)
 {
-    struct cr_log_position begin;
     init_recovery(arena, host);
-    enum cr_err err = find_begin(host, &begin, failure);
-    if (err == CR_OK) err = roll_forward(host, begin, failure);
+    enum cr_err err = find_begin(host, with_core, failure);
+    if (err == CR_OK) err = roll_forward(host, host->recovery->scan, failure);
     if (err == CR_OK && with_core && !host->recovery->ended) err = restore_core(host, failure);
     host->recovery = NULL;
     host->log_record = NULL;

@@ -446,6 +446,8 @@ static void before_step(void *context, const struct cr_event *event)
 struct cr_host_io cr_node_host_io(struct cr_node *node)
 {
     node->log_source = (struct cr_log_source){.log = node->log, .reader = node->reader};
+    node->log_source.skips_holes =
+        node->phase == CR_PHASE_WITHOUT_COPY || node->phase == CR_PHASE_STOPPED;
     struct cr_host_io io = {.context = node,
                             .now_us = now_us,
                             .wall_ms = wall_ms,

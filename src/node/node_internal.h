@@ -84,9 +84,11 @@ struct cr_node_decoded {
  * core, executor or cache, and what follows it is an ordinary start. */
 enum cr_phase {
     CR_PHASE_NONE = 0,
-    CR_PHASE_FIRST,      /* it runs a core */
-    CR_PHASE_STATE_SYNC, /* it fetches a snapshot */
-    CR_PHASE_AFTER_SYNC, /* it runs a core again */
+    CR_PHASE_FIRST,        /* it runs a core */
+    CR_PHASE_STATE_SYNC,   /* it fetches a snapshot */
+    CR_PHASE_AFTER_SYNC,   /* it runs a core again */
+    CR_PHASE_WITHOUT_COPY, /* the same, but its start passes holes of the log */
+    CR_PHASE_STOPPED,      /* it does not run: a command of the recovery has opened it */
 };
 
 struct cr_node_state_sync {

@@ -17,6 +17,7 @@
 #include "node/files.h"
 #include "node/halt.h"
 #include "node/node_internal.h"
+#include "node/recovery/lost_records.h"
 #include "os/clock.h"
 #include "os/machine.h"
 #include "os/protocol.h"
@@ -312,6 +313,14 @@ static int open_parts(struct cr_node *node)
     return CR_EXIT_OK;
 }
 
+static int on_failed_recovery(struct cr_node *node, const struct cr_host_failure *failure)
+{
+    const bool is_of_log =
+        failure->problem == CR_HOST_LOG_DAMAGED || failure->problem == CR_HOST_STATE_AHEAD;
+    if (is_of_log && node->phase != CR_PHASE_WITHOUT_COPY) return cr_node_go_on_without_copy(node);
+    return cr_node_refuse_host(node, failure);
+}
+
 static int recover(struct cr_node *node)
 {
     const uint64_t start_us = cr_now_us();
@@ -324,12 +333,13 @@ static int recover(struct cr_node *node)
     node->replay_told_us = start_us;
     const enum cr_err err = cr_host_recover(node->host, &arena, &failure);
     free(memory);
-    if (err != CR_OK) return cr_node_refuse_host(node, &failure);
+    if (err != CR_OK) return on_failed_recovery(node, &failure);
     if (node->stopping) return CR_EXIT_OK; /* the commits replayed so far stay in the state */
     cr_report(CR_LOG_LEVEL_INFO, "store", "recovered",
               "commit=%" PRIu64 " replayed=%" PRIu64 " log_records=%" PRIu64 " took_ms=%" PRIu64,
               cr_executor_head(node->executor)->index, node->replayed,
               cr_log_end(node->log).sequence - 1, (cr_now_us() - start_us) / 1000);
+    cr_node_note_lost_records(node);
     if (node->index) cr_index_wake(node->index);
     return CR_EXIT_OK;
 }

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* open_state.c: opens the state, and undoes commits that are not in the log: a power failure can
- * destroy the end of the log, but not that of the state. */
+ * destroy the end of the log, but not that of the state. A hole in the log takes nothing from the state,
+ * which may be all that is left of its records. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
+#include "store/log/hole_walk.h"
 #include "wire/features.h"
 
 static bool is_log_empty(const struct cr_node *node)
@@ -28,19 +31,70 @@ static enum cr_err find_in_log(const struct cr_node *node, const struct cr_commi
     return err == CR_OK && kind == CR_LOG_COMMIT ? CR_OK : CR_ERR_NOT_FOUND;
 }
 
+/* The same, but a record in a hole counts. So does one after a hole at the end of the log, because
+ * nobody knows how many records that has taken. */
+static enum cr_err find_in_log_or_hole(const struct cr_node *node, const struct cr_commit_row *row,
+                                       struct cr_store_failure *failure)
+{
+    const struct cr_log_position end = cr_log_end(node->log);
+    const enum cr_err err = find_in_log(node, row, failure);
+    if (err != CR_ERR_NOT_FOUND || is_log_empty(node)) return err;
+    return cr_log_find_lost(node->log, (uint32_t)cr_min(row->position.segment, end.segment),
+                            cr_min(row->position.sequence, end.sequence - 1), failure);
+}
+
+/* In doubt it has one. */
+static bool has_hole(const struct cr_node *node)
+{
+    struct cr_log_hole hole;
+    struct cr_store_failure ignored;
+    return cr_log_seek_hole(node->log, cr_log_floor(node->log).position, UINT64_MAX, &hole,
+                            &ignored) != CR_ERR_NOT_FOUND;
+}
+
+static bool has_one_member(const struct cr_node *node, struct cr_state_reader *reader)
+{
+    struct cr_entry_committee votes;
+    uint32_t count = 0;
+    if (!cr_validators_stakes(node->genesis, cr_state_reader_state(reader),
+                              node->recovered_head.epoch.number, &votes))
+        return false;
+    for (uint32_t seat = 0; seat < votes.count; seat++)
+        count += votes.stake[seat] > 0;
+    return count == 1;
+}
+
 struct overlap {
     uint64_t index;            /* the newest executed commit that the log has, or else its floor */
     bool has_row;              /* of the head */
     struct cr_commit_row head; /* index 0: not read */
+    bool stays_without_rows;   /* no log can make them again */
 };
+
+/* Lowers *index to the newest commit that the log has. A search for holes reads a segment, so it is
+ * made only for the head and for the first commit that lies within the log. */
+static enum cr_err find_newest(const struct cr_node *node, struct cr_state_reader *reader,
+                               uint64_t *index, struct cr_store_failure *failure)
+{
+    bool was_within = false;
+    for (; *index > cr_log_floor(node->log).commit; --*index) {
+        struct cr_commit_row row;
+        if (!cr_state_reader_commit(reader, *index, &row)) continue;
+        const bool is_within = row.position.sequence < cr_log_end(node->log).sequence;
+        const bool searches = *index == node->recovered_head.index || (is_within && !was_within);
+        const enum cr_err err =
+            searches ? find_in_log_or_hole(node, &row, failure) : find_in_log(node, &row, failure);
+        if (err != CR_ERR_NOT_FOUND) return err;
+        was_within = is_within;
+    }
+    return CR_OK;
+}
 
 static enum cr_err find_overlap(const struct cr_node *node, struct overlap *out,
                                 struct cr_store_failure *failure)
 {
     const uint64_t floor = cr_log_floor(node->log).commit;
     struct cr_state_reader *reader;
-    struct cr_commit_row row;
-    enum cr_err err = CR_ERR_NOT_FOUND;
     *out = (struct overlap){.index = node->recovered_head.index, .has_row = true};
     if (out->index <= floor) return CR_OK;
     if (cr_state_reader_open(node->db, &reader) != CR_OK)
@@ -48,19 +102,18 @@ static enum cr_err find_overlap(const struct cr_node *node, struct overlap *out,
     const bool begun = cr_state_reader_begin(reader) == CR_OK;
     if (begun) out->has_row = cr_state_reader_commit(reader, out->index, &out->head);
     if (!begun || !out->has_row || is_log_empty(node)) out->index = floor;
-    for (; out->index > floor; out->index--) {
-        if (cr_state_reader_commit(reader, out->index, &row))
-            err = find_in_log(node, &row, failure);
-        if (err != CR_ERR_NOT_FOUND) break;
-    }
+    if (!out->has_row)
+        out->stays_without_rows = floor > 0 || (has_one_member(node, reader) && has_hole(node));
+    const enum cr_err err = find_newest(node, reader, &out->index, failure);
     const enum cr_err read = begun ? cr_state_reader_end(reader) : CR_ERR_CORRUPT;
     cr_state_reader_close(reader);
     if (read == CR_ERR_FULL) return cr_store_fail(failure, read, "out of memory");
     if (read != CR_OK) { /* damaged rows say nothing about the log */
-        *out = (struct overlap){.index = floor > 0 ? node->recovered_head.index - 1 : 0,
+        const bool is_whole = floor == 0 && !has_hole(node);
+        *out = (struct overlap){.index = is_whole ? 0 : node->recovered_head.index - 1,
                                 .has_row = true};
     }
-    return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    return err;
 }
 
 bool cr_node_is_below_floor(const struct cr_node *node)
@@ -100,12 +153,14 @@ static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
     enum cr_err err = find_overlap(node, &overlap, failure);
     if (err != CR_OK) return err;
     const uint64_t index = overlap.index;
-    *fits = index == head->index;
+    /* A recovery goes on from the state: all that it has executed is final. */
+    const bool is_ahead = overlap.head.position.sequence >= cr_log_end(node->log).sequence;
+    *fits = index == head->index || (is_ahead && node->phase == CR_PHASE_STOPPED);
     if (*fits) return CR_OK;
     if (is_log_empty(node) && floor.commit == 0 && overlap.head.index > 0)
         err = cr_state_db_set_aside(node->db, &overlap.head, failure);
     if (err != CR_OK) return err;
-    if (!overlap.has_row && floor.commit > 0) {
+    if (overlap.stays_without_rows) {
         /* A snapshot without the rows of its past. Only a whole log could make them again. */
         floor.commit = head->index;
         if (head->epoch.index == head->index) return cr_log_prune(node->log, &floor, failure);
@@ -124,7 +179,8 @@ static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
 }
 
 /* A state that was set aside because its log was away returns with that log. It also returns if
- * nothing was fetched meanwhile: the settings may now allow to go on from its snapshot. */
+ * nothing was fetched meanwhile: the settings may now allow to go on from its snapshot, and a recovery
+ * needs no log. */
 static enum cr_err recall_state(struct cr_node *node, struct cr_store_failure *failure)
 {
     const struct cr_commit_row *head = &cr_state_db_aside(node->db)->head;
@@ -132,8 +188,8 @@ static enum cr_err recall_state(struct cr_node *node, struct cr_store_failure *f
     if (head->index == 0) return CR_OK;
     enum cr_err err = find_overlap(node, &overlap, failure);
     if (err != CR_OK || overlap.index >= head->index) return err;
-    if (!is_log_empty(node) || node->recovered_head.index > 0)
-        err = find_in_log(node, head, failure);
+    if (!is_log_empty(node) || (node->recovered_head.index > 0 && node->phase != CR_PHASE_STOPPED))
+        err = find_in_log_or_hole(node, head, failure);
     if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
     return cr_state_db_put_back(node->db, &node->recovered_head, failure);
 }

@@ -89,10 +89,41 @@ static void the_state_returns_with_the_log(void **state)
     cr_log_close(empty);
 }
 
+static void spoil(const struct cr_log_position *position)
+{
+    const int fd = open(path_of("log/00000000.seg").text, O_WRONLY);
+    assert_int_equal(pwrite(fd, "damaged!", 8, position->offset + 16), 8); /* its number */
+    close(fd);
+}
+
+static uint64_t open_again(void)
+{
+    bool rebuilt;
+    cr_state_db_close(db);
+    assert_int_equal(cr_node_open_state(&node, &rebuilt, &failure), CR_OK);
+    db = node.db;
+    return node.recovered_head.index;
+}
+
+/* Goal: a hole takes no commit from the state, be it in the place of that commit or at the end of
+ * the log before it. */
+static void holes_leave_the_state(void **state)
+{
+    (void)state;
+    spoil(&commit_at[2]);
+    assert_int_equal(open_again(), 2);
+    execute_without_log(3);
+    assert_int_equal(open_again(), 2);
+    execute_without_log(3);
+    spoil(&at[LATER]);
+    assert_int_equal(open_again(), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(goes_back_to_the_log, begin, end),
+        cmocka_unit_test_setup_teardown(holes_leave_the_state, begin, end),
         cmocka_unit_test_setup_teardown(the_state_returns_with_the_log, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,12 +59,6 @@ static void describe_untrusted(const struct cr_node *node, const struct cr_host_
                    trusted->number, ours, theirs);
 }
 
-static bool is_at_snapshot(const struct cr_node *node)
-{
-    struct cr_ledger_head heads[CR_SNAPSHOTS];
-    return cr_snapshots_list(node->db, heads) > 0 && heads[0].index == node->recovered_head.index;
-}
-
 int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *failure)
 {
     struct cr_store_failure out = {.err = failure->err};
@@ -86,17 +80,8 @@ int cr_node_refuse_host(struct cr_node *node, const struct cr_host_failure *fail
         }
         (void)cr_log_refuse(node->log, what, &out);
         break;
-    case CR_HOST_STATE_AHEAD:       /* the log counts */
-        if (is_at_snapshot(node)) { /* the state would only come back to this commit */
-            (void)cr_log_refuse(node->log, "the last commit of the state is damaged in the log",
-                                &out);
-            break;
-        }
-        cr_state_db_condemn(node->db);
-        (void)snprintf(out.text, sizeof out.text,
-                       "the state is ahead of the log, which has no commit at record %" PRIu64
-                       "; start again: the state is rebuilt from the log",
-                       failure->sequence);
+    case CR_HOST_STATE_AHEAD: /* open_state.c has undone all others */
+        (void)cr_log_refuse(node->log, "the last commit of the state is damaged in the log", &out);
         break;
     case CR_HOST_STATE_DAMAGED: /* these entries are there whenever an epoch begins */
         if (failure->err == CR_ERR_FULL)

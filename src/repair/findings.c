@@ -7,6 +7,7 @@
 #include "node/peers/epochs_file.h"
 #include "repair/key_file.h"
 #include "repair/members.h"
+#include "repair/members.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
 #include "store/repair/inspect.h"
@@ -28,9 +29,22 @@ static void leave_to_operator(struct cr_repair *r, const char *file, const char 
 
 /* ---- the data ---- */
 
+/* The state of a lone validator has all that is final, and a backup may not. */
+static bool advise_lone(struct cr_repair *r, const char *name)
+{
+    const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
+    if (!members.is_known || !members.is_alone) return false;
+    leave_to_operator(r, name, "is damaged or missing, and no other validator has a copy",
+                      "start the node: it goes on from its state if it can. If it does not, run "
+                      "'creto recover new', which keeps the state; if that refuses the log, first "
+                      "run 'creto repair --set-aside log'");
+    return true;
+}
+
 static void mend_log(struct cr_repair *r, const char *name)
 {
     static const char problem[] = "is damaged or missing, so the node cannot start";
+    if (advise_lone(r, name)) return;
     if (r->job->config->archive ||
         cr_members_find(r->job, r->genesis, &r->stopped->account).is_alone) {
         leave_to_operator(r, name, problem,

@@ -92,3 +92,20 @@ struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
     if (older > cr_history_floor(node->history)) losses.older_until = older;
     return losses;
 }
+
+struct cr_reached cr_losses_find_aside(struct cr_repair_job *job,
+                                       const struct cr_stopped_node *node,
+                                       const struct cr_commit *recovery)
+{
+    const struct cr_reach reach = cr_reach_find_aside(job, &node->genesis->id);
+    const struct cr_reached aside = cr_reach_newest(&reach);
+    /* An earlier recovery has given up what is left of earlier eras. */
+    const struct cr_reached kept = {.commit = recovery->index - 1,
+                                    .era = cr_min(node->head.epoch.number, recovery->epoch) /
+                                           CR_ERA_EPOCHS};
+    const bool is_rival = aside.era == kept.era && aside.commit == kept.commit &&
+                          !cr_hash_equal(&aside.digest, &recovery->previous);
+    if (is_rival || cr_reached_is_before(&kept, &aside)) return aside;
+    if (node->former_commit <= cr_max(kept.commit, node->head.index)) return (struct cr_reached){0};
+    return (struct cr_reached){.commit = node->former_commit, .era = kept.era};
+}

@@ -5,6 +5,7 @@
 #define CR_REPAIR_LOSSES_H
 
 #include "node/recovery/stopped_node.h"
+#include "repair/reach.h"
 
 /* Sets "first_commit", and "commits": digests by which other nodes find the last common commit. */
 void cr_losses_describe_history(const struct cr_stopped_node *node, json_t *manifest);
@@ -22,5 +23,11 @@ struct cr_losses {
 };
 struct cr_losses cr_losses_find(const struct cr_stopped_node *node,
                                 const struct cr_commit *recovery, const json_t *manifest);
+
+/* The newest commit that this node keeps aside, if the recovery leaves it out; else commit 0. With
+ * repair 0 it is that of the node's former state. Needs no reader. Failures stay in the job. */
+struct cr_reached cr_losses_find_aside(struct cr_repair_job *job,
+                                       const struct cr_stopped_node *node,
+                                       const struct cr_commit *recovery);
 
 #endif

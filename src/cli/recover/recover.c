@@ -32,6 +32,7 @@ struct recovery {
     struct cr_recovery_manifest manifest;
     struct cr_epoch_table table;
     struct cr_losses losses;
+    struct cr_reached aside;  /* a further loss; commit 0: none */
     bool continues;           /* the head of this node is the commit that counts */
     bool is_applied;          /* it is the recovery commit */
     bool has_unknown_members; /* so its signatures prove nothing */
@@ -175,7 +176,8 @@ static int examine(struct recovery *r)
     const struct cr_hash origin = cr_epoch_origin(&r->node.genesis->id, &head->epoch);
     r->is_applied =
         head->index == m->commit.index && cr_hash_equal(&origin, &m->chain.committee.origin);
-    if (r->is_applied) return CR_EXIT_OK;
+    r->aside = cr_losses_find_aside(r->job, &r->node, &m->commit);
+    if (r->is_applied || !cr_repair_ok(r->job)) return cr_cli_job_result(r->job);
     const uint64_t era = own_era(r);
     if (head->epoch.number >= m->chain.epoch || era > m->chain.epoch / CR_ERA_EPOCHS) {
         return cr_cli_fail(CR_EXIT_CONFLICT,
@@ -197,13 +199,30 @@ static int examine(struct recovery *r)
 
 /* ---- output ---- */
 
-static void print_losses(const struct cr_losses *losses)
+static void print_aside(const struct cr_reached *aside)
 {
+    if (aside->commit == 0) return;
+    printf("loses       commits up to %" PRIu64 " that ", aside->commit);
+    if (aside->repair == 0) {
+        puts(
+            "the former state in state/aside has\n"
+            "            to keep them, run 'creto repair --former-state', and make a new manifest");
+        return;
+    }
+    printf("repair %" PRIu64 " has set aside\n"
+           "            to keep them, run 'creto repair --undo %" PRIu64
+           "', and make a new manifest\n",
+           aside->repair, aside->repair);
+}
+
+static void print_losses(const struct recovery *r)
+{
+    const struct cr_losses *losses = &r->losses;
     const char *source = losses->is_claimed ? ", the author claims" : "";
     char time[CR_UTC_TIME_BYTES];
-    if (losses->commits == 0) {
+    if (losses->commits == 0 && r->aside.commit == 0) {
         printf("loses       nothing that this node has%s\n", source);
-    } else {
+    } else if (losses->commits > 0) {
         printf("%-11s %s%" PRIu64 " transaction%s of this node, from commit %" PRIu64
                " to commit %" PRIu64 " of %s%s\n",
                losses->is_exact ? "loses" : "may lose", losses->is_partial ? "at least " : "",
@@ -214,6 +233,9 @@ static void print_losses(const struct cr_losses *losses)
         puts("            not all of these commits can be compared; without a "
              "fork, those up to the kept one stay");
     }
+    print_aside(&r->aside);
+    if (r->node.is_ahead_of_log || r->node.has_lost_records)
+        puts("warning     this node's log has lost records; see docs/guides/recovery.md");
     if (losses->is_log_short)
         puts("warning     this node's log ends before its history; see docs/guides/recovery.md");
     if (losses->older_until > 0) {
@@ -253,26 +275,29 @@ static void print_report(const struct recovery *r)
     char origin[2 * CR_HASH_BYTES + 1], time[CR_UTC_TIME_BYTES];
     write_origin(r, origin);
     if (r->as_json) {
-        cr_cli_print_json(
-            json_pack("{s:I,s:s,s:I,s:b,s:I,s:I,s:I,s:b,s:I,s:I,s:b,s:b,s:I}", "epoch",
-                      (json_int_t)m->chain.epoch, "origin", origin, "kept_commit",
-                      (json_int_t)m->commit.index - 1, "state_checked", is_checked, "common_commit",
-                      (json_int_t)r->losses.common, "lost_commits", (json_int_t)r->losses.commits,
-                      "lost_transactions", (json_int_t)r->losses.transactions, "losses_exact",
-                      r->losses.is_exact || r->is_applied, "signed_stake", (json_int_t)stake,
-                      "quorum", (json_int_t)committee->quorum, "members_known",
-                      !r->has_unknown_members, "losses_claimed", r->losses.is_claimed,
-                      "older_history_until", (json_int_t)r->losses.older_until));
+        cr_cli_print_json(json_pack(
+            "{s:I,s:s,s:I,s:b,s:I,s:I,s:I,s:b,s:I,s:I,s:b,s:b,s:I,s:I,s:I}", "epoch",
+            (json_int_t)m->chain.epoch, "origin", origin, "kept_commit",
+            (json_int_t)m->commit.index - 1, "state_checked", is_checked, "common_commit",
+            (json_int_t)r->losses.common, "lost_commits", (json_int_t)r->losses.commits,
+            "lost_transactions", (json_int_t)r->losses.transactions, "losses_exact",
+            (r->losses.is_exact || r->is_applied) && r->aside.commit == 0, "signed_stake",
+            (json_int_t)stake, "quorum", (json_int_t)committee->quorum, "members_known",
+            !r->has_unknown_members, "losses_claimed", r->losses.is_claimed, "older_history_until",
+            (json_int_t)r->losses.older_until, "lost_aside_until", (json_int_t)r->aside.commit,
+            "lost_aside_repair", (json_int_t)r->aside.repair));
         return;
     }
     printf("recovery    %" PRIu64 ":%s\n", m->chain.epoch, origin);
     if (!r->next) {
         printf("keeps       all up to commit %" PRIu64 " of %s, and nothing later\n",
                m->commit.index - 1, cr_utc_time(m->commit.timestamp_ms, time));
-        print_losses(&r->losses);
+        print_losses(r);
         printf("state       %s\n", is_checked ? "checked: this node is at that commit"
                                               : "not checked: this node is not at that commit");
         print_members(r);
+    } else {
+        print_aside(&r->aside);
     }
     printf("signed      stake %" PRIu64 ", and %" PRIu64 " is needed\n", stake, committee->quorum);
     if (r->repair_number > 0)

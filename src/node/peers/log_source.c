@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peers/log_source.h"
 
+#include "store/log/hole.h"
+
 static enum cr_err next(void *context, struct cr_log_position *position, enum cr_log_kind *kind,
                         uint8_t *buffer, size_t buffer_bytes, size_t *count)
 {
@@ -19,6 +21,18 @@ static struct cr_log_floor find_floor(void *context)
 {
     const struct cr_log_source *source = context;
     return cr_log_floor(source->log);
+}
+
+static bool skip(void *context, struct cr_log_position *position)
+{
+    struct cr_log_source *source = context;
+    struct cr_store_failure ignored; /* the caller reports the failed read */
+    struct cr_log_hole hole;
+    if (cr_log_find_hole(source->log, position, &hole, &ignored) != CR_OK) return false;
+    if (source->first_skipped == 0) source->first_skipped = hole.first.sequence;
+    source->last_skipped = hole.next.sequence - 1;
+    *position = hole.next;
+    return true;
 }
 
 static enum cr_err begin(void *context)
@@ -61,6 +75,7 @@ struct cr_log_reader cr_log_source_reader(struct cr_log_source *source)
                                   .next = next,
                                   .peek = peek,
                                   .floor = source->log ? find_floor : NULL,
+                                  .skip = source->skips_holes ? skip : NULL,
                                   .begin = begin,
                                   .end = end,
                                   .find_commit = find_commit,

@@ -10,6 +10,8 @@
 struct cr_log_source {
     struct cr_log *log;
     struct cr_state_reader *reader;
+    bool skips_holes;
+    uint64_t first_skipped, last_skipped; /* records; 0: none */
 };
 
 /* `source` outlives the result. */

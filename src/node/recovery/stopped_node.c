@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "store/backup/backup.h"
 #include "store/history/merge.h"
+#include "store/history/transcriber.h"
 #include "store/repair/parts.h"
 
 struct path {
@@ -72,23 +73,41 @@ static int execute_log(struct cr_node *node)
     return node->stopping ? CR_EXIT_UNKNOWN : CR_EXIT_OK;
 }
 
+static int describe_data(struct cr_node *node, struct cr_stopped_node *out)
+{
+    struct cr_commit_row row;
+    const struct cr_state_aside *aside = cr_state_db_aside(node->db);
+    out->head = *cr_executor_head(node->executor);
+    out->former_commit = aside->is_complete ? cr_max(aside->commit, aside->head.index) : 0;
+    out->has_lost_records = node->log_source.first_skipped > 0;
+    enum cr_err err = cr_state_reader_begin(node->reader);
+    if (err == CR_OK) {
+        out->is_ahead_of_log = cr_state_reader_commit(node->reader, out->head.index, &row) &&
+                               row.position.sequence >= cr_log_end(node->log).sequence;
+        err = cr_state_reader_end(node->reader);
+    }
+    if (err == CR_OK) return CR_EXIT_OK;
+    return cr_node_refuse_host(
+        node, &(struct cr_host_failure){.problem = CR_HOST_STATE_DAMAGED, .err = err});
+}
+
 int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out)
 {
     struct cr_node *node = calloc(1, sizeof *node);
     *out = (struct cr_stopped_node){.node = node};
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     node->config = config;
-    node->phase = CR_PHASE_FIRST;
+    node->phase = CR_PHASE_STOPPED;
     pthread_mutex_init(&node->submit_lock, NULL);
     pthread_mutex_init(&node->status_lock, NULL);
     int code = cr_node_open_stopped(node, has_data(config));
     if (code == CR_EXIT_OK) code = node->executor ? execute_log(node) : open_guard(node);
+    if (code == CR_EXIT_OK && node->executor) code = describe_data(node, out);
     if (code != CR_EXIT_OK) return code;
     out->genesis = node->genesis;
     out->key = &node->own_key;
     out->reader = node->reader;
     out->history = node->history;
-    if (node->executor) out->head = *cr_executor_head(node->executor);
     const enum cr_err err =
         cr_epochs_read_vote(path_of(config->keys, "epoch").text, &out->voted_epoch, &node->failure);
     out->signed_epoch = cr_max(out->voted_epoch, node->guard_record.epoch);
@@ -159,6 +178,19 @@ static enum cr_err store_certificate(struct cr_node *node, const struct cr_epoch
         cr_epochs_sync(node->epochs) && cr_files_sync_parent(&cr_files_system, path.text))
         return CR_OK;
     return cr_store_fail_errno(&node->failure, "write", path.text);
+}
+
+/* The state names positions that new records will take, so the log must not count for its commits.
+ * What it still has of them goes into the history first. No segment is deleted. */
+static enum cr_err begin_log_after(struct cr_node *node, uint64_t commit)
+{
+    struct cr_transcriber *transcriber = cr_transcriber_new(node->history, node->db);
+    if (!transcriber) return cr_store_fail(&node->failure, CR_ERR_FULL, "out of memory");
+    const enum cr_err err = cr_transcriber_drain(transcriber, &node->failure);
+    cr_transcriber_free(transcriber);
+    struct cr_log_floor floor = cr_log_floor(node->log);
+    floor.commit = commit;
+    return err == CR_OK ? cr_log_prune(node->log, &floor, &node->failure) : err;
 }
 
 static enum cr_err append_commit(struct cr_node *node, const struct cr_commit *commit)
@@ -241,6 +273,7 @@ int cr_stopped_node_apply(struct cr_stopped_node *stopped,
     if (err != CR_OK || stopped->head.index == 0 || stopped->head.index == manifest->commit.index)
         return exit_code_of(node, err);
     err = set_halt_aside(node, manifest->chain.epoch);
+    if (err == CR_OK && stopped->is_ahead_of_log) err = begin_log_after(node, stopped->head.index);
     if (err == CR_OK) err = append_commit(node, &manifest->commit);
     return err == CR_OK ? execute_log(node) : exit_code_of(node, err);
 }

@@ -16,6 +16,9 @@ struct cr_stopped_node {
     struct cr_history *history;      /* likewise */
     uint64_t signed_epoch;           /* the last one that guard and keys/epoch know */
     uint64_t voted_epoch;            /* of keys/epoch */
+    uint64_t former_commit;          /* that the state in state/aside has reached; 0: none */
+    bool is_ahead_of_log;            /* the log ends before the head */
+    bool has_lost_records;           /* it has holes among its newest records */
 };
 
 /* Locks the node and executes its log. Call cr_stopped_node_close also after a failure. */

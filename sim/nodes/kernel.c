@@ -7,8 +7,6 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "os/clock.h"
 
@@ -71,7 +69,10 @@ CR_REPLACE(signalfd, open_signalfd);
 
 static int close_fd(int fd)
 {
-    descriptor_of(fd)->process = NULL;
+    if (fd >= FIRST_FD + FDS_MAX)
+        cr_files_close(&cr_files_system, fd);
+    else
+        descriptor_of(fd)->process = NULL;
     return 0;
 }
 CR_REPLACE(close, close_fd);
@@ -170,50 +171,3 @@ static int keep_signal_mask(int how, const sigset_t *signals, sigset_t *old)
     return 0;
 }
 CR_REPLACE(pthread_sigmask, keep_signal_mask);
-
-/* ---- paths ---- */
-
-static int refuse_open(const char *path, int flags, ...)
-{
-    (void)path, (void)flags;
-    return fail_with(ENOENT);
-}
-CR_REPLACE(open, refuse_open);
-
-static int find_path(const char *path, int mode)
-{
-    (void)mode;
-    return path[0] != '/' && cr_files_has(&cr_files_system, CR_NO_FOLDER, path) ? 0
-                                                                                : fail_with(ENOENT);
-}
-CR_REPLACE(access, find_path);
-
-static int stat_path(const char *path, struct stat *out)
-{
-    *out = (struct stat){0};
-    return find_path(path, 0);
-}
-CR_REPLACE(lstat, stat_path);
-CR_REPLACE(stat, stat_path);
-
-static int make_folder(const char *path, mode_t mode)
-{
-    (void)mode;
-    return cr_files_system.make_folder(cr_files_system.context, path);
-}
-CR_REPLACE(mkdir, make_folder);
-
-static int keep_folder(const char *path)
-{
-    (void)path;
-    return fail_with(EBUSY);
-}
-CR_REPLACE(rmdir, keep_folder);
-
-/* A full disk comes without a warning. */
-static int hide_free_space(const char *path, struct statvfs *out)
-{
-    (void)path, (void)out;
-    return fail_with(ENOSYS);
-}
-CR_REPLACE(statvfs, hide_free_space);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* kernel.h: the system calls that a node makes beside those of its threads and of store/files.h. No
- * call reaches a real file. */
+/* kernel.h: the system calls that a node makes beside those of its threads and of its files. */
 #ifndef CR_SIM_NODES_KERNEL_H
 #define CR_SIM_NODES_KERNEL_H
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "disk.h"
 #include "threads.h"
 
 struct cr_secret_key cr_stub_key(enum cr_key_role role, uint32_t number)
@@ -23,14 +24,36 @@ static struct cr_hash hash_signed(const struct cr_public_key *key, const uint8_t
     return cr_hasher_end(&hasher);
 }
 
+void cr_stub_keys_write(struct cr_memory_disk *disk, uint32_t number)
+{
+    const struct cr_secret_key consensus = cr_stub_key(CR_ROLE_CONSENSUS, number);
+    const struct cr_secret_key transport = cr_stub_key(CR_ROLE_TRANSPORT, number);
+    cr_disk_write(disk, "keys/consensus.key", consensus.public.bytes, CR_HASH_BYTES);
+    cr_disk_write(disk, "keys/transport.key", transport.public.bytes, CR_HASH_BYTES);
+}
+
 static enum cr_err load_key(const char *path, struct cr_secret_key **out)
 {
-    *out = cr_world_take(sizeof **out);
-    **out = cr_stub_key(strstr(path, "consensus") ? CR_ROLE_CONSENSUS : CR_ROLE_TRANSPORT,
-                        cr_threads_process()->machine);
+    const struct cr_process *process = cr_threads_process();
+    const struct cr_secret_key key = cr_stub_key(
+        strstr(path, "consensus") ? CR_ROLE_CONSENSUS : CR_ROLE_TRANSPORT, process->machine);
+    const struct cr_contents file = cr_disk_read(process->disk, path);
+    if (!file.bytes) return CR_ERR_NOT_FOUND;
+    const bool is_intact =
+        file.count == CR_HASH_BYTES && memcmp(file.bytes, key.public.bytes, file.count) == 0;
+    free(file.bytes);
+    if (!is_intact) return CR_ERR_MALFORMED;
+    *out = memcpy(cr_world_take(sizeof key), &key, sizeof key);
     return CR_OK;
 }
 CR_REPLACE(cr_secret_key_load, load_key);
+
+static enum cr_err unlock_key(const char *path, void (*ask)(void), struct cr_secret_key **out)
+{
+    (void)ask;
+    return load_key(path, out);
+}
+CR_REPLACE(cr_secret_key_unlock, unlock_key);
 
 static enum cr_err derive_key(const struct cr_secret_key *from, const struct cr_hash *purpose,
                               struct cr_hash *seed)

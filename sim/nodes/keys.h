@@ -5,6 +5,7 @@
 #define CR_SIM_NODES_KEYS_H
 
 #include "crypto/keys.h"
+#include "store/testing/memory_disk.h"
 
 enum cr_key_role { CR_ROLE_CONSENSUS = 1, CR_ROLE_TRANSPORT, CR_ROLE_CLIENT };
 
@@ -13,6 +14,8 @@ struct cr_secret_key {
 };
 
 struct cr_secret_key cr_stub_key(enum cr_key_role role, uint32_t number);
+/* Writes both key files of a validator. */
+void cr_stub_keys_write(struct cr_memory_disk *disk, uint32_t number);
 extern const struct cr_verifier cr_stub_verifier;
 
 #endif

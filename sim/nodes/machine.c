@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/genesis/genesis_file.h"
+#include "disk.h"
 #include "kernel.h"
 #include "keys.h"
 #include "naive.h"
@@ -32,9 +32,14 @@ struct cr_machine *cr_machine(uint32_t number)
 
 /* ---- the genesis, and the sizes of files ---- */
 
+const struct cr_genesis *cr_machines_genesis(void)
+{
+    return &genesis;
+}
+
 static uint32_t newest_protocol(void)
 {
-    return cr_world.has_contracts ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
+    return cr_world.has_contracts || cr_world.is_sweep ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
 }
 
 static void make_genesis(void)
@@ -46,19 +51,20 @@ static void make_genesis(void)
     if (cr_world_is_upgraded())
         genesis.protocol = cr_world.has_contracts ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
     genesis.timestamp_ms = CR_WORLD_EPOCH_MS + cr_world.now_us / CR_MS;
-    genesis.params = (struct cr_params){.gc_depth = 16,
-                                        .round_delay_us = 40 * CR_MS,
-                                        .idle_delay_us = 80 * CR_MS,
-                                        .checkpoint_commits = 16,
-                                        .score_window = 8,
-                                        .tx_ttl_max = 1024,
-                                        .epoch_rounds = 10 + cr_draw(20),
-                                        .payload_bytes_max = SEGMENT_BYTES / 2};
+    genesis.params =
+        (struct cr_params){.gc_depth = 16,
+                           .round_delay_us = 40 * CR_MS,
+                           .idle_delay_us = cr_world.is_sweep ? 400 * CR_MS : 80 * CR_MS,
+                           .checkpoint_commits = 16,
+                           .score_window = 8,
+                           .tx_ttl_max = 1024,
+                           .epoch_rounds = 10 + cr_draw(20),
+                           .payload_bytes_max = SEGMENT_BYTES / 2};
     if (cr_protocol_has(genesis.protocol, CR_FEATURE_CONTRACTS)) /* so low that calls wait */
         CR_ASSERT(cr_genesis_set(&genesis, "fuel_per_second", 2000000, &failure) == CR_OK);
     if (cr_protocol_has(genesis.protocol, CR_FEATURE_GOVERNANCE))
         CR_ASSERT(cr_genesis_set(&genesis, "absent_epochs", 0, &failure) == CR_OK);
-    for (uint32_t i = 0; i < CR_MACHINES; i++) {
+    for (uint32_t i = 0; i < cr_world.founders; i++) {
         struct cr_genesis_validator *validator = &genesis.validators[genesis.validators_count++];
         snprintf(validator->name, sizeof validator->name, "node%u", i);
         snprintf(validator->address, sizeof validator->address, "127.0.0.1:%u", 7000 + i);
@@ -66,6 +72,7 @@ static void make_genesis(void)
         validator->consensus_key = cr_stub_key(CR_ROLE_CONSENSUS, i).public;
         validator->transport_key = cr_stub_key(CR_ROLE_TRANSPORT, i).public;
     }
+    if (cr_world.founders < cr_world.machines) genesis.operator_account = cr_naive_account(0);
     /* With idle accounts, a state sync takes several requests. */
     const uint32_t accounts = CR_NAIVE_ACCOUNTS + cr_draw(2) * 200;
     for (uint32_t i = 0; i < accounts; i++) {
@@ -74,11 +81,21 @@ static void make_genesis(void)
     }
 }
 
+/* The file has only the name of the chain. */
 static enum cr_err load_genesis(const char *path, struct cr_genesis *out,
                                 struct cr_config_failure *failure)
 {
-    (void)path, (void)failure;
-    *out = genesis;
+    const struct cr_contents file = cr_disk_read(cr_threads_process()->disk, path);
+    snprintf(failure->text, sizeof failure->text, "%s is no genesis", path);
+    if (!file.bytes) return CR_ERR_NOT_FOUND;
+    const bool is_intact = strcmp((const char *)file.bytes, genesis.chain) == 0;
+    free(file.bytes);
+    if (!is_intact) return CR_ERR_CONFIG;
+    /* Without the unused accounts, which take megabytes. */
+    const size_t accounts = offsetof(struct cr_genesis, accounts);
+    const size_t rest = accounts + sizeof genesis.accounts;
+    memcpy(out, &genesis, accounts + genesis.accounts_count * sizeof genesis.accounts[0]);
+    memcpy((char *)out + rest, (const char *)&genesis + rest, sizeof genesis - rest);
     return CR_OK;
 }
 CR_REPLACE(cr_genesis_load, load_genesis);
@@ -138,6 +155,26 @@ static void watch_no_crash(const struct cr_state_db *db)
 }
 CR_REPLACE(cr_crash_watch, watch_no_crash);
 
+/* Peers notice a second vertex only in recent rounds, and a lone validator has no peers. */
+CR_ORIGINAL(cr_guard_write, cr_original_guard_write);
+static enum cr_err watch_guard(struct cr_guard *guard, const struct cr_guard_record *record,
+                               struct cr_store_failure *failure)
+{
+    static struct cr_guard_record newest[CR_MACHINES];
+    const struct cr_process *process = cr_threads_process();
+    struct cr_guard_record *last = &newest[process->machine];
+    if (cr_world.is_sweep && !process->is_killed && cr_guard_names_vertex(record)) {
+        if (record->epoch > last->epoch ||
+            (record->epoch == last->epoch && record->round > last->round))
+            *last = *record;
+        if (!cr_hash_equal(&record->digest, &last->digest))
+            cr_world_fail("SIGNED TWICE: node%u returns to round %u", process->machine,
+                          record->round);
+    }
+    return cr_original_guard_write(guard, record, failure);
+}
+CR_REPLACE(cr_guard_write, watch_guard);
+
 /* ---- os/log_lines.h ---- */
 
 bool cr_log_lines_start(int fd)
@@ -164,9 +201,12 @@ bool cr_log_lines_put(const char *line, size_t count)
     cr_world.counts.backfills += strstr(text, "event=history-fetched ") != NULL;
     if (strstr(text, "event=forged-")) {
         cr_world.counts.liars_named++;
-        if (!strstr(text, genesis.validators[CR_LIAR].name)) cr_world_fail("ACCUSED: %s", text);
+        if (!strstr(text, "node1")) cr_world_fail("ACCUSED: %s", text);
     }
-    if (strstr(text, "event=failed ")) memcpy(machine->failure, text, sizeof text);
+    if (strstr(text, "event=failed "))
+        memcpy(machine->failure, text, sizeof text);
+    else if (strstr(text, "'creto ") || strstr(text, "restart the node"))
+        memcpy(machine->advice, text, sizeof text);
     if (strstr(text, "event=equivocation")) cr_world_fail("SIGNED TWICE: %s", text);
     return true;
 }
@@ -200,33 +240,74 @@ static void follow_advice(struct cr_machine *machine, int code)
 {
     char folder[64];
     const char *advice = strstr(machine->failure, "If that sets '");
-    const bool was_refused = machine->may_refuse || cr_memory_disk_faults(machine->disk)->hit;
-    if (!machine->may_be_damaged && (advice || !was_refused))
+    if (!machine->may_be_damaged && (advice || !machine->may_refuse))
         cr_world_fail("EXIT: node%u ends with %d: %s", machine->number, code, machine->failure);
     if (!advice || sscanf(advice, "If that sets '%63[^']", folder) != 1) return;
     cr_world_note(machine->number, "--- %s is moved away", folder);
     cr_memory_disk_remove_folder(machine->disk, folder);
 }
 
-static void run_process(struct cr_machine *machine)
+void cr_machine_limit(struct cr_machine *machine, uint64_t bytes_max, uint64_t names_max)
 {
-    const struct cr_config config = machine->config;
+    struct cr_disk_faults *faults = cr_memory_disk_faults(machine->disk);
+    faults->bytes_max = machine->bytes_max = bytes_max;
+    faults->names_max = machine->names_max = names_max;
+}
+
+int cr_machine_run(struct cr_machine *machine, int (*program)(void *), void *argument)
+{
     struct cr_process process = {.machine = machine->number, .disk = machine->disk};
-    *cr_memory_disk_faults(process.disk) = (struct cr_disk_faults){.after = count_disk_call};
-    machine->may_refuse = false;
-    machine->failure[0] = 0;
+    CR_ASSERT(!machine->process);
+    *cr_memory_disk_faults(process.disk) = (struct cr_disk_faults){
+        .after = count_disk_call, .bytes_max = machine->bytes_max, .names_max = machine->names_max};
     machine->process = &process;
     cr_threads_enter(&process);
-    const int code = cr_node_run(&config);
+    const int code = program(argument);
     cr_threads_enter(NULL);
     machine->process = NULL;
     if (process.is_killed) {
         cr_memory_disk_free(process.disk);
-        return;
+        return CR_KILLED;
     }
     cr_memory_disk_kill(process.disk);
-    if (code != 0) follow_advice(machine, code);
+    machine->may_refuse |= cr_memory_disk_faults(process.disk)->hit;
     *cr_memory_disk_faults(process.disk) = (struct cr_disk_faults){0};
+    return code;
+}
+
+static int run_node(void *config)
+{
+    return cr_node_run(config);
+}
+
+static void run_process(struct cr_machine *machine)
+{
+    struct cr_config config = machine->config;
+    machine->may_refuse = false;
+    const int code = cr_machine_run(machine, run_node, &config);
+    if (code == CR_KILLED || code == 0) return;
+    machine->failures++;
+    if (cr_world.is_sweep && machine->may_be_damaged) return; /* advice.c takes over */
+    follow_advice(machine, code);
+}
+
+void cr_machine_stop(struct cr_machine *machine)
+{
+    const uint64_t until_us = cr_world.now_us + 60 * CR_SECOND;
+    machine->down_until_us = CR_NEVER;
+    if (machine->process) cr_kernel_terminate(machine->process);
+    while (machine->process) {
+        if (cr_world.now_us > until_us)
+            cr_world_fail("STUCK: node%u does not stop", machine->number);
+        cr_threads_sleep(10 * CR_MS);
+    }
+}
+
+void cr_machine_start(struct cr_machine *machine)
+{
+    machine->down_until_us = 0;
+    machine->failures = 0;
+    machine->failure[0] = machine->advice[0] = 0;
 }
 
 static void *run_service(void *context)
@@ -263,8 +344,12 @@ static void configure_node(struct cr_machine *machine)
     struct cr_config_failure failure;
     if (cr_config_load("/", config, &failure) != CR_OK) cr_world_fail("%s", failure.text);
     config->sandbox = false; /* all nodes share this process */
+    snprintf(config->home, sizeof config->home, "home");
+    snprintf(config->genesis, sizeof config->genesis, "home/genesis.json");
     snprintf(config->data, sizeof config->data, "data");
     snprintf(config->keys, sizeof config->keys, "keys");
+    if (machine->number >= cr_world.founders)
+        cr_machine_set(machine, "p2p.listen", "127.0.0.1:7000");
     config->snapshot_seconds = 1;
     config->recorder_bytes = 0;
     config->workers = 1;
@@ -276,25 +361,26 @@ static void configure_node(struct cr_machine *machine)
 
 static void make_disk(struct cr_machine *machine)
 {
-    const struct cr_hash owner =
-        cr_public_key_account(&genesis.validators[machine->number].consensus_key);
+    const struct cr_secret_key key = cr_stub_key(CR_ROLE_CONSENSUS, machine->number);
+    const struct cr_hash owner = cr_public_key_account(&key.public);
     struct cr_store_failure failure;
     machine->disk = cr_memory_disk_new();
     const struct cr_files *io = cr_memory_disk_files(machine->disk);
-    CR_ASSERT(io->make_folder(io->context, "keys") == 0 && cr_files_sync_parent(io, "keys"));
+    cr_disk_write(machine->disk, machine->config.genesis, genesis.chain, strlen(genesis.chain));
+    cr_disk_write(machine->disk, "home/validator.json", "{}", 2);
+    cr_stub_keys_write(machine->disk, machine->number);
     CR_ASSERT(cr_guard_make_with("keys/guard", &owner, io, &failure) == CR_OK);
 }
 
-struct cr_hash cr_machines_start(void)
+void cr_machines_start(void)
 {
     environ[0] = NULL; /* it could change the configuration */
     cr_verifier_use(&cr_stub_verifier);
     make_genesis();
-    for (uint32_t i = 0; i < CR_MACHINES; i++) {
+    for (uint32_t i = 0; i < cr_world.machines; i++) {
         machines[i].number = i;
         configure_node(&machines[i]);
         make_disk(&machines[i]);
         (void)cr_threads_start(NULL, run_service, &machines[i]);
     }
-    return genesis.id;
 }

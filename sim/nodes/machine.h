@@ -5,6 +5,7 @@
 #define CR_SIM_NODES_MACHINE_H
 
 #include "config/config.h"
+#include "config/genesis/genesis_file.h"
 #include "threads.h"
 
 struct cr_machine {
@@ -13,17 +14,30 @@ struct cr_machine {
     struct cr_memory_disk *disk;
     struct cr_process *process; /* NULL: none runs */
     uint64_t down_until_us;
-    bool may_be_damaged; /* a bit of this disk has changed */
-    bool may_refuse;     /* the disk was full during this process */
-    uint32_t calls_left; /* changes of the disk until a crash; 0: no such fault */
-    char failure[1100];  /* the line with which the last process has failed */
+    bool may_be_damaged;           /* a bit of this disk has changed */
+    bool may_refuse;               /* the disk was full during this process */
+    uint32_t calls_left;           /* changes of the disk until a crash; 0: no such fault */
+    char failure[1100];            /* the line with which the last process has failed */
+    char advice[1100];             /* the last other line that asks the operator for a step */
+    uint32_t failures;             /* processes that have failed; the operator resets it */
+    uint64_t bytes_max, names_max; /* of the disk; 0: no limit */
 };
 
-/* Returns the id of the genesis. Nodes start when the caller first waits. */
-struct cr_hash cr_machines_start(void);
+/* Nodes start when the caller first waits. */
+void cr_machines_start(void);
+const struct cr_genesis *cr_machines_genesis(void);
 struct cr_machine *cr_machine(uint32_t number);
 void cr_machine_set(struct cr_machine *machine, const char *key, const char *value);
 /* Kills the process, if there is one. No process has the disk until the caller waits. */
 void cr_machine_crash(struct cr_machine *machine, bool loses_power);
+/* Stops the service, and waits until the process has ended. */
+void cr_machine_stop(struct cr_machine *machine);
+void cr_machine_start(struct cr_machine *machine);
+/* Sets `bytes_max` and `names_max`, also for the process that runs. */
+void cr_machine_limit(struct cr_machine *machine, uint64_t bytes_max, uint64_t names_max);
+
+enum { CR_KILLED = -1 };
+/* Runs a program as the process of a stopped machine. Returns its exit code, or CR_KILLED. */
+int cr_machine_run(struct cr_machine *machine, int (*program)(void *), void *argument);
 
 #endif

@@ -2,6 +2,7 @@
 /* main.c: runs whole nodes on simulated machines (docs/internals/simulator-nodes.md). */
 #include <getopt.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -9,12 +10,13 @@
 #include <unistd.h>
 
 #include "operator.h"
+#include "sweep.h"
 
 enum { EXIT_USAGE = 2, STEPS_MAX = 200 };
 
 struct arguments {
     uint64_t seed, count, steps;
-    bool contracts, trace, twice, stop;
+    bool contracts, damage, trace, twice, stop;
 };
 
 static _Noreturn void exit_with_usage(FILE *out, int code)
@@ -24,6 +26,7 @@ static _Noreturn void exit_with_usage(FILE *out, int code)
           "  --count N   so many seeds in a row (1)\n"
           "  --steps N   losses of data in each run, up to 200 (6)\n"
           "  --contracts protocol 3: clients also deploy and call\n"
+          "  --damage    the sweep of damage, with repairs, backups and recoveries\n"
           "  --trace     print the faults and the logs of all nodes\n"
           "  --twice     run each seed twice, and compare the traces\n"
           "  --stop      end at the first seed that fails\n",
@@ -41,15 +44,12 @@ static uint64_t parse_number(const char *text)
 
 static struct arguments parse_arguments(int argc, char **argv)
 {
-    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-                                            {"count", required_argument, NULL, 'c'},
-                                            {"steps", required_argument, NULL, 'n'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"twice", no_argument, NULL, '2'},
-                                            {"stop", no_argument, NULL, 'x'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"contracts", no_argument, NULL, 'k'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 's'},  {"count", required_argument, NULL, 'c'},
+        {"steps", required_argument, NULL, 'n'}, {"trace", no_argument, NULL, 't'},
+        {"twice", no_argument, NULL, '2'},       {"stop", no_argument, NULL, 'x'},
+        {"help", no_argument, NULL, 'h'},        {"contracts", no_argument, NULL, 'k'},
+        {"damage", no_argument, NULL, 'd'},      {0}};
     struct arguments arguments = {.seed = 1, .count = 1, .steps = 6};
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
@@ -57,6 +57,7 @@ static struct arguments parse_arguments(int argc, char **argv)
         case 'c': arguments.count = parse_number(optarg); break;
         case 'n': arguments.steps = parse_number(optarg); break;
         case 'k': arguments.contracts = true; break;
+        case 'd': arguments.damage = true; break;
         case 't': arguments.trace = true; break;
         case '2': arguments.twice = true; break;
         case 'x': arguments.stop = true; break;
@@ -69,64 +70,123 @@ static struct arguments parse_arguments(int argc, char **argv)
     return arguments;
 }
 
-/* `end` is shared with the process that runs the seed. */
-static bool run_seed(const struct arguments *arguments, uint64_t seed, struct cr_world *end)
+/* Shared by all processes. */
+static struct {
+    struct cr_world end; /* of the last seed */
+    struct cr_world_counts totals;
+    uint64_t held, failed;
+} * results;
+
+static void seed_world(uint64_t seed, uint32_t stream)
+{
+    cr_world.seed = seed;
+    cr_world.prng = cr_prng_stream(seed, stream, 0);
+}
+
+static bool wait_for(pid_t child, uint64_t seed)
 {
     int status;
-    const pid_t child = fork();
-    if (child == 0) {
-        cr_world = (struct cr_world){.seed = seed,
-                                     .now_us = 100 * CR_SECOND,
-                                     .prng = cr_prng_stream(seed, 0, 0),
-                                     .prints_trace = arguments->trace,
-                                     .has_contracts = arguments->contracts};
-        cr_operator_run((uint32_t)arguments->steps);
-        *end = cr_world;
-        _Exit(EXIT_SUCCESS);
-    }
     CR_ASSERT(child > 0 && waitpid(child, &status, 0) == child);
     if (WIFSIGNALED(status))
         fprintf(stderr, "seed 0x%" PRIx64 ": signal %d\n", seed, WTERMSIG(status));
     return status == 0;
 }
 
-static bool repeats_trace(const struct arguments *arguments, struct cr_world *end)
+static bool run_seed(const struct arguments *arguments, uint64_t seed)
 {
-    const struct cr_world first = *end;
-    if (run_seed(arguments, first.seed, end) && cr_hash_equal(&first.trace, &end->trace))
+    const pid_t child = fork();
+    if (child != 0) return wait_for(child, seed);
+    seed_world(seed, 0);
+    if (arguments->damage)
+        cr_sweep_run();
+    else
+        cr_operator_run((uint32_t)arguments->steps);
+    results->end = cr_world;
+    _Exit(EXIT_SUCCESS);
+}
+
+static bool repeats_trace(const struct arguments *arguments)
+{
+    const struct cr_world first = results->end;
+    if (run_seed(arguments, first.seed) && cr_hash_equal(&first.trace, &results->end.trace))
         return true;
     fprintf(stderr, "seed 0x%" PRIx64 ": another trace when it runs again\n", first.seed);
     return false;
 }
 
-#define ADD_COUNT(name)   totals.name += end->counts.name;
-#define PRINT_COUNT(name) printf(" " #name "=%" PRIu64, totals.name);
+static uint64_t next_seed(const struct arguments *arguments)
+{
+    return arguments->seed + results->held + results->failed;
+}
+
+static bool has_seeds_left(const struct arguments *arguments)
+{
+    return results->held + results->failed < arguments->count &&
+           !(arguments->stop && results->failed > 0);
+}
+
+static void count_failure(const struct arguments *arguments)
+{
+    fprintf(stderr, "  replay: creto-sim-nodes --seed 0x%" PRIx64, next_seed(arguments));
+    if (arguments->damage)
+        fputs(" --damage --trace\n", stderr);
+    else
+        fprintf(stderr, " --steps %" PRIu64 "%s --trace\n", arguments->steps,
+                arguments->contracts ? " --contracts" : "");
+    results->failed++;
+}
+
+#define ADD_COUNT(name)   results->totals.name += results->end.counts.name;
+#define PRINT_COUNT(name) printf(" " #name "=%" PRIu64, results->totals.name);
+
+static void run_next_seed(const struct arguments *arguments)
+{
+    if (run_seed(arguments, next_seed(arguments)) &&
+        (!arguments->twice || repeats_trace(arguments))) {
+        results->held++;
+        CR_WORLD_COUNTS(ADD_COUNT)
+    } else {
+        count_failure(arguments);
+    }
+}
+
+static void sweep_next_network(const struct arguments *arguments)
+{
+    const uint64_t seed = next_seed(arguments), network = seed / CR_SWEEP_SEEDS_PER_NETWORK;
+    const pid_t child = fork();
+    if (child == 0) {
+        seed_world(network * CR_SWEEP_SEEDS_PER_NETWORK, 1);
+        cr_sweep_prepare(network);
+        while (has_seeds_left(arguments) &&
+               next_seed(arguments) / CR_SWEEP_SEEDS_PER_NETWORK == network)
+            run_next_seed(arguments);
+        _Exit(EXIT_SUCCESS);
+    }
+    if (!wait_for(child, seed)) count_failure(arguments);
+}
 
 int main(int argc, char **argv)
 {
     const struct arguments arguments = parse_arguments(argc, argv);
-    struct cr_world *end =
-        mmap(NULL, sizeof *end, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    struct cr_world_counts totals = {0};
-    uint64_t held = 0, failed = 0;
-    CR_ASSERT(end != MAP_FAILED);
-    setlinebuf(stdout);
-    while (held + failed < arguments.count && !(arguments.stop && failed > 0)) {
-        const uint64_t seed = arguments.seed + held + failed;
-        if (run_seed(&arguments, seed, end) &&
-            (!arguments.twice || repeats_trace(&arguments, end))) {
-            held++;
-            CR_WORLD_COUNTS(ADD_COUNT)
-        } else {
-            failed++;
-            fprintf(stderr,
-                    "  replay: creto-sim-nodes --seed 0x%" PRIx64 " --steps %" PRIu64
-                    "%s --trace\n",
-                    seed, arguments.steps, arguments.contracts ? " --contracts" : "");
-        }
+    results =
+        mmap(NULL, sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    CR_ASSERT(results != MAP_FAILED);
+    cr_world = (struct cr_world){.now_us = 100 * CR_SECOND,
+                                 .prints_trace = arguments.trace,
+                                 .has_contracts = arguments.contracts,
+                                 .is_sweep = arguments.damage};
+    /* A node touches little of what it allocates. Fresh pages spare calloc the zeroing. */
+    mallopt(M_MMAP_THRESHOLD, 128 * 1024);
+    if (arguments.damage) cr_sweep_init();
+    while (has_seeds_left(&arguments)) {
+        if (arguments.damage)
+            sweep_next_network(&arguments);
+        else
+            run_next_seed(&arguments);
     }
+    if (arguments.damage) cr_sweep_print();
     printf("reached:");
     CR_WORLD_COUNTS(PRINT_COUNT)
-    printf("\n%" PRIu64 " seeds held, %" PRIu64 " failed\n", held, failed);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    printf("\n%" PRIu64 " seeds held, %" PRIu64 " failed\n", results->held, results->failed);
+    return results->failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -64,6 +64,18 @@ const struct cr_naive_tx *cr_naive_add(const struct cr_naive_tx *tx)
     return &txs[txs_count++];
 }
 
+uint32_t cr_naive_rewind(uint64_t kept)
+{
+    uint32_t lost = 0;
+    CR_ASSERT(kept <= cr_naive_newest());
+    for (; last && last->commit > kept; last = last->previous, lost++) {
+        txs[last - txs].commit = 0;
+        txs[last - txs].result = CR_RESULT_OK;
+    }
+    cr_world.counts.commits = kept;
+    return lost;
+}
+
 uint32_t cr_naive_txs_count(void)
 {
     return txs_count;

@@ -62,6 +62,8 @@ uint64_t cr_naive_created_at(uint32_t account); /* a commit; 0: the genesis */
 
 /* Copies a transaction before it is sent. */
 const struct cr_naive_tx *cr_naive_add(const struct cr_naive_tx *tx);
+/* Forgets what follows the commit that a recovery keeps. Returns how many transactions it had. */
+uint32_t cr_naive_rewind(uint64_t kept);
 uint32_t cr_naive_txs_count(void);
 const struct cr_naive_tx *cr_naive_tx(uint32_t number);
 uint64_t cr_naive_newest(void); /* commit */

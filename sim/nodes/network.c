@@ -37,7 +37,7 @@ struct cr_net {
 /* The seat of a validator is the number of its machine. */
 static struct cr_net *nets[CR_MACHINES];
 static uint64_t connections[CR_MACHINES][CR_MACHINES], connections_total; /* numbers; 0: down */
-static uint64_t isolated_until_us[CR_MACHINES];
+static uint64_t isolated_until_us[CR_MACHINES], fetched_bytes[CR_MACHINES];
 static enum cr_provider liar_provider;
 
 void cr_network_set_provider(enum cr_provider provider)
@@ -50,12 +50,18 @@ void cr_network_isolate(uint32_t machine, uint64_t for_us)
     isolated_until_us[machine] = cr_world.now_us + for_us;
 }
 
+uint64_t cr_network_fetched_bytes(uint32_t machine)
+{
+    return fetched_bytes[machine];
+}
+
 /* ---- connections ---- */
 
 static bool accepts(uint32_t self, uint32_t peer)
 {
     const struct cr_net *net = nets[self];
-    return net && !net->process->is_killed && cr_world.now_us >= isolated_until_us[self] &&
+    return net && peer < net->config.peers_count && !net->process->is_killed &&
+           cr_world.now_us >= isolated_until_us[self] &&
            !cr_blame_is_cut(&net->config.records->items[peer].score, cr_world.now_us);
 }
 
@@ -122,6 +128,7 @@ enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr_net_class cla
         free(frame);
         return CR_OK;
     }
+    if (class != CR_NET_CONSENSUS) fetched_bytes[peer] += frame->count;
     struct stream *stream = &nets[peer]->incoming[self][class];
     *(stream->first ? &stream->last->next : &stream->first) = frame;
     stream->last = frame;
@@ -188,8 +195,9 @@ enum cr_err cr_net_open(const struct cr_net_config *config, struct cr_net **out,
     struct cr_net *net = cr_world_take(sizeof *net);
     (void)failure;
     *net = (struct cr_net){.config = *config, .process = cr_threads_process(), .fd = eventfd(0, 0)};
-    CR_ASSERT(config->self == net->process->machine && !nets[config->self]);
-    *out = nets[config->self] = net;
+    if (config->self == CR_NET_NOBODY) net->config.self = net->process->machine;
+    CR_ASSERT(net->config.self == net->process->machine && !nets[net->config.self]);
+    *out = nets[net->config.self] = net;
     return CR_OK;
 }
 
@@ -221,7 +229,7 @@ int cr_net_fd(const struct cr_net *net)
 
 uint64_t cr_net_deadline_us(const struct cr_net *net)
 {
-    return net->ran_us + HEARTBEAT_US;
+    return net->ran_us + (cr_world.is_sweep ? 4 * HEARTBEAT_US : HEARTBEAT_US);
 }
 
 bool cr_net_wants_write(const struct cr_net *net)
@@ -237,7 +245,8 @@ void cr_net_flush(struct cr_net *net, uint64_t now_us)
 
 void cr_net_extend(struct cr_net *net, uint32_t peers_count, uint32_t self)
 {
-    CR_ASSERT(peers_count == CR_MACHINES && self == net->config.self);
+    CR_ASSERT(peers_count <= CR_MACHINES && (self == net->config.self || self == CR_NET_NOBODY));
+    net->config.peers_count = peers_count;
 }
 
 enum cr_err cr_net_use_key(struct cr_net *net, const struct cr_secret_key *key,

@@ -17,5 +17,7 @@ enum cr_provider {
 
 void cr_network_set_provider(enum cr_provider provider);
 void cr_network_isolate(uint32_t machine, uint64_t for_us);
+/* All that was sent to a machine so far, except the stream of consensus. */
+uint64_t cr_network_fetched_bytes(uint32_t machine);
 
 #endif

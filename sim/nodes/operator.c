@@ -228,10 +228,11 @@ static void run_step(void)
 
 void cr_operator_run(uint32_t steps)
 {
-    const struct cr_hash genesis_id = cr_machines_start();
+    cr_world.machines = cr_world.founders = CR_MACHINES;
+    cr_machines_start();
     for (uint32_t i = 0; i < CR_MACHINES; i++)
         cr_machine_set(cr_machine(i), "storage.log_bytes", cr_draw(8) == 0 ? "1GiB" : "0");
-    cr_payers_start(&genesis_id);
+    cr_payers_start();
     for (uint32_t i = 0; i < READERS; i++)
         (void)cr_threads_start(NULL, cr_readers_run, NULL);
     cr_threads_sleep(cr_draw(5 * CR_SECOND));

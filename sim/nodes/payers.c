@@ -5,12 +5,13 @@
 #include <string.h>
 
 #include "keys.h"
+#include "machine.h"
 #include "readers.h"
+#include "wire/profile.h"
 #include "json/tx.h"
 
 enum { PAYERS = 4, CALLERS = 2, FUEL = 200 * 1000, LOSE_EVERY = 5, LONG_PAUSE_EVERY = 8 };
 
-static struct cr_hash chain;
 static uint32_t running;
 static bool is_stopping;
 
@@ -42,10 +43,10 @@ static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx, const stru
     uint8_t bytes[16 * 1024], signature[CR_SIG_BYTES_MAX];
     size_t count;
     struct cr_tx_builder builder;
-    tx->valid_until = cr_naive_newest() + (4u << cr_draw(8));
+    tx->valid_until = cr_naive_newest() + (cr_world.is_sweep ? 512 : 4u << cr_draw(8));
     struct cr_tx fields = {.account = cr_naive_account(tx->signer),
                            .valid_until_commit = tx->valid_until};
-    memcpy(fields.chain, chain.bytes, sizeof fields.chain);
+    memcpy(fields.chain, cr_machines_genesis()->id.bytes, sizeof fields.chain);
     cr_store_le(fields.client_id, cr_naive_txs_count(), 8);
     cr_tx_begin(&builder, bytes, sizeof bytes, &fields);
     for (const struct cr_naive_op *op = tx->ops; op < tx->ops + tx->ops_count; op++) {
@@ -73,8 +74,8 @@ static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx, const stru
  * A client that has lost an answer may come back after the commit has left all logs. */
 static bool send_until_definite(const struct cr_naive_tx *tx)
 {
-    struct cr_reply reply = {.machine = cr_draw(CR_MACHINES)};
-    for (;; reply.machine = (reply.machine + 1) % CR_MACHINES) {
+    struct cr_reply reply = {.machine = cr_draw(cr_world.founders)};
+    for (;; reply.machine = (reply.machine + 1) % cr_world.founders) {
         cr_threads_sleep(cr_draw(100 * CR_MS));
         if (cr_draw(LOSE_EVERY) == 0) continue;
         cr_http_submit(&reply, tx->json);
@@ -100,12 +101,43 @@ static void pay(struct cr_naive_tx payment, const struct cr_op *others, size_t o
     cr_threads_sleep(cr_draw(500 * CR_MS));
 }
 
+bool cr_payers_pay_at(uint32_t machine)
+{
+    struct cr_naive_tx payment = draw_payment();
+    const struct cr_naive_tx *tx = sign_payment(&payment, NULL, 0);
+    struct cr_reply reply = {.machine = machine};
+    cr_http_submit(&reply, tx->json);
+    const bool is_final = cr_readers_check_outcome(&reply, tx);
+    cr_world.counts.payments += is_final;
+    json_decref(reply.json);
+    return is_final;
+}
+
 static void *run_payer(void *unused)
 {
     while (!is_stopping)
         pay(draw_payment(), NULL, 0);
     running--;
     return unused;
+}
+
+void cr_payers_add_validators(void)
+{
+    uint8_t bytes[CR_PROFILE_BYTES_MAX];
+    for (uint32_t i = cr_world.founders; i < cr_world.machines; i++) {
+        const struct cr_secret_key consensus = cr_stub_key(CR_ROLE_CONSENSUS, i);
+        const struct cr_secret_key transport = cr_stub_key(CR_ROLE_TRANSPORT, i);
+        struct cr_profile profile = {.consensus_key = consensus.public.bytes,
+                                     .transport_key = transport.public.bytes};
+        snprintf(profile.name, sizeof profile.name, "node%u", i);
+        snprintf(profile.address, sizeof profile.address, "127.0.0.1:%u", 7000 + i);
+        const struct cr_op op = {.type = CR_OP_VALIDATOR,
+                                 .amount = 1,
+                                 .value = bytes,
+                                 .value_bytes = cr_profile_encode(&profile, bytes)};
+        pay((struct cr_naive_tx){.ops_count = 1, .ops = {{.type = CR_OP_PUT, .value = "joined"}}},
+            &op, 1);
+    }
 }
 
 /* ---- contracts ---- */
@@ -171,9 +203,8 @@ static void *run_caller(void *unused)
 
 /* ---- all clients ---- */
 
-void cr_payers_start(const struct cr_hash *genesis_id)
+void cr_payers_start(void)
 {
-    chain = *genesis_id;
     for (; running < PAYERS; running++)
         (void)cr_threads_start(NULL, run_payer, NULL);
     for (uint32_t i = 0; cr_world.has_contracts && i < 1 + CALLERS; i++, running++)

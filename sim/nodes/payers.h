@@ -7,7 +7,12 @@
 
 #include "world.h"
 
-void cr_payers_start(const struct cr_hash *genesis_id);
+/* Sends one new payment once. False: it has no outcome within two seconds. */
+bool cr_payers_pay_at(uint32_t machine);
+/* Makes all machines validators that are not in the genesis. */
+void cr_payers_add_validators(void);
+
+void cr_payers_start(void);
 /* Waits until each knows the outcome of its last payment. Fails the run at `until_us`. */
 void cr_payers_stop(uint64_t until_us);
 

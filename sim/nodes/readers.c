@@ -313,3 +313,26 @@ void cr_readers_audit(uint32_t machine, uint64_t until_us)
     }
     json_decref(reply.json);
 }
+
+static bool may_need_gap(const struct kind *kind, uint32_t subject, struct cr_commit_range gap)
+{
+    if (gap.last == 0 || kind->read == read_balance || kind->read == read_record) return false;
+    if (kind->read != read_result && kind->read != read_contents) return true;
+    return gap.first <= cr_naive_tx(subject)->commit && cr_naive_tx(subject)->commit <= gap.last;
+}
+
+bool cr_readers_find_all(struct cr_reply *reply, struct cr_commit_range gap)
+{
+    for (uint32_t i = 0; i < AUDITED_KINDS; i++) {
+        const struct kind kind = kind_of(i);
+        for (uint32_t subject = 0; subject < kind.subjects; subject++) {
+            if (kind.read(reply, subject))
+                cr_world.counts.whole_reads++;
+            else if (may_need_gap(&kind, subject, gap))
+                cr_world.counts.partial_reads++;
+            else
+                return false;
+        }
+    }
+    return true;
+}

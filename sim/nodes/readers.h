@@ -6,6 +6,7 @@
 
 #include "http.h"
 #include "naive.h"
+#include "store/history/piece.h"
 
 /* Checks an answer about this transaction. False: it has no outcome, or only a part of it. */
 bool cr_readers_check_outcome(const struct cr_reply *reply, const struct cr_naive_tx *tx);
@@ -14,5 +15,8 @@ void *cr_readers_run(void *unused);
 /* Reads the whole history at a node, and repeats each read until it is complete. Fails the run at
  * `until_us`. */
 void cr_readers_audit(uint32_t machine, uint64_t until_us);
+/* Reads once what is in the state, and the transactions of all commits outside `gap`. With an empty
+ * gap, {0}, it also reads the lists of the history. False: `reply` is incomplete. */
+bool cr_readers_find_all(struct cr_reply *reply, struct cr_commit_range gap);
 
 #endif

@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <linux/futex.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <ucontext.h>
 
@@ -22,6 +24,8 @@ struct thread {
     struct cr_process *process;
     void *(*run)(void *);
     void *argument, *stack;
+    char name[16];
+    uint32_t hurried_waits;
     ucontext_t context;
 };
 
@@ -148,6 +152,20 @@ void cr_threads_join(uint32_t number)
     threads[number].is_used = false;
 }
 
+void cr_threads_hurry(const struct cr_process *process, const char *name, uint32_t waits_count)
+{
+    for (uint32_t i = 0; i < threads_count; i++) {
+        struct thread *thread = &threads[i];
+        if (thread->has_ended || thread->process != process || strcmp(thread->name, name) != 0)
+            continue;
+        thread->hurried_waits = waits_count;
+        waits[i].until_us = cr_world.now_us;
+        while (!thread->has_ended && thread->hurried_waits > 0)
+            cr_threads_sleep(10 * CR_MS);
+        return;
+    }
+}
+
 /* ---- what the product calls ---- */
 
 static int create_thread(pthread_t *id, const pthread_attr_t *attributes, void *(*run)(void *),
@@ -161,7 +179,8 @@ CR_REPLACE(pthread_create, create_thread);
 
 static int name_thread(pthread_t id, const char *name)
 {
-    (void)id, (void)name;
+    (void)id; /* each thread names itself */
+    snprintf(threads[current].name, sizeof threads[current].name, "%s", name);
     return 0;
 }
 CR_REPLACE(pthread_setname_np, name_thread);
@@ -185,7 +204,8 @@ CR_REPLACE(pthread_join, join_thread);
 static int lock_mutex(pthread_mutex_t *mutex)
 {
     const struct cr_process *process = cr_threads_process();
-    if (process && !process->is_killed && cr_draw(PREEMPT_EVERY) == 0)
+    if (process && !process->is_killed && threads[current].hurried_waits == 0 &&
+        cr_draw(PREEMPT_EVERY) == 0)
         cr_threads_sleep(cr_draw(cr_draw(LONG_PAUSE_EVERY) == 0 ? 30 * CR_MS : 200));
     while (pthread_mutex_trylock(mutex) != 0) {
         lock_waiters++;
@@ -208,6 +228,10 @@ static int wait_cond_until(pthread_cond_t *cond, pthread_mutex_t *mutex,
                            const struct timespec *until)
 {
     const uint64_t until_us = until ? cr_us_of_timespec(until) : CR_NEVER;
+    if (until && threads[current].hurried_waits > 0) {
+        threads[current].hurried_waits--;
+        return ETIMEDOUT;
+    }
     unlock_mutex(mutex);
     cr_threads_wait(cond, until_us);
     lock_mutex(mutex);

@@ -28,5 +28,8 @@ void cr_threads_enter(struct cr_process *process);
 void cr_threads_wait(const void *address, uint64_t until_us);
 void cr_threads_wake(const void *address);
 void cr_threads_sleep(uint64_t us);
+/* The next timed waits of the thread with this name expire at once. Returns after the last one, or
+ * when there is no such thread. */
+void cr_threads_hurry(const struct cr_process *process, const char *name, uint32_t waits_count);
 
 #endif

@@ -6,9 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "crypto/hash.h"
 
+/* Lines go to descriptors, because commands.c redirects stdout and stderr. */
 struct cr_world cr_world;
 
 void *cr_world_take(size_t bytes)
@@ -33,18 +35,19 @@ void cr_world_note(uint32_t machine, const char *format, ...)
     cr_hasher_add(&hasher, line, strlen(line));
     cr_world.trace = cr_hasher_end(&hasher);
     if (cr_world.prints_trace)
-        printf("%11.6f node%u %s\n", (double)cr_world.now_us / 1e6, machine, line);
+        dprintf(STDOUT_FILENO, "%11.6f node%u %s\n", (double)cr_world.now_us / 1e6, machine, line);
 }
 
 _Noreturn void cr_world_fail(const char *format, ...)
 {
     va_list arguments;
-    fprintf(stderr, "seed 0x%" PRIx64 " at %.6f s: ", cr_world.seed, (double)cr_world.now_us / 1e6);
+    dprintf(STDERR_FILENO, "seed 0x%" PRIx64 " at %.6f s: ", cr_world.seed,
+            (double)cr_world.now_us / 1e6);
     va_start(arguments, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): as above */
-    vfprintf(stderr, format, arguments);
+    vdprintf(STDERR_FILENO, format, arguments);
     va_end(arguments);
-    fputc('\n', stderr);
+    dprintf(STDERR_FILENO, "\n");
     _Exit(EXIT_FAILURE);
 }
 

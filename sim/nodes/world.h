@@ -39,7 +39,9 @@ struct cr_world {
     uint64_t seed, now_us;
     struct cr_prng prng;
     bool prints_trace, has_contracts;
-    struct cr_hash trace; /* of all lines */
+    bool is_sweep;               /* of damage (sweep.h) */
+    uint32_t machines, founders; /* all validators; those of the genesis */
+    struct cr_hash trace;        /* of all lines */
     struct cr_world_counts counts;
 };
 extern struct cr_world cr_world;
@@ -47,7 +49,7 @@ extern struct cr_world cr_world;
 /* Whether the chain begins with protocol 1 and changes to 2; with contracts, from 2 to 3. */
 static inline bool cr_world_is_upgraded(void)
 {
-    return cr_world.seed % 4 == 0;
+    return !cr_world.is_sweep && cr_world.seed % 4 == 0;
 }
 
 static inline uint32_t cr_draw(uint64_t bound)

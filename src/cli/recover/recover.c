@@ -502,6 +502,7 @@ static int run(const struct cr_command *command, int words, char **word,
             "the least number of this recovery; it must be above that of every earlier manifest",
             .repeat = CR_REPEAT_HIGHEST),
     };
+    memset(&r, 0, sizeof r); /* the simulator runs many commands in one process */
     uint32_t count = CR_COUNT_OF(of_plan);
     if (step == show) count = 2;
     if (step == apply) count = 3;

@@ -192,6 +192,7 @@ static int run_repair(const struct cr_command *command, int words, char **word)
                       "delete the files that repair N has set aside"),
         CR_OPT_JSON(&wishes.json),
         CR_OPT_HOME(&wishes.home)};
+    memset(&wishes, 0, sizeof wishes); /* the simulator runs many commands in one process */
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     const int tasks = (wishes.from != NULL) + (wishes.set_aside.count > 0 || wishes.clears_halt) +

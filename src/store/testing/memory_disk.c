@@ -167,6 +167,12 @@ static const char *name_in(const char *folder, const char *path)
     return name[0] != '\0' && strchr(name, '/') == NULL ? name : NULL;
 }
 
+static bool is_at_or_below(const char *path, const char *folder)
+{
+    const size_t count = strlen(folder);
+    return strncmp(path, folder, count) == 0 && (path[count] == '/' || path[count] == '\0');
+}
+
 static void apply_change(struct cr_memory_disk *disk, uint32_t at)
 {
     const struct name *change = &disk->changes.items[at];
@@ -363,9 +369,15 @@ static int refuse(int error)
 
 /* ---- the table: files ---- */
 
+static bool is_out_of_names(const struct cr_memory_disk *disk)
+{
+    return disk->faults.names_max != 0 && disk->names.count >= disk->faults.names_max;
+}
+
 static int create_file(struct cr_memory_disk *disk, const char *path)
 {
     if (!has_parent(disk, path)) return refuse(ENOENT);
+    if (is_out_of_names(disk)) return refuse(ENOSPC);
     if (fails(disk)) return -1;
     struct inode *inode = new_inode(disk, NULL);
     change_name(disk, path, inode, false);
@@ -541,6 +553,7 @@ static int memory_make_folder(void *context, const char *path)
     struct cr_memory_disk *disk = enter(context);
     if (find(&disk->names, path) != NULL) return leave_unchanged(disk, refuse(EEXIST));
     if (!has_parent(disk, path)) return leave_unchanged(disk, refuse(ENOENT));
+    if (is_out_of_names(disk)) return leave_unchanged(disk, refuse(ENOSPC));
     if (fails(disk)) return leave(disk, -1);
     change_name(disk, path, new_inode(disk, path), false);
     return leave(disk, 0);
@@ -609,6 +622,36 @@ static int memory_list(void *context, int folder, cr_files_each *each, void *arg
     return 0;
 }
 
+static void replace_prefix(char **path, const char *from, const char *to)
+{
+    char moved[PATH_BYTES];
+    if (*path == NULL || !is_at_or_below(*path, from)) return;
+    const int count = snprintf(moved, sizeof moved, "%s%s", to, *path + strlen(from));
+    free(*path);
+    *path = strdup(moved);
+    CR_ASSERT(count < PATH_BYTES && *path != NULL);
+}
+
+static void move_below(struct names *names, const char *from, const char *to)
+{
+    for (uint32_t i = 0; i < names->count; i++) {
+        replace_prefix(&names->items[i].path, from, to);
+        if (names->items[i].inode != NULL) replace_prefix(&names->items[i].inode->folder, from, to);
+    }
+}
+
+/* Unlike that of a file, the new name of a folder needs no sync. */
+static int rename_folder(struct cr_memory_disk *disk, const char *from, const char *to)
+{
+    for (uint32_t i = 0; i < disk->names.count; i++)
+        if (name_in(to, disk->names.items[i].path) != NULL) return refuse(ENOTEMPTY);
+    cr_memory_disk_remove_folder(disk, to);
+    move_below(&disk->names, from, to);
+    move_below(&disk->changes, from, to);
+    move_below(&disk->device, from, to);
+    return 0;
+}
+
 static int memory_rename(void *context, int folder, const char *from, const char *to)
 {
     struct cr_memory_disk *disk = enter(context);
@@ -617,8 +660,8 @@ static int memory_rename(void *context, int folder, const char *from, const char
     path_of_name(disk, folder, to, new_path);
     const struct name *name = find(&disk->names, old_path);
     if (name == NULL) return leave_unchanged(disk, refuse(ENOENT));
-    CR_ASSERT(name->inode->folder == NULL); /* no folder of the store is renamed */
     if (fails(disk)) return leave(disk, -1);
+    if (name->inode->folder != NULL) return leave(disk, rename_folder(disk, old_path, new_path));
     change_name(disk, new_path, name->inode, true);
     change_name(disk, old_path, NULL, false);
     return leave(disk, 0);
@@ -805,14 +848,20 @@ uint64_t cr_memory_disk_bytes(const struct cr_memory_disk *disk)
     return disk->bytes;
 }
 
+uint32_t cr_memory_disk_names(const struct cr_memory_disk *disk)
+{
+    return disk->names.count;
+}
+
+const char *cr_memory_disk_folder(const struct cr_memory_disk *disk, int file)
+{
+    return inode_of(disk, file)->folder;
+}
+
 static void remove_below(struct cr_memory_disk *disk, struct names *names, const char *path)
 {
-    const size_t count = strlen(path);
-    for (uint32_t i = names->count; i-- > 0;) {
-        const char *name = names->items[i].path;
-        if (strncmp(name, path, count) == 0 && (name[count] == '/' || name[count] == '\0'))
-            remove_name(disk, names, i);
-    }
+    for (uint32_t i = names->count; i-- > 0;)
+        if (is_at_or_below(names->items[i].path, path)) remove_name(disk, names, i);
 }
 
 void cr_memory_disk_remove_folder(struct cr_memory_disk *disk, const char *path)

@@ -30,6 +30,7 @@ struct cr_disk_faults {
     bool is_choppy;      /* reads and writes are short and interrupted */
     bool ignores_syncs;  /* syncs succeed without an effect */
     uint64_t bytes_max;  /* size of the disk; 0: no limit */
+    uint64_t names_max;  /* its files and folders, in the place of inodes; 0: no limit */
     uint64_t call_us;    /* the clock advances by this much on each reading */
     void (*after)(void); /* called after each call that has changed something, or NULL */
 };
@@ -42,6 +43,9 @@ void cr_memory_disk_free(struct cr_memory_disk *disk); /* NULL is allowed */
 const struct cr_files *cr_memory_disk_files(struct cr_memory_disk *disk);
 struct cr_disk_faults *cr_memory_disk_faults(struct cr_memory_disk *disk);
 uint64_t cr_memory_disk_bytes(const struct cr_memory_disk *disk); /* of all files */
+uint32_t cr_memory_disk_names(const struct cr_memory_disk *disk); /* files and folders */
+/* The path of an open folder, until it is renamed. NULL: it is a file. */
+const char *cr_memory_disk_folder(const struct cr_memory_disk *disk, int file);
 
 /* Removes a folder and its files durably, as an operator would. Nothing of it may be open. */
 void cr_memory_disk_remove_folder(struct cr_memory_disk *disk, const char *path);

@@ -80,7 +80,7 @@ static bool read_lists(const json_t *json, struct cr_backup *out, char why[CR_JS
         const struct cr_backup_file *file = &out->files[out->files_count - 1];
         if (i > 0 && strcmp(file[-1].name, file->name) >= 0) return false;
     }
-    (void)snprintf(why, CR_JSON_WHY_BYTES, "history or genesis_id is not valid");
+    (void)snprintf(why, CR_JSON_WHY_BYTES, "history, home or genesis_id is not valid");
     for (size_t i = 0; i < json_array_size(history); i++) {
         json_int_t first, last;
         if (json_unpack(json_array_get(history, i), "[II!]", &first, &last) != 0 || first < 1 ||
@@ -90,6 +90,13 @@ static bool read_lists(const json_t *json, struct cr_backup *out, char why[CR_JS
                                   (struct cr_commit_range){(uint64_t)first, (uint64_t)last}))
             return false;
     }
+    for (enum cr_home_file file = 0; file < CR_HOME_FILES; file++) {
+        const json_t *digest =
+            json_object_get(json_object_get(json, "home"), cr_home_file_name(file));
+        if (digest != NULL && !cr_json_read_hex(digest, out->home[file].bytes, CR_HASH_BYTES))
+            return false;
+    }
+    out->number = (uint64_t)json_integer_value(json_object_get(json, "number"));
     out->is_archive = json_is_true(json_object_get(json, "archive"));
     return cr_json_read_hex(json_object_get(json, "genesis_id"), out->genesis_id.bytes,
                             CR_HASH_BYTES);
@@ -273,6 +280,16 @@ static json_t *json_of_file(const struct cr_backup_file *file)
     return json;
 }
 
+static json_t *json_of_home(const struct cr_backup *backup)
+{
+    json_t *home = json_object();
+    for (enum cr_home_file file = 0; file < CR_HOME_FILES; file++) {
+        if (!cr_hash_is_zero(&backup->home[file]))
+            (void)json_object_set_new(home, cr_home_file_name(file), hex(&backup->home[file]));
+    }
+    return home;
+}
+
 /* NULL: out of memory. */
 static char *text_of(const struct cr_backup *backup)
 {
@@ -286,9 +303,10 @@ static char *text_of(const struct cr_backup *backup)
     for (uint32_t i = 0; i < backup->files_count; i++)
         (void)json_array_append_new(files, json_of_file(&backup->files[i]));
     json_t *json =
-        json_pack("{s:i,s:o,s:I,s:o,s:o,s:b}", "format", FORMAT, "genesis_id",
+        json_pack("{s:i,s:o,s:I,s:o,s:o,s:b,s:I,s:o}", "format", FORMAT, "genesis_id",
                   hex(&backup->genesis_id), "commit", (json_int_t)cr_backup_commit(backup), "files",
-                  files, "history", history, "archive", backup->is_archive);
+                  files, "history", history, "archive", backup->is_archive, "number",
+                  (json_int_t)backup->number, "home", json_of_home(backup));
     char *text = NULL;
     if (json != NULL && json_array_size(files) == backup->files_count && digest_of(json, &digest) &&
         json_object_set_new(json, "digest", hex(&digest)) == 0)

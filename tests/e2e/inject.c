@@ -6,6 +6,7 @@
  *   sync-hangs   each sync blocks
  *   sync-fails   a sync that has blocked fails when it is released
  *   print-syncs  each fsync prints the inode of its file or folder
+ *   share        no folder can be synced, as on some network shares
  *   free-mib     so much is free on a disk of 100 GiB
  *   clock-s      the wall clock is so far ahead, or behind if the number is negative
  *   cut-ports    datagrams to these ports are lost
@@ -95,6 +96,10 @@ int fsync(int fd)
     struct stat synced;
     if (read_fault("print-syncs", text) && fstat(fd, &synced) == 0)
         dprintf(STDOUT_FILENO, "%llu\n", (unsigned long long)synced.st_ino);
+    if (read_fault("share", text) && fstat(fd, &synced) == 0 && S_ISDIR(synced.st_mode)) {
+        errno = EINVAL;
+        return -1;
+    }
     return (int)syscall(SYS_fsync, fd);
 }
 

@@ -6,13 +6,18 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/repair/job.h"
 #include "cli/setup/backup_home.h"
 #include "cli/setup/saved_protocol.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
 #include "repair/backup_manifest.h"
+#include "repair/members.h"
+#include "repair/reach.h"
 #include "store/history/merge.h"
 #include "wire/features.h"
+
+enum { REREAD_BYTES = 256 * 1024 * 1024 }; /* a few seconds of a slow disk */
 
 struct wishes {
     const char *home;
@@ -38,7 +43,7 @@ static int read_options(const struct cr_command *command, int words, char **word
 {
     const int code = cr_options_read(command, words, word, list, count, &out->words);
     if (code >= 0) return code;
-    out->job.io = &cr_files_system;
+    out->job.io = cr_backup_files();
     out->job.folder = out->words.list[0];
     out->job.report = report;
     return code;
@@ -63,17 +68,13 @@ static int refuse_damage(const struct wishes *wishes)
 
 static int load_node(struct wishes *wishes, struct cr_config *config, struct cr_hash *id)
 {
+    static struct cr_genesis genesis;
     struct cr_config_failure failure;
     const int code = cr_cli_config_load(wishes->home, config);
     if (code != CR_EXIT_OK) return code;
-    struct cr_genesis *genesis = calloc(1, sizeof *genesis);
-    if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    const enum cr_err err = cr_genesis_load(config->genesis, genesis, &failure);
-    *id = genesis->id;
-    /* As for pruning: other nodes have nothing but the log to make their state again from. */
-    wishes->job.trims_log = !wishes->keeps_log && genesis->validators_count > 1 &&
-                            cr_protocol_has(genesis->protocol, CR_FEATURE_SUMMARIES);
-    free(genesis);
+    const enum cr_err err = cr_genesis_load(config->genesis, &genesis, &failure);
+    *id = genesis.id;
+    wishes->job.genesis = &genesis;
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
 }
 
@@ -86,8 +87,9 @@ static int refuse_chain(const char *folder)
 }
 
 /* `backup new --repair` gives up lost history for the whole folder, but rewrites only the newest
- * manifest. So a former backup expects no pieces that the newest one does not. */
-static void narrow_history(struct cr_backup_job *job, struct cr_backup *former)
+ * manifest. So a former backup expects no pieces that the newest one does not. The folder also has
+ * only the newest files of the home. */
+static void follow_newest(struct cr_backup_job *job, struct cr_backup *former)
 {
     struct cr_backup newest = {0};
     struct cr_commit_ranges both = {0};
@@ -104,6 +106,7 @@ static void narrow_history(struct cr_backup_job *job, struct cr_backup *former)
     }
     free(is_known ? former->history.list : both.list);
     if (is_known) former->history = both;
+    memcpy(former->home, newest.home, sizeof former->home);
     cr_backup_free(&newest);
 }
 
@@ -114,7 +117,7 @@ static int open_backup(struct wishes *wishes, struct cr_backup *out, int *lock)
     *lock = cr_cli_lock(job->folder);
     const enum cr_err err =
         cr_backup_manifest_load(job, wishes->until, out, &wishes->is_manifest_damaged);
-    if (err == CR_OK && wishes->until != 0) narrow_history(job, out);
+    if (err == CR_OK && wishes->until != 0) follow_newest(job, out);
     return fail_job(job, err);
 }
 
@@ -144,6 +147,7 @@ static void print_backup(const struct wishes *wishes, const struct cr_backup *ba
     printf("%s up to commit %" PRIu64 ": %.1f MB", verb, commit, (double)all / 1e6);
     if (bytes != all) printf(", %.1f MB of it new", (double)bytes / 1e6);
     if (!has_state(backup)) printf("; no saved state: a restored node executes the whole log");
+    if (wishes->job.has_unread) printf("; only a part of the old files was checked");
     printf("\n");
 }
 
@@ -162,20 +166,25 @@ static int keep_older(struct cr_backup_job *job, const struct cr_backup *older)
                        until);
 }
 
-static int create(struct wishes *wishes, struct cr_backup *older, struct cr_backup *backup)
+static int create(struct wishes *wishes, const struct cr_config *config, struct cr_backup *older,
+                  struct cr_backup *backup)
 {
     struct cr_backup_job *job = &wishes->job;
     const char *folder = job->folder;
     enum cr_err err = cr_backup_manifest_load(job, 0, older, &wishes->is_manifest_damaged);
     if (err == CR_OK && !cr_hash_equal(&older->genesis_id, &backup->genesis_id))
         return refuse_chain(folder);
+    int code = err == CR_ERR_NOT_FOUND ? cr_cli_home_claim(job, config) : CR_EXIT_OK;
+    if (code != CR_EXIT_OK) return code;
     if (err == CR_ERR_NOT_FOUND) err = cr_backup_claim_chunks(job);
     if (err != CR_OK) return fail_job(job, err);
     cr_progress("backing up into %s", folder);
     err = cr_backup_create(job, older, backup);
-    int code = fail_job(job, err);
+    code = fail_job(job, err);
+    if (code == CR_EXIT_OK) code = cr_cli_home_stage(job, config, older, backup);
     if (code == CR_EXIT_OK && job->needs_older) code = keep_older(job, older);
     if (code == CR_EXIT_OK) code = fail_job(job, cr_backup_manifest_save(job, 0, backup));
+    if (code == CR_EXIT_OK) code = cr_cli_home_commit(job, backup);
     /* Chunks of a failed backup would fill the disk, but they help the next try with a busy
      * node. */
     const uint64_t former = err != CR_ERR_BUSY ? cr_backup_manifest_clean(job) : UINT64_MAX;
@@ -184,6 +193,30 @@ static int create(struct wishes *wishes, struct cr_backup *older, struct cr_back
         cr_backup_merge(job, backup, former, CR_MERGE_COMMITS) != CR_OK)
         report(job->failure.text);
     return code;
+}
+
+/* As for pruning: a lone validator and protocol 1 rebuild a state only from the log. */
+static bool may_trim_log(const struct cr_config *config, const struct cr_genesis *genesis)
+{
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, config);
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_SUMMARIES)) return false;
+    const struct cr_members members = cr_members_find(job, genesis, NULL);
+    return cr_repair_ok(job) && members.count > 1;
+}
+
+static int print_saved(const struct wishes *wishes, const struct cr_backup *backup)
+{
+    const struct cr_backup_job *job = &wishes->job;
+    if (job->damaged > 0 && !job->repairs) {
+        return cr_cli_fail(
+            CR_EXIT_VERIFICATION,
+            "the backup in %s reaches commit %" PRIu64
+            " now, but has lost history that this node does not have: back up a node that has it into this folder, or give it up with 'creto backup new --repair'",
+            job->folder, cr_backup_commit(backup));
+    }
+    print_backup(wishes, backup, "saved", "new_bytes", &job->new_bytes);
+    return CR_EXIT_OK;
 }
 
 static int run_backup_create(const struct cr_command *command, int words, char **word)
@@ -210,15 +243,16 @@ static int run_backup_create(const struct cr_command *command, int words, char *
     int file_lock = -1; /* that of a folder does not reach other clients of NFS */
     err = cr_files_lock_file(&cr_files_system, folder, &file_lock, &wishes.job.failure);
     wishes.job.data = config.data;
+    wishes.job.reread_bytes = REREAD_BYTES;
+    wishes.job.trims_log = !wishes.keeps_log && may_trim_log(&config, wishes.job.genesis);
     wishes.job.is_archive = config.archive;
     wishes.job.trusted = config.trusted_epoch;
     wishes.job.allows_gaps = !config.archive && (cr_config_is_set(&config, "storage.keep_days") ||
                                                  cr_config_is_set(&config, "storage.keep_bytes"));
     /* Other errors: the file system has no locks, or the first write will fail, too. */
-    code = err == CR_ERR_BUSY ? fail_job(&wishes.job, err) : create(&wishes, &older, &backup);
-    if (code == CR_EXIT_OK) code = cr_cli_home_save(&config, folder);
-    if (code == CR_EXIT_OK)
-        print_backup(&wishes, &backup, "saved", "new_bytes", &wishes.job.new_bytes);
+    code =
+        err == CR_ERR_BUSY ? fail_job(&wishes.job, err) : create(&wishes, &config, &older, &backup);
+    if (code == CR_EXIT_OK) code = print_saved(&wishes, &backup);
     if (file_lock >= 0) close(file_lock);
     cr_backup_free(&older);
     close_backup(&backup, lock);
@@ -230,12 +264,12 @@ static int run_backup_create(const struct cr_command *command, int words, char *
 static int verify(struct wishes *wishes, const struct cr_backup *backup)
 {
     cr_progress("verifying the backup in %s", wishes->job.folder);
-    wishes->job.genesis = cr_cli_home_genesis(wishes->job.folder, &backup->genesis_id);
-    if (wishes->job.genesis == NULL)
-        report("no signatures are verified until 'creto backup new' has added the genesis");
+    bool is_damaged = wishes->is_manifest_damaged;
+    const int code = cr_cli_home_verify(&wishes->job, backup, &is_damaged);
+    if (code != CR_EXIT_OK) return code;
     const enum cr_err err = cr_backup_verify(&wishes->job, backup);
     if (err != CR_OK && err != CR_ERR_CORRUPT) return fail_job(&wishes->job, err);
-    if (err != CR_OK || wishes->is_manifest_damaged) return refuse_damage(wishes);
+    if (err != CR_OK || is_damaged) return refuse_damage(wishes);
     print_backup(wishes, backup, "complete", "verified_bytes", NULL);
     return CR_EXIT_OK;
 }
@@ -301,6 +335,44 @@ static int prepare_guard(const struct cr_config *config, struct cr_guard **guard
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
 }
 
+static void name_newer_commits(const struct cr_config *config, const struct cr_backup *backup)
+{
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, config);
+    const struct cr_reach aside = cr_reach_find_aside(job, &backup->genesis_id);
+    const struct cr_reached kept = cr_reach_newest(&aside);
+    const struct cr_reach own =
+        kept.commit > 0 ? cr_reach_find(job, &backup->genesis_id, 0) : aside;
+    const struct cr_reached restored = cr_reach_newest(&own);
+    if (!cr_repair_ok(job)) {
+        cr_repair_warn(job, "warning: a repair may have set newer commits aside: %s",
+                       job->failure.text);
+    } else if (cr_reached_is_before(&restored, &kept)) {
+        cr_repair_warn(job,
+                       "warning: repair %" PRIu64 " has set aside commits up to %" PRIu64
+                       ", which are newer than this backup; if no other node has them, "
+                       "'creto repair --undo %" PRIu64 "' puts them back",
+                       kept.repair, kept.commit, kept.repair);
+    }
+}
+
+/* For a restore without room: files that were set aside may fill the disk. */
+static void name_discard(const struct cr_config *config, const struct cr_backup *backup,
+                         const char *folder)
+{
+    struct cr_cli_job run;
+    char word[CR_SHELL_WORD_BYTES];
+    struct cr_repair_job *job = cr_cli_job_init(&run, config);
+    const struct cr_reach aside = cr_reach_find_aside(job, &backup->genesis_id);
+    const uint64_t repair = cr_reach_newest(&aside).repair;
+    if (!cr_repair_ok(job) || repair == 0) return;
+    cr_repair_warn(
+        job,
+        "to free the space of files that this backup has, too, run 'creto repair --discard %" PRIu64
+        " --from %s --apply'",
+        repair, cr_shell_word(folder, word));
+}
+
 static int restore(struct wishes *wishes, const struct cr_config *config,
                    const struct cr_backup *backup)
 {
@@ -309,11 +381,15 @@ static int restore(struct wishes *wishes, const struct cr_config *config,
     int code = prepare_guard(config, &guard);
     if (code != CR_EXIT_OK) return code;
     cr_progress("restoring the backup in %s", folder);
+    wishes->job.io = &cr_files_system; /* a node needs a disk that syncs folders */
     wishes->job.data = config->data;
     const enum cr_err err = cr_backup_restore(&wishes->job, backup, guard);
     cr_guard_close(guard);
     if (err == CR_ERR_CORRUPT) return refuse_damage(wishes);
-    if (err != CR_OK) return fail_job(&wishes->job, err);
+    code = fail_job(&wishes->job, err);
+    if (err == CR_ERR_NO_SPACE) name_discard(config, backup, folder);
+    if (code != CR_EXIT_OK) return code;
+    name_newer_commits(config, backup);
     (void)cr_cli_check_saved_protocol(config, CR_EXIT_OK);
     print_backup(wishes, backup, wishes->job.damaged > 0 ? "salvaged" : "restored",
                  "restored_bytes", NULL);
@@ -337,8 +413,7 @@ static int run_backup_restore(const struct cr_command *command, int words, char 
     int code = read_options(command, words, word, list, CR_COUNT_OF(list), &wishes);
     if (code >= 0) return code;
     code = open_backup(&wishes, &backup, &lock);
-    if (code == CR_EXIT_OK)
-        code = cr_cli_home_restore(wishes.home, wishes.job.folder, &backup.genesis_id);
+    if (code == CR_EXIT_OK) code = cr_cli_home_restore(wishes.home, &wishes.job, &backup);
     if (code == CR_EXIT_OK) code = load_node(&wishes, &config, &genesis_id);
     if (code == CR_EXIT_OK && !cr_hash_equal(&backup.genesis_id, &genesis_id))
         code = refuse_chain(wishes.words.list[0]);

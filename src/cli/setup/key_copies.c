@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto key backup, key restore, key destroy: the copies of a validator's keys. */
 #include "repair/key_copies.h"
+#include "store/backup/backup.h"
 
 #include "cli/passphrase.h"
 #include "cli/repair/job.h"
@@ -21,6 +22,7 @@ static int run_key_backup(const struct cr_command *command, int words, char **wo
     if (code != CR_EXIT_OK) return code;
     struct cr_cli_job run;
     struct cr_repair_job *job = cr_cli_job_init(&run, &config);
+    job->io = cr_backup_files();
     const bool has_secret = cr_keys_back_up(job, folder.list[0], takes_next);
     code = cr_cli_job_result(job);
     if (code == CR_EXIT_OK) {

@@ -93,6 +93,14 @@ bool cr_backup_file_is(const struct cr_backup_file *file, const char *suffix)
     return dot != NULL && strcmp(dot, suffix) == 0;
 }
 
+const char *cr_home_file_name(enum cr_home_file file)
+{
+    static const char *const names[CR_HOME_FILES] = {"genesis.json", "creto.conf", "validator.json",
+                                                     "epochs.json", "tokens"};
+    CR_ASSERT(file < CR_HOME_FILES);
+    return names[file];
+}
+
 /* ---- ranges of commits ---- */
 
 bool cr_commit_ranges_add(struct cr_commit_ranges *ranges, struct cr_commit_range range)

@@ -47,12 +47,25 @@ void cr_commit_ranges_join(struct cr_commit_ranges *ranges);
  * all. */
 bool cr_commit_ranges_miss(const struct cr_commit_ranges *ranges, struct cr_commit_range *wanted);
 
+/* The files of a node's home that a backup has copies of. */
+enum cr_home_file {
+    CR_HOME_GENESIS,
+    CR_HOME_CONFIG,
+    CR_HOME_VALIDATOR,
+    CR_HOME_EPOCHS,
+    CR_HOME_TOKENS,
+    CR_HOME_FILES,
+};
+const char *cr_home_file_name(enum cr_home_file file);
+
 struct cr_backup {
     struct cr_hash genesis_id;
     struct cr_backup_file *files; /* ascending by name */
     uint32_t files_count, files_max;
-    struct cr_commit_ranges history; /* what its pieces must cover, ascending */
-    bool is_archive;                 /* its log is meant to be kept for ever */
+    struct cr_commit_ranges history;    /* what its pieces must cover, ascending */
+    bool is_archive;                    /* its log is meant to be kept for ever */
+    uint64_t number;                    /* counts the backups into its folder */
+    struct cr_hash home[CR_HOME_FILES]; /* digests; zeros: it has no such file */
 };
 
 /* Appends a file entry with room for the chunk digests of `bytes` bytes. NULL: out of memory, or
@@ -62,6 +75,13 @@ void cr_backup_free(struct cr_backup *backup);
 uint64_t cr_backup_commit(const struct cr_backup *backup); /* the newest one; 0: none */
 uint64_t cr_backup_bytes(const struct cr_backup *backup);
 
+/* The system's calls for writing to the folder of a backup. Some network shares cannot sync a
+ * folder at all, and that is no failure here. */
+const struct cr_files *cr_backup_files(void);
+/* Renames a file to NAME.kept-N, with the first free N. Nothing if there is no such file. False:
+ * errno says why. */
+CR_MUST_CHECK bool cr_backup_make_way(const struct cr_files *io, int folder, const char *name);
+
 /* One command. */
 struct cr_backup_job {
     const struct cr_files *io;
@@ -70,6 +90,9 @@ struct cr_backup_job {
     bool allows_gaps; /* create: the node is configured to delete history */
     bool is_archive;  /* create: the node is configured to keep its log */
     bool trims_log;   /* create: commits before the snapshots are kept only as pieces */
+    /* create: about so many bytes of the chunks that it takes over are read, and as many of the
+     * pieces; 0: all. The next backups read the others. */
+    uint64_t reread_bytes;
     struct cr_trusted_epoch trusted;  /* create: of the node's configuration */
     const struct cr_genesis *genesis; /* verify, supply; NULL: no signature is verified */
     bool salvages;                    /* restore: goes on after damage */
@@ -78,6 +101,7 @@ struct cr_backup_job {
     /* Results. */
     uint64_t new_bytes, history_bytes;
     uint64_t damaged; /* how many findings were damage in the backup */
+    bool has_unread;  /* create: it has taken over something without reading it */
     bool needs_older; /* create, with `allows_gaps`: only `older` has some commits, so keep it */
     struct cr_store_failure failure;
 

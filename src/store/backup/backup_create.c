@@ -186,11 +186,13 @@ enum cr_err cr_backup_create(struct cr_backup_job *job, const struct cr_backup *
                              struct cr_backup *out)
 {
     struct cr_copy copy = {.job = job, .older = older, .out = out};
+    copy.older_bytes = cr_backup_bytes(older);
     copy.trims = job->trims_log && !job->is_archive && !older->is_archive;
     copy.data = open(job->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (copy.data < 0) return cr_store_fail_errno(&job->failure, "open folder", job->data);
     enum cr_err err = cr_backup_begin(job, true);
     if (err == CR_OK) err = copy_all(&copy);
+    out->number = older->number + 1;
     cr_backup_end(job);
     close(copy.data);
     return err;

@@ -228,6 +228,7 @@ static void the_log_of_an_archive_is_not_replaced(void **state)
 static void a_backup_without_state_has_an_intact_log(void **state)
 {
     (void)state;
+    job.reread_bytes = 1;
     flip_text(chunk_of("log/00000000.seg").text, "vertex 1;");
     cr_state_db_condemn(node.db);
     assert_int_equal(create(), CR_OK);

@@ -333,6 +333,32 @@ static void any_damaged_file_is_found_and_repaired(void **state)
     }
 }
 
+/* The backup is far above its limit for reading, so each run reads only a part of it. */
+static void backups_take_turns_to_find_all_damage(void **state)
+{
+    (void)state;
+    job.reread_bytes = 1;
+    flip_text(chunk_of("log/00000000.seg").text, "vertex 1;");
+    flip("backup/history" PIECE(1, 1), 200);
+    bool has_unread = false;
+    for (uint32_t i = 0; i < 32; i++) {
+        assert_int_equal(create(), CR_OK);
+        has_unread |= job.has_unread;
+    }
+    assert_true(has_unread);
+    assert_int_equal(verify(), CR_OK);
+}
+
+static void a_piece_that_is_damaged_twice_is_kept_twice(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++) {
+        flip("backup/history" PIECE(1, 1), 200 + i);
+        create_and_restore();
+    }
+    assert_true(is_there("backup/history/damaged" PIECE(1, 1) ".kept-1"));
+}
+
 static void salvage_gives_all_that_is_intact(void **state)
 {
     (void)state;
@@ -400,6 +426,8 @@ int main(void)
         BACKUP_TEST(certificates_are_only_added),
         BACKUP_TEST(a_damaged_piece_is_kept_until_there_is_a_better_one),
         BACKUP_TEST(any_damaged_file_is_found_and_repaired),
+        BACKUP_TEST(backups_take_turns_to_find_all_damage),
+        BACKUP_TEST(a_piece_that_is_damaged_twice_is_kept_twice),
         BACKUP_TEST(salvage_gives_all_that_is_intact),
         BACKUP_TEST(a_limit_of_open_files_is_no_damage),
         BACKUP_TEST(a_lost_piece_is_reported_until_a_repair),

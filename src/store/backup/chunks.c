@@ -25,12 +25,40 @@ int cr_backup_open_folder(const struct cr_files *io, const char *parent, const c
     return cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
 }
 
+static int sync_folder_if_possible(void *context, int folder)
+{
+    if (cr_files_system.sync_folder(context, folder) == 0) return 0;
+    return errno == EINVAL || errno == ENOTSUP || errno == ENOSYS ? 0 : -1;
+}
+
+const struct cr_files *cr_backup_files(void)
+{
+    static struct cr_files files;
+    files = cr_files_system;
+    files.sync_folder = sync_folder_if_possible;
+    return &files;
+}
+
+bool cr_backup_make_way(const struct cr_files *io, int folder, const char *name)
+{
+    enum { KEPT_MAX = 1000 };
+    char kept[PATH_MAX + 1]; /* a cut path is too long to be used */
+    if (!cr_files_has(io, folder, name)) return true;
+    for (unsigned number = 1; number <= KEPT_MAX; number++) {
+        (void)snprintf(kept, sizeof kept, "%s.kept-%u", name, number);
+        if (!cr_files_has(io, folder, kept))
+            return io->rename(io->context, folder, name, kept) == 0;
+    }
+    errno = EEXIST;
+    return false;
+}
+
 _Static_assert((int)CR_LOG_SEGMENT_BYTES >= (int)CR_BACKUP_CHUNK_BYTES, "`image` holds a chunk");
 
 enum cr_err cr_backup_begin(struct cr_backup_job *job, bool writes)
 {
     job->new_bytes = job->history_bytes = job->damaged = 0;
-    job->needs_older = false;
+    job->needs_older = job->has_unread = false;
     job->chunk = malloc(CR_BACKUP_CHUNK_BYTES);
     job->image = malloc(CR_LOG_SEGMENT_BYTES);
     job->chunks = cr_backup_open_folder(job->io, job->folder, CR_BACKUP_CHUNKS, writes);

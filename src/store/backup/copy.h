@@ -13,6 +13,7 @@ struct cr_copy {
     const struct cr_backup *older;
     const struct cr_backup *repeated; /* files from the attempt before this one */
     struct cr_backup *out;
+    uint64_t older_bytes;
     bool rereads_state;             /* none of its files is taken over from `older` */
     struct cr_log_floor floor;      /* of the copy */
     bool trims;                     /* it may be above that of the node */
@@ -32,8 +33,11 @@ static inline uint64_t cr_modified_ns(const struct stat *status)
 /* ---- copy_file.c ---- */
 
 enum cr_err cr_copy_cannot_read(const struct cr_copy *copy); /* the node; errno says why */
-/* `reads`: they must be intact, too. */
-bool cr_copy_has_chunks(struct cr_backup_job *job, const struct cr_backup_file *file, bool reads);
+/* Whether this backup reads a chunk or piece that it takes over. All of that kind have `bytes`. */
+bool cr_copy_rereads(const struct cr_copy *copy, const struct cr_hash *id, uint64_t bytes);
+/* Whether the chunks of a file of `older` are there, and intact as far as they are read. */
+bool cr_copy_has_chunks(const struct cr_copy *copy, const struct cr_backup_file *file,
+                        bool reads_all);
 /* Reuses a file that was copied before and has not changed since. False: copy it. */
 bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat *status);
 /* Copies as many bytes as the file has when it is opened. `is_final`: it never changes again.

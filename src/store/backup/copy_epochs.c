@@ -76,11 +76,11 @@ static bool add_new_record(void *context, const uint8_t *record, size_t count)
 }
 
 /* Usually the node has only appended to the file that the former backup has. If that ends with the
- * same chunk, its chunks are taken over unread. */
+ * same chunk, its chunks are taken over. */
 static bool take_over(struct merge *merge, int fd, const struct cr_backup_file *old)
 {
     if (fd < 0 || old == NULL || old->bytes == 0 || merge->job->repairs ||
-        !cr_copy_has_chunks(merge->job, old, false))
+        !cr_copy_has_chunks(merge->copy, old, false))
         return false;
     const uint64_t last = cr_backup_chunks(old) - 1;
     const size_t count = cr_backup_chunk_bytes(old, last);

@@ -11,14 +11,36 @@ enum cr_err cr_copy_cannot_read(const struct cr_copy *copy)
     return cr_store_fail_errno(&copy->job->failure, "read files in", copy->job->data);
 }
 
-bool cr_copy_has_chunks(struct cr_backup_job *job, const struct cr_backup_file *file, bool reads)
+/* A backup may have terabytes, so its files take turns. The number of turns is a power of two: then
+ * each file is read once in TURNS_MAX backups, also while the folder grows. */
+bool cr_copy_rereads(const struct cr_copy *copy, const struct cr_hash *id, uint64_t bytes)
 {
+    enum { TURNS_MAX = 32 };
+    struct cr_backup_job *job = copy->job;
+    uint64_t turns = 1;
+    if (job->repairs || job->reread_bytes == 0) return true;
+    while (turns < TURNS_MAX && bytes / turns > job->reread_bytes)
+        turns *= 2;
+    const bool is_due = id->bytes[0] % turns == copy->older->number % turns;
+    job->has_unread |= !is_due;
+    return is_due;
+}
+
+bool cr_copy_has_chunks(const struct cr_copy *copy, const struct cr_backup_file *file,
+                        bool reads_all)
+{
+    struct cr_backup_job *job = copy->job;
     for (uint64_t i = 0; i < cr_backup_chunks(file); i++) {
         struct stat status;
-        if (fstatat(job->chunks, cr_chunk_name(&file->chunks[i]).text, &status, 0) != 0 ||
-            (uint64_t)status.st_size != cr_backup_chunk_bytes(file, i))
-            return false;
-        if (reads && cr_chunk_read(job, file, i, job->chunk) != CR_OK) return false;
+        const bool reads = reads_all || cr_copy_rereads(copy, &file->chunks[i], copy->older_bytes);
+        if (fstatat(job->chunks, cr_chunk_name(&file->chunks[i]).text, &status, 0) == 0 &&
+            (uint64_t)status.st_size == cr_backup_chunk_bytes(file, i) &&
+            (!reads || cr_chunk_read(job, file, i, job->chunk) == CR_OK))
+            continue;
+        cr_backup_report(job, false,
+                         "%s in the backup is damaged or cannot be read, so it is copied again",
+                         file->name);
+        return false;
     }
     return true;
 }
@@ -32,12 +54,10 @@ bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat
         return false;
     const bool is_state = !cr_backup_file_is(old, ".seg");
     if (repeated == NULL && is_state && copy->rereads_state) return false;
-    /* A log may have terabytes, so its chunks are read only on request, or if a restore would
-     * need all of them. The saved index is copied first. */
+    /* Without a state, a restored node needs the whole log. The saved index is copied first. */
     const bool has_state =
         copy->out->files_count > 0 && cr_backup_file_is(&copy->out->files[0], ".tree");
-    const bool reads = repeated == NULL && (copy->job->repairs || is_state || !has_state);
-    if (!cr_copy_has_chunks(copy->job, old, reads)) return false;
+    if (repeated == NULL && !cr_copy_has_chunks(copy, old, is_state || !has_state)) return false;
     struct cr_backup_file *file = cr_backup_add(copy->out, name, old->bytes);
     if (file == NULL) return false;
     memcpy(file->chunks, old->chunks, cr_backup_chunks(old) * sizeof *old->chunks);

@@ -118,6 +118,24 @@ static enum cr_err move_piece(const struct cr_pieces *from, const struct cr_piec
     return cr_backup_cannot_write(to->job);
 }
 
+/* A piece of the same name that was set aside earlier may have other intact blocks. */
+static enum cr_err set_piece_aside(const struct history *h, const struct cr_pieces *to,
+                                   struct cr_commit_range range)
+{
+    char name[CR_PIECE_NAME_BYTES];
+    cr_piece_name(range, name);
+    if (!cr_backup_make_way(h->job->io, to->folder.fd, name)) return cr_backup_cannot_write(h->job);
+    return move_piece(&h->kept, to, range);
+}
+
+static uint64_t count_bytes(const struct cr_pieces *pieces)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < pieces->ranges.count; i++)
+        bytes += cr_pieces_bytes(pieces, pieces->ranges.list[i]);
+    return bytes;
+}
+
 static void report_damaged(const struct history *h, const struct cr_pieces *at,
                            struct cr_commit_range range)
 {
@@ -127,23 +145,25 @@ static void report_damaged(const struct history *h, const struct cr_pieces *at,
                      name, h->damaged.path);
 }
 
-/* Reads the pieces that are about to become the only copy of their commits. A damaged one is moved
- * aside, so that it is copied again. */
+/* Reads the pieces that are about to become the only copy of their commits, and those whose turn it
+ * is. A damaged one is moved aside, so that it is copied again. */
 static enum cr_err sort_out_damaged(struct history *h)
 {
     struct cr_commit_ranges *ranges = &h->kept.ranges;
+    const uint64_t bytes = count_bytes(&h->kept);
     size_t count = 0;
     for (size_t i = 0; i < ranges->count; i++) {
         const struct cr_commit_range range = ranges->list[i];
         const bool matters =
             cr_max(range.first, h->dropped.first) <= cr_min(range.last, h->dropped.last);
         struct cr_piece_check check;
-        enum cr_err err =
-            matters || h->job->repairs ? cr_pieces_verify(&h->kept, range, &check) : CR_OK;
+        const struct cr_hash id = cr_hash_of(&range, sizeof range);
+        const bool reads = matters || cr_copy_rereads(h->copy, &id, bytes);
+        enum cr_err err = reads ? cr_pieces_verify(&h->kept, range, &check) : CR_OK;
         if (err == CR_OK) ranges->list[count++] = range;
         if (err == CR_ERR_CORRUPT) {
             report_damaged(h, &h->kept, range);
-            err = move_piece(&h->kept, &h->damaged, range);
+            err = set_piece_aside(h, &h->damaged, range);
         }
         if (err != CR_OK) return err;
     }
@@ -171,7 +191,7 @@ static enum cr_err sort_out_other_branch(struct history *h)
             continue;
         }
         err = open_pieces(h, CR_BACKUP_OTHER, &other);
-        if (err == CR_OK) err = move_piece(&h->kept, &other, range);
+        if (err == CR_OK) err = set_piece_aside(h, &other, range);
         cr_backup_report(h->job, false,
                          "the piece of commits %" PRIu64 " to %" PRIu64
                          " is of another branch; it is kept in %s",
@@ -272,9 +292,7 @@ static enum cr_err list_history(struct history *h)
 {
     struct cr_commit_ranges *history = &h->copy->out->history;
     enum cr_err err = CR_OK;
-    h->job->history_bytes = 0;
-    for (size_t i = 0; i < h->kept.ranges.count; i++)
-        h->job->history_bytes += cr_pieces_bytes(&h->kept, h->kept.ranges.list[i]);
+    h->job->history_bytes = count_bytes(&h->kept);
     cr_pieces_report_missing(&h->kept, &h->copy->older->history);
     if (!h->job->repairs) err = join_ranges(h->job, history, &h->copy->older->history);
     return err == CR_OK ? join_ranges(h->job, history, &h->kept.ranges) : err;

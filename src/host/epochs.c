@@ -144,10 +144,20 @@ enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync 
                                      struct cr_host_failure *failure)
 {
     host->state_sync = sync;
+    host->has_no_core = true;
     host->view.epoch = host->io.head(host->io.context)->epoch;
     /* The last core may have ended before it began this epoch. */
     const enum cr_err err = cr_host_check_trusted(host, &host->view.epoch, failure);
     return err == CR_OK ? begin_committee(host, 0, failure) : err;
+}
+
+enum cr_err cr_host_start_without_core(struct cr_host *host, struct cr_host_failure *failure)
+{
+    host->has_no_core = true;
+    host->view.epoch = host->io.head(host->io.context)->epoch;
+    const enum cr_err err = cr_host_check_trusted(host, &host->view.epoch, failure);
+    if (err != CR_OK && failure->problem != CR_HOST_TRUSTED_UNKNOWN) return err;
+    return begin_committee(host, 0, failure);
 }
 
 /* Reads the reputation with which the epoch before has ended. That entry never changes, so a

@@ -165,7 +165,7 @@ bool cr_host_on_frame(struct cr_host *host, uint32_t peer, const uint8_t *bytes,
         on_state_message(host, peer, &state, bytes, count);
         return true;
     }
-    if (host->state_sync) return true;
+    if (host->has_no_core) return true;
     if (cr_tx_message_check(bytes, count)) {
         cr_budget_charge(&record->budget, CR_COST_REQUESTS, 1, now_us);
         cr_host_take_peer_tx(host, peer, bytes, count);
@@ -224,6 +224,6 @@ void cr_host_on_peer(struct cr_host *host, uint32_t peer, bool up)
     note_status(host, peer, NULL);
     if (host->state_sync)
         cr_state_sync_on_peer(host->state_sync, peer, up);
-    else if (cr_host_is_peer(host, peer))
+    else if (!host->has_no_core && cr_host_is_peer(host, peer))
         cr_host_step(host, &event);
 }

@@ -334,6 +334,9 @@ CR_MUST_CHECK bool cr_host_start(struct cr_host *host);
  * state on to `sync`. It takes no other events. */
 CR_MUST_CHECK enum cr_err cr_host_start_state_sync(struct cr_host *host, struct cr_state_sync *sync,
                                                    struct cr_host_failure *failure);
+/* The same for a repair of the log, which may be too damaged to show the trusted epoch. */
+CR_MUST_CHECK enum cr_err cr_host_start_without_core(struct cr_host *host,
+                                                     struct cr_host_failure *failure);
 
 /* ---- events ---- */
 /* False: there is no room now. Deliver the frame again after io.resume. */

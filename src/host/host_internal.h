@@ -96,8 +96,9 @@ struct cr_host {
     struct cr_authors had_votes;                   /* in any epoch of this process */
     struct cr_evidence_reporter *evidence;
     struct cr_jail_watch jail;
-    uint64_t evidence_us;             /* last run of `evidence` and `jail` */
-    struct cr_state_sync *state_sync; /* NULL: the host runs a core */
+    uint64_t evidence_us; /* last run of `evidence` and `jail` */
+    bool has_no_core;
+    struct cr_state_sync *state_sync; /* may be NULL */
     struct cr_recovery *recovery;
     uint8_t *log_record;               /* room for a record while the host recovers, else NULL */
     uint8_t *cert_read, *cert_written; /* [CR_EPOCH_CERT_BYTES_MAX] */
@@ -111,7 +112,7 @@ static inline uint64_t cr_host_now_us(const struct cr_host *host)
 /* The net may know seats of a later epoch, and a seat may have become ours. */
 static inline bool cr_host_is_peer(const struct cr_host *host, uint32_t peer)
 {
-    return host->state_sync ||
+    return host->has_no_core ||
            (peer < host->view.committee.validators_count && peer != host->view.self);
 }
 

@@ -209,7 +209,10 @@ static void turn_without_core(struct cr_node *node)
 {
     cr_net_run(node->net, node->now_us);
     send_answers(node);
-    cr_node_run_state_sync(node);
+    if (node->phase == CR_PHASE_STATE_SYNC)
+        cr_node_run_state_sync(node);
+    else
+        cr_node_run_log_repair(node);
     cr_node_report_peers(node);
     cr_net_flush(node->net, cr_now_us());
     cr_node_look_up_peers(node);
@@ -218,7 +221,7 @@ static void turn_without_core(struct cr_node *node)
 
 static uint64_t find_deadline(struct cr_node *node)
 {
-    if (node->phase == CR_PHASE_STATE_SYNC)
+    if (!cr_node_has_core(node))
         return cr_min(cr_net_deadline_us(node->net), node->now_us + STATUS_PERIOD_US);
     if (cr_executor_is_ready(node->executor) || cr_node_has_verified(node) ||
         cr_signer_has_small(node->signer))
@@ -326,13 +329,14 @@ static void set_signals(void)
 
 /* Runs one phase, and sets the next. */
 static int run_phase(const struct cr_config *config, uint32_t before, bool has_new_data,
-                     enum cr_phase *phase)
+                     enum cr_phase *phase, uint64_t *repaired)
 {
     struct cr_node *node = calloc(1, sizeof *node);
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     node->config = config;
     node->phase = *phase;
     node->phases_before = before;
+    node->repaired_before = *repaired;
     node->has_new_data = has_new_data && before == 0;
     node->wake_fd = node->signal_fd = -1;
     snprintf(node->figures.status.not_ready_because, sizeof node->figures.status.not_ready_because,
@@ -343,9 +347,9 @@ static int run_phase(const struct cr_config *config, uint32_t before, bool has_n
     cr_verifier_cross_check(config->cross_check);
 
     int code = cr_node_open(node);
-    if (code == CR_EXIT_OK && !node->stopping && node->phase != CR_PHASE_STATE_SYNC)
+    if (code == CR_EXIT_OK && !node->stopping && cr_node_has_core(node))
         code = cr_node_check_era(node);
-    if (code == CR_EXIT_OK && node->phase == CR_PHASE_STATE_SYNC) {
+    if (code == CR_EXIT_OK && !cr_node_has_core(node)) {
         turn_until_stop(node, turn_without_core);
         code = node->exit_code;
     } else if (code == CR_EXIT_OK && !node->stopping) {
@@ -362,6 +366,7 @@ static int run_phase(const struct cr_config *config, uint32_t before, bool has_n
     }
     node->exit_code = code;
     *phase = node->signalled ? CR_PHASE_NONE : node->next_phase;
+    if (node->backfiller) *repaired += cr_backfiller_repairs(node->backfiller).repaired;
     cr_node_close(node);
     code = node->exit_code;
     free(node);
@@ -388,9 +393,10 @@ static int run(const struct cr_config *config, bool has_new_data)
 {
     int code = CR_EXIT_OK;
     enum cr_phase phase = CR_PHASE_FIRST;
+    uint64_t repaired = 0;
     check_buffers();
     for (uint32_t i = 0; code == CR_EXIT_OK && phase != CR_PHASE_NONE; i++)
-        code = run_phase(config, i, has_new_data, &phase);
+        code = run_phase(config, i, has_new_data, &phase, &repaired);
     if (code == CR_EXIT_OK) cr_report(CR_LOG_LEVEL_INFO, "node", "stopped", "code=0");
     return code;
 }

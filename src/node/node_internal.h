@@ -85,6 +85,7 @@ struct cr_node_decoded {
 enum cr_phase {
     CR_PHASE_NONE = 0,
     CR_PHASE_FIRST,        /* it runs a core */
+    CR_PHASE_LOG_REPAIR, /* it fetches damaged records of its log */
     CR_PHASE_STATE_SYNC,   /* it fetches a snapshot */
     CR_PHASE_AFTER_SYNC,   /* it runs a core again */
     CR_PHASE_WITHOUT_COPY, /* the same, but its start passes holes of the log */
@@ -150,6 +151,7 @@ struct cr_node {
     enum cr_phase phase, next_phase; /* the next one begins when `stopping` is set */
     uint32_t phases_before;          /* in this process */
     bool has_new_data;               /* this process has made the empty folder */
+    uint64_t repaired_before;        /* records of the log, in earlier phases */
     struct cr_node_state_sync state_sync;
     struct cr_genesis *genesis;
     struct cr_genesis_validator *validators; /* by seat; written by the host; main loop only */
@@ -350,6 +352,19 @@ bool cr_node_may_skip_commits(const struct cr_node *node);
 void cr_node_watch_peers(struct cr_node *node);
 CR_MUST_CHECK int cr_node_open_state_sync(struct cr_node *node); /* returns an exit code */
 void cr_node_run_state_sync(struct cr_node *node);               /* in each turn of the loop */
+static inline bool cr_node_has_core(const struct cr_node *node)
+{
+    return node->phase != CR_PHASE_STATE_SYNC && node->phase != CR_PHASE_LOG_REPAIR;
+}
+/* log_repair_phase.c: whether a damaged record can be the cause of this failure. */
+static inline bool cr_node_may_repair(const struct cr_host_failure *failure)
+{
+    return failure->problem == CR_HOST_LOG_DAMAGED || failure->problem == CR_HOST_STATE_AHEAD ||
+           failure->problem == CR_HOST_TRUSTED_UNKNOWN;
+}
+CR_MUST_CHECK int cr_node_open_log_repair(struct cr_node *node); /* returns an exit code */
+void cr_node_run_log_repair(struct cr_node *node);               /* in each turn of the loop */
+void cr_node_mark_unrepaired(const struct cr_node *node, bool is_unrepaired);
 /* listen.c: opens the net. Returns an exit code. */
 CR_MUST_CHECK int cr_node_open_net(struct cr_node *node);
 /* frames.c: the callbacks of the net, and the results of the verifier. */

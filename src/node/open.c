@@ -402,6 +402,12 @@ static int open_core(struct cr_node *node)
     return err == CR_OK ? recover(node) : cr_node_refuse(CR_EXIT_FAILED, "key", node->failure.text);
 }
 
+static int open_phase(struct cr_node *node)
+{
+    if (node->phase == CR_PHASE_STATE_SYNC) return cr_node_open_state_sync(node);
+    return node->phase == CR_PHASE_LOG_REPAIR ? cr_node_open_log_repair(node) : open_core(node);
+}
+
 int cr_node_open(struct cr_node *node)
 {
     node->data_lock = -1;
@@ -415,8 +421,7 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK) code = open_parts(node);
     if (code == CR_EXIT_OK) code = open_threads(node);
     if (code == CR_EXIT_OK) code = cr_node_open_api(node);
-    if (code == CR_EXIT_OK)
-        code = node->phase == CR_PHASE_STATE_SYNC ? cr_node_open_state_sync(node) : open_core(node);
+    if (code == CR_EXIT_OK) code = open_phase(node);
     if (node->stopping) return code;
     if (code == CR_EXIT_OK) code = cr_node_open_net(node);
     if (code == CR_EXIT_OK) code = cr_node_open_quic(node);

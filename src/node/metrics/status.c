@@ -138,7 +138,8 @@ static bool has_damage(const struct cr_node *node)
 {
     struct cr_history_stats history;
     cr_history_stats(node->history, &history);
-    return node->counters.damage_found > 0 || history.damaged > 0;
+    return node->counters.damage_found > 0 || node->counters.records_repaired > 0 ||
+           node->counters.records_lost > 0 || history.damaged > 0;
 }
 
 /* Advice for problems that have not happened yet. */

@@ -18,11 +18,14 @@ enum {
     NICE = 10,          /* consensus comes first */
     QUIET_FAILURES = 3, /* peers may be starting, or still writing the piece */
     DOUBLINGS_MAX = 6,  /* of the pause of a second after a failure */
+    RECORD_WAIT_S = 10, /* for the answer with one record of the log */
+    LAST_PEERS_S = 5,   /* for the other peers to connect, once a quorum has */
 };
 
 struct cr_backfiller {
     const struct cr_node *node; /* the thread uses only history, keycache, wake_fd and names */
     struct cr_backfill *backfill;
+    struct cr_log_repairer repairer;
     struct cr_state_reader *reader;
     uint32_t failures;                /* runs in a row that have left a gap */
     uint8_t *reading;                 /* the answer that the thread works on */
@@ -32,12 +35,17 @@ struct cr_backfiller {
     struct cr_thread thread; /* its lock protects the members below */
     bool is_due;
     uint64_t retry_us, missing;
-    struct cr_authors peers;
+    struct cr_authors connected, peers; /* the latter may be asked for history */
+    bool has_new_peers;
+    uint32_t self;
+    uint64_t no_quorum_us; /* when too few peers were last connected */
+    struct cr_log_repairer repairs;
     struct cr_committee committee;
     struct {
-        uint32_t peer, id, block;
+        uint32_t peer, id;
         uint64_t commit;
-        bool takes_unconfirmed;
+        uint8_t body[CR_RECORDS_REQUEST_BYTES];
+        size_t count;
     } request;
     uint8_t *answer; /* NULL: it has not come */
     size_t answer_bytes;
@@ -45,16 +53,16 @@ struct cr_backfiller {
 
 /* ---- callbacks of the backfill ---- */
 
-static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block,
-                    bool takes_unconfirmed)
+static void put_request(struct cr_backfiller *b, uint32_t peer, uint64_t commit,
+                        struct cr_reader body)
 {
-    struct cr_backfiller *b = context;
+    CR_ASSERT(body.count <= sizeof b->request.body);
     cr_thread_lock(&b->thread);
     b->request.peer = peer;
     b->request.id++;
     b->request.commit = commit;
-    b->request.block = block;
-    b->request.takes_unconfirmed = takes_unconfirmed;
+    b->request.count = body.count;
+    memcpy(b->request.body, body.bytes, body.count);
     free(b->answer);
     b->answer = NULL;
     b->has_request = true;
@@ -62,12 +70,20 @@ static void request(void *context, uint32_t peer, uint64_t commit, uint32_t bloc
     cr_wake(b->node->wake_fd);
 }
 
+static void request(void *context, uint32_t peer, uint64_t commit, uint32_t block,
+                    bool takes_unconfirmed)
+{
+    uint8_t body[] = {[4] = CR_BACKFILL_KNOWS_MOVEMENTS, takes_unconfirmed};
+    cr_store_le(body, block, 4);
+    put_request(context, peer, commit, cr_reader_of(body, sizeof body));
+}
+
 static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
 {
     struct cr_backfiller *b = context;
     free(b->reading);
     cr_thread_lock(&b->thread);
-    while (!b->answer && !b->thread.stopping && cr_authors_has(&b->peers, b->request.peer) &&
+    while (!b->answer && !b->thread.stopping && cr_authors_has(&b->connected, b->request.peer) &&
            cr_now_us() < until_us)
         (void)cr_thread_wait_until(&b->thread, until_us);
     b->reading = b->answer;
@@ -138,6 +154,64 @@ static void on_forged(void *context, uint32_t peer)
               cr_node_seat_name(b->node, peer));
 }
 
+/* ---- callbacks of the repair of the log ---- */
+
+static struct cr_authors connected(void *context)
+{
+    struct cr_backfiller *b = context;
+    cr_thread_lock(&b->thread);
+    const struct cr_authors up = b->thread.stopping ? (struct cr_authors){0} : b->connected;
+    cr_thread_unlock(&b->thread);
+    return up;
+}
+
+static bool ask(void *context, uint32_t peer, uint64_t commit, struct cr_reader body,
+                struct cr_reader *answer)
+{
+    put_request(context, peer, commit, body);
+    return await(context, cr_now_us() + RECORD_WAIT_S * SECOND_US, answer);
+}
+
+/* With the lock. */
+static uint64_t stake_with_us(const struct cr_backfiller *b, struct cr_authors some)
+{
+    if (b->self < CR_VALIDATORS_MAX) cr_authors_add(&some, b->self);
+    some = cr_authors_and(some, &b->committee.members);
+    return cr_committee_stake_of(&b->committee, &some);
+}
+
+static bool are_enough(void *context, const struct cr_authors *some)
+{
+    struct cr_backfiller *b = context;
+    cr_thread_lock(&b->thread);
+    const bool are_all =
+        cr_authors_count(some) + (b->self < CR_VALIDATORS_MAX) >= b->committee.validators_count;
+    const bool has_waited = cr_now_us() >= b->no_quorum_us + LAST_PEERS_S * SECOND_US;
+    const bool are = !b->thread.stopping && stake_with_us(b, *some) >= b->committee.quorum &&
+                     (are_all || has_waited);
+    cr_thread_unlock(&b->thread);
+    return are;
+}
+
+static void on_forged_record(void *context, uint32_t peer)
+{
+    (void)context;
+    cr_report(CR_LOG_LEVEL_WARN, "store", "forged-record",
+              "seat=%u text=\"what it sent as a record of the log is wrong; it is skipped\"", peer);
+}
+
+/* The lock is held, but not during the work. */
+static void repair_log(struct cr_backfiller *b)
+{
+    const bool has_new_peers = b->has_new_peers;
+    b->has_new_peers = false;
+    b->repairer.job.is_needed = stake_with_us(b, (struct cr_authors){0}) > b->committee.faulty;
+    cr_thread_unlock(&b->thread);
+    cr_log_repairer_run(&b->repairer, has_new_peers);
+    cr_thread_lock(&b->thread);
+    b->repairs = b->repairer;
+}
+
 /* ---- the thread ---- */
 
 static void report_gap(const struct cr_commit_range *gap)
@@ -194,8 +268,9 @@ static void *work(void *context)
         }
         b->is_due = false;
         b->retry_us = UINT64_MAX;
+        repair_log(b);
         cr_thread_unlock(&b->thread);
-        const uint64_t missing = run(b);
+        const uint64_t missing = b->repairer.job.has_core ? run(b) : 0;
         cr_thread_lock(&b->thread);
         b->missing = missing;
         b->retry_us = cr_now_us() + (SECOND_US / 2 << cr_min(b->failures, DOUBLINGS_MAX));
@@ -213,6 +288,14 @@ struct cr_backfiller *cr_backfiller_start(const struct cr_node *node)
     cr_thread_init(&b->thread);
     if (cr_state_reader_open(node->db, &b->reader) == CR_OK)
         b->backfill = cr_backfill_new(node->history, b->reader, &io);
+    b->no_quorum_us = cr_now_us();
+    b->repairer.job = (struct cr_records_job){
+        .genesis = node->genesis,
+        .log = node->log,
+        .reader = b->reader,
+        .peers = {b, connected, ask, has_correct, are_enough, on_forged_record},
+        .has_core = node->phase != CR_PHASE_LOG_REPAIR,
+        .guard = node->guard_record};
     if (b->backfill && cr_thread_start(&b->thread, "cr-backfill", work, b)) return b;
     cr_backfiller_stop(b);
     return NULL;
@@ -238,6 +321,14 @@ uint64_t cr_backfiller_missing(struct cr_backfiller *b)
     return missing;
 }
 
+struct cr_log_repairer cr_backfiller_repairs(struct cr_backfiller *b)
+{
+    cr_thread_lock(&b->thread);
+    const struct cr_log_repairer repairs = b->repairs;
+    cr_thread_unlock(&b->thread);
+    return repairs;
+}
+
 /* ---- the main loop ---- */
 
 void cr_backfiller_tick(struct cr_backfiller *b)
@@ -251,14 +342,18 @@ void cr_backfiller_tick(struct cr_backfiller *b)
     const struct cr_authors arrived = cr_authors_without(up, &b->peers);
     b->is_due = b->is_due || node->now_us >= b->retry_us || !cr_authors_is_empty(&arrived);
     b->peers = up;
+    b->has_new_peers = b->has_new_peers || !cr_authors_is_empty(&arrived);
+    b->connected = node->view->up;
     b->committee = node->view->committee;
+    b->self = node->rotation.seat;
+    if (stake_with_us(b, b->connected) < b->committee.quorum) b->no_quorum_us = node->now_us;
     cr_thread_wake(&b->thread);
     cr_thread_unlock(&b->thread);
 }
 
 void cr_backfiller_send(struct cr_backfiller *b)
 {
-    uint8_t frame[CR_STATE_HEAD_BYTES + 4 + 1 + 1];
+    uint8_t frame[CR_STATE_HEAD_BYTES + sizeof b->request.body];
     struct cr_writer out = cr_writer_of(frame, sizeof frame);
     if (!b->has_request) return;
     cr_thread_lock(&b->thread);
@@ -268,11 +363,9 @@ void cr_backfiller_send(struct cr_backfiller *b)
                                                             .what = CR_STATE_HISTORY,
                                                             .id = b->request.id,
                                                             .number = b->request.commit});
-    cr_write_le(&out, b->request.block, 4);
-    cr_write_le(&out, CR_BACKFILL_KNOWS_MOVEMENTS, 1);
-    cr_write_le(&out, b->request.takes_unconfirmed, 1);
+    cr_write_bytes(&out, b->request.body, b->request.count);
     cr_thread_unlock(&b->thread);
-    struct cr_net_block *block = cr_net_block_copy(frame, sizeof frame);
+    struct cr_net_block *block = cr_net_block_copy(frame, out.position);
     if (!block) return;
     (void)!cr_net_send(b->node->net, peer, CR_NET_SYNC, block); /* else the request times out */
     cr_net_block_give(block);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backfiller.h: the thread that fetches history from peers (store/history/backfill.h). It has one
- * request open. The main loop sends that, and hands over the answer. */
+/* backfiller.h: the thread that fetches history (store/history/backfill.h) and damaged records of
+ * the log from peers. It has one request open. The main loop sends that, and hands over the
+ * answer. */
 #ifndef CR_NODE_PEERS_BACKFILLER_H
 #define CR_NODE_PEERS_BACKFILLER_H
 
+#include "node/peers/log_repairer.h"
 #include "wire/state_message.h"
 
 struct cr_node;
@@ -25,5 +27,7 @@ bool cr_backfiller_take(struct cr_backfiller *backfiller, uint32_t peer,
 
 /* How many commits are in the newest gap that no peer could fill. */
 uint64_t cr_backfiller_missing(struct cr_backfiller *backfiller);
+/* As it was after its last attempt. */
+struct cr_log_repairer cr_backfiller_repairs(struct cr_backfiller *backfiller);
 
 #endif

@@ -183,6 +183,7 @@ static bool open_ranges(struct cr_log_server *s, struct cr_log *log, struct cr_s
     struct cr_arena arena;
     s->source.log = log;
     if (cr_state_reader_open(db, &s->source.reader) != CR_OK) return false;
+    s->snapshots.log = log;
     s->snapshots.reader = s->source.reader;
     const struct cr_log_reader reader = cr_log_source_reader(&s->source);
     cr_arena_init_measure(&arena);

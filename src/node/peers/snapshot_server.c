@@ -3,6 +3,7 @@
 
 #include "host/snapshot_proof.h"
 #include "store/history/backfill.h"
+#include "store/repair/records.h"
 #include "store/state/snapshot.h"
 #include "wire/state_message.h"
 
@@ -41,6 +42,9 @@ static bool write_body(const struct cr_snapshot_server *server, struct cr_state_
     case CR_STATE_SUBTREES:
         return cr_snapshot_read(server->db, request->number, &request->body, out);
     case CR_STATE_HISTORY:
+        if (cr_records_is_request(request->body))
+            return cr_records_serve(server->log, server->reader, request->number, request->body,
+                                    out);
         return cr_backfill_serve(server->history, request->number, request->body, out);
     }
     CR_UNREACHABLE();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* snapshot_server.h: answers the requests of a peer that syncs its state (host/state_sync.h) or
- * fetches history. */
+/* snapshot_server.h: answers the requests of a peer that syncs its state (host/state_sync.h),
+ * fetches history, or repairs its log. */
 #ifndef CR_NODE_PEERS_SNAPSHOT_SERVER_H
 #define CR_NODE_PEERS_SNAPSHOT_SERVER_H
 
@@ -13,6 +13,7 @@ struct cr_snapshot_server {
     struct cr_state_reader *reader; /* of the calling thread */
     struct cr_epochs *epochs;
     struct cr_history *history;
+    struct cr_log *log;
 };
 
 /* Waits for the disk. `out` holds CR_FRAME_BYTES_MAX; returns the bytes of the answer. 0: the

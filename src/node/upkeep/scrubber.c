@@ -144,8 +144,7 @@ static const struct kind {
      "the node ends, and its next start repairs the state"},
     {"/index", "*.run", is_run_damaged, NULL, "stop the node, run 'creto repair', and start it"},
     {"/log", "*.seg", is_segment_damaged, NULL,
-     "the node cannot serve all of its old commits; keep the log, "
-     "which may be the last copy of the others"},
+     "the node fetches the damaged records from its peers"},
     {"/log", CR_LOG_FLOOR_NAME, is_floor_damaged, NULL,
      "restart the node now: a clean stop writes it again"},
     {"", "epochs", are_epochs_damaged, NULL, "stop the node, run 'creto repair', and start it"},

@@ -91,6 +91,9 @@ static void watch_state(struct cr_node *node)
     }
     c->saves_failed = failures->count;
     node->save_failure = failures->last;
+    const struct cr_log_repairer repairs = cr_backfiller_repairs(node->backfiller);
+    c->records_repaired = node->repaired_before + repairs.repaired;
+    c->records_lost = repairs.job.lost;
     c->damage_found = cr_scrubber_findings(node->scrubber);
     c->scrubs = cr_scrubber_passes(node->scrubber);
     if (node->figures.status.ready || node->figures.status.following)

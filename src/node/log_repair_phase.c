@@ -71,7 +71,6 @@ void cr_node_run_log_repair(struct cr_node *node)
     } else if (done.repaired > 0) { /* a start that meets another hole comes back here */
         node->next_phase = CR_PHASE_AFTER_SYNC;
     } else if (done.attempts > 0 && done.job.postponed == 0) {
-        cr_node_mark_unrepaired(node, true);
         node->next_phase = CR_PHASE_WITHOUT_COPY;
     } else {
         cr_backfiller_tick(node->backfiller);

@@ -85,7 +85,7 @@ struct cr_node_decoded {
 enum cr_phase {
     CR_PHASE_NONE = 0,
     CR_PHASE_FIRST,        /* it runs a core */
-    CR_PHASE_LOG_REPAIR, /* it fetches damaged records of its log */
+    CR_PHASE_LOG_REPAIR,   /* it fetches damaged records of its log */
     CR_PHASE_STATE_SYNC,   /* it fetches a snapshot */
     CR_PHASE_AFTER_SYNC,   /* it runs a core again */
     CR_PHASE_WITHOUT_COPY, /* the same, but its start passes holes of the log */

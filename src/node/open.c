@@ -315,10 +315,15 @@ static int open_parts(struct cr_node *node)
 
 static int on_failed_recovery(struct cr_node *node, const struct cr_host_failure *failure)
 {
-    const bool is_of_log =
-        failure->problem == CR_HOST_LOG_DAMAGED || failure->problem == CR_HOST_STATE_AHEAD;
-    if (is_of_log && node->phase != CR_PHASE_WITHOUT_COPY) return cr_node_go_on_without_copy(node);
-    return cr_node_refuse_host(node, failure);
+    uint32_t suspects[CR_LOG_SUSPECTS_MAX];
+    if (!cr_node_may_repair(failure)) return cr_node_refuse_host(node, failure);
+    if (node->phase == CR_PHASE_WITHOUT_COPY || cr_log_suspects(node->log, suspects) == 0) {
+        cr_node_mark_unrepaired(node, true);
+        return cr_node_refuse_host(node, failure);
+    }
+    node->next_phase = CR_PHASE_LOG_REPAIR;
+    node->stopping = true;
+    return CR_EXIT_OK;
 }
 
 static int recover(struct cr_node *node)
@@ -339,6 +344,7 @@ static int recover(struct cr_node *node)
               "commit=%" PRIu64 " replayed=%" PRIu64 " log_records=%" PRIu64 " took_ms=%" PRIu64,
               cr_executor_head(node->executor)->index, node->replayed,
               cr_log_end(node->log).sequence - 1, (cr_now_us() - start_us) / 1000);
+    cr_node_mark_unrepaired(node, false);
     cr_node_note_lost_records(node);
     if (node->index) cr_index_wake(node->index);
     return CR_EXIT_OK;

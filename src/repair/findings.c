@@ -7,7 +7,6 @@
 #include "node/peers/epochs_file.h"
 #include "repair/key_file.h"
 #include "repair/members.h"
-#include "repair/members.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
 #include "store/repair/inspect.h"
@@ -35,27 +34,45 @@ static bool advise_lone(struct cr_repair *r, const char *name)
     const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
     if (!members.is_known || !members.is_alone) return false;
     leave_to_operator(r, name, "is damaged or missing, and no other validator has a copy",
-                      "start the node: it goes on from its state if it can. If it does not, run "
-                      "'creto recover new', which keeps the state; if that refuses the log, first "
-                      "run 'creto repair --set-aside log'");
+                      "if a backup of this node has the records, run 'creto repair --from "
+                      "BACKUP'. Otherwise run 'creto recover new', which keeps the state; if "
+                      "that refuses the log, first run 'creto repair --set-aside log'");
     return true;
+}
+
+static void leave_to_node(struct cr_repair *r, const char *name)
+{
+    if (strcmp(name, "log/floor") == 0) {
+        add(r, name, "has a wrong byte", "the node corrects it when it starts");
+        return;
+    }
+    add(r, name, "has damaged records",
+        "the node repairs them, or fetches them from its peers. If it logs log-not-repaired, run "
+        "'creto repair --from BACKUP'");
+    cr_plan_describe(&r->plan, "tell the node to repair %s", name);
+    if (json_array_append_new(r->suspects, json_string(name)) != 0)
+        cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
 }
 
 static void mend_log(struct cr_repair *r, const char *name)
 {
     static const char problem[] = "is damaged or missing, so the node cannot start";
+    if (!cr_repair_is_log_refused(r)) {
+        leave_to_node(r, name);
+        return;
+    }
     if (advise_lone(r, name)) return;
     if (r->job->config->archive ||
         cr_members_find(r->job, r->genesis, &r->stopped->account).is_alone) {
         leave_to_operator(r, name, problem,
-                          "this log may be the last copy. Restore a backup; or, if another node "
-                          "has the whole log, run 'creto repair --set-aside log'");
+                          "this log may be the last copy: run 'creto repair --from BACKUP'. If "
+                          "that is not enough, restore a backup; or, if another node has the "
+                          "whole log, run 'creto repair --set-aside log'");
         return;
     }
     add(r, name, problem, "the node fetches its log from the others");
     if (json_object_get(r->plan.parts, cr_part_name(CR_PART_LOG)) != NULL) return;
-    cr_plan_describe(&r->plan, "set the log aside");
-    cr_plan_set_part_aside(&r->plan, CR_PART_LOG);
+    cr_repair_plan_set_aside(r, CR_PART_LOG);
 }
 
 static void mend_state(struct cr_repair *r, const char *name)
@@ -80,14 +97,10 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
 {
     struct cr_repair *r = context;
     switch (damage) {
-    case CR_DAMAGE_LOG: mend_log(r, name); return;
+    case CR_DAMAGE_LOG:
+    case CR_DAMAGE_OLD_LOG: mend_log(r, name); return;
     case CR_DAMAGE_STATE: mend_state(r, name); return;
     case CR_DAMAGE_INDEX: mend_index(r, name); return;
-    case CR_DAMAGE_OLD_LOG:
-        add(r, name, "has damaged records",
-            "the node runs without them, and serves all others. To fetch the log anew, run "
-            "'creto repair --set-aside log'");
-        return;
     case CR_DAMAGE_SNAPSHOT:
         add(r, name, "is damaged, or refers to damaged entries", "the node writes a new snapshot");
         cr_plan_describe(&r->plan, "set %s aside", name);

@@ -7,13 +7,18 @@
 #include "node/peers/epochs_file.h"
 #include "repair/backup_manifest.h"
 #include "repair/last_copy.h"
+#include "store/repair/patient_disk.h"
+#include "store/repair/records.h"
 #include "store/repair/supply.h"
 
 void cr_repair_init(struct cr_repair *r, struct cr_repair_job *job,
                     const struct cr_genesis *genesis, const struct cr_stopped *stopped)
 {
-    *r = (struct cr_repair){
-        .job = job, .genesis = genesis, .stopped = stopped, .findings = json_array()};
+    *r = (struct cr_repair){.job = job,
+                            .genesis = genesis,
+                            .stopped = stopped,
+                            .findings = json_array(),
+                            .suspects = json_array()};
     r->supply = (struct cr_backup_job){.io = job->io,
                                        .genesis = genesis,
                                        .folder = r->source.text,
@@ -27,9 +32,25 @@ void cr_repair_deinit(struct cr_repair *r)
     cr_plan_deinit(&r->plan);
     cr_backup_free(&r->backup);
     json_decref(r->findings);
+    json_decref(r->suspects);
     json_decref(r->undone);
     json_decref(r->discarded);
     free(r->pieces.list);
+}
+
+bool cr_repair_is_log_refused(struct cr_repair *r)
+{
+    struct cr_repair_job *job = r->job;
+    struct cr_store_failure failure;
+    if (cr_repair_has(job, cr_repair_in_data(job, "log/" CR_LOG_UNREPAIRED).text)) return true;
+    if (!cr_repair_has_part(job, CR_PART_LOG)) return false;
+    struct cr_patient_disk disk;
+    cr_patient_disk_init(&disk, job->io);
+    const struct cr_repair_path path = cr_repair_in_data(job, "log");
+    const enum cr_err err = cr_log_try_open(&disk.io, path.text, &r->genesis->id,
+                                            r->stopped->record.log_sequence, &failure);
+    cr_repair_check_read(job, disk.obstacle, err, path.text);
+    return err != CR_OK;
 }
 
 /* ---- whole parts ---- */
@@ -92,10 +113,30 @@ static struct cr_repair_path name_of(struct cr_commit_range range)
     return cr_repair_path("history/%s", name);
 }
 
+static void supply_records(struct cr_repair *r, bool writes)
+{
+    struct cr_supply_records order = {.backup = &r->backup, .writes = writes};
+    if (!cr_repair_ok(r->job) || r->backup.files_count == 0) return;
+    check_supply(r, cr_supply_records(&r->supply, &order));
+    r->records = order.added;
+}
+
+/* Otherwise the command would end well, and the node still not start. */
+static void check_log_is_supplied(struct cr_repair *r)
+{
+    if (!cr_repair_ok(r->job) || !cr_repair_is_log_refused(r)) return;
+    cr_repair_fail(r->job, CR_ERR_CHECKSUM,
+                   "the log is still damaged: %s is too old, or no backup of this node's log. Run "
+                   "'creto repair' to see what else helps",
+                   r->source.text);
+}
+
 void cr_repair_plan_supply(struct cr_repair *r, const char *from)
 {
     struct cr_supply_certificates order = {.backup = &r->backup, .until = UINT64_MAX};
     open_source(r, from);
+    supply_records(r, false);
+    if (r->records > 0) cr_plan_describe(&r->plan, "copy records of the log: %" PRIu64, r->records);
     if (cr_repair_ok(r->job))
         check_supply(r, cr_supply_find_pieces(&r->supply, &r->genesis->id, &r->pieces));
     if (cr_repair_ok(r->job) && r->backup.files_count > 0)
@@ -104,6 +145,7 @@ void cr_repair_plan_supply(struct cr_repair *r, const char *from)
         cr_plan_describe(&r->plan, "copy pieces of the history: %zu", r->pieces.count);
     for (size_t i = 0; i < r->pieces.count; i++)
         cr_plan_replace_file(&r->plan, name_of(r->pieces.list[i]).text);
+    if (r->records + r->pieces.count + order.added == 0) check_log_is_supplied(r);
     if (order.added == 0) return;
     r->rewrites_certificates = true;
     cr_plan_describe(&r->plan, "copy certificates and keys: %" PRIu64, order.added);
@@ -169,6 +211,19 @@ static void stage_certificates(struct cr_repair *r)
     if (cr_repair_ok(r->job)) check_supply(r, cr_supply_certificates(&r->supply, &order));
 }
 
+static void apply_to_log(struct cr_repair *r)
+{
+    struct cr_repair_job *job = r->job;
+    for (size_t i = 0; i < json_array_size(r->suspects); i++) {
+        const char *name = json_string_value(json_array_get(r->suspects, i));
+        cr_repair_write(job, cr_repair_path("%s/%s" CR_LOG_SUSPECT, job->config->data, name).text,
+                        "", 0, false);
+    }
+    if (r->records == 0) return;
+    cr_repair_remove(job, cr_repair_in_data(job, "log/" CR_LOG_UNREPAIRED).text);
+    supply_records(r, true);
+}
+
 void cr_repair_apply(struct cr_repair *r)
 {
     struct cr_repair_job *job = r->job;
@@ -176,6 +231,7 @@ void cr_repair_apply(struct cr_repair *r)
     if (r->forgets_vote) cr_stopped_set_aside(job, cr_repair_in_keys(job, "epoch").text);
     if (r->forgets_epochs_file)
         cr_stopped_set_aside(job, cr_repair_path("%s/" CR_EPOCHS_FILE, job->config->home).text);
+    apply_to_log(r);
     if (r->pieces.count > 0) stage_pieces(r);
     if (r->rewrites_certificates) stage_certificates(r);
     if (r->condemns_state)
@@ -183,5 +239,8 @@ void cr_repair_apply(struct cr_repair *r)
     if (json_array_size(r->plan.moves) > 0) cr_plan_apply(&r->plan, r->stopped->guard);
     if (r->undone != NULL && cr_aside_count(job, r->undone).present == 0)
         cr_aside_discard(job, r->undone);
-    if (r->discarded != NULL) cr_aside_discard(job, r->discarded);
+    if (r->discarded != NULL)
+        cr_aside_discard(job, r->discarded);
+    else if (r->source.text[0] != 0)
+        check_log_is_supplied(r);
 }

@@ -23,9 +23,11 @@ struct cr_repair {
     /* Steps that are more than moves. */
     bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, rewrites_certificates;
     struct cr_commit_ranges pieces; /* to copy */
+    json_t *suspects;               /* names of segments that the node is to repair */
+    uint64_t records;               /* of the log, to copy */
     json_t *undone, *discarded;     /* the record of an earlier repair, or NULL */
 
-    /* Where pieces and certificates come from. */
+    /* Where records, pieces and certificates come from. */
     struct cr_repair_path source;
     struct cr_backup backup; /* without files: the source is the folder of a node */
     struct cr_backup_job supply;
@@ -38,6 +40,8 @@ void cr_repair_deinit(struct cr_repair *repair);
 
 /* Reads all files, lists what is wrong, and plans what the other validators can make up for. */
 void cr_repair_find(struct cr_repair *repair);
+/* Whether the node refuses its log, or has failed to repair it. */
+bool cr_repair_is_log_refused(struct cr_repair *repair);
 /* These two can be combined. CR_PARTS stands for all parts but the halt. */
 void cr_repair_plan_set_aside(struct cr_repair *repair, enum cr_part part);
 void cr_repair_plan_clear_halt(struct cr_repair *repair);

@@ -27,7 +27,7 @@ must 'it has an old backup, and newer writes' eval 'write && works at backup new
 for record in text:value-2. vertex:1 commit:2; do
     stop && spoil $record bit
     must "one wrong bit in $record" goes_on
-    check 'is corrected' logs log-corrected
+    check 'is corrected' logs log-repaired
 done
 
 stop && spoil vertex:3 bit && spoil text:value-3. 5

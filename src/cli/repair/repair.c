@@ -44,7 +44,7 @@ static void make_plan(void)
     } else if (wishes.discard > 0) {
         cr_repair_plan_discard(&repair, wishes.discard);
     } else if (wishes.from != NULL) {
-        cr_progress("comparing the history with that in %s", wishes.from);
+        cr_progress("comparing the files with those in %s", wishes.from);
         cr_repair_plan_supply(&repair, wishes.from);
     } else if (wishes.recalls_state) {
         cr_repair_plan_recall(&repair);
@@ -181,7 +181,7 @@ static int run_repair(const struct cr_command *command, int words, char **word)
     const struct cr_option list[] = {
         CR_OPT_SWITCH("apply", &wishes.applies, "carry out the plan; without it nothing changes"),
         CR_OPT_TEXT("from", "FOLDER", &wishes.from,
-                    "take missing history from a backup, or from the folder of a node"),
+                    "take missing records and history from a backup, or history from a node"),
         CR_OPT_LIST("set-aside", "PART", &wishes.set_aside,
                     "log, state, index, history, certificates; or data, for all of them"),
         CR_OPT_SWITCH("clear-halt", &wishes.clears_halt, "let a node that has halted start again"),

@@ -289,6 +289,7 @@ struct cr_backfiller *cr_backfiller_start(const struct cr_node *node)
     if (cr_state_reader_open(node->db, &b->reader) == CR_OK)
         b->backfill = cr_backfill_new(node->history, b->reader, &io);
     b->no_quorum_us = cr_now_us();
+    b->repairer.db = node->db;
     b->repairer.job = (struct cr_records_job){
         .genesis = node->genesis,
         .log = node->log,

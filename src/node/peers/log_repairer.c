@@ -46,6 +46,7 @@ static void report(struct cr_log_repairer *r)
                   "of this node may have them (docs/guides/damage.md)\"",
                   job->lost);
         r->told_lost = job->lost;
+        if (job->has_core) cr_state_db_renew_saves(r->db); /* the log cannot rebuild the state */
     }
 }
 

@@ -8,6 +8,7 @@
 
 struct cr_log_repairer {
     struct cr_records_job job; /* its results are those of the last attempt */
+    struct cr_state_db *db;
     enum cr_err err;
     uint64_t attempts, repaired; /* in all */
     uint32_t failures;           /* attempts in a row that have repaired nothing */

@@ -6,9 +6,6 @@
 
 #include "node/node_internal.h"
 
-/* Corrects single bits, and ends this phase for one that passes the other holes. Returns an exit
- * code. */
-CR_MUST_CHECK int cr_node_go_on_without_copy(struct cr_node *node);
 /* If this start has passed holes, it names them, and has the state saved soon: the log cannot make
  * it again. */
 void cr_node_note_lost_records(struct cr_node *node);

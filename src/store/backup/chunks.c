@@ -78,18 +78,7 @@ void cr_backup_end(struct cr_backup_job *job)
 ssize_t cr_backup_read(const struct cr_files *io, int fd, uint8_t *out, size_t count,
                        uint64_t offset)
 {
-    const ssize_t got = cr_files_read(io, fd, out, count, offset);
-    if (got >= 0 || cr_files_is_obstacle(errno)) return got;
-    const int64_t size = cr_files_size(io, fd);
-    if (size < 0) return -1;
-    count = cr_min(count, (uint64_t)size - cr_min((uint64_t)size, offset));
-    for (size_t at = 0; at < count; at += CR_LOG_PAGE_BYTES) {
-        const size_t part = cr_min(count - at, CR_LOG_PAGE_BYTES);
-        const enum cr_err err = cr_files_read_all(io, fd, out + at, part, offset + at);
-        if (err == CR_ERR_UNAVAILABLE) return -1;
-        if (err != CR_OK) memset(out + at, 0, part);
-    }
-    return (ssize_t)count;
+    return cr_segment_salvage(io, fd, out, count, offset, &(size_t){0});
 }
 
 /* CR_ERR_IO: errno has an obstacle. */

@@ -110,17 +110,6 @@ enum cr_err cr_log_find_hole(struct cr_log *log, const struct cr_log_position *a
 
 /* ---- writing ---- */
 
-/* To change a part of a page the kernel must read it. So a page that the disk cannot read is
- * written as a whole, which also makes the disk replace it. */
-static bool replace_if_unreadable(const struct cr_files *io, int fd, size_t offset)
-{
-    uint8_t page[CR_LOG_PAGE_BYTES];
-    size_t lost_end = 0;
-    offset -= offset % sizeof page;
-    if (cr_segment_salvage(io, fd, page, sizeof page, offset, &lost_end) < 0) return false;
-    return lost_end == 0 || cr_files_write(io, fd, page, sizeof page, offset);
-}
-
 static bool write_durably(const struct cr_log *log, int fd, uint32_t offset, const uint8_t *bytes,
                           size_t count)
 {
@@ -129,10 +118,7 @@ static bool write_durably(const struct cr_log *log, int fd, uint32_t offset, con
     if (cr_files_size(io, fd) < size &&
         !(cr_files_allocate(io, fd, size) && cr_files_sync_folder(io, log->folder)))
         return false;
-    if (cr_files_write(io, fd, bytes, count, offset)) return cr_files_sync(io, fd);
-    return errno == EIO && replace_if_unreadable(io, fd, offset) &&
-           replace_if_unreadable(io, fd, offset + count - 1) &&
-           cr_files_write(io, fd, bytes, count, offset) && cr_files_sync(io, fd);
+    return cr_segment_overwrite(io, fd, bytes, count, offset) && cr_files_sync(io, fd);
 }
 
 /* The lock keeps a segment that is being pruned from coming back. */

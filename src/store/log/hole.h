@@ -50,13 +50,23 @@ CR_MUST_CHECK enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_ho
 CR_MUST_CHECK enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                                                 struct cr_store_failure *failure);
 
+/* ---- log_open.c ---- */
+
+/* Returns what cr_log_open would, but takes no lock and changes nothing. */
+CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char *path,
+                                          const struct cr_hash *genesis_id,
+                                          uint64_t durable_sequence,
+                                          struct cr_store_failure *failure);
+
 /* ---- log_read.c ---- */
 
 /* The start of a segment; or an earlier position if its header is damaged. It is not below the
  * floor. */
 struct cr_log_position cr_log_segment_start(struct cr_log *log, uint32_t segment);
 
-/* The log remembers the last segments in which a read has failed. */
+/* The log remembers the last segments in which a read has failed. An empty file with the name of a
+ * segment and this suffix makes it a suspect at each start, until it is acquitted. */
+#define CR_LOG_SUSPECT ".suspect"
 enum { CR_LOG_SUSPECTS_MAX = 64 };
 void cr_log_suspect(struct cr_log *log, uint32_t segment);
 void cr_log_acquit(struct cr_log *log, uint32_t segment);

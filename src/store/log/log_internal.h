@@ -16,7 +16,6 @@ struct cr_log_options {
     uint32_t segment_bytes;
     uint32_t buffer_bytes; /* of the write buffer; a record of the greatest size fits */
     bool zero_first;       /* writes zeros into segment 0, as into the later ones */
-    bool only_reads;       /* opening changes nothing, and nothing may be appended */
     const struct cr_files *io;
 };
 
@@ -26,6 +25,10 @@ CR_MUST_CHECK enum cr_err cr_log_open_with(const char *path, const struct cr_has
                                            uint64_t durable_sequence,
                                            const struct cr_log_options *options,
                                            struct cr_log **out, struct cr_store_failure *failure);
+CR_MUST_CHECK enum cr_err cr_log_try_open_with(const char *path, const struct cr_hash *genesis_id,
+                                               uint64_t durable_sequence,
+                                               const struct cr_log_options *options,
+                                               struct cr_store_failure *failure);
 
 /* The segment after the current one, made before it is needed. */
 struct cr_log_spare {

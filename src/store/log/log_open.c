@@ -3,6 +3,7 @@
  * Only the newest segments are read, so that the age of a log does not matter. The reasons are in
  * docs/spec/log.md, "Recovery". */
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,6 +40,7 @@ struct recovery {
     uint8_t *image;       /* of one segment */
     size_t image_bytes;   /* bytes read from the file; the rest of the image is zero */
     size_t lost_end;      /* behind the last page of the image that the disk could not read */
+    bool is_trial;        /* nothing may be written or synced */
     struct cr_store_failure *failure;
 };
 
@@ -91,6 +93,7 @@ static enum cr_err read_floor(struct recovery *recovery)
 }
 
 struct count {
+    struct cr_log *log;
     uint32_t floor, found, end; /* segments below `floor` are not counted */
     uint32_t least;
 };
@@ -99,6 +102,8 @@ static bool count_file(void *argument, const char *name)
 {
     struct count *count = argument;
     uint32_t index;
+    if (fnmatch("+([0-9]).seg" CR_LOG_SUSPECT, name, FNM_EXTMATCH) == 0)
+        cr_log_suspect(count->log, (uint32_t)strtoul(name, NULL, 10));
     if (!cr_segment_parse_name(name, &index)) return true;
     if (index < count->least) count->least = index;
     if (index >= count->floor) count->found++;
@@ -126,7 +131,8 @@ static enum cr_err count_files(struct recovery *recovery)
 {
     struct cr_log *log = recovery->log;
     const uint32_t floor = log->floor.position.segment;
-    struct count count = {.floor = floor, .end = floor > 0 ? floor + 1 : 0, .least = floor};
+    struct count count = {
+        .log = log, .floor = floor, .end = floor > 0 ? floor + 1 : 0, .least = floor};
     if (!cr_files_list(log->options.io, log->folder, count_file, &count))
         return cr_store_fail_errno(recovery->failure, "list", log->path);
     if (count.found != count.end - floor && !note_missing_files(log, &count)) {
@@ -151,7 +157,8 @@ static enum cr_err load(struct recovery *recovery, uint32_t index, size_t count)
     CR_ASSERT(recovery->image != NULL);
     /* Only the newest segments can hold what was never synced: a segment is synced before the next
      * one gets its header. */
-    const bool is_settled = index + 2 < recovery->files_count || cr_files_settle(io, fd);
+    const bool is_settled =
+        recovery->is_trial || index + 2 < recovery->files_count || cr_files_settle(io, fd);
     recovery->lost_end = 0;
     const ssize_t got =
         is_settled ? cr_segment_salvage(io, fd, recovery->image, count, 0, &recovery->lost_end)
@@ -445,7 +452,6 @@ static enum cr_err recover(struct recovery *recovery)
     log->segments = log->index + 1;
     log->sequence_next = recovery->sequence;
     log->written = log->durable = recovery->sequence - 1; /* cr_files_settle has synced the rest */
-    if (log->options.only_reads) return CR_OK;
     err = repair(recovery);
     if (err == CR_OK) err = take_over(recovery);
     if (err != CR_OK) return err;
@@ -521,4 +527,34 @@ enum cr_err cr_log_open(const char *path, const struct cr_hash *genesis_id,
 {
     return cr_log_open_with(path, genesis_id, durable_sequence, &cr_log_options_default, out,
                             failure);
+}
+
+enum cr_err cr_log_try_open_with(const char *path, const struct cr_hash *genesis_id,
+                                 uint64_t durable_sequence, const struct cr_log_options *options,
+                                 struct cr_store_failure *failure)
+{
+    struct cr_log *log = new_log(path, genesis_id, options);
+    struct recovery recovery = {.log = log,
+                                .durable = durable_sequence,
+                                .sequence = 1,
+                                .image = malloc(options->segment_bytes),
+                                .is_trial = true,
+                                .failure = failure};
+    enum cr_err err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    if (log != NULL && recovery.image != NULL) {
+        log->folder = cr_files_open(options->io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+        err = log->folder >= 0 ? examine(&recovery) : cr_store_fail_errno(failure, "open", path);
+    }
+    free(recovery.image);
+    cr_log_close(log);
+    return err;
+}
+
+enum cr_err cr_log_try_open(const struct cr_files *io, const char *path,
+                            const struct cr_hash *genesis_id, uint64_t durable_sequence,
+                            struct cr_store_failure *failure)
+{
+    struct cr_log_options options = cr_log_options_default;
+    options.io = io;
+    return cr_log_try_open_with(path, genesis_id, durable_sequence, &options, failure);
 }

@@ -103,6 +103,10 @@ void cr_log_suspect(struct cr_log *log, uint32_t segment)
 
 void cr_log_acquit(struct cr_log *log, uint32_t segment)
 {
+    char name[CR_SEGMENT_NAME_BYTES + sizeof CR_LOG_SUSPECT];
+    cr_segment_name(segment, name);
+    memcpy(name + strlen(name), CR_LOG_SUSPECT, sizeof CR_LOG_SUSPECT);
+    (void)cr_files_remove(log->options.io, log->folder, name); /* else it is read once more */
     pthread_mutex_lock(&log->suspects_lock);
     remove_suspect(log, segment);
     pthread_mutex_unlock(&log->suspects_lock);
@@ -182,7 +186,8 @@ enum cr_err cr_log_peek(struct cr_log *log, struct cr_log_position *position,
 struct cr_log_position cr_log_segment_start(struct cr_log *log, uint32_t segment)
 {
     const struct cr_log_position floor = cr_log_floor(log).position;
-    struct cr_log_position at = {.segment = segment, .offset = CR_SEGMENT_HEADER_BYTES};
+    struct cr_log_position at = {.segment = (uint32_t)cr_min(segment, log->segments),
+                                 .offset = CR_SEGMENT_HEADER_BYTES};
     for (; at.segment > floor.segment; at.segment--)
         if (read_first_sequence(log, at.segment, &at.sequence) == CR_OK) return at;
     return floor;

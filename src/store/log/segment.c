@@ -54,6 +54,9 @@ ssize_t cr_segment_salvage(const struct cr_files *io, int fd, uint8_t *bytes, si
     const size_t page = CR_FILES_DIRECT_BYTES;
     ssize_t got = cr_files_read(io, fd, bytes, count, offset);
     if (got >= 0 || cr_files_is_obstacle(errno)) return got;
+    const int64_t size = cr_files_size(io, fd);
+    if (size < 0) return -1;
+    count = cr_min(count, (uint64_t)size - cr_min((uint64_t)size, offset));
     for (size_t done = 0, part; done < count; done += part) {
         part = cr_min(count - done, page - (offset + done) % page);
         got = cr_files_read(io, fd, bytes + done, part, offset + done);
@@ -64,6 +67,26 @@ ssize_t cr_segment_salvage(const struct cr_files *io, int fd, uint8_t *bytes, si
         *lost_end = offset + done + part;
     }
     return (ssize_t)count;
+}
+
+/* To change a part of a page the kernel must read it. So a page that the disk cannot read is
+ * written as a whole, which also makes the disk replace it. */
+static bool replace_if_unreadable(const struct cr_files *io, int fd, size_t offset)
+{
+    uint8_t page[CR_FILES_DIRECT_BYTES] = {0};
+    size_t lost_end = 0;
+    offset -= offset % sizeof page;
+    if (cr_segment_salvage(io, fd, page, sizeof page, offset, &lost_end) < 0) return false;
+    return lost_end == 0 || cr_files_write(io, fd, page, sizeof page, offset);
+}
+
+bool cr_segment_overwrite(const struct cr_files *io, int fd, const uint8_t *bytes, size_t count,
+                          size_t offset)
+{
+    if (cr_files_write(io, fd, bytes, count, offset)) return true;
+    return errno == EIO && replace_if_unreadable(io, fd, offset) &&
+           replace_if_unreadable(io, fd, offset + count - 1) &&
+           cr_files_write(io, fd, bytes, count, offset);
 }
 
 /* ---- records ---- */

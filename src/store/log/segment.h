@@ -43,6 +43,9 @@ bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, siz
  * behind it. */
 CR_MUST_CHECK ssize_t cr_segment_salvage(const struct cr_files *io, int fd, uint8_t *bytes,
                                          size_t count, size_t offset, size_t *lost_end);
+/* Like cr_files_write, also over such pages. */
+CR_MUST_CHECK bool cr_segment_overwrite(const struct cr_files *io, int fd, const uint8_t *bytes,
+                                        size_t count, size_t offset);
 
 /* Open files for readers, by segment number modulo CR_SEGMENT_FILES. A reader holds the lock of its
  * slot during one pread; the appending thread uses a file of its own and takes no lock. */

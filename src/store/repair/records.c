@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdlib.h>
 
+#include "store/log/correct.h"
 #include "store/repair/records_internal.h"
 
 /* After the first vertices of an epoch, the scan position is not in the page that is being
@@ -20,11 +21,23 @@ static void find_head(struct cr_records *r)
         r->settled -= cr_min(r->settled, SETTLED_RECORDS);
 }
 
+/* It needs no peer, but some time. So each record is tried once. */
+static enum cr_err correct(struct cr_records_job *job, const struct cr_log_hole *hole)
+{
+    uint64_t *tried = &job->uncorrectable[hole->first.sequence % CR_COUNT_OF(job->uncorrectable)];
+    if (*tried == hole->first.sequence) return CR_ERR_NOT_FOUND;
+    const enum cr_err err = cr_log_correct(job->log, hole, &job->failure);
+    if (err == CR_ERR_NOT_FOUND) *tried = hole->first.sequence;
+    job->repaired += err == CR_OK;
+    return err;
+}
+
 static enum cr_err fill(struct cr_records *r, const struct cr_log_hole *hole)
 {
     const uint64_t repaired = r->job->repaired;
     if (r->job->has_core && hole->next.sequence > r->settled) return CR_ERR_BUSY;
-    const enum cr_err err = cr_records_fill_executed(r, hole);
+    enum cr_err err = correct(r->job, hole);
+    if (err == CR_ERR_NOT_FOUND) err = cr_records_fill_executed(r, hole);
     return err != CR_OK || r->job->repaired > repaired ? err : cr_records_fill_pending(r, hole);
 }
 

@@ -35,6 +35,7 @@ struct cr_records_job {
     bool has_core;
     bool is_needed; /* the others are no quorum, so this node may forget none of those vertices */
     struct cr_guard_record guard;
+    uint64_t uncorrectable[61]; /* records with more than one wrong bit, by their remainders */
 
     /* Results, which add up. */
     uint64_t repaired, blanks, fetched_bytes;

@@ -2,8 +2,7 @@
 /* records_fetch.c: asks one peer after the other for a record, and verifies the answers. */
 #include <string.h>
 
-#include "crypto/verifier.h"
-#include "ledger/epochs/validators.h"
+#include "store/repair/genuine.h"
 #include "store/repair/records_internal.h"
 
 enum { SCAN_BYTES = 8 + 4 + 4 }; /* they precede the commit in its record */
@@ -73,30 +72,17 @@ static enum cr_err give_up(const struct cr_records *r, const struct inquiry *q)
 
 static bool is_vertex(struct cr_records *r, const struct cr_hash *digest)
 {
-    struct cr_vertex *vertex = &r->vertex;
-    if (cr_vertex_decode(cr_log_patch_body(&r->fetched), r->fetched.count, vertex) != CR_OK)
-        return false;
-    const struct cr_hash root = cr_hash_of(vertex->payload, vertex->header.payload_bytes);
-    return cr_hash_equal(&vertex->digest, digest) &&
-           cr_hash_equal(&root, &vertex->header.payload_root);
+    return cr_vertex_is_whole(cr_log_patch_body(&r->fetched), r->fetched.count, &r->vertex) &&
+           cr_hash_equal(&r->vertex.digest, digest);
 }
 
-/* The digest does not cover the signature. Of an epoch that is not executed, only keys that have
- * stayed the same are known. */
+/* The digest does not cover the signature. */
 static bool is_signed(struct cr_records *r)
 {
-    const struct cr_vertex *vertex = &r->vertex;
-    struct cr_genesis_validator author;
-    uint8_t context[CR_VERTEX_CONTEXT_BYTES];
-    if (vertex->header.epoch == 0 || !cr_records_begin_read(r)) return false;
-    const bool is_known = cr_validators_find(r->job->genesis, cr_state_reader_state(r->job->reader),
-                                             cr_min(vertex->header.epoch, r->head.epoch.number),
-                                             vertex->header.author, &author);
-    if (!cr_records_end_read(r) || !is_known) return false;
-    cr_vertex_context(&r->job->genesis->id, context);
-    return vertex->sig_alg == author.consensus_key.alg &&
-           cr_signature_is_valid(&author.consensus_key, context, sizeof context, &vertex->digest,
-                                 vertex->signature);
+    if (!cr_records_begin_read(r)) return false;
+    const bool is_valid = cr_vertex_is_signed(
+        r->job->genesis, cr_state_reader_state(r->job->reader), r->head.epoch.number, &r->vertex);
+    return cr_records_end_read(r) && is_valid;
 }
 
 enum cr_err cr_records_fetch_vertex(struct cr_records *r, uint64_t commit_before,

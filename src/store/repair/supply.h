@@ -27,4 +27,14 @@ struct cr_supply_certificates {
 CR_MUST_CHECK enum cr_err cr_supply_certificates(struct cr_backup_job *job,
                                                  struct cr_supply_certificates *order);
 
+struct cr_supply_records {
+    const struct cr_backup *backup;
+    bool writes;    /* false: only count */
+    uint64_t added; /* result: records of the log that only the backup has */
+};
+/* Writes them in place, which can be repeated after a crash. The backup of another log has none.
+ * CR_ERR_CORRUPT: one is forged. */
+CR_MUST_CHECK enum cr_err cr_supply_records(struct cr_backup_job *job,
+                                            struct cr_supply_records *order);
+
 #endif

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* supply_log.c: takes damaged and missing records of a log from a backup of that same log. They
+ * have
+ * the same places there, so only damaged bytes are overwritten. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "store/backup/backup_internal.h"
+#include "store/repair/genuine.h"
+#include "store/repair/supply.h"
+#include "store/state/state_peek.h"
+
+/* Peers may have supplied a few records in another order. But the log of another node has all the
+ * same vertices, and many at the same places. */
+enum { SAME_PER_DIFFERENT_MIN = 20 };
+
+struct supplier {
+    struct cr_backup_job *job;
+    struct cr_supply_records *order;
+    int folder;
+    struct cr_state_peek *state; /* for the keys; NULL: only those of the genesis are known */
+    struct cr_segment_walk ours, theirs; /* at the start of the segment that is loaded */
+    struct cr_vertex vertex;
+    uint8_t our_image[CR_LOG_SEGMENT_BYTES], their_image[CR_LOG_SEGMENT_BYTES];
+};
+
+static const struct cr_backup_file *find_file(const struct supplier *s, uint32_t segment)
+{
+    char name[4 + CR_SEGMENT_NAME_BYTES] = "log/";
+    cr_segment_name(segment, name + 4);
+    return cr_backup_find(s->order->backup, name);
+}
+
+static enum cr_err load_ours(struct supplier *s, uint32_t segment)
+{
+    const struct cr_files *io = s->job->io;
+    const int fd = cr_segment_open(io, s->folder, segment, O_RDONLY);
+    const ssize_t count =
+        fd < 0 ? -1 : cr_backup_read(io, fd, s->our_image, sizeof s->our_image, 0);
+    if (fd >= 0) cr_files_close(io, fd);
+    if (count < 0 && errno != ENOENT)
+        return cr_store_fail_errno(&s->job->failure, "read the log in", s->job->data);
+    s->ours =
+        cr_segment_walk_begin(&s->job->genesis->id, s->our_image, count < 0 ? 0 : (size_t)count);
+    return CR_OK;
+}
+
+static enum cr_err load_both(struct supplier *s, uint32_t segment)
+{
+    const enum cr_err err = load_ours(s, segment);
+    if (err != CR_OK) return err;
+    return cr_backup_walk(s->job, s->order->backup, find_file(s, segment), s->their_image,
+                          &s->theirs);
+}
+
+/* ---- is it the same log? ---- */
+
+struct likeness {
+    uint64_t same, different;
+};
+
+/* Moves our walk to the first intact record that ends behind the start of theirs. True: the two
+ * overlap. */
+static bool meets(struct cr_segment_walk *ours, const struct cr_segment_walk *theirs)
+{
+    while (ours->end <= theirs->at)
+        if (!cr_segment_walk_next(ours)) ours->at = ours->end = SIZE_MAX;
+    return ours->at < theirs->end;
+}
+
+static void compare(const struct supplier *s, struct likeness *out)
+{
+    for (struct cr_segment_walk ours = s->ours, theirs = s->theirs;
+         cr_segment_walk_next(&theirs);) {
+        if (!meets(&ours, &theirs)) continue;
+        const bool is_same =
+            ours.at == theirs.at &&
+            memcmp(ours.image + ours.at, theirs.image + theirs.at, CR_RECORD_HEADER_BYTES) == 0;
+        out->same += is_same;
+        out->different += !is_same;
+    }
+}
+
+/* The neighbours count too, because the segment itself may be missing. */
+static enum cr_err check_same_log(struct supplier *s, uint32_t segment, bool *is_same)
+{
+    struct likeness likeness = {0};
+    for (uint64_t i = segment - (segment > 0); i <= segment + UINT64_C(1); i++) {
+        if (find_file(s, (uint32_t)i) == NULL) continue;
+        const enum cr_err err = load_both(s, (uint32_t)i);
+        if (err != CR_OK) return err;
+        compare(s, &likeness);
+    }
+    *is_same = likeness.same > likeness.different * SAME_PER_DIFFERENT_MIN;
+    return CR_OK;
+}
+
+/* ---- one segment ---- */
+
+/* A draft has no signature. Its signer refuses a second one for a round. */
+static bool is_genuine(struct supplier *s, const struct cr_segment_walk *walk)
+{
+    const size_t body = walk->at + CR_RECORD_HEADER_BYTES;
+    if (!walk->is_vertex) return true;
+    if (!cr_vertex_is_whole(walk->image + body, walk->end - body, &s->vertex)) return false;
+    return s->vertex.header.epoch == 0 ||
+           cr_vertex_is_signed(
+               s->job->genesis, s->state ? cr_state_peek_validators(s->state) : NULL,
+               s->state ? cr_state_peek_head(s->state)->epoch.number : 1, &s->vertex);
+}
+
+/* Counts the records that only the backup has. False: one is forged. A commit is proven by the next
+ * one, which names its digest. */
+static bool verify(struct supplier *s, uint64_t *count)
+{
+    struct cr_segment_walk ours = s->ours, theirs = s->theirs;
+    struct cr_backup_commit last = {0};
+    while (cr_segment_walk_next(&theirs)) {
+        const bool is_ours = meets(&ours, &theirs);
+        const struct cr_segment_walk *kept = is_ours ? &ours : &theirs;
+        *count += !is_ours;
+        if (!is_ours && !is_genuine(s, &theirs)) return false;
+        if (!kept->is_commit) continue;
+        if (kept->commit.index == last.index + 1 &&
+            !cr_hash_equal(&kept->commit.previous, &last.digest))
+            return false;
+        last = kept->commit;
+    }
+    return true;
+}
+
+static bool write_records(const struct supplier *s, int fd)
+{
+    const struct cr_files *io = s->job->io;
+    struct cr_segment_walk ours = s->ours, theirs = s->theirs;
+    bool is_written = true;
+    if (ours.sequence == 0 && theirs.sequence != 0)
+        is_written = cr_segment_overwrite(io, fd, theirs.image, CR_SEGMENT_HEADER_BYTES, 0);
+    while (is_written && cr_segment_walk_next(&theirs)) {
+        if (meets(&ours, &theirs)) continue;
+        is_written = cr_segment_overwrite(io, fd, theirs.image + theirs.at, theirs.end - theirs.at,
+                                          theirs.at);
+    }
+    return is_written && cr_files_sync(io, fd) && cr_files_sync_folder(io, s->folder);
+}
+
+static enum cr_err supply_segment(struct supplier *s, uint32_t segment)
+{
+    struct cr_backup_job *job = s->job;
+    uint64_t count = 0;
+    bool is_same = false;
+    enum cr_err err = load_ours(s, segment);
+    if (err != CR_OK) return err;
+    while (cr_segment_walk_next(&s->ours))
+        continue;
+    if (s->ours.hole == 0 && s->ours.end >= find_file(s, segment)->bytes) return CR_OK;
+    err = check_same_log(s, segment, &is_same);
+    if (err == CR_OK && is_same) err = load_both(s, segment);
+    if (err != CR_OK || !is_same) return err;
+    if (!verify(s, &count)) {
+        return cr_store_fail(&job->failure, CR_ERR_CORRUPT,
+                             "segment %" PRIu32 " of the log in '%s' has a record with a wrong "
+                             "signature or digest: take another backup",
+                             segment, job->folder);
+    }
+    s->order->added += count;
+    if (!s->order->writes || count == 0) return CR_OK;
+    const int fd = cr_segment_open(job->io, s->folder, segment, O_RDWR | O_CREAT);
+    const bool is_written = fd >= 0 && write_records(s, fd);
+    if (fd >= 0) cr_files_close(job->io, fd);
+    return is_written ? CR_OK : cr_store_fail_errno(&job->failure, "repair the log in", job->data);
+}
+
+/* ---- all segments ---- */
+
+static enum cr_err supply_segments(struct supplier *s)
+{
+    const struct cr_backup *backup = s->order->backup;
+    struct cr_log_floor floor;
+    enum cr_err err = cr_log_floor_read(s->job->io, s->folder, &backup->genesis_id, &floor);
+    if (err == CR_ERR_IO)
+        return cr_store_fail_errno(&s->job->failure, "read the log in", s->job->data);
+    if (err != CR_OK) return CR_OK; /* the caller finds that the log is still damaged */
+    for (uint32_t i = 0; err == CR_OK && i < backup->files_count; i++) {
+        const char *name = backup->files[i].name;
+        uint32_t segment;
+        if (strncmp(name, "log/", 4) == 0 && cr_segment_parse_name(name + 4, &segment) &&
+            segment >= floor.position.segment)
+            err = supply_segment(s, segment);
+    }
+    return err;
+}
+
+enum cr_err cr_supply_records(struct cr_backup_job *job, struct cr_supply_records *order)
+{
+    char path[PATH_MAX];
+    order->added = 0;
+    (void)snprintf(path, sizeof path, "%s/log", job->data);
+    const int folder = cr_files_open(job->io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    if (folder < 0)
+        return errno == ENOENT ? CR_OK : cr_store_fail_errno(&job->failure, "open", path);
+    struct supplier *s = calloc(1, sizeof *s);
+    enum cr_err err = cr_backup_begin(job, false);
+    if (s == NULL) {
+        err = cr_backup_out_of_memory(job);
+    } else if (err == CR_OK) {
+        s->job = job;
+        s->order = order;
+        s->folder = folder;
+        (void)snprintf(path, sizeof path, "%s/state", job->data);
+        if (cr_state_peek_open(job->io, path, &job->genesis->id, &s->state) != CR_OK)
+            s->state = NULL;
+        err = supply_segments(s);
+        if (s->state != NULL) cr_state_peek_close(s->state);
+    }
+    cr_backup_end(job);
+    cr_files_close(job->io, folder);
+    free(s);
+    return err;
+}

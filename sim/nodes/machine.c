@@ -109,6 +109,16 @@ static enum cr_err open_log(const char *path, const struct cr_hash *genesis_id, 
 }
 CR_REPLACE(cr_log_open, open_log);
 
+static enum cr_err try_log(const struct cr_files *io, const char *path,
+                           const struct cr_hash *genesis_id, uint64_t durable,
+                           struct cr_store_failure *failure)
+{
+    const struct cr_log_options options = {
+        .segment_bytes = SEGMENT_BYTES, .buffer_bytes = SEGMENT_BYTES, .io = io};
+    return cr_log_try_open_with(path, genesis_id, durable, &options, failure);
+}
+CR_REPLACE(cr_log_try_open, try_log);
+
 static enum cr_err open_state(const char *path, const struct cr_hash *genesis_id,
                               struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
                               struct cr_store_failure *failure)

@@ -241,8 +241,7 @@ bool cr_advice_follow(struct cr_machine *machine, const char *text)
         best = i;
     }
     if (!first) return false;
-    cr_world_note(machine->number, "--- the operator follows %s in: %.300s", steps[best].words,
-                  text);
+    cr_world_note(machine->number, "--- the operator follows %s", steps[best].words);
     tries[best]++;
     note_effort(CR_EFFORT_COMMAND);
     steps[best].take(machine, steps[best].line);

@@ -46,6 +46,7 @@ const struct cr_target cr_targets[CR_TARGETS] = {
     {"no space", "", CR_SPOT_SPACE, false},
     {"no inodes", "", CR_SPOT_INODES, false},
     {"nothing", "", CR_SPOT_NONE, false},
+    {"needless repair", "", CR_SPOT_MISTAKE, false},
 };
 
 const char *cr_harm_name(enum cr_harm harm)

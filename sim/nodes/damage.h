@@ -26,6 +26,7 @@ enum cr_spot {
     CR_SPOT_SPACE,  /* this and the next: the disk runs out of it */
     CR_SPOT_INODES,
     CR_SPOT_NONE,
+    CR_SPOT_MISTAKE, /* no damage, but the operator sets a part aside */
 };
 
 struct cr_target {
@@ -34,7 +35,7 @@ struct cr_target {
     bool is_checked; /* `creto repair` or `creto backup verify` must find each changed byte */
 };
 
-enum { CR_TARGETS = 31 };
+enum { CR_TARGETS = 32 };
 extern const struct cr_target cr_targets[CR_TARGETS];
 
 struct cr_injury {

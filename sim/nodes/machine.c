@@ -209,6 +209,7 @@ bool cr_log_lines_put(const char *line, size_t count)
     cr_world.counts.prunings += strstr(text, "event=pruned ") != NULL;
     cr_world.counts.state_syncs += strstr(text, "event=state-synced ") != NULL;
     cr_world.counts.backfills += strstr(text, "event=history-fetched ") != NULL;
+    machine->denies_loss |= strstr(text, "nothing is lost") != NULL;
     if (strstr(text, "event=forged-")) {
         cr_world.counts.liars_named++;
         if (!strstr(text, "node1")) cr_world_fail("ACCUSED: %s", text);

@@ -218,6 +218,7 @@ static struct cr_commit_range find_gap(const struct victim *victim)
     if (cr_world.machines > 1 && network.retention != ONE_HISTORY)
         return (struct cr_commit_range){0};
     if (cr_world.machines == 1 && is_in(victim, "data/history")) return (struct cr_commit_range){0};
+    if (victim->machine->denies_loss) return (struct cr_commit_range){0};
     gap.first = cr_max(gap.first, network.backup_commit + 1);
     gap.last = cr_min(gap.last, floor_of_peers());
     return gap.first <= gap.last ? gap : (struct cr_commit_range){0};
@@ -282,7 +283,7 @@ static void judge_first_check(const struct victim *victim)
 {
     const struct cr_injury *injury = &victim->injury;
     const struct cr_output output = cr_advice_run(victim->machine, check_of(victim));
-    if (injury->target->spot == CR_SPOT_NONE && output.code != 0)
+    if (injury->target->spot >= CR_SPOT_NONE && output.code != 0)
         cr_world_fail("VERDICT: a finding without damage: %s", output.text);
     if (injury->target->is_checked && injury->harm != CR_HARM_REMOVED && output.code == 0 &&
         victim->moment == STOPPED)
@@ -346,6 +347,30 @@ static void judge_figures(const struct victim *victim)
 
 /* ---- one seed ---- */
 
+static void describe_victim(const struct victim *victim)
+{
+    const struct cr_injury *injury = &victim->injury;
+    const size_t used = strlen(cr_world.situation);
+    snprintf(cr_world.situation + used, sizeof cr_world.situation - used, "  %s, %s; node%u, %s; %s, %s %s\n", size, retentions[network.retention], victim->machine->number, moments[victim->moment], injury->target->name, cr_harm_name(injury->harm), injury->path);
+}
+
+/* Sets an intact part aside, and deletes it if the program agrees. Else it undoes the mistake. With
+ * fewer than four validators the chain would not go on without the log. */
+static void repair_needlessly(struct cr_machine *machine)
+{
+    static const char *const parts[] = {"state", "history", "certificates", "log", "data"};
+    const uint32_t count = cr_world.machines == CR_MACHINES ? 5 : 3;
+    char line[64];
+    snprintf(line, sizeof line, "repair --set-aside %s --apply", parts[cr_draw(count)]);
+    cr_advice.effort = CR_EFFORT_COMMAND;
+    (void)cr_advice_run(machine, line);
+    cr_machine_start(machine);
+    heal_network();
+    cr_threads_sleep(cr_draw(3 * CR_SECOND));
+    if (cr_advice_run(machine, "repair --discard 1 --apply").code != 0)
+        (void)cr_advice_run(machine, "repair --undo 1 --apply");
+}
+
 static void injure_machine(struct cr_machine *machine)
 {
     struct victim *victim = &victims[victims_count++];
@@ -362,8 +387,10 @@ static void injure_machine(struct cr_machine *machine)
             &cr_targets[cr_draw(cr_draw(4) == 0 ? LOG_TARGETS : CR_TARGETS)];
         const enum cr_harm harm = cr_draw(4) == 0 ? CR_HARM_BIT : (enum cr_harm)cr_draw(CR_HARMS);
         if (victim->moment == RUNNING && target->spot == CR_SPOT_FOLDER) continue;
+        if (victim != victims && target->spot == CR_SPOT_MISTAKE) continue;
         is_done = cr_damage(machine, target, harm, &victim->injury);
     }
+    describe_victim(victim);
     cr_advice.free_bytes += victim->injury.file_bytes + RECORD_OF_REPAIR_BYTES;
     if (victim->moment != RUNNING && machine->bytes_max + machine->names_max == 0)
         judge_first_check(victim);
@@ -376,7 +403,8 @@ void cr_sweep_run(void)
     note_certificates();
     if (cr_draw(2) == 0) (void)cr_payers_pay_at(0);
     injure_machine(cr_machine(0));
-    if (cr_world.machines > 1 && cr_draw(8) == 0)
+    if (victims->injury.target->spot == CR_SPOT_MISTAKE) repair_needlessly(cr_machine(0));
+ else if (cr_world.machines > 1 && cr_draw(8) == 0)
         injure_machine(cr_machine(2));
     else if (cr_draw(3) == 0)
         cr_network_set_provider((enum cr_provider)(1 + cr_draw(CR_PROVIDERS - 1)));

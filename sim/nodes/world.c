@@ -47,7 +47,7 @@ _Noreturn void cr_world_fail(const char *format, ...)
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): as above */
     vdprintf(STDERR_FILENO, format, arguments);
     va_end(arguments);
-    dprintf(STDERR_FILENO, "\n");
+    dprintf(STDERR_FILENO, "\n%s", cr_world.situation);
     _Exit(EXIT_FAILURE);
 }
 

@@ -107,7 +107,12 @@ const char *cr_cli_reason(enum cr_err err)
 static enum cr_err make_one(const char *path)
 {
     struct stat status;
-    if (mkdir(path, 0700) == 0) return CR_OK;
+    if (mkdir(path, 0700) == 0) {
+        /* Some shares cannot sync a folder, and a parent need not be readable. */
+        const bool is_done = cr_files_sync_parent(&cr_files_system, path) || errno == EINVAL ||
+                             errno == ENOTSUP || errno == EACCES;
+        return is_done ? CR_OK : cr_path_error(errno);
+    }
     if (errno != EEXIST) return cr_path_error(errno);
     if (stat(path, &status) != 0 || !S_ISDIR(status.st_mode)) return CR_ERR_EXISTS;
     return CR_OK;

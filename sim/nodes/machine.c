@@ -197,6 +197,13 @@ void cr_log_lines_flush(void)
 {
 }
 
+/* The operator decides on a recovery only by the status, and after a wait. */
+static bool asks_for_step(const char *text)
+{
+    return (strstr(text, "'creto ") || strstr(text, "restart the node")) &&
+           !strstr(text, "recovery.md");
+}
+
 bool cr_log_lines_put(const char *line, size_t count)
 {
     const struct cr_process *process = cr_threads_process();
@@ -209,6 +216,7 @@ bool cr_log_lines_put(const char *line, size_t count)
     cr_world.counts.prunings += strstr(text, "event=pruned ") != NULL;
     cr_world.counts.state_syncs += strstr(text, "event=state-synced ") != NULL;
     cr_world.counts.backfills += strstr(text, "event=history-fetched ") != NULL;
+    machine->has_skipped |= strstr(text, "event=state-synced ") != NULL;
     machine->denies_loss |= strstr(text, "nothing is lost") != NULL;
     if (strstr(text, "event=forged-")) {
         cr_world.counts.liars_named++;
@@ -216,7 +224,7 @@ bool cr_log_lines_put(const char *line, size_t count)
     }
     if (strstr(text, "event=failed "))
         memcpy(machine->failure, text, sizeof text);
-    else if (strstr(text, "'creto ") || strstr(text, "restart the node"))
+    else if (asks_for_step(text))
         memcpy(machine->advice, text, sizeof text);
     if (strstr(text, "event=equivocation")) cr_world_fail("SIGNED TWICE: %s", text);
     return true;
@@ -229,6 +237,7 @@ void cr_machine_crash(struct cr_machine *machine, bool loses_power)
     struct cr_process *process = machine->process;
     cr_world_note(machine->number, loses_power ? "--- power fails" : "--- killed");
     cr_world.counts.crashes++;
+    machine->has_lost_power |= loses_power;
     if (process && !process->is_killed) {
         process->is_killed = true;
         machine->disk = cr_memory_disk_copy(process->disk);

@@ -14,9 +14,11 @@ struct cr_machine {
     struct cr_memory_disk *disk;
     struct cr_process *process; /* NULL: none runs */
     uint64_t down_until_us;
-    bool may_be_damaged;           /* a bit of this disk has changed */
-    bool may_refuse;               /* the disk was full during this process */
-    bool denies_loss; /* its log has said that nothing is lost */
+    bool may_be_damaged; /* a bit of this disk has changed */
+    bool may_refuse;     /* the disk was full during this process */
+    bool has_lost_power;
+    bool has_skipped;              /* commits, by a state sync */
+    bool denies_loss;              /* its log has said that nothing is lost */
     uint32_t calls_left;           /* changes of the disk until a crash; 0: no such fault */
     char failure[1100];            /* the line with which the last process has failed */
     char advice[1100];             /* the last other line that asks the operator for a step */

@@ -314,9 +314,11 @@ void cr_readers_audit(uint32_t machine, uint64_t until_us)
     json_decref(reply.json);
 }
 
-static bool may_need_gap(const struct kind *kind, uint32_t subject, struct cr_commit_range gap)
+static bool may_need_gap(const struct cr_reply *reply, const struct kind *kind, uint32_t subject,
+                         struct cr_commit_range gap)
 {
-    if (gap.last == 0 || kind->read == read_balance || kind->read == read_record) return false;
+    if (gap.last == 0 || kind->read == read_balance) return false;
+    if (kind->read == read_record) return reply->status == CR_HTTP_OK; /* without its time */
     if (kind->read != read_result && kind->read != read_contents) return true;
     return gap.first <= cr_naive_tx(subject)->commit && cr_naive_tx(subject)->commit <= gap.last;
 }
@@ -328,7 +330,7 @@ bool cr_readers_find_all(struct cr_reply *reply, struct cr_commit_range gap)
         for (uint32_t subject = 0; subject < kind.subjects; subject++) {
             if (kind.read(reply, subject))
                 cr_world.counts.whole_reads++;
-            else if (may_need_gap(&kind, subject, gap))
+            else if (may_need_gap(reply, &kind, subject, gap))
                 cr_world.counts.partial_reads++;
             else
                 return false;

@@ -45,7 +45,7 @@ static struct victim {
     struct cr_machine *machine;
     enum moment moment;
     struct cr_injury injury;
-    uint64_t fetched_bytes; /* before the damage */
+    uint64_t commit, fetched_bytes; /* before the damage */
 } victims[2];
 static uint32_t victims_count;
 static uint64_t newest_epoch; /* that node 0 had a certificate of before the damage */
@@ -209,19 +209,28 @@ static bool peer_has_records(const struct victim *victim)
     return victim->injury.commits.last == 0 || victim->injury.commits.first > floor_of_peers();
 }
 
-/* The commits whose history a node need not have. */
+/* The damaged commits of which neither a peer, the backup nor the own log has a copy. */
+static struct cr_commit_range find_lost(const struct victim *victim)
+{
+    const struct cr_commit_range lost = {
+        cr_max(victim->injury.commits.first, network.backup_commit + 1),
+        cr_min(victim->injury.commits.last, floor_of_peers())};
+    const bool has_copy =
+        cr_world.machines == 1 ? is_in(victim, "data/history") : network.retention != ONE_HISTORY;
+    if (has_copy || victim->machine->denies_loss || lost.first > lost.last)
+        return (struct cr_commit_range){0};
+    return lost;
+}
+
+/* The commits whose history a node need not have. Peers that keep nothing also delete what it has
+ * missed while it was down. */
 static struct cr_commit_range find_gap(const struct victim *victim)
 {
-    struct cr_commit_range gap = victim->injury.commits;
-    if (network.retention == ONE_HISTORY && victim != victims)
-        return (struct cr_commit_range){1, UINT64_MAX};
-    if (cr_world.machines > 1 && network.retention != ONE_HISTORY)
-        return (struct cr_commit_range){0};
-    if (cr_world.machines == 1 && is_in(victim, "data/history")) return (struct cr_commit_range){0};
-    if (victim->machine->denies_loss) return (struct cr_commit_range){0};
-    gap.first = cr_max(gap.first, network.backup_commit + 1);
-    gap.last = cr_min(gap.last, floor_of_peers());
-    return gap.first <= gap.last ? gap : (struct cr_commit_range){0};
+    const struct cr_commit_range lost = find_lost(victim);
+    if (network.retention != ONE_HISTORY || cr_world.machines == 1) return lost;
+    if (victim != victims) return (struct cr_commit_range){1, UINT64_MAX};
+    if (!victim->machine->has_skipped || floor_of_peers() < victim->commit) return lost;
+    return (struct cr_commit_range){lost.last > 0 ? lost.first : victim->commit, floor_of_peers()};
 }
 
 /* ---- the judge ---- */
@@ -246,13 +255,12 @@ static void note_certificates(void)
 static void judge_recovery(void)
 {
     /* Only the log is synced, so it may be the one copy after a loss of power. */
-    const struct cr_commit_range gap = find_gap(victims);
+    const struct cr_commit_range lost = find_lost(victims);
+    const uint64_t next = cr_advice.kept_commit + 1;
     const bool has_state =
-        victims->moment != POWERLESS && strcmp(victims->injury.path, "data") != 0;
+        !victims->machine->has_lost_power && strcmp(victims->injury.path, "data") != 0;
     if (cr_advice.lost_txs == 0) return;
-    if (cr_world.machines == 1 && !has_state && gap.last > 0 &&
-        cr_advice.kept_commit + 1 >= gap.first)
-        return;
+    if (cr_world.machines == 1 && !has_state && lost.first <= next && next <= lost.last) return;
     cr_world_fail("LOST: a recovery from commit %" PRIu64
                   " gives up %u transactions that had a copy",
                   cr_advice.kept_commit, cr_advice.lost_txs);
@@ -302,7 +310,7 @@ static void judge_last_check(const struct victim *victim)
 {
     for (uint32_t checks = 1;; checks++) {
         const struct cr_output output = cr_advice_run(victim->machine, check_of(victim));
-        if (output.code == 0 || find_gap(victim).last > 0) return;
+        if (output.code == 0 || find_lost(victim).last > 0) return;
         if (is_in(victim, "data/log") && !peer_has_records(victim)) return;
         if (checks == CHECKS_MAX)
             cr_world_fail("UNREPAIRED: node%u: %s", victim->machine->number, output.text);
@@ -351,7 +359,10 @@ static void describe_victim(const struct victim *victim)
 {
     const struct cr_injury *injury = &victim->injury;
     const size_t used = strlen(cr_world.situation);
-    snprintf(cr_world.situation + used, sizeof cr_world.situation - used, "  %s, %s; node%u, %s; %s, %s %s\n", size, retentions[network.retention], victim->machine->number, moments[victim->moment], injury->target->name, cr_harm_name(injury->harm), injury->path);
+    snprintf(cr_world.situation + used, sizeof cr_world.situation - used,
+             "  %s, %s; node%u, %s; %s, %s %s\n", size, retentions[network.retention],
+             victim->machine->number, moments[victim->moment], injury->target->name,
+             cr_harm_name(injury->harm), injury->path);
 }
 
 /* Sets an intact part aside, and deletes it if the program agrees. Else it undoes the mistake. With
@@ -376,6 +387,7 @@ static void injure_machine(struct cr_machine *machine)
     struct victim *victim = &victims[victims_count++];
     *victim = (struct victim){.machine = machine,
                               .moment = (enum moment)cr_draw(MOMENTS),
+                              .commit = cr_naive_newest() - 1,
                               .fetched_bytes = cr_network_fetched_bytes(machine->number)};
     if (victim->moment == KILLED || victim->moment == POWERLESS)
         cr_machine_crash(machine, victim->moment == POWERLESS);
@@ -403,8 +415,9 @@ void cr_sweep_run(void)
     note_certificates();
     if (cr_draw(2) == 0) (void)cr_payers_pay_at(0);
     injure_machine(cr_machine(0));
-    if (victims->injury.target->spot == CR_SPOT_MISTAKE) repair_needlessly(cr_machine(0));
- else if (cr_world.machines > 1 && cr_draw(8) == 0)
+    if (victims->injury.target->spot == CR_SPOT_MISTAKE)
+        repair_needlessly(cr_machine(0));
+    else if (cr_world.machines > 1 && cr_draw(8) == 0)
         injure_machine(cr_machine(2));
     else if (cr_draw(3) == 0)
         cr_network_set_provider((enum cr_provider)(1 + cr_draw(CR_PROVIDERS - 1)));

@@ -41,7 +41,7 @@ struct cr_world {
     bool prints_trace, has_contracts;
     bool is_sweep;               /* of damage (sweep.h) */
     uint32_t machines, founders; /* all validators; those of the genesis */
-    char situation[400]; /* is printed below a failure */
+    char situation[400];         /* is printed below a failure */
     struct cr_hash trace;        /* of all lines */
     struct cr_world_counts counts;
 };

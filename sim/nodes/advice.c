@@ -209,6 +209,7 @@ static const struct step {
     {"'creto repair --apply'", run_and_follow, "repair --apply"},
     {"again with --apply", run_and_follow, "repair --apply"},
     {"'creto repair --from", run_and_follow, "repair --from backup --apply"},
+    {"a backup of this node may", run_and_follow, "repair --from backup --apply"},
     {"'creto repair --undo", run_and_follow, "repair --undo 1 --apply"},
     {"'creto repair --former-state", run_and_follow, "repair --former-state --apply"},
     {"--set-aside log", run_and_follow, "repair --set-aside log --apply"},

@@ -45,8 +45,8 @@ static uint32_t newest_protocol(void)
 static void make_genesis(void)
 {
     struct cr_config_failure failure;
-    snprintf(genesis.chain, sizeof genesis.chain, "simulation");
-    genesis.id = cr_hash_of(&cr_world.seed, sizeof cr_world.seed);
+    snprintf(genesis.chain, sizeof genesis.chain, "sim-%x", (unsigned)cr_world.seed);
+    genesis.id = cr_hash_of(genesis.chain, strlen(genesis.chain));
     genesis.protocol = newest_protocol();
     if (cr_world_is_upgraded())
         genesis.protocol = cr_world.has_contracts ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
@@ -200,7 +200,8 @@ void cr_log_lines_flush(void)
 /* The operator decides on a recovery only by the status, and after a wait. */
 static bool asks_for_step(const char *text)
 {
-    return (strstr(text, "'creto ") || strstr(text, "restart the node")) &&
+    return (strstr(text, "'creto ") || strstr(text, "restart the node") ||
+            strstr(text, "a backup")) &&
            !strstr(text, "recovery.md");
 }
 

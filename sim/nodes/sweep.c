@@ -286,6 +286,19 @@ static const char *check_of(const struct victim *victim)
     return is_in(victim, "backup") ? "backup verify backup" : "repair";
 }
 
+/* A healthy node, too, may be without a snapshot, a run of the index, or a piece whose commits are
+ * in its log. */
+static bool must_be_found(const struct victim *victim)
+{
+    const struct cr_injury *injury = &victim->injury;
+    if (injury->harm != CR_HARM_REMOVED) return injury->target->is_checked;
+    if (strcmp(injury->path, "data/epochs") == 0) return newest_epoch > 0;
+    if (strstr(injury->path, ".snapshot") || is_in(victim, "data/index")) return false;
+    if (is_in(victim, "data/history") && injury->commits.first > read_floor(victim->machine))
+        return false;
+    return injury->target->is_checked;
+}
+
 /* Right after the damage. */
 static void judge_first_check(const struct victim *victim)
 {
@@ -293,8 +306,7 @@ static void judge_first_check(const struct victim *victim)
     const struct cr_output output = cr_advice_run(victim->machine, check_of(victim));
     if (injury->target->spot >= CR_SPOT_NONE && output.code != 0)
         cr_world_fail("VERDICT: a finding without damage: %s", output.text);
-    if (injury->target->is_checked && injury->harm != CR_HARM_REMOVED && output.code == 0 &&
-        victim->moment == STOPPED)
+    if (output.code == 0 && victim->moment == STOPPED && must_be_found(victim))
         cr_world_fail("VERDICT: 'creto %s' does not find the damage of %s", check_of(victim),
                       injury->path);
 }
@@ -355,6 +367,13 @@ static void judge_figures(const struct victim *victim)
 
 /* ---- one seed ---- */
 
+/* So a seed keeps its kind of damage when the product changes how many numbers it draws. */
+static void begin_choices(void)
+{
+    static uint32_t count;
+    cr_world.prng = cr_prng_stream(cr_world.seed, 2, count++);
+}
+
 static void describe_victim(const struct victim *victim)
 {
     const struct cr_injury *injury = &victim->injury;
@@ -385,6 +404,7 @@ static void repair_needlessly(struct cr_machine *machine)
 static void injure_machine(struct cr_machine *machine)
 {
     struct victim *victim = &victims[victims_count++];
+    begin_choices();
     *victim = (struct victim){.machine = machine,
                               .moment = (enum moment)cr_draw(MOMENTS),
                               .commit = cr_naive_newest() - 1,
@@ -394,6 +414,7 @@ static void injure_machine(struct cr_machine *machine)
     if (victim->moment != RUNNING) cr_machine_stop(machine);
     machine->may_be_damaged = true;
     cr_world_note(machine->number, "--- VICTIM: %s", moments[victim->moment]);
+    begin_choices();
     for (bool is_done = false; !is_done;) {
         const struct cr_target *target =
             &cr_targets[cr_draw(cr_draw(4) == 0 ? LOG_TARGETS : CR_TARGETS)];
@@ -415,6 +436,7 @@ void cr_sweep_run(void)
     note_certificates();
     if (cr_draw(2) == 0) (void)cr_payers_pay_at(0);
     injure_machine(cr_machine(0));
+    begin_choices();
     if (victims->injury.target->spot == CR_SPOT_MISTAKE)
         repair_needlessly(cr_machine(0));
     else if (cr_world.machines > 1 && cr_draw(8) == 0)

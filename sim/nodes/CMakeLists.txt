@@ -3,7 +3,7 @@
 # Whole nodes on simulated machines (docs/internals/simulator-nodes.md).
 cr_rarely_sanitized()
 set(sources advice.c commands.c damage.c disk.c http.c keys.c kernel.c machine.c main.c naive.c network.c
-    operator.c paths.c payers.c readers.c sweep.c threads.c world.c)
+    operator.c paths.c payers.c readers.c sweep.c threads.c holes.c world.c)
 cr_program(creto-sim-nodes SOURCES ${sources} USES node repair cli)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
 foreach(source ${sources})
@@ -17,5 +17,6 @@ if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     cr_test(sim.nodes.rest COMMAND creto-sim-nodes --seed 2 --count 3 --steps 5 TIMEOUT 600)
     cr_exhaustive(sim.nodes.rest)
     cr_test(sim.nodes_contracts COMMAND creto-sim-nodes --contracts --seed 3 --steps 3 TIMEOUT 300)
+    cr_test(sim.nodes_holes COMMAND creto-sim-nodes --holes --seed 0 --count 40 TIMEOUT 300)
     cr_test(sim.nodes_twice COMMAND creto-sim-nodes --seed 100 --steps 2 --twice TIMEOUT 300)
 endif()

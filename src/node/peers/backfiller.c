@@ -193,11 +193,13 @@ static bool are_enough(void *context, const struct cr_authors *some)
     return are;
 }
 
+/* Only a core publishes the names, and only a core changes them. */
 static void on_forged_record(void *context, uint32_t peer)
 {
-    (void)context;
+    const struct cr_node *node = ((const struct cr_backfiller *)context)->node;
     cr_report(CR_LOG_LEVEL_WARN, "store", "forged-record",
-              "seat=%u text=\"what it sent as a record of the log is wrong; it is skipped\"", peer);
+              "validator=%s text=\"what it sent as a record of the log is wrong; it is skipped\"",
+              cr_node_has_core(node) ? cr_node_seat_name(node, peer) : node->net_peers[peer].name);
 }
 
 /* The lock is held, but not during the work. */

@@ -215,6 +215,8 @@ static const struct step {
     {"--set-aside log", run_and_follow, "repair --set-aside log --apply"},
     {"--set-aside state", run_and_follow, "repair --set-aside state --apply"},
     {"--set-aside data", run_and_follow, "repair --set-aside data --apply"},
+    {"'creto guard keep'", run_and_follow, "guard keep"},
+    {"'creto guard adopt --log'", run_and_follow, "guard adopt --log"},
     {"'creto guard forget'", run_and_follow, "guard forget"},
     {"'creto backup new --repair'", run_and_follow, "backup new backup --repair"},
     {"'creto backup restore' again", run_and_follow, "backup restore backup"},

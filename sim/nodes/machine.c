@@ -24,6 +24,7 @@ enum { SEGMENT_BYTES = 256 * 1024, ROWS_BYTES = 16 * 1024, SAVED_BYTES = 64 * 10
 
 static struct cr_machine machines[CR_MACHINES];
 static struct cr_genesis genesis;
+static char genesis_text[32]; /* what its file has instead */
 
 struct cr_machine *cr_machine(uint32_t number)
 {
@@ -45,8 +46,9 @@ static uint32_t newest_protocol(void)
 static void make_genesis(void)
 {
     struct cr_config_failure failure;
-    snprintf(genesis.chain, sizeof genesis.chain, "sim-%x", (unsigned)cr_world.seed);
-    genesis.id = cr_hash_of(genesis.chain, strlen(genesis.chain));
+    snprintf(genesis.chain, sizeof genesis.chain, "simulation");
+    snprintf(genesis_text, sizeof genesis_text, "{\"seed\": %u}", (unsigned)cr_world.seed);
+    genesis.id = cr_hash_of(genesis_text, strlen(genesis_text));
     genesis.protocol = newest_protocol();
     if (cr_world_is_upgraded())
         genesis.protocol = cr_world.has_contracts ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
@@ -81,14 +83,13 @@ static void make_genesis(void)
     }
 }
 
-/* The file has only the name of the chain. */
 static enum cr_err load_genesis(const char *path, struct cr_genesis *out,
                                 struct cr_config_failure *failure)
 {
     const struct cr_contents file = cr_disk_read(cr_threads_process()->disk, path);
     snprintf(failure->text, sizeof failure->text, "%s is no genesis", path);
     if (!file.bytes) return CR_ERR_NOT_FOUND;
-    const bool is_intact = strcmp((const char *)file.bytes, genesis.chain) == 0;
+    const bool is_intact = strcmp((const char *)file.bytes, genesis_text) == 0;
     free(file.bytes);
     if (!is_intact) return CR_ERR_CONFIG;
     /* Without the unused accounts, which take megabytes. */
@@ -221,7 +222,7 @@ bool cr_log_lines_put(const char *line, size_t count)
     machine->denies_loss |= strstr(text, "nothing is lost") != NULL;
     if (strstr(text, "event=forged-")) {
         cr_world.counts.liars_named++;
-        if (!strstr(text, "node1")) cr_world_fail("ACCUSED: %s", text);
+        if (!strstr(text, "node1") && !strstr(text, " seat=1 ")) cr_world_fail("ACCUSED: %s", text);
     }
     if (strstr(text, "event=failed "))
         memcpy(machine->failure, text, sizeof text);
@@ -387,7 +388,7 @@ static void make_disk(struct cr_machine *machine)
     struct cr_store_failure failure;
     machine->disk = cr_memory_disk_new();
     const struct cr_files *io = cr_memory_disk_files(machine->disk);
-    cr_disk_write(machine->disk, machine->config.genesis, genesis.chain, strlen(genesis.chain));
+    cr_disk_write(machine->disk, machine->config.genesis, genesis_text, strlen(genesis_text));
     cr_disk_write(machine->disk, "home/validator.json", "{}", 2);
     cr_stub_keys_write(machine->disk, machine->number);
     CR_ASSERT(cr_guard_make_with("keys/guard", &owner, io, &failure) == CR_OK);

@@ -80,6 +80,7 @@ struct cr_segment_walk {
     size_t at, end;    /* of the current record */
     uint64_t sequence; /* of the next record; 0: not known */
     size_t hole;       /* where the first bytes were skipped; 0: nowhere */
+    size_t last_hole, last_hole_end;
     bool is_commit, is_vertex;
     struct cr_backup_commit commit; /* the newest so far */
     uint64_t commit_before_hole;

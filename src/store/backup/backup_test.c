@@ -260,6 +260,21 @@ static void a_lost_record_costs_no_other(void **state)
     assert_true(find_text("new/log/00000001.seg", "vertex 5;") > 0);
 }
 
+static void an_old_hole_in_the_last_segment_prevents_no_backup(void **state)
+{
+    (void)state;
+    save_at(7);
+    flip_text("data/log/00000001.seg", "vertex 4;");
+    for (uint32_t i = 0; i < 2; i++)
+        assert_int_equal(create(), CR_OK);
+    assert_int_equal(verify(), CR_OK);
+    assert_int_equal(restore(), CR_OK);
+    assert_true(find_text("new/log/00000001.seg", "vertex 7;") > 0);
+    commit_until(9);
+    flip_text("data/log/00000001.seg", "vertex 8;");
+    assert_int_equal(create(), CR_ERR_CORRUPT);
+}
+
 static void a_segment_that_ends_early_is_damaged(void **state)
 {
     (void)state;
@@ -421,6 +436,7 @@ int main(void)
         BACKUP_TEST(verify_finds_an_entry_that_was_copied_damaged),
         BACKUP_TEST(a_damaged_record_is_taken_from_the_former_backup),
         BACKUP_TEST(a_lost_record_costs_no_other),
+        BACKUP_TEST(an_old_hole_in_the_last_segment_prevents_no_backup),
         BACKUP_TEST(a_segment_that_ends_early_is_damaged),
         BACKUP_TEST(the_damaged_log_of_another_node_replaces_no_backup),
         BACKUP_TEST(certificates_are_only_added),

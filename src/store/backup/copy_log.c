@@ -28,7 +28,7 @@ static enum cr_err refuse_log(const struct cr_copy *copy, uint32_t index, const 
 
 #define NEEDED_BY_START                                                      \
     "damaged where a restored node would read it: let the node run until it" \
-    " has saved its state in a later segment (a snapshot or a restart does " \
+    " has saved its state at a later commit (a snapshot or a restart does "  \
     "that)"
 
 /* Reads at most `count` bytes of a segment; *got is 0 if there is no such file. */
@@ -167,13 +167,12 @@ static enum cr_err load_segment(struct cr_copy *copy, struct segment *segment, b
  * twice. */
 static enum cr_err end_at_hole(struct cr_copy *copy, struct segment *segment)
 {
-    const size_t hole = segment->walk.hole;
+    const size_t hole = segment->walk.last_hole;
     bool mended;
     const enum cr_err err = load_segment(copy, segment, &mended);
-    if (err != CR_OK || segment->walk.hole == 0) return err;
-    if (segment->walk.hole <= hole) return refuse_log(copy, segment->index, NEEDED_BY_START);
-    walk_segment(copy, segment, segment->walk.hole);
-    return CR_OK;
+    while (err == CR_OK && segment->walk.last_hole > hole)
+        walk_segment(copy, segment, segment->walk.last_hole);
+    return err;
 }
 
 /* Copies a segment up to its last valid record. */
@@ -188,14 +187,14 @@ static enum cr_err copy_segment(struct cr_copy *copy, struct segment *segment)
     enum cr_err err = load_segment(copy, segment, &mended);
     if (err == CR_OK && segment->is_last && walk->hole != 0) err = end_at_hole(copy, segment);
     if (err != CR_OK) return err;
-    const bool is_damaged = !segment->is_last && !is_intact(segment);
+    const bool is_damaged = segment->is_last ? walk->hole != 0 : !is_intact(segment);
     if (is_damaged && !mended) {
         const uint64_t before = cr_max(walk->commit_before_hole, cr_backup_commit(copy->out));
         if (before < cr_backup_commit(copy->older))
             copy->damaged_until = cr_max(before, walk->commit.index) + 1;
     }
-    struct cr_backup_file *file =
-        cr_backup_add(copy->out, segment->path, is_damaged ? walk->count : walk->end);
+    struct cr_backup_file *file = cr_backup_add(
+        copy->out, segment->path, is_damaged && !segment->is_last ? walk->count : walk->end);
     if (file == NULL) return cr_backup_out_of_memory(copy->job);
     if (!segment->is_last && !is_damaged) file->modified_ns = cr_modified_ns(&segment->status);
     file->is_damaged = is_damaged;
@@ -312,10 +311,30 @@ enum cr_err cr_copy_log(struct cr_copy *copy)
     return after.position.segment > index ? CR_ERR_BUSY : err;
 }
 
+/* A start reads the log from `scan` on. An idle node keeps its last segment for days, so the holes
+ * of that one are compared by their offsets. */
+static enum cr_err check_damaged(const struct cr_copy *copy, const struct cr_backup_file *file,
+                                 uint32_t index, struct cr_log_position scan)
+{
+    char next[SEGMENT_PATH_BYTES];
+    struct cr_segment_walk walk;
+    if (index < scan.segment) return CR_OK;
+    segment_path(index + 1, next);
+    if (index > scan.segment || cr_backup_find(copy->out, next) != NULL)
+        return refuse_log(copy, index, NEEDED_BY_START);
+    const enum cr_err err = cr_backup_walk(copy->job, copy->out, file, copy->job->image, &walk);
+    if (err != CR_OK) return err;
+    const bool has_header = walk.hole == 0;
+    while (cr_segment_walk_next(&walk))
+        continue;
+    if (has_header && walk.last_hole_end <= scan.offset) return CR_OK;
+    return refuse_log(copy, index, NEEDED_BY_START);
+}
+
 enum cr_err cr_copy_check_log(struct cr_copy *copy)
 {
     struct cr_backup_commit saved;
-    const enum cr_err err = cr_backup_find_commit(copy->job, copy->out, copy->head.index, &saved);
+    enum cr_err err = cr_backup_find_commit(copy->job, copy->out, copy->head.index, &saved);
     if (copy->head.index > cr_backup_commit(copy->out)) {
         cr_backup_report(copy->job, false,
                          "the log in '%s' ends before its saved state, so the newest commits are "
@@ -326,7 +345,8 @@ enum cr_err cr_copy_check_log(struct cr_copy *copy)
         const struct cr_backup_file *file = &copy->out->files[i];
         uint32_t index;
         if (!file->is_damaged || !is_segment(file, &index)) continue;
-        if (index >= saved.scan.segment) return refuse_log(copy, index, NEEDED_BY_START);
+        err = check_damaged(copy, file, index, saved.scan);
+        if (err != CR_OK) return err;
         cr_backup_report(copy->job, false, "%s/%s has damaged records; all others are copied",
                          copy->job->data, file->name);
     }

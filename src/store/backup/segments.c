@@ -54,6 +54,10 @@ bool cr_segment_walk_next(struct cr_segment_walk *walk)
         if (at == walk->end && cr_is_zero(walk->image + at, walk->count - at)) return false;
     }
     if (at > walk->end && walk->hole == 0) walk->hole = walk->end;
+    if (at > walk->end) {
+        walk->last_hole = walk->end;
+        walk->last_hole_end = at;
+    }
     walk->at = at;
     walk->end = at + CR_RECORD_HEADER_BYTES + header.bytes;
     walk->sequence = header.sequence + 1;

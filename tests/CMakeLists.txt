@@ -52,6 +52,7 @@ cr_e2e(SCRIPTS contract_scripts)
 cr_e2e(LONG SCRIPTS contract_kits)
 
 cr_e2e(LONG SCRIPTS lost_records)
+cr_e2e(LONG SCRIPTS discard)
 
 cr_e2e(SCRIPTS idempotency options second_decoder tables)
 if(NOT CR_SANITIZE) # it preloads a clock

@@ -50,13 +50,20 @@ struct cr_aside_name cr_aside_staged_name(uint64_t number, const char *name)
     return aside_name(number, STAGED, name);
 }
 
+struct cr_aside_name cr_aside_kept_folder(uint64_t number, const char *name)
+{
+    struct cr_aside_name folder = cr_aside_kept_name(number, name);
+    if (number == 0) (void)snprintf(folder.text, sizeof folder.text, "%s", name);
+    char *slash = strrchr(folder.text, '/');
+    if (slash != NULL) *slash = 0;
+    return folder;
+}
+
 struct cr_repair_path cr_aside_folder(const struct cr_repair_job *job, uint64_t number,
                                       const char *name)
 {
-    const struct cr_aside_name kept = cr_aside_kept_name(number, name);
-    struct cr_repair_path path = cr_repair_in_data(job, number > 0 ? kept.text : name);
-    *strrchr(path.text, '/') = 0;
-    return path;
+    const struct cr_aside_name folder = cr_aside_kept_folder(number, name);
+    return cr_repair_path("%s%s%s", job->config->data, folder.text[0] != 0 ? "/" : "", folder.text);
 }
 
 /* ---- a record ---- */
@@ -163,8 +170,15 @@ void cr_aside_check_mounted(struct cr_repair_job *job, const json_t *record)
         is_named[cr_part_of(move.from)] = true;
         is_named[cr_part_of(move.to)] = true;
     }
-    for (enum cr_part part = 0; part < CR_PARTS; part++)
-        if (is_named[part]) (void)cr_repair_has_part(job, part);
+    for (enum cr_part part = 0; part < CR_PARTS; part++) {
+        if (!is_named[part] || cr_repair_has_part(job, part)) continue;
+        if (!cr_repair_may_be_unmounted(job, part)) continue;
+        const struct cr_repair_path folder = cr_repair_in_data(job, cr_part_name(part));
+        cr_repair_fail(job, CR_ERR_UNAVAILABLE,
+                       "%s is empty, but a repair has files there: mount its disk; or, if that "
+                       "disk is lost, make the folder " ASIDE "%" PRIu64 " in it",
+                       folder.text, cr_aside_number(record));
+    }
 }
 
 struct cr_aside_files cr_aside_count(struct cr_repair_job *job, const json_t *record)
@@ -271,13 +285,14 @@ void cr_aside_discard(struct cr_repair_job *job, const json_t *record)
     }
     /* A later repair may get this number, and must find no file of this one. */
     sync_folders(job, record);
+    /* The folders go last, because they show that their disks are mounted. */
+    cr_repair_remove(job, path.text);
+    cr_repair_sync_parent(job, path.text);
     for (size_t i = 0; i < cr_aside_moves_count(record); i++) {
         const struct cr_aside_move move = cr_aside_move(record, i);
         if (cr_aside_owns(record, move.from)) remove_parents(job, move.from);
         if (cr_aside_owns(record, move.to)) remove_parents(job, move.to);
     }
-    cr_repair_remove(job, path.text);
-    cr_repair_sync_parent(job, path.text);
     /* Version 0.4.0 has made a folder for a staged record. */
     remove_parents(job, cr_aside_staged_name(number, CR_ASIDE_RECORD).text);
 }

@@ -21,8 +21,9 @@ struct cr_aside_name {
 /* Where repair `number` keeps the file `name`, and where it prepares a new one. */
 struct cr_aside_name cr_aside_kept_name(uint64_t number, const char *name);
 struct cr_aside_name cr_aside_staged_name(uint64_t number, const char *name);
-/* The path of the folder in which it keeps the files of the folder `name`, such as "log/" or "".
- * Number 0 stands for the files in use. */
+/* The folder in which it keeps the files of the folder `name`, such as "log/" or "", and its whole
+ * path. Number 0 stands for the files in use. */
+struct cr_aside_name cr_aside_kept_folder(uint64_t number, const char *name);
 struct cr_repair_path cr_aside_folder(const struct cr_repair_job *job, uint64_t number,
                                       const char *name);
 
@@ -46,7 +47,7 @@ json_t *cr_aside_load(struct cr_repair_job *job, const char *name);
 uint64_t cr_aside_highest_number(struct cr_repair_job *job);
 /* All records, ascending. Each gets the member `bytes`: how much it keeps. */
 json_t *cr_aside_list(struct cr_repair_job *job);
-/* Fails if a folder that the record names is a link to a disk that is not mounted. */
+/* Fails if a folder that the record names may belong to a disk that is not mounted. */
 void cr_aside_check_mounted(struct cr_repair_job *job, const json_t *record);
 
 struct cr_aside_files {

@@ -7,16 +7,24 @@
 #include "node/peers/epochs_file.h"
 #include "repair/key_file.h"
 #include "repair/members.h"
+#include "repair/missing.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
 #include "store/repair/inspect.h"
+#include "store/repair/patient_disk.h"
 
-static void add(struct cr_repair *r, const char *file, const char *problem, const char *remedy)
+static void add_to(struct cr_repair *r, json_t *list, const char *file, const char *problem,
+                   const char *remedy)
 {
     json_t *finding =
         json_pack("{s:s, s:s, s:s}", "file", file, "problem", problem, "remedy", remedy);
-    if (json_array_append_new(r->findings, finding) != 0)
+    if (json_array_append_new(list, finding) != 0)
         cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
+}
+
+static void add(struct cr_repair *r, const char *file, const char *problem, const char *remedy)
+{
+    add_to(r, r->findings, file, problem, remedy);
 }
 
 static void leave_to_operator(struct cr_repair *r, const char *file, const char *problem,
@@ -61,6 +69,12 @@ static void mend_log(struct cr_repair *r, const char *name)
         leave_to_node(r, name);
         return;
     }
+    if (cr_repair_may_be_unmounted(r->job, CR_PART_STATE)) {
+        leave_to_operator(r, name, problem,
+                          "the folder state is empty: mount its disk, and run this again. If the "
+                          "state is lost, run 'creto repair --set-aside log'");
+        return;
+    }
     if (advise_lone(r, name)) return;
     if (r->job->config->archive ||
         cr_members_find(r->job, r->genesis, &r->stopped->account).is_alone) {
@@ -75,9 +89,14 @@ static void mend_log(struct cr_repair *r, const char *name)
     cr_repair_plan_set_aside(r, CR_PART_LOG);
 }
 
+static bool has_in_data(const struct cr_repair *r, const char *name)
+{
+    return cr_repair_has(r->job, cr_repair_in_data(r->job, name).text);
+}
+
 static void mend_state(struct cr_repair *r, const char *name)
 {
-    add(r, name, "is damaged, or refers to damaged entries",
+    add(r, name, has_in_data(r, name) ? "is damaged, or refers to damaged entries" : "is missing",
         "the node makes its state again from a snapshot and the log, or fetches it");
     if (r->condemns_state) return;
     r->condemns_state = true;
@@ -87,7 +106,8 @@ static void mend_state(struct cr_repair *r, const char *name)
 
 static void mend_index(struct cr_repair *r, const char *name)
 {
-    add(r, name, "is damaged", "the node makes its index again");
+    add(r, name, has_in_data(r, name) ? "is damaged" : "is missing",
+        "the node makes its index again");
     if (json_object_get(r->plan.parts, cr_part_name(CR_PART_INDEX)) != NULL) return;
     cr_plan_describe(&r->plan, "set the index aside");
     cr_plan_set_part_aside(&r->plan, CR_PART_INDEX);
@@ -112,7 +132,8 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
             "it, run 'creto repair --from BACKUP'");
         return;
     case CR_DAMAGE_IDS:
-        add(r, name, "is damaged", "the node makes it again when it next reads it");
+        add(r, name, has_in_data(r, name) ? "is damaged" : "is missing",
+            "the node makes it again when it next reads it");
         return;
     case CR_DAMAGE_CERTIFICATES:
         add(r, name, "has damaged certificates", "the node fetches them from the others");
@@ -123,9 +144,12 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
     }
 }
 
-static bool has_in_data(const struct cr_repair *r, const char *name)
+static void on_missing(void *context, const struct cr_missing *missing)
 {
-    return cr_repair_has(r->job, cr_repair_in_data(r->job, name).text);
+    struct cr_repair *r = context;
+    if (r->condemns_state && strcmp(missing->file, "state") == 0) return; /* it is reported */
+    add_to(r, missing->is_lost ? r->findings : r->notes, missing->file, missing->problem,
+           missing->remedy);
 }
 
 static void find_obstacles(struct cr_repair *r)
@@ -190,6 +214,8 @@ static void check_next_keys(struct cr_repair *r)
 static void check_signing_records(struct cr_repair *r)
 {
     struct cr_store_failure failure;
+    struct cr_patient_disk disk;
+    cr_patient_disk_init(&disk, r->job->io);
     if (r->stopped->guard_err == CR_ERR_MISMATCH) {
         leave_to_operator(r, "guard", "is that of another consensus key",
                           "if the key is the wrong one, run 'creto key restore'; if it is the "
@@ -200,7 +226,7 @@ static void check_signing_records(struct cr_repair *r)
         cr_plan_describe(&r->plan, "forget the guard");
     }
     const enum cr_err err = cr_epochs_read_vote_with(
-        r->job->io, cr_repair_in_keys(r->job, "epoch").text, &(uint64_t){0}, &failure);
+        &disk.io, cr_repair_in_keys(r->job, "epoch").text, &(uint64_t){0}, &failure);
     if (err == CR_ERR_CORRUPT) {
         add(r, "epoch", "is damaged", "the next vote on an epoch writes it again");
         r->forgets_vote = true;
@@ -233,7 +259,9 @@ static ssize_t read_stream(void *context, char *bytes, size_t count)
 /* CR_ERR_CORRUPT: it proves nothing. CR_ERR_IO: that is not known. */
 static enum cr_err read_epochs_file(const struct cr_repair *r)
 {
-    const struct cr_files *io = r->job->io;
+    struct cr_patient_disk disk;
+    cr_patient_disk_init(&disk, r->job->io);
+    const struct cr_files *io = &disk.io;
     const struct cr_repair_path path = cr_repair_path("%s/" CR_EPOCHS_FILE, r->job->config->home);
     struct stream stream = {
         .io = io, .fd = cr_files_open(io, CR_NO_FOLDER, path.text, O_RDONLY | O_NONBLOCK)};
@@ -278,7 +306,10 @@ void cr_repair_find(struct cr_repair *r)
     find_obstacles(r);
     if (!cr_repair_ok(r->job)) return;
     const enum cr_err err = cr_inspect(&inspection, &failure);
-    if (err == CR_OK) return;
+    if (err == CR_OK) {
+        cr_missing_find(r->job, &r->genesis->id, r->stopped, on_missing, r);
+        return;
+    }
     cr_repair_fail(r->job, err, "%s%s", failure.text,
                    err == CR_ERR_MISMATCH
                        ? ": put the right genesis.json back; or, if the data is the mistake, "

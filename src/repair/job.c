@@ -132,6 +132,15 @@ bool cr_repair_has_part(struct cr_repair_job *job, enum cr_part part)
     return found;
 }
 
+bool cr_repair_may_be_unmounted(struct cr_repair_job *job, enum cr_part part)
+{
+    const struct cr_repair_path folder = cr_repair_in_data(job, cr_part_name(part));
+    bool found = false;
+    if (part > CR_PART_HISTORY || !cr_repair_has(job, folder.text)) return false;
+    cr_repair_list(job, folder.text, note_file, &found);
+    return !found;
+}
+
 /* ---- changes ---- */
 
 void cr_repair_write(struct cr_repair_job *job, const char *path, const void *bytes, size_t count,

@@ -72,6 +72,8 @@ void cr_repair_list(struct cr_repair_job *job, const char *path, cr_files_each *
 void cr_repair_list_part(struct cr_repair_job *job, enum cr_part part, cr_files_each *each,
                          void *argument);
 bool cr_repair_has_part(struct cr_repair_job *job, enum cr_part part);
+/* Whether the part has a folder with nothing at all in it, as a mount point without its disk. */
+bool cr_repair_may_be_unmounted(struct cr_repair_job *job, enum cr_part part);
 
 /* ---- changes ---- */
 

@@ -72,7 +72,10 @@ static struct cr_reached find_in_log(struct cr_repair_job *job, const struct cr_
     }
     cr_repair_check_read(job, disk.obstacle, image != NULL ? CR_OK : CR_ERR_FULL, folder.text);
     free(image);
-    return (struct cr_reached){last.index, (last.epoch + 1) / CR_ERA_EPOCHS, last.digest, repair};
+    return (struct cr_reached){.commit = last.index,
+                               .era = (last.epoch + 1) / CR_ERA_EPOCHS,
+                               .digest = last.digest,
+                               .repair = repair};
 }
 
 /* ---- the state ---- */
@@ -91,21 +94,28 @@ static struct cr_reached find_in_state(struct cr_repair_job *job, const struct c
         reached.commit = head->index;
         reached.era = head->epoch.number / CR_ERA_EPOCHS;
         reached.digest = head->commit_digest;
+        reached.epoch = head->epoch.number;
+        reached.time_ms = head->timestamp_ms;
         cr_state_peek_close(peek);
     }
     cr_repair_check_read(job, disk.obstacle, err, folder.text);
     return reached;
 }
 
+struct cr_reached cr_reach_find_state(struct cr_repair_job *job, const struct cr_hash *genesis_id,
+                                      uint64_t repair)
+{
+    struct cr_reached state = find_in_state(job, genesis_id, repair, "state/");
+    /* A repair takes the former state along. The node does not use its own former state. */
+    if (repair > 0) keep_newer(&state, find_in_state(job, genesis_id, repair, "state/aside/"));
+    return state;
+}
+
 struct cr_reach cr_reach_find(struct cr_repair_job *job, const struct cr_hash *genesis_id,
                               uint64_t repair)
 {
-    struct cr_reach reach = {.log = find_in_log(job, genesis_id, repair)};
-    reach.state = find_in_state(job, genesis_id, repair, "state/");
-    /* A repair takes the former state along. The node does not use its own former state. */
-    if (repair > 0)
-        keep_newer(&reach.state, find_in_state(job, genesis_id, repair, "state/aside/"));
-    return reach;
+    const struct cr_reached log = find_in_log(job, genesis_id, repair);
+    return (struct cr_reach){log, cr_reach_find_state(job, genesis_id, repair)};
 }
 
 struct cr_reach cr_reach_find_aside(struct cr_repair_job *job, const struct cr_hash *genesis_id)

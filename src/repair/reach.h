@@ -11,6 +11,7 @@ struct cr_reached {
     uint64_t era;    /* 0 before the first recovery. A recovery commit begins its era */
     struct cr_hash digest;
     uint64_t repair; /* the number of the repair that keeps the files; 0: the node uses them */
+    uint64_t epoch, time_ms; /* only of a state */
 };
 
 struct cr_reach {
@@ -24,6 +25,8 @@ struct cr_reached cr_reach_newest(const struct cr_reach *reach);
 /* Of the files of one repair, or with 0 of those in use. */
 struct cr_reach cr_reach_find(struct cr_repair_job *job, const struct cr_hash *genesis_id,
                               uint64_t repair);
+struct cr_reached cr_reach_find_state(struct cr_repair_job *job, const struct cr_hash *genesis_id,
+                                      uint64_t repair);
 /* The newest log and the newest state among all repairs. */
 struct cr_reach cr_reach_find_aside(struct cr_repair_job *job, const struct cr_hash *genesis_id);
 

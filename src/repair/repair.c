@@ -7,6 +7,8 @@
 #include "node/peers/epochs_file.h"
 #include "repair/backup_manifest.h"
 #include "repair/last_copy.h"
+#include "repair/members.h"
+#include "repair/take_back.h"
 #include "store/repair/patient_disk.h"
 #include "store/repair/records.h"
 #include "store/repair/supply.h"
@@ -18,6 +20,8 @@ void cr_repair_init(struct cr_repair *r, struct cr_repair_job *job,
                             .genesis = genesis,
                             .stopped = stopped,
                             .findings = json_array(),
+                            .notes = json_array(),
+                            .consequences = json_array(),
                             .suspects = json_array()};
     r->supply = (struct cr_backup_job){.io = job->io,
                                        .genesis = genesis,
@@ -32,6 +36,8 @@ void cr_repair_deinit(struct cr_repair *r)
     cr_plan_deinit(&r->plan);
     cr_backup_free(&r->backup);
     json_decref(r->findings);
+    json_decref(r->notes);
+    json_decref(r->consequences);
     json_decref(r->suspects);
     json_decref(r->undone);
     json_decref(r->discarded);
@@ -55,9 +61,60 @@ bool cr_repair_is_log_refused(struct cr_repair *r)
 
 /* ---- whole parts ---- */
 
+static void add_consequence(struct cr_repair *r, const char *text)
+{
+    if (json_array_append_new(r->consequences, json_string(text)) != 0)
+        cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
+}
+
+static const char *describe_loss_of_log(const struct cr_members *members,
+                                        const struct cr_stopped *stopped)
+{
+    if (!members->is_known) {
+        return "the validators are not known without a state. If this one has a third of the "
+               "votes or more, the chain may stall until the members sign a recovery";
+    }
+    if (members->is_alone) {
+        return "no other validator has this log: the chain goes on only after a recovery, and "
+               "without the commits that are then only in the files set aside";
+    }
+    if (members->others_are_quorum)
+        return "the chain goes on if the others run. Repair no other one until this one is ready";
+    if (stopped->guard == NULL || stopped->record.lost) {
+        return "the others are no quorum, and this validator has neither log nor guard: the chain "
+               "stalls until the members sign a recovery";
+    }
+    if (cr_guard_names_vertex(&stopped->record)) {
+        return "the others are no quorum, and this validator was not stopped cleanly: the chain "
+               "stalls until the members sign a recovery, unless its signer has kept running";
+    }
+    return "the others are no quorum, so the chain waits until this node has fetched its log. It "
+           "needs a recovery only if no peer has the last vertex of this validator";
+}
+
+static void foresee_loss_of_log(struct cr_repair *r)
+{
+    struct cr_repair_job asking = *r->job; /* a state that cannot be read may go aside, too */
+    const struct cr_members members = cr_members_find(&asking, r->genesis, &r->stopped->account);
+    add_consequence(r, describe_loss_of_log(&members, r->stopped));
+    if (r->job->config->archive)
+        add_consequence(r, "this archive needs a peer or a backup that has the whole log");
+}
+
+/* Whether the plan is about to take files of this part from the node. */
+static bool takes(struct cr_repair *r, enum cr_part chosen, enum cr_part part)
+{
+    return (chosen == part || chosen == CR_PARTS) && !cr_aside_has_part(r->plan.record, part) &&
+           cr_repair_has_part(r->job, part);
+}
+
 void cr_repair_plan_set_aside(struct cr_repair *r, enum cr_part part)
 {
     const bool is_all = part == CR_PARTS;
+    if (takes(r, part, CR_PART_LOG)) foresee_loss_of_log(r);
+    if (takes(r, part, CR_PART_HISTORY))
+        add_consequence(
+            r, "the node fetches the history that its peers have; --from-repair gives it the rest");
     for (enum cr_part each = 0; each < CR_PARTS; each++)
         if (each == part || (is_all && each != CR_PART_HALT))
             cr_plan_set_part_aside(&r->plan, each);
@@ -131,25 +188,41 @@ static void check_log_is_supplied(struct cr_repair *r)
                    r->source.text);
 }
 
+/* Returns how many records the source adds. `path` is the new file; NULL: it only counts. */
+static uint64_t supply_certificates(struct cr_repair *r, const char *path)
+{
+    const struct cr_aside_name kept = cr_aside_kept_name(r->giver, "epochs");
+    struct cr_supply_certificates order = {.backup = r->backup.files_count > 0 ? &r->backup : NULL,
+                                           .kept = r->giver > 0 ? kept.text : NULL,
+                                           .kept_until = r->giver_until,
+                                           .until = UINT64_MAX,
+                                           .path = path};
+    if (cr_repair_ok(r->job)) check_supply(r, cr_supply_certificates(&r->supply, &order));
+    return order.added;
+}
+
+static void plan_copies(struct cr_repair *r, uint64_t certificates)
+{
+    if (r->pieces.count > 0)
+        cr_plan_describe(&r->plan, "copy pieces of the history: %zu", r->pieces.count);
+    for (size_t i = 0; i < r->pieces.count; i++)
+        cr_plan_replace_file(&r->plan, name_of(r->pieces.list[i]).text);
+    if (certificates == 0) return;
+    r->rewrites_certificates = true;
+    cr_plan_describe(&r->plan, "copy certificates and keys: %" PRIu64, certificates);
+    cr_plan_replace_file(&r->plan, "epochs");
+}
+
 void cr_repair_plan_supply(struct cr_repair *r, const char *from)
 {
-    struct cr_supply_certificates order = {.backup = &r->backup, .until = UINT64_MAX};
     open_source(r, from);
     supply_records(r, false);
     if (r->records > 0) cr_plan_describe(&r->plan, "copy records of the log: %" PRIu64, r->records);
     if (cr_repair_ok(r->job))
         check_supply(r, cr_supply_find_pieces(&r->supply, &r->genesis->id, &r->pieces));
-    if (cr_repair_ok(r->job) && r->backup.files_count > 0)
-        check_supply(r, cr_supply_certificates(&r->supply, &order));
-    if (r->pieces.count > 0)
-        cr_plan_describe(&r->plan, "copy pieces of the history: %zu", r->pieces.count);
-    for (size_t i = 0; i < r->pieces.count; i++)
-        cr_plan_replace_file(&r->plan, name_of(r->pieces.list[i]).text);
-    if (r->records + r->pieces.count + order.added == 0) check_log_is_supplied(r);
-    if (order.added == 0) return;
-    r->rewrites_certificates = true;
-    cr_plan_describe(&r->plan, "copy certificates and keys: %" PRIu64, order.added);
-    cr_plan_replace_file(&r->plan, "epochs");
+    const uint64_t certificates = r->backup.files_count > 0 ? supply_certificates(r, NULL) : 0;
+    plan_copies(r, certificates);
+    if (r->records + r->pieces.count + certificates == 0) check_log_is_supplied(r);
 }
 
 /* ---- earlier repairs ---- */
@@ -183,12 +256,56 @@ void cr_repair_plan_undo(struct cr_repair *r, uint64_t number)
     cr_plan_undo(&r->plan, r->undone);
 }
 
-void cr_repair_plan_discard(struct cr_repair *r, uint64_t number)
+void cr_repair_plan_take_back(struct cr_repair *r, uint64_t number)
 {
+    json_decref(load_earlier(r->job, number));
+    if (!cr_repair_ok(r->job)) return;
+    r->giver = number;
+    r->giver_until = cr_take_back_find(r->job, &r->genesis->id, number, &r->pieces);
+    r->supply.folder = r->job->config->data;
+    plan_copies(r, supply_certificates(r, NULL));
+}
+
+static void verify_backup(struct cr_repair *r, const char *folder)
+{
+    open_source(r, folder);
+    if (r->backup.files_count == 0) {
+        cr_repair_fail(r->job, CR_ERR_NOT_FOUND,
+                       "%s has no manifest, and only a backup counts as a copy: make one with "
+                       "'creto backup new'",
+                       folder);
+    }
+    if (!cr_repair_ok(r->job)) return;
+    const enum cr_err err = cr_backup_verify(&r->supply, &r->backup);
+    if (err == CR_ERR_CORRUPT) {
+        cr_repair_fail(r->job, CR_ERR_CHECKSUM,
+                       "the backup in %s is damaged, so it is no copy: name another one", folder);
+    }
+    check_supply(r, err);
+}
+
+void cr_repair_plan_discard(struct cr_repair *r, uint64_t number, const char *backup,
+                            bool accepts_loss)
+{
+    const struct cr_deletion deletion = {.repair = number,
+                                         .genesis = r->genesis,
+                                         .backup = backup != NULL ? &r->backup : NULL,
+                                         .folder = &r->supply};
     r->discarded = load_earlier(r->job, number);
-    if (r->discarded == NULL) return;
-    cr_last_copy_check(r->job, r->genesis, r->discarded);
+    if (backup != NULL) verify_backup(r, backup);
+    if (!cr_repair_ok(r->job)) return;
+    const struct cr_last_copy last = cr_last_copy_find(r->job, &deletion);
     cr_plan_describe(&r->plan, "delete for good what repair %" PRIu64 " has set aside", number);
+    if (last.what[0] == 0) return;
+    add_consequence(r,
+                    cr_repair_path("lost, unless another machine has a copy: %s", last.what).text);
+    if (accepts_loss) return;
+    cr_repair_fail(r->job, CR_ERR_EXISTS,
+                   "this repair has %s, and %s an intact copy. %sWith --from FOLDER a backup "
+                   "counts as a copy; --accept-loss deletes the files without one",
+                   last.what,
+                   backup != NULL ? "neither node nor backup has" : "the node does not have",
+                   last.ways_out);
 }
 
 /* ---- applying ---- */
@@ -199,16 +316,9 @@ static void stage_pieces(struct cr_repair *r)
     if (!cr_repair_ok(r->job)) return;
     *strrchr(path.text, '/') = 0;
     const char *folder = path.text + strlen(r->job->config->data) + 1;
-    check_supply(r, cr_supply_copy_pieces(&r->supply, &r->genesis->id, &r->pieces, folder));
-}
-
-static void stage_certificates(struct cr_repair *r)
-{
-    const struct cr_repair_path path = cr_plan_stage(&r->plan, "epochs");
-    struct cr_supply_certificates order = {.backup = r->backup.files_count > 0 ? &r->backup : NULL,
-                                           .until = UINT64_MAX,
-                                           .path = path.text};
-    if (cr_repair_ok(r->job)) check_supply(r, cr_supply_certificates(&r->supply, &order));
+    const struct cr_aside_name source = cr_aside_kept_folder(r->giver, "history/");
+    check_supply(
+        r, cr_supply_copy_pieces(&r->supply, &r->genesis->id, &r->pieces, source.text, folder));
 }
 
 static void apply_to_log(struct cr_repair *r)
@@ -233,7 +343,8 @@ void cr_repair_apply(struct cr_repair *r)
         cr_stopped_set_aside(job, cr_repair_path("%s/" CR_EPOCHS_FILE, job->config->home).text);
     apply_to_log(r);
     if (r->pieces.count > 0) stage_pieces(r);
-    if (r->rewrites_certificates) stage_certificates(r);
+    if (r->rewrites_certificates)
+        (void)supply_certificates(r, cr_plan_stage(&r->plan, "epochs").text);
     if (r->condemns_state)
         cr_repair_write(job, cr_plan_stage(&r->plan, "state/condemned").text, "", 0, false);
     if (json_array_size(r->plan.moves) > 0) cr_plan_apply(&r->plan, r->stopped->guard);

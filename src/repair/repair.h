@@ -16,7 +16,9 @@ struct cr_repair {
     struct cr_repair_job *job;
     const struct cr_genesis *genesis;
     const struct cr_stopped *stopped;
-    json_t *findings; /* objects with `file`, `problem` and `remedy` */
+    json_t *findings;     /* objects with `file`, `problem` and `remedy` */
+    json_t *notes;        /* the same about what is missing, but may be so at a healthy node */
+    json_t *consequences; /* sentences: what the plan leads to */
     bool needs_operator;
 
     struct cr_plan plan;
@@ -31,6 +33,7 @@ struct cr_repair {
     struct cr_repair_path source;
     struct cr_backup backup; /* without files: the source is the folder of a node */
     struct cr_backup_job supply;
+    uint64_t giver, giver_until; /* or else from this earlier repair, up to this commit */
 };
 
 /* It borrows all arguments. Call cr_repair_deinit also after a failure. */
@@ -49,9 +52,14 @@ void cr_repair_plan_clear_halt(struct cr_repair *repair);
 void cr_repair_plan_recall(struct cr_repair *repair);
 /* Plans to copy what the node lacks from a backup, or from the folder of another node. */
 void cr_repair_plan_supply(struct cr_repair *repair, const char *from);
-/* Both: CR_ERR_NOT_FOUND if there is no such repair. */
+/* All three: CR_ERR_NOT_FOUND if there is no such repair. */
 void cr_repair_plan_undo(struct cr_repair *repair, uint64_t number);
-void cr_repair_plan_discard(struct cr_repair *repair, uint64_t number);
+/* Plans to copy the history and the certificates that only that repair has. */
+void cr_repair_plan_take_back(struct cr_repair *repair, uint64_t number);
+/* `backup` is a folder that counts as a copy once it is verified, or NULL. CR_ERR_EXISTS: the
+ * repair has a last copy, and its loss is not accepted. */
+void cr_repair_plan_discard(struct cr_repair *repair, uint64_t number, const char *backup,
+                            bool accepts_loss);
 
 void cr_repair_apply(struct cr_repair *repair);
 

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Repairs of a node with a real log, certificates and pieces. Its state is made up. */
+/* Repairs of a node with a real log, certificates and pieces. Most states are made up. */
 #include "repair/testing/sweep.h"
 
+#include "ledger/epochs/validators.h"
 #include "repair/abandon.h"
 #include "repair/authorship.h"
 #include "repair/backup_manifest.h"
+#include "repair/members.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
 #include "store/log/log_internal.h"
+#include "store/state/state_internal.h"
 #include "wire/commit_record.h"
 
 #define SEGMENT  "data/log/00000000.seg"
@@ -18,6 +21,21 @@ static struct cr_store_failure failure;
 
 /* ---- the node ---- */
 
+/* One commit a day. */
+static struct cr_commit commit_of(uint64_t index, uint64_t era)
+{
+    static const struct cr_ref ref = {.round = 1};
+    return (struct cr_commit){.index = index,
+                              .previous = {{index > 1}},
+                              .epoch = era * CR_ERA_EPOCHS + 1,
+                              .timestamp_ms = index * 24 * 60 * 60 * 1000,
+                              .row = CR_ROW_CLASSIC,
+                              .leaders_count = 1,
+                              .leaders = &ref,
+                              .vertices_count = 1,
+                              .vertices = &ref};
+}
+
 static void put_log(uint64_t first, uint64_t last, uint64_t era)
 {
     struct cr_log_options options = cr_log_options_default;
@@ -27,15 +45,7 @@ static void put_log(uint64_t first, uint64_t last, uint64_t era)
     if (has(SEGMENT)) drop(SEGMENT);
     assert_int_equal(cr_log_open_with("data/log", &genesis.id, 0, &options, &log, &failure), CR_OK);
     for (uint64_t index = first; index <= last; index++) {
-        const struct cr_ref ref = {.round = 1};
-        const struct cr_commit commit = {.index = index,
-                                         .previous = {{index > 1}},
-                                         .epoch = era * CR_ERA_EPOCHS + 1,
-                                         .row = CR_ROW_CLASSIC,
-                                         .leaders_count = 1,
-                                         .leaders = &ref,
-                                         .vertices_count = 1,
-                                         .vertices = &ref};
+        const struct cr_commit commit = commit_of(index, era);
         const struct cr_commit_record record = {.scan = cr_log_end(log)};
         struct cr_log_position at;
         uint8_t bytes[512];
@@ -62,8 +72,11 @@ static void put_pieces(const char *path, uint64_t last, uint8_t branch)
     const struct cr_piece_folder folder = {test_files, fd, path, genesis.id};
     cr_summaries_begin(&chain, &(struct cr_ledger_head){.effects_digest = genesis.id});
     for (uint64_t commit = 1; commit <= last; commit++) {
-        const struct cr_history_item item = {
-            .commit = commit, .digest = {{branch}}, .state_root = {{branch}}};
+        const struct cr_commit logged = commit_of(commit, branch - 1u);
+        const struct cr_history_item item = {.commit = commit,
+                                             .timestamp_ms = logged.timestamp_ms,
+                                             .digest = cr_commit_digest(&logged),
+                                             .state_root = {{branch}}};
         struct cr_piece_writer *writer = cr_piece_create(&folder, "new", &chain);
         cr_piece_add(writer, &item);
         assert_int_equal(cr_piece_finish(writer, &failure), CR_OK);
@@ -72,6 +85,40 @@ static void put_pieces(const char *path, uint64_t last, uint8_t branch)
     }
     assert_true(cr_files_sync_folder(test_files, fd));
     cr_files_close(test_files, fd);
+}
+
+static struct cr_repair_path path_of_save(uint64_t index, const char *kind)
+{
+    return cr_repair_path("data/state/%s", cr_save_name(index, kind).text);
+}
+
+/* A real state with a snapshot, whose only entry says that the first `members` have a vote. */
+static void put_state(uint64_t index, uint32_t members)
+{
+    const struct cr_state_options options = {.io = test_files,
+                                             .file_bytes = 1 << 16,
+                                             .rows_bytes = 1 << 20,
+                                             .saved_bytes = 1 << 30,
+                                             .tree_bytes = 1 << 26,
+                                             .no_threads = true};
+    const struct cr_commit commit = commit_of(index, 0);
+    struct cr_entry_committee committee = {.epoch = 1, .count = members};
+    struct cr_ledger_head head;
+    struct cr_state_db *db;
+    for (uint32_t seat = 0; seat < members; seat++)
+        committee.stake[seat] = 1;
+    assert_int_equal(cr_state_db_open_with("data/state", &genesis.id, &options, &db, &head,
+                                           &(bool){false}, &failure),
+                     CR_OK);
+    head = (struct cr_ledger_head){.index = index,
+                                   .commit_digest = cr_commit_digest(&commit),
+                                   .timestamp_ms = commit.timestamp_ms,
+                                   .epoch.number = 1};
+    assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+    cr_validators_put(cr_state_db_writer(db), &committee);
+    assert_int_equal(cr_state_db_end(db, &head, &failure), CR_OK);
+    cr_state_db_close(db);
+    put_link(path_of_save(index, ".snapshot").text, path_of_save(index, ".tree").text);
 }
 
 /* Epoch N begins after commit N - 1. */
@@ -193,7 +240,15 @@ static void discard(void)
 {
     struct cr_stopped stopped;
     begin_repair(&stopped);
-    cr_repair_plan_discard(&repair, number);
+    cr_repair_plan_discard(&repair, number, NULL, false);
+    end_repair(&stopped);
+}
+
+static void take_back(void)
+{
+    struct cr_stopped stopped;
+    begin_repair(&stopped);
+    cr_repair_plan_take_back(&repair, number);
     end_repair(&stopped);
 }
 
@@ -323,10 +378,16 @@ static void a_running_node_is_refused(void **state)
 
 /* ---- last copies ---- */
 
+static void check_refused_once(const char *reason)
+{
+    assert_int_equal(run(discard), CR_ERR_EXISTS);
+    if (strstr(job.failure.text, reason) == NULL) fail_msg("it says \"%s\"", job.failure.text);
+}
+
 static void check_refused(const char *reason)
 {
+    check_refused_once(reason);
     SWEEP(discard, .result = CR_ERR_EXISTS);
-    assert_non_null(strstr(job.failure.text, reason));
 }
 
 static void check_discard_finishes(void)
@@ -341,17 +402,23 @@ static void check_discarded(void)
     assert_null(find_missing(&swept.after, &(struct inventory){0}, "!(*set-aside*)", false));
 }
 
-/* Neither an older state counts, nor one that the node has set aside by itself. */
+/* Neither an older state counts, nor a damaged one. */
 static void the_newest_state_is_not_discarded(void **state)
 {
     (void)state;
-    put("data/state/3.tree", "index");
+    put_state(3, 4);
     set_aside_as_first(CR_PART_STATE);
-    put("data/state/2.tree", "older");
-    put("data/state/aside/4.tree", "damaged");
-    check_refused("a state");
-    put("data/state/3.snapshot", "fetched");
-    check_discarded();
+    put_state(2, 4);
+    check_refused("a state of commit 3");
+    put_state(4, 4);
+    put("data/state/condemned", "");
+    check_refused_once("a state");
+    drop("data/state/condemned");
+    struct cr_memory_disk *original = begin_copy();
+    drop("data/state/00000001.dat");
+    check_refused_once("a state");
+    end_copy(original);
+    assert_int_equal(run(discard), CR_OK);
 }
 
 /* An archive and a lone validator also need the beginning of the log. */
@@ -360,47 +427,121 @@ static void the_longest_log_is_not_discarded(void **state)
     (void)state;
     set_aside_as_first(CR_PART_LOG);
     put_log(1, 2, 0);
-    check_refused("commits");
+    check_refused("commits 3 to 3");
     put_log(2, 3, 0);
     config.archive = true;
-    check_refused("commits");
+    check_refused_once("commits 1 to 1");
     config.archive = false;
     genesis.validators_count = 1;
-    check_refused("commits");
+    check_refused_once("commits 1 to 1");
     genesis.validators_count = 4;
     check_discarded();
 }
 
-static void a_log_from_before_a_recovery_can_go(void **state)
+/* The record of commit 3 is intact, but the damaged one before it may be one of its vertices. */
+static void only_intact_commits_are_a_copy(void **state)
 {
     (void)state;
     set_aside_as_first(CR_PART_LOG);
-    put_log(2, 2, 1);
+    put_log(2, 3, 0);
+    file_write(SEGMENT, CR_SEGMENT_HEADER_BYTES, "damage", 6);
+    check_refused_once("commits 3 to 3");
+    put_log(3, 3, 0);
+    file_write("data" PIECE(2), 150, "damage", 6);
+    check_refused_once("commits 2 to 2");
+}
+
+/* The next era has other commits with the same numbers, or begins after them. */
+static void commits_that_a_recovery_has_abandoned_stay(void **state)
+{
+    (void)state;
+    set_aside_as_first(CR_PART_LOG);
+    put_log(3, 5, 1);
+    check_refused("a branch that the node has left");
+    put_log(4, 5, 1);
+    put_pieces("data/history", 3, 1);
+    config.archive = true;
     check_discarded();
+}
+
+static void put_key_and_evidence(uint32_t source, bool has_evidence)
+{
+    struct cr_epochs *epochs;
+    static const uint8_t vote[CR_EPOCH_CERT_HEAD_BYTES + CR_EPOCH_VOTE_BYTES] = {2};
+    assert_int_equal(cr_epochs_open_with(test_files, "data/epochs", "vote", &epochs, &failure),
+                     CR_OK);
+    assert_true(!has_evidence || cr_epochs_keep(epochs, 2, vote, sizeof vote));
+    assert_true(cr_epochs_put_key(epochs, &(struct cr_kept_key){.source = source}));
+    cr_epochs_close(epochs);
 }
 
 static void the_only_certificates_are_not_discarded(void **state)
 {
     (void)state;
+    put_key_and_evidence(1, true);
     set_aside_as_first(CR_PART_CERTIFICATES);
-    check_refused("certificates");
-    put_certificates("data/epochs", 4);
-    check_discarded();
+    put_certificates("data/epochs", 2);
+    check_refused("has certificates (1), keys of cosigners (1), votes");
+    put_key_and_evidence(2, false);
+    check_refused_once("has certificates (1), votes");
+    SWEEP(take_back);
+    assert_int_equal(run(discard), CR_OK);
 }
 
-/* Unless the node has a limit on its history, and is no archive. */
-static void the_only_history_is_not_discarded(void **state)
+static void set_limit(const char *key, const char *value)
+{
+    assert_int_equal(cr_config_set(&config, key, value, &(struct cr_config_failure){0}), CR_OK);
+}
+
+/* It is day 10, and the pieces are of days 1 and 2. An archive has no limit. */
+static void only_history_beyond_the_limit_is_discarded(void **state)
 {
     (void)state;
-    struct cr_config_failure why;
+    const int piece_bytes = (int)file_bytes("data" PIECE(2));
     set_aside_as_first(CR_PART_HISTORY);
-    put_pieces("data/history", 1, 1);
+    put_state(10, 4);
+    set_limit("storage.keep_days", "9");
+    check_refused_once("commits 1 to 2");
+    set_limit("storage.keep_days", "8");
     check_refused("commits 2 to 2");
-    assert_int_equal(cr_config_set(&config, "storage.keep_days", "30", &why), CR_OK);
+    set_limit("storage.keep_days", "3650");
+    set_limit("storage.keep_bytes", cr_repair_path("%d", piece_bytes).text);
+    check_refused_once("commits 2 to 2");
+    set_limit("storage.keep_bytes", "0");
     config.archive = true;
-    check_refused("commits 2 to 2");
+    check_refused_once("commits 1 to 2");
     config.archive = false;
-    check_discarded();
+    assert_int_equal(run(discard), CR_OK);
+}
+
+/* The node has another commit 2 by now. */
+static void history_of_the_same_branch_is_taken_back(void **state)
+{
+    (void)state;
+    set_aside_as_first(CR_PART_HISTORY);
+    put_log(2, 3, 1);
+    SWEEP(take_back, .takes_eio_for_damage = true);
+    assert_true(has("data" PIECE(1)) && !has("data" PIECE(2)));
+    check_refused_once("commits 2 to 2");
+}
+
+/* Without its saved indexes the state is that of a node which was killed. */
+static void the_validators_are_those_of_the_newest_state(void **state)
+{
+    (void)state;
+    const struct cr_hash member = account_named(0), observer = account_named('a');
+    assert_int_equal(run(complete), CR_OK);
+    assert_false(cr_members_find(&job, &genesis, &member).is_known);
+    for (uint32_t count = 1; count <= 4; count++) {
+        put_state(count, count);
+        drop(path_of_save(count, ".snapshot").text);
+        if (count != 2) drop(path_of_save(count, ".tree").text);
+        if (count == 4) set_aside_as_first(CR_PART_STATE);
+        const struct cr_members members = cr_members_find(&job, &genesis, &member);
+        assert_true(members.is_known && members.count == count);
+        assert_true(members.is_alone == (count == 1) && members.others_are_quorum == (count == 4));
+        assert_true(cr_members_find(&job, &genesis, &observer).others_are_quorum);
+    }
 }
 
 /* With real files, for links and for the move of a folder. */
@@ -418,6 +559,9 @@ static void a_discard_needs_all_disks_and_follows_no_link(void **state)
     assert_int_equal(symlink("../../../disk", path_of("data/restoring/link").text), 0);
     set_aside_as_first(CR_PART_STATE);
     assert_int_equal(rename(path_of("disk").text, path_of("away").text), 0);
+    assert_int_equal(run(discard), CR_ERR_UNAVAILABLE);
+    assert_int_equal(run(undo), CR_ERR_UNAVAILABLE);
+    assert_int_equal(mkdir(path_of("disk").text, 0700), 0); /* an empty mount point */
     assert_int_equal(run(discard), CR_ERR_UNAVAILABLE);
     assert_int_equal(run(undo), CR_ERR_UNAVAILABLE);
     assert_int_equal(rename(path_of("away").text, path_of("disk").text), 0);
@@ -438,7 +582,12 @@ static void a_failed_read_is_no_damage(void **state)
     put("home/epochs.json", "[]");
     put_reference("keys/next/consensus.key", 'b');
     put_guard("keys/next/guard", 'b');
-    SWEEP(mend, .takes_eio_for_damage = true);
+    put_state(3, 4);
+    put("data/epochs.places", "of a node that is some weeks old, and no certificates");
+    const size_t torn_bytes = (size_t)file_bytes("data/epochs") - 9;
+    assert_true(
+        cr_repair_save(test_files, "data/epochs", text_of("data/epochs"), torn_bytes, true));
+    SWEEP(mend);
     check_equal(&swept.before, NULL);
     assert_int_equal(warnings, 0);
 }
@@ -612,9 +761,12 @@ int main(void)
         REPAIR_TEST(a_running_node_is_refused),
         REPAIR_TEST(the_newest_state_is_not_discarded),
         REPAIR_TEST(the_longest_log_is_not_discarded),
-        REPAIR_TEST(a_log_from_before_a_recovery_can_go),
+        REPAIR_TEST(only_intact_commits_are_a_copy),
+        REPAIR_TEST(commits_that_a_recovery_has_abandoned_stay),
         REPAIR_TEST(the_only_certificates_are_not_discarded),
-        REPAIR_TEST(the_only_history_is_not_discarded),
+        REPAIR_TEST(only_history_beyond_the_limit_is_discarded),
+        REPAIR_TEST(history_of_the_same_branch_is_taken_back),
+        REPAIR_TEST(the_validators_are_those_of_the_newest_state),
         REPAIR_TEST(a_discard_needs_all_disks_and_follows_no_link),
         REPAIR_TEST(a_failed_read_is_no_damage),
         REPAIR_TEST(damaged_records_of_the_keys_are_kept),

@@ -620,6 +620,13 @@ enum cr_err cr_epochs_each_record_from(const struct cr_files *io, int fd, uint64
     return walk.failed ? CR_ERR_IO : CR_OK;
 }
 
+enum cr_epochs_kind cr_epochs_record_kind(const uint8_t *record)
+{
+    if (memcmp(record, key_magic, sizeof key_magic) == 0) return CR_EPOCHS_KEY;
+    return memcmp(record, cert_magic, sizeof cert_magic) == 0 ? CR_EPOCHS_CERTIFICATE
+                                                              : CR_EPOCHS_KEPT;
+}
+
 bool cr_epochs_record_cert(const uint8_t *record, size_t count, struct cr_epoch_cert *out)
 {
     struct cr_reader reader = cr_reader_of(record + HEAD_BYTES, count - HEAD_BYTES);

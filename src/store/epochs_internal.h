@@ -4,7 +4,7 @@
 #define CR_STORE_EPOCHS_INTERNAL_H
 
 #include "store/epochs.h"
-#include "store/files.h"
+#include "store/epochs_places.h"
 
 CR_MUST_CHECK enum cr_err cr_epochs_open_with(const struct cr_files *io, const char *certs_path,
                                               const char *vote_path, struct cr_epochs **out,
@@ -25,6 +25,7 @@ CR_MUST_CHECK enum cr_err cr_epochs_each_record(const struct cr_files *io, int f
 CR_MUST_CHECK enum cr_err cr_epochs_each_record_from(const struct cr_files *io, int fd,
                                                      uint64_t *at, cr_epochs_each *each,
                                                      void *context);
+enum cr_epochs_kind cr_epochs_record_kind(const uint8_t *record);
 /* Of such a record. False: it has no certificate, but a key or a vote that was kept. */
 bool cr_epochs_record_cert(const uint8_t *record, size_t count, struct cr_epoch_cert *out);
 

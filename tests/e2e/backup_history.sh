@@ -61,6 +61,6 @@ check 'a lost piece is missed in the former backup' \
     fails_with 4 'has lost' "$creto" backup verify "$folder" --until "$until"
 check 'until a repair has given it up' eval 'CRETO_STORAGE_KEEP_BYTES=0 works backup new --repair &&
     works "$creto" backup verify "$folder" --until "$until"'
-check 'it can be forgotten' works "$creto" backup forget "$folder" --until "$until"
+check 'it can be forgotten' fails_with 0 'this folder loses commits' "$creto" backup forget "$folder" --until "$until"
 check 'then it is gone' fails_with 3 'no backup' "$creto" backup verify "$folder" --until "$until"
 check 'and the newest one is whole' works "$creto" backup verify "$folder"

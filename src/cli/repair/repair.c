@@ -11,8 +11,8 @@
 static struct {
     const char *home, *from;
     struct cr_words set_aside;
-    uint64_t undo, discard;
-    bool applies, clears_halt, recalls_state, json;
+    uint64_t undo, discard, from_repair;
+    bool applies, accepts_loss, clears_halt, recalls_state, json;
 } wishes;
 
 static struct cr_config config;
@@ -42,7 +42,11 @@ static void make_plan(void)
     if (wishes.undo > 0) {
         cr_repair_plan_undo(&repair, wishes.undo);
     } else if (wishes.discard > 0) {
-        cr_repair_plan_discard(&repair, wishes.discard);
+        cr_progress("looking for other copies of what repair %" PRIu64 " keeps", wishes.discard);
+        cr_repair_plan_discard(&repair, wishes.discard, wishes.from, wishes.accepts_loss);
+    } else if (wishes.from_repair > 0) {
+        cr_progress("comparing the history with that of repair %" PRIu64, wishes.from_repair);
+        cr_repair_plan_take_back(&repair, wishes.from_repair);
     } else if (wishes.from != NULL) {
         cr_progress("comparing the files with those in %s", wishes.from);
         cr_repair_plan_supply(&repair, wishes.from);
@@ -63,6 +67,21 @@ static void make_plan(void)
 static const char *text_of(const json_t *object, const char *member)
 {
     return json_string_value(json_object_get(object, member));
+}
+
+static void print_findings(const char *label, const json_t *findings)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        printf("%-8s %s %s\n         %s\n", label, text_of(finding, "file"),
+               text_of(finding, "problem"), text_of(finding, "remedy"));
+    }
+}
+
+static void print_sentences(const char *label, const json_t *sentences)
+{
+    for (size_t i = 0; i < json_array_size(sentences); i++)
+        printf("%-8s %s\n", label, json_string_value(json_array_get(sentences, i)));
 }
 
 static void print_records(const json_t *records)
@@ -102,21 +121,17 @@ static void print_report(json_t *records)
                       json_object_get(record, "steps"), "bytes", json_object_get(record, "bytes")));
     }
     if (wishes.json) {
-        cr_cli_print_json(json_pack(
-            "{s:O, s:O, s:b, s:o*, s:O}", "findings", repair.findings, "plan", repair.plan.steps,
-            "applied", wishes.applies, "number",
-            has_number ? json_integer((json_int_t)repair.plan.number) : NULL, "kept", records));
+        cr_cli_print_json(
+            json_pack("{s:O, s:O, s:b, s:o*, s:O, s:O, s:O}", "findings", repair.findings, "plan",
+                      repair.plan.steps, "applied", wishes.applies, "number",
+                      has_number ? json_integer((json_int_t)repair.plan.number) : NULL, "kept",
+                      records, "notes", repair.notes, "consequences", repair.consequences));
         return;
     }
-    for (size_t i = 0; i < json_array_size(repair.findings); i++) {
-        const json_t *finding = json_array_get(repair.findings, i);
-        printf("found    %s %s\n         %s\n", text_of(finding, "file"),
-               text_of(finding, "problem"), text_of(finding, "remedy"));
-    }
-    for (size_t i = 0; i < json_array_size(repair.plan.steps); i++) {
-        printf("%-8s %s\n", wishes.applies ? "done" : "plan",
-               json_string_value(json_array_get(repair.plan.steps, i)));
-    }
+    print_findings("found", repair.findings);
+    print_findings("note", repair.notes);
+    print_sentences(wishes.applies ? "done" : "plan", repair.plan.steps);
+    print_sentences("then", repair.consequences);
     print_records(records);
     print_next(has_number);
 }
@@ -182,6 +197,8 @@ static int run_repair(const struct cr_command *command, int words, char **word)
         CR_OPT_SWITCH("apply", &wishes.applies, "carry out the plan; without it nothing changes"),
         CR_OPT_TEXT("from", "FOLDER", &wishes.from,
                     "take missing records and history from a backup, or history from a node"),
+        CR_OPT_NUMBER("from-repair", "N", &wishes.from_repair, 1, UINT32_MAX,
+                      "take missing history and certificates from the files of repair N"),
         CR_OPT_LIST("set-aside", "PART", &wishes.set_aside,
                     "log, state, index, history, certificates; or data, for all of them"),
         CR_OPT_SWITCH("clear-halt", &wishes.clears_halt, "let a node that has halted start again"),
@@ -189,16 +206,24 @@ static int run_repair(const struct cr_command *command, int words, char **word)
                       "put back the damaged state that the node has replaced"),
         CR_OPT_NUMBER("undo", "N", &wishes.undo, 1, UINT32_MAX, "put back the files of repair N"),
         CR_OPT_NUMBER("discard", "N", &wishes.discard, 1, UINT32_MAX,
-                      "delete the files that repair N has set aside"),
+                      "delete the files of repair N; with --from, that backup counts as a copy"),
+        CR_OPT_SWITCH("accept-loss", &wishes.accepts_loss,
+                      "with --discard: also if they are the last copy"),
         CR_OPT_JSON(&wishes.json),
         CR_OPT_HOME(&wishes.home)};
     memset(&wishes, 0, sizeof wishes); /* the simulator runs many commands in one process */
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
-    const int tasks = (wishes.from != NULL) + (wishes.set_aside.count > 0 || wishes.clears_halt) +
-                      wishes.recalls_state + (wishes.undo > 0) + (wishes.discard > 0);
-    if (tasks > 1)
-        return cr_cli_fail(CR_EXIT_USAGE, "only --set-aside and --clear-halt can be combined");
+    const int tasks = (wishes.from != NULL || wishes.discard > 0) + (wishes.from_repair > 0) +
+                      (wishes.set_aside.count > 0 || wishes.clears_halt) + wishes.recalls_state +
+                      (wishes.undo > 0);
+    if (tasks > 1) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "only --set-aside and --clear-halt can be combined, or --discard and --from");
+    }
+    if (wishes.accepts_loss && wishes.discard == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--accept-loss needs --discard");
     code = load_node();
     return code == CR_EXIT_OK ? lock_and_run() : code;
 }

@@ -12,6 +12,7 @@
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
 #include "repair/backup_manifest.h"
+#include "repair/last_copy.h"
 #include "repair/members.h"
 #include "repair/reach.h"
 #include "store/history/merge.h"
@@ -290,6 +291,23 @@ static int run_backup_verify(const struct cr_command *command, int words, char *
 
 /* ---- forget ---- */
 
+/* A former backup is kept because it is a last copy, so that is no reason to refuse. */
+static void name_losses(struct cr_backup_job *folder, uint64_t until,
+                        const struct cr_backup *newest)
+{
+    struct cr_backup former = {0};
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, NULL);
+    if (cr_backup_manifest_load(folder, until, &former, &(bool){false}) != CR_OK) return;
+    const struct cr_last_copy last = cr_last_copy_find(
+        job, &(struct cr_deletion){.former = &former, .backup = newest, .folder = folder});
+    if (!cr_repair_ok(job))
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: the losses are not known: %s", job->failure.text);
+    else if (last.what[0] != 0)
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: this folder loses %s", last.what);
+    cr_backup_free(&former);
+}
+
 static int run_backup_forget(const struct cr_command *command, int words, char **word)
 {
     struct wishes wishes = {0};
@@ -303,6 +321,7 @@ static int run_backup_forget(const struct cr_command *command, int words, char *
     if (until == 0) return cr_cli_fail(CR_EXIT_USAGE, "name the former backup with --until COMMIT");
     code = open_backup(&wishes, &newest, &lock); /* without it, the former one is the last copy */
     if (code == CR_EXIT_OK) {
+        name_losses(&wishes.job, until, &newest);
         const enum cr_err err = cr_backup_manifest_remove(&wishes.job, until);
         if (err != CR_OK)
             code = cr_cli_fail(err == CR_ERR_NOT_FOUND ? CR_EXIT_NOT_FOUND : CR_EXIT_IO, "%s",

@@ -69,6 +69,11 @@ bool cr_history_put_piece(struct cr_history *h, const struct cr_piece_entry *ent
     return cr_rows_put(h->ids, &row);
 }
 
+uint64_t cr_history_piece_of_row(const struct cr_batch_record *row)
+{
+    return row->key_bytes == PIECE_KEY_BYTES ? load_be(row->key + PREFIX_BYTES, COMMIT_BYTES) : 0;
+}
+
 /* ---- opening ---- */
 
 /* Moves `key` past the next row with its prefix. */

@@ -137,5 +137,7 @@ CR_MUST_CHECK bool cr_history_put_id(struct cr_history *history,
 /* After all ids of the piece. */
 CR_MUST_CHECK bool cr_history_put_piece(struct cr_history *history,
                                         const struct cr_piece_entry *entry);
+/* The last commit of the piece that such a row names. 0: it is the row of an id. */
+uint64_t cr_history_piece_of_row(const struct cr_batch_record *row);
 
 #endif

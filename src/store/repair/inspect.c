@@ -2,17 +2,20 @@
 #include "store/repair/inspect.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
+#include "store/repair/patient_disk.h"
 #include "store/rows/run.h"
 #include "store/state/state_check.h"
 
 struct inspector {
     const struct cr_inspection *of;
+    struct cr_patient_disk disk; /* the `io` of the inspection */
     struct cr_store_failure *failure;
     enum cr_err err;
     uint8_t *image;                       /* of a segment */
@@ -48,6 +51,10 @@ static bool has_suffix(const char *name, const char *suffix)
 static bool judge(struct inspector *in, enum cr_err err, enum cr_damage damage, const char *name)
 {
     const struct path path = path_of(in, name);
+    if (in->disk.obstacle != 0) { /* some readers take any failure for damage */
+        errno = in->disk.obstacle;
+        err = CR_ERR_IO;
+    }
     if (err == CR_ERR_CORRUPT || err == CR_ERR_MISMATCH) {
         in->of->found(in->of->context, damage, name);
     } else if (err == CR_ERR_VERSION) {
@@ -93,6 +100,46 @@ static enum cr_err check_run(struct inspector *in, const char *name)
                          &ignored);
 }
 
+struct runs {
+    const char *folder;
+    struct cr_commit_ranges numbers;
+    uint64_t newest;
+    bool has_memory;
+};
+
+static bool add_run(void *argument, const char *name)
+{
+    struct runs *runs = argument;
+    const size_t count = strlen(runs->folder);
+    char *dash;
+    if (strncmp(name, runs->folder, count) != 0 || !has_suffix(name, ".run")) return true;
+    const uint32_t from = (uint32_t)strtoul(name + count, &dash, 10);
+    const uint32_t to = (uint32_t)strtoul(dash + 1, NULL, 10);
+    runs->newest = cr_max(runs->newest, to);
+    runs->has_memory = cr_commit_ranges_add(&runs->numbers, (struct cr_commit_range){from, to});
+    return runs->has_memory;
+}
+
+/* The runs of a folder cover all numbers from 1 on, at least up to `newest`. */
+static void find_missing_run(struct inspector *in, enum cr_part part, const char *folder,
+                             uint64_t newest, enum cr_damage damage)
+{
+    struct runs runs = {.folder = folder, .newest = newest, .has_memory = true};
+    char name[CR_PART_NAME_BYTES];
+    if (in->err != CR_OK) return;
+    const bool is_listed = cr_part_list(in->of->io, in->of->data, part, add_run, &runs);
+    struct cr_commit_range gap = {1, runs.newest};
+    cr_commit_ranges_sort(&runs.numbers);
+    if (!is_listed || !runs.has_memory) {
+        (void)judge(in, is_listed ? CR_ERR_FULL : CR_ERR_IO, damage, folder);
+    } else if (cr_commit_ranges_miss(&runs.numbers, &gap)) {
+        (void)snprintf(name, sizeof name, "%s%08" PRIu64 "-%08" PRIu64 ".run", folder, gap.first,
+                       gap.last);
+        (void)judge(in, CR_ERR_CORRUPT, damage, name);
+    }
+    free(runs.numbers.list);
+}
+
 static enum cr_err check_save(struct inspector *in, const char *name, struct cr_checked_save *out)
 {
     const int folder = open_folder(in, "state");
@@ -117,13 +164,14 @@ static bool check_state_file(void *argument, const char *name)
 
 static void check_state(struct inspector *in)
 {
-    struct cr_checked_save save;
+    struct cr_checked_save save = {0};
     if (in->err == CR_OK && in->newest_save[0] != 0) {
         const enum cr_err err = check_save(in, in->newest_save, &save);
         if (err == CR_OK) in->saved_commit = save.head.index;
         (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
     }
     visit(in, CR_PART_STATE, check_state_file);
+    find_missing_run(in, CR_PART_STATE, "state/history/", save.newest_run, CR_DAMAGE_STATE);
 }
 
 static bool check_index_file(void *argument, const char *name)
@@ -146,21 +194,52 @@ static bool check_history_file(void *argument, const char *name)
     return judge(in, err, CR_DAMAGE_PIECE, name);
 }
 
-static bool pass_certificate(void *context, const struct cr_epoch_cert *cert)
+/* ---- certificates ---- */
+
+struct records {
+    uint64_t at, end; /* of the current record; of the last intact one */
+    bool has_gap;
+};
+
+static bool follow_record(void *context, const uint8_t *record, size_t count)
 {
-    (void)context, (void)cert;
-    return true;
+    struct records *records = context;
+    (void)record;
+    records->has_gap = records->at != records->end;
+    records->end += count;
+    return !records->has_gap;
 }
 
-static bool check_certificates(void *argument, const char *name)
+/* A crash leaves a record that is too short, or a sector of zeros. */
+static bool is_torn(const uint8_t *tail, size_t count, uint64_t offset)
 {
-    struct inspector *in = argument;
-    struct cr_epochs_survey survey;
-    struct cr_store_failure ignored;
-    enum cr_err err = cr_epochs_survey_with(in->of->io, path_of(in, name).text, pass_certificate,
-                                            NULL, &survey, &ignored);
-    if (err == CR_OK && survey.damaged_bytes > 0) err = CR_ERR_CORRUPT;
-    return judge(in, err, CR_DAMAGE_CERTIFICATES, name);
+    enum { SECTOR = 512, ZEROS_MIN = 8 };
+    if (count < CR_EPOCHS_HEAD_BYTES || tail[0] == 0) return true;
+    for (size_t at = SECTOR - offset % SECTOR; at + ZEROS_MIN <= count; at += SECTOR)
+        if (cr_is_zero(tail + at, cr_min(SECTOR, count - at))) return true;
+    return cr_load_le(tail + 4, 4) > count - CR_EPOCHS_HEAD_BYTES;
+}
+
+static enum cr_err check_records(struct inspector *in, int fd)
+{
+    struct records records = {0};
+    const enum cr_err err =
+        cr_epochs_each_record_from(in->of->io, fd, &records.at, follow_record, &records);
+    if (err != CR_OK) return err;
+    if (records.has_gap) return CR_ERR_CORRUPT;
+    const ssize_t count =
+        cr_files_read(in->of->io, fd, in->image, CR_LOG_SEGMENT_BYTES, records.end);
+    return count >= 0 && is_torn(in->image, (size_t)count, records.end) ? CR_OK : CR_ERR_CORRUPT;
+}
+
+/* `epochs.places` is not read: a start rebuilds it if it does not fit. */
+static void check_certificates(struct inspector *in)
+{
+    if (in->err != CR_OK) return;
+    const int fd = cr_files_open(in->of->io, CR_NO_FOLDER, path_of(in, "epochs").text, O_RDONLY);
+    if (fd < 0 && errno == ENOENT) return;
+    (void)judge(in, fd < 0 ? CR_ERR_IO : check_records(in, fd), CR_DAMAGE_CERTIFICATES, "epochs");
+    if (fd >= 0) cr_files_close(in->of->io, fd);
 }
 
 /* ---- the log ---- */
@@ -258,17 +337,22 @@ static void check_chain(struct inspector *in)
 
 enum cr_err cr_inspect(const struct cr_inspection *inspection, struct cr_store_failure *failure)
 {
+    struct cr_inspection patient = *inspection;
     struct inspector in = {
-        .of = inspection, .failure = failure, .image = malloc(CR_LOG_SEGMENT_BYTES)};
+        .of = &patient, .failure = failure, .image = malloc(CR_LOG_SEGMENT_BYTES)};
     if (in.image == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    cr_patient_disk_init(&in.disk, inspection->io);
+    patient.io = &in.disk.io;
     for (enum cr_part part = 0; part < CR_PARTS; part++)
         visit(&in, part, survey_file);
     check_chain(&in);
     check_state(&in);
     check_log(&in);
     visit(&in, CR_PART_INDEX, check_index_file);
+    find_missing_run(&in, CR_PART_INDEX, "index/", 0, CR_DAMAGE_INDEX);
     visit(&in, CR_PART_HISTORY, check_history_file);
-    visit(&in, CR_PART_CERTIFICATES, check_certificates);
+    find_missing_run(&in, CR_PART_HISTORY, "history/ids/", 0, CR_DAMAGE_IDS);
+    check_certificates(&in);
     free(in.image);
     return in.err;
 }

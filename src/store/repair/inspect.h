@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* inspect.h: reads all files of a node that does not run, and names those that are damaged. It
- * changes nothing. A torn end of the log is not reported: a start cuts it off without loss. */
+ * changes nothing. A torn end of the log or of `epochs` is not reported: a start cuts it off without loss. */
 #ifndef CR_STORE_REPAIR_INSPECT_H
 #define CR_STORE_REPAIR_INSPECT_H
 

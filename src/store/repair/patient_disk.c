@@ -46,6 +46,7 @@ static int64_t read_size(void *context, int file)
 static ssize_t read_bytes(void *context, int file, void *bytes, size_t count, uint64_t offset)
 {
     struct cr_patient_disk *p = context;
+    if (file < 0) return -1;
     for (uint32_t attempt = 1;; attempt++) {
         const ssize_t got = p->disk->read(p->disk->context, file, bytes, count, offset);
         if (got >= 0 || !repeats(p, attempt)) return got;

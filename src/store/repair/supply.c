@@ -8,6 +8,7 @@
 
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
+#include "store/repair/patient_disk.h"
 
 /* ---- pieces ---- */
 
@@ -123,10 +124,11 @@ enum cr_err cr_supply_find_pieces(struct cr_backup_job *job, const struct cr_has
 }
 
 enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job, const struct cr_hash *genesis_id,
-                                  const struct cr_commit_ranges *pieces, const char *staging)
+                                  const struct cr_commit_ranges *pieces, const char *source,
+                                  const char *staging)
 {
     struct cr_pieces from, to = {0}, own = {0};
-    enum cr_err err = cr_pieces_open(job, genesis_id, job->folder, CR_BACKUP_HISTORY, false, &from);
+    enum cr_err err = cr_pieces_open(job, genesis_id, job->folder, source, false, &from);
     if (err == CR_OK) err = cr_pieces_open(job, genesis_id, job->data, staging, false, &to);
     if (err == CR_OK)
         err = cr_pieces_open(job, genesis_id, job->data, CR_BACKUP_HISTORY, true, &own);
@@ -231,14 +233,26 @@ static bool add_record(void *context, const uint8_t *record, size_t count)
     return write_record(r, record, count);
 }
 
-static enum cr_err keep_own(struct rewrite *r)
+static bool add_kept_record(void *context, const uint8_t *record, size_t count)
+{
+    const struct rewrite *r = context;
+    struct cr_epoch_cert cert;
+    if (cr_epochs_record_cert(record, count, &cert) && cert.epoch.index > r->order->kept_until)
+        return true;
+    return add_record(context, record, count);
+}
+
+/* A read that fails once must not leave an intact record out of the new file. */
+static enum cr_err read_in_data(struct rewrite *r, const char *name, cr_epochs_each *each)
 {
     struct cr_backup_job *job = r->job;
     char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/epochs", job->data);
+    struct cr_patient_disk disk;
+    cr_patient_disk_init(&disk, job->io);
+    (void)snprintf(path, sizeof path, "%s/%s", job->data, name);
     const int fd = cr_files_open(job->io, CR_NO_FOLDER, path, O_RDONLY);
     if (fd < 0 && errno == ENOENT) return CR_OK;
-    if (fd < 0 || cr_epochs_each_record(job->io, fd, keep_record, r) != CR_OK)
+    if (fd < 0 || cr_epochs_each_record(&disk.io, fd, each, r) != CR_OK)
         r->err = cr_store_fail_errno(&job->failure, "read", path);
     if (fd >= 0) cr_files_close(job->io, fd);
     cr_commit_ranges_sort(&r->epochs);
@@ -270,7 +284,8 @@ enum cr_err cr_supply_certificates(struct cr_backup_job *job, struct cr_supply_c
         r.out = cr_files_open(job->io, CR_NO_FOLDER, order->path, O_WRONLY | O_CREAT | O_TRUNC);
         if (r.out < 0) return cr_store_fail_errno(&job->failure, "create", order->path);
     }
-    enum cr_err err = keep_own(&r);
+    enum cr_err err = read_in_data(&r, "epochs", keep_record);
+    if (err == CR_OK && order->kept != NULL) err = read_in_data(&r, order->kept, add_kept_record);
     if (err == CR_OK && order->backup != NULL) err = add_from_backup(&r);
     if (err == CR_OK && r.out >= 0 && !cr_files_sync(job->io, r.out))
         err = cr_store_fail_errno(&job->failure, "write", order->path);

@@ -11,17 +11,19 @@
 CR_MUST_CHECK enum cr_err cr_supply_find_pieces(struct cr_backup_job *job,
                                                 const struct cr_hash *genesis_id,
                                                 struct cr_commit_ranges *out);
-/* Copies them into `staging`, an existing folder below `data`, and verifies the copies. */
+/* Copies them from `source` below `folder` into `staging`, an existing folder below `data`, and verifies the copies. */
 CR_MUST_CHECK enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job,
                                                 const struct cr_hash *genesis_id,
                                                 const struct cr_commit_ranges *pieces,
-                                                const char *staging);
+                                                const char *source, const char *staging);
 
 struct cr_supply_certificates {
     const struct cr_backup *backup; /* NULL: none */
     uint64_t until;                 /* epochs that begin after this commit are left out */
     const char *path;               /* of the new file; NULL: only count */
-    uint64_t added;                 /* result: records that only the backup has */
+    const char *kept;    /* below `data`: a former `epochs`, as a source like the backup; or NULL */
+    uint64_t kept_until; /* like `until`, for that file */
+    uint64_t added;      /* result: records that only the source has */
 };
 /* Writes the intact records of the node's `epochs`, then those that only the backup has. */
 CR_MUST_CHECK enum cr_err cr_supply_certificates(struct cr_backup_job *job,

@@ -77,6 +77,7 @@ groups:
       - alert: CretoMachineFaulty
         expr: >-
           creto_sign_failures_total > 0 or creto_cross_check_mismatches_total > 0
+          or creto_log_repaired_total > 0 or creto_log_lost_records > 0
           or creto_log_unreadable_total > 0 or creto_scrub_damage_total > 0
         labels: {severity: critical}
         annotations:

@@ -77,8 +77,8 @@ check 'a folder that is in use is refused' equal $? 7
 check 'and the message says what to do' contains "$out" 'stop it first'
 "$creto" localnet kill 3 --home "$home" >/dev/null
 
-printf 'damaged!' | dd of="$home/node3/data/log/00000000.seg" bs=1 seek=20000 conv=notrunc 2>/dev/null
-check 'a damaged log is refused' eval '! localnet restart 3 2>/dev/null'
+truncate -s 20000 "$home/node3/data/log/00000000.seg"
+check 'a log that was cut off is refused' eval '! localnet restart 3 2>/dev/null'
 check 'the message says what to do' contains "$(message)" "run 'creto repair'"
 works "$creto" repair --apply --home "$home/node3"
 check 'the advice works' localnet restart 3

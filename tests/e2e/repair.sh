@@ -46,12 +46,18 @@ mends() { # mends FILE OFFSET STEP
     works repair --apply && [ "$(files)" != "$before" ] || return
     works repair --undo 1 --apply && equal "$(files | grep -v /index/)" "$(grep -v /index/ <<<"$before")"
 }
-check 'a log that ends too early' mends log/00000000.seg 100 'set the log aside'
+fresh_copy && flip "$copy/data/log/00000000.seg" 100
+check 'a damaged record is left to the node' fails_with 4 'plan     tell the node to repair' repair
+check 'or comes from a backup' eval \
+    'works repair --from daily --apply && cmp copy/data/log/00000000.seg "$node/data/log/00000000.seg"'
+touch "$node/data/log/unrepaired"
+check 'a log that the node could not repair' mends log/00000000.seg 100 'set the log aside'
+rm "$node/data/log/unrepaired"
 check 'an entry of the state' mends "$(first 'state/history/*.run')" 100 'mark the state as damaged'
 check 'the index' mends "$(first 'index/*.run')" 100 'set the index aside'
 check 'a certificate' mends epochs 100 'write the intact certificates'
 check 'which leaves an intact file' eval 'works repair --apply && fails_with 0 "nothing to repair" repair'
-fresh_copy && flip "$copy/data/log/00000000.seg" 100
+fresh_copy && truncate -s 100 "$copy/data/log/00000000.seg"
 check 'the log of an archive stays' \
     fails_with 4 'last copy' env CRETO_STORAGE_ARCHIVE=true "$creto" repair --apply --home copy
 check 'where it is' test -e copy/data/log/00000000.seg

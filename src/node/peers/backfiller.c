@@ -207,6 +207,7 @@ static void repair_log(struct cr_backfiller *b)
 {
     const bool has_new_peers = b->has_new_peers;
     b->has_new_peers = false;
+    b->repairer.job.seat = b->self;
     b->repairer.job.is_needed = stake_with_us(b, (struct cr_authors){0}) > b->committee.faulty;
     cr_thread_unlock(&b->thread);
     cr_log_repairer_run(&b->repairer, has_new_peers);

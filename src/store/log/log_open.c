@@ -111,7 +111,7 @@ static bool count_file(void *argument, const char *name)
     return true;
 }
 
-/* Missing segments are holes. But if the first one is missing, the floor may be what is lost. */
+/* Missing segments are holes. But without a floor, the first ones may have been pruned. */
 static bool note_missing_files(struct cr_log *log, const struct count *count)
 {
     if (count->end - count->floor - count->found > cr_min(count->found, CR_LOG_SUSPECTS_MAX))
@@ -120,7 +120,7 @@ static bool note_missing_files(struct cr_log *log, const struct count *count)
         char name[CR_SEGMENT_NAME_BYTES];
         cr_segment_name(i, name);
         if (cr_files_has(log->options.io, log->folder, name)) continue;
-        if (i == 0) return false;
+        if (i == 0 && !cr_files_has(log->options.io, log->folder, CR_LOG_FLOOR_NAME)) return false;
         cr_log_suspect(log, i);
     }
     return true;

@@ -31,9 +31,10 @@ struct cr_records_job {
     struct cr_state_reader *reader; /* without a snapshot */
     struct cr_records_peers peers;
     /* A core keeps positions of the newest vertices, so beside one only older holes are filled. The
-     * other two members count only without it. */
+     * next three members count only without it. */
     bool has_core;
     bool is_needed; /* the others are no quorum, so this node may forget none of those vertices */
+    uint32_t seat;
     struct cr_guard_record guard;
     uint64_t uncorrectable[61]; /* records with more than one wrong bit, by their remainders */
 
@@ -55,6 +56,8 @@ CR_MUST_CHECK enum cr_err cr_records_repair(struct cr_records_job *job);
 #define CR_RECORDS_COMMIT (UINT32_MAX - 2)
 /* Its digest follows. The vertex is above the horizon of the commit. */
 #define CR_RECORDS_VERTEX (UINT32_MAX - 3)
+/* The same by `epoch u64 | round u32 | author u32`: a guard does not always have the digest. */
+#define CR_RECORDS_ROUND (UINT32_MAX - 4)
 enum { CR_RECORDS_REQUEST_BYTES = 4 + CR_HASH_BYTES };
 
 bool cr_records_is_request(struct cr_reader request);

@@ -4,6 +4,7 @@
 
 #include "store/repair/genuine.h"
 #include "store/repair/records_internal.h"
+#include "wire/draft.h"
 
 enum { SCAN_BYTES = 8 + 4 + 4 }; /* they precede the commit in its record */
 
@@ -29,13 +30,29 @@ struct inquiry {
     struct cr_authors answered;
 };
 
+static void write_request(const struct cr_records_job *job, const struct inquiry *q,
+                          struct cr_writer *out)
+{
+    if (q->kind == CR_LOG_COMMIT) {
+        cr_write_le(out, CR_RECORDS_COMMIT, 4);
+    } else if (q->digest != NULL) {
+        cr_write_le(out, CR_RECORDS_VERTEX, 4);
+        cr_write_hash(out, q->digest);
+    } else {
+        cr_write_le(out, CR_RECORDS_ROUND, 4);
+        cr_write_le(out, job->guard.epoch, 8);
+        cr_write_le(out, job->guard.round, 4);
+        cr_write_le(out, job->seat, 4);
+    }
+}
+
 /* Puts the next answer that is not empty into r->fetched. False: all peers were asked. */
 static bool next_answer(struct cr_records *r, struct inquiry *q)
 {
     const struct cr_records_peers *peers = &r->job->peers;
     uint8_t request[CR_RECORDS_REQUEST_BYTES];
-    cr_store_le(request, q->kind == CR_LOG_VERTEX ? CR_RECORDS_VERTEX : CR_RECORDS_COMMIT, 4);
-    memcpy(request + 4, q->digest->bytes, CR_HASH_BYTES);
+    struct cr_writer out = cr_writer_of(request, sizeof request);
+    write_request(r->job, q, &out);
     q->answered = cr_authors_or(q->answered, &r->forgers);
     for (;;) {
         struct cr_reader answer;
@@ -44,7 +61,7 @@ static bool next_answer(struct cr_records *r, struct inquiry *q)
         q->peer = cr_authors_next(&open, 0);
         if (q->peer == CR_VALIDATORS_MAX) return false;
         const bool has_answered = peers->ask(peers->context, q->peer, q->commit,
-                                             cr_reader_of(request, sizeof request), &answer);
+                                             cr_reader_of(request, out.position), &answer);
         cr_authors_add(has_answered ? &q->answered : &r->silent, q->peer);
         if (!has_answered || answer.count == 0) continue;
         CR_ASSERT(answer.count <= CR_LOG_RECORD_BYTES_MAX); /* it came in a frame */
@@ -70,10 +87,19 @@ static enum cr_err give_up(const struct cr_records *r, const struct inquiry *q)
 
 /* ---- vertices ---- */
 
+bool cr_records_is_guarded(const struct cr_records *r, const struct cr_vertex *vertex)
+{
+    const struct cr_header *header = &vertex->header;
+    const uint64_t epoch = header->epoch > 0 ? header->epoch : cr_draft_epoch(vertex);
+    return epoch == r->job->guard.epoch && header->round == r->job->guard.round &&
+           header->author == r->job->seat;
+}
+
 static bool is_vertex(struct cr_records *r, const struct cr_hash *digest)
 {
     return cr_vertex_is_whole(cr_log_patch_body(&r->fetched), r->fetched.count, &r->vertex) &&
-           cr_hash_equal(&r->vertex.digest, digest);
+           (digest ? cr_hash_equal(&r->vertex.digest, digest)
+                   : cr_records_is_guarded(r, &r->vertex));
 }
 
 /* The digest does not cover the signature. */
@@ -130,7 +156,7 @@ static bool compare_with_remains(struct cr_records *r, const struct cr_wanted_co
 enum cr_err cr_records_fetch_commit(struct cr_records *r, const struct cr_wanted_commit *wanted)
 {
     const struct cr_records_peers *peers = &r->job->peers;
-    struct inquiry q = {.kind = CR_LOG_COMMIT, .commit = wanted->index, .digest = &wanted->digest};
+    struct inquiry q = {.kind = CR_LOG_COMMIT, .commit = wanted->index};
     struct cr_hash said[CR_VALIDATORS_MAX] = {0};
     while (next_answer(r, &q)) {
         const uint8_t *body = cr_log_patch_body(&r->fetched);

@@ -34,7 +34,10 @@ static inline bool cr_records_is_failure(enum cr_err err)
 bool cr_records_begin_read(struct cr_records *r);
 bool cr_records_end_read(struct cr_records *r);
 
-/* Both leave a verified record in r->fetched. */
+/* Whether it is our vertex of the guard's round, or its draft. */
+bool cr_records_is_guarded(const struct cr_records *r, const struct cr_vertex *vertex);
+/* Both leave a verified record in r->fetched. Without a digest, the vertex of the guard is
+ * meant. */
 CR_MUST_CHECK enum cr_err cr_records_fetch_vertex(struct cr_records *r, uint64_t commit_before,
                                                   const struct cr_hash *digest);
 struct cr_wanted_commit {

@@ -7,7 +7,6 @@
 
 #include "store/repair/packing.h"
 #include "store/repair/records_internal.h"
-#include "wire/draft.h"
 
 enum {
     HOLES_MAX = 256,
@@ -46,7 +45,7 @@ struct pending {
     struct cr_records *r;
     bool is_too_large;
     bool has_read_to_end; /* so the holes are above the horizon of the newest commit */
-    bool has_guarded_draft, misses_vertex;
+    bool has_guarded, misses_vertex;
     uint64_t base; /* the index of commits[0], which is the last one before the holes */
     uint64_t holes_bytes, records_bytes;
     uint32_t holes_count, names_count, commits_count, records_count;
@@ -97,14 +96,10 @@ static void want_parents(struct pending *p, const struct cr_header *h)
 
 static void note_vertex(struct pending *p, uint64_t sequence, size_t count)
 {
-    const struct cr_guard_record *guard = &p->r->job->guard;
     struct cr_vertex *vertex = &p->r->vertex;
     if (cr_vertex_decode(p->r->record, count, vertex) != CR_OK) return;
-    if (vertex->header.epoch == 0) {
-        if (cr_draft_epoch(vertex) == guard->epoch && vertex->header.round == guard->round)
-            p->has_guarded_draft = true;
-        return;
-    }
+    p->has_guarded = p->has_guarded || cr_records_is_guarded(p->r, vertex);
+    if (vertex->header.epoch == 0) return; /* a draft */
     struct name *name = find_name(p, &vertex->digest);
     if (name->sequence == 0) name->sequence = sequence;
     if (p->holes_count > 0) want_parents(p, &vertex->header);
@@ -319,14 +314,25 @@ static enum cr_err fetch_vertices(struct pending *p, enum reason reason, uint32_
     return err;
 }
 
+/* No other record names our newest vertex. */
+static enum cr_err want_guarded(struct pending *p)
+{
+    const struct cr_guard_record *guard = &p->r->job->guard;
+    if (!p->has_read_to_end || p->has_guarded || guard->round == 0 ||
+        !is_above(p->commits[p->commits_count - 1].horizon, guard->epoch, guard->round))
+        return CR_OK;
+    const enum cr_err err = cr_records_fetch_vertex(p->r, p->base, NULL);
+    if (err == CR_OK) want(p, &p->r->vertex.digest, guard->epoch, guard->round, GUARDED);
+    p->misses_vertex = err == CR_ERR_NOT_FOUND;
+    return p->misses_vertex ? CR_OK : err;
+}
+
 /* In the order that cr_pack_records needs. */
 static enum cr_err fetch_all(struct pending *p)
 {
     static const enum reason optional[] = {GUARDED, GUESSED, REFERENCED};
-    const struct cr_guard_record *guard = &p->r->job->guard;
-    if (p->has_read_to_end && cr_guard_names_vertex(guard) && !p->has_guarded_draft)
-        want(p, &guard->digest, guard->epoch, guard->round, GUARDED);
-    enum cr_err err = fetch_commits(p);
+    enum cr_err err = want_guarded(p);
+    if (err == CR_OK) err = fetch_commits(p);
     for (uint32_t i = 1; err == CR_OK && i < p->commits_count; i++) {
         err = fetch_vertices(p, COMMITTED, i);
         if (p->commits[i].record.patch.bytes != NULL) add_record(p, &p->commits[i].record);
@@ -343,7 +349,9 @@ static bool takes_blanks(const struct pending *p, const struct cr_log_hole *hole
 {
     const struct cr_records_job *job = p->r->job;
     if (!p->has_read_to_end || !job->is_needed) return true;
-    return !p->misses_vertex && hole->next.sequence - 1 <= job->guard.log_sequence;
+    const bool may_be_behind = cr_guard_names_vertex(&job->guard);
+    return !p->misses_vertex &&
+           (!may_be_behind || hole->next.sequence - 1 <= job->guard.log_sequence);
 }
 
 static enum cr_err write_at(struct pending *p, const struct cr_log_hole *hole,

@@ -12,6 +12,9 @@ struct server {
     struct cr_log *log;
     uint8_t *bytes;
     size_t bytes_max, count;
+    bool is_by_round;
+    uint64_t epoch;
+    struct cr_ref wanted;
     struct cr_vertex vertex;
 };
 
@@ -22,14 +25,19 @@ static bool read_record(struct server *s, const struct cr_log_position *at, enum
            kind == wanted;
 }
 
-static bool has_digest(struct server *s, const struct cr_hash *digest)
+static bool is_wanted(struct server *s)
 {
-    return cr_vertex_decode_head(s->bytes, cr_min(s->count, HEAD_BYTES_MAX), &s->vertex) == CR_OK &&
-           cr_hash_equal(&s->vertex.digest, digest);
+    const struct cr_header *header = &s->vertex.header;
+    if (cr_vertex_decode_head(s->bytes, cr_min(s->count, HEAD_BYTES_MAX), &s->vertex) != CR_OK)
+        return false;
+    if (header->epoch == 0) return false; /* a draft never leaves its node */
+    if (!s->is_by_round) return cr_hash_equal(&s->vertex.digest, &s->wanted.digest);
+    return header->epoch == s->epoch && header->round == s->wanted.round &&
+           header->author == s->wanted.author;
 }
 
 /* No row names a vertex that is not committed. This log may have holes, too. */
-static bool search(struct server *s, struct cr_log_position at, const struct cr_hash *digest)
+static bool search(struct server *s, struct cr_log_position at)
 {
     for (uint32_t i = 0; i < SEARCH_RECORDS_MAX; i++) {
         const struct cr_log_position here = at;
@@ -40,7 +48,7 @@ static bool search(struct server *s, struct cr_log_position at, const struct cr_
         if (err == CR_OK ||
             (err == CR_ERR_TOO_BIG &&
              cr_log_peek(s->log, &at, &kind, s->bytes, HEAD_BYTES_MAX, &s->count) == CR_OK)) {
-            if (has_digest(s, digest) && read_record(s, &here, CR_LOG_VERTEX)) return true;
+            if (is_wanted(s) && read_record(s, &here, CR_LOG_VERTEX)) return true;
         } else if (cr_log_find_hole(s->log, &at, &hole, &(struct cr_store_failure){0}) == CR_OK) {
             at = hole.next;
         } else {
@@ -68,18 +76,17 @@ static struct cr_log_position find_scan(struct server *s, struct cr_state_reader
     return floor.position;
 }
 
-static bool read_vertex(struct server *s, struct cr_state_reader *reader, uint64_t commit,
-                        const struct cr_hash *digest)
+static bool read_vertex(struct server *s, struct cr_state_reader *reader, uint64_t commit)
 {
     struct cr_log_position at;
     struct cr_ledger_head head = {0};
     if (cr_state_reader_begin(reader) != CR_OK) return false;
-    const bool has_row = cr_state_reader_vertex(reader, digest, &at);
+    const bool has_row = cr_state_reader_vertex(reader, &s->wanted.digest, &at);
     (void)cr_state_reader_head(reader, &head);
     if (!has_row) at = find_scan(s, reader, cr_min(commit, head.index));
     if (cr_state_reader_end(reader) != CR_OK) return false;
-    if (!has_row) return search(s, at, digest);
-    return read_record(s, &at, CR_LOG_VERTEX) && has_digest(s, digest);
+    if (!has_row) return search(s, at);
+    return read_record(s, &at, CR_LOG_VERTEX) && is_wanted(s);
 }
 
 static bool read_commit(struct server *s, struct cr_state_reader *reader, uint64_t index)
@@ -94,7 +101,7 @@ static bool read_commit(struct server *s, struct cr_state_reader *reader, uint64
 bool cr_records_is_request(struct cr_reader request)
 {
     const uint64_t what = cr_read_le(&request, 4);
-    return what == CR_RECORDS_COMMIT || what == CR_RECORDS_VERTEX;
+    return what == CR_RECORDS_COMMIT || what == CR_RECORDS_VERTEX || what == CR_RECORDS_ROUND;
 }
 
 bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint64_t commit,
@@ -104,10 +111,17 @@ bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint64
                        .bytes = out->bytes + out->position,
                        .bytes_max = out->count_max - out->position};
     CR_ASSERT(s.bytes_max >= HEAD_BYTES_MAX);
-    const bool wants_vertex = cr_read_le(&request, 4) == CR_RECORDS_VERTEX;
-    const struct cr_hash digest = cr_read_hash(&request);
-    const bool is_read =
-        wants_vertex ? read_vertex(&s, reader, commit, &digest) : read_commit(&s, reader, commit);
+    const uint64_t what = cr_read_le(&request, 4);
+    s.is_by_round = what == CR_RECORDS_ROUND;
+    if (s.is_by_round) {
+        s.epoch = cr_read_le(&request, 8);
+        s.wanted.round = (uint32_t)cr_read_le(&request, 4);
+        s.wanted.author = (uint32_t)cr_read_le(&request, 4);
+    } else {
+        s.wanted.digest = cr_read_hash(&request);
+    }
+    const bool is_read = what == CR_RECORDS_COMMIT ? read_commit(&s, reader, commit)
+                                                   : read_vertex(&s, reader, commit);
     if (is_read) out->position += s.count;
     return is_read;
 }

@@ -46,11 +46,11 @@ static void show_progress(struct cr_node *node)
     pthread_mutex_lock(&node->status_lock);
     status->syncing = true;
     status->peers_up = cr_authors_count(&node->view->up);
-    (void)snprintf(
-        status->not_ready_because, sizeof status->not_ready_because, "%s",
-        node->rotation.is_stranded
-            ? "needs records of its log from peers, but no handshake succeeds: see 'creto init --epochs' in docs/guides/keys.md"
-            : "waits for its peers to supply damaged records of its log");
+    (void)snprintf(status->not_ready_because, sizeof status->not_ready_because, "%s",
+                   node->rotation.is_stranded
+                       ? "needs records of its log from peers, but no handshake succeeds: "
+                         "see 'creto init --epochs' in docs/guides/keys.md"
+                       : "waits for its peers to supply damaged records of its log");
     cr_degraded_mode_without_core(node, status->not_ready_because);
     status->degraded = node->degraded.shown;
     cr_node_gather_peers(node, &node->figures);

@@ -117,8 +117,7 @@ static void on_damage(void *context, enum cr_damage damage, const char *name)
 {
     struct cr_repair *r = context;
     switch (damage) {
-    case CR_DAMAGE_LOG:
-    case CR_DAMAGE_OLD_LOG: mend_log(r, name); return;
+    case CR_DAMAGE_LOG: mend_log(r, name); return;
     case CR_DAMAGE_STATE: mend_state(r, name); return;
     case CR_DAMAGE_INDEX: mend_index(r, name); return;
     case CR_DAMAGE_SNAPSHOT:

@@ -630,6 +630,9 @@ static void only_what_peers_have_is_given_up(void **state)
     (void)state;
     const int64_t certificates = file_bytes("data/epochs");
     file_write(SEGMENT, CR_SEGMENT_HEADER_BYTES, "damage", 6);
+    SWEEP(mend_without_operator, .takes_eio_for_damage = true);
+    assert_true(has(SEGMENT) && has(SEGMENT ".suspect"));
+    put("data/log/unrepaired", "");
     config.archive = true;
     assert_int_equal(run(mend_without_operator), CR_ERR_CORRUPT);
     config.archive = false;

@@ -3,12 +3,16 @@
 """spoil_log.py LOG WHICH HOW: damages one record of a log (docs/spec/log.md).
 
 WHICH  vertex:N or commit:N, counted from the last one, which is 1; or text:T, the last record with that text
-HOW    bit: one bit of its body changes; or a number of records that are overwritten from this one on
+HOW    bit: one bit of its body changes; or a number of records that are overwritten from this one on; or
+       signature: that of a vertex changes, and the record gets a right checksum
 """
 import struct
 import sys
 from pathlib import Path
 from typing import Iterator, NamedTuple
+
+sys.path.append(str(Path(__file__).parents[1] / 'decoder'))
+from hashing import blake3  # noqa: E402
 
 KINDS = {'vertex': 1, 'commit': 2}
 SPOILED = b'\xee'
@@ -37,6 +41,13 @@ def write(record: Record, data: bytes) -> None:
         out.write(data)
 
 
+def forge_signature(record: Record) -> None:
+    data = bytearray(record.data[16:])
+    data[2000] ^= 1
+    genesis_id = record.file.read_bytes()[16:48]
+    write(record, blake3(b'CRRECORD' + genesis_id + data)[:16] + data)
+
+
 def main(log: str, which: str, how: str) -> None:
     records = [record for file in sorted(Path(log).glob('*.seg')) for record in read_records(file)]
     kind, _, value = which.partition(':')
@@ -44,6 +55,9 @@ def main(log: str, which: str, how: str) -> None:
         first = [record for record in records if value.encode() in record.data][-1]
     else:
         first = [record for record in records if record.kind == KINDS[kind]][-int(value)]
+    if how == 'signature':
+        forge_signature(first)
+        return
     if how == 'bit':
         write(first, first.data[:-1] + bytes([first.data[-1] ^ 4]))
         return

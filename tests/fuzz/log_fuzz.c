@@ -36,6 +36,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
         const struct cr_segment_scan scan = cr_segment_scan(&of_example, bytes, bytes_count, 1);
         CR_ASSERT(scan.end >= CR_SEGMENT_HEADER_BYTES && scan.end <= bytes_count);
         CR_ASSERT((scan.sequence_next > 1) == (scan.end > CR_SEGMENT_HEADER_BYTES));
+        struct cr_log_position next = {.sequence = scan.sequence_next, .offset = scan.end};
+        if (cr_segment_resume(&of_example, bytes, bytes_count, &next))
+            CR_ASSERT(next.sequence > scan.sequence_next && next.offset < bytes_count);
     }
     struct cr_segment_walk walk = cr_segment_walk_begin(&example, bytes, bytes_count);
     for (size_t end = walk.end; cr_segment_walk_next(&walk); end = walk.end)

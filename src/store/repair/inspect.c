@@ -20,7 +20,6 @@ struct inspector {
     enum cr_err err;
     uint8_t *image;                       /* of a segment */
     char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
-    uint64_t saved_commit;                /* 0: a start needs the whole log */
     uint32_t segments_end;
     bool has_log;
 };
@@ -158,7 +157,6 @@ static bool check_state_file(void *argument, const char *name)
     if (has_suffix(name, ".snapshot"))
         return judge(in, check_save(in, name, &save), CR_DAMAGE_SNAPSHOT, name);
     const enum cr_err err = has_suffix(name, ".run") ? check_run(in, name) : CR_OK;
-    if (err != CR_OK || strcmp(name, "state/condemned") == 0) in->saved_commit = 0;
     return judge(in, err, CR_DAMAGE_STATE, name);
 }
 
@@ -167,7 +165,6 @@ static void check_state(struct inspector *in)
     struct cr_checked_save save = {0};
     if (in->err == CR_OK && in->newest_save[0] != 0) {
         const enum cr_err err = check_save(in, in->newest_save, &save);
-        if (err == CR_OK) in->saved_commit = save.head.index;
         (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
     }
     visit(in, CR_PART_STATE, check_state_file);
@@ -247,9 +244,8 @@ static void check_certificates(struct inspector *in)
 struct segment {
     char name[CR_PART_NAME_BYTES];
     bool exists;
+    bool is_garbled;      /* it has contents, but no valid header */
     uint64_t first, next; /* numbers of its records before any damage; 0: it has no header */
-    bool has_saved_commit;
-    uint32_t scan_segment; /* of that commit */
 };
 
 static void read_segment(struct inspector *in, uint32_t index, struct segment *out)
@@ -269,6 +265,9 @@ static void read_segment(struct inspector *in, uint32_t index, struct segment *o
     if (count < CR_SEGMENT_HEADER_BYTES) return;
     const enum cr_segment_form form = cr_segment_header_decode(in->image, &header);
     if (form == CR_SEGMENT_NEWER) (void)judge(in, CR_ERR_VERSION, CR_DAMAGE_LOG, out->name);
+    out->is_garbled =
+        form == CR_SEGMENT_BAD && count > CR_SEGMENT_HEADER_BYTES &&
+        !cr_is_zero(in->image + CR_SEGMENT_HEADER_BYTES, (size_t)count - CR_SEGMENT_HEADER_BYTES);
     if (form != CR_SEGMENT_VALID) return;
     if (!cr_hash_equal(&header.genesis_id, &in->of->genesis_id)) {
         in->err = cr_store_fail(in->failure, CR_ERR_MISMATCH,
@@ -279,33 +278,25 @@ static void read_segment(struct inspector *in, uint32_t index, struct segment *o
     struct cr_segment_walk walk =
         cr_segment_walk_begin(&header.genesis_id, in->image, (size_t)count);
     out->first = out->next = header.first_sequence;
-    while (cr_segment_walk_next(&walk) && walk.hole == 0) {
+    while (cr_segment_walk_next(&walk) && walk.hole == 0)
         out->next = walk.sequence;
-        if (!walk.is_commit || walk.commit.index != in->saved_commit) continue;
-        out->has_saved_commit = true;
-        out->scan_segment = walk.commit.scan.segment;
-    }
 }
 
-/* From the newest segment down, so that it is known where a start begins to read. */
+/* From the newest segment down, so that it is known where each one should end. */
 static void check_segments(struct inspector *in, const struct cr_log_floor *floor)
 {
     const uint64_t durable = cr_max(in->of->durable + 1, floor->position.sequence) - 1;
-    uint32_t needed_from = 0;
     uint64_t following = 0; /* the first record of the next segment; 0: not known */
     bool is_in_use = false;
     struct segment segment = {.name = "log"};
     for (uint32_t i = in->segments_end; in->err == CR_OK && i-- > floor->position.segment;) {
         read_segment(in, i, &segment);
-        if (segment.exists && segment.first == 0 && !is_in_use) continue; /* only prepared */
+        if (segment.exists && segment.first == 0 && !segment.is_garbled && !is_in_use)
+            continue; /* only prepared */
         const bool is_intact =
             is_in_use ? following == 0 || segment.next == following : segment.next > durable;
-        if (in->err == CR_OK && (!is_intact || segment.first == 0)) {
-            const bool is_needed = i >= needed_from || !segment.exists;
-            in->of->found(in->of->context, is_needed ? CR_DAMAGE_LOG : CR_DAMAGE_OLD_LOG,
-                          segment.name);
-        }
-        if (segment.has_saved_commit) needed_from = segment.scan_segment;
+        if (in->err == CR_OK && (!is_intact || segment.first == 0))
+            in->of->found(in->of->context, CR_DAMAGE_LOG, segment.name);
         following = segment.first;
         is_in_use = true;
     }

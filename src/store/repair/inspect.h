@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* inspect.h: reads all files of a node that does not run, and names those that are damaged. It
- * changes nothing. A torn end of the log or of `epochs` is not reported: a start cuts it off without loss. */
+ * changes nothing. A torn end of the log or of `epochs` is not reported: a start cuts it off
+ * without loss. */
 #ifndef CR_STORE_REPAIR_INSPECT_H
 #define CR_STORE_REPAIR_INSPECT_H
 
@@ -8,8 +9,7 @@
 #include "store/repair/parts.h"
 
 enum cr_damage {
-    CR_DAMAGE_LOG,     /* the node cannot start with this log */
-    CR_DAMAGE_OLD_LOG, /* it can, but cannot serve all of its old commits */
+    CR_DAMAGE_LOG,
     CR_DAMAGE_STATE,
     CR_DAMAGE_SNAPSHOT,
     CR_DAMAGE_INDEX,

@@ -11,7 +11,8 @@
 CR_MUST_CHECK enum cr_err cr_supply_find_pieces(struct cr_backup_job *job,
                                                 const struct cr_hash *genesis_id,
                                                 struct cr_commit_ranges *out);
-/* Copies them from `source` below `folder` into `staging`, an existing folder below `data`, and verifies the copies. */
+/* Copies them from `source` below `folder` into `staging`, an existing folder below `data`, and
+ * verifies the copies. */
 CR_MUST_CHECK enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job,
                                                 const struct cr_hash *genesis_id,
                                                 const struct cr_commit_ranges *pieces,
@@ -35,7 +36,7 @@ struct cr_supply_records {
     uint64_t added; /* result: records of the log that only the backup has */
 };
 /* Writes them in place, which can be repeated after a crash. The backup of another log has none.
- * CR_ERR_CORRUPT: one is forged. */
+ * CR_ERR_CHECKSUM: one is forged. */
 CR_MUST_CHECK enum cr_err cr_supply_records(struct cr_backup_job *job,
                                             struct cr_supply_records *order);
 

@@ -160,7 +160,7 @@ static enum cr_err supply_segment(struct supplier *s, uint32_t segment)
     if (err == CR_OK && is_same) err = load_both(s, segment);
     if (err != CR_OK || !is_same) return err;
     if (!verify(s, &count)) {
-        return cr_store_fail(&job->failure, CR_ERR_CORRUPT,
+        return cr_store_fail(&job->failure, CR_ERR_CHECKSUM,
                              "segment %" PRIu32 " of the log in '%s' has a record with a wrong "
                              "signature or digest: take another backup",
                              segment, job->folder);

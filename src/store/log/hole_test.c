@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/testing/log_sample.h"
+
+/* Writes the true records into all holes, and returns how many that were. */
+static uint64_t fill_holes(struct cr_log *log)
+{
+    uint8_t bytes[SEGMENT];
+    struct cr_log_patch patch = {.bytes = bytes};
+    struct cr_log_hole hole;
+    uint64_t filled = 0;
+    size_t count;
+    for (struct cr_log_position at = {.sequence = 1}; at.sequence <= cr_log_durable(log);) {
+        if (cr_log_next(log, &at, &patch.kind, bytes, sizeof bytes, &count) == CR_OK) continue;
+        assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
+        assert_true(hole.first.sequence == at.sequence);
+        for (; at.sequence < hole.next.sequence; filled++) {
+            patch.position = at;
+            patch.count = (uint32_t)body_of(at.sequence, cr_log_patch_body(&patch), &patch.kind);
+            cr_log_patch_seal(log, &patch);
+            assert_int_equal(cr_log_fill(log, &hole, &patch, &failure), CR_OK);
+            assert_int_equal(cr_log_next(log, &at, &patch.kind, bytes, sizeof bytes, &count),
+                             CR_OK);
+        }
+    }
+    return filled;
+}
+
+/* Goal: a flipped byte is noticed, and costs one record at most. Method: flip each byte, repair the
+ * log, and compare the files. */
+static void every_flipped_byte_is_found(void **state)
+{
+    (void)state;
+    static struct cr_log_position positions[200];
+    static const char path[] = "log";
+    struct cr_log *log;
+    struct cr_log_position end;
+    const uint64_t all = make_short_log(path, positions, &end);
+    for (uint32_t segment = 0; segment <= end.segment; segment++) {
+        char name[CR_SEGMENT_NAME_BYTES];
+        cr_segment_name(segment, name);
+        const struct test_path victim = path_in(path, name);
+        uint32_t used = end.offset;
+        for (uint32_t i = 0; i < all && segment < end.segment; i++) {
+            enum cr_log_kind kind;
+            uint8_t body[BODY_MAX];
+            if (positions[i].segment != segment) continue;
+            used = positions[i].offset + CR_RECORD_HEADER_BYTES +
+                   (uint32_t)body_of(i + 1, body, &kind);
+        }
+        static struct test_file before, after;
+        file_load(victim.text, &before);
+        for (uint32_t offset = 0; offset < used; offset++) {
+            uint8_t buffer[SEGMENT];
+            cr_memory_disk_flip(test_disk, victim.text, 8 * offset + offset % 8);
+            assert_int_equal(open_log(path, all, &log), CR_OK);
+            assert_false(cr_log_segment_is_intact(log, segment, buffer));
+            assert_int_equal(fill_holes(log), offset >= CR_SEGMENT_HEADER_BYTES);
+            assert_int_equal(cr_log_restore_header(log, segment, &failure), CR_OK);
+            cr_log_close(log);
+            file_load(victim.text, &after);
+            assert_memory_equal(before.bytes, after.bytes, before.count);
+        }
+    }
+    assert_int_equal(open_log(path, all, &log), CR_OK);
+    assert_true(check_log(log) == all);
+    cr_log_close(log);
+}
+
+static void lost_sectors_and_segments_are_holes(void **state)
+{
+    static const uint8_t zeros[512];
+    static const char victim[] = "log/00000001.seg";
+    struct cr_log *log;
+    (void)state;
+    make_log("log", 120, NULL);
+    for (uint32_t offset = 0; offset <= SEGMENT; offset += sizeof zeros) {
+        if (offset < SEGMENT)
+            file_write(victim, offset, zeros, sizeof zeros);
+        else
+            assert_true(cr_files_remove(test_files, CR_NO_FOLDER, victim));
+        assert_int_equal(open_log("log", 120, &log), CR_OK);
+        assert_in_range(fill_holes(log), offset < SEGMENT ? 0 : 10, offset < SEGMENT ? 10 : 50);
+        assert_true(check_log(log) == 120);
+        cr_log_close(log);
+    }
+}
+
+/* A client can compute checksums, and guess the numbers of records. */
+static void a_record_inside_a_value_ends_no_hole(void **state)
+{
+    (void)state;
+    for (uint64_t guess = 1; guess < 12; guess++) {
+        uint8_t value[200] = {0};
+        struct cr_log_position at, next[5];
+        struct cr_log_hole hole;
+        struct cr_log *log;
+        use_new_disk();
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        cr_log_patch_seal(
+            log, &(struct cr_log_patch){{.sequence = guess}, CR_LOG_VERTEX, value + 50, 9});
+        assert_int_equal(
+            cr_log_append(log, CR_LOG_VERTEX, value, sizeof value, NULL, 0, &at, &failure), CR_OK);
+        append_many(log, 5, next);
+        cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * at.offset);
+        assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
+        assert_memory_equal(&hole.next, &next[0], sizeof hole.next);
+        cr_log_close(log);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DISK_TEST(every_flipped_byte_is_found),
+        DISK_TEST(lost_sectors_and_segments_are_holes),
+        DISK_TEST(a_record_inside_a_value_ends_no_hole),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -50,7 +50,9 @@ groups:
           runbook: docs/guides/runbooks.md#cretoquorumatrisk
 
       - alert: CretoDiskNearlyFull
-        expr: creto_disk_used_ratio and creto_disk_level >= 2
+        expr: >
+          (creto_disk_shortage_ratio > creto_disk_used_ratio or creto_disk_used_ratio)
+          and creto_disk_level >= 2
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -66,6 +68,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot complete its history or its proofs, or prune its log'
           runbook: docs/guides/runbooks.md#cretohistoryatrisk
+
+      - alert: CretoProofsFail
+        expr: creto_proofs_failing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot vote on epochs, or store their certificates'
+          runbook: docs/guides/runbooks.md#cretoproofsfail
 
       - alert: CretoSavesFail
         expr: increase(creto_state_saves_failed_total[1h]) > 0

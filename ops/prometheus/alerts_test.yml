@@ -127,6 +127,29 @@ tests:
               summary: 'the disk of a is 95% full'
               runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
+  - name: an empty disk has no inodes, and a vote fails
+    interval: 1m
+    input_series:
+      - {series: 'creto_disk_used_ratio{instance="a"}', values: '0.03x3'}
+      - {series: 'creto_disk_shortage_ratio{instance="a"}', values: '1x3'}
+      - {series: 'creto_disk_level{instance="a"}', values: '2x3'}
+      - {series: 'creto_proofs_failing{instance="a"}', values: '1x3'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CretoDiskNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'the disk of a is 100% full'
+              runbook: docs/guides/runbooks.md#cretodisknearlyfull
+      - eval_time: 2m
+        alertname: CretoProofsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a cannot vote on epochs, or store their certificates'
+              runbook: docs/guides/runbooks.md#cretoproofsfail
+
   - name: no peer repairs a piece of the history, or sends certificates
     interval: 1m
     input_series:

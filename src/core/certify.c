@@ -511,11 +511,23 @@ static void request_proof(struct cr_certify *c, uint32_t peer)
         show_vote(c, tally, peer);
 }
 
+/* A gap is skipped once no member has its certificates, and a later epoch has one. */
+static void count_certified(struct cr_certify *c)
+{
+    for (uint64_t epoch = c->stats.certified + 1; epoch <= c->epoch; epoch++) {
+        if (has(c, epoch)) {
+            c->stats.skipped += epoch - 1 - c->stats.certified;
+            c->stats.certified = epoch;
+        } else if (epoch > c->search.settled) {
+            return;
+        }
+    }
+}
+
 static void request_certificates(struct cr_certify *c, const struct cr_authors *up)
 {
-    while (c->stats.certified < c->epoch && has(c, c->stats.certified + 1))
-        c->stats.certified++;
     c->stats.is_behind = cr_cert_search_is_behind(&c->search, &c->members, c->epoch);
+    count_certified(c);
     if (cr_authors_is_empty(up)) return;
     c->turn = cr_authors_next(up, c->turn + 1);
     if (c->turn == CR_VALIDATORS_MAX) c->turn = cr_authors_next(up, 0);

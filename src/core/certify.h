@@ -77,7 +77,8 @@ enum cr_certify_refusal {
 };
 
 struct cr_certify_stats {
-    uint64_t certified;         /* certificates of all epochs up to here are stored */
+    uint64_t certified;         /* certificates of all epochs up to here are stored, or skipped */
+    uint64_t skipped;           /* epochs before that one whose certificate no member has */
     bool is_behind;             /* older ones are missing that a member may have */
     uint64_t conflicts;         /* validators that have signed two ends of one epoch */
     struct cr_authors differed; /* validators that have signed another end or made another commit */

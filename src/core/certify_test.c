@@ -817,6 +817,25 @@ static void an_abandoned_branch_halts_nobody(void **state)
     assert_int_equal(cr_certify_stats(nodes[0].certify).certified, CR_ERA_EPOCHS - 1);
 }
 
+/* No key signs for longer than votes are collected. The open epochs are then certified late. */
+static void a_gap_is_skipped_when_no_member_can_fill_it(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].signer_down = true;
+    for (uint64_t number = 2; number < EPOCHS; number++)
+        enter_all(number);
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].signer_down = false;
+    const struct cr_authors most = without(3);
+    run(&most, 30);
+    assert_true(has(&nodes[0], EPOCHS - 1));
+    assert_int_equal(cr_certify_stats(nodes[0].certify).certified, 1);
+    run(&everybody, 30);
+    assert_int_equal(cr_certify_stats(nodes[0].certify).certified, EPOCHS - 1);
+    assert_int_equal(cr_certify_stats(nodes[0].certify).skipped, EPOCHS - 2 - CR_CERTIFY_OPEN);
+}
+
 static void a_vote_that_failed_is_signed_later(void **state)
 {
     (void)state;
@@ -870,6 +889,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(old_gaps_are_closed_while_epochs_are_short, begin, end),
         cmocka_unit_test_setup_teardown(certificates_are_stored_when_the_disk_has_room, begin, end),
         cmocka_unit_test_setup_teardown(requests_are_limited, begin, end),
+        cmocka_unit_test_setup_teardown(a_gap_is_skipped_when_no_member_can_fill_it, begin, end),
         cmocka_unit_test_setup_teardown(a_vote_that_failed_is_signed_later, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

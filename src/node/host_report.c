@@ -98,6 +98,17 @@ static void report_epoch(const struct cr_node *node)
               cr_host_is_member(view) ? "yes" : "no");
 }
 
+static void report_missing_vote(const struct cr_node *node, uint64_t epoch)
+{
+    char quoted[900];
+    const char *why = node->vote_failure.err != CR_OK
+                          ? node->vote_failure.text
+                          : "another or a later end was signed, or the key cannot sign it now";
+    if (cr_node_explain_signer(node)) return; /* it is tried again */
+    cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-not-signed", "number=%" PRIu64 " text=%s",
+              epoch, cr_report_quote(why, quoted, sizeof quoted));
+}
+
 void cr_node_on_news(void *context, const struct cr_host_news *news)
 {
     struct cr_node *node = context;
@@ -135,13 +146,7 @@ void cr_node_on_news(void *context, const struct cr_host_news *news)
                   " text=\"it has signed two different ends of one epoch; both votes are kept\"",
                   name, news->number);
         return;
-    case CR_HOST_EPOCH_NOT_SIGNED:
-        if (cr_node_explain_signer(node)) return; /* it is tried again */
-        cr_report(CR_LOG_LEVEL_WARN, "consensus", "epoch-not-signed",
-                  "number=%" PRIu64
-                  " text=\"another or a later end was signed, or the key cannot sign it now\"",
-                  news->number);
-        return;
+    case CR_HOST_EPOCH_NOT_SIGNED: report_missing_vote(node, news->number); return;
     case CR_HOST_COMMIT_DIFFERS:
         cr_report(CR_LOG_LEVEL_WARN, "consensus", "commit-differs",
                   "validator=%s commit=%" PRIu64

@@ -31,6 +31,7 @@
 #include "node/upkeep/historian.h"
 #include "node/upkeep/recorder.h"
 #include "node/upkeep/scrubber.h"
+#include "node/upkeep/shortage.h"
 #include "node/upkeep/space.h"
 #include "os/report.h"
 #include "store/keys/guard.h"
@@ -232,6 +233,11 @@ struct cr_node {
     enum cr_space space_near; /* with a third less free space */
     struct cr_degraded_mode degraded;
     struct cr_space_warning space_warned;
+    struct cr_shortage shortage; /* the worst of those that the node only warns about */
+    struct cr_space_warning shortage_warned;
+    struct cr_store_failure vote_failure;      /* of the last attempt to vote on an epoch */
+    uint64_t vote_epoch;                       /* that was running then */
+    struct cr_store_failure append_failure;    /* of the last write to data/epochs */
     uint64_t stood_still_us;                   /* when this process last went on after a pause */
     uint64_t clocks_agreed_us, clocks_told_us; /* last time no clock was wrong; last report */
 

@@ -12,6 +12,7 @@
 
 enum {
     PATH_BYTES_MAX = 4096,
+    SPARE_PATH_BYTES = PATH_BYTES_MAX + sizeof ".new",
     HEAD_BYTES = CR_EPOCHS_HEAD_BYTES,
     SEARCH_BYTES = 4096, /* read at a time in search of the next record */
     VOTE_BYTES = 8 + 8 + CR_HASH_BYTES + 8,
@@ -41,17 +42,19 @@ struct index {
 
 struct cr_epochs {
     const struct cr_files *io;
-    char vote_path[PATH_BYTES_MAX], places_path[PATH_BYTES_MAX];
+    char certs_path[PATH_BYTES_MAX], vote_path[PATH_BYTES_MAX], places_path[PATH_BYTES_MAX];
     int fd;
     bool dirty;           /* certificates were written since the last sync */
     uint64_t voted_epoch; /* 0: never */
     struct cr_hash voted_origin;
+    bool has_spare_vote;
     struct {
         uint64_t file, blocks;
         uint64_t end; /* of their last record */
         uint64_t due; /* the next block may be complete when `epochs` has this size */
     } places;
     pthread_mutex_t lock; /* protects the rest */
+    int append_error;     /* errno of the last append; 0: it has worked */
     uint64_t end;
     struct index certs; /* ascending by epoch: the numbers have gaps */
     struct index keys;  /* in the order of the file */
@@ -347,6 +350,17 @@ uint64_t cr_epochs_latest(struct cr_epochs *e, uint64_t epoch_max)
     return epoch;
 }
 
+uint64_t cr_epochs_next(struct cr_epochs *e, uint64_t epoch)
+{
+    pthread_mutex_lock(&e->lock);
+    size_t at = count_up_to(e, epoch);
+    while (at < e->certs.count && e->certs.items[at].place.bytes == 0)
+        at++;
+    const uint64_t next = at < e->certs.count ? e->certs.items[at].number : 0;
+    pthread_mutex_unlock(&e->lock);
+    return next;
+}
+
 /* Marks a damaged certificate as missing, so that it can be fetched from peers. */
 static void lose(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
@@ -384,8 +398,18 @@ static struct place append(struct cr_epochs *e, const char magic[4], uint64_t nu
         place.bytes = (uint32_t)count;
         e->end += HEAD_BYTES + count;
     }
+    e->append_error = place.bytes > 0 ? 0 : errno;
     pthread_mutex_unlock(&e->lock);
     return place;
+}
+
+enum cr_err cr_epochs_last_append(struct cr_epochs *e, struct cr_store_failure *failure)
+{
+    pthread_mutex_lock(&e->lock);
+    const int error = e->append_error;
+    pthread_mutex_unlock(&e->lock);
+    errno = error;
+    return error == 0 ? CR_OK : cr_store_fail_errno(failure, "write", e->certs_path);
 }
 
 bool cr_epochs_put(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, size_t count)
@@ -490,23 +514,60 @@ enum cr_err cr_epochs_read_vote_with(const struct cr_files *io, const char *vote
     return err;
 }
 
-/* Writes a temporary file and renames it, so the old or the new record is always intact. */
+/* It does not truncate the file, which thus keeps its space. */
+static bool write_vote_file(const struct cr_files *io, const char *path, int flags,
+                            const uint8_t bytes[VOTE_BYTES])
+{
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_WRONLY | flags);
+    if (fd < 0) return false;
+    const bool written = cr_files_write(io, fd, bytes, VOTE_BYTES, 0) && cr_files_sync(io, fd);
+    cr_files_close(io, fd);
+    return written;
+}
+
+static void name_spare_vote(const char *vote_path, char out[SPARE_PATH_BYTES])
+{
+    (void)snprintf(out, SPARE_PATH_BYTES, "%s.new", vote_path);
+}
+
+static bool reserve_vote(const struct cr_files *io, const char *vote_path)
+{
+    static const uint8_t zeros[VOTE_BYTES];
+    char spare[SPARE_PATH_BYTES];
+    name_spare_vote(vote_path, spare);
+    return cr_files_has(io, CR_NO_FOLDER, vote_path) || write_vote_file(io, spare, O_CREAT, zeros);
+}
+
+void cr_epochs_reserve_vote(struct cr_epochs *e)
+{
+    if (!e->has_spare_vote) e->has_spare_vote = reserve_vote(e->io, e->vote_path);
+}
+
+void cr_epochs_reserve_vote_at(const char *vote_path)
+{
+    (void)reserve_vote(&cr_files_system, vote_path);
+}
+
+/* Writes a spare file and renames it, so the old or the new record is always intact. On a full disk
+ * it overwrites the old record instead, which lies within one sector. */
 static bool write_vote(struct cr_epochs *e, uint64_t epoch, const struct cr_hash *origin)
 {
+    const struct cr_files *io = e->io;
     uint8_t bytes[VOTE_BYTES];
-    char path[PATH_BYTES_MAX];
-    if (snprintf(path, sizeof path, "%s.new", e->vote_path) >= (int)sizeof path) return false;
+    char spare[SPARE_PATH_BYTES];
+    name_spare_vote(e->vote_path, spare);
     memcpy(bytes, vote_magic, sizeof vote_magic);
     cr_store_le(bytes + 8, epoch, 8);
     memcpy(bytes + 16, origin->bytes, CR_HASH_BYTES);
     cr_store_le(bytes + VOTE_BYTES - 8, check_of(bytes, VOTE_BYTES - 8, bytes, 0), 8);
-    const struct cr_files *io = e->io;
-    const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_WRONLY | O_CREAT | O_TRUNC);
-    if (fd < 0) return false;
-    const bool written = cr_files_write(io, fd, bytes, sizeof bytes, 0) && cr_files_sync(io, fd);
-    cr_files_close(io, fd);
-    return written && io->rename(io->context, CR_NO_FOLDER, path, e->vote_path) == 0 &&
-           cr_files_sync_parent(io, e->vote_path);
+    bool written = write_vote_file(io, spare, O_CREAT, bytes) &&
+                   io->rename(io->context, CR_NO_FOLDER, spare, e->vote_path) == 0;
+    const int error = errno;
+    if (!written && (error == ENOSPC || error == EDQUOT)) {
+        written = write_vote_file(io, e->vote_path, 0, bytes);
+        if (!written && errno == ENOENT) errno = error;
+    }
+    return written && cr_files_sync_parent(io, e->vote_path);
 }
 
 /* A node that votes on an epoch votes on no earlier one any more. So the certificates of earlier
@@ -533,6 +594,14 @@ bool cr_epochs_may_sign(struct cr_epochs *e, uint64_t epoch, const struct cr_has
     return true;
 }
 
+enum cr_err cr_epochs_explain_refusal(const struct cr_epochs *e, uint64_t epoch,
+                                      struct cr_store_failure *failure)
+{
+    if (epoch <= e->voted_epoch) return CR_ERR_EXISTS;
+    return e->dirty ? cr_store_fail_errno(failure, "sync", e->certs_path)
+                    : cr_store_fail_errno(failure, "write", e->vote_path);
+}
+
 enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
                                   const struct cr_hash *origin, struct cr_store_failure *failure)
 {
@@ -540,7 +609,7 @@ enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
     (void)snprintf(e.vote_path, sizeof e.vote_path, "%s", vote_path);
     const enum cr_err err = read_vote(&e, failure);
     if (err != CR_OK || cr_epochs_may_sign(&e, epoch, origin)) return err;
-    return epoch > e.voted_epoch ? cr_store_fail_errno(failure, "write", vote_path) : CR_ERR_EXISTS;
+    return cr_epochs_explain_refusal(&e, epoch, failure);
 }
 
 /* ---- surveys ---- */
@@ -649,6 +718,7 @@ enum cr_err cr_epochs_open_with(const struct cr_files *io, const char *certs_pat
     struct cr_epochs *e = calloc(1, sizeof *e);
     if (!e) return cr_store_fail(failure, CR_ERR_FULL, "memory is out");
     e->io = io;
+    (void)snprintf(e->certs_path, sizeof e->certs_path, "%s", certs_path);
     pthread_mutex_init(&e->lock, NULL);
     e->fd = cr_files_open(io, CR_NO_FOLDER, certs_path, O_RDWR | O_CREAT);
     enum cr_err err = CR_OK;
@@ -658,6 +728,8 @@ enum cr_err cr_epochs_open_with(const struct cr_files *io, const char *certs_pat
         err = cr_store_fail(failure, CR_ERR_CONFIG, "the path '%.200s...' is too long", certs_path);
     if (err == CR_OK && e->fd < 0) err = cr_store_fail_errno(failure, "open", certs_path);
     if (err == CR_OK) err = scan(e, certs_path, failure);
+    if (err == CR_OK && e->end == 0 && !cr_files_sync_parent(io, certs_path))
+        err = cr_store_fail_errno(failure, "sync the folder of", certs_path);
     if (err == CR_OK) err = read_vote(e, failure);
     if (err == CR_OK) {
         *out = e;

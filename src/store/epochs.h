@@ -39,11 +39,20 @@ bool cr_epochs_may_sign(struct cr_epochs *epochs, uint64_t epoch, const struct c
 CR_MUST_CHECK enum cr_err cr_epochs_record_vote(const char *vote_path, uint64_t epoch,
                                                 const struct cr_hash *origin,
                                                 struct cr_store_failure *failure);
+/* Why cr_epochs_may_sign has just returned false; it reads errno. CR_ERR_EXISTS as above. */
+enum cr_err cr_epochs_explain_refusal(const struct cr_epochs *epochs, uint64_t epoch,
+                                      struct cr_store_failure *failure);
+/* These take the space for the first vote, if the disk has it. Later votes need none. */
+void cr_epochs_reserve_vote(struct cr_epochs *epochs); /* main loop only */
+void cr_epochs_reserve_vote_at(const char *vote_path);
 
 /* Any thread. `out` holds CR_EPOCH_CERT_BYTES_MAX; returns the count of bytes, 0: not here. */
 size_t cr_epochs_get(struct cr_epochs *epochs, uint64_t epoch, uint8_t *out);
 bool cr_epochs_has(struct cr_epochs *epochs, uint64_t epoch);
 uint64_t cr_epochs_latest(struct cr_epochs *epochs, uint64_t epoch_max); /* that it has; 0: none */
+uint64_t cr_epochs_next(struct cr_epochs *epochs, uint64_t epoch);       /* that it has; 0: none */
+/* The result of the last write of a certificate, a key or a kept vote. */
+enum cr_err cr_epochs_last_append(struct cr_epochs *epochs, struct cr_store_failure *failure);
 /* Main loop only. False: the disk or memory is full; the certificate can be fetched again. */
 bool cr_epochs_put(struct cr_epochs *epochs, uint64_t epoch, const uint8_t *bytes, size_t count);
 bool cr_epochs_sync(struct cr_epochs *epochs);

@@ -277,6 +277,65 @@ static void certificates_before_the_next_vote(void **state)
     cr_epochs_close(epochs);
 }
 
+static void a_synced_certificate_in_a_new_file_survives_a_crash(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 16; seed++) {
+        struct cr_epochs *epochs = open_both();
+        assert_true(cr_epochs_put(epochs, 2, body, make(2)) && cr_epochs_sync(epochs));
+        cr_epochs_close(epochs);
+        cr_memory_disk_crash(test_disk, &(struct cr_prng){seed});
+        assert_true(file_bytes("epochs") > 0);
+        cr_memory_disk_remove_folder(test_disk, "epochs");
+    }
+}
+
+static void fill_disk(void)
+{
+    fault->bytes_max = cr_memory_disk_bytes(test_disk);
+}
+
+/* The first vote takes the reserved file, and later ones overwrite it. Each survives a crash. */
+static void a_vote_needs_no_free_space(void **state)
+{
+    (void)state;
+    const struct cr_hash a = {{1}}, b = {{2}};
+    struct cr_prng prng = {1};
+    struct cr_epochs *epochs = open_both();
+    cr_epochs_reserve_vote(epochs);
+    for (uint64_t epoch = 2; epoch < 20; epoch++) {
+        fill_disk();
+        assert_true(cr_epochs_may_sign(epochs, epoch, &a));
+        cr_epochs_close(epochs);
+        cr_memory_disk_crash(test_disk, &prng);
+        epochs = open_both();
+        assert_false(cr_epochs_may_sign(epochs, epoch, &b));
+    }
+    cr_epochs_close(epochs);
+}
+
+/* The disk is full before the file of the vote was reserved. */
+static void a_failed_write_names_its_file_and_cause(void **state)
+{
+    (void)state;
+    struct cr_store_failure failure;
+    struct cr_epochs *epochs = open_both();
+    assert_true(cr_epochs_put(epochs, 2, body, make(2)));
+    fill_disk();
+    assert_false(cr_epochs_may_sign(epochs, 3, &(struct cr_hash){{1}}));
+    assert_int_equal(cr_epochs_explain_refusal(epochs, 3, &failure), CR_ERR_NO_SPACE);
+    assert_non_null(strstr(failure.text, "'epoch'"));
+    assert_false(cr_epochs_put(epochs, 3, body, make(3)));
+    assert_int_equal(cr_epochs_last_append(epochs, &failure), CR_ERR_NO_SPACE);
+    assert_non_null(strstr(failure.text, "'epochs'"));
+    fault->bytes_max = 0;
+    assert_true(cr_epochs_put(epochs, 4, body, make(4)));
+    assert_int_equal(cr_epochs_last_append(epochs, &failure), CR_OK);
+    assert_int_equal(cr_epochs_next(epochs, 2), 4);
+    assert_int_equal(cr_epochs_next(epochs, 4), 0);
+    cr_epochs_close(epochs);
+}
+
 enum { OLD_EPOCHS = 2400, OLD_BYTES = 12000 }; /* 11 MB more than a start checks */
 
 static uint64_t reads;
@@ -340,6 +399,9 @@ int main(void)
         DISK_TEST(places),
         DISK_TEST(surveys),
         DISK_TEST(one_vote),
+        DISK_TEST(a_synced_certificate_in_a_new_file_survives_a_crash),
+        DISK_TEST(a_vote_needs_no_free_space),
+        DISK_TEST(a_failed_write_names_its_file_and_cause),
         DISK_TEST(vote_that_cannot_be_kept),
         DISK_TEST(certificates_before_the_next_vote),
     };

@@ -179,6 +179,12 @@ scenario_damaged_history() {
     fires HistoryAtRisk instance=node0
 }
 
+scenario_failed_vote() {
+    idle_ms=20 network 1 --epoch-rounds 20
+    wait_until 10 mkdir "$home/node0/keys/epoch.new" 2>/dev/null
+    fires ProofsFail instance=node0
+}
+
 scenario_failed_save() {
     CRETO_STORAGE_SNAPSHOT_SECONDS=1 idle_ms=20 network 1 --epoch-rounds 20
     wait_until 10 mkdir "$home/node0/data/state/saving" 2>/dev/null

@@ -14,6 +14,7 @@
 #include "cli/requests.h"
 #include "node/signer/consensus_key.h"
 #include "node/upkeep/forecast.h"
+#include "node/upkeep/shortage.h"
 #include "os/clock.h"
 #include "os/machine.h"
 #include "os/protocol.h"
@@ -50,6 +51,14 @@ static void check_disk(const char *folder)
             "the user of the node must be able to write there");
     }
     if (fd >= 0) (void)close(fd);
+}
+
+static void check_shortage(const struct cr_config *config)
+{
+    const struct cr_shortage shortage = cr_shortage_find(config);
+    if (shortage.level == CR_SPACE_AMPLE) return;
+    add("space", shortage.level < CR_SPACE_SHORT, json_string(shortage.text),
+        "delete other files on that disk, or enlarge it");
 }
 
 static void check_system(void)
@@ -146,6 +155,21 @@ static void check_room(const struct cr_read *reply, const char *url, const char 
         "see docs/guides/capacity.md");
 }
 
+/* The status has the cause. */
+static void check_proofs(struct cr_urls *urls, uint32_t node, const struct cr_read *metrics)
+{
+    struct cr_read status;
+    uint64_t is_failing;
+    if (!read_metric(metrics, "creto_proofs_failing", &is_failing) || !is_failing) return;
+    const bool is_read =
+        cr_cli_read(urls, CR_GET_FROM(node, "/v1/node/status"), &status) == CR_FOUND;
+    add("proofs", false,
+        json_sprintf("%s: %s", urls->list[node],
+                     is_read ? cr_client_text(status.json, "advice") : status.why),
+        "see CretoProofsFail in docs/guides/runbooks.md");
+    cr_read_free(&status);
+}
+
 /* Only a running node knows how fast it grows. */
 static void check_capacity(struct cr_urls *urls, uint32_t node)
 {
@@ -153,6 +177,7 @@ static void check_capacity(struct cr_urls *urls, uint32_t node)
     if (cr_cli_read(urls, CR_GET_FROM(node, "/metrics", .is_raw = true), &metrics) == CR_FOUND) {
         check_room(&metrics, urls->list[node], "disk");
         check_room(&metrics, urls->list[node], "memory");
+        check_proofs(urls, node, &metrics);
     } else if (metrics.err == CR_ERR_UNAVAILABLE) {
         add("capacity", false, json_string(metrics.why), "run this again when the node answers");
     } else { /* another member's proxy need not pass its metrics on */
@@ -187,6 +212,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     if (code != CR_EXIT_OK) return code;
     findings = json_array();
     check_disk(access(config.data, F_OK) == 0 ? config.data : dirname(config.data));
+    check_shortage(&config);
     check_system();
     check_key(&config, "consensus.key");
     check_key(&config, "transport.key");

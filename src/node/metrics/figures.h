@@ -18,6 +18,7 @@ struct cr_node_counters {
     uint64_t state_bytes, state_bytes_max; /* on the disk; the same and what is free there */
     uint64_t disk_level, disk_bytes, disk_free_bytes; /* of the fullest disk */
     const char *disk_folder; /* on that disk, below storage.path: "", "/log" */
+    uint64_t shortage_bps, proofs_failing;
     uint64_t saves_failed, damage_found, scrubs;
     uint64_t records_repaired, records_lost; /* of the log */
     struct cr_forecast forecast;

@@ -194,8 +194,12 @@ const struct cr_metric cr_metrics[] = {
      ONE(node.core.sync_forged_total)},
 
     {.help = "Epochs and protocol"},
-    {"creto_epoch_certified", "This node has the certificates of all epochs up to this one.",
-     ONE(node.certify.certified)},
+    {"creto_epoch_certified", "This node has the certificates of all epochs up to this one, "
+    "except those that no member has.", ONE(node.certify.certified)},
+    {"creto_epochs_skipped_total", "Epochs before that one whose certificate no member has.",
+     ONE(node.certify.skipped)},
+    {"creto_proofs_failing", "1 if the last epoch vote or write of a certificate has failed.",
+     ONE(node.counters.proofs_failing)},
     {"creto_lacks_certificates", "1 while old certificates are missing that a member may have.",
      ONE(node.status.lacks_certificates)},
     {"creto_lacks_cosigner_keys", "1 until this node has fetched the cosigner keys of a quorum.",
@@ -261,6 +265,8 @@ const struct cr_metric cr_metrics[] = {
      TAGGED(path, node.counters.disk_free_bytes)},
     {"creto_disk_used_ratio", "Used share of the disk of storage.path, 0 to 1.",
      TAGGED(path, disk_used_bps), .decimals = 4},
+    {"creto_disk_shortage_ratio", "Used share of the inodes of a disk, or of the disk of the keys, "
+    "if that is nearly full; else 0.", TAGGED(path, node.counters.shortage_bps), .decimals = 4},
     {"creto_disk_full_seconds", "Time until the disk is full; at most 100 years.",
      ONE(node.counters.forecast.disk_full_s)},
     {"creto_disk_growth_bytes", "What the node keeps in a day, by the last week.",

@@ -142,6 +142,34 @@ static bool has_damage(const struct cr_node *node)
            node->counters.records_lost > 0 || history.damaged > 0;
 }
 
+static void advise_on_storage(const struct cr_node *node, struct cr_node_status *s)
+{
+    if (node->vote_failure.err != CR_OK) {
+        (void)snprintf(s->advice, sizeof s->advice, "its epoch vote has failed: %.170s",
+                       node->vote_failure.text);
+    } else if (node->append_failure.err != CR_OK) {
+        (void)snprintf(s->advice, sizeof s->advice, "proofs are not stored: %.170s",
+                       node->append_failure.text);
+    } else if (node->space >= CR_SPACE_SHORT) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "make space on the disk of storage.path: %" PRIu64
+                       " %% of it is free, and the node ends before it is full",
+                       node->counters.disk_free_bytes * 100 / node->counters.disk_bytes);
+    } else if (node->shortage.level >= CR_SPACE_SHORT) {
+        (void)snprintf(s->advice, sizeof s->advice, "make space: %.180s", node->shortage.text);
+    } else if (node->save_failure.err != CR_OK) {
+        (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s", node->save_failure.text);
+    } else if (has_damage(node)) {
+        (void)snprintf(
+            s->advice, sizeof s->advice,
+            "the disk has damaged a file: see the errors in the log, and docs/guides/damage.md");
+    } else if (s->lacks_certificates || s->lacks_cosigner_keys) {
+        (void)snprintf(s->advice, sizeof s->advice,
+                       "it still fetches %s from its peers: replace no other node's disk yet",
+                       s->lacks_certificates ? "certificates of epochs" : "the keys of receipts");
+    }
+}
+
 /* Advice for problems that have not happened yet. */
 static void advise(const struct cr_node *node, struct cr_node_status *s)
 {
@@ -178,21 +206,8 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
         (void)snprintf(s->advice, sizeof s->advice,
                        "after a fork, or if more than a third of the stake has lost its log,"
                        " see docs/guides/recovery.md");
-    } else if (node->space >= CR_SPACE_SHORT) {
-        (void)snprintf(s->advice, sizeof s->advice,
-                       "make space on the disk of storage.path: %" PRIu64
-                       " %% of it is free, and the node ends before it is full",
-                       node->counters.disk_free_bytes * 100 / node->counters.disk_bytes);
-    } else if (node->save_failure.err != CR_OK) {
-        (void)snprintf(s->advice, sizeof s->advice, "saves fail: %.180s", node->save_failure.text);
-    } else if (has_damage(node)) {
-        (void)snprintf(
-            s->advice, sizeof s->advice,
-            "the disk has damaged a file: see the errors in the log, and docs/guides/damage.md");
-    } else if (s->lacks_certificates || s->lacks_cosigner_keys) {
-        (void)snprintf(s->advice, sizeof s->advice,
-                       "it still fetches %s from its peers: replace no other node's disk yet",
-                       s->lacks_certificates ? "certificates of epochs" : "the keys of receipts");
+    } else {
+        advise_on_storage(node, s);
     }
 }
 
@@ -324,6 +339,15 @@ static void report_wrong_signatures(struct cr_node *node)
               failures);
 }
 
+static void report_gap(const struct cr_certify_stats *before, const struct cr_certify_stats *now)
+{
+    if (now->skipped <= before->skipped) return;
+    cr_report(CR_LOG_LEVEL_WARN, "consensus", "certificates-missing",
+              "count=%" PRIu64 " text=\"no member has these certificates of epochs, so clients "
+              "skip them; if a backup has them, run 'creto repair --from BACKUP'\"",
+              now->skipped - before->skipped);
+}
+
 static void report_readiness(const struct cr_node_status *before, const struct cr_node_status *now)
 {
     if (now->ready && !before->ready) {
@@ -373,6 +397,7 @@ void cr_node_update_status(struct cr_node *node)
     const struct cr_node_status before = node->figures.status;
     gather_figures(node, next);
     report_recovery(node, &next->core.probe);
+    report_gap(&node->figures.certify, &next->certify);
     report_wrong_signatures(node);
     cr_api_set_stale(node->api, staleness_of(node, next));
     pthread_mutex_lock(&node->status_lock);

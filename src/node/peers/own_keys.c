@@ -278,12 +278,36 @@ static struct cr_consensus_key *load_old(const struct cr_node *node,
     return NULL;
 }
 
+/* Records the vote, and signs it. A fault is kept for the log and the status. */
+static bool sign_ballot(struct cr_node *node, struct cr_consensus_key *key,
+                        const struct cr_ballot *ballot, uint8_t *signature)
+{
+    const uint64_t epoch = ballot->epoch.number;
+    struct cr_store_failure *failure = &node->vote_failure;
+    char quoted[900];
+    if (!cr_epochs_may_sign(node->epochs, epoch, &ballot->origin)) {
+        (void)cr_epochs_explain_refusal(node->epochs, epoch, failure);
+        return false;
+    }
+    if (cr_consensus_key_sign_epoch(key, &node->genesis->id, &ballot->epoch, signature, failure))
+        return true;
+    /* After a restore, the signer is right to refuse the epochs that it has left behind. */
+    if (key->is_away || epoch < node->signed_by_signer.epoch) {
+        failure->err = CR_OK;
+        return false;
+    }
+    cr_report(CR_LOG_LEVEL_ERROR, "node", "not-signed", "text=%s",
+              cr_report_quote(failure->text, quoted, sizeof quoted));
+    return false;
+}
+
 /* The replaced key is read from keys/old, so a restart in the new epoch can vote, too. */
 bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *origin,
                         uint8_t *signature)
 {
     struct cr_node *node = context;
-    struct cr_store_failure unreported;
+    node->vote_failure.err = CR_OK;
+    node->vote_epoch = node->view->epoch.number;
     const struct cr_public_key voter = cr_node_find_key(node, epoch - 1, node->view->self);
     const bool is_replaced = !cr_public_key_equal(&voter, &node->own_key);
     /* Without a signature, keys/epoch must not move on: earlier votes may still be owed. */
@@ -294,11 +318,7 @@ bool cr_node_sign_epoch(void *context, uint64_t epoch, const struct cr_hash *ori
     if (old) old->is_hurried = true;
     const struct cr_ballot *ballot = cr_certify_ballot(node->view->certify, epoch);
     CR_ASSERT(ballot && cr_hash_equal(&ballot->origin, origin));
-    /* After a restore, the signer is right to refuse the epochs that it has left behind. */
-    struct cr_store_failure *failure = epoch < node->signed_by_signer.epoch ? &unreported : NULL;
-    const bool done =
-        key != NULL && cr_epochs_may_sign(node->epochs, epoch, origin) &&
-        cr_consensus_key_sign_epoch(key, &node->genesis->id, &ballot->epoch, signature, failure);
+    const bool done = key != NULL && sign_ballot(node, key, ballot, signature);
     const bool is_needed = ballot->signers.stake[node->view->self] > ballot->signers.faulty;
     node->rotation.awaited_vote = old && old->is_away && is_needed ? epoch : 0;
     cr_consensus_key_free(old);

@@ -61,7 +61,11 @@ static struct cr_keyring_entry *find(struct cr_keyring *ring, const struct cr_ha
     *entry = (struct cr_keyring_entry){*account, load(ring, account, failure), -1};
     if (!entry->secret) return NULL;
     entry->headers = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (entry->headers >= 0) return &ring->open[ring->count++];
+    if (entry->headers >= 0) {
+        cr_epochs_reserve_vote_at(path_of(ring, account, "epoch").text);
+        cr_signed_headers_reserve(entry->headers);
+        return &ring->open[ring->count++];
+    }
     cr_store_fail_errno(failure, "open", path.text);
     cr_secret_key_free(entry->secret);
     return NULL;

@@ -23,6 +23,13 @@ static struct slot slot_of(uint64_t epoch, uint64_t number, const struct cr_hash
     return slot;
 }
 
+void cr_signed_headers_reserve(int file)
+{
+    const uint64_t bytes = (1 + 3 * CR_STATEMENTS_KEPT) * sizeof(struct slot);
+    if (cr_files_system.free_bytes(cr_files_system.context, file) >= 2 * bytes)
+        (void)!fallocate(file, FALLOC_FL_KEEP_SIZE, 0, (off_t)bytes);
+}
+
 struct claim {
     uint64_t place, epoch, number;
     struct cr_hash digest;

@@ -9,6 +9,9 @@
 
 enum { CR_STATEMENTS_KEPT = 65536 }; /* indexes, of each kind */
 
+/* Takes the space for all slots, if the disk has twice as much and its file system allows it. */
+void cr_signed_headers_reserve(int file);
+
 /* All: CR_ERR_CORRUPT, or CR_ERR_IO with errno. An empty file has no header. */
 CR_MUST_CHECK enum cr_err cr_signed_headers_check(int file);
 CR_MUST_CHECK enum cr_err cr_signed_headers_last(int file, struct cr_guard_record *out);

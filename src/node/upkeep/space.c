@@ -27,6 +27,12 @@ enum cr_space cr_space_of(uint64_t free_bytes, uint64_t total_bytes)
     return space;
 }
 
+enum cr_space cr_space_of_inodes(uint64_t free_inodes, uint64_t total_inodes)
+{
+    if (total_inodes == 0 || free_inodes > cr_min(total_inodes / 5, 65536)) return CR_SPACE_AMPLE;
+    return free_inodes > cr_min(total_inodes / 10, 16384) ? CR_SPACE_LOW : CR_SPACE_SHORT;
+}
+
 bool cr_space_is_due(struct cr_space_warning *last, enum cr_space space, uint64_t now_us)
 {
     const uint64_t period_us = (space > CR_SPACE_LOW ? 60 : 3600) * SECOND;

@@ -16,6 +16,8 @@ enum cr_space {
 /* The most free bytes with which a disk of this size has this level. */
 uint64_t cr_space_limit(enum cr_space space, uint64_t total_bytes);
 enum cr_space cr_space_of(uint64_t free_bytes, uint64_t total_bytes);
+/* At most CR_SPACE_SHORT. A file system without a limit reports a total of 0. */
+enum cr_space cr_space_of_inodes(uint64_t free_inodes, uint64_t total_inodes);
 
 struct cr_space_warning {
     enum cr_space space;

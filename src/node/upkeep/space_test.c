@@ -47,10 +47,22 @@ static void warnings_come_each_hour_and_then_each_minute(void **state)
     assert_true(cr_space_is_due(&last, CR_SPACE_REFUSES, start + 3662 * second));
 }
 
+static void inodes_count_only_if_they_have_a_limit(void **state)
+{
+    (void)state;
+    assert_int_equal(cr_space_of_inodes(0, 0), CR_SPACE_AMPLE);
+    assert_int_equal(cr_space_of_inodes(UINT64_MAX, 1000), CR_SPACE_AMPLE);
+    assert_int_equal(cr_space_of_inodes(65537, 10000000), CR_SPACE_AMPLE);
+    assert_int_equal(cr_space_of_inodes(101, 1000), CR_SPACE_LOW);
+    assert_int_equal(cr_space_of_inodes(100, 1000), CR_SPACE_SHORT);
+    assert_int_equal(cr_space_of_inodes(0, 1000), CR_SPACE_SHORT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_limit_is_a_share_up_to_a_maximum),
+        cmocka_unit_test(inodes_count_only_if_they_have_a_limit),
         cmocka_unit_test(warnings_come_each_hour_and_then_each_minute),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

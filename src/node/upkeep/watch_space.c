@@ -103,11 +103,11 @@ static void watch_state(struct cr_node *node)
 /* Each folder may be a link to a disk of its own. The fullest one counts. False: none is known. */
 static bool measure_disks(struct cr_node *node, uint64_t save_bytes)
 {
-    static const char *const folders[] = {"", "/state", "/log", "/index", "/history"};
+    const char *const *folders = cr_data_folders;
     struct cr_node_counters *c = &node->counters;
     struct statvfs data = {0};
     uint64_t least = UINT64_MAX;
-    for (uint32_t i = 0; i < CR_COUNT_OF(folders); i++) {
+    for (uint32_t i = 0; i < CR_COUNT_OF(cr_data_folders); i++) {
         char path[CR_PATH_BYTES_MAX + 32];
         struct statvfs disk;
         (void)snprintf(path, sizeof path, "%s%s", node->config->data, folders[i]);
@@ -127,10 +127,37 @@ static bool measure_disks(struct cr_node *node, uint64_t save_bytes)
             disk.f_fsid == data.f_fsid && disk.f_blocks == data.f_blocks ? "" : folders[i];
         c->disk_bytes = bytes;
         c->disk_free_bytes = free_bytes;
-        c->disk_level = node->space = space;
+        node->space = space;
         node->space_near = cr_space_of(spare / 3 * 2, bytes);
     }
     return least != UINT64_MAX;
+}
+
+static void watch_shortage(struct cr_node *node)
+{
+    char quoted[600];
+    node->shortage = cr_shortage_find(node->config);
+    node->counters.disk_level = cr_max(node->space, node->shortage.level);
+    node->counters.shortage_bps = node->shortage.used_bps;
+    if (!cr_space_is_due(&node->shortage_warned, node->shortage.level, node->now_us)) return;
+    cr_report(CR_LOG_LEVEL_WARN, "store", "disk-fills", "refuses_clients=no text=%s",
+              cr_report_quote(node->shortage.text, quoted, sizeof quoted));
+}
+
+static void watch_proofs(struct cr_node *node)
+{
+    struct cr_store_failure *append = &node->append_failure;
+    const bool has_worked = append->err == CR_OK;
+    char quoted[600];
+    cr_epochs_reserve_vote(node->epochs);
+    append->err = cr_epochs_last_append(node->epochs, append);
+    if (has_worked && append->err != CR_OK) {
+        cr_report(CR_LOG_LEVEL_ERROR, "store", "proof-not-stored", "text=%s",
+                  cr_report_quote(append->text, quoted, sizeof quoted));
+    }
+    /* A former member makes no further attempt that would clear the failure. */
+    if (node->vote_epoch < node->view->epoch.number) node->vote_failure.err = CR_OK;
+    node->counters.proofs_failing = append->err != CR_OK || node->vote_failure.err != CR_OK;
 }
 
 /* A log that may be pruned gives way to the rest, so its growth does not count. */
@@ -176,5 +203,7 @@ void cr_node_watch_space(struct cr_node *node)
         c->state_bytes += index.bytes;
     }
     if (measure_disks(node, save_bytes)) act(node);
+    watch_shortage(node);
+    watch_proofs(node);
     forecast(node, state_bytes, cr_state_db_tree_bytes(node->db));
 }

@@ -12,6 +12,8 @@ _Static_assert(96 + CR_EPOCH_CERT_BYTES_MAX + CR_VALIDATORS_MAX * (8 + CR_PROFIL
                    CR_FRAME_BYTES_MAX,
                "a step fits one frame");
 
+enum { GAP_TRIES_MAX = 64 }; /* certificates after a gap that are read for one request */
+
 /* Whether the signers are a quorum by these stakes. Others may have signed, too. */
 static bool has_quorum(const struct cr_epoch_cert *cert, const uint64_t *stake, uint32_t count)
 {
@@ -61,24 +63,38 @@ static size_t drop_other_keys(const struct cr_snapshot_prover *prover,
     return head + kept * CR_EPOCH_VOTE_BYTES;
 }
 
+/* Writes the certificate of this epoch if it convinces a receiver that knows this committee.
+ * CR_ERR_NOT_FOUND: there is none. CR_ERR_UNTRUSTED: too few of them have signed it. */
+static enum cr_err try_cert(const struct cr_snapshot_prover *prover,
+                            const struct cr_entry_committee *known, uint64_t epoch,
+                            uint64_t trusted, struct cr_writer *out)
+{
+    uint8_t *bytes = out->bytes + out->position;
+    struct cr_reader reader = cr_reader_of(bytes, prover->get_cert(prover->context, epoch, bytes));
+    struct cr_epoch_cert cert;
+    if (cr_epoch_cert_read(&reader, &cert) != CR_OK) return CR_ERR_NOT_FOUND;
+    const size_t count =
+        epoch == trusted ? reader.position : drop_other_keys(prover, known, &cert, bytes);
+    if (epoch != trusted && !has_quorum(&cert, known->stake, known->count)) return CR_ERR_UNTRUSTED;
+    out->position += count;
+    return CR_OK;
+}
+
 /* Writes the certificate of epoch `last` if it convinces the receiver, else of the epoch halfway,
- * and so on. Returns its epoch; 0: none does. */
+ * and so on, else one of the first after a gap. Returns its epoch; 0: none does. */
 static uint64_t write_cert(const struct cr_snapshot_prover *prover, uint64_t proven, uint64_t last,
                            uint64_t trusted, struct cr_writer *out)
 {
     struct cr_entry_committee known;
-    uint8_t *bytes = out->bytes + out->position;
+    uint32_t tries = 0;
     if (!cr_validators_stakes(prover->genesis, prover->state, proven, &known)) return 0;
-    for (uint64_t epoch = last; epoch > proven; epoch = proven + (epoch - proven) / 2) {
-        struct cr_reader reader =
-            cr_reader_of(bytes, prover->get_cert(prover->context, epoch, bytes));
-        struct cr_epoch_cert cert;
-        if (cr_epoch_cert_read(&reader, &cert) != CR_OK) continue;
-        const size_t count =
-            epoch == trusted ? reader.position : drop_other_keys(prover, &known, &cert, bytes);
-        if (epoch != trusted && !has_quorum(&cert, known.stake, known.count)) continue;
-        out->position += count;
-        return epoch;
+    for (uint64_t epoch = last; epoch > proven; epoch = proven + (epoch - proven) / 2)
+        if (try_cert(prover, &known, epoch, trusted, out) == CR_OK) return epoch;
+    if (proven < cr_era_start(last) || proven >= last) return 0;
+    for (uint64_t epoch = proven + 2; epoch < last && tries < GAP_TRIES_MAX; epoch++) {
+        const enum cr_err err = try_cert(prover, &known, epoch, trusted, out);
+        if (err == CR_OK) return epoch;
+        tries += err != CR_ERR_NOT_FOUND;
     }
     return 0;
 }

@@ -51,9 +51,9 @@ static void certify(struct world *world)
     certs[epoch % CR_ERA_EPOCHS].count = writer.position;
 }
 
-/* The first `rotations` validators get new keys, one in every second epoch. Returns the steps from
- * the genesis to the last epoch. */
-static uint32_t count_steps(uint32_t rotations)
+/* The first `rotations` validators get new keys, one in every second epoch. The epochs from 2 to
+ * `gap_end` get no certificates. Returns the steps from the genesis to the last epoch. */
+static uint32_t count_steps(uint32_t rotations, uint32_t gap_end)
 {
     static struct cr_proven_epoch proven;
     static uint8_t frame[CR_FRAME_BYTES_MAX];
@@ -67,6 +67,7 @@ static uint32_t count_steps(uint32_t rotations)
             assert_int_equal(rotate(world, epoch / 2, 100 + epoch), CR_RESULT_OK);
         end_epochs(world, 1);
         certify(world);
+        if (epoch < gap_end) certs[epoch + 1].count = 0;
     }
     proven.number = 1;
     proven.count = cr_validators_list(&world->genesis, &world->host.state, 1, proven.validators);
@@ -85,10 +86,17 @@ static uint32_t count_steps(uint32_t rotations)
 static void a_step_lasts_while_a_quorum_keeps_its_keys(void **state)
 {
     (void)state;
-    assert_int_equal(count_steps(0), 1);
-    assert_int_equal(count_steps(1), 1);
-    assert_int_equal(count_steps(2), 2);
-    assert_in_range(count_steps(4), 2, 4);
+    assert_int_equal(count_steps(0, 0), 1);
+    assert_int_equal(count_steps(1, 0), 1);
+    assert_int_equal(count_steps(2, 0), 2);
+    assert_in_range(count_steps(4, 0), 2, 4);
+}
+
+/* Bisection tries the epochs 12, 6, 3 and 2, but only epoch 4 has enough keys of the genesis. */
+static void a_gap_is_crossed(void **state)
+{
+    (void)state;
+    assert_int_equal(count_steps(2, 3), 2);
 }
 
 /* All members of the genesis have signed it. */
@@ -123,6 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_recovery_counts_only_if_it_is_trusted),
         cmocka_unit_test(a_step_lasts_while_a_quorum_keeps_its_keys),
+        cmocka_unit_test(a_gap_is_crossed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

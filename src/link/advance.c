@@ -2,6 +2,7 @@
 /* advance.c: keeps the link's epoch and table of validators current. */
 #include <inttypes.h>
 
+#include "client/trust/gap.h"
 #include "ledger/epochs/validators.h"
 #include "link/relay_internal.h"
 #include "os/report.h"
@@ -12,7 +13,8 @@ enum { BEGINNING_BYTES = CR_EPOCH_CERT_HEAD_BYTES - 2 };
 struct advance {
     struct cr_epoch_proof proof;
     struct cr_writer bundle;
-    uint64_t stake; /* that the held table gives to its valid votes */
+    uint64_t stake;      /* that the held table gives to its valid votes */
+    uint64_t next_epoch; /* that may have a certificate */
     uint8_t bytes[CR_LINK_BUNDLE_BYTES_MAX + CR_VALIDATORS_MAX * 2048];
     char unknown[CR_WHY_BYTES]; /* why the read of some certificate has failed; or empty */
 };
@@ -80,6 +82,7 @@ static bool fetch(struct cr_relay *relay, struct advance *a, uint64_t epoch)
     const enum cr_found found =
         cr_source_epoch(relay->source, relay->node, epoch, &a->proof, &read);
     if (found == CR_FAILED) memcpy(a->unknown, read.why, sizeof a->unknown);
+    a->next_epoch = cr_gap_next(&read, epoch);
     if (found != CR_FOUND) return cr_link_fail_read(relay->link, &read);
     const bool fits = write_bundle(a, relay->link, read.json);
     cr_read_free(&read);
@@ -108,12 +111,16 @@ static bool supply_table(struct cr_relay *relay, struct advance *a)
                         cr_relay_url(relay), link->epoch);
 }
 
-/* The newest certificate may lack the held keys. Then one halfway may have them, and so on. */
+/* The newest certificate may not have the held keys. Then one halfway may have them, and so on, or
+ * one of the first after a gap. */
 static bool advance_towards(struct cr_relay *relay, struct advance *a, uint64_t latest)
 {
     struct cr_link *link = relay->link;
     for (uint64_t stride = latest - link->epoch; stride > 0; stride /= 2)
         if (fetch(relay, a, link->epoch + stride) && a->stake >= cr_link_quorum(link))
+            return send_bundle(relay, a);
+    for (uint32_t i = 0; i < CR_GAP_TRIES_MAX && a->next_epoch < latest && !a->unknown[0]; i++)
+        if (fetch(relay, a, a->next_epoch) && a->stake >= cr_link_quorum(link))
             return send_bundle(relay, a);
     if (a->unknown[0] != 0) return cr_link_fail(link, "%s", a->unknown);
     return cr_link_fail(link,

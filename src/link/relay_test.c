@@ -174,6 +174,18 @@ static void new_keys_are_reached_through_an_earlier_epoch(void **state)
     expect_advance(7, QUORUM);
 }
 
+static void new_keys_are_reached_through_the_end_of_a_gap(void **state)
+{
+    (void)state;
+    start_relay(1);
+    json_object_set_new(refuse("/v1/epochs/", 404)->answer, "next_epoch", json_integer(900));
+    rotate(0);
+    serve_epoch(900, SEATS);
+    rotate(1);
+    serve_epoch(902, SEATS);
+    expect_advance(900, QUORUM);
+}
+
 static void a_false_vote_or_table_is_not_sent(void **state)
 {
     (void)state;
@@ -826,6 +838,7 @@ int main(void)
         TEST(a_large_bundle_arrives_whole_and_leaves_no_records),
         TEST(a_link_advances_after_a_third_of_its_period),
         TEST(new_keys_are_reached_through_an_earlier_epoch),
+        TEST(new_keys_are_reached_through_the_end_of_a_gap),
         TEST(a_false_vote_or_table_is_not_sent),
         TEST(a_failed_read_is_no_gap_in_the_certificates),
         TEST(a_recovery_is_reported_if_more_than_a_third_has_signed),

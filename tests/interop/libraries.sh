@@ -34,6 +34,7 @@ check 'its vectors' works "$python" -m unittest discover "$py/tests"
 PYTHON=$python check 'every operation passes both libraries' works "$CRETO_ROOT/tests/e2e/operations.sh" --libraries
 check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
 check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
+PYTHON=$python check 'both cross a gap of certificates' works "$CRETO_ROOT/tests/e2e/gap.sh" --libraries
 
 umask 077
 mkdir net && cd net && outer=$home home=$PWD || exit 1

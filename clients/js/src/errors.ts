@@ -14,6 +14,8 @@ export class NodeError extends Error {
   override name = "NodeError";
   /** With the result "recovered": the last commit that still counts, if the node names it. */
   declare keptCommit?: number;
+  /** With the result "no-such-epoch": the next epoch whose certificate the node has. */
+  declare nextEpoch?: number;
   /** Why the node that has answered may be behind, such as "cut-off". */
   declare stale?: string;
   /** The seconds of `Retry-After` with 429 or 503, at most 60. */

@@ -77,6 +77,7 @@ function readProblem(url: string, { status, headers, text }: Exchange): NodeErro
   if ([429, 503].includes(status) && /^\d{1,9}$/.test(seconds))
     error.retryAfter = Math.min(Number(seconds), RETRY_SECONDS_MAX);
   if (Number.isSafeInteger(problem.kept_commit)) error.keptCommit = Number(problem.kept_commit);
+  if (Number.isSafeInteger(problem.next_epoch)) error.nextEpoch = Number(problem.next_epoch);
   return error;
 }
 

@@ -12,7 +12,7 @@ import {
   toBytes,
   toHex,
 } from "./bytes.js";
-import { demand } from "./errors.js";
+import { demand, NodeError } from "./errors.js";
 import type { Nodes, Peer } from "./nodes.js";
 import { encodeId } from "./operations.js";
 import { askNodes } from "./reads.js";
@@ -51,6 +51,7 @@ interface Change {
 
 const ML_DSA_65 = Uint8Array.of(2);
 const PAGE_EPOCHS = 8192;
+const GAP_TRIES_MAX = 64;
 
 export const eraOf = (epoch: number) => epoch - (epoch % 1e9);
 
@@ -168,14 +169,34 @@ async function fetchChange(nodes: Nodes, epoch: number, trust: Trust): Promise<C
   return askNodes(nodes, { path, read, isFixed: true, doubts: true }).catch(() => change);
 }
 
+/** The epoch of a change, and then the first ones after its gap, if a node names one. */
+async function* proofsOf(nodes: Nodes, epoch: number, last: number): AsyncGenerator<number> {
+  yield epoch;
+  const later = new Set<number>();
+  const note = (error: unknown) => {
+    const next = error instanceof NodeError ? (error.nextEpoch ?? 0) : 0;
+    for (let i = 0; next > epoch && i < GAP_TRIES_MAX && next + i <= last; i++) later.add(next + i);
+  };
+  const request = { path: `/v1/epochs/${epoch}` };
+  await Promise.all(nodes.punctual().map((node) => nodes.ask(node, request, String).catch(note)));
+  yield* [...later].sort((a, b) => a - b);
+}
+
 /** It passes over a change that no node proves: a node may have invented it. */
 async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Promise<void> {
+  let isProven = true;
   for (let after = trust.epoch ?? 1; performance.now() < deadline; ) {
     const [changes, through] = await listChanges(nodes, after);
-    for (const epoch of changes) {
-      const change = await fetchChange(nodes, epoch, trust);
-      if (change) addChange(trust, change);
-      if (performance.now() > deadline) return;
+    // A gap may reach into this page.
+    if (!isProven && changes[0] !== after + 1) changes.unshift(after + 1);
+    for (const [i, listed] of changes.entries()) {
+      for await (const epoch of proofsOf(nodes, listed, (changes[i + 1] ?? through + 1) - 1)) {
+        const change = await fetchChange(nodes, epoch, trust);
+        isProven = change !== undefined;
+        if (change) addChange(trust, change);
+        if (performance.now() > deadline) return;
+        if (isProven) break;
+      }
     }
     if (through < after + PAGE_EPOCHS) return;
     after = through;

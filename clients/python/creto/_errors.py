@@ -28,15 +28,17 @@ class NodeError(Error):
     is_definite: other nodes would say the same.
     is_transient: a later attempt may succeed.
     kept_commit: with the result "recovered", the last commit that still counts, if a node names it.
+    next_epoch: with the result "no-such-epoch", the next epoch whose certificate the node has; otherwise 0.
     retry_after: the seconds of Retry-After with 429 or 503, at most 60; otherwise 0.
     """
 
     def __init__(self, message: str, status: int = 0, result: str = "unavailable",
-                 is_definite: bool = False, kept_commit: int | None = None, retry_after: int = 0) -> None:
+                 is_definite: bool = False, kept_commit: int | None = None, retry_after: int = 0,
+                 next_epoch: int = 0) -> None:
         super().__init__(message)
         self.status, self.result, self.is_definite = status, result, is_definite
         self.is_transient = (status in (0, 202, 429) and result != "certificate") or status >= 500
-        self.kept_commit, self.retry_after = kept_commit, retry_after
+        self.kept_commit, self.retry_after, self.next_epoch = kept_commit, retry_after, next_epoch
 
 
 def most_telling(failures: list[NodeError]) -> NodeError:

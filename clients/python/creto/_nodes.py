@@ -64,12 +64,13 @@ def problem_of(url: str, response: Response) -> NodeError:
         problem = json.loads(response.body)
         is_problem = str(problem.get("type")).startswith(PROBLEM) or "because" in problem
         if (is_problem and response.status >= 400) or (response.status == 202 and "outcome" in problem):
-            result, kept = result_of(problem), problem.get("kept_commit")
+            result, kept, epoch = result_of(problem), problem.get("kept_commit"), problem.get("next_epoch")
             is_definite = (problem.get("outcome") == "definite" and response.status < 500
                            and response.status != 429 and result not in ("no-such-resource", *DENIALS))
             detail = str(problem.get("detail", problem.get("because", problem.get("state"))))[:500]
             return NodeError(f"{url} answers {response.status}: {detail!r}", response.status, result,
-                             is_definite, kept if type(kept) is int else None, retry_after_of(response))
+                             is_definite, kept if type(kept) is int else None, retry_after_of(response),
+                             epoch if type(epoch) is int else 0)
     return NodeError(f"{url}: the answer {response.status} is not that of a node; is it a proxy's?")
 
 

@@ -20,6 +20,7 @@ from ._trust import SEATS_MAX, Trust, is_quorum
 
 Json = dict[str, Any]
 PAGE_EPOCHS = 8192
+GAP_TRIES_MAX = 64
 ERA_EPOCHS = 10 ** 9
 
 
@@ -116,17 +117,40 @@ async def list_changes(nodes: Nodes, after: int) -> tuple[list[int], int]:
     return sorted(changes), max(ends)
 
 
+async def add_epoch(nodes: Nodes, file: Json, epoch: int) -> bool:
+    """Returns whether a node has proven it."""
+    for needs_summary in True, False:  # a node may have pruned it, or hide it
+        with suppress(NodeError):
+            await nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
+                                partial(add_certificate, file, epoch, needs_summary))
+            return True
+    return False
+
+
+async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float) -> bool:
+    """The first of these epochs has no certificate. Adds one of the first after its gap, if a node names one."""
+    later: set[int] = set()
+    for peer in list_prompt_nodes(nodes):
+        try:
+            (await nodes.ask(peer, Request(f"/v1/epochs/{epochs.start}"), len)).value()
+        except NodeError as error:
+            if error.next_epoch in epochs:
+                later.update(range(error.next_epoch, epochs.stop)[:GAP_TRIES_MAX])
+    for epoch in sorted(later):
+        if time.monotonic() < deadline and await add_epoch(nodes, file, epoch):
+            return True
+    return False
+
+
 async def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
     """It passes over a change that no node proves: a node may have invented it."""
-    after = file.get("epoch", 1)
+    after, is_proven = file.get("epoch", 1), True
     while time.monotonic() < deadline:
         changes, through = await list_changes(nodes, after)
-        for epoch in changes:
-            for needs_summary in True, False:  # a node may have pruned it, or hide it
-                with suppress(NodeError):
-                    await nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
-                                        partial(add_certificate, file, epoch, needs_summary))
-                    break
+        if not is_proven:  # a gap may reach into this page
+            changes = sorted({after + 1, *changes})
+        for epoch, end in zip(changes, [*changes[1:], through + 1]):
+            is_proven = await add_epoch(nodes, file, epoch) or await cross_gap(nodes, file, range(epoch, end), deadline)
             if time.monotonic() > deadline:
                 return
         if through < after + PAGE_EPOCHS:

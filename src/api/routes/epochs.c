@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* epochs.c: the certificate of an epoch, with the table of validators that it signs. That is all a
  * client needs to verify the next certificate. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -139,16 +140,30 @@ static uint64_t find_latest(struct cr_request *request)
     return cr_epochs_latest(request->api->config.backend.epochs, head.epoch.number);
 }
 
+/* Within a gap it names the next epoch of that era that has a certificate. */
 static enum cr_served answer_absence(struct cr_request *request, uint64_t number)
 {
-    if (number >= cr_era_start(find_latest(request))) {
+    const uint64_t latest = find_latest(request);
+    const uint64_t next = cr_epochs_next(request->api->config.backend.epochs, number);
+    const bool is_gap = next > 0 && next <= latest && cr_era_start(next) <= number;
+    const bool is_this_era = number >= cr_era_start(latest);
+    if (is_this_era && !is_gap) {
         return missing(request, "this node has no certificate of that epoch; one comes within "
                                 "seconds after the epoch has begun");
     }
     const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "no-such-epoch",
                                        .title = "Not found",
-                                       .outcome = "unknown"};
+                                       .outcome =
+                                           is_this_era ? cr_outcome_of_absence(request) : "unknown",
+                                       .extra_name = is_gap ? "next_epoch" : NULL,
+                                       .extra_number = next};
+    if (is_gap) {
+        return cr_answer_problem(request, &problem,
+                                 "this node has no certificate of that epoch; its next one is of "
+                                 "epoch %" PRIu64,
+                                 next);
+    }
     return cr_answer_problem(request, &problem,
                              "this node has no certificate of that epoch before a recovery: it "
                              "was abandoned, or is still being fetched");

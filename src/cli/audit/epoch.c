@@ -11,6 +11,7 @@
 #include "cli/audit/epoch.h"
 #include "cli/requests.h"
 #include "cli/shell.h"
+#include "client/trust/gap.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
 #include "crypto/new_file.h"
@@ -37,52 +38,20 @@ static int fetch(struct show *show, const char *which, json_t **out)
     return cr_cli_get_json(&show->urls, path, out);
 }
 
-static int fetch_number(struct show *show, uint64_t epoch, json_t **out)
+/* *out is NULL if the epoch lies in a gap. *next: the next epoch that may have a certificate. */
+static int fetch_number(struct show *show, uint64_t epoch, json_t **out, uint64_t *next)
 {
-    char which[24];
-    (void)snprintf(which, sizeof which, "%" PRIu64, epoch);
-    return fetch(show, which, out);
-}
-
-/* Writes a list of all certificates from the last recovery on. Those of years are gigabytes, so it
- * holds one at a time. */
-static int write_chain(struct show *show, FILE *file)
-{
-    const uint64_t end = cr_client_number(show->last, "epoch");
-    int code = CR_EXIT_OK;
-    (void)fputc('[', file);
-    for (uint64_t epoch = cr_max(2, cr_era_start(end));
-         epoch < end && code == CR_EXIT_OK && !ferror(file); epoch++) {
-        json_t *one = NULL;
-        code = fetch_number(show, epoch, &one);
-        if (code == CR_EXIT_OK && json_dumpf(one, file, JSON_COMPACT | JSON_ENSURE_ASCII) == 0)
-            (void)fputs(file == stdout ? "," : ",\n", file);
-        json_decref(one);
-    }
-    if (code == CR_EXIT_OK && json_dumpf(show->last, file, JSON_COMPACT | JSON_ENSURE_ASCII) == 0)
-        (void)fputs("]\n", file);
+    char path[64];
+    struct cr_read read;
+    (void)snprintf(path, sizeof path, "/v1/epochs/%" PRIu64, epoch);
+    const enum cr_found found = cr_cli_read(&show->urls, CR_GET(path), &read);
+    const bool is_needed = epoch == cr_era_start(epoch) || (epoch == show->via && !show->chain);
+    const bool is_gap = found == CR_ABSENT && json_object_get(read.problem, "next_epoch");
+    const int code =
+        found == CR_FOUND || (is_gap && !is_needed) ? CR_EXIT_OK : cr_cli_read_failure(&read);
+    *next = cr_gap_next(&read, epoch);
+    *out = cr_read_take(&read);
     return code;
-}
-
-static int write_chain_file(void *context, int fd)
-{
-    struct show *show = context;
-    FILE *file = fdopen(dup(fd), "w");
-    if (file == NULL) return errno;
-    show->code = write_chain(show, file);
-    const bool has_failed = ferror(file) != 0;
-    if (fclose(file) != 0) return errno;
-    return has_failed || show->code != CR_EXIT_OK ? EIO : 0;
-}
-
-static int save_chain(struct show *show)
-{
-    if (cr_new_file_with(show->out, write_chain_file, show, CR_READERS_ALL)) {
-        cr_cli_name_checker(show->out, "epoch verify", "--genesis FILE");
-        return CR_EXIT_OK;
-    }
-    return show->code != CR_EXIT_OK ? show->code
-                                    : cr_cli_check_written(show->out, cr_path_error(errno));
 }
 
 static const json_t *seat_of(const json_t *certificate, uint64_t seat)
@@ -111,22 +80,125 @@ static bool is_quorum(const json_t *proven, const json_t *before, const json_t *
            cr_committee_stake_of(&committee, &signers) >= committee.quorum;
 }
 
+static bool may_skip_to(const json_t *certificate)
+{
+    const uint32_t protocol = (uint32_t)cr_client_number(certificate, "protocol");
+    return certificate && cr_protocol_has(protocol, CR_FEATURE_KEY_ROTATION);
+}
+
+/* Fetches the certificate of *epoch, which is the one after `proven`. In a gap it fetches the first
+ * later one up to `last` that `proven` proves, and sets *epoch. `proven` is NULL for the
+ * genesis. */
+static int fetch_next(struct show *show, const json_t *proven, uint64_t *epoch, uint64_t last,
+                      json_t **out)
+{
+    const uint64_t missing = *epoch;
+    uint64_t next;
+    int code = fetch_number(show, missing, out, &next);
+    if (code != CR_EXIT_OK || *out) return code;
+    for (uint32_t i = 0; i < CR_GAP_TRIES_MAX && next <= last; i++) {
+        *epoch = next;
+        code = fetch_number(show, *epoch, out, &next);
+        if (code != CR_EXIT_OK) return code;
+        if (may_skip_to(*out) && (!proven || is_quorum(proven, *out, *out))) return CR_EXIT_OK;
+        json_decref(*out);
+        *out = NULL;
+    }
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "the node has no certificate of epoch %" PRIu64 ", and no later one takes "
+                       "its place; ask another node, or rely on a later trusted epoch",
+                       missing);
+}
+
+/* A chain leaves out only the certificates that no member has. */
+static int accept_gap(struct show *show, uint64_t first, uint64_t last)
+{
+    json_t *status = NULL;
+    const int code = cr_cli_get_json(&show->urls, "/v1/node/status", &status);
+    const bool is_fetching = json_is_true(json_object_get(status, "lacks_certificates"));
+    json_decref(status);
+    if (code != CR_EXIT_OK) return code;
+    if (is_fetching) {
+        return cr_cli_fail(CR_EXIT_FAILED,
+                           "the node has no certificate of epoch %" PRIu64
+                           ", and still asks its peers; try again, or use --proof",
+                           first);
+    }
+    return cr_cli_fail(CR_EXIT_OK,
+                       "warning: epochs %" PRIu64 " to %" PRIu64
+                       " are left out, because certificates are missing",
+                       first, last);
+}
+
+/* Writes a list of all certificates from the last recovery on. Those of years are gigabytes, so it
+ * holds two at a time. */
+static int write_chain(struct show *show, FILE *file)
+{
+    const uint64_t end = cr_client_number(show->last, "epoch");
+    json_t *proven = NULL;
+    int code = CR_EXIT_OK;
+    (void)fputc('[', file);
+    for (uint64_t epoch = cr_max(2, cr_era_start(end));
+         epoch < end && code == CR_EXIT_OK && !ferror(file); epoch++) {
+        const uint64_t wanted = epoch;
+        json_t *one = NULL;
+        code = fetch_next(show, proven, &epoch, end, &one);
+        if (code == CR_EXIT_OK && epoch > wanted) code = accept_gap(show, wanted, epoch - 1);
+        if (code == CR_EXIT_OK && epoch < end &&
+            json_dumpf(one, file, JSON_COMPACT | JSON_ENSURE_ASCII) == 0)
+            (void)fputs(file == stdout ? "," : ",\n", file);
+        json_decref(proven);
+        proven = one;
+    }
+    json_decref(proven);
+    if (code == CR_EXIT_OK && json_dumpf(show->last, file, JSON_COMPACT | JSON_ENSURE_ASCII) == 0)
+        (void)fputs("]\n", file);
+    return code;
+}
+
+static int write_chain_file(void *context, int fd)
+{
+    struct show *show = context;
+    FILE *file = fdopen(dup(fd), "w");
+    if (file == NULL) return errno;
+    show->code = write_chain(show, file);
+    const bool has_failed = ferror(file) != 0;
+    if (fclose(file) != 0) return errno;
+    return has_failed || show->code != CR_EXIT_OK ? EIO : 0;
+}
+
+static int save_chain(struct show *show)
+{
+    if (cr_new_file_with(show->out, write_chain_file, show, CR_READERS_ALL)) {
+        cr_cli_name_checker(show->out, "epoch verify", "--genesis FILE");
+        return CR_EXIT_OK;
+    }
+    return show->code != CR_EXIT_OK ? show->code
+                                    : cr_cli_check_written(show->out, cr_path_error(errno));
+}
+
 /* Appends the certificate of epoch *to if the last one of `list`, of epoch `from`, proves it; else
  * that of the epoch halfway, and so on. Sets *to to its epoch. */
 static int append_step(struct show *show, json_t *list, uint64_t from, uint64_t *to)
 {
     const json_t *proven = json_array_get(list, json_array_size(list) - 1);
-    for (;; *to = from + (*to - from) / 2) {
-        json_t *certificate = NULL, *before = NULL;
-        int code = fetch_number(show, *to, &certificate);
-        const bool may_skip = *to > from + 1 && cr_client_number(certificate, "protocol") > 1;
-        if (code == CR_EXIT_OK && may_skip) code = fetch_number(show, *to - 1, &before);
-        const bool fits = *to == from + 1 || (may_skip && is_quorum(proven, before, certificate));
+    const uint64_t last = *to;
+    json_t *certificate = NULL;
+    for (uint64_t next; proven && *to > from + 1; *to = from + (*to - from) / 2) {
+        json_t *before = NULL;
+        int code = fetch_number(show, *to, &certificate, &next);
+        const bool may_skip = may_skip_to(certificate);
+        if (may_skip) code = fetch_number(show, *to - 1, &before, &next);
+        const bool fits = may_skip && is_quorum(proven, before ? before : certificate, certificate);
         if (code == CR_EXIT_OK && fits) json_array_append(list, certificate);
         json_decref(certificate);
         json_decref(before);
         if (code != CR_EXIT_OK || fits) return code;
     }
+    *to = from + 1;
+    const int code = fetch_next(show, proven, to, last, &certificate);
+    if (code == CR_EXIT_OK) json_array_append_new(list, certificate);
+    return code;
 }
 
 /* Fetches few certificates that prove `last`. The first is that of epoch 2, because the command
@@ -139,7 +211,6 @@ static int fetch_proof(struct show *show, const json_t *last, json_t **out)
     const uint64_t first = cr_max(2, cr_era_start(end));
     for (uint64_t from = first - 1; from < end && code == CR_EXIT_OK;) {
         uint64_t to = from < show->via ? cr_min(show->via, end) : end;
-        if (from < first) to = first;
         code = append_step(show, *out, from, &to);
         from = to;
     }

@@ -6,6 +6,7 @@
 
 #include "cli/contract/send.h"
 #include "cli/link/words.h"
+#include "client/trust/gap.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
 #include "config/quantity.h"
@@ -35,6 +36,7 @@ static struct {
     struct cr_genesis genesis;
     struct cr_epoch_chain chain;
     struct cr_epoch_proof proof;
+    uint64_t next_epoch; /* to try after the last one; UINT64_MAX: the node has failed */
     json_t *input;
 } the;
 
@@ -44,6 +46,7 @@ static bool try_epoch(uint32_t node, uint64_t epoch, char why[CR_WHY_BYTES])
 {
     struct cr_read read;
     const enum cr_found found = cr_source_epoch(the.source.client, node, epoch, &the.proof, &read);
+    the.next_epoch = found == CR_FAILED ? UINT64_MAX : cr_gap_next(&read, epoch);
     cr_read_free(&read);
     if (found != CR_FOUND) {
         memcpy(why, read.why, CR_WHY_BYTES);
@@ -52,6 +55,14 @@ static bool try_epoch(uint32_t node, uint64_t epoch, char why[CR_WHY_BYTES])
     if (cr_epoch_chain_add(&the.chain, &the.proof)) return true;
     (void)cr_client_fail(why, CR_OK, "the certificate of epoch %" PRIu64 " proves nothing: %s",
                          epoch, the.chain.text);
+    return false;
+}
+
+/* The epoch after the last proven one has just been tried. */
+static bool cross_gap(uint32_t node, uint64_t latest, char why[CR_WHY_BYTES])
+{
+    for (uint32_t i = 0; i < CR_GAP_TRIES_MAX && the.next_epoch <= latest; i++)
+        if (try_epoch(node, the.next_epoch, why)) return true;
     return false;
 }
 
@@ -73,6 +84,7 @@ static bool walk(uint32_t node, char why[CR_WHY_BYTES])
     for (uint64_t stride = latest; stride > 0 && chain->epoch < latest;) {
         stride = cr_min(stride, latest - chain->epoch);
         stride = try_epoch(node, chain->epoch + stride, why) ? 2 * stride : stride / 2;
+        if (stride == 0 && cross_gap(node, latest, why)) stride = 1;
     }
     return chain->epoch >= latest;
 }

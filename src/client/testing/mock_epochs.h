@@ -61,12 +61,11 @@ static inline json_t *make_endorsement(int seat, int era, uint8_t number)
         signature_of(seat, CR_COSIGNER_CONTEXT, cr_endorsement_digest(&e, &genesis.id)));
 }
 
-static inline json_t *make_certificate(uint64_t number)
+static inline json_t *make_certificate_after(uint64_t number, uint64_t index)
 {
     struct cr_genesis_validator table[SEATS] = {genesis.validators[0], genesis.validators[1]};
     if (number == 5 || number == 6) table[0].stake = 2;
     if (number >= 10 && number < RECOVERY) table[0].stake = 3;
-    const uint64_t index = number == RECOVERY ? KEPT_COMMIT + 1 : 10 * number;
     const struct cr_summary summary = {.index = index, .timestamp_ms = 1000 * index};
     const struct cr_commit closing = {.index = index,
                                       .epoch = number - 1,
@@ -102,6 +101,11 @@ static inline json_t *make_certificate(uint64_t number)
     json_object_set_new(json, "settings", cr_json_id(&settings_hash));
     json_object_set_new(json, "summary", cr_json_hex(bytes, sizeof bytes));
     return json;
+}
+
+static inline json_t *make_certificate(uint64_t number)
+{
+    return make_certificate_after(number, number == RECOVERY ? KEPT_COMMIT + 1 : 10 * number);
 }
 
 #endif

@@ -6,13 +6,11 @@
 #include <inttypes.h>
 
 #include "audit/epoch_json.h"
+#include "client/trust/gap.h"
 #include "client/trust/job.h"
 #include "wire/features.h"
 
-enum {
-    UNLISTED_STRIDE_MAX = 64, /* nodes of version 0.3.0 have no lists */
-    GAP_MAX = 64,             /* epochs in a row that may have no certificate */
-};
+enum { UNLISTED_STRIDE_MAX = 64 }; /* nodes of version 0.3.0 have no lists */
 
 #define UNPROVEN_END "no node proves the last validators before the recovery"
 
@@ -180,6 +178,15 @@ static void check_lists(struct cr_trust_job *job)
 
 /* ---- the walk ---- */
 
+static void report_left_out(const struct cr_trust_job *job, uint64_t before, uint64_t after)
+{
+    if (job->missed_prover) return; /* the update fails */
+    cr_trust_report(job, CR_TRUST_WARNING,
+                    "no node proves the validators of epochs %" PRIu64 " to %" PRIu64
+                    "; renew the receipts of that time that do not verify",
+                    before + 1, after - 1);
+}
+
 static enum cr_err fail_at_gap(struct cr_trust_job *job)
 {
     (void)cr_client_fail(job->why, CR_OK,
@@ -190,22 +197,56 @@ static enum cr_err fail_at_gap(struct cr_trust_job *job)
     return CR_ERR_TRUNCATED;
 }
 
-/* The nodes that still answer have no certificate between the last proven epoch and the trial. */
-static void check_gap(struct cr_trust_job *job)
+/* The first epoch up to `last` that this node proves; 0: none. */
+static uint64_t find_end_of_gap(struct cr_trust_job *job, uint32_t node, uint64_t last)
 {
-    bool has_change = has_changed(job, &job->trial);
+    uint64_t epoch = job->chain.epoch + 2;
+    for (uint32_t tries = 0; tries < CR_GAP_TRIES_MAX && epoch <= last; tries++) {
+        if (try_epoch(job, node, epoch) == CR_OK) return epoch;
+        epoch = cr_max(epoch + 1, job->next_epoch);
+    }
+    return 0;
+}
+
+/* The nodes that still answer have no certificate between the last proven epoch and the trial. */
+static enum cr_err check_gap(struct cr_trust_job *job)
+{
+    const bool is_long = job->trial.epoch - job->chain.epoch > CR_GAP_TRIES_MAX;
     const uint64_t last = cr_min(job->trial.epoch, job->through);
+    bool has_change = has_changed(job, &job->trial) || (is_long && last < job->trial.epoch);
+    bool all_fetch = true;
     for (uint64_t epoch = cr_max(job->chain.epoch, job->after); epoch < last; epoch++)
         has_change |= !cr_authors_is_empty(&job->listers[epoch - job->after]);
-    for (uint32_t node = 0; node < job->nodes_count && has_change; node++)
+    if (!has_change) return CR_OK;
+    for (uint32_t node = 0; node < job->nodes_count; node++) {
         if (job->nodes[node].failure != CR_OK) job->missed_prover = &job->nodes[node];
+        all_fetch &= job->nodes[node].is_fetching;
+    }
+    if (is_long && all_fetch) return fail_at_gap(job);
+    report_left_out(job, job->chain.epoch, job->trial.epoch);
+    return CR_OK;
+}
+
+/* No node proves the next epoch. The trial becomes the earliest later one that any node proves. */
+static enum cr_err cross_gap(struct cr_trust_job *job, uint64_t last)
+{
+    uint64_t end = 0;
+    for (uint32_t node = 0; node < job->nodes_count; node++) {
+        const uint64_t found = find_end_of_gap(job, node, end > 0 ? end - 1 : last);
+        if (found == 0) continue;
+        end = found;
+        job->after_gap = job->trial;
+    }
+    if (end == 0) return fail_at_gap(job);
+    job->trial = job->after_gap; /* the summary is still its own: failed trials leave that */
+    return check_gap(job);
 }
 
 static enum cr_err walk(struct cr_trust_job *job, uint32_t node, uint64_t last)
 {
     struct cr_epoch_chain *chain = &job->chain;
     for (uint64_t stride = 1; chain->epoch < last;) {
-        uint64_t epoch = cr_min(cr_min(chain->epoch + stride, last), find_stop(job));
+        const uint64_t epoch = cr_min(cr_min(chain->epoch + stride, last), find_stop(job));
         enum cr_err err = try_epoch(job, node, epoch);
         if (job->nodes[node].failure != CR_OK) return err;
         if (epoch > chain->epoch + 1 && (err != CR_OK || has_changed(job, &job->trial))) {
@@ -213,12 +254,9 @@ static enum cr_err walk(struct cr_trust_job *job, uint32_t node, uint64_t last)
             continue;
         }
         if (err == CR_ERR_NOT_FOUND) err = try_everywhere(job, epoch);
-        const bool is_gap = err == CR_ERR_NOT_FOUND;
-        while (err == CR_ERR_NOT_FOUND && epoch < cr_min(last, chain->epoch + GAP_MAX))
-            err = try_everywhere(job, ++epoch);
-        if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? fail_at_gap(job) : err;
-        if (is_gap) check_gap(job);
-        if (epoch == chain->epoch + 1) check_lists(job);
+        if (err == CR_ERR_NOT_FOUND) err = cross_gap(job, last);
+        if (err != CR_OK) return err;
+        if (job->trial.epoch == chain->epoch + 1) check_lists(job);
         *chain = job->trial;
         add_committee(job);
         stride = cr_min(2 * stride, CR_TRUST_WINDOW_EPOCHS);
@@ -331,6 +369,16 @@ static bool continues_newest(struct cr_trust_job *job, uint64_t era_before)
     return is_same;
 }
 
+static void walk_to_end_of_era(struct cr_trust_job *job, uint32_t node)
+{
+    while (have_lists(job)) {
+        const enum cr_err err = walk(job, node, job->through);
+        if (err == CR_OK) continue;
+        if (err != CR_ERR_TRUNCATED || job->after == job->chain.epoch) return;
+        job->after = 0; /* new lists may reach beyond the gap */
+    }
+}
+
 /* Nothing later can add to the era before, so every node leads as far in it as its certificates
  * go. They lead nowhere if the file ends with an epoch that was abandoned. */
 static enum cr_err enter_era(struct cr_trust_job *job, uint32_t node,
@@ -340,8 +388,7 @@ static enum cr_err enter_era(struct cr_trust_job *job, uint32_t node,
     for (uint32_t each = 0; each < job->nodes_count; each++) {
         if (jump_to(job, each, before) != CR_OK) continue;
         add_committee(job);
-        while (have_lists(job) && walk(job, each, job->through) == CR_OK)
-            continue;
+        walk_to_end_of_era(job, each);
     }
     const struct cr_trust_node *asked = &job->nodes[node];
     if (asked->failure != CR_OK) /* another node may still enter the era */
@@ -367,15 +414,58 @@ static enum cr_err enter_era(struct cr_trust_job *job, uint32_t node,
     return CR_OK;
 }
 
+/* A thief of former keys may have forged the way to the trusted epoch, with any later ends. */
+static void end_before_trusted(struct cr_trust_job *job)
+{
+    complete_summary(job);
+    for (size_t i = 0; i < json_array_size(job->committees); i++) {
+        json_t *committee = json_array_get(job->committees, i);
+        if (!json_object_get(committee, "last_commit")) continue;
+        lower(job, committee, "last_commit", job->chain.began.index);
+        if (job->summary.index > 0) lower(job, committee, "last_ms", job->summary.timestamp_ms);
+    }
+}
+
+/* Adds the committees between two trusted epochs of one era, as far as certificates prove them. */
+static enum cr_err walk_to_trusted(struct cr_trust_job *job, uint32_t node,
+                                   const struct cr_trusted_epoch *before,
+                                   const struct cr_trusted_epoch *trusted)
+{
+    for (uint32_t each = 0; each < job->nodes_count; each++) {
+        if (jump_to(job, each, before) != CR_OK) continue;
+        job->chain.trusted = *trusted;
+        if (walk(job, each, trusted->number) == CR_OK) break;
+    }
+    const uint64_t reached = cr_max(job->chain.epoch, before->number);
+    const enum cr_err err = jump_to(job, node, trusted);
+    if (err != CR_OK) return err;
+    end_before_trusted(job);
+    if (reached + 1 >= trusted->number) return CR_OK;
+    for (uint32_t each = 0; each < job->nodes_count; each++)
+        if (job->nodes[each].failure != CR_OK) job->missed_prover = &job->nodes[each];
+    report_left_out(job, reached, trusted->number);
+    return CR_OK;
+}
+
+/* A new file begins at its first trusted epoch, and needs nothing before it in that era. */
+static enum cr_err reach_trusted(struct cr_trust_job *job, uint32_t node, uint32_t index)
+{
+    const struct cr_trusted_epoch *trusted = &job->trusted[index];
+    if (index == 0 || job->chain.epoch >= trusted->number) return jump_to(job, node, trusted);
+    const struct cr_trusted_epoch *before = trusted - 1;
+    if (cr_era_start(trusted->number) > before->number)
+        return enter_era(job, node, before, trusted);
+    const bool needs_earlier = json_array_size(job->committees) > 0 &&
+                               cr_max(before->number, job->order->since) < trusted->number;
+    return needs_earlier ? walk_to_trusted(job, node, before, trusted)
+                         : jump_to(job, node, trusted);
+}
+
 /* Passes the epochs of --trusted, or else goes to that of the file. */
 static enum cr_err pass_trusted(struct cr_trust_job *job, uint32_t node)
 {
     for (uint32_t i = job->trusted_count > 1; i < job->trusted_count; i++) {
-        const struct cr_trusted_epoch *trusted = &job->trusted[i];
-        const bool is_new_era = i > 0 && cr_era_start(trusted->number) > trusted[-1].number &&
-                                job->chain.epoch < trusted->number;
-        const enum cr_err err =
-            is_new_era ? enter_era(job, node, trusted - 1, trusted) : jump_to(job, node, trusted);
+        const enum cr_err err = reach_trusted(job, node, i);
         if (err != CR_OK) return err;
         add_committee(job);
     }

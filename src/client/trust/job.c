@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
+#include "client/trust/gap.h"
+
 void cr_trust_report(const struct cr_trust_job *job, enum cr_trust_event event, const char *format,
                      ...)
 {
@@ -44,6 +46,7 @@ enum cr_err cr_trust_get(struct cr_trust_job *job, uint32_t node, const char *pa
         return cr_client_fail(job->why, asked->failure, "%s", asked->fault);
     cr_trust_report(job, CR_TRUST_REQUEST, "%s", path);
     const enum cr_found found = cr_read(job->client, CR_GET_FROM(asked->index, path), &read);
+    job->next_epoch = cr_gap_next(&read, 0);
     *out = cr_read_take(&read);
     if (found == CR_FOUND) return CR_OK;
     if (found != CR_FAILED) return cr_client_fail(job->why, CR_ERR_NOT_FOUND, "%s", read.why);

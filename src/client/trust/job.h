@@ -18,6 +18,7 @@ struct cr_trust_node {
     const char *url;
     enum cr_err failure;      /* of a request; the node gets no further one */
     char fault[CR_WHY_BYTES]; /* that failure, or another reason for a warning; or empty */
+    bool is_fetching;         /* it may get further certificates from its peers */
 };
 
 /* Too large for the stack. */
@@ -38,12 +39,14 @@ struct cr_trust_job {
     const struct cr_trust_node *missed_witness;
     /* The same for the certificates of a gap in which the committee has changed. */
     const struct cr_trust_node *missed_prover;
+    uint64_t next_epoch; /* what cr_gap_next finds in the last answer */
     char why[CR_WHY_BYTES];
 
     /* The rest belongs to epochs.c. */
     struct cr_epoch_proof proof;
-    struct cr_epoch_chain trial; /* the chain with the certificate that was tried last */
-    struct cr_summary summary;   /* of the commit before that epoch; zeros: not known */
+    struct cr_epoch_chain trial;     /* the chain with the certificate that was tried last */
+    struct cr_summary summary;       /* of the commit before that epoch; zeros: not known */
+    struct cr_epoch_chain after_gap; /* the earliest trial so far that has crossed a gap */
     /* What the nodes say about the epochs after `after`. */
     uint64_t after, through, through_of[CR_VALIDATORS_MAX];
     struct cr_authors listers[CR_TRUST_WINDOW_EPOCHS];

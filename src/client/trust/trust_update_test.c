@@ -6,18 +6,23 @@
 
 #include "client/trust/update.h"
 
-#define PROBLEM(label) "{\"type\":\"urn:creto:problem:" label "\"}"
+#define PROBLEM(label)   "{\"type\":\"urn:creto:problem:" label "\"}"
+#define GAP_UNTIL(epoch) "{\"type\":\"urn:creto:problem:no-such-epoch\",\"next_epoch\":" epoch "}"
 /* Each committee as its epoch, last commit and last second. */
 #define ALL_COMMITTEES  "1:50:50 5:70:70 7:100:100 10:0:0 "
 #define KEPT_COMMITTEES "1:50:50 5:70:70 7:85:86 1000000000:0:0 "
 
+enum { FAR_EPOCH = 5000 };
+
 static char folder[] = "/tmp/creto-trust-XXXXXX", genesis_path[64], recovery_origin[96];
 static json_t *certificates[LAST_EPOCH + 1], *recovery_certificate, *endorsements[SEATS];
+static json_t *far_certificate;
 
 static struct scene {
     uint64_t latest;
     bool has_second, second_has_pruned;
     uint32_t second_lacks; /* a bit for the certificate of each epoch */
+    uint64_t gap_from;     /* no node has a certificate from this epoch on, until FAR_EPOCH */
     /* The first node changes its answers to the paths with this text, or its n-th answer. */
     const char *path;
     uint32_t nth, requests;
@@ -48,6 +53,8 @@ static json_t *true_answer(const char *path)
     uint64_t n;
     if (read_path(path, "/v1/epochs/", &n)) {
         if (n == 0) n = the.latest;
+        if (n == FAR_EPOCH) return json_copy(far_certificate);
+        if (the.gap_from > 0 && n >= the.gap_from) return NULL;
         return json_copy(n == RECOVERY ? recovery_certificate : n <= last ? certificates[n] : NULL);
     }
     if (read_path(path, "/v1/committees?after=", &n))
@@ -71,6 +78,7 @@ static const char *serve(struct mock *mock, json_t *json)
 {
     static char text[1 << 17];
     mock->status = json ? 200 : 404;
+    if (!json && the.gap_from > 0) return GAP_UNTIL("5000");
     if (!json) return PROBLEM("no-such-epoch");
     const size_t count = json_dumpb(json, text, sizeof text, JSON_COMPACT);
     CR_ASSERT(count < sizeof text);
@@ -141,6 +149,7 @@ static enum cr_err make_file(struct scene scene)
 {
     json_decref(the.file);
     the = scene;
+    if (the.gap_from > 0) the.latest = FAR_EPOCH;
     if (the.latest == 0) the.latest = LAST_EPOCH;
     if (the.latest == RECOVERY) the.trusted = recovery_origin;
     return update_file();
@@ -282,6 +291,71 @@ static void no_change_is_skipped_that_a_failed_node_may_prove(void **state)
     expect(ALL_COMMITTEES, mocks[0].url);
 }
 
+static void a_long_gap_is_crossed_and_named_if_it_hides_a_change(void **state)
+{
+    (void)state;
+    assert_int_equal(MAKE(.gap_from = 11), CR_OK);
+    expect(ALL_COMMITTEES, NULL);
+    assert_int_equal(cr_client_number(the.file, "epoch"), FAR_EPOCH);
+    assert_int_equal(MAKE(.gap_from = 6), CR_OK);
+    expect("1:50:50 5:50000:50000 5000:0:0 ", "epochs 6 to 4999");
+    assert_int_equal(
+        MAKE(.gap_from = 6, .path = "status", .members = "{\"lacks_certificates\":true}"),
+        CR_ERR_UNAVAILABLE);
+    sweep((struct scene){.gap_from = 11, .status = 503, .body = PROBLEM("unavailable")});
+}
+
+/* Both nodes miss epoch 4. The first one says that it has nothing more until epoch 10. */
+static void no_node_can_widen_a_gap(void **state)
+{
+    (void)state;
+    json_t *fourth = certificates[4];
+    certificates[4] = NULL;
+    assert_int_equal(
+        MAKE(.path = "epochs/5", .status = 404, .body = GAP_UNTIL("10"), .has_second = true),
+        CR_OK);
+    certificates[4] = fourth;
+    assert_string_equal(list_committees(the.file), ALL_COMMITTEES);
+}
+
+/* Updates a file of epoch 2 in this scene, with the last epoch as the trusted one. */
+static enum cr_err update_with_trusted(struct scene scene)
+{
+    static char trusted[96];
+    (void)snprintf(trusted, sizeof trusted, "%d:%s", LAST_EPOCH,
+                   cr_client_text(certificates[LAST_EPOCH], "origin"));
+    assert_int_equal(MAKE(.latest = 2), CR_OK);
+    scene.file = the.file;
+    scene.latest = LAST_EPOCH;
+    scene.trusted = trusted;
+    the = scene;
+    return update_file();
+}
+
+static void a_trusted_epoch_leaves_out_no_committee_silently(void **state)
+{
+    (void)state;
+    assert_int_equal(update_with_trusted((struct scene){0}), CR_OK);
+    expect(ALL_COMMITTEES, NULL);
+    struct scene scene = {.path = "epochs/7", .members = "{\"commit_index\":1}"};
+    assert_int_equal(update_with_trusted(scene), CR_OK);
+    expect("1:50:50 5:120:120 12:0:0 ", "epochs 7 to 11");
+    scene = (struct scene){.path = "epochs/7", .status = 503, .body = PROBLEM("unavailable")};
+    assert_int_equal(update_with_trusted(scene), CR_ERR_UNAVAILABLE);
+}
+
+/* Stolen keys have signed that epoch 10 begins after a commit of the far future. */
+static void former_validators_end_by_the_trusted_epoch(void **state)
+{
+    (void)state;
+    json_t *tenth = certificates[10];
+    certificates[10] = make_certificate_after(10, 9999);
+    assert_int_equal(update_with_trusted((struct scene){0}), CR_OK);
+    json_decref(certificates[10]);
+    certificates[10] = tenth;
+    expect("1:50:50 5:70:70 7:120:120 10:0:0 ", NULL);
+}
+
 /* One of two nodes is more than a third, so the honest one does not outvote it. */
 static void false_certificates_and_other_chains_are_refused(void **state)
 {
@@ -400,6 +474,7 @@ static int make_chain(void **state)
     make_genesis(genesis_path);
     for (uint64_t epoch = 2; epoch <= LAST_EPOCH; epoch++)
         certificates[epoch] = make_certificate(epoch);
+    far_certificate = make_certificate(FAR_EPOCH);
     recovery_certificate = make_certificate(RECOVERY);
     (void)snprintf(recovery_origin, sizeof recovery_origin, "%d:%s", RECOVERY,
                    cr_client_text(recovery_certificate, "origin"));
@@ -425,6 +500,10 @@ int main(void)
         cmocka_unit_test(a_summary_of_another_commit_is_ignored),
         cmocka_unit_test(one_honest_node_shows_what_another_hides),
         cmocka_unit_test(no_change_is_skipped_that_a_failed_node_may_prove),
+        cmocka_unit_test(a_long_gap_is_crossed_and_named_if_it_hides_a_change),
+        cmocka_unit_test(no_node_can_widen_a_gap),
+        cmocka_unit_test(a_trusted_epoch_leaves_out_no_committee_silently),
+        cmocka_unit_test(former_validators_end_by_the_trusted_epoch),
         cmocka_unit_test(false_certificates_and_other_chains_are_refused),
         cmocka_unit_test(keys_must_be_endorsed_and_are_bounded),
         cmocka_unit_test(an_update_drops_only_what_the_order_says),

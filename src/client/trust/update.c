@@ -92,6 +92,7 @@ static enum cr_err check_chain(struct cr_trust_job *job, uint32_t node)
     const enum cr_err err = cr_trust_get(job, node, path, &status);
     if (err != CR_OK) return err;
     const bool is_read = cr_client_chain_read(status, &chain);
+    job->nodes[node].is_fetching = json_is_true(json_object_get(status, "lacks_certificates"));
     json_decref(status);
     if (!is_read) return cr_trust_skip_malformed(job, node, path);
     if (cr_hash_equal(&chain.genesis_id, &job->order->genesis->id)) return CR_OK;

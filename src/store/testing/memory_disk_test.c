@@ -182,6 +182,38 @@ static void a_failed_sync_loses_writes(void **state)
     assert_int_equal(byte, 'a');
 }
 
+/* Must hold: a renamed folder has its files, also through an open descriptor, and replaces only an
+ * empty folder. */
+static void a_folder_moves_with_its_files(void **state)
+{
+    (void)state;
+    const struct cr_files *io = test_files;
+    assert_int_equal(io->make_folder(io->context, "a"), 0);
+    assert_int_equal(io->make_folder(io->context, "ab"), 0);
+    file_write("a/file", 0, "a", 1);
+    const int folder = cr_files_open(io, CR_NO_FOLDER, "a", O_RDONLY | O_DIRECTORY);
+    assert_int_equal(io->rename(io->context, CR_NO_FOLDER, "ab", "a"), -1);
+    assert_int_equal(errno, ENOTEMPTY);
+    assert_int_equal(io->rename(io->context, CR_NO_FOLDER, "a", "ab"), 0);
+    assert_false(cr_files_has(io, CR_NO_FOLDER, "a"));
+    assert_true(cr_files_has(io, CR_NO_FOLDER, "ab/file"));
+    assert_true(cr_files_has(io, folder, "file"));
+}
+
+/* Must hold: a disk without inodes refuses new files and folders, until a file is removed. */
+static void inodes_run_out(void **state)
+{
+    (void)state;
+    const struct cr_files *io = test_files;
+    file_write("file", 0, "a", 1);
+    fault->names_max = cr_memory_disk_names(io->context);
+    assert_int_equal(cr_files_open(io, CR_NO_FOLDER, "new", O_WRONLY | O_CREAT), -1);
+    assert_int_equal(errno, ENOSPC);
+    assert_int_equal(io->make_folder(io->context, "new"), -1);
+    assert_true(cr_files_remove(io, CR_NO_FOLDER, "file"));
+    assert_int_equal(io->make_folder(io->context, "new"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +221,8 @@ int main(void)
         DISK_TEST(each_sector_is_old_or_new),
         DISK_TEST(names_need_a_sync_of_their_folder),
         DISK_TEST(a_failed_sync_loses_writes),
+        DISK_TEST(a_folder_moves_with_its_files),
+        DISK_TEST(inodes_run_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

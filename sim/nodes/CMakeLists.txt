@@ -2,8 +2,8 @@
 #
 # Whole nodes on simulated machines (docs/internals/simulator-nodes.md).
 cr_rarely_sanitized()
-set(sources advice.c commands.c damage.c disk.c http.c keys.c kernel.c machine.c main.c naive.c network.c
-    operator.c paths.c payers.c readers.c sweep.c threads.c holes.c world.c)
+set(sources advice.c commands.c damage.c disk.c http.c keys.c kernel.c machine.c main.c memory.c naive.c
+    network.c operator.c paths.c payers.c readers.c sweep.c threads.c holes.c world.c)
 cr_program(creto-sim-nodes SOURCES ${sources} USES node repair cli)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
 foreach(source ${sources})

@@ -2,7 +2,6 @@
 /* main.c: runs whole nodes on simulated machines (docs/internals/simulator-nodes.md). */
 #include <getopt.h>
 #include <inttypes.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -185,8 +184,6 @@ int main(int argc, char **argv)
                                  .prints_trace = arguments.trace,
                                  .has_contracts = arguments.contracts,
                                  .is_sweep = arguments.damage};
-    /* A node touches little of what it allocates. Fresh pages spare calloc the zeroing. */
-    mallopt(M_MMAP_THRESHOLD, 128 * 1024);
     if (arguments.damage) cr_sweep_init();
     while (has_seeds_left(&arguments)) {
         if (arguments.damage)

@@ -13,8 +13,6 @@
 #include "os/clock.h"
 #include "os/thread.h"
 
-#define EXPIRED "api.certificate, or an issuer in that file, has expired: renew it"
-
 enum { LOOK_US = 1000 * 1000 }; /* between two looks at the files */
 
 /* What the files say. NULL: not configured. */
@@ -27,6 +25,7 @@ struct cr_access {
     const struct cr_config *config;
     struct cr_hash own_token;
     struct cr_renewal renewal;
+    int64_t retry_s;         /* when a refused certificate becomes valid; 0: none waits */
     struct cr_thread thread; /* its lock protects the rest */
     struct loaded loaded;
     bool wants_reload, has_failed;
@@ -72,27 +71,40 @@ static void unload(struct loaded *loaded)
     free(loaded->tokens);
 }
 
+static int64_t wall_s(void)
+{
+    return (int64_t)(cr_wall_ms() / 1000);
+}
+
 static int64_t seconds_left(SSL_CTX *tls)
 {
-    return cr_http_tls_expiry_s(tls) - (int64_t)(cr_wall_ms() / 1000);
+    return cr_http_tls_validity(tls).until_s - wall_s();
 }
 
-static bool is_expired(const struct loaded *loaded)
+/* `fault` is that of cr_validity_fault. */
+static bool check_dates(const char *fault, struct cr_config_failure *failure)
 {
-    return loaded->tls && seconds_left(loaded->tls) < 0;
+    if (!fault) return true;
+    (void)snprintf(failure->text, sizeof failure->text,
+                   "api.certificate, or an issuer in that file, %s", fault);
+    return false;
 }
 
-/* An expired certificate must not keep a validator from starting. */
-static void warn_if_expired(const struct loaded *loaded)
+/* The dates of a certificate must not keep a validator from starting. */
+static void warn_of_dates(const struct loaded *loaded)
 {
-    if (is_expired(loaded)) report(CR_LOG_LEVEL_ERROR, "certificate-expired", EXPIRED);
+    struct cr_config_failure failure;
+    if (check_dates(cr_validity_fault(cr_http_tls_validity(loaded->tls), wall_s()), &failure))
+        return;
+    const char *event = seconds_left(loaded->tls) < 0 ? "certificate-expired" : "certificate-early";
+    report(CR_LOG_LEVEL_ERROR, event, failure.text);
 }
 
 bool cr_access_check(const struct cr_config *config, struct cr_config_failure *failure)
 {
     struct loaded loaded;
     const bool is_valid = load(config, &loaded, failure);
-    warn_if_expired(&loaded);
+    warn_of_dates(&loaded);
     unload(&loaded);
     return is_valid;
 }
@@ -101,7 +113,7 @@ static void report_loaded(const struct cr_config *config, const struct loaded *l
 {
     char tokens[16] = "off";
     if (loaded->tokens) (void)snprintf(tokens, sizeof tokens, "%" PRIu32, loaded->tokens->count);
-    warn_if_expired(loaded);
+    warn_of_dates(loaded);
     cr_report(CR_LOG_LEVEL_INFO, "api", "access-loaded",
               "tls=%s tokens=%s text=\"a change of creto.conf needs a restart\"",
               loaded->tls ? config->api_tls : "off", tokens);
@@ -112,7 +124,13 @@ static void reload(struct cr_access *access)
     struct cr_config_failure failure;
     struct loaded next, old = access->loaded;
     bool is_valid = load(access->config, &next, &failure);
-    if (is_valid && is_expired(&next) && !is_expired(&old)) is_valid = fail(&failure, EXPIRED);
+    access->retry_s = 0;
+    if (is_valid) {
+        const char *fault =
+            cr_validity_refuse(cr_http_tls_validity(old.tls), cr_http_tls_validity(next.tls),
+                               wall_s(), &access->retry_s);
+        is_valid = check_dates(fault, &failure);
+    }
     cr_thread_lock(&access->thread);
     if (is_valid) access->loaded = next;
     access->has_failed = !is_valid;
@@ -138,7 +156,8 @@ static void *run(void *context)
     while (!access->thread.stopping) {
         if (!access->wants_reload && cr_thread_wait_until(&access->thread, cr_now_us() + LOOK_US))
             continue;
-        const bool is_wanted = access->wants_reload;
+        const bool is_wanted =
+            access->wants_reload || (access->retry_s != 0 && wall_s() >= access->retry_s);
         access->wants_reload = false;
         cr_thread_unlock(&access->thread);
         const uint64_t stamp = stamp_of(access->config);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "audit/epoch_json.h"
 #include "config/config_text.h"
@@ -97,7 +98,17 @@ static enum cr_err load_tls(struct cr_credentials *c, char why[CR_WHY_BYTES])
     const struct cr_http_tls_files files = {.certificate = c->paths[CR_FILE_CERTIFICATE],
                                             .authorities = c->paths[CR_FILE_AUTHORITIES]};
     SSL_CTX *next = cr_http_tls_new(&files, false, why, CR_WHY_BYTES);
+    c->retry_s = 0;
     if (!next) return CR_ERR_CONFIG;
+    const char *fault = NULL;
+    if (c->tls) {
+        fault = cr_validity_refuse(cr_http_tls_validity(c->tls), cr_http_tls_validity(next),
+                                   time(NULL), &c->retry_s);
+    }
+    if (fault) {
+        SSL_CTX_free(next);
+        return cr_client_fail(why, CR_ERR_CONFIG, "%s: a certificate %s", files.certificate, fault);
+    }
     SSL_CTX_free(c->tls);
     c->tls = next;
     return CR_OK;
@@ -230,6 +241,8 @@ enum cr_err cr_credentials_renew(struct cr_credentials *credentials, char why[CR
         if (path && cr_renewal_is_due(&credentials->renewals[i], stamp_of(path)))
             return loaders[i](credentials, why);
     }
+    if (credentials->retry_s != 0 && time(NULL) >= credentials->retry_s)
+        return load_tls(credentials, why);
     return CR_ERR_NOT_FOUND;
 }
 

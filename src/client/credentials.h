@@ -20,7 +20,8 @@ struct cr_credentials {
     char *paths[CR_FILES]; /* NULL: not given */
     struct cr_renewal renewals[CR_FILES];
     struct cr_text_file tokens;
-    SSL_CTX *tls; /* see cr_credentials_tls */
+    SSL_CTX *tls;    /* see cr_credentials_tls */
+    int64_t retry_s; /* when a refused certificate becomes valid; 0: none waits */
     json_t *trust_json;
     struct cr_trust trust; /* `chain` is NULL without one */
 

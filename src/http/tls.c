@@ -122,10 +122,15 @@ SSL *cr_http_tls_dial(SSL_CTX *context, const char *host)
     return NULL;
 }
 
+static int64_t seconds_of(const ASN1_TIME *time)
+{
+    struct tm date;
+    return ASN1_TIME_to_tm(time, &date) == 1 ? timegm(&date) : 0;
+}
+
 static int64_t expiry_of(const X509 *certificate)
 {
-    struct tm end;
-    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? timegm(&end) : 0;
+    return seconds_of(X509_get0_notAfter(certificate));
 }
 
 static int64_t first_expiry_of(const STACK_OF(X509) * chain)
@@ -154,13 +159,35 @@ bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session)
     return accepts;
 }
 
-int64_t cr_http_tls_expiry_s(SSL_CTX *context)
+struct cr_validity cr_http_tls_validity(SSL_CTX *context)
 {
     STACK_OF(X509) *issuers = NULL;
+    const X509 *own = context ? SSL_CTX_get0_certificate(context) : NULL;
+    if (!own) return (struct cr_validity){0, INT64_MAX};
+    struct cr_validity all = {seconds_of(X509_get0_notBefore(own)), expiry_of(own)};
     (void)SSL_CTX_get0_chain_certs(context, &issuers);
-    const int64_t own = expiry_of(SSL_CTX_get0_certificate(context)),
-                  first = first_expiry_of(issuers);
-    return own < first ? own : first;
+    for (int i = 0; i < sk_X509_num(issuers); i++) {
+        const X509 *issuer = sk_X509_value(issuers, i);
+        const int64_t from_s = seconds_of(X509_get0_notBefore(issuer));
+        if (from_s > all.from_s) all.from_s = from_s;
+        if (expiry_of(issuer) < all.until_s) all.until_s = expiry_of(issuer);
+    }
+    return all;
+}
+
+const char *cr_validity_fault(struct cr_validity validity, int64_t now_s)
+{
+    if (now_s > validity.until_s) return "has expired: renew it";
+    if (now_s < validity.from_s) return "is not valid yet: wait until it is, or check the clock";
+    return NULL;
+}
+
+const char *cr_validity_refuse(struct cr_validity old, struct cr_validity next, int64_t now_s,
+                               int64_t *retry_s)
+{
+    const char *fault = cr_validity_fault(old, now_s) ? NULL : cr_validity_fault(next, now_s);
+    *retry_s = fault && now_s < next.from_s ? next.from_s : 0;
+    return fault;
 }
 
 /* Both work on copies, because OpenSSL uses a session only once. After a failure the next handshake

@@ -23,8 +23,19 @@ SSL_CTX *cr_http_tls_new(const struct cr_http_tls_files *files, bool is_server, 
 SSL *cr_http_tls_dial(SSL_CTX *context, const char *host);
 /* Whether the authorities of `context` accept the client of a session now. */
 bool cr_http_tls_accepts(SSL_CTX *context, const SSL *session);
-/* The Unix time at which the first certificate of our chain expires. */
-int64_t cr_http_tls_expiry_s(SSL_CTX *context);
+
+/* The Unix times between which all certificates of a chain are valid. */
+struct cr_validity {
+    int64_t from_s, until_s;
+};
+/* Of our chain. Without a context or a certificate it has no limits. */
+struct cr_validity cr_http_tls_validity(SSL_CTX *context);
+/* NULL if the chain is valid now. Otherwise the end of a sentence: "has expired: renew it". */
+const char *cr_validity_fault(struct cr_validity validity, int64_t now_s);
+/* A chain that is not valid replaces no valid one. Returns the fault of `next`, or NULL if it may
+ * replace `old`. *retry_s is the time at which a refused chain becomes valid, or 0. */
+const char *cr_validity_refuse(struct cr_validity old, struct cr_validity next, int64_t now_s,
+                               int64_t *retry_s);
 
 void cr_http_ticket_offer(const struct cr_http_ticket *ticket, SSL *session);
 void cr_http_ticket_renew(struct cr_http_ticket *ticket, const SSL *session);

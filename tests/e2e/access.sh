@@ -77,6 +77,14 @@ check 'an expired one is not taken' equal \
     "$(code_of --cacert next.crt "$base/livez") $(figure creto_api_reload_failed)" '200 1'
 cp next.crt tls.crt
 check 'a change is noticed without a signal' wait_until 20 eval '[ "$(figure creto_api_reload_failed)" = 0 ]'
+valid_in next 86400 >early.crt && mv early.crt tls.crt && reload
+check 'one of tomorrow is not taken' equal \
+    "$(code_of --cacert next.crt "$base/livez") $(figure creto_api_reload_failed)" '200 1'
+check 'config check warns of it' fails_with 0 'not valid yet' "$creto" config check --home node0
+valid_in next 3 >early.crt && mv early.crt tls.crt && reload
+lasts_a_week() { [ "$(figure creto_api_certificate_expiry_seconds)" -gt 604800 ]; }
+check 'an early one is taken once it is valid' wait_until 20 lasts_a_week
+cp next.crt tls.crt
 check 'no log or metric has a token' eval \
     '! curl --silent -H @node0/client.header "$(url 0)/metrics" | cat - node0/node.log | grep -q "$token"'
 

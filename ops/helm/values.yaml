@@ -57,6 +57,7 @@ user: 10001
 group: 10001
 
 startupSeconds: 86400 # how long a start may take to open its port
+stopWaitSeconds: 120 # how long a pod that is to end waits until the chain can go on without it
 storageClass: ''
 storage: {keys: 1Gi, data: 64Gi} # a member can raise them later; in a trial they must stay
 resources: {requests: {cpu: '1', memory: 1Gi}}

@@ -152,7 +152,8 @@ struct cr_submission {
     uint64_t proposals_fuel;     /* also for the node's own use */
 };
 
-struct cr_text; /* api/text.h */
+struct cr_roll_call; /* peer/roll_call.h */
+struct cr_text;      /* api/text.h */
 
 /* An offence that is recorded on the chain. */
 struct cr_api_offence {
@@ -194,6 +195,9 @@ struct cr_api_backend {
     /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
     uint32_t (*offences)(void *context, struct cr_api_offence *out);
     void (*activity)(void *context, struct cr_node_activity *out);
+    /* Copies the last roll call if it began at `since_us` or later. Otherwise it has one made, and
+     * returns false; CR_NEWS_ROLL_CALL follows. */
+    bool (*roll_call)(void *context, uint64_t since_us, struct cr_roll_call *out);
     /* A copy of the newest signed head of the log, or that of the state after `commit`; or NULL. */
     struct cr_signed_head *(*find_signed)(void *context, enum cr_tree_kind kind, uint64_t commit);
     /* Has one signed; CR_NEWS_SIGNED follows. `summary` is NULL for the log. False: the state after
@@ -249,7 +253,7 @@ void cr_api_set_level(struct cr_api *api, enum cr_degraded level);
 void cr_api_set_stale(struct cr_api *api, enum cr_stale stale);
 
 /* Wakes the requests that wait for this. Any thread. */
-enum cr_news { CR_NEWS_EXECUTED = 1, CR_NEWS_SIGNED };
+enum cr_news { CR_NEWS_EXECUTED = 1, CR_NEWS_SIGNED, CR_NEWS_ROLL_CALL };
 void cr_api_announce(struct cr_api *api, enum cr_news news);
 
 struct cr_api_result {

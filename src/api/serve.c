@@ -68,6 +68,7 @@ static const struct route {
     {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
     {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
     {"GET", "/v1/node/dag", false, true, SHORT, cr_serve_dag},
+    {"GET", "/v1/node/may-stop", false, true, SHORT, cr_serve_may_stop},
     {"GET", "/v1/status", false, false, QUICK, cr_serve_short_status},
     {"GET", "/startupz", false, false, HEALTH, cr_serve_startupz},
     {"GET", "/livez", false, false, HEALTH, cr_serve_livez},

@@ -21,7 +21,7 @@ cr_layer(cli
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
-        query/status.c query/transaction.c query/watch.c
+        query/may_stop.c query/status.c query/transaction.c query/watch.c
         recover/recover.c
         repair/job.c repair/repair.c
         seal/collections.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
@@ -40,7 +40,7 @@ cr_layer(cli
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
-    USES base crypto crypto_ossl wasm wire consensus ledger core os json age store config audit client link gateway node repair
+    USES base crypto crypto_ossl wasm wire consensus ledger peer core os json age store config audit client link gateway node repair
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)
 
 # The kits and examples, which contract/templates.c takes into the program as text.

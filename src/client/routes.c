@@ -701,6 +701,19 @@ static const struct cr_shape_member node_status_shape[] = {
     MAY("advice", TEXT),
     NEEDS("version", TEXT),
     {0}};
+static const struct cr_shape_member may_stop_shape[] = {
+    NEEDS("may_stop", FLAG),
+    NEEDS("reason", TEXT),
+    NEEDS("text", TEXT),
+    MAY("validator", TEXT),
+    MAY("stake_remaining", COUNT),
+    MAY("stake_quorum", COUNT),
+    MAY("missing", TEXT, LIST),
+    NEEDS("validator", ANY, IF(HAS("missing"))),
+    NEEDS("stake_remaining", ANY, IF(HAS("missing"))),
+    NEEDS("stake_quorum", ANY, IF(HAS("missing"))),
+    NEEDS("missing", ANY, IF(HAS("stake_quorum"))),
+    {0}};
 static const struct cr_shape_member lane_shape[] = {
     NEEDS("name", TEXT),
     MAY("last_round", COUNT),
@@ -767,6 +780,7 @@ const struct cr_route cr_routes[] = {
     ROUTE("/v1/prefixes/", KEY, "", COMPARED, prefix_shape, NULL),
     ROUTE("/v1/status", NONE, "", LOCAL, status_shape, NULL),
     ROUTE("/v1/node/status", NONE, "", LOCAL, node_status_shape, NULL),
+    ROUTE("/v1/node/may-stop", NONE, "", LOCAL, may_stop_shape, NULL),
     ROUTE("/v1/node/dag", NONE, "", LOCAL, dag_shape, NULL),
     ROUTE("/metrics", NONE, "", LOCAL, NULL, NULL),
     ROUTE("/startupz", NONE, "", LOCAL, health_shape, NULL),

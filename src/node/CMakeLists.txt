@@ -8,7 +8,7 @@ cr_layer(node
         metrics/sample.c metrics/status.c
         log_repair_phase.c peers/backfiller.c peers/epochs_file.c peers/log_repairer.c
         peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
-        peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/snapshot_server.c
+        peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/roll_caller.c peers/snapshot_server.c
         pipeline/background.c
         pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
         pipeline/vertex_signer.c

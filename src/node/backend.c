@@ -357,6 +357,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
                                    .metrics = cr_node_metrics,
                                    .offences = offences,
                                    .activity = activity,
+                                   .roll_call = cr_roll_caller_find,
                                    .find_signed = find_signed,
                                    .want_signed = want_signed,
                                    .fetches_history = fetches_history,

@@ -95,7 +95,9 @@ static void on_waiting(struct cr_node *node)
 {
     struct cr_mempool_stats stats;
     cr_mempool_stats(node->mempool, &stats);
-    cr_host_on_waiting(node->host, cr_host_is_member(node->view) ? stats.waiting : 0);
+    /* A roll call ends an idle pause as a transaction does. */
+    const uint32_t waiting = stats.waiting + node->roll_caller.wants_round;
+    cr_host_on_waiting(node->host, cr_host_is_member(node->view) ? waiting : 0);
 }
 
 /* Otherwise it would do the work of a second at once, with bytes that have left the caches. */
@@ -192,6 +194,7 @@ static void turn(struct cr_node *node)
     cr_disk_kick_if_urgent(node->disk); /* it works while commits are executed */
     send_answers(node);
     cr_backfiller_send(node->backfiller);
+    cr_roll_caller_turn(node);
     on_waiting(node);
     run_commits(node);
     if (!node->stopping) run_host(node);

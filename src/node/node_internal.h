@@ -20,6 +20,7 @@
 #include "node/peers/backfiller.h"
 #include "node/peers/log_server.h"
 #include "node/peers/log_source.h"
+#include "node/peers/roll_caller.h"
 #include "node/pipeline/body.h"
 #include "node/pipeline/disk.h"
 #include "node/pipeline/executor.h"
@@ -232,6 +233,7 @@ struct cr_node {
     enum cr_space space;
     enum cr_space space_near; /* with a third less free space */
     struct cr_degraded_mode degraded;
+    struct cr_roll_caller roll_caller;
     struct cr_space_warning space_warned;
     struct cr_shortage shortage; /* the worst of those that the node only warns about */
     struct cr_space_warning shortage_warned;

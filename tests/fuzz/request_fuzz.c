@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "api/api.h"
+#include "peer/roll_call.h"
 #include "store/index/index_internal.h"
 #include "store/log/log_internal.h"
 #include "store/state/state_internal.h"
@@ -38,11 +39,21 @@ static bool on_pending(void *context, const struct cr_hash *id)
     return id->bytes[0] % 2 == 0;
 }
 
+static bool on_roll_call(void *context, uint64_t since_us, struct cr_roll_call *out)
+{
+    (void)context;
+    *out = (struct cr_roll_call){.began_us = since_us, .epoch = CR_GENESIS_EPOCH, .round = 1};
+    return true;
+}
+
 static struct cr_api_backend make_backend(void)
 {
     static struct cr_genesis genesis; /* not const: it would take megabytes of the program */
-    struct cr_api_backend backend = {
-        .status = on_status, .submit = on_submit, .pending = on_pending, .genesis = &genesis};
+    struct cr_api_backend backend = {.status = on_status,
+                                     .submit = on_submit,
+                                     .pending = on_pending,
+                                     .roll_call = on_roll_call,
+                                     .genesis = &genesis};
     const struct cr_files *io = cr_memory_disk_files(cr_memory_disk_new());
     const struct cr_state_options state = {
         .io = io, .file_bytes = 65536, .rows_bytes = 65536, .saved_bytes = 65536};

@@ -23,6 +23,9 @@ ids="$pod.securityContext | [.runAsUser, .runAsGroup, .fsGroup]"
 check 'and the owner of the files' has StatefulSet creto "$ids" '[10001,10001,10001]'
 check 'a start may take a day' has StatefulSet creto \
     "$pod.containers[0].startupProbe | .periodSeconds * .failureThreshold" 86400
+check 'a pod waits until it may stop, and then has time to do so' has StatefulSet creto \
+    "$pod | [.containers[0].lifecycle.preStop.exec.command[1, -1], .terminationGracePeriodSeconds]" \
+    '["may-stop","120s",240]'
 # With --reuse-values, the values of the installed chart take the place of the defaults.
 cp -r ops/helm "$home/reused"
 cat >"$home/reused/values.yaml" <<'END'

@@ -275,6 +275,7 @@ def check_log(w):
 # ---- nodes and services ----
 
 scenario("status", no_words, varies=r"\d+")
+scenario("may-stop", no_words, code=1)
 scenario("doctor", lambda w: f"--home {w.net.home}/node0 --api {w.net.proxy} --json", drive=services.doctor)
 scenario("bench", lambda w: "--rate 2 --seconds 1 --clients 1 --json", drive=services.bench,
          counted=lambda transactions: [])  # each run is a new load

@@ -46,6 +46,7 @@ export const ROUTES: Record<string, [kind: string, shape: string, names: string]
   "/v1/prefixes/{key}": ["compared", "Prefix", ""],
   "/v1/status": ["local", "Status", ""],
   "/v1/node/status": ["local", "NodeStatus", ""],
+  "/v1/node/may-stop": ["local", "MayStop", ""],
   "/v1/node/dag": ["local", "Dag", ""],
   "/metrics": ["local", "", ""],
   "/startupz": ["local", "Health", ""],
@@ -400,6 +401,12 @@ export const SHAPES: Record<string, string[]> = {
     "chain => degraded_level:any peers_up:any stake_up:any stake_quorum:any",
     "chain => mempool_transactions:any syncing:any probing:any halted:any leaders_absent:any",
     "chain => leaders_bad:any contradicted_by:any version:any",
+  ],
+  "MayStop": [
+    "may_stop:flag reason:text text:text validator?text stake_remaining?count",
+    "stake_quorum?count missing?[text]",
+    "missing => validator:any stake_remaining:any stake_quorum:any",
+    "stake_quorum => missing:any",
   ],
   "Lane": [
     "name:text last_round?count slots_committed?count slots_skipped?count suspended?text",

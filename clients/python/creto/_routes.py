@@ -45,6 +45,7 @@ ROUTES: dict[str, list[str]] = {
     "/v1/prefixes/{key}": ["compared", "Prefix", ""],
     "/v1/status": ["local", "Status", ""],
     "/v1/node/status": ["local", "NodeStatus", ""],
+    "/v1/node/may-stop": ["local", "MayStop", ""],
     "/v1/node/dag": ["local", "Dag", ""],
     "/metrics": ["local", "", ""],
     "/startupz": ["local", "Health", ""],
@@ -398,6 +399,12 @@ SHAPES: dict[str, list[str]] = {
         "chain => degraded_level:any peers_up:any stake_up:any stake_quorum:any",
         "chain => mempool_transactions:any syncing:any probing:any halted:any leaders_absent:any",
         "chain => leaders_bad:any contradicted_by:any version:any",
+    ],
+    "MayStop": [
+        "may_stop:flag reason:text text:text validator?text stake_remaining?count",
+        "stake_quorum?count missing?[text]",
+        "missing => validator:any stake_remaining:any stake_quorum:any",
+        "stake_quorum => missing:any",
     ],
     "Lane": [
         "name:text last_round?count slots_committed?count slots_skipped?count suspended?text",

@@ -4,6 +4,7 @@
 {{- $isMember := (.Values.member).name }}
 {{- $tls := (.Values.tls).secret }}
 {{- $port := ternary "port: 7443, scheme: HTTPS" "port: 7080" (not (empty $tls)) }}
+{{- $stopWait := hasKey .Values "stopWaitSeconds" | ternary .Values.stopWaitSeconds 120 | int }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ $name }}}
@@ -46,7 +47,7 @@ spec:
     metadata: {labels: {creto: {{ $name }}}}
     spec: {{- include "pod" . | nindent 6 }}
       {{- include "spread" . | nindent 6 }}
-      terminationGracePeriodSeconds: 120
+      terminationGracePeriodSeconds: {{ add $stopWait 120 }}
       volumes: {{- include "volumes" . | nindent 8 }}
         {{- if $isMember }}{{ include "claimsOf" (print $name "-0") | nindent 8 }}{{ end }}
       {{- include "signer" . | nindent 6 }}
@@ -70,6 +71,9 @@ spec:
           readinessProbe:
             httpGet: {path: {{ if (.Values.member).standby }}/startupz{{ else }}/readyz{{ end }}, {{ $port }}}
             timeoutSeconds: 5
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/bin/creto, may-stop, --home, /var/lib/creto, --wait, {{ $stopWait }}s]}
           resources: {{ toJson .Values.resources }}
           securityContext: {{ include "confined" . }}
           volumeMounts: {{- include "mounts" . | nindent 12 }}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto may-stop */
+#include "peer/may_stop.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+#include "cli/requests.h"
+#include "os/clock.h"
+
+enum { ASK_MS = 15 * 1000, PAUSE_US = 500 * 1000 };
+
+static bool has_reason(const json_t *answer, enum cr_stop_reason reason)
+{
+    return strcmp(cr_client_text(answer, "reason"), cr_stop_reason_name(reason)) == 0;
+}
+
+static int exit_code_of(const json_t *answer)
+{
+    if (json_is_true(json_object_get(answer, "may_stop"))) return CR_EXIT_OK;
+    return has_reason(answer, CR_STOP_UNKNOWN) ? CR_EXIT_UNKNOWN : CR_EXIT_FAILED;
+}
+
+static void print_answer(FILE *out, const char *verdict, const json_t *answer)
+{
+    const json_t *missing = json_object_get(answer, "missing");
+    fprintf(out, "%-8s %s\n", verdict, cr_client_text(answer, "text"));
+    if (missing == NULL) return;
+    fprintf(out, "votes    %" PRIu64 " without %s; a quorum needs %" PRIu64 "\n",
+            cr_client_number(answer, "stake_remaining"), cr_client_text(answer, "validator"),
+            cr_client_number(answer, "stake_quorum"));
+    for (size_t i = 0; i < json_array_size(missing); i++)
+        fprintf(out, "missing  %s\n", cr_client_word(json_array_get(missing, i)));
+}
+
+/* Whether waiting can turn this result into a yes. */
+static bool may_change(const struct cr_read *read)
+{
+    if (read->json == NULL) return read->err == CR_ERR_UNAVAILABLE && read->status != 404;
+    return exit_code_of(read->json) != CR_EXIT_OK && !has_reason(read->json, CR_STOP_ALWAYS_NEEDED);
+}
+
+/* Leaves the last result in *read. While it waits, it prints each new reason. */
+static enum cr_found ask_until(struct cr_client *client, const char *path, uint64_t until_us,
+                               struct cr_read *read)
+{
+    const struct timespec pause = cr_timespec_of_us(PAUSE_US);
+    const struct cr_question *question = CR_GET(path, .timeout_ms = ASK_MS);
+    json_t *told = NULL;
+    enum cr_found found = cr_read(client, question, read);
+    for (bool is_first = true; may_change(read) && cr_now_us() < until_us; is_first = false) {
+        if (read->json == NULL && (is_first || told != NULL))
+            fprintf(stderr, "waiting  %s\n", read->why);
+        if (read->json != NULL && !json_equal(read->json, told))
+            print_answer(stderr, "waiting", read->json);
+        json_decref(told);
+        told = cr_read_take(read);
+        (void)nanosleep(&pause, NULL);
+        found = cr_read(client, question, read);
+    }
+    json_decref(told);
+    return found;
+}
+
+static int report_failure(struct cr_read *read)
+{
+    if (read->err == CR_ERR_PERMISSION) return cr_cli_read_failure(read);
+    if (read->status == 400) { /* the name is wrong */
+        (void)cr_cli_read_failure(read);
+        return CR_EXIT_USAGE;
+    }
+    if (read->status != 404) return cr_cli_unknown("whether the node may stop", read);
+    cr_read_free(read);
+    return cr_cli_fail(
+        CR_EXIT_UNKNOWN,
+        "this server cannot tell; ask a member that is newer than 0.4.0: creto may-stop NAME --api URL");
+}
+
+static int run_may_stop(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words name;
+    static struct cr_urls urls;
+    struct cr_nodes named = {0};
+    struct cr_read read;
+    char path[64 + CR_NAME_BYTES_MAX];
+    uint64_t wait_s = 0;
+    bool json = false;
+    const struct cr_option list[] = {
+        CR_OPT_NODES_WITH(&named, NULL),
+        CR_OPT_SECONDS("wait", &wait_s, 0, 86400, "ask again for so long, until the answer is yes"),
+        CR_OPT_JSON(&json),
+    };
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &name);
+    if (code >= 0) return code;
+    if (name.count > 0 && !cr_name_ok(name.list[0]))
+        return cr_cli_fail(CR_EXIT_USAGE, "'%s' is not the name of a validator", name.list[0]);
+    if (named.api != NULL && named.home != NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "name the node by --api or by --home, not by both");
+    code = cr_cli_urls(&named, &urls);
+    if (code != CR_EXIT_OK) return code;
+    if (name.count == 0 && urls.count > 1)
+        return cr_cli_fail(CR_EXIT_USAGE, "there are several nodes: name the validator to stop");
+    (void)snprintf(path, sizeof path, "/v1/node/may-stop%s%s", name.count > 0 ? "?validator=" : "",
+                   name.count > 0 ? name.list[0] : "");
+    if (urls.count > 1) cr_network_prefer_ready(&urls);
+    if (ask_until(urls.client, path, cr_now_us() + wait_s * 1000000, &read) != CR_FOUND)
+        return report_failure(&read);
+    code = exit_code_of(read.json);
+    const char *refusal = code == CR_EXIT_UNKNOWN ? "unknown" : "no";
+    if (json)
+        cr_cli_print_json(json_incref(read.json));
+    else
+        print_answer(stdout, code == CR_EXIT_OK ? "yes" : refusal, read.json);
+    cr_read_free(&read);
+    return code;
+}
+
+const struct cr_command cr_may_stop_commands[] = {
+    {"may-stop", "[NAME]", run_may_stop, "Tell whether the chain goes on if a node stops now",
+     "  $ creto may-stop --home /var/lib/creto --wait 1h\n"
+     "\nThe question is about the node that is asked, or about the validator NAME.\n"
+     "The command exits with 0 for yes, with 1 for no, and with 5 if it could not find out.\n",
+     NULL},
+    {0},
+};

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: `creto may-stop` says yes only if the other members that sign now are a quorum.
+# Method: four idle validators. One is killed; later it stays connected, but loses its signer.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+may_stop() { "$creto" may-stop --api "$(url "$1")" "${@:2}"; }
+ask() { curl --silent "${@:2}" "$(url 0)/v1/node/may-stop" | jq -r "[$1] | join(\" \")"; }
+answers() { [ "$(ask '.reason, .missing[]?')" = "$1" ]; }
+start_signer() {
+    "$creto" signer start signer 2>>signer.log &
+    started+=($!) signer=$!
+}
+
+must 'four validators come up' up 4
+check 'each may stop' fails_with 0 'the others that sign are a quorum' may_stop 0 --wait 2m
+check 'a network needs a name' fails_with 2 'name the validator' "$creto" may-stop --home .
+check 'that it knows' fails_with 2 'no validator has this name' may_stop 0 nobody
+
+kill -KILL "$(cut -d ' ' -f 1 node3/node.pid)"
+check 'a peer that was killed a moment ago does not count' equal "$(ask .may_stop)" false
+check 'the answer names it' wait_until 20 answers 'needed node3'
+check 'a wait ends with no' fails_with 1 'missing  node3' may_stop 0 --wait 1s
+check 'a node that is down gives no yes' fails_with 5 'whether the node may stop' may_stop 3
+check 'another node answers for it' works may_stop 0 node3 --wait 2m
+
+start_signer
+must 'it gets a signer' wait_until 20 "$creto" signer add signer --home node3
+may_stop 1 --wait 4m &>waited &
+started+=($!)
+must 'it returns' localnet restart 3
+check 'which ends a wait' wait $!
+
+kill "$signer" && wait "$signer"
+check 'a peer that cannot sign does not count' equal "$(ask .may_stop)" false
+check 'although it is connected' wait_until 20 eval '[ "$(field 0 .peers_up)" = 3 ]'
+start_signer
+check 'the route can wait, too' equal "$(ask .may_stop -H 'Prefer: wait=60')" true
+
+make_newcomer 4
+must 'a fifth validator is added' \
+    works "$creto" validator add node4/validator.json --key client.key --pending pending --api "$(url 0)"
+check 'the next committee counts' wait_until 20 answers 'needed-next-epoch node4'

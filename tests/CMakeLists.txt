@@ -54,6 +54,8 @@ cr_e2e(LONG SCRIPTS contract_kits)
 cr_e2e(LONG SCRIPTS log_repair lost_records)
 cr_e2e(LONG SCRIPTS discard)
 
+cr_e2e(SCRIPTS late_disks)
+cr_e2e(LONG SCRIPTS may_stop)
 cr_e2e(SCRIPTS idempotency options second_decoder tables)
 if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(LONG SCRIPTS sealed)

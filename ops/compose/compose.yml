@@ -8,7 +8,7 @@ x-creto: &creto
   security_opt: ['no-new-privileges:true']
 x-node: &node
   <<: *creto
-  restart: on-failure:3
+  restart: on-failure # without a limit, because a disk may be mounted late
   stop_grace_period: 2m
   environment: {CRETO_NODE_GENESIS: /etc/creto/genesis.json, CRETO_API_LISTEN: '0.0.0.0:7080'}
 

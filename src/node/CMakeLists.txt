@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(node
     SOURCES backend.c bars_io.c crash.c drafts_io.c files.c frames.c halt.c host_io.c host_report.c node.c open.c open_api.c open_state.c
-        sandbox.c signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
+        mounts.c sandbox.c signaller.c start_check.c state_sync_phase.c stop.c tx_message_io.c
         receipts/collector.c receipts/cosigner.c receipts/cosigning.c receipts/key_exchange.c
         recovery/era.c recovery/lost_records.c recovery/stopped_node.c
         metrics/meter.c metrics/metric_table.c metrics/metrics.c metrics/metrics_text.c metrics/monitor.c

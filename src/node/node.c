@@ -410,9 +410,11 @@ int cr_node_run(const struct cr_config *config)
     keep_freed_memory();
     cr_report_level(config->log_level);
     const bool is_confined = config->sandbox && !config->core_dumps;
+    /* Without its keys the start fails, and the home may be a bare mount point. */
+    const bool has_keys = access(config->keys, F_OK) == 0;
     /* The right to make it later would also cover the configuration beside it. */
-    const bool has_new_data = is_confined && mkdir(config->data, 0700) == 0;
-    cr_access_prepare(config);
+    const bool has_new_data = is_confined && has_keys && mkdir(config->data, 0700) == 0;
+    if (has_keys) cr_access_prepare(config);
     if (is_confined)
         cr_sandbox_enter(config->keys, config->data);
     else

@@ -150,11 +150,16 @@ static int open_data(struct cr_node *node, uint64_t durable)
                  "cannot create '%.200s': %s; is its disk mounted?", data, strerror(errno));
         return cr_node_refuse(CR_EXIT_USAGE, "storage", failure.text);
     }
-    if (cr_files_lock_file(&cr_files_system, data, &node->data_lock, &failure) != CR_OK)
+    /* Without both, the log refuses to open. A bare mount point gets no lock before that. */
+    const bool is_bare = durable > 0 && !has_in_data(node, "log") && !has_in_data(node, "state");
+    if (!is_bare && cr_files_lock_file(&cr_files_system, data, &node->data_lock, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
-    if (open_log(node, durable, &failure) == CR_OK) return CR_EXIT_OK;
+    if (open_log(node, durable, &failure) == CR_OK) {
+        if (!is_bare) return CR_EXIT_OK;
+        return cr_node_refuse(CR_EXIT_IO, "storage", "its disk was mounted just now: start again");
+    }
     snprintf(lock, sizeof lock, "%s/lock", data);
-    if (made && cr_files_remove(&cr_files_system, CR_NO_FOLDER, lock))
+    if (made && (is_bare || cr_files_remove(&cr_files_system, CR_NO_FOLDER, lock)))
         (void)rmdir(data); /* the missing folder belongs there */
     return cr_node_refuse_store(&failure);
 }

@@ -16,6 +16,7 @@
 #include "api/access.h"
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
+#include "node/mounts.h"
 #include "node/peers/epochs_file.h"
 #include "node/signer/consensus_key.h"
 #include "node/upkeep/space.h"
@@ -286,6 +287,7 @@ enum cr_exit cr_start_check(const struct cr_config *config, const struct cr_gene
 {
     bool runs = false;
     uint64_t log_sequence = 0;
+    if (!cr_mounts_check(config, failure)) return CR_EXIT_IO;
     if (!cr_access_check(config, failure)) return CR_EXIT_USAGE;
     enum cr_exit code = check_signer(config, genesis, failure);
     if (code == CR_EXIT_OK) code = check_guard(config, consensus, &runs, &log_sequence, failure);

@@ -2,6 +2,7 @@
 /* creto config check|show|explain, creto start */
 #include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,13 +12,15 @@
 #include "cli/setup/saved_protocol.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "node/mounts.h"
 #include "node/start_check.h"
+#include "os/report.h"
 #include "store/keys/key_folder.h"
 #include "wire/features.h"
 
 struct home_flags {
     const char *home;
-    bool json;
+    bool json, expects_disks;
     struct cr_words *sets;
 };
 
@@ -29,20 +32,42 @@ static bool is_set_later(const struct cr_words *sets, uint32_t index, size_t nam
     return false;
 }
 
+/* With --late-disks, a path that cannot be reached is not a mistake in the configuration. */
+static bool is_late(const char *path, int mode)
+{
+    if (access(path, mode) == 0) return false;
+    (void)cr_cli_fail(CR_EXIT_IO, "%s: %s; is its disk mounted?", path, strerror(errno));
+    return true;
+}
+
+static bool has_late_path(const struct cr_config *config)
+{
+    char key[CR_PATH_BYTES_MAX], data[CR_PATH_BYTES_MAX];
+    memcpy(data, config->data, sizeof data);
+    return is_late(config->genesis, F_OK) || is_late(dirname(data), X_OK) ||
+           (cr_path_join(key, config->keys, "consensus.key") && is_late(key, F_OK));
+}
+
 /* Reads the flags and loads the configuration; -1: go on. */
 static int load(const struct cr_command *command, int words, char **word, struct home_flags *flags,
                 struct cr_config *config)
 {
+    char home[CR_PATH_BYTES_MAX];
+    const bool starts = strcmp(command->name, "start") == 0; /* its output is its log */
+    const struct cr_option json = CR_OPT_JSON(&flags->json);
+    const struct cr_option late_disks =
+        CR_OPT_SWITCH("late-disks", &flags->expects_disks,
+                      "exit with 74, not 2, if a folder, the genesis or the key is missing");
     const struct cr_option list[] = {
         CR_OPT_HOME(&flags->home),
         CR_OPT_LIST("set", "KEY=VALUE", flags->sets, "change one value, as section.key=value"),
         CR_OPT_KEPT_PASSPHRASE,
-        CR_OPT_JSON(&flags->json),
+        starts ? late_disks : json,
     };
-    const bool starts = strcmp(command->name, "start") == 0; /* its output is its log */
-    int code =
-        cr_options_read(command, words, word, list, CR_COUNT_OF(list) - (starts ? 1 : 0), NULL);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
+    if (flags->expects_disks && cr_cli_home(flags->home, home) && is_late(home, X_OK))
+        return CR_EXIT_IO;
     code = cr_cli_config_load(flags->home, config);
     if (code != CR_EXIT_OK) return code;
     struct cr_config_failure failure;
@@ -75,6 +100,15 @@ static int run_start(const struct cr_command *command, int words, char **word)
     struct home_flags flags = {.sets = &sets};
     const int code = load(command, words, word, &flags, &config);
     if (code >= 0) return code;
+    struct cr_config_failure failure;
+    char quoted[900];
+    if (!cr_mounts_check(&config, &failure)) {
+        cr_report(CR_LOG_LEVEL_ERROR, "node", "failed", "what=storage text=%s",
+                  cr_report_quote(failure.text, quoted, sizeof quoted));
+        return CR_EXIT_IO;
+    }
+    if (flags.expects_disks && has_late_path(&config)) return CR_EXIT_IO;
+    cr_mounts_remember(&config);
     return cr_passphrase_keep() ? cr_node_run(&config) : CR_EXIT_USAGE;
 }
 

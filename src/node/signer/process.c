@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "node/crash.h"
+#include "node/mounts.h"
 #include "node/sandbox.h"
 #include "node/signer/keyring.h"
 #include "node/start_check.h"
@@ -21,11 +22,13 @@
 #include "os/supervisor.h"
 
 enum { SIGNALS, LISTENER, CLIENTS, WATCHED_MAX = CLIENTS + 16, REPORT_EVERY_US = 1000 * 1000 };
+enum { MOUNT_LOOK_MS = 1000 };
 
 struct process {
     struct cr_keyring ring;
     struct pollfd watched[WATCHED_MAX];
     nfds_t count;
+    int bare_folder; /* the folder, if it had no key at the start; else -1 */
     uint64_t quiet_until_us;
     uint8_t request[CR_KEY_REQUEST_BYTES_MAX + 1];
 };
@@ -65,10 +68,26 @@ static bool serve(struct process *p, const struct pollfd *client)
     return is_sent;
 }
 
-static void serve_until_signal(struct process *p)
+/* A signer cannot tell its first start from a bare mount point. A disk that is mounted later hides
+ * the socket, so the signer then takes its files back, and has to start again. */
+static bool has_left_mount_point(const struct process *p)
+{
+    struct stat then, now;
+    if (p->bare_folder < 0 || fstat(p->bare_folder, &then) != 0 ||
+        stat(p->ring.folder, &now) != 0 || now.st_dev == then.st_dev)
+        return false;
+    (void)unlinkat(p->bare_folder, CR_SIGNER_SOCKET, 0);
+    (void)unlinkat(p->bare_folder, "lock", 0);
+    return true;
+}
+
+/* False: a disk was mounted on the folder. */
+static bool serve_until_signal(struct process *p)
 {
     while (p->watched[SIGNALS].revents == 0) {
-        if (poll(p->watched, p->count, -1) <= 0) continue;
+        const int ready = poll(p->watched, p->count, p->bare_folder < 0 ? -1 : MOUNT_LOOK_MS);
+        if (has_left_mount_point(p)) return false;
+        if (ready <= 0) continue;
         for (nfds_t i = p->count; i-- > CLIENTS;) {
             if (serve(p, &p->watched[i])) continue;
             (void)close(p->watched[i].fd);
@@ -79,6 +98,7 @@ static void serve_until_signal(struct process *p)
         const int fd = accept4(p->watched[LISTENER].fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (fd >= 0) p->watched[p->count++] = (struct pollfd){.fd = fd, .events = POLLIN};
     }
+    return true;
 }
 
 static int open_signals(void)
@@ -114,6 +134,7 @@ static enum cr_err open_process(struct process *p, struct cr_store_failure *fail
                              "'%s' must belong to this user, who alone may write it (chmod 710)",
                              folder);
     }
+    p->bare_folder = cr_folder_is_bare(folder) ? open(folder, O_PATH | O_CLOEXEC) : -1;
     if (cr_files_lock_file(&cr_files_system, folder, &lock, failure) != CR_OK) return failure->err;
     if (lstat(path, &file) == 0 && S_ISSOCK(file.st_mode)) (void)unlink(path);
     const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -137,9 +158,12 @@ int cr_signer_process_run(const char *folder, const char *passphrase)
         cr_sandbox_enter(folder, folder);
         cr_report(CR_LOG_LEVEL_INFO, "signer", "started", "version=" CR_VERSION);
         cr_supervisor_turn(cr_now_us());
-        serve_until_signal(&p);
-        if (cr_keyring_close(&p.ring)) return CR_EXIT_OK;
-        cr_store_fail_errno(&failure, "sync", folder);
+        if (!serve_until_signal(&p))
+            cr_store_fail(&failure, CR_ERR_IO, "a disk was mounted at '%s': start again", folder);
+        else if (cr_keyring_close(&p.ring))
+            return CR_EXIT_OK;
+        else
+            cr_store_fail_errno(&failure, "sync", folder);
     }
     report("failed", &failure);
     return failure.err == CR_ERR_CONFIG ? CR_EXIT_USAGE : (int)cr_start_exit_of(failure.err);

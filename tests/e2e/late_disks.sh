@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: while a disk is not mounted, a start changes nothing and exits with a code that its service repeats.
+# Method: each folder of a lone validator is a disk of its own, in a mount namespace. Without one, only links are tried.
+if [ -z "${E2E_MAY_MOUNT:-}" ] && unshare --map-root-user --mount true 2>/dev/null; then
+    E2E_MAY_MOUNT=1 exec unshare --map-root-user --mount "$0"
+fi
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+also_ended() { umount --lazy node0 signer away 2>/dev/null; }
+export CRETO_RECORDER_BYTES=0
+read -ra command < <(sed -n "s|/var/lib/creto/%i|node0|; s|^ExecStart=[^ ]*||p" \
+    "$CRETO_ROOT/ops/systemd/creto@.service")
+files() { find . -mindepth 1 -printf '%p %s %T@\n' | sort; }
+refuses() { # refuses TEXT
+    local before
+    before=$(files)
+    fails_with 74 "$1" timeout 20 "$creto" "${command[@]}" && diff <(echo "$before") <(files)
+}
+runs() { localnet restart 0 && wait_until 20 get 0 /v1/state/deed >/dev/null && localnet down; }
+new_disk() { mount -t tmpfs -o mode=700 none "$1"; }
+own_disk() { new_disk away && find "$1" -mindepth 1 -maxdepth 1 -exec mv -t away {} + && mount --move away "$1"; }
+folders=(node0 node0/keys node0/data node0/data/{log,state,history,index})
+
+must 'a validator comes up' up 1
+must 'and takes a record' works put 0 deed mine
+localnet down
+for folder in "${folders[@]}"; do
+    mv "$folder" away && ln -s "$home/none" "$folder"
+    check "$folder is a dangling link" refuses 'is its disk mounted'
+    rm "$folder" && mv away "$folder"
+done
+mv node0/data away && mkdir node0/data
+check 'data that is not known as a disk gets no lock' refuses 'is its disk mounted'
+mv -T away node0/data
+[ -n "${E2E_MAY_MOUNT:-}" ] || { echo 'skipped: disks need a mount namespace'; exit; }
+
+mkdir away
+for folder in "${folders[@]}"; do own_disk "$folder"; done
+works "$creto" guard adopt --home node0
+must 'it runs on seven disks' runs
+for folder in "${folders[@]}"; do
+    mount --move "$folder" away
+    check "$folder is a bare mount point" refuses mounted
+    mount --move away "$folder"
+done
+umount node0/data/index
+check 'config check names the way on' fails_with 74 'delete its line' "$creto" config check --home node0
+sed -i /index$/d node0/mounts
+umount node0/data/state && new_disk node0/data/state
+mount --move node0/data/log away && cp -a away/. node0/data/log && umount away
+check 'it runs after disks were given up, replaced and emptied' runs
+
+start_signer() {
+    timeout 120 "$creto" signer start signer 2>>signer.log &
+    wait_until 20 test -S signer/socket
+}
+mkdir -m 700 signer
+must 'a signer starts in a bare mount point' start_signer
+new_disk signer
+wait $!
+check 'it exits when the disk arrives' equal $? 74
+umount signer
+check 'and leaves nothing below it' equal "$(ls -A signer)" ''

@@ -57,6 +57,7 @@ struct cr_recovery {
     struct cr_guard_record own;   /* our newest vertex above the horizon; round 0: none */
     struct cr_log_position draft; /* the last one of the running epoch; sequence 0: none */
     uint64_t replayed;
+    bool with_core;
     bool ended; /* io.go_on has ended the recovery early */
 };
 
@@ -184,6 +185,10 @@ static enum cr_err on_commit(struct cr_host *host, const struct cr_log_position 
         return damaged(failure, CR_ERR_CORRUPT, "not a commit record", position);
     logged.digest = cr_commit_view_digest(&logged.commit);
     err = replay(host, &logged, failure);
+    /* A recovery abandons the commits that a hole keeps from being executed. */
+    if (err != CR_OK && failure->problem == CR_HOST_LOG_DAMAGED && r->holes.records > 0 &&
+        !r->with_core)
+        return CR_OK;
     if (err == CR_OK && logged.commit.head.index > r->head.commit_index)
         note_head(r, &logged.commit.head, &logged.digest, &logged.record);
     return err;
@@ -258,7 +263,7 @@ static enum cr_err read_executed(struct cr_host *host, uint64_t index,
 /* Sets where to begin reading: at the scan position of the executed head, or at the first record if
  * nothing of the log was executed. If holes may be passed, an earlier commit will do. But no core
  * may append to a log that ends before the head: the state names positions there. */
-static enum cr_err find_begin(struct cr_host *host, bool with_core, struct cr_host_failure *failure)
+static enum cr_err find_begin(struct cr_host *host, struct cr_host_failure *failure)
 {
     const struct cr_log_reader *log = &host->io.log;
     const struct cr_log_floor floor = cr_log_reader_floor(log);
@@ -271,8 +276,8 @@ static enum cr_err find_begin(struct cr_host *host, bool with_core, struct cr_ho
     enum cr_err err = log->begin(log->context);
     if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
     enum cr_err read = read_executed(host, index, &place, &count);
-    const bool may_pass =
-        log->skip && read != CR_ERR_CORRUPT && (read != CR_ERR_NOT_FOUND || !with_core);
+    const bool may_pass = log->skip && read != CR_ERR_CORRUPT &&
+                          (read != CR_ERR_NOT_FOUND || !host->recovery->with_core);
     while (may_pass && read != CR_OK && --index > floor.commit)
         read = read_executed(host, index, &place, &count);
     err = log->end(log->context);
@@ -564,7 +569,8 @@ static enum cr_err read_log(struct cr_host *host, struct cr_arena *arena, bool w
                             struct cr_host_failure *failure)
 {
     init_recovery(arena, host);
-    enum cr_err err = find_begin(host, with_core, failure);
+    host->recovery->with_core = with_core;
+    enum cr_err err = find_begin(host, failure);
     if (err == CR_OK) err = roll_forward(host, host->recovery->scan, failure);
     if (err == CR_OK && with_core && !host->recovery->ended) err = restore_core(host, failure);
     host->recovery = NULL;

@@ -23,6 +23,7 @@
 #include "os/protocol.h"
 #include "store/backup/backup.h"
 #include "store/history/merge.h"
+#include "store/log/hole.h"
 #include "store/repair/parts.h"
 #include "wasm/wasm.h"
 
@@ -126,7 +127,10 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
             node->config->data);
     }
     snprintf(path, sizeof path, "%s/log", node->config->data);
-    enum cr_err err = cr_log_open(path, &node->genesis->id, durable, &node->log, failure);
+    enum cr_err err =
+        node->phase == CR_PHASE_STOPPED
+            ? cr_log_open_remains(path, &node->genesis->id, durable, &node->log, failure)
+            : cr_log_open(path, &node->genesis->id, durable, &node->log, failure);
     /* A dangling link may point to a disk that is not mounted. */
     if (err != CR_ERR_NOT_FOUND || lstat(path, &stat) == 0 || !has_in_data(node, "state"))
         return err;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* open_state.c: opens the state, and undoes commits that are not in the log: a power failure can
- * destroy the end of the log, but not that of the state. A hole in the log takes nothing from the state,
- * which may be all that is left of its records. */
+ * destroy the end of the log, but not that of the state. A hole in the log takes nothing from the
+ * state, which may be all that is left of its records. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -179,8 +179,8 @@ static enum cr_err fit_to_log(struct cr_node *node, bool *fits, bool *rebuilt,
 }
 
 /* A state that was set aside because its log was away returns with that log. It also returns if
- * nothing was fetched meanwhile: the settings may now allow to go on from its snapshot, and a recovery
- * needs no log. */
+ * nothing was fetched meanwhile: the settings may now allow to go on from its snapshot, and a
+ * recovery needs no log. */
 static enum cr_err recall_state(struct cr_node *node, struct cr_store_failure *failure)
 {
     const struct cr_commit_row *head = &cr_state_db_aside(node->db)->head;

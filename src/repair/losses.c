@@ -55,11 +55,11 @@ static struct cr_losses count_losses(struct comparison *c)
     struct cr_history_stats pieces;
     struct cr_commit_row row;
     cr_history_stats(c->node->history, &pieces);
-    const uint64_t last = cr_max(head->index, pieces.newest);
+    const uint64_t last = cr_max(cr_max(head->index, pieces.newest), c->node->logged_commit);
     struct cr_losses losses = {.common = c->kept,
                                .commits = last - c->kept,
                                .last_ms = head->timestamp_ms,
-                               .is_log_short = last > cr_max(head->index, c->kept)};
+                               .is_log_short = pieces.newest > cr_max(head->index, c->kept)};
     uint64_t index = cr_max(c->kept, cr_history_floor(c->node->history)), counted = 0;
     for (; index < last && read_commit(c->node, &c->cursor, index + 1, &row); index++, counted++) {
         losses.transactions += row.txs_count;

@@ -13,11 +13,12 @@ spoil() { python3 "$spoil_log" node0/data/log "$@"; }
 logs() { wait_until 10 grep -q "event=$1" node0/node.log; }
 write() { writes=$((writes + 1)) && works put 0 "key$writes" "value-$writes." --wait final "$@"; }
 has_all() { equal "$(get 0 "/v1/state/key[1-$writes]" | jq -s 'map(.value // empty) | length')" $writes; }
+has_history() { [[ $(get 0 "/v1/history/key$1") == *"value-$1."* ]]; }
 goes_on() { start && write && has_all; }
 is_refused() { fails_with 74 "$1" timeout 60 "$creto" start --home node0; }
-recovers() {
+recovers() { # recovers [WHAT IT LOSES]
     rm -f manifest.json
-    contains "$(at recover new manifest.json)" 'loses       nothing' &&
+    contains "$(at recover new manifest.json)" "${1:-loses       nothing}" &&
         works at recover sign manifest.json && works at recover apply manifest.json
 }
 
@@ -35,7 +36,7 @@ must 'five executed records are lost' goes_on
 check 'the node names them' logs log-records-lost
 check 'and the gap in its history' logs history-gap
 check 'a new write has a receipt' write --receipt new.receipt
-check 'and a history' wait_until 10 eval "get 0 /v1/history/key$writes | grep -q value-$writes"
+check 'and a history' wait_until 10 has_history $writes
 stop
 must 'the next start passes the same hole' goes_on
 stop && spoil commit:1 1
@@ -46,6 +47,15 @@ check 'without its last vertex the node signs nothing' is_refused 'creto repair'
 check 'which leads to a recovery' fails_with 4 'creto recover new' at repair
 must 'a recovery takes the state' recovers
 must 'and keeps all' goes_on
+
+write && stop && spoil "text:value-$writes." cut
+must 'so it does with a log that is cut short' eval 'recovers && goes_on'
+check 'whose intact records stay in the history' wait_until 10 has_history $((writes - 2))
+
+stop && cp -a node0/data/state saved-state && start && put 0 lost lost-value --wait final >/dev/null
+stop && rm -r node0/data/state && mv saved-state node0/data/state && spoil text:lost-value 1
+must 'a commit that cannot be executed is named as a loss' recovers 'may lose'
+must 'and all before it stays' goes_on
 
 stop && works at repair --set-aside data --apply && works at backup restore old
 shown=$(at recover new older.json)

@@ -4,8 +4,10 @@
 
 WHICH  vertex:N or commit:N, counted from the last one, which is 1; or text:T, the last record with that text
 HOW    bit: one bit of its body changes; or a number of records that are overwritten from this one on; or
-       signature: that of a vertex changes, and the record gets a right checksum
+       signature: that of a vertex changes, and the record gets a right checksum; or
+       cut: the file ends before it
 """
+import os
 import struct
 import sys
 from pathlib import Path
@@ -60,6 +62,9 @@ def main(log: str, which: str, how: str) -> None:
         return
     if how == 'bit':
         write(first, first.data[:-1] + bytes([first.data[-1] ^ 4]))
+        return
+    if how == 'cut':
+        os.truncate(first.file, first.offset)
         return
     # The length stays, so that the next run finds the records after these.
     for record in records[records.index(first):][:int(how)]:

@@ -176,6 +176,8 @@ static int examine(struct recovery *r)
     const struct cr_hash origin = cr_epoch_origin(&r->node.genesis->id, &head->epoch);
     r->is_applied =
         head->index == m->commit.index && cr_hash_equal(&origin, &m->chain.committee.origin);
+    if (r->node.has_lost_records)
+        r->node.logged_commit = cr_reach_find(r->job, &r->node.genesis->id, 0).log.commit;
     r->aside = cr_losses_find_aside(r->job, &r->node, &m->commit);
     if (r->is_applied || !cr_repair_ok(r->job)) return cr_cli_job_result(r->job);
     const uint64_t era = own_era(r);

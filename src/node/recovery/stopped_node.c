@@ -274,6 +274,9 @@ int cr_stopped_node_apply(struct cr_stopped_node *stopped,
         return exit_code_of(node, err);
     err = set_halt_aside(node, manifest->chain.epoch);
     if (err == CR_OK && stopped->is_ahead_of_log) err = begin_log_after(node, stopped->head.index);
+    /* Abandoned commits share no segment with those that get their numbers. */
+    if (err == CR_OK && stopped->logged_commit > stopped->head.index)
+        err = cr_log_begin_segment(node->log, &node->failure);
     if (err == CR_OK) err = append_commit(node, &manifest->commit);
     return err == CR_OK ? execute_log(node) : exit_code_of(node, err);
 }

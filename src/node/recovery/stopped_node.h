@@ -19,6 +19,7 @@ struct cr_stopped_node {
     uint64_t former_commit;          /* that the state in state/aside has reached; 0: none */
     bool is_ahead_of_log;            /* the log ends before the head */
     bool has_lost_records;           /* it has holes among its newest records */
+    uint64_t logged_commit; /* the last one behind these, perhaps not executed; set by the caller */
 };
 
 /* Locks the node and executes its log. Call cr_stopped_node_close also after a failure. */

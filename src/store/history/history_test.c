@@ -375,6 +375,37 @@ static void the_log_gives_way_only_to_checked_pieces(void **state)
     assert_int_equal(count_missing(&provider), 0);
 }
 
+static void flip_in_log(uint64_t commit)
+{
+    struct cr_commit_row row;
+    uint8_t byte = 0;
+    OK(cr_state_reader_begin(provider.reader));
+    assert_true(cr_state_reader_commit(provider.reader, commit, &row));
+    OK(cr_state_reader_end(provider.reader));
+    const int fd = open(path_of("log/00000000.seg").text, O_RDWR);
+    assert_int_equal(pread(fd, &byte, 1, row.position.offset), 1);
+    byte ^= 1;
+    assert_int_equal(pwrite(fd, &byte, 1, row.position.offset), 1);
+    close(fd);
+}
+
+/* Goal: a lost record costs only the transactions of its commit, and does not stop the pruning. */
+static void a_lost_record_is_passed(void **state)
+{
+    (void)state;
+    enum { WITHOUT_TXS = 3, WITH_TWO_TXS = 2 };
+    struct cr_piece_entry entry;
+    flip_in_log(WITHOUT_TXS);
+    flip_in_log(WITH_TWO_TXS);
+    provide(1 << 20);
+    check(&provider);
+    flip_in_log(WITHOUT_TXS);
+    flip_in_log(WITH_TWO_TXS);
+    for (uint64_t commit = 1; commit <= COMMITS; commit++)
+        assert_int_equal(cr_history_find(provider.history, commit, &entry), commit != WITH_TWO_TXS);
+    assert_int_equal(cr_history_secured(provider.history), COMMITS);
+}
+
 static void one_honest_provider_is_enough(void **state)
 {
     (void)state;
@@ -945,6 +976,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_leaf_is_proven_in_each_later_tree),
         cmocka_unit_test_setup(the_log_gives_way_only_to_checked_pieces, begin),
+        cmocka_unit_test_setup(a_lost_record_is_passed, begin),
         cmocka_unit_test_setup(one_honest_provider_is_enough, begin),
         cmocka_unit_test_setup(no_changed_or_missing_byte_of_an_answer_is_stored, begin),
         cmocka_unit_test_setup(the_right_last_digest_alone_proves_nothing, begin),

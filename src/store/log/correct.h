@@ -9,8 +9,8 @@
 /* Of the body. The time grows with its square, and is some seconds here. */
 enum { CR_LOG_CORRECT_BYTES_MAX = 32 * 1024 };
 
-/* Corrects the first record of a hole, by cr_log_fill. CR_ERR_NOT_FOUND: more than one bit is wrong,
- * or it is too long. */
+/* Corrects the first record of a hole, by cr_log_fill. CR_ERR_NOT_FOUND: more than one bit is
+ * wrong, or it is too long. */
 CR_MUST_CHECK enum cr_err cr_log_correct(struct cr_log *log, const struct cr_log_hole *hole,
                                          struct cr_store_failure *failure);
 

@@ -57,6 +57,10 @@ CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char 
                                           const struct cr_hash *genesis_id,
                                           uint64_t durable_sequence,
                                           struct cr_store_failure *failure);
+/* Like cr_log_open, but a log that was cut short opens, and ends with a hole. */
+CR_MUST_CHECK enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_id,
+                                              uint64_t durable_sequence, struct cr_log **out,
+                                              struct cr_store_failure *failure);
 
 /* ---- log_read.c ---- */
 

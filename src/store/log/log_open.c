@@ -308,9 +308,10 @@ static enum cr_err end_with_hole(struct recovery *recovery)
     const uint32_t size = log->options.segment_bytes;
     const enum cr_err err = load(recovery, log->index, size);
     if (err != CR_OK) return err;
-    if (recovery->durable - recovery->sequence >= LAST_HOLE_RECORDS_MAX ||
-        recovery->image_bytes < size ||
-        cr_is_zero(recovery->image + log->offset, size - log->offset))
+    const bool ends_early = recovery->durable - recovery->sequence >= LAST_HOLE_RECORDS_MAX ||
+                            recovery->image_bytes < size ||
+                            cr_is_zero(recovery->image + log->offset, size - log->offset);
+    if (ends_early && !log->options.may_end_early)
         return corrupt(recovery, log->index, log->offset);
     cr_log_suspect(log, log->index);
     set_end(recovery, (struct cr_log_position){recovery->durable + 1, log->index, size});
@@ -557,4 +558,13 @@ enum cr_err cr_log_try_open(const struct cr_files *io, const char *path,
     struct cr_log_options options = cr_log_options_default;
     options.io = io;
     return cr_log_try_open_with(path, genesis_id, durable_sequence, &options, failure);
+}
+
+enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_id,
+                                uint64_t durable_sequence, struct cr_log **out,
+                                struct cr_store_failure *failure)
+{
+    struct cr_log_options options = cr_log_options_default;
+    options.may_end_early = true;
+    return cr_log_open_with(path, genesis_id, durable_sequence, &options, out, failure);
 }

@@ -110,6 +110,18 @@ static enum cr_err open_log(const char *path, const struct cr_hash *genesis_id, 
 }
 CR_REPLACE(cr_log_open, open_log);
 
+static enum cr_err open_remains(const char *path, const struct cr_hash *genesis_id,
+                                uint64_t durable, struct cr_log **out,
+                                struct cr_store_failure *failure)
+{
+    const struct cr_log_options options = {.segment_bytes = SEGMENT_BYTES,
+                                           .buffer_bytes = SEGMENT_BYTES,
+                                           .is_last_copy = true,
+                                           .io = &cr_files_system};
+    return cr_log_open_with(path, genesis_id, durable, &options, out, failure);
+}
+CR_REPLACE(cr_log_open_remains, open_remains);
+
 static enum cr_err try_log(const struct cr_files *io, const char *path,
                            const struct cr_hash *genesis_id, uint64_t durable,
                            struct cr_store_failure *failure)

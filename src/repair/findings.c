@@ -36,11 +36,25 @@ static void leave_to_operator(struct cr_repair *r, const char *file, const char 
 
 /* ---- the data ---- */
 
+static bool has_in_data(const struct cr_repair *r, const char *name)
+{
+    return cr_repair_has(r->job, cr_repair_in_data(r->job, name).text);
+}
+
 /* The state of a lone validator has all that is final, and a backup may not. */
 static bool advise_lone(struct cr_repair *r, const char *name)
 {
     const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
     if (!members.is_known || !members.is_alone) return false;
+    if (strcmp(name, CR_REPAIR_FIRST_SEGMENT) == 0 && !has_in_data(r, name)) {
+        /* A start cannot tell this from a lost floor, but a lone validator does not prune. */
+        add(r, name, "is missing",
+            "the node goes on from its state. If a backup has these records, run 'creto repair "
+            "--from BACKUP'");
+        r->makes_first_segment = true;
+        cr_plan_describe(&r->plan, "put an empty file in its place");
+        return true;
+    }
     leave_to_operator(r, name, "is damaged or missing, and no other validator has a copy",
                       "if a backup of this node has the records, run 'creto repair --from "
                       "BACKUP'. Otherwise run 'creto recover new', which keeps the state; if "
@@ -87,11 +101,6 @@ static void mend_log(struct cr_repair *r, const char *name)
     add(r, name, problem, "the node fetches its log from the others");
     if (json_object_get(r->plan.parts, cr_part_name(CR_PART_LOG)) != NULL) return;
     cr_repair_plan_set_aside(r, CR_PART_LOG);
-}
-
-static bool has_in_data(const struct cr_repair *r, const char *name)
-{
-    return cr_repair_has(r->job, cr_repair_in_data(r->job, name).text);
 }
 
 static void mend_state(struct cr_repair *r, const char *name)

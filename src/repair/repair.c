@@ -341,6 +341,8 @@ void cr_repair_apply(struct cr_repair *r)
     if (r->forgets_vote) cr_stopped_set_aside(job, cr_repair_in_keys(job, "epoch").text);
     if (r->forgets_epochs_file)
         cr_stopped_set_aside(job, cr_repair_path("%s/" CR_EPOCHS_FILE, job->config->home).text);
+    if (r->makes_first_segment)
+        cr_repair_write(job, cr_repair_in_data(job, CR_REPAIR_FIRST_SEGMENT).text, "", 0, true);
     apply_to_log(r);
     if (r->pieces.count > 0) stage_pieces(r);
     if (r->rewrites_certificates)

@@ -11,6 +11,8 @@
 #include "repair/stopped.h"
 #include "store/backup/backup.h"
 
+#define CR_REPAIR_FIRST_SEGMENT "log/00000000.seg"
+
 /* It must not be moved after cr_repair_init. */
 struct cr_repair {
     struct cr_repair_job *job;
@@ -23,7 +25,8 @@ struct cr_repair {
 
     struct cr_plan plan;
     /* Steps that are more than moves. */
-    bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, rewrites_certificates;
+    bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, makes_first_segment,
+        rewrites_certificates;
     struct cr_commit_ranges pieces; /* to copy */
     json_t *suspects;               /* names of segments that the node is to repair */
     uint64_t records;               /* of the log, to copy */

@@ -42,11 +42,20 @@ must 'the next start passes the same hole' goes_on
 stop && spoil commit:1 1
 must 'the last commit is made again' goes_on
 
+stop && spoil vertex:2 1
+must 'a lost vertex that is not committed needs a recovery' eval 'recovers && goes_on'
+check 'which keeps the records behind all holes' grep -q value-8. node0/data/log/00000000.seg
+stop && rm node0/data/state/history/*.run
+must 'a state without its rows goes back no further than the holes' goes_on
+
 stop && spoil vertex:1 2
 check 'without its last vertex the node signs nothing' is_refused 'creto repair'
 check 'which leads to a recovery' fails_with 4 'creto recover new' at repair
 must 'a recovery takes the state' recovers
 must 'and keeps all' goes_on
+
+stop && rm node0/data/log/00000000.seg
+must 'the first segment may be missing' eval 'works at repair --apply && goes_on'
 
 write && stop && spoil "text:value-$writes." cut
 must 'so it does with a log that is cut short' eval 'recovers && goes_on'

@@ -13,6 +13,7 @@
 #include "store/backup/backup.h"
 #include "store/history/merge.h"
 #include "store/history/transcriber.h"
+#include "store/log/hole.h"
 #include "store/repair/parts.h"
 
 struct path {
@@ -122,6 +123,12 @@ void cr_stopped_node_close(struct cr_stopped_node *stopped)
 
 /* ---- the steps of a recovery ---- */
 
+static bool is_log_damaged(const struct cr_node *node)
+{
+    uint32_t segments[CR_LOG_SUSPECTS_MAX];
+    return node->log && cr_log_suspects(node->log, segments) > 0;
+}
+
 int cr_stopped_node_try(struct cr_stopped_node *stopped, const struct cr_commit *commit,
                         struct cr_epoch_table *out)
 {
@@ -138,10 +145,11 @@ int cr_stopped_node_sign(struct cr_stopped_node *stopped,
     const struct cr_hash *origin = &manifest->chain.committee.origin;
     const uint64_t epoch = manifest->chain.epoch;
     enum cr_err err = CR_OK;
+    /* Without the length of the log, a hole near its end would be cut off as a torn tail. */
+    const struct cr_guard_record record = {
+        .epoch = epoch, .log_sequence = is_log_damaged(node) ? cr_log_durable(node->log) : 0};
     /* The epoch has not begun, so even a lost guard knows that nothing was signed in it. */
-    if (stopped->signed_epoch < epoch)
-        err =
-            cr_guard_write(node->guard, &(struct cr_guard_record){.epoch = epoch}, &node->failure);
+    if (stopped->signed_epoch < epoch) err = cr_guard_write(node->guard, &record, &node->failure);
     if (err == CR_OK)
         err = cr_epochs_record_vote(path_of(node->config->keys, "epoch").text, epoch, origin,
                                     &node->failure);
@@ -274,9 +282,8 @@ int cr_stopped_node_apply(struct cr_stopped_node *stopped,
         return exit_code_of(node, err);
     err = set_halt_aside(node, manifest->chain.epoch);
     if (err == CR_OK && stopped->is_ahead_of_log) err = begin_log_after(node, stopped->head.index);
-    /* Abandoned commits share no segment with those that get their numbers. */
-    if (err == CR_OK && stopped->logged_commit > stopped->head.index)
-        err = cr_log_begin_segment(node->log, &node->failure);
+    /* The new era shares no segment with holes, or with abandoned commits behind them. */
+    if (err == CR_OK && is_log_damaged(node)) err = cr_log_begin_segment(node->log, &node->failure);
     if (err == CR_OK) err = append_commit(node, &manifest->commit);
     return err == CR_OK ? execute_log(node) : exit_code_of(node, err);
 }

@@ -57,7 +57,8 @@ CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char 
                                           const struct cr_hash *genesis_id,
                                           uint64_t durable_sequence,
                                           struct cr_store_failure *failure);
-/* Like cr_log_open, but a log that was cut short opens, and ends with a hole. */
+/* Like cr_log_open, for a log that no peer makes up for. If it was cut short, it ends with a hole.
+ * Records behind damage stay, unless a loss of power may have torn them. */
 CR_MUST_CHECK enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_id,
                                               uint64_t durable_sequence, struct cr_log **out,
                                               struct cr_store_failure *failure);

@@ -16,7 +16,7 @@ struct cr_log_options {
     uint32_t segment_bytes;
     uint32_t buffer_bytes; /* of the write buffer; a record of the greatest size fits */
     bool zero_first;       /* writes zeros into segment 0, as into the later ones */
-    bool may_end_early;    /* then it ends with a hole, up to the last durable record */
+    bool is_last_copy;     /* see cr_log_open_remains */
     const struct cr_files *io;
 };
 

@@ -259,9 +259,10 @@ static struct cr_log_position find_end(struct recovery *recovery, struct cr_log_
     for (struct cr_log_position next = at; cr_segment_resume(&log->hasher, image, size, &next);) {
         const struct cr_log_position behind_hole = next;
         cr_segment_pass(&log->hasher, image, size, &next);
-        const bool is_long = next.offset - at.offset > REFETCH_BYTES_MAX;
+        const bool is_precious =
+            log->options.is_last_copy || next.offset - at.offset > REFETCH_BYTES_MAX;
         if (at.sequence > recovery->durable &&
-            (!is_long || looks_torn(image, at.offset, behind_hole.offset)))
+            (!is_precious || looks_torn(image, at.offset, behind_hole.offset)))
             break;
         cr_log_suspect(log, at.segment);
         at = next;
@@ -311,8 +312,7 @@ static enum cr_err end_with_hole(struct recovery *recovery)
     const bool ends_early = recovery->durable - recovery->sequence >= LAST_HOLE_RECORDS_MAX ||
                             recovery->image_bytes < size ||
                             cr_is_zero(recovery->image + log->offset, size - log->offset);
-    if (ends_early && !log->options.may_end_early)
-        return corrupt(recovery, log->index, log->offset);
+    if (ends_early && !log->options.is_last_copy) return corrupt(recovery, log->index, log->offset);
     cr_log_suspect(log, log->index);
     set_end(recovery, (struct cr_log_position){recovery->durable + 1, log->index, size});
     return CR_OK;
@@ -565,6 +565,6 @@ enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_
                                 struct cr_store_failure *failure)
 {
     struct cr_log_options options = cr_log_options_default;
-    options.may_end_early = true;
+    options.is_last_copy = true;
     return cr_log_open_with(path, genesis_id, durable_sequence, &options, out, failure);
 }

@@ -126,6 +126,8 @@ struct cr_segment_scan cr_segment_scan(const struct cr_hasher *hasher, const uin
                                     .is_clean = is_zero_from(image, image_bytes, at.offset)};
 }
 
+enum { LOOK_AHEAD_BYTES = 256 * 1024 }; /* a search ends within so many bytes of the last zeros */
+
 /* Valid records in a row. */
 struct run {
     struct cr_log_position first, end;
@@ -137,8 +139,10 @@ static bool find_run(const struct cr_hasher *hasher, const uint8_t *image, size_
 {
     struct cr_record_header header;
     if (is_zero_from(image, image_bytes, from.offset)) return false;
-    for (; !has_record(hasher, image, image_bytes, from, UINT64_MAX, &header); from.offset++)
-        if (from.offset >= image_bytes) return false;
+    for (; !has_record(hasher, image, image_bytes, from, UINT64_MAX, &header); from.offset++) {
+        const bool looks_ahead = from.offset % LOOK_AHEAD_BYTES == 0 || from.offset >= image_bytes;
+        if (looks_ahead && is_zero_from(image, image_bytes, from.offset)) return false;
+    }
     from.sequence = header.sequence;
     out->first = out->end = from;
     cr_segment_pass(hasher, image, image_bytes, &out->end);

@@ -10,6 +10,7 @@
 #include "repair/missing.h"
 #include "repair/repair.h"
 #include "store/epochs_internal.h"
+#include "store/log/log_internal.h"
 #include "store/repair/inspect.h"
 #include "store/repair/patient_disk.h"
 
@@ -41,27 +42,6 @@ static bool has_in_data(const struct cr_repair *r, const char *name)
     return cr_repair_has(r->job, cr_repair_in_data(r->job, name).text);
 }
 
-/* The state of a lone validator has all that is final, and a backup may not. */
-static bool advise_lone(struct cr_repair *r, const char *name)
-{
-    const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
-    if (!members.is_known || !members.is_alone) return false;
-    if (strcmp(name, CR_REPAIR_FIRST_SEGMENT) == 0 && !has_in_data(r, name)) {
-        /* A start cannot tell this from a lost floor, but a lone validator does not prune. */
-        add(r, name, "is missing",
-            "the node goes on from its state. If a backup has these records, run 'creto repair "
-            "--from BACKUP'");
-        r->makes_first_segment = true;
-        cr_plan_describe(&r->plan, "put an empty file in its place");
-        return true;
-    }
-    leave_to_operator(r, name, "is damaged or missing, and no other validator has a copy",
-                      "if a backup of this node has the records, run 'creto repair --from "
-                      "BACKUP'. Otherwise run 'creto recover new', which keeps the state; if "
-                      "that refuses the log, first run 'creto repair --set-aside log'");
-    return true;
-}
-
 static void leave_to_node(struct cr_repair *r, const char *name)
 {
     if (strcmp(name, "log/floor") == 0) {
@@ -74,6 +54,40 @@ static void leave_to_node(struct cr_repair *r, const char *name)
     cr_plan_describe(&r->plan, "tell the node to repair %s", name);
     if (json_array_append_new(r->suspects, json_string(name)) != 0)
         cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
+}
+
+static bool is_first_segment_missing(const struct cr_repair *r)
+{
+    const struct cr_files *io = r->job->io;
+    struct cr_log_floor floor = {0};
+    if (has_in_data(r, CR_REPAIR_FIRST_SEGMENT)) return false;
+    const int folder = cr_files_open(io, CR_NO_FOLDER, cr_repair_in_data(r->job, "log").text,
+                                     O_RDONLY | O_DIRECTORY);
+    if (folder < 0) return false;
+    const enum cr_err err = cr_log_floor_read(io, folder, &r->genesis->id, &floor);
+    cr_files_close(io, folder);
+    return err == CR_OK && floor.position.segment == 0;
+}
+
+/* The state of a lone validator has all that is final, and a backup may not. */
+static bool advise_lone(struct cr_repair *r, const char *name)
+{
+    const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
+    if (!members.is_known || !members.is_alone) return false;
+    if (is_first_segment_missing(r)) {
+        /* A start cannot tell this from a lost floor, but a lone validator does not prune. */
+        if (!r->makes_first_segment)
+            cr_plan_describe(&r->plan,
+                             "put an empty file in the place of " CR_REPAIR_FIRST_SEGMENT);
+        r->makes_first_segment = true;
+        leave_to_node(r, name);
+        return true;
+    }
+    leave_to_operator(r, name, "is damaged or missing, and no other validator has a copy",
+                      "if a backup of this node has the records, run 'creto repair --from "
+                      "BACKUP'. Otherwise run 'creto recover new', which keeps the state; if "
+                      "that refuses the log, first run 'creto repair --set-aside log'");
+    return true;
 }
 
 static void mend_log(struct cr_repair *r, const char *name)

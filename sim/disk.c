@@ -217,7 +217,7 @@ static void open_log(struct cr_sim_disk *disk)
     if (err == CR_ERR_NOT_FOUND) {
         if (cr_guard_forget_log(disk->guard_file, &failure) != CR_OK)
             fail("write the guard", &failure);
-        disk->guard.log_sequence = disk->guard_durable.log_sequence = 0;
+        disk->guard = disk->guard_durable = cr_guard_last(disk->guard_file);
         err = try_log(disk, 0, &failure);
     }
     if (err != CR_OK) fail("open the log", &failure);

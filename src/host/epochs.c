@@ -282,7 +282,8 @@ static enum cr_err find_signed_round(struct cr_host *host, uint32_t *out,
     const struct cr_guard_record *guard = &host->config.guard;
     *out = 0;
     if (guard->epoch != host->view.epoch.number) return CR_OK;
-    *out = cr_core_signed_round(guard->round, cr_guard_names_vertex(guard), 0, 0);
+    if (guard->round == 0) return CR_OK;
+    *out = cr_core_signed_round(guard->round, cr_host_guard_may_lag(host), 0, 0);
     return host->guard_lost ? CR_OK : cr_host_retire_round(host, *out, failure);
 }
 

@@ -194,6 +194,14 @@ CR_MUST_CHECK enum cr_err cr_host_begin_epoch(struct cr_host *host,
                                               struct cr_host_failure *failure);
 /* Replaces the core by one for the next epoch, if the running epoch is over. */
 CR_MUST_CHECK enum cr_err cr_host_end_epoch(struct cr_host *host, struct cr_host_failure *failure);
+/* Whether the key may have signed the round after the guard's. A signer gives a digest only if it
+ * is sure that this vertex was its last (docs/spec/signing.md, "Without the log"). */
+static inline bool cr_host_guard_may_lag(const struct cr_host *host)
+{
+    const struct cr_guard_record *guard = &host->config.guard, *signer = host->config.signer;
+    if (signer && cr_hash_equal(&signer->digest, &guard->digest)) return false;
+    return cr_guard_names_vertex(guard);
+}
 /* Records in the guard that `round` of the running epoch may have been signed. The log that would
  * show it is lost, and the next start could find everything that the guard knows in the new log. */
 CR_MUST_CHECK enum cr_err cr_host_retire_round(struct cr_host *host, uint32_t round,

@@ -508,7 +508,7 @@ static enum cr_err reconcile_guard(struct cr_host *host, struct cr_host_failure 
     const uint64_t epoch = host->view.epoch.number;
     const uint32_t round = guard->epoch == epoch ? guard->round : 0;
     host->start_round =
-        cr_core_signed_round(round, cr_guard_names_vertex(guard), r->own.round, r->head.gc_round);
+        cr_core_signed_round(round, cr_host_guard_may_lag(host), r->own.round, r->head.gc_round);
     if (guard->epoch > epoch) return CR_OK; /* the node is an observer until that epoch */
     if (host->start_round <= round) return CR_OK;
     if (host->guard_lost) return CR_OK;

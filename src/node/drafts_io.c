@@ -62,6 +62,18 @@ static void show_reason(struct cr_node *node, const char *text)
     pthread_mutex_unlock(&node->status_lock);
 }
 
+/* Zeros if it is not needed or not known. An older signer refuses this request. */
+static struct cr_hash ask_for_witness(const struct cr_node *node, struct cr_consensus_key *key)
+{
+    union cr_key_answer answer;
+    struct cr_store_failure unreported;
+    if (node->signed_by_signer.round == 0 || !cr_guard_names_vertex(&node->guard_record))
+        return (struct cr_hash){0};
+    const enum cr_err err =
+        cr_consensus_key_use(key, CR_KEY_WITNESS, &node->genesis->id, "", 0, &answer, &unreported);
+    return err == CR_OK ? answer.witnessed : (struct cr_hash){0};
+}
+
 enum cr_err cr_node_ask_signer(struct cr_node *node, struct cr_consensus_key *key)
 {
     union cr_key_answer answer = {0};
@@ -72,6 +84,7 @@ enum cr_err cr_node_ask_signer(struct cr_node *node, struct cr_consensus_key *ke
                                                                "", 0, &answer, &node->failure);
     node->signed_by_signer.epoch = cr_load_le(answer.last.epoch, 8);
     node->signed_by_signer.round = (uint32_t)cr_load_le(answer.last.round, 4);
+    node->signed_by_signer.digest = ask_for_witness(node, key);
     if (err == CR_OK || key->is_away) return CR_OK;
     return node->failure.err = CR_ERR_UNAVAILABLE; /* a later start may work */
 }

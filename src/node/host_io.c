@@ -65,6 +65,15 @@ static bool may_linger(const struct cr_node *node, uint32_t round)
     return round == node->last_round && committee->stake[node->view->self] < committee->quorum;
 }
 
+/* Whether a round that this node leaves out stalls the chain, although peers could give it a new
+ * log. */
+static bool is_needed(const struct cr_node *node)
+{
+    const struct cr_committee *committee = &node->view->committee;
+    const uint64_t stake = committee->stake[node->view->self];
+    return committee->total - stake < committee->quorum && stake < committee->quorum;
+}
+
 static void store(void *context, const struct cr_host_vertex *vertex)
 {
     struct cr_node *node = context;
@@ -84,6 +93,7 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .is_idle = body->payload_count == 0 && !vertex->is_draft &&
                                                  !vertex->lost,
                                       .last = vertex->own && may_linger(node, body->ref.round),
+                                      .is_needed = vertex->own && is_needed(node),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
     if (!vertex->is_draft) cr_monitor_on_vertex(&node->monitor, &body->ref, &body->parents);

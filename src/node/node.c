@@ -268,19 +268,21 @@ static void turn_until_stop(struct cr_node *node, void (*each)(struct cr_node *n
     cr_supervisor_pause();
 }
 
-/* An older program would skip the round of a draft, so a clean stop leaves none. */
-static void finish_draft(struct cr_node *node)
+/* Sends the last vertex, so that peers have it if the log is lost. An older program would also skip
+ * the round of a draft, so a clean stop leaves none. */
+static void finish_vertex(struct cr_node *node)
 {
     const uint64_t end_us = cr_now_us() + LAST_DRAFT_US;
-    node->now_us = cr_now_us();
-    while (cr_host_has_draft(node->host) && node->exit_code == CR_EXIT_OK &&
-           !node->consensus_key->is_away && node->now_us < end_us) {
-        cr_disk_kick(node->disk);
-        (void)poll(NULL, 0, 1);
+    while (node->exit_code == CR_EXIT_OK && !node->consensus_key->is_away) {
+        const bool is_durable = !cr_disk_has_own(node->disk);
         node->now_us = cr_now_us();
         on_disk(node);
-        cr_node_run_drafts(node);
+        if (cr_host_has_draft(node->host)) cr_node_run_drafts(node);
+        if ((is_durable && !cr_host_has_draft(node->host)) || node->now_us >= end_us) break;
+        cr_disk_kick(node->disk);
+        (void)poll(NULL, 0, 1);
     }
+    cr_net_flush(node->net, cr_now_us());
 }
 
 static int loop(struct cr_node *node)
@@ -305,7 +307,7 @@ static int loop(struct cr_node *node)
     do_periodic_chores(node);
     atomic_store_explicit(&node->accepting, true, memory_order_release);
     turn_until_stop(node, turn);
-    finish_draft(node);
+    finish_vertex(node);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
     if (node->exit_code == CR_EXIT_OK && node->view->halted) return CR_EXIT_HALT;
     if (node->exit_code == CR_EXIT_OK && node->view->twin) return CR_EXIT_TWIN;

@@ -260,6 +260,10 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a snapshot from node.trusted_epoch on, up to a day; an earlier "
                        "epoch since the recovery ends the wait");
+    } else if (view->target.index == 0 && cr_node_peers_count(node) == 1) {
+        (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
+                       "waits for a validator with a snapshot, but knows none: if some have "
+                       "joined, run 'creto init --epochs'; else restore a backup");
     } else if (view->target.index == 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a validator with a snapshot; if none has one, restore a "

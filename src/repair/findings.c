@@ -186,7 +186,7 @@ static void find_obstacles(struct cr_repair *r)
                           "run 'creto backup restore' again");
     } else if (!has_log && r->stopped->record.log_sequence > 0) {
         leave_to_operator(r, "log", "is missing, but this validator has had one",
-                          "mount its disk. If the data is lost, run 'creto guard forget'");
+                          "mount its disk. If the data is lost, run 'creto guard keep'");
     }
 }
 
@@ -228,7 +228,7 @@ static void check_next_keys(struct cr_repair *r)
     }
     const enum cr_err err = cr_stopped_try_next_guard(r->job, &(struct cr_hash){0}, &failure);
     if (err == CR_ERR_CORRUPT)
-        leave_to_operator(r, "next/guard", "is damaged", "run 'creto guard forget'");
+        add(r, "next/guard", "is damaged", "the node makes it again when it changes to these keys");
     else if (err != CR_ERR_NOT_FOUND && err != CR_ERR_MISMATCH) /* no key has that account */
         add_unreadable(r, "next/guard");
 }
@@ -243,7 +243,9 @@ static void check_signing_records(struct cr_repair *r)
                           "if the key is the wrong one, run 'creto key restore'; if it is the "
                           "right one, run 'creto guard forget'");
     } else if (r->stopped->guard_err == CR_ERR_CORRUPT) {
-        add(r, "guard", "is damaged", "the node asks the others what its key has signed");
+        add(r, "guard", "is damaged",
+            "the node asks the others what its key has signed. If they are no quorum without it, "
+            "run 'creto guard adopt --log' after this repair");
         r->forgets_guard = true;
         cr_plan_describe(&r->plan, "forget the guard");
     }

@@ -615,8 +615,7 @@ static void a_failed_read_hides_no_finding(void **state)
 {
     (void)state;
     static const char *const damaged[] = {"data/halted.json", "data/restoring.checked",
-                                          "keys/next/guard", "keys/next/transport.key",
-                                          "keys/transport.key"};
+                                          "keys/next/transport.key", "keys/transport.key"};
     for (size_t i = 0; i < CR_COUNT_OF(damaged); i++) {
         put(damaged[i], "damaged");
         SWEEP(mend_without_operator, .result = CR_ERR_CORRUPT, .takes_eio_for_damage = true);

@@ -4,8 +4,12 @@
 #include <inttypes.h>
 
 #include "cli/repair/job.h"
+#include "config/genesis/genesis_file.h"
+#include "repair/last_signed.h"
 #include "repair/stopped.h"
+#include "store/epochs.h"
 #include "store/keys/key_folder.h"
+#include "store/log/survey.h"
 
 /* Opens the guard of a home folder. No node may be running there. */
 static int open_guard(const char *flag, char path[CR_PATH_BYTES_MAX], struct cr_guard **out,
@@ -43,7 +47,8 @@ static void print_record(const char *path, const struct cr_guard_record *record,
 
 /* Each guard that was forgotten here shows something that the key has signed. */
 static enum cr_err check_forgotten(const char *keys, const struct cr_hash *owner,
-                                   const struct cr_guard *adopted, struct cr_store_failure *failure)
+                                   const struct cr_guard_record *adopted, const char *source,
+                                   struct cr_store_failure *failure)
 {
     enum cr_err err = CR_OK;
     for (unsigned number = 1; err == CR_OK; number++) {
@@ -55,8 +60,8 @@ static enum cr_err check_forgotten(const char *keys, const struct cr_hash *owner
         if (!cr_path_join(path, keys, name) || !cr_files_has(&cr_files_system, CR_NO_FOLDER, path))
             break;
         err = cr_guard_open(path, owner, &guard, &record, &found, failure);
-        if (err == CR_OK) err = cr_guard_check_newest(adopted, guard, failure);
-        /* The one that is locked is `adopted` itself. */
+        if (err == CR_OK) err = cr_guard_check_newest(guard, adopted, source, failure);
+        /* The one that is locked is `source` itself. */
         if (err == CR_ERR_CORRUPT || err == CR_ERR_MISMATCH || err == CR_ERR_BUSY) err = CR_OK;
         cr_guard_close(guard);
     }
@@ -80,7 +85,7 @@ static int adopt_from(const char *flag, const char *file, bool json)
     CR_ASSERT(cr_path_join(path, config.keys, "guard")); /* a shorter name */
     const struct cr_hash owner = cr_public_key_account(&public);
     enum cr_err err = cr_guard_open(file, &owner, &other, &record, &found, &failure);
-    if (err == CR_OK) err = check_forgotten(config.keys, &owner, other, &failure);
+    if (err == CR_OK) err = check_forgotten(config.keys, &owner, &record, file, &failure);
     if (err == CR_OK) err = cr_guard_open(path, &owner, &own, &present, &found, &failure);
     if (err == CR_OK) err = cr_guard_adopt_from(own, other, &failure);
     /* The original must not look like the newest guard any more. */
@@ -93,17 +98,80 @@ static int adopt_from(const char *flag, const char *file, bool json)
     return CR_EXIT_OK;
 }
 
+struct home {
+    struct cr_config config;
+    struct cr_genesis genesis;
+    struct cr_public_key key;
+    struct cr_repair_path log;
+};
+
+static int read_home(const char *flag, struct home *home)
+{
+    struct cr_config_failure failure;
+    char path[CR_PATH_BYTES_MAX];
+    const int code = cr_cli_config_load(flag, &home->config);
+    if (code != CR_EXIT_OK) return code;
+    if (cr_genesis_load(home->config.genesis, &home->genesis, &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);
+    home->log = cr_repair_path("%s/log", home->config.data);
+    return cr_cli_validator_key(&home->config, "consensus.key", path, &home->key);
+}
+
+/* The log may end with the commit that begins the next epoch. */
+static enum cr_err check_epoch(const struct home *home, uint64_t logged,
+                               struct cr_store_failure *failure)
+{
+    uint64_t voted = 0;
+    const enum cr_err err =
+        cr_epochs_read_vote(cr_repair_path("%s/epoch", home->config.keys).text, &voted, failure);
+    const uint64_t known = cr_max(voted, home->config.trusted_epoch.number);
+    if (err != CR_OK || known <= logged + 1) return err;
+    return cr_store_fail(
+        failure, CR_ERR_EXISTS,
+        "'%s' is out of date: this validator has voted on or trusts epoch %" PRIu64, home->log.text,
+        known);
+}
+
+static int adopt_log(const char *flag, bool json)
+{
+    static struct home home;
+    struct cr_guard *guard = NULL;
+    struct cr_guard_record record;
+    struct cr_store_failure failure;
+    bool found;
+    const int code = read_home(flag, &home);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_repair_path path = cr_repair_path("%s/guard", home.config.keys);
+    const struct cr_hash owner = cr_public_key_account(&home.key);
+    const char *log = home.log.text;
+    enum cr_err err = cr_guard_open(path.text, &owner, &guard, &record, &found, &failure);
+    if (err == CR_OK && record.lost) {
+        err = cr_last_signed_find(log, &home.genesis.id, &home.key, &record, &failure);
+        if (err == CR_OK) err = check_epoch(&home, record.epoch, &failure);
+        if (err == CR_OK) err = check_forgotten(home.config.keys, &owner, &record, log, &failure);
+        if (err == CR_OK) err = cr_guard_adopt_record(guard, &record, log, &failure);
+    }
+    cr_guard_close(guard);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    print_record(path.text, &record, json);
+    return CR_EXIT_OK;
+}
+
 static int run(const struct cr_command *command, int words, char **word, bool adopt)
 {
     const char *flag = NULL, *from = NULL;
-    bool json = false;
+    bool json = false, by_log = false;
     const struct cr_option list[] = {
         CR_OPT_HOME(&flag),
         CR_OPT_JSON(&json),
         CR_OPT_TEXT("from", "FILE", &from, "the guard on a former disk of this validator"),
+        CR_OPT_SWITCH("log", &by_log,
+                      "make a lost guard from the log that this validator wrote last"),
     };
-    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list) - !adopt, NULL);
+    int code = cr_options_read(command, words, word, list, adopt ? CR_COUNT_OF(list) : 2, NULL);
     if (code >= 0) return code;
+    if (by_log && from != NULL) return cr_cli_fail(CR_EXIT_USAGE, "give either --from or --log");
+    if (by_log) return adopt_log(flag, json);
     if (from != NULL) return adopt_from(flag, from, json);
     char path[CR_PATH_BYTES_MAX];
     struct cr_guard *guard = NULL;
@@ -129,6 +197,64 @@ static int run_guard_show(const struct cr_command *command, int words, char **wo
 static int run_guard_adopt(const struct cr_command *command, int words, char **word)
 {
     return run(command, words, word, true);
+}
+
+static bool note_record(void *has_record, enum cr_log_kind kind, const uint8_t *body, size_t bytes)
+{
+    (void)kind, (void)body, (void)bytes;
+    *(bool *)has_record = true;
+    return false;
+}
+
+/* Without its known length, a damaged log would pass for one that a crash has cut. */
+static enum cr_err check_log_is_lost(const struct home *home, struct cr_store_failure *failure)
+{
+    struct cr_log_survey survey;
+    bool has_record = false;
+    const enum cr_err err = cr_log_survey(home->log.text, &home->genesis.id, note_record,
+                                          &has_record, &survey, failure);
+    if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : err;
+    if (!has_record && survey.damaged == 0) return CR_OK;
+    return cr_store_fail(failure, CR_ERR_EXISTS,
+                         "the log '%s' is not lost; if it is damaged, run 'creto repair'",
+                         home->log.text);
+}
+
+static const char *explain_new_log(const struct cr_guard_record *record)
+{
+    if (record->lost) {
+        return "the guard may be old, so the node asks the others what its key has signed;\n"
+               "if they are no quorum without it, the chain needs a recovery";
+    }
+    if (cr_guard_names_vertex(record)) {
+        return "the node leaves out a round that it may have signed, unless its signer still runs;\n"
+               "if a third of the stake leaves out the same round, the chain needs a recovery";
+    }
+    return "the guard knows the last round, so the node leaves out no further one";
+}
+
+static int run_guard_keep(const struct cr_command *command, int words, char **word)
+{
+    static struct home home;
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_guard *guard = NULL;
+    struct cr_guard_record record = {0};
+    struct cr_store_failure failure;
+    const char *flag = NULL;
+    const struct cr_option list[] = {CR_OPT_HOME(&flag)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    code = read_home(flag, &home);
+    if (code == CR_EXIT_OK) code = open_guard(flag, path, &guard, &record);
+    if (code != CR_EXIT_OK) return code;
+    enum cr_err err = check_log_is_lost(&home, &failure);
+    if (err == CR_OK) err = cr_guard_forget_log(guard, &failure);
+    record = cr_guard_last(guard);
+    cr_guard_close(guard);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    puts("the next start fetches the data from the other validators; a lone one needs a backup");
+    puts(explain_new_log(&record));
+    return CR_EXIT_OK;
 }
 
 /* The guard of the next keys may be as old, and takes over when their epoch has begun. */
@@ -175,9 +301,14 @@ const struct cr_command cr_guard_commands[] = {
     {"guard adopt", "", run_guard_adopt, "Vouch for a guard that was moved here",
      "  $ creto guard adopt --home /var/lib/creto\n"
      "\nOnly for the newest copy, whose original will never be started again: from then on it is\n"
-     "the guard. A mistake lets the key sign a round twice.\n",
+     "the guard. A mistake lets the key sign a round twice. So never give --log for a log that\n"
+     "was restored or fetched again since the key has last signed.\n",
      NULL},
-    {"guard forget", "", run_guard_forget, "Stop trusting a guard that may be old, or has no data",
+    {"guard keep", "", run_guard_keep, "Go on with the guard after the data was lost",
+     "  $ creto guard keep --home /var/lib/creto\n"
+     "\nThe node then starts without its log, and still knows what its key has signed.\n",
+     NULL},
+    {"guard forget", "", run_guard_forget, "Stop trusting a guard that may be old",
      "  $ creto guard forget --home /var/lib/creto\n"
      "\nOne validator at a time: the others must be a quorum until this one signs again.\n",
      NULL},

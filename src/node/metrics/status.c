@@ -38,14 +38,42 @@ static void name_unanswered(const struct cr_node *node, const struct cr_probe_st
     }
 }
 
+/* Whether the chain is known to be in a later epoch, whose validators may be others. */
+static bool is_in_past_epoch(const struct cr_node *node)
+{
+    return cr_host_awaits_trusted(node->host) || cr_node_is_behind_file(node);
+}
+
+static bool is_blocked(const struct cr_node *node, const struct cr_probe_stats *probe)
+{
+    return probe->hopeless && !is_in_past_epoch(node) && cr_node_peers_count(node) > 1;
+}
+
+/* Only lower seats dial higher ones, so validators that have joined since this node's epoch never
+ * call it. A founder without its data cannot tell whether there are any. */
+static bool may_miss_peers(const struct cr_node *node, const struct cr_core_stats *core,
+                           const struct cr_node_status *s)
+{
+    const struct cr_host_view *view = node->view;
+    if (view->sent || s->peers_up > 0 || cr_node_is_behind_file(node)) return false;
+    if (cr_node_peers_count(node) > 1)
+        return is_in_past_epoch(node) && s->degraded.level >= CR_DEGRADED_READ_ONLY;
+    return is_in_past_epoch(node) || core->probe.hopeless ||
+           node->guard_record.epoch > view->epoch.number ||
+           (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && !view->skips_round);
+}
+
 /* Explains what the recovery of the signing state waits for (docs/spec/signing.md 4.8). */
 static void explain_recovery(const struct cr_node *node, const struct cr_probe_stats *probe,
                              char *text, size_t room)
 {
-    if (probe->hopeless) {
+    if (is_blocked(node, probe)) {
         snprintf(text, room,
                  "more than a third of the stake has lost what it signed: if this stays, see "
                  "docs/guides/recovery.md");
+    } else if (probe->hopeless) {
+        snprintf(text, room,
+                 "does not know what its key has signed, and no quorum of its epoch can tell it");
     } else if (probe->open) {
         snprintf(text, room, "%s: waits for answers from",
                  probe->memory == CR_MEMORY_LOST ? "does not know what its key has signed"
@@ -129,6 +157,9 @@ static enum cr_stale staleness_of(const struct cr_node *node, const struct cr_no
     if (has_missed_recovery(node, s) || is_left_behind(node)) return CR_STALE_BEHIND;
     if (s->stake_up < s->stake_quorum || s->degraded.causes[CR_CAUSE_NO_QUORUM].active)
         return CR_STALE_CUT_OFF;
+    /* A founder without its data is a quorum of the genesis. */
+    if (s->commit_index == 0 && (is_in_past_epoch(node) || may_miss_peers(node, &f->core, s)))
+        return CR_STALE_BEHIND;
     const bool is_behind = s->syncing || s->degraded.causes[CR_CAUSE_NO_COMMITS].active ||
                            s->executed_index + LAG_COMMITS_READY_MAX < f->core.commit_index_quorum;
     return is_behind ? CR_STALE_BEHIND : CR_STALE_NOT;
@@ -170,8 +201,41 @@ static void advise_on_storage(const struct cr_node *node, struct cr_node_status 
     }
 }
 
+/* What helps a node that cannot sign after a loss of files. NULL: nothing is known. */
+static const char *advise_on_signing(const struct cr_node *node, const struct cr_core_stats *core,
+                                     const struct cr_node_status *s)
+{
+    if (may_miss_peers(node, core, s)) {
+        if (s->commit_index == 0 || is_in_past_epoch(node)) {
+            return "it knows no validator that answers: if some have joined, run 'creto init "
+                   "--epochs' (docs/guides/keys.md); if none has, restore a backup";
+        }
+        if (core->probe.lost) {
+            return "if it has lost only its guard and no data, run 'creto guard adopt --log'; "
+                   "else, if validators have joined, 'creto init --epochs'; else see "
+                   "docs/guides/recovery.md";
+        }
+        return "its data is older than its guard: if validators have joined since, run 'creto "
+               "init --epochs' (docs/guides/keys.md); if none has, see docs/guides/recovery.md";
+    }
+    if (is_blocked(node, &core->probe)) {
+        return "if it has lost only its guard and no data, stop it and run 'creto guard adopt "
+               "--log'; see 'Lost guards' in docs/guides/incidents.md";
+    }
+    if (!s->degraded.causes[CR_CAUSE_NO_COMMITS].active) return NULL;
+    if (node->view->skips_round) {
+        return "its signer has signed a round that its log does not have: if the chain "
+               "stands since then, see docs/guides/recovery.md";
+    }
+    if (s->stake_up < s->stake_total) return NULL;
+    if (s->peers_up == 0 && cr_node_is_behind_file(node)) return NULL;
+    return "after a fork, or if more than a third of the stake has lost its log,"
+           " see docs/guides/recovery.md";
+}
+
 /* Advice for problems that have not happened yet. */
-static void advise(const struct cr_node *node, struct cr_node_status *s)
+static void advise(const struct cr_node *node, const struct cr_core_stats *core,
+                   struct cr_node_status *s)
 {
     const struct cr_protocol_outlook *outlook = &node->signaller.outlook;
     if (outlook->too_old) {
@@ -198,14 +262,8 @@ static void advise(const struct cr_node *node, struct cr_node_status *s)
         (void)snprintf(s->advice, sizeof s->advice,
                        "see 'Safety halt' in docs/guides/incidents.md; only a fork needs "
                        "docs/guides/recovery.md");
-    } else if (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && node->view->skips_round) {
-        (void)snprintf(s->advice, sizeof s->advice,
-                       "its signer has signed a round that its log does not have: if the chain "
-                       "stands since then, see docs/guides/recovery.md");
-    } else if (s->degraded.causes[CR_CAUSE_NO_COMMITS].active && s->stake_up == s->stake_total) {
-        (void)snprintf(s->advice, sizeof s->advice,
-                       "after a fork, or if more than a third of the stake has lost its log,"
-                       " see docs/guides/recovery.md");
+    } else if (advise_on_signing(node, core, s)) {
+        (void)snprintf(s->advice, sizeof s->advice, "%s", advise_on_signing(node, core, s));
     } else {
         advise_on_storage(node, s);
     }
@@ -301,7 +359,7 @@ static void fill(struct cr_node *node, const struct cr_core_stats *core, struct 
                    !is_left_behind(node) && !has_missed_recovery(node, s) &&
                    !cr_node_explain_signer(node);
     explain(node, core, s);
-    advise(node, s);
+    advise(node, core, s);
 }
 
 /* Logs once that the signing state is lost, and once that its recovery is done. Both may have
@@ -317,11 +375,11 @@ static void report_recovery(struct cr_node *node, const struct cr_probe_stats *p
                   node->guard_record.lost ? "\"missing or a copy\""
                                           : "\"older than the others know\"");
     }
-    if (probe->hopeless && !before.hopeless) {
+    if (is_blocked(node, probe) && !before.hopeless) {
         cr_report(CR_LOG_LEVEL_ERROR, "consensus", "signing-recovery-blocked",
                   "text=\"more than a third of the stake has lost what it signed, so the answers "
                   "cannot tell what this node may sign; if the guards were only moved, run 'creto "
-                  "guard adopt'; else see docs/guides/recovery.md\"");
+                  "guard adopt'; else see 'Lost guards' in docs/guides/incidents.md\"");
     }
     if (probe->memory != CR_MEMORY_LOST && (found || before.memory == CR_MEMORY_LOST))
         cr_report(CR_LOG_LEVEL_INFO, "consensus", "signing-recovery-done",

@@ -171,6 +171,13 @@ static enum cr_err move_files(struct cr_node *node, struct next_keys *next, bool
     bool found;
     enum cr_err err = cr_guard_open(path_of(node, "next/guard", path), &owner, &next->guard,
                                     &next->record, &found, &node->failure);
+    if (err == CR_ERR_CORRUPT) {
+        cr_report(CR_LOG_LEVEL_ERROR, "store", "file-damaged",
+                  "file=next/guard text=\"its key has signed nothing, so it is made again\"");
+        err = cr_key_folder_renew_next_guard(&folder, &owner, &node->failure);
+        if (err == CR_OK)
+            err = cr_guard_open(path, &owner, &next->guard, &next->record, &found, &node->failure);
+    }
     if (err == CR_OK && is_lost) err = cr_guard_mark_lost(next->guard, &node->failure);
     if (err == CR_OK) err = cr_key_folder_rotate(&folder, &old, &node->failure);
     if (err == CR_OK) (void)rmdir(path_of(node, "next", path)); /* unless it has other files */

@@ -17,10 +17,13 @@ enum { LINGER_US = CR_DISK_LINGER_MS * 1000, IDLE_LINGER_US = CR_DISK_IDLE_LINGE
 
 struct cr_disk {
     struct cr_log *log;
-    pthread_mutex_t guard_lock; /* held by the thread while it writes; for the next three */
+    pthread_mutex_t guard_lock; /* held by the thread while it writes; for the next seven */
     struct cr_guard *guard;
     struct cr_guard_record owed; /* what the guard has yet to name; round 0: nothing */
-    bool owed_is_last;
+    bool owed_is_last, owed_is_needed;
+    struct cr_guard_record named; /* our newest vertex, if the guard has it; else round 0 */
+    bool is_exact;                /* the guard has only the round of `named` */
+    uint64_t exact_due_us;
     int wake_fd;
     int kick_fd;
     pthread_t thread;
@@ -32,7 +35,8 @@ struct cr_disk {
     _Atomic uint64_t durable; /* release after the sync, acquire by the main loop */
     pthread_mutex_t stats_lock;
     struct cr_disk_stats stats;
-    uint64_t put_off_bytes; /* since the last kick; of the main loop, like the next */
+    uint64_t put_off_bytes; /* since the last kick; of the main loop, like the next two */
+    uint64_t own_sequence;
     bool is_urgent;
     struct cr_ring in, out;
     struct cr_disk_item in_items[CR_DISK_ITEMS_MAX];
@@ -51,9 +55,26 @@ static void fail(struct cr_disk *d, const struct cr_store_failure *failure)
     cr_wake(d->wake_fd);
 }
 
+/* An exact guard says that no later round was signed (docs/spec/signing.md, "Without the log"). */
+static bool set_exact(struct cr_disk *d, bool is_exact)
+{
+    struct cr_store_failure failure = {0};
+    struct cr_guard_record record = d->named;
+    d->exact_due_us = NEVER;
+    if (record.round == 0 || d->is_exact == is_exact) return true;
+    if (is_exact) record.digest = (struct cr_hash){0};
+    d->is_exact = is_exact;
+    if (cr_guard_write(d->guard, &record, &failure) == CR_OK) return true;
+    if (!has_failed(d)) fail(d, &failure);
+    return false;
+}
+
 static bool append_one(struct cr_disk *d, struct cr_disk_item *item)
 {
     struct cr_store_failure failure = {0};
+    if (item->own && !set_exact(d, false)) return false;
+    if (item->own || item->lost) d->named.round = 0;
+    if (item->own) d->owed_is_needed = item->is_needed;
     if (item->lost) d->owed.round = 0; /* an older record would take the mark away */
     if (item->own) d->owed = item->guard;
     if (item->own) d->owed_is_last = item->last;
@@ -119,6 +140,9 @@ static bool write_guard(struct cr_disk *d)
     if (d->owed.round == 0) return true;
     d->owed.log_sequence = cr_log_durable(d->log);
     const enum cr_err err = cr_guard_write(d->guard, &d->owed, &failure);
+    if (err == CR_OK) d->named = d->owed;
+    if (d->owed_is_needed) d->exact_due_us = cr_now_us() + UINT64_C(1000) * CR_DISK_PAUSE_MS;
+    d->is_exact = false;
     d->owed.round = 0;
     if (err != CR_OK) fail(d, &failure);
     return err == CR_OK;
@@ -166,6 +190,15 @@ static bool write_some(struct cr_disk *d, uint32_t count, bool stopping)
     return true;
 }
 
+/* Makes the guard exact in a pause between rounds. Returns when to call it again. */
+static uint64_t watch_pause(struct cr_disk *d, bool has_worked)
+{
+    if (d->named.round == 0) return NEVER;
+    if (!has_worked && d->exact_due_us != NEVER && cr_now_us() >= d->exact_due_us)
+        (void)set_exact(d, true);
+    return d->exact_due_us;
+}
+
 /* The queue is counted once in a turn: whatever arrives later belongs to the next one. */
 static void *work(void *context)
 {
@@ -178,10 +211,11 @@ static void *work(void *context)
             stopping ? waiting : (uint32_t)cr_min(waiting, cr_ring_room(&d->out));
         pthread_mutex_lock(&d->guard_lock);
         const bool has_worked = write_some(d, count, stopping);
+        const uint64_t due_us = cr_min(d->sync_due_us, watch_pause(d, has_worked));
         pthread_mutex_unlock(&d->guard_lock);
         if (stopping) break;
         /* No kick tells that the main loop has taken results. */
-        if (!has_worked) wait_for_kick(d, waiting > 0 ? cr_now_us() + 1000 : d->sync_due_us);
+        if (!has_worked) wait_for_kick(d, waiting > 0 ? cr_now_us() + 1000 : due_us);
     }
     return NULL;
 }
@@ -194,7 +228,7 @@ struct cr_disk *cr_disk_start(struct cr_log *log, struct cr_guard *guard, int wa
     d->log = log;
     d->guard = guard;
     d->wake_fd = wake_fd;
-    d->sync_due_us = NEVER;
+    d->sync_due_us = d->exact_due_us = NEVER;
     cr_ring_init(&d->in, CR_DISK_ITEMS_MAX);
     cr_ring_init(&d->out, CR_DISK_ITEMS_MAX);
     pthread_mutex_init(&d->guard_lock, NULL);
@@ -212,6 +246,7 @@ bool cr_disk_stop(struct cr_disk *d, struct cr_store_failure *failure)
     atomic_store_explicit(&d->stopping, true, memory_order_release);
     cr_wake(d->kick_fd);
     pthread_join(d->thread, NULL);
+    (void)set_exact(d, true);
     const bool failed = cr_disk_failed(d, failure);
     close(d->kick_fd);
     pthread_mutex_destroy(&d->guard_lock);
@@ -225,6 +260,7 @@ void cr_disk_use_guard(struct cr_disk *d, struct cr_guard *guard)
     pthread_mutex_lock(&d->guard_lock);
     if (!has_failed(d)) (void)write_guard(d);
     d->guard = guard;
+    d->named.round = 0;
     pthread_mutex_unlock(&d->guard_lock);
 }
 
@@ -234,6 +270,7 @@ bool cr_disk_put(struct cr_disk *d, const struct cr_disk_item *item)
     d->in_items[cr_ring_put_slot(&d->in)] = *item;
     cr_ring_put(&d->in);
     d->put_off_bytes += item->bytes_count;
+    if (item->own) d->own_sequence = item->sequence;
     if (item->own || item->lost || item->awaited) d->is_urgent = true;
     return true;
 }
@@ -253,6 +290,11 @@ void cr_disk_kick_if_urgent(struct cr_disk *d)
 bool cr_disk_has_put_off(const struct cr_disk *d)
 {
     return d->put_off_bytes > 0;
+}
+
+bool cr_disk_has_own(const struct cr_disk *d)
+{
+    return d->own_sequence > cr_disk_durable(d);
 }
 
 uint32_t cr_disk_room(const struct cr_disk *d)

@@ -17,6 +17,7 @@
 
 enum {
     CR_DISK_ITEMS_MAX = 16384, /* > twice what one step of the core can store */
+    CR_DISK_PAUSE_MS = 100,    /* after an own vertex; less than a pause between idle rounds */
     CR_DISK_LINGER_MS = 20,
     CR_DISK_IDLE_LINGER_MS = 1000,
     CR_DISK_PUT_OFF_BYTES = 64 * 1024, /* writing more would delay the next own vertex */
@@ -31,6 +32,7 @@ struct cr_disk_item {
     bool own;          /* an own vertex: write it to the guard */
     bool is_draft;     /* for the owner */
     bool last;         /* of an own vertex: probably no other one follows at once */
+    bool is_needed;    /* own, and no round ends without it: a pause makes the guard exact */
     bool lost;         /* first mark the guard as lost */
     bool is_idle;      /* it has no transaction, and ends no epoch */
     bool awaited;      /* the main loop is woken as soon as it is written */
@@ -55,6 +57,7 @@ void cr_disk_kick(struct cr_disk *disk);
 /* The same, but only for an item that is `own`, `lost` or `awaited`, or CR_DISK_PUT_OFF_BYTES. */
 void cr_disk_kick_if_urgent(struct cr_disk *disk);
 bool cr_disk_has_put_off(const struct cr_disk *disk); /* items that were put since the last kick */
+bool cr_disk_has_own(const struct cr_disk *disk);     /* an own vertex that is not durable yet */
 uint32_t cr_disk_room(const struct cr_disk *disk);
 /* Main loop: the next item that was written to the log, but may not be durable yet. False: there is
  * none. */

@@ -198,7 +198,8 @@ static void guard_is_one_round_behind_at_most(void **state)
                                "L3"
                                "L4G4"
                                "L5G5"
-                               "L6G7");
+                               "L6G7"
+                               "G7"); /* exact */
 }
 
 static void put_last(uint32_t round)
@@ -246,7 +247,8 @@ static void the_guard_of_a_last_vertex_lingers(void **state)
                                "L2G2"
                                "L3G4"
                                "L4G5"
-                               "L5G6");
+                               "L5G6"
+                               "G6");
 }
 
 /* Must hold: a guard that is replaced does not come to name a vertex that the log may not have. */
@@ -275,7 +277,8 @@ static void a_guard_without_a_vertex_goes_first(void **state)
     assert_true(stop());
     assert_string_equal(syncs, "G0"
                                "L0G0"
-                               "L1G2");
+                               "L1G2"
+                               "G2");
 }
 
 /* A vertex that proves that the key has signed more than the guard knows. */
@@ -419,6 +422,37 @@ static void an_idle_record_is_synced_later(void **state)
     assert_true(cr_now_us() - begin_us >= UINT64_C(1000) * CR_DISK_IDLE_LINGER_MS);
 }
 
+static void a_stop_makes_the_guard_exact(void **state)
+{
+    (void)state;
+    put(1, 1, 1);
+    put_last(2);
+    assert_true(stop());
+    const struct cr_guard_record last = cr_guard_last(guard);
+    assert_true(last.round == 2 && !cr_guard_names_vertex(&last));
+}
+
+/* Set up: a pause makes the guard exact, and the sync of the next vertex fails. Must hold: the
+ * guard allows for that vertex before the log has it, and still does so after the stop. */
+static void an_exact_guard_hides_no_vertex(void **state)
+{
+    (void)state;
+    struct cr_disk_item item = vertex_of(1, 1, 1);
+    item.is_needed = true;
+    assert_true(cr_disk_put(disk, &item));
+    cr_disk_kick(disk);
+    for (uint32_t ms = 0; guard_syncs < 2; ms++) {
+        assert_true(ms < PATIENCE_US / 1000);
+        (void)poll(NULL, 0, 1);
+    }
+    log_fails = true;
+    put(2, 1, 2);
+    assert_false(stop());
+    assert_string_equal(syncs, "L0G0G1G1L1");
+    const struct cr_guard_record last = cr_guard_last(guard);
+    assert_true(last.round == 1 && cr_guard_names_vertex(&last));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -437,6 +471,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_sent_after_a_failed_guard, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failed_last_sync_is_told, setup, teardown),
         cmocka_unit_test_setup_teardown(an_idle_record_is_synced_later, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stop_makes_the_guard_exact, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_exact_guard_hides_no_vertex, setup, teardown),
         cmocka_unit_test_setup_teardown(a_vertex_waits_for_room, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

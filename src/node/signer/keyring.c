@@ -58,7 +58,7 @@ static struct cr_keyring_entry *find(struct cr_keyring *ring, const struct cr_ha
     if (ring->count == CR_KEYRING_KEYS_MAX) (void)cr_keyring_close(ring);
     struct cr_keyring_entry *entry = &ring->open[ring->count];
     const struct path path = path_of(ring, account, "headers");
-    *entry = (struct cr_keyring_entry){*account, load(ring, account, failure), -1};
+    *entry = (struct cr_keyring_entry){*account, load(ring, account, failure), -1, {{0}}};
     if (!entry->secret) return NULL;
     entry->headers = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (entry->headers >= 0) {
@@ -98,12 +98,16 @@ static void set_aside_damaged(const struct cr_keyring *ring, const struct cr_has
 }
 
 /* The sender then removes its copy, so the file is whole, durable, and read back. */
-static enum cr_err add(const struct cr_keyring *ring, const struct cr_key_request *request,
+static enum cr_err add(struct cr_keyring *ring, const struct cr_key_request *request,
                        struct cr_store_failure *failure)
 {
     const struct path path = path_of(ring, &request->account, "key");
     const struct path aside = path_of(ring, &request->account, "new");
     struct cr_secret_key *key = NULL;
+    for (uint32_t i = 0; i < ring->count; i++) { /* the sender may have signed by itself */
+        if (cr_hash_equal(&ring->open[i].account, &request->account))
+            ring->open[i].witnessed = (struct cr_hash){0};
+    }
     enum cr_err err = cr_secret_key_from_seed(CR_ALG_MLDSA65, request->body, &key);
     if (err == CR_OK && !has_account(key, &request->account)) err = CR_ERR_MISMATCH;
     if (err == CR_OK) set_aside_damaged(ring, &request->account);
@@ -174,8 +178,12 @@ enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, siz
     if (!cr_key_request_read(bytes, count, &request))
         return cr_store_fail(failure, CR_ERR_MALFORMED, "no node of this version asks for that");
     if (request.use == CR_KEY_ADD) return add(ring, &request, failure);
-    const struct cr_keyring_entry *key = find(ring, &request.account, failure);
+    struct cr_keyring_entry *key = find(ring, &request.account, failure);
     if (!key || check_era(ring, &request, failure) != CR_OK) return failure->err;
+    if (request.use == CR_KEY_WITNESS) {
+        out->witnessed = key->witnessed;
+        return CR_OK;
+    }
     if (request.use == CR_KEY_LAST &&
         access(path_of(ring, &request.account, "key").text, F_OK) != 0)
         return cr_store_fail_errno(failure, "find", path_of(ring, &request.account, "key").text);
@@ -191,6 +199,7 @@ enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, siz
                              request.use == CR_KEY_EPOCH ? "epoch vote" : "vertex");
     }
     if (err != CR_OK || request.use == CR_KEY_LAST) return err;
+    if (request.use == CR_KEY_VERTEX) key->witnessed = request.digest;
     err = cr_key_request_sign(&request, key->secret, out);
     return err == CR_OK ? CR_OK : cr_store_fail(failure, err, "OpenSSL cannot sign");
 }

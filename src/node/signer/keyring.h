@@ -16,6 +16,9 @@ struct cr_keyring {
         struct cr_hash account;
         struct cr_secret_key *secret;
         int headers;
+        /* The last vertex that this process has signed, or zeros. The file may have lost a later
+         * one than it shows, by a loss of power. */
+        struct cr_hash witnessed;
     } open[CR_KEYRING_KEYS_MAX];
 };
 

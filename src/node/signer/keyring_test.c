@@ -97,6 +97,25 @@ static void no_two_signed_headers_are_evidence(void **state)
     assert_in_range(count, TRIES / 10, TRIES - 1);
 }
 
+static bool has_witnessed(void)
+{
+    assert_int_equal(ask(CR_KEY_WITNESS, "", 0), CR_OK);
+    return !cr_hash_is_zero(&answer.witnessed);
+}
+
+/* After a restart its file may be old, and a key that is added again may have signed elsewhere. */
+static void a_signer_vouches_only_for_what_it_has_seen(void **state)
+{
+    (void)state;
+    assert_int_equal(ask_vertex(header_of(1, 1, 1)), CR_OK);
+    assert_true(has_witnessed());
+    assert_true(cr_keyring_close(&ring));
+    assert_false(has_witnessed());
+    assert_int_equal(ask_vertex(header_of(1, 2, 1)), CR_OK);
+    assert_int_equal(add_key(0), CR_OK);
+    assert_false(has_witnessed());
+}
+
 static void an_honest_node_can_repeat_a_request_and_fall_behind(void **state)
 {
     (void)state;
@@ -173,6 +192,8 @@ static void added_keys_neither_replace_one_nor_fill_the_disk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_signer_vouches_only_for_what_it_has_seen, set_up,
+                                        tear_down),
         TEST(no_two_signed_headers_are_evidence),
         TEST(an_honest_node_can_repeat_a_request_and_fall_behind),
         TEST(a_damaged_record_is_not_taken_for_none),

@@ -9,6 +9,7 @@ size_t cr_key_answer_bytes(enum cr_key_use use)
     const union cr_key_answer *answer = NULL;
     if (use == CR_KEY_COSIGNER) return sizeof answer->cosigner;
     if (use == CR_KEY_LAST) return sizeof answer->last;
+    if (use == CR_KEY_WITNESS) return sizeof answer->witnessed;
     return use == CR_KEY_ADD ? 0 : CR_MLDSA65_SIG_BYTES;
 }
 
@@ -49,6 +50,7 @@ bool cr_key_request_decode(struct cr_key_request *request)
     case CR_KEY_EPOCH: return decode_epoch(request);
     case CR_KEY_TX: return decode_tx(request);
     case CR_KEY_COSIGNER: return request->count == 8;
+    case CR_KEY_WITNESS:
     case CR_KEY_LAST: return request->count == 0;
     case CR_KEY_ADD: return request->count == CR_HASH_BYTES;
     }

@@ -14,8 +14,9 @@ enum cr_key_use {
     CR_KEY_EPOCH,
     CR_KEY_TX,
     CR_KEY_COSIGNER,
-    CR_KEY_LAST, /* these two only of a signer process */
+    CR_KEY_LAST, /* these three only of a signer process */
     CR_KEY_ADD,
+    CR_KEY_WITNESS,
 };
 
 enum {
@@ -43,6 +44,7 @@ union cr_key_answer {
     struct {
         uint8_t epoch[8], round[4];
     } last;
+    struct cr_hash witnessed;
 };
 
 size_t cr_key_answer_bytes(enum cr_key_use use);

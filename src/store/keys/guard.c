@@ -19,9 +19,10 @@ struct cr_guard {
     int fd;        /* holds the lock */
     uint32_t slot; /* slot of the current record */
     uint64_t counter;
-    uint64_t file;  /* identity of this file (cr_files.identify) */
-    uint64_t inode; /* the same without its generation, as released programs write it */
-    bool blind;     /* replaces a missing guard; nothing was written since */
+    uint64_t file;     /* identity of this file (cr_files.identify) */
+    uint64_t inode;    /* the same without its generation, as released programs write it */
+    bool blind;        /* replaces a missing guard; nothing was written since */
+    bool has_bad_slot; /* which may have had a newer record */
     struct cr_hash owner;
     struct cr_guard_record record;
     struct cr_store_failure failed; /* err != CR_OK: final */
@@ -64,7 +65,7 @@ static enum slot_form decode(const uint8_t bytes[CR_GUARD_SLOT_BYTES], struct sl
 {
     struct cr_reader reader = cr_reader_of(bytes, CR_GUARD_RECORD_BYTES);
     if (memcmp(cr_read_bytes(&reader, sizeof magic), magic, sizeof magic) != 0) return SLOT_BAD;
-    if (cr_read_le(&reader, 4) > CR_GUARD_VERSION) return SLOT_NEWER;
+    const uint64_t version = cr_read_le(&reader, 4);
     struct slot slot = {.record = {.round = (uint32_t)cr_read_le(&reader, 4)}};
     slot.counter = cr_read_le(&reader, 8);
     slot.record.epoch = cr_read_le(&reader, 8);
@@ -75,6 +76,7 @@ static enum slot_form decode(const uint8_t bytes[CR_GUARD_SLOT_BYTES], struct sl
     const struct cr_hash hash = cr_hash_of(bytes, CR_GUARD_CHECKSUM_AT);
     const struct cr_hash stored = cr_read_hash(&reader);
     if (!cr_hash_equal(&hash, &stored)) return SLOT_BAD;
+    if (version > CR_GUARD_VERSION) return SLOT_NEWER;
     *out = slot;
     return SLOT_VALID;
 }
@@ -144,6 +146,9 @@ static enum cr_err load(struct cr_guard *guard, struct cr_store_failure *failure
         guard->record.lost = slot.file != guard->file && slot.file != guard->inode;
         guard->blind = slot.file == 0;
     }
+    const bool is_new =
+        guard->counter == 1 && cr_is_zero(bytes + CR_GUARD_SLOT_BYTES, CR_GUARD_SLOT_BYTES);
+    guard->has_bad_slot = valid_count < CR_GUARD_SLOTS && !is_new;
     if (valid_count > 0) return CR_OK;
     return cr_store_fail(
         failure, CR_ERR_CORRUPT,
@@ -206,7 +211,7 @@ static enum cr_err open_existing(struct cr_guard *guard, struct cr_store_failure
     if (err != CR_OK) return err;
     const int64_t bytes = cr_files_size(guard->io, guard->fd);
     if (bytes < 0) return cr_store_fail_errno(failure, "stat", guard->path);
-    if (bytes != FILE_BYTES) {
+    if (bytes > FILE_BYTES) { /* a file that is cut may still have a slot */
         return cr_store_fail(failure, CR_ERR_CORRUPT,
                              "'%s' is no guard file: %" PRId64
                              " bytes instead of %d; run 'creto repair' "
@@ -317,6 +322,7 @@ static void check_order(const struct cr_guard_record *last, const struct cr_guar
     CR_ASSERT(next->round > 0 || cr_epoch_is_recovery(next->epoch));
     CR_ASSERT(next->epoch >= last->epoch);
     CR_ASSERT(CR_IMPLIES(next->epoch == last->epoch, next->round >= last->round));
+    if (!cr_guard_names_vertex(last) || !cr_guard_names_vertex(next)) return;
     CR_ASSERT(CR_IMPLIES(next->epoch == last->epoch && next->round == last->round,
                          cr_hash_equal(&next->digest, &last->digest)));
 }
@@ -346,6 +352,7 @@ static enum cr_err overwrite(struct cr_guard *guard, const struct cr_guard_recor
     guard->counter = slot.counter;
     guard->record = *record;
     guard->blind = record->lost;
+    guard->has_bad_slot = false;
     return CR_OK;
 }
 
@@ -355,6 +362,11 @@ enum cr_err cr_guard_write(struct cr_guard *guard, const struct cr_guard_record 
     CR_ASSERT(!record->lost);
     check_order(&guard->record, record);
     return overwrite(guard, record, failure);
+}
+
+struct cr_guard_record cr_guard_last(const struct cr_guard *guard)
+{
+    return guard->record;
 }
 
 bool cr_guard_may_follow(const struct cr_guard *guard, const struct cr_guard_record *record)
@@ -375,31 +387,37 @@ enum cr_err cr_guard_forget_log(struct cr_guard *guard, struct cr_store_failure 
 {
     struct cr_guard_record record = guard->record;
     record.log_sequence = 0;
+    record.lost |= guard->has_bad_slot; /* only the log could make up for that slot */
     return overwrite(guard, &record, failure);
 }
 
-enum cr_err cr_guard_check_newest(const struct cr_guard *guard, const struct cr_guard *other,
+enum cr_err cr_guard_check_newest(const struct cr_guard *guard,
+                                  const struct cr_guard_record *record, const char *source,
                                   struct cr_store_failure *failure)
 {
-    const struct cr_guard_record *a = &guard->record, *b = &other->record;
+    const struct cr_guard_record *a = record, *b = &guard->record;
     if (a->epoch > b->epoch || (a->epoch == b->epoch && a->round >= b->round)) return CR_OK;
     return cr_store_fail(failure, CR_ERR_EXISTS,
-                         "'%s' is out of date: by '%s' the key has signed since", guard->path,
-                         other->path);
+                         "'%s' is out of date: by '%s' the key has signed since", source,
+                         guard->path);
+}
+
+enum cr_err cr_guard_adopt_record(struct cr_guard *guard, const struct cr_guard_record *record,
+                                  const char *source, struct cr_store_failure *failure)
+{
+    const struct cr_guard_record adopted = {
+        .epoch = record->epoch, .round = record->round, .digest = record->digest};
+    const enum cr_err err = cr_guard_check_newest(guard, record, source, failure);
+    return err == CR_OK ? overwrite(guard, &adopted, failure) : err;
 }
 
 enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *other,
                                 struct cr_store_failure *failure)
 {
-    struct cr_guard_record record = other->record;
     if (other->blind)
         return cr_store_fail(failure, CR_ERR_NOT_FOUND,
                              "'%s' does not know what the key has signed", other->path);
-    const enum cr_err err = cr_guard_check_newest(other, guard, failure);
-    if (err != CR_OK) return err;
-    record.lost = false;
-    record.log_sequence = 0; /* it may be of another log */
-    return overwrite(guard, &record, failure);
+    return cr_guard_adopt_record(guard, &other->record, other->path, failure);
 }
 
 enum cr_err cr_guard_adopt(struct cr_guard *guard, struct cr_store_failure *failure)
@@ -409,7 +427,7 @@ enum cr_err cr_guard_adopt(struct cr_guard *guard, struct cr_store_failure *fail
         return cr_store_fail(
             failure, CR_ERR_NOT_FOUND,
             "'%s' was made in place of one that was gone, and knows nothing: start "
-            "the node, which asks the others",
+            "the node, which asks the others; if they are no quorum, see the option --log",
             guard->path);
     }
     record.lost = false;

@@ -38,7 +38,7 @@ CR_MUST_CHECK enum cr_err cr_guard_open(const char *path, const struct cr_hash *
 CR_MUST_CHECK enum cr_err cr_guard_mark_lost(struct cr_guard *guard,
                                              struct cr_store_failure *failure);
 /* Call it when the log that the last record refers to was moved away and a new log begins. What was
- * signed stays known. */
+ * signed stays known, unless a slot is damaged: then the guard is marked as lost. */
 CR_MUST_CHECK enum cr_err cr_guard_forget_log(struct cr_guard *guard,
                                               struct cr_store_failure *failure);
 /* Accepts a copied guard: the operator vouches that it is the newest copy and that the original
@@ -47,16 +47,24 @@ CR_MUST_CHECK enum cr_err cr_guard_adopt(struct cr_guard *guard, struct cr_store
 /* The same for the record of another guard of this key. CR_ERR_EXISTS: `guard` has a later one. */
 CR_MUST_CHECK enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *other,
                                               struct cr_store_failure *failure);
-/* CR_ERR_EXISTS: `other` has a later record than `guard`. */
+/* The same for a record that was found in `source`. Its log sequence may be of another log, and is
+ * left out. */
+CR_MUST_CHECK enum cr_err cr_guard_adopt_record(struct cr_guard *guard,
+                                                const struct cr_guard_record *record,
+                                                const char *source,
+                                                struct cr_store_failure *failure);
+/* CR_ERR_EXISTS: `guard` has a later record than the one that was found in `source`. */
 CR_MUST_CHECK enum cr_err cr_guard_check_newest(const struct cr_guard *guard,
-                                                const struct cr_guard *other,
+                                                const struct cr_guard_record *record,
+                                                const char *source,
                                                 struct cr_store_failure *failure);
 /* Durable when it returns CR_OK. Clears the lost mark, so the caller must know that nothing above
- * this record was signed. (epoch, round) never decreases; the same round with another digest is a
+ * this record was signed. (epoch, round) never decreases; the same round with another vertex is a
  * bug in the caller. */
 CR_MUST_CHECK enum cr_err cr_guard_write(struct cr_guard *guard,
                                          const struct cr_guard_record *record,
                                          struct cr_store_failure *failure);
+struct cr_guard_record cr_guard_last(const struct cr_guard *guard);
 /* Whether `record` may be written after its vertex is sent: true if the guard names a vertex of the
  * same epoch, at most one round earlier. Recovery allows for one round beyond the guard. In any
  * other case that round would not be enough, or would already have been counted. */

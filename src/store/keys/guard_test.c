@@ -127,17 +127,14 @@ static void damaged_slots(void **state)
         file_load(path, &file);
         const uint32_t newest = writes % 2; /* the first record lies in slot 0 */
         for (uint32_t at = 0; at < CR_GUARD_RECORD_BYTES; at++) {
-            if (at >= 9 && at < 12) continue; /* the version: a newer one, see `refusals` */
             for (uint32_t slot = 0; slot < 2; slot++) {
                 damaged = file;
                 damaged.bytes[slot * CR_GUARD_SLOT_BYTES + at] ^= 0x80;
-                if (at == 8) damaged.bytes[slot * CR_GUARD_SLOT_BYTES + at] = 0;
                 file_save(path, &damaged);
                 expect_round(path, slot == newest ? writes - 1 : writes);
             }
             damaged.bytes[at] ^= 1;
             damaged.bytes[CR_GUARD_SLOT_BYTES + at] ^= 1;
-            if (at == 8) continue;
             file_save(path, &damaged);
             assert_int_equal(open_guard(path, &guard, &record, &found), CR_ERR_CORRUPT);
         }
@@ -177,10 +174,12 @@ static void refusals(void **state)
     assert_non_null(strstr(failure.text, "0102030000000000"));
     after = file;
     after.bytes[8] = CR_GUARD_VERSION + 1;
+    const struct cr_hash checksum = cr_hash_of(after.bytes, CR_GUARD_CHECKSUM_AT);
+    memcpy(after.bytes + CR_GUARD_CHECKSUM_AT, &checksum, sizeof checksum);
     file_save(path, &after);
     assert_int_equal(open_guard(path, &guard, &record, &found), CR_ERR_VERSION);
     after = file;
-    after.count = CR_GUARD_SLOT_BYTES;
+    after.count = CR_GUARD_CHECKSUM_AT;
     file_save(path, &after);
     assert_int_equal(open_guard(path, &guard, &record, &found), CR_ERR_CORRUPT);
     after.count = 0;
@@ -352,6 +351,27 @@ static void a_new_log_has_no_floor(void **state)
     assert_true(cr_guard_names_vertex(&record));
 }
 
+/* Set up: the newest slot is cut off. Must hold: the other slot counts beside the log, but not
+ * without it, and the next write makes the file whole. */
+static void one_slot_is_not_enough_without_the_log(void **state)
+{
+    (void)state;
+    static struct test_file file;
+    struct cr_guard *guard;
+    struct cr_guard_record record;
+    bool found;
+    write_rounds("guard", 1, 5);
+    file_load("guard", &file);
+    file.count = 1000;
+    file_save("guard", &file);
+    assert_int_equal(open_guard("guard", &guard, &record, &found), CR_OK);
+    assert_true(record.round == 4 && !record.lost);
+    assert_int_equal(cr_guard_forget_log(guard, &failure), CR_OK);
+    assert_true(cr_guard_last(guard).lost);
+    cr_guard_close(guard);
+    assert_int_equal(file_bytes("guard"), 8192);
+}
+
 static uint64_t generation;
 
 static uint64_t give_generation(void *context, int file)
@@ -387,6 +407,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(a_copy_in_the_same_inode_is_noticed),
+        DISK_TEST(one_slot_is_not_enough_without_the_log),
         DISK_TEST(round_trip),
         DISK_TEST(regress_is_a_bug),
         DISK_TEST(damaged_slots),

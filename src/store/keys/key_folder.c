@@ -122,19 +122,57 @@ enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys, const struct 
     return err == CR_OK ? move_all_up(keys, failure) : err;
 }
 
+/* Opens a guard, and makes none. `*guard` holds its lock. */
+static enum cr_err open_guard(const struct cr_key_folder *keys, const char *folder,
+                              const struct cr_hash *account, struct cr_guard **guard,
+                              struct cr_store_failure *failure)
+{
+    const struct path path = path_of(keys, folder, "guard");
+    struct cr_guard_record record;
+    bool found;
+    if (!cr_files_has(keys->io, CR_NO_FOLDER, path.text)) return CR_ERR_NOT_FOUND;
+    return cr_guard_open_with(path.text, account, keys->io, guard, &record, &found, failure);
+}
+
+/* Whether the next key has moved up, and stands beside the guard of the old one. */
+static bool is_half_moved(const struct cr_key_folder *keys, const struct cr_hash *account)
+{
+    struct cr_store_failure failure; /* the start reports it */
+    struct cr_guard *guard = NULL;
+    if (cr_files_has(keys->io, CR_NO_FOLDER, path_of(keys, "next/", "consensus.key").text))
+        return false;
+    const enum cr_err err = open_guard(keys, "", account, &guard, &failure);
+    cr_guard_close(guard);
+    return err == CR_ERR_MISMATCH;
+}
+
+enum cr_err cr_key_folder_renew_next_guard(const struct cr_key_folder *keys,
+                                           const struct cr_hash *next,
+                                           struct cr_store_failure *failure)
+{
+    const struct path path = path_of(keys, "next/", "guard"),
+                      renewed = path_of(keys, "next/", "guard.renewed");
+    const struct cr_files *io = keys->io;
+    (void)cr_files_remove(io, CR_NO_FOLDER, renewed.text); /* left by a crash */
+    const enum cr_err err = cr_guard_make_with(renewed.text, next, io, failure);
+    if (err != CR_OK) return err;
+    return sync_new_name(io, io->rename(io->context, CR_NO_FOLDER, renewed.text, path.text),
+                         path.text, failure);
+}
+
 enum cr_err cr_key_folder_recover(const struct cr_key_folder *keys, const struct cr_hash *account,
                                   struct cr_store_failure *failure)
 {
-    const struct path path = path_of(keys, "next/", "guard");
-    struct cr_store_failure ignored;
-    struct cr_guard_record record;
-    struct cr_guard *guard;
-    bool found;
-    if (!cr_files_has(keys->io, CR_NO_FOLDER, path.text)) return CR_OK;
-    if (cr_guard_open_with(path.text, account, keys->io, &guard, &record, &found, &ignored) !=
-        CR_OK)
-        return CR_OK; /* it guards a key that is not in use yet */
-    const enum cr_err err = move_all_up(keys, failure);
+    struct cr_store_failure why = {0};
+    struct cr_guard *guard = NULL;
+    enum cr_err err = open_guard(keys, "next/", account, &guard, &why);
+    if (err == CR_ERR_NOT_FOUND || err == CR_ERR_MISMATCH) return CR_OK;
+    if (err == CR_ERR_CORRUPT)
+        return is_half_moved(keys, account) ? move_all_up(keys, failure) : CR_OK;
+    if (err == CR_OK)
+        err = move_all_up(keys, failure);
+    else
+        *failure = why;
     cr_guard_close(guard);
     return err;
 }

@@ -137,10 +137,55 @@ static void leftovers_of_unused_keys_are_no_rotation(void **state)
     cr_memory_disk_free(disk);
 }
 
+static struct cr_memory_disk *prepare_half_moved(void)
+{
+    struct cr_memory_disk *disk = prepare();
+    const struct cr_files *io = folder_of(disk).io;
+    assert_int_equal(
+        io->rename(io->context, CR_NO_FOLDER, "keys/next/consensus.key", "keys/consensus.key"), 0);
+    return disk;
+}
+
+/* Each disk operation fails in turn. Success must mean that the rotation is complete. */
+static void an_unreadable_next_guard_is_reported(void **state)
+{
+    (void)state;
+    bool hit = true;
+    for (uint64_t call = 1; hit; call++) {
+        struct cr_memory_disk *disk = prepare_half_moved();
+        const struct cr_key_folder keys = folder_of(disk);
+        struct cr_disk_faults *faults = cr_memory_disk_faults(disk);
+        faults->fail_at = faults->calls + call;
+        faults->error = EIO;
+        const enum cr_err err = cr_key_folder_recover(&keys, &new_account, &failure);
+        hit = faults->hit;
+        faults->fail_at = 0;
+        if (err == CR_OK) expect_guard(keys.io, "keys/guard", &new_account);
+        cr_memory_disk_free(disk);
+    }
+}
+
+/* The transport key must match the consensus key, whether the rotation had begun or not. */
+static void a_damaged_next_guard_leaves_matching_keys(void **state)
+{
+    (void)state;
+    for (int has_begun = 0; has_begun < 2; has_begun++) {
+        struct cr_memory_disk *disk = has_begun ? prepare_half_moved() : prepare();
+        const struct cr_key_folder keys = folder_of(disk);
+        put(keys.io, "keys/next/guard", '?');
+        assert_int_equal(
+            cr_key_folder_recover(&keys, has_begun ? &new_account : &old_account, &failure), CR_OK);
+        assert_int_equal(get(keys.io, "keys/transport.key"), has_begun ? 'T' : 't');
+        cr_memory_disk_free(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crash_at_any_operation_leaves_matching_keys),
+        cmocka_unit_test(an_unreadable_next_guard_is_reported),
+        cmocka_unit_test(a_damaged_next_guard_leaves_matching_keys),
         cmocka_unit_test(leftovers_of_unused_keys_are_no_rotation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

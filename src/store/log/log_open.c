@@ -21,9 +21,9 @@ _Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEA
                    8 * 1024 * 1024,
                "the greatest record fits the buffer, behind a segment header");
 
-#define DELETE_GUARD                                                      \
-    "If the log is lost, run 'creto guard forget' and start again: then " \
-    "the other validators are asked"
+#define KEEP_GUARD                                                                         \
+    "If the log is lost, run 'creto guard keep' and start again. Only if the disk of the " \
+    "guard was rolled back, run 'creto guard forget' instead"
 
 enum {
     SECTOR_BYTES = 512,
@@ -339,7 +339,7 @@ static enum cr_err scan_last(struct recovery *recovery)
     if (recovery->used_count > 0) return end_with_hole(recovery);
     return cr_store_fail(recovery->failure, CR_ERR_CORRUPT,
                          "the log '%s' is empty, but the guard knows %" PRIu64
-                         " durable records: is another folder configured? " DELETE_GUARD,
+                         " durable records: is another folder configured? " KEEP_GUARD,
                          log->path, recovery->durable);
 }
 
@@ -505,7 +505,7 @@ enum cr_err cr_log_open_with(const char *path, const struct cr_hash *genesis_id,
     if (err == CR_OK && durable_sequence > 0 && !cr_files_has(options->io, CR_NO_FOLDER, path)) {
         err = cr_store_fail(failure, CR_ERR_NOT_FOUND,
                             "there is no log '%s', but the guard knows %" PRIu64
-                            " durable records: is its disk mounted? " DELETE_GUARD,
+                            " durable records: is its disk mounted? " KEEP_GUARD,
                             path, durable_sequence);
     }
     if (err == CR_OK) err = cr_files_open_folder(options->io, path, &log->folder, failure);

@@ -29,9 +29,9 @@ uint64_t cr_holes_network(uint64_t number)
     return number / 2 * 16 + number % 2 * 13;
 }
 
-static void list_segment(const char *path, struct log *out)
+static void list_segment(uint32_t machine, const char *path, struct log *out)
 {
-    const struct cr_contents file = cr_disk_read(cr_machine(0)->disk, path);
+    const struct cr_contents file = cr_disk_read(cr_machine(machine)->disk, path);
     struct cr_record_header header;
     for (size_t at = CR_SEGMENT_HEADER_BYTES;
          at + CR_RECORD_HEADER_BYTES <= file.count && cr_record_decode(file.bytes + at, &header);) {
@@ -53,12 +53,33 @@ static void list_segment(const char *path, struct log *out)
     free(file.bytes);
 }
 
-static void list_log(struct log *out)
+static void list_log(uint32_t machine, struct log *out)
 {
-    json_t *paths = cr_disk_find(cr_machine(0)->disk, "data/log/*.seg");
+    out->count = 0;
+    json_t *paths = cr_disk_find(cr_machine(machine)->disk, "data/log/*.seg");
     for (size_t i = 0; i < json_array_size(paths); i++)
-        list_segment(json_string_value(json_array_get(paths, i)), out);
+        list_segment(machine, json_string_value(json_array_get(paths, i)), out);
     json_decref(paths);
+}
+
+static bool has_record(const struct log *log, const struct record *record)
+{
+    for (uint32_t i = 0; i < log->count; i++)
+        if (cr_hash_equal(&log->records[i].hash, &record->hash)) return true;
+    return false;
+}
+
+/* The last vertex may not have left the node before its stop. */
+static bool stop_with_copies(void)
+{
+    cr_threads_sleep(cr_draw(300 * CR_MS));
+    cr_machine_stop(cr_machine(0));
+    cr_threads_sleep(100 * CR_MS);
+    list_log(0, &before);
+    list_log(2, &after);
+    for (uint32_t i = before.count - cr_world.machines; i < before.count; i++)
+        if (!has_record(&after, &before.records[i])) return false;
+    return true;
 }
 
 static void make_hole(void)
@@ -85,19 +106,16 @@ static void run_until_payment(void)
         cr_threads_sleep(500 * CR_MS);
     }
     if (cr_advice.effort > CR_EFFORT_NONE) cr_world_fail("PERSON: holes have needed the operator");
-    cr_machine_stop(cr_machine(0));
 }
 
 /* The last records may have been cut off as a torn tail. */
 static void judge_records(void)
 {
-    list_log(&after);
+    list_log(0, &after);
     for (uint32_t i = before.count - NEWEST_RECORDS; i + 3 * cr_world.machines < before.count;
          i++) {
-        bool is_known = after.records[i].kind == CR_LOG_BLANK;
-        for (uint32_t old = 0; !is_known && old < before.count; old++)
-            is_known = cr_hash_equal(&before.records[old].hash, &after.records[i].hash);
-        if (!is_known) cr_world_fail("FORGED: record %u was never in this log", i + 1);
+        if (after.records[i].kind != CR_LOG_BLANK && !has_record(&before, &after.records[i]))
+            cr_world_fail("FORGED: record %u was never in this log", i + 1);
     }
 }
 
@@ -106,18 +124,20 @@ void cr_holes_run(void)
     struct cr_machine *machine = cr_machine(0);
     for (uint32_t i = cr_draw(4); i > 0; i--)
         (void)cr_payers_pay_at(cr_draw(cr_world.machines));
-    cr_threads_sleep(cr_draw(300 * CR_MS));
-    cr_machine_stop(machine);
+    while (!stop_with_copies())
+        run_until_payment();
     machine->may_be_damaged = true;
     cr_advice.free_bytes = UINT32_MAX;
-    list_log(&before);
     for (uint32_t i = 1 + cr_draw(HOLES_MAX); i > 0; i--)
         make_hole();
     if (cr_draw(2) == 0) cr_memory_disk_remove_folder(machine->disk, "data/state");
-    if (cr_world.machines > 3) cr_network_set_provider((enum cr_provider)cr_draw(CR_PROVIDERS));
+    if (cr_world.machines > 3)
+        cr_network_set_provider(cr_draw(2) ? CR_PROVIDER_FLIPS
+                                           : (enum cr_provider)cr_draw(CR_PROVIDERS));
     machine->calls_left = cr_draw(4) == 0 ? 1 + cr_draw(100) : 0;
     run_until_payment();
     /* Without a state, a start needs every record. */
+    cr_machine_stop(machine);
     cr_memory_disk_remove_folder(machine->disk, "data/state");
     run_until_payment();
     judge_records();

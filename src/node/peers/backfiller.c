@@ -19,6 +19,7 @@ enum {
     QUIET_FAILURES = 3, /* peers may be starting, or still writing the piece */
     DOUBLINGS_MAX = 6,  /* of the pause of a second after a failure */
     RECORD_WAIT_S = 10, /* for the answer with one record of the log */
+    SYNCED_S = 2,       /* a peer serves only what it has synced */
     LAST_PEERS_S = 5,   /* for the other peers to connect, once a quorum has */
 };
 
@@ -186,9 +187,9 @@ static bool are_enough(void *context, const struct cr_authors *some)
     cr_thread_lock(&b->thread);
     const bool are_all =
         cr_authors_count(some) + (b->self < CR_VALIDATORS_MAX) >= b->committee.validators_count;
-    const bool has_waited = cr_now_us() >= b->no_quorum_us + LAST_PEERS_S * SECOND_US;
+    const uint64_t wait_s = !are_all ? LAST_PEERS_S : cr_authors_is_empty(some) ? 0 : SYNCED_S;
     const bool are = !b->thread.stopping && stake_with_us(b, *some) >= b->committee.quorum &&
-                     (are_all || has_waited);
+                     cr_now_us() >= b->no_quorum_us + wait_s * SECOND_US;
     cr_thread_unlock(&b->thread);
     return are;
 }

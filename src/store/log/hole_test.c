@@ -52,7 +52,8 @@ static void every_flipped_byte_is_found(void **state)
         for (uint32_t offset = 0; offset < used; offset++) {
             uint8_t buffer[SEGMENT];
             cr_memory_disk_flip(test_disk, victim.text, 8 * offset + offset % 8);
-            assert_int_equal(open_log(path, all, &log), CR_OK);
+            const uint64_t durable = offset % 3 == 0 ? 0 : all; /* one bit is never a torn tail */
+            assert_int_equal(open_log(path, durable, &log), CR_OK);
             assert_false(cr_log_segment_is_intact(log, segment, buffer));
             assert_int_equal(fill_holes(log), offset >= CR_SEGMENT_HEADER_BYTES);
             assert_int_equal(cr_log_restore_header(log, segment, &failure), CR_OK);

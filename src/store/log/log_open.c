@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/log/correct.h"
 #include "store/log/log_internal.h"
 
 const struct cr_log_options cr_log_options_default = {
@@ -27,7 +28,6 @@ _Static_assert(CR_LOG_RECORD_BYTES_MAX + CR_SEGMENT_HEADER_BYTES + CR_RECORD_HEA
 
 enum {
     SECTOR_BYTES = 512,
-    REFETCH_BYTES_MAX = 256 * 1024, /* so much behind damage may be cut off and fetched again */
     LAST_HOLE_RECORDS_MAX = 8,
 };
 
@@ -249,25 +249,43 @@ static bool looks_torn(const uint8_t *image, size_t from, size_t end)
     return false;
 }
 
+/* Behind the record that the guard knows, damage may be a torn tail. But a vertex there may also
+ * have been sent. So what a loss of power does not explain is a hole: one wrong bit, or damage
+ * without zeros in a record that is too long to be corrected, or before more than that. */
+static bool pass_hole(struct recovery *recovery, struct cr_log_position *at)
+{
+    const struct cr_log *log = recovery->log;
+    const size_t size = log->options.segment_bytes, room = size - at->offset;
+    struct cr_log_patch patch = {.position = *at, .bytes = recovery->image + at->offset};
+    struct cr_log_position next = *at;
+    struct cr_record_header header;
+    const bool is_durable = at->sequence <= recovery->durable;
+    if (!is_durable && cr_log_flip_wrong_bit(&log->hasher, &patch, room)) return true;
+    if (!cr_segment_resume(&log->hasher, recovery->image, size, &next)) {
+        if (is_durable || room < CR_RECORD_HEADER_BYTES ||
+            !cr_record_decode(patch.bytes, &header) || header.sequence != at->sequence ||
+            header.bytes > room - CR_RECORD_HEADER_BYTES)
+            return false;
+        next.sequence++;
+        next.offset += CR_RECORD_HEADER_BYTES + header.bytes;
+    }
+    if (!is_durable && looks_torn(recovery->image, at->offset, next.offset)) return false;
+    cr_segment_pass(&log->hasher, recovery->image, size, &next);
+    const bool is_short = next.offset - at->offset <= CR_LOG_CORRECT_BYTES_MAX;
+    if (!is_durable && is_short && !log->options.is_last_copy) return false;
+    *at = next;
+    return true;
+}
+
 /* Finds the end of the records in the image. It passes holes, but stops at a torn tail. */
 static struct cr_log_position find_end(struct recovery *recovery, struct cr_log_position at)
 {
     struct cr_log *log = recovery->log;
-    const uint8_t *image = recovery->image;
-    const size_t size = log->options.segment_bytes;
-    cr_segment_pass(&log->hasher, image, size, &at);
-    for (struct cr_log_position next = at; cr_segment_resume(&log->hasher, image, size, &next);) {
-        const struct cr_log_position behind_hole = next;
-        cr_segment_pass(&log->hasher, image, size, &next);
-        const bool is_precious =
-            log->options.is_last_copy || next.offset - at.offset > REFETCH_BYTES_MAX;
-        if (at.sequence > recovery->durable &&
-            (!is_precious || looks_torn(image, at.offset, behind_hole.offset)))
-            break;
+    for (;;) {
+        cr_segment_pass(&log->hasher, recovery->image, log->options.segment_bytes, &at);
+        if (!pass_hole(recovery, &at)) return at;
         cr_log_suspect(log, at.segment);
-        at = next;
     }
-    return at;
 }
 
 /* The log ends in the image, at this position. */

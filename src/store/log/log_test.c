@@ -350,7 +350,7 @@ static void old_tail_does_not_return(void **state)
     struct cr_log *log;
     make_log(path, 3, positions);
     file_load(segment, &file);
-    file.bytes[positions[0].offset] ^= 1;
+    memset(file.bytes + positions[0].offset, 0, CR_RECORD_CHECKSUM_BYTES);
     file_save(segment, &file);
     assert_int_equal(open_log(path, 0, &log), CR_OK);
     assert_true(cr_log_durable(log) == 0);

@@ -344,16 +344,6 @@ static enum cr_err fetch_all(struct pending *p)
 
 /* ---- writing ---- */
 
-/* Behind the record that the guard knows, a hole may have a vertex that only this node can name. */
-static bool takes_blanks(const struct pending *p, const struct cr_log_hole *hole)
-{
-    const struct cr_records_job *job = p->r->job;
-    if (!p->has_read_to_end || !job->is_needed) return true;
-    const bool may_be_behind = cr_guard_names_vertex(&job->guard);
-    return !p->misses_vertex &&
-           (!may_be_behind || hole->next.sequence - 1 <= job->guard.log_sequence);
-}
-
 static enum cr_err write_at(struct pending *p, const struct cr_log_hole *hole,
                             struct cr_log_patch patch, struct cr_log_position *at)
 {
@@ -388,8 +378,9 @@ static enum cr_err fill(struct pending *p, const struct cr_log_hole *first)
     if (err == CR_OK && !p->is_too_large) err = fetch_all(p);
     if (p->is_too_large) return CR_ERR_NOT_FOUND;
     if (err != CR_OK) return err;
+    const bool needs_lost_vertex = p->has_read_to_end && p->r->job->is_needed && p->misses_vertex;
     for (uint32_t i = 0; i < p->holes_count; i++)
-        p->holes[i].takes_blanks = takes_blanks(p, &p->holes[i].hole);
+        p->holes[i].takes_blanks = !needs_lost_vertex;
     if (!cr_pack_records(p->holes, p->holes_count, p->records, p->records_count))
         return CR_ERR_NOT_FOUND;
     for (uint32_t i = 0; err == CR_OK && i < p->holes_count; i++)

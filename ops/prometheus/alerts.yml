@@ -59,6 +59,14 @@ groups:
           summary: 'the disk of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
           runbook: docs/guides/runbooks.md#cretodisknearlyfull
 
+      - alert: CretoProofsFail
+        expr: creto_proofs_failing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot vote on epochs, or store their certificates'
+          runbook: docs/guides/runbooks.md#cretoproofsfail
+
       - alert: CretoHistoryAtRisk
         expr: >
           creto_pruning_stalled + creto_history_damaged_pieces + creto_history_missing_commits > 0
@@ -68,14 +76,6 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot complete its history or its proofs, or prune its log'
           runbook: docs/guides/runbooks.md#cretohistoryatrisk
-
-      - alert: CretoProofsFail
-        expr: creto_proofs_failing > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: '{{ $labels.instance }} cannot vote on epochs, or store their certificates'
-          runbook: docs/guides/runbooks.md#cretoproofsfail
 
       - alert: CretoSavesFail
         expr: increase(creto_state_saves_failed_total[1h]) > 0

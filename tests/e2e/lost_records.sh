@@ -61,7 +61,8 @@ write && stop && spoil "text:value-$writes." cut
 must 'so it does with a log that is cut short' eval 'recovers && goes_on'
 check 'whose intact records stay in the history' wait_until 10 has_history $((writes - 2))
 
-stop && cp -a node0/data/state saved-state && start && put 0 lost lost-value --wait final >/dev/null
+stop && cp -a node0/data/state saved-state && cp -a node0/data/index saved-index
+start && put 0 lost lost-value --wait final >/dev/null
 stop && rm -r node0/data/state && mv saved-state node0/data/state && spoil text:lost-value 1
 must 'a commit that cannot be executed is named as a loss' recovers 'may lose'
 must 'and all before it stays' goes_on
@@ -77,6 +78,8 @@ rm node0/data/log/*.seg && works at repair --set-aside log --apply
 started+=($!)
 logs started && kill $! && wait $!
 must 'a recovery needs no log, even after a start without one' recovers
+rm -rf node0/data/index && mv saved-index node0/data/index
 must 'and keeps all' goes_on
+check 'an index that ends before the gap waits for no peer' wait_until 20 has_history $writes
 stop && touch node0/data/state/condemned
 must 'the state can be made again afterwards' goes_on

@@ -34,7 +34,7 @@ struct cr_backfiller {
     _Atomic bool has_request;         /* spares the main loop the lock */
 
     struct cr_thread thread; /* its lock protects the members below */
-    bool is_due;
+    bool is_due, is_alone;
     uint64_t retry_us, missing;
     struct cr_authors connected, peers; /* the latter may be asked for history */
     bool has_new_peers;
@@ -272,9 +272,11 @@ static void *work(void *context)
         }
         b->is_due = false;
         b->retry_us = UINT64_MAX;
+        const bool is_alone = b->is_alone;
         repair_log(b);
         cr_thread_unlock(&b->thread);
         const uint64_t missing = b->repairer.job.has_core ? run(b) : 0;
+        if (is_alone) cr_backfill_await_nobody(b->backfill);
         cr_thread_lock(&b->thread);
         b->missing = missing;
         b->retry_us = cr_now_us() + (SECOND_US / 2 << cr_min(b->failures, DOUBLINGS_MAX));
@@ -350,6 +352,7 @@ void cr_backfiller_tick(struct cr_backfiller *b)
     b->has_new_peers = b->has_new_peers || !cr_authors_is_empty(&arrived);
     b->connected = node->view->up;
     b->committee = node->view->committee;
+    b->is_alone = cr_host_is_member(node->view) && cr_authors_count(&b->committee.members) == 1;
     b->self = node->rotation.seat;
     if (stake_with_us(b, b->connected) < b->committee.quorum) b->no_quorum_us = node->now_us;
     cr_thread_wake(&b->thread);

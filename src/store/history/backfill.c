@@ -512,6 +512,11 @@ static void set_awaits_peers(struct cr_history *h, bool awaits_peers)
     pthread_mutex_unlock(&h->lock);
 }
 
+void cr_backfill_await_nobody(struct cr_backfill *b)
+{
+    set_awaits_peers(b->history, false);
+}
+
 static bool has_limits(struct cr_history *h)
 {
     pthread_mutex_lock(&h->lock);

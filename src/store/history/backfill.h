@@ -46,6 +46,8 @@ CR_MUST_CHECK enum cr_err cr_backfill_run(struct cr_backfill *backfill,
 
 /* Whether a run would try to lower the floor of the history. Any thread. */
 bool cr_backfill_wants_older(struct cr_history *history);
+/* This node is the only member, so a gap that a run has left stays. */
+void cr_backfill_await_nobody(struct cr_backfill *backfill);
 
 /* A request is `block u32 | 1 u8 | takes_unconfirmed u8`. Version 0.3.0 sends only the block. */
 enum { CR_BACKFILL_KNOWS_MOVEMENTS = 1 };

@@ -84,6 +84,6 @@ must 'the key moves to a signer' at0 signer add signer
 start 0
 must 'it signs there' writes
 key=$(echo signer/*.key)
-try damaged "${key%.key}.headers"
+try damaged "${key%.key}.epoch"
 try_all "${key%.key}".{headers,epoch,key} node0/keys/consensus.key
 check 'no key has signed twice' equal "$(get 0 /v1/offences | jq -c .offences)" '[]'

@@ -50,11 +50,31 @@ static struct cr_secret_key *load(const struct cr_keyring *ring, const struct cr
     return NULL;
 }
 
+static enum cr_err fail_damaged(const struct cr_keyring *ring, const struct path *path,
+                                struct cr_store_failure *failure)
+{
+    return cr_store_fail(
+        failure, CR_ERR_CORRUPT,
+        "'%s' is damaged: stop the signer, and run as its user: creto signer forget %s", path->text,
+        ring->folder);
+}
+
+/* A key that cannot vote signs nothing: its node would pass epochs whose certificates need it. */
+static bool can_vote(const struct cr_keyring *ring, const struct cr_hash *account,
+                     struct cr_store_failure *failure)
+{
+    const struct path path = path_of(ring, account, "epoch");
+    if (cr_epochs_read_vote(path.text, &(uint64_t){0}, failure) != CR_ERR_CORRUPT) return true;
+    (void)fail_damaged(ring, &path, failure);
+    return false;
+}
+
 static struct cr_keyring_entry *find(struct cr_keyring *ring, const struct cr_hash *account,
                                      struct cr_store_failure *failure)
 {
     for (uint32_t i = 0; i < ring->count; i++)
         if (cr_hash_equal(&ring->open[i].account, account)) return &ring->open[i];
+    if (!can_vote(ring, account, failure)) return NULL;
     if (ring->count == CR_KEYRING_KEYS_MAX) (void)cr_keyring_close(ring);
     struct cr_keyring_entry *entry = &ring->open[ring->count];
     const struct path path = path_of(ring, account, "headers");
@@ -128,15 +148,6 @@ static enum cr_err add(struct cr_keyring *ring, const struct cr_key_request *req
     return err;
 }
 
-static enum cr_err fail_damaged(const struct cr_keyring *ring, const struct path *path,
-                                struct cr_store_failure *failure)
-{
-    return cr_store_fail(
-        failure, CR_ERR_CORRUPT,
-        "'%s' is damaged: stop the signer, and run as its user: creto signer forget %s", path->text,
-        ring->folder);
-}
-
 static enum cr_err use_headers(const struct cr_keyring *ring, int file,
                                const struct cr_key_request *request, union cr_key_answer *out,
                                struct cr_store_failure *failure)
@@ -192,7 +203,10 @@ enum cr_err cr_keyring_answer(struct cr_keyring *ring, const uint8_t *bytes, siz
     if (request.use == CR_KEY_EPOCH) {
         const struct path path = path_of(ring, &request.account, "epoch");
         err = cr_epochs_record_vote(path.text, request.epoch, &request.digest, failure);
-        if (err == CR_ERR_CORRUPT) return fail_damaged(ring, &path, failure);
+        if (err == CR_ERR_CORRUPT) {
+            (void)cr_keyring_close(ring); /* so the next request finds the damage, too */
+            return fail_damaged(ring, &path, failure);
+        }
     }
     if (err == CR_ERR_EXISTS) {
         return cr_store_fail(failure, err, "this %s may conflict with one that the key has signed",

@@ -12,6 +12,12 @@
 #include "ledger/ledger.h"
 #include "wire/epoch_cert.h"
 
+/* The byte that may follow the trusted epoch in a request for a step. */
+enum cr_proof_wish {
+    CR_WISH_TRUSTED_STEP = 1,
+    CR_WISH_NEW_SNAPSHOT = 2, /* the step is sent as without this byte */
+};
+
 struct cr_snapshot_prover {
     const struct cr_genesis *genesis;
     const struct cr_state *state; /* that of the snapshot, or a later one */

@@ -46,6 +46,7 @@ struct cr_state_sync {
     struct cr_proven_epoch *trusted; /* number 0: no peer has shown it */
     uint64_t proven_max;             /* the newest epoch that any peer has proven */
     uint64_t chosen_us, stay_us;     /* the target stays that long, if any peer serves it */
+    uint64_t answered_us; /* of the first answer to a request for a step; 0: none has come */
     uint32_t last_id;
     uint32_t requested; /* subtrees in open requests */
     struct request requests[REQUESTS_MAX];
@@ -189,6 +190,7 @@ static bool is_vouched_for(struct cr_state_sync *s, uint32_t peer, struct cr_rea
 static void on_proof(struct cr_state_sync *s, uint32_t peer, struct cr_reader body, uint64_t now_us)
 {
     struct provider *p = &s->providers[peer];
+    if (s->answered_us == 0) s->answered_us = now_us;
     if (body.count == 0) {
         drop_provider(s, peer, now_us + OFFER_US);
         return;
@@ -361,6 +363,12 @@ static uint32_t begin_request(struct cr_state_sync *s, enum cr_state_what what, 
     return s->last_id;
 }
 
+/* Whether the first round of offers has had no snapshot that this node can use. */
+static bool needs_new_snapshot(const struct cr_state_sync *s, uint64_t now_us)
+{
+    return s->view.target.index == 0 && s->answered_us > 0 && now_us >= s->answered_us + OFFER_US;
+}
+
 static void request_proof(struct cr_state_sync *s, uint32_t peer, uint64_t now_us)
 {
     struct provider *p = &s->providers[peer];
@@ -373,7 +381,10 @@ static void request_proof(struct cr_state_sync *s, uint32_t peer, uint64_t now_u
     p->proof_id = begin_request(s, CR_STATE_EPOCH, proven_by(s, p)->number, &frame);
     p->proof_us = now_us + proof_timeout_us(p);
     cr_write_le(&frame, s->config.checker.trusted.number, 8);
-    if (p->asks_trusted) cr_write_le(&frame, 1, 1);
+    if (p->asks_trusted)
+        cr_write_le(&frame, CR_WISH_TRUSTED_STEP, 1);
+    else if (!p->stepped && needs_new_snapshot(s, now_us))
+        cr_write_le(&frame, CR_WISH_NEW_SNAPSHOT, 1);
     s->config.send(s->config.context, peer, bytes, frame.position);
 }
 

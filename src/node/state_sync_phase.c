@@ -254,12 +254,12 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
                        "peers, or is before a recovery: correct it");
     } else if (view->target.index == 0 && view->has_unvouched_offer) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
-                       "waits for a snapshot that node.trusted_epoch proves, up to a day; an "
-                       "epoch of two days ago ends the wait");
+                       "waits for a snapshot that node.trusted_epoch proves; it has asked its "
+                       "peers to take one at the end of this epoch");
     } else if (view->target.index == 0 && node->state_sync.skips_recovery && status->peers_up > 0) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
-                       "waits for a snapshot from node.trusted_epoch on, up to a day; an earlier "
-                       "epoch since the recovery ends the wait");
+                       "waits for a snapshot from node.trusted_epoch on; it has asked its "
+                       "peers to take one at the end of this epoch");
     } else if (view->target.index == 0 && cr_node_peers_count(node) == 1) {
         (void)snprintf(status->not_ready_because, sizeof status->not_ready_because,
                        "waits for a validator with a snapshot, but knows none: if some have "

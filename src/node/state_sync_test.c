@@ -570,6 +570,68 @@ static void an_older_snapshot_waits_for_the_trusted_validators(void **state)
     close_replica(&receiver);
 }
 
+/* Ends the epoch of a replica whose schedule takes no snapshots. True: it has taken one. */
+static bool epoch_ends_with_snapshot(struct replica *r)
+{
+    cr_snapshots_schedule(r->db, r->world->genesis.timestamp_ms, UINT64_MAX);
+    execute_to(r, r->db->head.index + 3);
+    return r->db->snapshots.items[0].head.index == r->db->head.index;
+}
+
+/* The first receiver can use the old snapshot. Then it is too new for that one. */
+static void only_a_node_without_a_usable_offer_gets_a_new_snapshot(void **state)
+{
+    struct replica provider = replica_at(2, 6), receiver = replica_at(2, 0);
+    (void)state;
+    assert_false(epoch_ends_with_snapshot(&provider));
+    connect_to(&provider, &receiver, 0);
+    assert_int_equal(sync_state(), CR_OK);
+    assert_false(epoch_ends_with_snapshot(&provider));
+    connect_to(&provider, &receiver, 0);
+    assert_int_equal(sync_state(), CR_ERR_UNAVAILABLE);
+    assert_true(epoch_ends_with_snapshot(&provider));
+    connect_to(&provider, &receiver, 0);
+    assert_int_equal(sync_state(), CR_OK);
+    expect_same_head(&receiver.db->head, world_head(provider.world));
+    assert_false(epoch_ends_with_snapshot(&provider));
+    close_replica(&provider);
+    close_replica(&receiver);
+}
+
+/* One peer asks in every epoch. That does not use up the share of another peer. */
+static void a_peer_gets_few_snapshots_a_day(void **state)
+{
+    struct replica r = replica_at(2, 6);
+    uint32_t taken = 0;
+    (void)state;
+    for (uint32_t i = 0; i < 4 * CR_SNAPSHOT_REQUESTS_PER_DAY; i++) {
+        cr_snapshots_request(r.db, 1, 0);
+        cr_snapshots_request(r.db, 1, 0);
+        taken += epoch_ends_with_snapshot(&r);
+    }
+    assert_int_equal(taken, CR_SNAPSHOT_REQUESTS_PER_DAY);
+    cr_snapshots_request(r.db, 2, r.db->head.epoch.number + 1);
+    assert_false(epoch_ends_with_snapshot(&r));
+    cr_snapshots_request(r.db, 2, r.db->head.epoch.number);
+    assert_true(epoch_ends_with_snapshot(&r));
+    close_replica(&r);
+}
+
+static void a_reader_of_the_older_snapshot_delays_a_request_for_a_while(void **state)
+{
+    struct replica r = replica_at(2, 6);
+    struct cr_reader no_paths = cr_reader_of(frame, 0);
+    struct cr_writer out = cr_writer_of(frame, sizeof frame);
+    (void)state;
+    assert_false(epoch_ends_with_snapshot(&r));
+    cr_snapshots_request(r.db, 1, 0);
+    for (uint32_t i = 0; i <= CR_SNAPSHOT_DELAY_EPOCHS_MAX; i++) {
+        assert_true(cr_snapshot_read(r.db, 3, &no_paths, &out));
+        assert_int_equal(epoch_ends_with_snapshot(&r), i == CR_SNAPSHOT_DELAY_EPOCHS_MAX);
+    }
+    close_replica(&r);
+}
+
 /* One after the other, the four voters have another key in the trusted epoch. */
 static void retired_keys_vouch_for_no_snapshot(void **state)
 {
@@ -887,6 +949,9 @@ int main(void)
         cmocka_unit_test(any_request_gets_an_answer),
         cmocka_unit_test(the_trusted_epoch_tells_histories_apart),
         cmocka_unit_test(an_older_snapshot_waits_for_the_trusted_validators),
+        cmocka_unit_test(only_a_node_without_a_usable_offer_gets_a_new_snapshot),
+        cmocka_unit_test(a_peer_gets_few_snapshots_a_day),
+        cmocka_unit_test(a_reader_of_the_older_snapshot_delays_a_request_for_a_while),
         cmocka_unit_test(retired_keys_vouch_for_no_snapshot),
         cmocka_unit_test(an_earlier_checkpoint_ends_the_wait_after_a_recovery),
         cmocka_unit_test(an_abandoned_branch_is_not_fetched),

@@ -140,6 +140,7 @@ static void serve(struct cr_log_server *s, struct queue *queue)
     queue->count--;
     cr_thread_unlock(&s->thread);
 
+    s->snapshots.peer = (uint32_t)(queue - s->queues);
     const uint64_t bytes_before = s->ranges->bytes_read;
     const uint64_t busy_before_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
     struct cr_net_block *answer =

@@ -21,12 +21,16 @@ static bool write_proof(const struct cr_snapshot_server *server, struct cr_state
                                               .context = server->epochs,
                                               .get_cert = get_cert};
     const uint64_t trusted = cr_read_le(&request->body, 8);
-    const bool wants_trusted = cr_read_le(&request->body, 1) == 1;
+    const uint64_t wish = cr_read_le(&request->body, 1);
+    const bool wants_trusted = wish == CR_WISH_TRUSTED_STEP;
     struct cr_ledger_head heads[CR_SNAPSHOTS];
     const uint32_t count = cr_snapshots_list(server->db, heads);
     uint32_t i = 0;
     while (i < count && !cr_epochs_has(server->epochs, heads[i].epoch.number))
         i++;
+    /* While the newest snapshot has no certificate, a third one would replace the only offer. */
+    if (wish == CR_WISH_NEW_SNAPSHOT && (i == 0 || i == count))
+        cr_snapshots_request(server->db, server->peer, trusted);
     if (i == count || cr_state_reader_begin(server->reader) != CR_OK) return false;
     const bool written =
         wants_trusted ? cr_snapshot_proof_write_trusted(&prover, trusted, out)

@@ -14,6 +14,7 @@ struct cr_snapshot_server {
     struct cr_epochs *epochs;
     struct cr_history *history;
     struct cr_log *log;
+    uint32_t peer; /* whose request is being answered */
 };
 
 /* Waits for the disk. `out` holds CR_FRAME_BYTES_MAX; returns the bytes of the answer. 0: the

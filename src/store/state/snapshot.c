@@ -28,6 +28,32 @@ static uint64_t age_ms(const struct cr_snapshots *snapshots, const struct cr_led
     return head->timestamp_ms - cr_min(head->timestamp_ms, snapshots->genesis_ms);
 }
 
+void cr_snapshots_request(struct cr_state_db *db, uint32_t seat, uint64_t trusted_epoch)
+{
+    struct cr_snapshots *snapshots = &db->snapshots;
+    CR_ASSERT(seat < CR_VALIDATORS_MAX);
+    pthread_mutex_lock(&db->publishing);
+    const uint64_t epoch = db->head.epoch.number, day = age_ms(snapshots, &db->head) / DAY_MS;
+    if (day != snapshots->granted_day) memset(snapshots->granted, 0, sizeof snapshots->granted);
+    snapshots->granted_day = day;
+    const bool is_fresh = snapshots->count > 0 && snapshots->items[0].head.epoch.number == epoch;
+    if (!is_fresh && trusted_epoch <= epoch && atomic_load(&snapshots->requested_epoch) == 0 &&
+        snapshots->granted[seat] < CR_SNAPSHOT_REQUESTS_PER_DAY) {
+        snapshots->granted[seat]++;
+        atomic_store(&snapshots->requested_epoch, epoch);
+    }
+    pthread_mutex_unlock(&db->publishing);
+}
+
+/* A new snapshot replaces the older one, so a request waits while a peer fetches that one. The wait
+ * has a limit, because a peer can read for ever. `epoch` is the one that begins. */
+static bool is_request_due(const struct cr_snapshots *snapshots, uint64_t epoch)
+{
+    const uint64_t requested = atomic_load(&snapshots->requested_epoch);
+    const bool is_read = atomic_load(&snapshots->older_read_epoch) + 1 >= epoch;
+    return requested > 0 && (!is_read || epoch > requested + CR_SNAPSHOT_DELAY_EPOCHS_MAX);
+}
+
 bool cr_snapshot_is_due(const struct cr_state_db *db)
 {
     static const struct cr_ledger_head none;
@@ -42,6 +68,7 @@ bool cr_snapshot_is_due(const struct cr_state_db *db)
     const bool busy =
         head->txs_count - last->txs_count >= cr_tree_entries(db->tree) / ENTRIES_PER_TX;
     if (head->index > last->index) {
+        if (is_request_due(snapshots, head->epoch.number)) return true;
         const bool is_next_day =
             head->epoch.number / EPOCHS_PER_DAY > last->epoch.number / EPOCHS_PER_DAY;
         if (atomic_load(&db->wants_snapshot)) return true;
@@ -72,6 +99,7 @@ void cr_snapshots_add(struct cr_state_db *db, const struct cr_snapshot *snapshot
     memmove(snapshots->items + 1, snapshots->items, (CR_SNAPSHOTS - 1) * sizeof *snapshot);
     snapshots->items[0] = *snapshot;
     snapshots->count += snapshots->count < CR_SNAPSHOTS;
+    atomic_store(&snapshots->requested_epoch, 0);
     pthread_mutex_unlock(&db->publishing);
 }
 
@@ -147,6 +175,8 @@ static uint64_t begin_reading(struct cr_state_db *db, uint64_t commit)
     for (uint32_t i = 0; i < db->snapshots.count; i++)
         if (db->snapshots.items[i].head.index == commit) root = db->snapshots.items[i].root;
     if (root != 0) atomic_store(&db->snapshots.reading, commit);
+    if (root != 0 && commit != db->snapshots.items[0].head.index)
+        atomic_store(&db->snapshots.older_read_epoch, db->head.epoch.number);
     pthread_mutex_unlock(&db->publishing);
     return root;
 }

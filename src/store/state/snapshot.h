@@ -8,11 +8,19 @@
 #include "ledger/tree/subtree.h"
 #include "store/state/state.h"
 
-enum { CR_SNAPSHOTS = 2 };
+enum {
+    CR_SNAPSHOTS = 2,
+    CR_SNAPSHOT_REQUESTS_PER_DAY = 3, /* that are granted to one peer */
+    CR_SNAPSHOT_DELAY_EPOCHS_MAX = 6, /* for which readers of the older snapshot delay a request */
+};
 
 /* From now on, executions take at most one snapshot in each period of agreed time. Periods count
  * from the genesis, so that all nodes take the same snapshots. */
 void cr_snapshots_schedule(struct cr_state_db *db, uint64_t genesis_ms, uint64_t period_ms);
+/* The peer in this seat can use no snapshot, so the end of this epoch gets one. The request is
+ * ignored if the state is before the peer's trusted epoch, or this epoch has begun with a snapshot.
+ * From any thread. */
+void cr_snapshots_request(struct cr_state_db *db, uint32_t seat, uint64_t trusted_epoch);
 /* Completes a save whose thread is done. Executions do that too, but an idle node has none. For the
  * writer's thread. */
 void cr_snapshots_poll(struct cr_state_db *db);

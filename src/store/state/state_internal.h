@@ -183,6 +183,11 @@ struct cr_snapshots {
     uint32_t count;
     struct cr_snapshot items[CR_SNAPSHOTS]; /* the newest first */
     _Atomic uint64_t reading;               /* commit of the snapshot that a peer reads; 0: none */
+    /* Requests of peers for a new snapshot. They also change under `publishing`. */
+    _Atomic uint64_t requested_epoch;  /* in which the open request was made; 0: there is none */
+    _Atomic uint64_t older_read_epoch; /* in which a peer has last read the older snapshot */
+    uint64_t granted_day;
+    uint8_t granted[CR_VALIDATORS_MAX]; /* to each seat on that day */
 };
 
 /* The commit number in the batches of an import. Replay never applies them: they take effect only

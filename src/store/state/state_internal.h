@@ -237,8 +237,9 @@ struct cr_state_db {
     uint64_t unsaved_bytes;         /* written since the newest save */
     uint64_t early_bytes; /* by which the next save comes earlier, unless it is staggered already */
     bool is_staggered;
-    struct cr_state_saver *saver; /* NULL: no save is under way */
-    _Atomic bool saving_tree;     /* that save still reads the tree */
+    uint64_t rows_commit, rows_txs; /* of the head when rows were last due to be written */
+    struct cr_state_saver *saver;   /* NULL: no save is under way */
+    _Atomic bool saving_tree;       /* that save still reads the tree */
     /* Relaxed: statistics. */
     _Atomic uint64_t index_bytes;  /* of the newest save */
     _Atomic uint64_t saving_bytes; /* that the save under way has written */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which rows of the state are pruned. */
+/* Which rows of the state are pruned, and when rows leave the memory. */
 #include "store/state/state_internal.h"
 #include "store/testing/disk.h"
 
@@ -82,8 +82,34 @@ static void old_rows_go(void **state)
     cr_state_db_close(db);
 }
 
+/* Empty commits, far below the limit of bytes and without a save, become a run for each 4,096. */
+static void rows_of_a_quiet_chain_leave_the_memory(void **state)
+{
+    const struct cr_state_options options = {.io = test_files,
+                                             .file_bytes = 1 << 20,
+                                             .rows_bytes = 64 << 20,
+                                             .saved_bytes = 1 << 30,
+                                             .no_threads = true};
+    const struct cr_hash genesis = {{1}};
+    struct cr_ledger_head head;
+    bool rebuilt;
+    (void)state;
+    assert_int_equal(
+        cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure), CR_OK);
+    for (uint64_t commit = 1; commit < 13000; commit += 64) {
+        assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+        cr_state_db_put_commit(db, &(struct cr_commit_row){.index = commit});
+        head = (struct cr_ledger_head){.index = commit};
+        assert_int_equal(cr_state_db_end(db, &head, &failure), CR_OK);
+        cr_rows_work(db->rows);
+        assert_int_equal(cr_rows_newest_run(db->rows), commit / 4096);
+    }
+    cr_state_db_close(db);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {DISK_TEST(old_rows_go)};
+    const struct CMUnitTest tests[] = {DISK_TEST(old_rows_go),
+                                       DISK_TEST(rows_of_a_quiet_chain_leave_the_memory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,8 @@
 #include "os/thread.h"
 #include "store/state/state_internal.h"
 
+enum { UNWRITTEN_COMMITS_MAX = 4096 };
+
 struct cr_state_saver {
     struct cr_state_db *db;
     pthread_t thread;
@@ -148,10 +150,23 @@ void cr_state_db_stagger_saves(struct cr_state_db *db, uint32_t seat)
     db->early_bytes = db->options.saved_bytes / 4 * (seat % 4);
 }
 
+/* Each commit has rows, also an empty one. A quiet chain saves rarely, so its rows would fill all
+ * the memory that is meant for full load. */
+static void write_rows_early(struct cr_state_db *db)
+{
+    if (db->rows_commit == 0) db->rows_commit = db->head.index;
+    if (db->head.index < db->rows_commit + UNWRITTEN_COMMITS_MAX) return;
+    const bool is_quiet = db->head.txs_count <= db->rows_txs + UNWRITTEN_COMMITS_MAX;
+    if (is_quiet) cr_rows_write_soon(db->rows);
+    db->rows_txs = db->head.txs_count;
+    db->rows_commit = db->head.index;
+}
+
 /* A snapshot that is due during another save is taken at the end of the next epoch. */
 void cr_state_save_now_and_then(struct cr_state_db *db)
 {
     struct cr_store_failure failure;
+    write_rows_early(db);
     cr_snapshots_poll(db);
     cr_state_remove_files(db);
     const uint64_t bytes = db->unsaved_bytes + (db->is_staggered ? 0 : db->early_bytes);

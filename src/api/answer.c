@@ -187,6 +187,7 @@ enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_pro
         json_pack("{s:s, s:s, s:i, s:o, s:s}", "type", type, "title", problem->title, "status",
                   (int)problem->status, "detail", detail_json(text), "outcome", problem->outcome);
     if (json && problem->id) json_object_set_new(json, "id", cr_json_id(problem->id));
+    if (json && problem->gap) json_object_set(json, "gap", problem->gap);
     if (json && problem->extra_name) {
         json_object_set_new(json, problem->extra_name,
                             problem->extra_value ? json_string(problem->extra_value)
@@ -259,6 +260,26 @@ enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commi
                              "the history of this node begins with commit %" PRIu64
                              "; ask a node that has more of it",
                              first_commit);
+}
+
+json_t *cr_gap_json(uint64_t first, uint64_t last, const char *ending)
+{
+    return json_pack("{s:I, s:I, s:o}", "first_commit", (json_int_t)first, "last_commit",
+                     (json_int_t)last, "cursor", json_sprintf("%" PRIu64 "%s", first, ending));
+}
+
+enum cr_served cr_answer_gap(struct cr_request *request, uint64_t first_commit, json_t *gap)
+{
+    struct cr_problem problem = pruned(first_commit, NULL);
+    if (gap == NULL) return cr_answer_pruned(request, first_commit);
+    problem.gap = gap;
+    const enum cr_served served =
+        cr_answer_problem(request, &problem,
+                          "the history of this node has a gap before commit %" PRIu64
+                          ", which may have changed the record",
+                          first_commit);
+    json_decref(gap);
+    return served;
 }
 
 enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id)

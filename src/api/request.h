@@ -200,6 +200,7 @@ struct cr_problem {
     const char *extra_name, *extra_value; /* one more member, or NULL */
     uint64_t extra_number;                /* its value, if extra_value is NULL */
     const char *allow;                    /* with 405: the methods of the path */
+    json_t *gap;                          /* with 410: cr_gap_json, borrowed; or NULL */
 };
 enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
                                  const char *detail, ...) __attribute__((format(printf, 3, 4)));
@@ -219,6 +220,10 @@ enum cr_served cr_answer_missing(struct cr_request *request, const char *label, 
 uint64_t cr_request_floor(const struct cr_request *request);
 /* 410: the answer needs commits before `first_commit`. 503 while the node still fetches them. */
 enum cr_served cr_answer_pruned(struct cr_request *request, uint64_t first_commit);
+/* The same for a list that goes on before a gap. Takes `gap`, which may be NULL. */
+enum cr_served cr_answer_gap(struct cr_request *request, uint64_t first_commit, json_t *gap);
+/* Missing commits, and the cursor that continues a list before them: `first`, then `ending`. */
+json_t *cr_gap_json(uint64_t first, uint64_t last, const char *ending);
 /* 410: the outcome of this transaction is not known here. */
 enum cr_served cr_answer_pruned_tx(struct cr_request *request, const struct cr_hash *id);
 /* 503: a record of the log is damaged. */

@@ -51,6 +51,7 @@ static enum cr_err begin(struct cr_search *search)
     /* From here on the search loses no rows. */
     search->floor = cr_max(cr_request_floor(search->request), cr_index_floor(search->index));
     search->complete_from = cr_max(search->floor, cr_index_complete_from(search->index));
+    search->first_commit = search->floor + 1;
     search->cursor.history = backend->history;
     /* The index may have been made from a state that is newer than this snapshot. */
     return search->complete_from <= search->newest ? CR_OK : CR_ERR_BUSY;
@@ -109,6 +110,48 @@ json_t *cr_search_time_json(struct cr_search *search, uint64_t commit)
     uint64_t ms;
     if (!cr_commit_time(search->request, search->reader, commit, &ms)) return NULL;
     return json_integer((json_int_t)ms);
+}
+
+/* ---- gaps ---- */
+
+static struct cr_index_search *begin_earlier(struct cr_search *search, uint64_t commit,
+                                             struct cr_commit_range *range)
+{
+    struct cr_index *index = search->request->api->config.backend.index;
+    struct cr_index_search *earlier;
+    *range = (struct cr_commit_range){0};
+    return cr_index_begin_earlier(index, commit, range, &earlier) == CR_OK ? earlier : NULL;
+}
+
+bool cr_search_move_to(struct cr_search *search, uint64_t commit)
+{
+    struct cr_commit_range range;
+    struct cr_index_search *earlier = begin_earlier(search, commit, &range);
+    if (earlier == NULL || commit > range.last) {
+        cr_index_end(earlier);
+        return false;
+    }
+    cr_index_end(search->index);
+    search->index = earlier;
+    search->is_earlier = true;
+    search->floor = range.first - 1;
+    if (search->floor == 0) search->complete_from = 0;
+    return true;
+}
+
+struct cr_index_search *cr_search_before_gap(struct cr_search *search, uint64_t *gap_first)
+{
+    struct cr_commit_range range;
+    struct cr_index_search *earlier = begin_earlier(search, search->floor, &range);
+    *gap_first = range.last + 1;
+    if (*gap_first <= search->floor) return earlier;
+    cr_index_end(earlier);
+    return NULL;
+}
+
+enum cr_served cr_search_pruned(struct cr_search *search, uint64_t commit)
+{
+    return cr_answer_pruned(search->request, cr_max(search->first_commit, commit + 1));
 }
 
 /* ---- contents ---- */
@@ -185,16 +228,35 @@ static bool load_from_history(struct cr_search *search, const uint8_t *key, uint
     return load_write(item, key, key_bytes, version, out);
 }
 
+/* The main index knows which commit up to its floor has written a record last, but not the place. */
+static bool load_before_gap(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                            uint64_t commit, struct cr_write *out)
+{
+    struct cr_commit_range range;
+    struct cr_version version;
+    struct cr_index_search *earlier = begin_earlier(search, commit, &range);
+    const bool is_found = earlier != NULL && commit <= range.last &&
+                          cr_index_version(earlier, key, key_bytes, commit, &version) == CR_OK &&
+                          version.commit == commit && version.value_commit >= range.first;
+    cr_index_end(earlier);
+    if (!is_found || !load_from_history(search, key, key_bytes, &version, out)) return false;
+    if (!cr_hash_is_zero(&version.given_to)) out->account = version.given_to;
+    return true;
+}
+
 bool cr_search_write(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                      const struct cr_version *version, struct cr_write *out)
 {
-    if (version->value_commit <= search->floor) return false;
+    if (version->value_commit <= search->floor)
+        return !search->is_earlier &&
+               load_before_gap(search, key, key_bytes, version->value_commit, out);
     /* Below its floor, a log that has begun anew has other records in the same places. */
     if (version->value_commit > cr_log_floor(search->request->api->config.backend.log).commit &&
         load_from_log(search, key, key_bytes, version, out))
         return true;
     if (load_from_history(search, key, key_bytes, version, out)) return true;
-    search->floor = cr_max(search->floor, cr_request_floor(search->request));
+    if (!search->is_earlier)
+        search->floor = cr_max(search->floor, cr_request_floor(search->request));
     return false;
 }
 

@@ -17,6 +17,8 @@ struct cr_search {
     uint64_t newest;        /* last executed commit of the snapshot */
     uint64_t floor;         /* contents up to this commit are gone */
     uint64_t complete_from; /* from this commit on it is known which records there were */
+    uint64_t first_commit;  /* from which on the node has no gap */
+    bool is_earlier;        /* `index`, `floor` and `complete_from` are those before a gap */
     size_t bytes;           /* of the items so far */
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
     struct cr_page_time time;
@@ -35,6 +37,15 @@ struct cr_write {
 /* NULL: the request was answered, with *result. */
 struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result);
 void cr_search_close(struct cr_search *search);
+
+/* Moves the search to the unbroken range of commits before a gap that has `commit`. False: there is
+ * none, and the search stays where it is. */
+bool cr_search_move_to(struct cr_search *search, uint64_t commit);
+/* Begins a second search for what is before the gap that ends with `floor`, and sets the first
+ * commit of that gap. NULL: nothing is known there. End it with cr_index_end. */
+struct cr_index_search *cr_search_before_gap(struct cr_search *search, uint64_t *gap_first);
+/* 410, because commits up to `commit` are needed. */
+enum cr_served cr_search_pruned(struct cr_search *search, uint64_t commit);
 
 /* Adds an item to a list. False: the answer is long enough, or took long enough. */
 bool cr_search_add(struct cr_search *search, json_t *list, json_t *item);

@@ -116,6 +116,13 @@ static bool note_next_page(struct cr_pages *pages, const char *path, const json_
     return true;
 }
 
+bool cr_pages_resume(struct cr_pages *pages, const json_t *cursor)
+{
+    if (!note_next_page(pages, pages->question.request.path, cursor)) return false;
+    pages->is_done = false;
+    return true;
+}
+
 enum cr_found cr_pages_next(struct cr_pages *pages)
 {
     CR_ASSERT(!pages->is_done);

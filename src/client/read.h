@@ -71,5 +71,8 @@ struct cr_pages {
 /* Reads the next page; the list must not be done. Only a first page can be absent. After a failure
  * the same page can be tried again. */
 CR_MUST_CHECK enum cr_found cr_pages_next(struct cr_pages *pages);
+/* Goes on at this cursor, also if the list is done. The path of `question` must still be valid.
+ * False: the cursor is unusable. */
+CR_MUST_CHECK bool cr_pages_resume(struct cr_pages *pages, const json_t *cursor);
 
 #endif

@@ -174,9 +174,15 @@ static const struct cr_shape_member transaction_event_shape[] = {
     MAY("binary", HEX),
     MAY("trace", HEX),
     {0}};
+static const struct cr_shape_member gap_shape[] = {
+    NEEDS("first_commit", COUNT),
+    NEEDS("last_commit", COUNT),
+    NEEDS("cursor", TEXT),
+    {0}};
 static const struct cr_shape_member latest_transactions_shape[] = {
     NEEDS("transactions", OBJECT, .shape = transaction_event_shape, LIST),
     MAY("next", TEXT),
+    MAY("gap", OBJECT, .shape = gap_shape),
     MAY("first_commit", COUNT),
     {0}};
 static const struct cr_shape_member ids_shape[] = {
@@ -199,6 +205,7 @@ static const struct cr_shape_member account_transaction_shape[] = {
 static const struct cr_shape_member account_transactions_shape[] = {
     NEEDS("transactions", OBJECT, .shape = account_transaction_shape, LIST),
     MAY("next", TEXT),
+    MAY("gap", OBJECT, .shape = gap_shape),
     MAY("first_commit", COUNT),
     {0}};
 static const struct cr_shape_member listed_record_shape[] = {
@@ -261,6 +268,7 @@ static const struct cr_shape_member history_shape[] = {
     NEEDS("key", BYTES),
     NEEDS("versions", OBJECT, .shape = version_shape, LIST),
     MAY("next", TEXT),
+    MAY("gap", OBJECT, .shape = gap_shape),
     MAY("first_commit", COUNT),
     {0}};
 static const struct cr_shape_member leader_shape[] = {
@@ -633,6 +641,10 @@ static const struct cr_shape_member status_shape[] = {
     NEEDS("degraded", OBJECT, .shape = degraded_shape),
     MAY("not_ready_because", TEXT),
     {0}};
+static const struct cr_shape_member commit_range_shape[] = {
+    NEEDS("first_commit", COUNT),
+    NEEDS("last_commit", COUNT),
+    {0}};
 static const struct cr_shape_member breakers_shape[] = {
     MAY("fetch", TEXT),
     MAY("range", TEXT),
@@ -672,6 +684,7 @@ static const struct cr_shape_member node_status_shape[] = {
     MAY("tx_ttl_max", COUNT),
     NEEDS("commit_index", COUNT),
     NEEDS("ordered_index", COUNT),
+    MAY("earlier_commits", OBJECT, .shape = commit_range_shape, LIST),
     MAY("first_commit", COUNT),
     MAY("commit_digest", HASH),
     NEEDS("effects_digest", HASH),

@@ -11,7 +11,9 @@
 #include "api/page_time.h"
 #include "api/server/server.h"
 #include "node/node_internal.h"
+#include "store/history/history_internal.h"
 #include "store/history/transcriber.h"
+#include "store/index/index_internal.h"
 
 static struct world *world;
 static struct cr_node node;
@@ -59,16 +61,16 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     if (!skipping) cr_state_db_put_tx(node.db, result);
 }
 
-static int begin(void **state)
+static int begin_with(uint32_t protocol)
 {
     static struct cr_node_submitted submitted;
     const struct cr_mempool_limits limits = {
         .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20, .payload_bytes_max = 1 << 16};
     struct cr_ledger_head head;
     bool rebuilt;
-    (void)state;
     test_root_make();
     world = world_new();
+    if (protocol > 0) world_set_protocol(world, protocol);
     skipping = is_silent = false;
     const struct cr_hash *id = &world->genesis.id;
     memset(&node, 0, sizeof node);
@@ -89,6 +91,18 @@ static int begin(void **state)
     assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
     start();
     return 0;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    return begin_with(0);
+}
+
+static int begin_with_gives(void **state)
+{
+    (void)state;
+    return begin_with(CR_PROTOCOL_DRAFT);
 }
 
 static int end(void **state)
@@ -164,7 +178,8 @@ static void prune(void)
 
 /* The floor rises to this one just before the next read of the log. */
 static const struct cr_log_floor *_Atomic rising;
-static _Atomic bool stalls; /* the next read of the log takes a whole turn */
+static _Atomic uint64_t lost_sequence; /* this record of the log cannot be read */
+static _Atomic bool stalls;            /* the next read of the log takes a whole turn */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 __typeof__(cr_log_read) __real_cr_log_read, __wrap_cr_log_read;
@@ -176,6 +191,7 @@ enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position 
     const struct cr_log_floor *floor = atomic_exchange(&rising, NULL);
     if (floor) CR_ASSERT(cr_log_prune(log, floor, &why) == CR_OK);
     if (atomic_exchange(&stalls, false)) usleep(CR_TURN_US);
+    if (position->sequence == lost_sequence) return CR_ERR_CHECKSUM;
     return __real_cr_log_read(log, position, kind, buffer, buffer_bytes, count);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
@@ -494,6 +510,201 @@ static void an_index_of_the_state_never_passes_for_the_whole_history(void **stat
     has("'value':'old'");
 }
 
+/* ---- gaps ---- */
+
+/* As after a backfill that has found nothing. */
+static void settle_history(void)
+{
+    pthread_mutex_lock(&node.history->lock);
+    node.history->is_settled = true;
+    pthread_mutex_unlock(&node.history->lock);
+}
+
+static void await_answer(const char *path, const char *part)
+{
+    for (uint32_t i = 0; i < 3000 && !strstr(call(path, NULL, 0), part); i++) {
+        settle_history();
+        cr_index_wake(node.index);
+        usleep(10 * 1000);
+    }
+    has(part);
+}
+
+static void give_record(const char *key)
+{
+    tx_begin(world, 0, 0);
+    cr_tx_add(&world->builder, &(struct cr_op){.type = CR_OP_GIVE,
+                                               .key = (const uint8_t *)key,
+                                               .key_bytes = (uint32_t)strlen(key),
+                                               .to = test_account(1)});
+    tx_end(world);
+    execute();
+}
+
+#define FIRST_GAP  "history/000000000005-000000000006.piece"
+#define SECOND_GAP "history/000000000009-000000000009.piece"
+
+/* The pieces end with commits 4, 6, 8 and 9. Each value is the number of its commit. */
+static void write_four_pieces(void)
+{
+    write_record("often", "1");
+    write_record("once", "2");
+    write_record("deleted", "3");
+    write_record("given", "4");
+    save_history();
+    write_record("deleted", NULL);
+    write_record("given", "6");
+    save_history();
+    write_record("often", "7");
+    give_record("given");
+    save_history();
+    write_record("often", "9");
+    save_history();
+    while (cr_history_check(node.history, node.submit_reader, UINT64_MAX, &failure) == CR_OK)
+        continue;
+    prune();
+    write_record("often", "10");
+    wait_for_index();
+}
+
+static void lose_two_pieces(void)
+{
+    write_four_pieces();
+    stop();
+    assert_int_equal(rename(path_of(FIRST_GAP).text, path_of("away").text), 0);
+    assert_int_equal(unlink(path_of(SECOND_GAP).text), 0);
+    start();
+    await_answer("/v1/state/often?at=1", "'value':'1'");
+}
+
+static void check_versions_around_gaps(void)
+{
+    get("/v1/history/often",
+        "}],'gap':{'first_commit':9,'last_commit':9,'cursor':'9'},'first_commit':10}");
+    has_no("'version':7");
+    get("/v1/history/often?cursor=9", "[{'version':7,");
+    has("}],'gap':{'first_commit':5,'last_commit':6,'cursor':'5'},'first_commit':7}");
+    get("/v1/history/often?cursor=7", "[],'gap':{'first_commit':5,");
+    get("/v1/history/often?cursor=6", PRUNED);
+    get("/v1/history/often?cursor=5", "[{'version':1,");
+    has_no("first_commit");
+    get("/v1/history/often?cursor=1", "'versions':[]}");
+    get("/v1/history/once", "'transaction':"); /* the state shows that no gap has written it */
+    has_no("first_commit");
+    get("/v1/history/deleted", PRUNED);
+    has("'cursor':'9'");
+    get("/v1/history/given", "'given':true");
+    has_no("'value':'4'");
+    get("/v1/history/never", PRUNED);
+    has_no("'gap'");
+}
+
+static void check_states_around_gaps(void)
+{
+    get("/v1/state/deleted?at=2", "no-such-key");
+    get("/v1/state/deleted?at=4", "'value':'3'");
+    get("/v1/state/deleted?at=5", PRUNED);
+    get("/v1/state/deleted?at=7", PRUNED);
+    has("'first_commit':10");
+    get("/v1/state/never?at=7", PRUNED);
+    get("/v1/state/often?at=8", "'value':'7'");
+    get("/v1/state/often?at=9", PRUNED);
+    get("/v1/state?at=3", "'deleted','value':'3'");
+    has_no("given");
+    get("/v1/state?at=7", PRUNED);
+    get("/v1/state", "'given','value':'6'");
+    has_no("deleted");
+}
+
+static void check_transactions_around_gaps(const char *route)
+{
+    static const char *const pages[][3] = {
+        {"", "'commit_index':10,", "'cursor':'9.0'"},
+        {"?cursor=9.0", "'commit_index':7,", "'last_commit':6,'cursor':'5.0'"},
+        {"?cursor=6.0", PRUNED, "'first_commit':10"},
+        {"?cursor=5.0", "'commit_index':4,", "'commit_index':1,"},
+    };
+    for (uint32_t i = 0; i < CR_COUNT_OF(pages); i++) {
+        char path[320];
+        snprintf(path, sizeof path, "%s%s", route, pages[i][0]);
+        get(path, pages[i][1]);
+        has(pages[i][2]);
+        has_no("'next'"); /* a client that knows no gaps must stop */
+    }
+    has_no("first_commit");
+}
+
+/* With the index from before the loss, after a restart, and with an index from the state. */
+static void a_gap_hides_only_what_it_may_have_changed(void **state)
+{
+    (void)state;
+    lose_two_pieces();
+    for (uint32_t turn = 0; turn < 3; turn++) {
+        check_versions_around_gaps();
+        check_states_around_gaps();
+        check_transactions_around_gaps("/v1/transactions/latest");
+        check_transactions_around_gaps(with_id("/v1/accounts/", test_account(0), "/transactions"));
+        stop();
+        if (turn == 1) remove_tree(path_of("index").text);
+        start();
+        await_answer("/v1/state/often?at=1", "'value':'1'");
+    }
+    write_record("once", "11");
+    get("/v1/state/once?at=10", "'value':'2'");
+    get("/v1/node/status", "'earlier_commits':[{'first_commit':1,'last_commit':4},{");
+}
+
+static void searches_follow_a_gap_that_closes_and_a_piece_that_goes(void **state)
+{
+    (void)state;
+    lose_two_pieces();
+    stop();
+    assert_int_equal(rename(path_of("away").text, path_of(FIRST_GAP).text), 0);
+    start();
+    await_answer("/v1/state?at=7", "'given','value':'6'");
+    has_no("deleted");
+    get("/v1/history/given?limit=1", "'value':'6'");
+    assert_true(cr_history_trim(node.history, (struct cr_history_limits){0}));
+    await_answer("/v1/state/often?at=1", PRUNED);
+    get("/v1/state/deleted?at=7", "no-such-key");
+}
+
+/* The index still has the rows of the piece; then it is rebuilt without them. */
+static void damage_that_no_peer_repairs_is_a_gap(void **state)
+{
+    (void)state;
+    write_four_pieces();
+    assert_int_equal(truncate(path_of(SECOND_GAP).text, 10), 0);
+    get("/v1/history/often", "'status':503");
+    await_answer("/v1/history/often", "'last_commit':9,'cursor':'9'},'first_commit':10}");
+    get("/v1/history/often?cursor=9", "'value':'1'");
+    cr_index_condemn(node.index);
+    await_answer("/v1/history/never", PRUNED);
+    await_answer("/v1/history/often?cursor=9", "'value':'1'");
+}
+
+/* As at a lone validator. Its index is rebuilt, and must outlast a restart. */
+static void the_index_passes_a_commit_that_the_log_has_lost(void **state)
+{
+    (void)state;
+    write_record("a", "1");
+    const uint64_t sequence = cr_log_end(node.log).sequence;
+    write_record("a", "2");
+    write_record("a", "3");
+    wait_for_index();
+    lost_sequence = sequence;
+    save_history();
+    settle_history();
+    cr_index_condemn(node.index);
+    await_answer("/v1/history/never", PRUNED);
+    stop();
+    start();
+    get("/v1/history/a", "'value':'3'");
+    await_answer("/v1/history/a", "'gap':{'first_commit':2,'last_commit':2,");
+    get("/v1/history/a?cursor=2", "'value':'1'");
+    lost_sequence = 0;
+}
+
 /* ---- lists and searches of the live page ---- */
 
 static const char *first_digits(struct cr_hash id, uint32_t digits)
@@ -673,6 +884,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(versions_outlive_the_log, begin, end),
         cmocka_unit_test_setup_teardown(an_index_of_the_state_never_passes_for_the_whole_history,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(a_gap_hides_only_what_it_may_have_changed, begin_with_gives,
+                                        end),
+        cmocka_unit_test_setup_teardown(searches_follow_a_gap_that_closes_and_a_piece_that_goes,
+                                        begin_with_gives, end),
+        cmocka_unit_test_setup_teardown(damage_that_no_peer_repairs_is_a_gap, begin, end),
+        cmocka_unit_test_setup_teardown(the_index_passes_a_commit_that_the_log_has_lost, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(the_latest_transactions_come_newest_first, begin, end),
         cmocka_unit_test_setup_teardown(the_latest_transactions_end_at_the_floor, begin, end),
         cmocka_unit_test_setup_teardown(an_account_lists_details_on_request, begin, end),

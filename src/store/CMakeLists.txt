@@ -8,9 +8,9 @@ cr_layer(store
         history/backfill.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
         history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
         history/history_merge.c history/leaves.c history/merge.c history/replay.c history/tiles.c history/transcriber.c
-        history/backfill_serve.c history/handover.c history/piece_mark.c
+        history/backfill_serve.c history/handover.c history/piece_mark.c history/commit_set.c
         log/correct.c log/hole_walk.c
-        index/index.c index/index_builder.c
+        index/index.c index/index_builder.c index/index_earlier.c
         keys/guard.c keys/key_folder.c
         log/hole.c log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
         repair/inspect.c repair/parts.c repair/patient_disk.c repair/supply.c
@@ -25,7 +25,7 @@ cr_layer(store
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
     TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c
         backup/backup_test.c backup/backup_history_test.c
-        history/commit_walk_test.c history/handover_test.c history/history_test.c
+        history/commit_walk_test.c history/handover_test.c history/history_test.c history/commit_set_test.c
         index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c
         log/hole_test.c log/log_floor_test.c log/log_test.c log/log_write_test.c log/survey_test.c

@@ -62,12 +62,16 @@ works on_3 repair --set-aside data --apply
 must 'the chain goes on with a gap in its history' start_network 4
 check 'what is in the gap is refused' wait_until 60 eval '[ "$(field 3 .first_commit)" = $((10#${lost:13:12} + 1)) ] &&
     ! get 3 "/v1/commits?from=$((10#${lost:0:12}))"'
+payer=$("$creto" key show client.key --json | jq -r .account)
 for n in 0 3; do
     check "node $n has the transaction before it" \
         wait_until 60 eval 'get $n "/v1/transactions/$invoice/contents" | grep -q paid'
     check 'and its commit' \
         wait_until 20 eval '[[ $(get $n "/v1/commits?from=$written&limit=1&transactions=1") == *$invoice* ]]'
+    check 'its account lists it, after a warning' wait_until 20 eval \
+        '[[ $("$creto" tx list "$payer" --api "$(url $n)" 2>&1) == *"commits $((10#${lost:0:12})) to "*$invoice* ]]'
 done
+check 'the command gives its versions' eval '[[ $("$creto" history invoice --api "$(url 3)") == *paid*open* ]]'
 check 'its receipt verifies' eval 'wait_until 10 has_receipt && works "$creto" trust new --home . &&
     works "$creto-verify" r --trust trust.json'
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists that page through. Their cursors are part of the URL.
 import type { Client } from "../src/client.js";
+import type { Gap } from "../src/errors.js";
 import { linkTo } from "./links.js";
 import { currentPlace, withCursor } from "./place.js";
 import { type Content, count, make } from "./view.js";
@@ -14,6 +15,7 @@ export interface Page<T> {
   next?: string;
   /** The node has pruned the commits before this one. */
   firstCommit?: number;
+  gap?: Gap;
 }
 
 export interface Source {
@@ -40,6 +42,7 @@ export async function readPage<T>(
     page.items.push(...(answer[member] as T[]).slice(0, limit));
     page.next = answer.next === undefined ? undefined : `${answer.next}`;
     page.firstCommit = answer.first_commit as number | undefined;
+    page.gap = answer.gap as Gap | undefined;
     if (page.next === undefined || page.items.length === rows) break;
   }
   return page;
@@ -47,8 +50,9 @@ export async function readPage<T>(
 
 export const cursorOf = (list: string) => currentPlace().cursors.get(list) ?? undefined;
 
-function describeEnd({ items, next, firstCommit }: Page<unknown>, isFirst: boolean): string {
+function describeEnd({ items, next, firstCommit, gap }: Page<unknown>, isFirst: boolean): string {
   if (next !== undefined) return items.length > 0 ? "" : "None in this part of the history.";
+  if (gap) return `Commits ${count(gap.first_commit)} to ${count(gap.last_commit)} are missing.`;
   if (firstCommit) return `This node keeps no history before commit ${count(firstCommit)}.`;
   if (items.length > 0) return "";
   return isFirst ? "None." : "No more.";
@@ -65,6 +69,7 @@ export function showPage<T>(list: string, page: Page<T>, row: (item: T) => Conte
       make("span.quiet", describeEnd(page, isFirst)),
       isFirst ? "" : linkTo(withCursor(list), "First page"),
       page.next === undefined ? "" : linkTo(withCursor(list, page.next), "Next page"),
+      page.gap ? linkTo(withCursor(list, page.gap.cursor), "Before the gap") : "",
     ),
   );
   return Object.assign(element, { id: `list-${list}`, tabIndex: -1 });

@@ -17,7 +17,7 @@ import {
   type UpgradeOptions,
 } from "./contracts.js";
 import { deliver } from "./delivery.js";
-import { NodeError, Warnings } from "./errors.js";
+import { type Gap, NodeError, Warnings } from "./errors.js";
 import { Follower } from "./events.js";
 import type { Signer } from "./key.js";
 import { type Node, Nodes } from "./nodes.js";
@@ -51,7 +51,7 @@ import type {
   RecordVersion,
 } from "./types.js";
 
-type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string };
+type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string; gap?: Gap };
 
 /** What the entry point creto/sealed uses of a client. */
 export interface Parts {
@@ -256,19 +256,40 @@ export class Client {
   /**
    * Lists the versions of a record.
    * @param key Its key.
+   * @param options Where missing commits may hide versions, the list calls `onGap` and goes on
+   * before them. Without `onGap` it warns and ends there.
    * @returns The versions, the newest first; none if the record was never written.
    * @throws NodeError as `get` does, or with "pruned" if no node has the older versions.
    */
-  async *history(key: Text | Uint8Array): AsyncGenerator<RecordVersion> {
+  async *history(
+    key: Text | Uint8Array,
+    options: { onGap?: (firstCommit: number, lastCommit: number) => unknown } = {},
+  ): AsyncGenerator<RecordVersion> {
+    type Versions = Page<"versions", RecordVersion>;
     const path = pathOf("history", key);
-    const first = await orAbsent(this.read<Page<"versions", RecordVersion>>(path), "no-such-key");
-    if (first) yield* this.#readPages("versions", first, `${path}?`);
+    let page = await orAbsent(this.read<Versions>(path), "no-such-key").catch((error): Versions => {
+      if (!options.onGap || !(error instanceof NodeError) || !error.gap) throw error;
+      return { versions: [], gap: error.gap };
+    });
+    for (let crossed = Infinity; page; ) {
+      const gap: Gap | undefined = yield* this.#readPages("versions", page, `${path}?`);
+      if (!gap) return;
+      if (gap.first_commit >= crossed) throw new NodeError("the gaps do not end", 200, "too-many");
+      crossed = gap.first_commit;
+      if (!options.onGap) {
+        const missing = `commits ${gap.first_commit} to ${gap.last_commit} are missing at the node`;
+        this.#nodes.warnings.give(`${missing}; pass onGap to get the older versions`);
+        return;
+      }
+      options.onGap(gap.first_commit, gap.last_commit);
+      page = await this.read<Versions>(`${path}?cursor=${encodeURIComponent(gap.cursor)}`);
+    }
   }
 
   async *#readPages<Name extends string, Item>(name: Name, first: Page<Name, Item>, path: string) {
     for (let page = first; ; ) {
       yield* page[name] as Item[];
-      if (!page.next) return;
+      if (!page.next) return page.gap;
       page = await this.read(`${path}cursor=${encodeURIComponent(page.next)}`);
     }
   }

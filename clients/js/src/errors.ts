@@ -9,6 +9,13 @@ export function demand(holds: unknown, why: string): asserts holds {
 /** Messages may quote a node, which must not be able to write control characters to a log. */
 export const printable = (text: string) => text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, "?");
 
+/** Commits that a node does not have. `cursor` continues a list before them. */
+export interface Gap {
+  first_commit: number;
+  last_commit: number;
+  cursor: string;
+}
+
 /** No node has given a usable answer. The message says why. */
 export class NodeError extends Error {
   override name = "NodeError";
@@ -16,6 +23,8 @@ export class NodeError extends Error {
   declare keptCommit?: number;
   /** With the result "no-such-epoch": the next epoch whose certificate the node has. */
   declare nextEpoch?: number;
+  /** With the result "pruned": the gap before which the node has older versions. */
+  declare gap?: Gap;
   /** Why the node that has answered may be behind, such as "cut-off". */
   declare stale?: string;
   /** The seconds of `Retry-After` with 429 or 503, at most 60. */

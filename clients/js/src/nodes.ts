@@ -78,6 +78,9 @@ function readProblem(url: string, { status, headers, text }: Exchange): NodeErro
     error.retryAfter = Math.min(Number(seconds), RETRY_SECONDS_MAX);
   if (Number.isSafeInteger(problem.kept_commit)) error.keptCommit = Number(problem.kept_commit);
   if (Number.isSafeInteger(problem.next_epoch)) error.nextEpoch = Number(problem.next_epoch);
+  const { first_commit, last_commit, cursor } = Object(problem.gap);
+  if ([first_commit, last_commit].every(Number.isSafeInteger) && typeof cursor === "string")
+    error.gap = { first_commit, last_commit, cursor };
   return error;
 }
 

@@ -141,8 +141,11 @@ export const SHAPES: Record<string, string[]> = {
     "result => commit_index:any position:any timestamp_ms:any id:hash account:any",
     "result => operations:any",
   ],
+  "Gap": [
+    "first_commit:count last_commit:count cursor:text",
+  ],
   "LatestTransactions": [
-    "transactions:[TransactionEvent] next?text first_commit?count",
+    "transactions:[TransactionEvent] next?text gap?Gap first_commit?count",
   ],
   "Ids": [
     "transactions:[hash] accounts:[hash]",
@@ -154,7 +157,7 @@ export const SHAPES: Record<string, string[]> = {
     "operations => account:any",
   ],
   "AccountTransactions": [
-    "transactions:[AccountTransaction] next?text first_commit?count",
+    "transactions:[AccountTransaction] next?text gap?Gap first_commit?count",
   ],
   "ListedRecord": [
     "key:bytes version?count timestamp_ms?integer pruned?flag",
@@ -185,7 +188,7 @@ export const SHAPES: Record<string, string[]> = {
     "!deleted !given => value:any",
   ],
   "History": [
-    "key:bytes versions:[Version] next?text first_commit?count",
+    "key:bytes versions:[Version] next?text gap?Gap first_commit?count",
   ],
   "Leader": [
     "validator:count round:count digest:hash",
@@ -368,6 +371,9 @@ export const SHAPES: Record<string, string[]> = {
     "chain:text validator:text|null commit_index:count ready:flag degraded_level:count",
     "degraded:Degraded not_ready_because?text",
   ],
+  "CommitRange": [
+    "first_commit:count last_commit:count",
+  ],
   "Breakers": [
     "fetch?text range?text state?text",
   ],
@@ -384,13 +390,13 @@ export const SHAPES: Record<string, string[]> = {
   "NodeStatus": [
     "chain?text genesis_id:hash validator?text|null validator_index?count|null",
     "validators?count epoch?count round?count next_epoch_rounds?count next_epoch_s?count",
-    "tx_ttl_max?count commit_index:count ordered_index?count first_commit?count",
-    "commit_digest?hash effects_digest?hash checkpoint_index?count state_root?hash",
-    "degraded_level?count degraded?Degraded peers?[Peer] peers_up?count stake_up?count",
-    "stake_quorum?count mempool_transactions?count syncing?flag sync?Sync probing?flag",
-    "halted?flag leaders_absent?count leaders_bad?count slots?Slots lacks_certificates?flag",
-    "lacks_cosigner_keys?flag contradicted_by?count wrong_clocks?text following?flag",
-    "ready:flag not_ready_because?text advice?text version?text",
+    "tx_ttl_max?count commit_index:count ordered_index?count earlier_commits?[CommitRange]",
+    "first_commit?count commit_digest?hash effects_digest?hash checkpoint_index?count",
+    "state_root?hash degraded_level?count degraded?Degraded peers?[Peer] peers_up?count",
+    "stake_up?count stake_quorum?count mempool_transactions?count syncing?flag sync?Sync",
+    "probing?flag halted?flag leaders_absent?count leaders_bad?count slots?Slots",
+    "lacks_certificates?flag lacks_cosigner_keys?flag contradicted_by?count wrong_clocks?text",
+    "following?flag ready:flag not_ready_because?text advice?text version?text",
     "version => chain:any validator:any validator_index:any validators:any epoch:any",
     "version => round:any ordered_index:any effects_digest:any checkpoint_index:any",
     "version => state_root:any degraded_level:any peers_up:any stake_up:any stake_quorum:any",

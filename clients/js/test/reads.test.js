@@ -24,6 +24,26 @@ describe("reads", () => {
     assert.equal(await old.client.get("k"), undefined);
   });
 
+  test("a history passes a gap only on request", async (t) => {
+    const gap = { first_commit: 5, last_commit: 6, cursor: "5" };
+    const page = (version, more) => ({
+      json: { key: "k", versions: [{ version, deleted: true, transaction: GENESIS }], ...more },
+    });
+    const pruned = problem(410, "pruned", { gap });
+    async function walk(answers, passes) {
+      const { client, warnings } = await startClient(t, [() => answers.shift()]);
+      const seen = [];
+      const onGap = passes ? (...commits) => seen.push(commits) : undefined;
+      for await (const { version } of client.history("k", { onGap })) seen.push(version);
+      return [...seen, ...warnings];
+    }
+    assert.deepEqual(await walk([page(7, { gap }), page(1)], true), [7, [5, 6], 1]);
+    assert.deepEqual(await walk([pruned, page(1)], true), [[5, 6], 1]);
+    assert.match((await walk([page(7, { gap })], false)).join(), /^7,commits 5 to 6/);
+    await assert.rejects(walk([pruned], false), { result: "pruned" });
+    await assert.rejects(walk([pruned, page(1, { gap })], true), /do not end/);
+  });
+
   test("a stale node comes last", async (t) => {
     const absent = () => ({ ...problem(404, "no-such-key"), headers: STALE });
     const answers = [record("old", STALE), record("old", { "Creto-Level": "3" }), absent];

@@ -14,7 +14,7 @@ from ._http import Stop
 from ._key import Signer
 from ._nodes import Node
 from ._operations import Operation
-from ._reading import Pages
+from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
 from ._trust import Trust
@@ -117,9 +117,9 @@ class AsyncClient:
         """For `async for`. See Client.list."""
         return items_of(self._core.records(prefix))
 
-    def history(self, key: Text | bytes) -> AsyncIterator[Version]:
+    def history(self, key: Text | bytes, *, on_gap: OnGap | None = None) -> AsyncIterator[Version]:
         """For `async for`. See Client.history."""
-        return items_of(self._core.history(key))
+        return items_of(self._core.history(key, on_gap))
 
     async def proposal(self, proposal_id: str) -> Proposal | None:
         """See Client.proposal."""

@@ -14,7 +14,7 @@ from ._http import Stop
 from ._key import Signer
 from ._nodes import Node
 from ._operations import Operation
-from ._reading import Pages
+from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
 from ._trust import Trust
@@ -175,10 +175,12 @@ class Client:
         one commit. The iterator raises NodeError."""
         return items_of(self._core.records(prefix))
 
-    def history(self, key: Text | bytes) -> Iterator[Version]:
+    def history(self, key: Text | bytes, *, on_gap: OnGap | None = None) -> Iterator[Version]:
         """Yields all versions of the record `key`, the newest first; none if it was never written.
+        Where missing commits may hide versions, it calls `on_gap(first_commit, last_commit)` and goes on before them.
+        Without `on_gap` it warns and ends there.
         The iterator raises NodeError, for example with the result "pruned"."""
-        return items_of(self._core.history(key))
+        return items_of(self._core.history(key, on_gap))
 
     def proposal(self, proposal_id: str) -> Proposal | None:
         """Returns the proposal with this id; None if there is none.

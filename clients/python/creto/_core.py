@@ -14,7 +14,7 @@ from ._http import Stop, Transport
 from ._key import Signer
 from ._nodes import Node, Nodes
 from ._operations import Operation
-from ._reading import Pages, Reading
+from ._reading import OnGap, Pages, Reading
 from ._receipt_fetch import Receipts
 from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, QueryResult, Record
 from ._seal_guard import SealError, SealGuard, readers_of_heads
@@ -278,8 +278,9 @@ class Core:
         return Pages(self._nodes, "/v1/state", "prefix=" + percent(prefix), "records",
                      fits=lambda record: to_bytes(record["key"]).startswith(start))
 
-    def history(self, key: Text | bytes) -> Pages:
-        return Pages(self._nodes, path_of_key("/v1/history/", key), "", "versions", absence="no-such-key")
+    def history(self, key: Text | bytes, on_gap: OnGap | None) -> Pages:
+        return Pages(self._nodes, path_of_key("/v1/history/", key), "", "versions", absence="no-such-key",
+                     on_gap=on_gap)
 
     def proposals(self) -> Pages:
         return Pages(self._nodes, "/v1/proposals?state=open", "", "proposals")

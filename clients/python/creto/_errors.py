@@ -32,6 +32,8 @@ class NodeError(Error):
     retry_after: the seconds of Retry-After with 429 or 503, at most 60; otherwise 0.
     """
 
+    _gap: object = None  # the member of a node's problem, not checked
+
     def __init__(self, message: str, status: int = 0, result: str = "unavailable",
                  is_definite: bool = False, kept_commit: int | None = None, retry_after: int = 0,
                  next_epoch: int = 0) -> None:
@@ -45,7 +47,7 @@ def most_telling(failures: list[NodeError]) -> NodeError:
     """A node's answer says more than silence, and a failure that may pass more than a refusal."""
     return max(failures, key=lambda error: (
         error.status > 0, error.is_transient, error.result not in (*DENIALS, "wrong-chain"),
-        error.result == "pruned"))
+        error.result == "pruned", error._gap is not None))
 
 
 class NodeWarning(UserWarning):

@@ -68,9 +68,11 @@ def problem_of(url: str, response: Response) -> NodeError:
             is_definite = (problem.get("outcome") == "definite" and response.status < 500
                            and response.status != 429 and result not in ("no-such-resource", *DENIALS))
             detail = str(problem.get("detail", problem.get("because", problem.get("state"))))[:500]
-            return NodeError(f"{url} answers {response.status}: {detail!r}", response.status, result,
-                             is_definite, kept if type(kept) is int else None, retry_after_of(response),
-                             epoch if type(epoch) is int else 0)
+            error = NodeError(f"{url} answers {response.status}: {detail!r}", response.status, result,
+                              is_definite, kept if type(kept) is int else None, retry_after_of(response),
+                              epoch if type(epoch) is int else 0)
+            error._gap = problem.get("gap")
+            return error
     return NodeError(f"{url}: the answer {response.status} is not that of a node; is it a proxy's?")
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads from as many nodes as must agree, and from a stale one only if no other has an answer."""
 import json
+import math
 import re
 from collections.abc import Callable
 from typing import Any
@@ -173,13 +174,18 @@ class Reading:
             raise
 
 
+OnGap = Callable[[int, int], object]
+
+
 class Pages:
     """The pages of a list. `route` and `query` ask for the first one, `route` and a cursor for the others."""
 
     def __init__(self, nodes: Nodes, route: str, query: str, member: str, *, absence: str = "",
-                 fits: Check = bool) -> None:
+                 fits: Check = bool, on_gap: OnGap | None = None) -> None:
         self._nodes, self._route, self._query = nodes, route, query
         self._member, self._absence, self._fits = member, absence, fits
+        self._on_gap, self._crossed = on_gap, math.inf
+        self._gap: object = None  # at which the last page has ended
         self.has_ended = False
 
     def _check(self, page: Any) -> None:
@@ -187,9 +193,34 @@ class Pages:
         demand(isinstance(items, list) and all(map(self._fits, items)), "its answer is about something else")
         demand("next" not in page or "cursor=" + percent(page["next"]) != self._query, "it repeats a page")
 
+    def _cross_gap(self) -> None:
+        """Gaps must descend, so that a faulty node cannot lead in a circle."""
+        match self._gap:
+            case {"first_commit": int(first), "last_commit": int(last), "cursor": str(cursor)} if first < self._crossed:
+                self._gap, self._crossed, self._query = None, first, "cursor=" + percent(cursor)
+            case _:
+                raise NodeError("a node names a malformed gap; ask another one")
+        if self._on_gap:
+            self._on_gap(first, last)
+        else:
+            self.has_ended = True
+            warn(f"commits {first} to {last} are missing at the node; pass on_gap to get the older versions")
+
     async def fetch(self) -> list[Any]:
+        if self._gap:
+            self._cross_gap()
+            return []
         reading = Reading(self._nodes, with_query(self._route, self._query), check=self._check)
-        page = await (reading.find(self._absence) if self._absence else reading.run())
-        self.has_ended = page is None or "next" not in page
-        self._query, self._absence = "" if self.has_ended else "cursor=" + percent(page["next"]), ""
+        try:
+            page = await (reading.find(self._absence) if self._absence else reading.run())
+        except NodeError as error:
+            if not (self._on_gap and error._gap):
+                raise
+            page = {self._member: [], "gap": error._gap}
+        self._absence = ""
+        if page and "next" in page:
+            self._query = "cursor=" + percent(page["next"])
+        else:
+            self._gap = page and page.get("gap")
+            self.has_ended = not self._gap
         return list(page[self._member]) if page else []

@@ -50,6 +50,7 @@ class Cursor:
         demand(isinstance(page[self.member], list) and len(page[self.member]) <= 1000
                and isinstance(page.get("next", ""), str), "it sends no page of a list")
         page.pop("first_commit", None)  # nodes differ in how far back their history goes
+        page.pop("gap", None)
 
     def advance(self, page: Any) -> list[Any]:
         items = list(page[self.member]) if page else []

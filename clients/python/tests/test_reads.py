@@ -28,6 +28,29 @@ class Reads(NodeTest):
             self.assertEqual(self.client(lambda request: (404, page, {}), record("new")).get("a")["value"], "new")
         self.assertIsNone(self.client(problem(404, "no-such-key"), record("new")).get("a"))
 
+    def test_a_history_passes_a_gap_only_on_request(self):
+        gap = {"first_commit": 5, "last_commit": 6, "cursor": "5"}
+        pruned = {"type": "urn:creto:problem:pruned", "status": 410, "gap": gap}
+
+        def page(version, **more):
+            return {"key": "a", "versions": [{"version": version, "deleted": True, "transaction": GENESIS}], **more}
+
+        def node(code, first):
+            return self.client(lambda request: (200, page(1), {}) if "cursor=5" in request.path else (code, first, {}))
+
+        def walk(client):
+            seen = []
+            for each in client.history("a", on_gap=lambda *commits: seen.append(commits)):
+                seen.append(each["version"])
+            return seen
+
+        self.assertEqual(walk(node(200, page(7, gap=gap))), [7, (5, 6), 1])
+        self.assertEqual(walk(node(410, pruned)), [(5, 6), 1])
+        self.assertRaises(NodeError, list, node(410, pruned).history("a"))
+        self.assertRaisesRegex(NodeError, "malformed gap", walk, self.client(lambda request: (410, pruned, {})))
+        self.assertEqual(len(list(node(200, page(7, gap=gap)).history("a"))), 1)
+        self.assert_warned("commits 5 to 6")
+
     def test_an_answer_about_another_key_is_passed_over(self):
         self.assertEqual(self.client(record("other", key="b"), record("own")).get("a")["value"], "own")
 

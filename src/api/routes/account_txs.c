@@ -31,6 +31,27 @@ static json_t *tx_json(struct cr_search *search, struct cr_replay *replay,
     return json;
 }
 
+/* Names the gap that ends with the floor, if the account has transactions before it. */
+static void add_gap(struct cr_search *search, const struct cr_hash *account, json_t *page)
+{
+    struct cr_account_tx tx;
+    uint64_t first;
+    struct cr_index_search *earlier = cr_search_before_gap(search, &first);
+    if (earlier == NULL) return;
+    if (cr_index_account_tx(earlier, account, first - 1, CR_POSITION_MAX, &tx) != CR_ERR_NOT_FOUND)
+        json_object_set_new(page, "gap", cr_gap_json(first, search->floor, ".0"));
+    cr_index_end(earlier);
+}
+
+/* False: the node does not have the commits at this cursor. */
+static bool move_to_cursor(struct cr_search *search, struct cr_place before)
+{
+    if (search->floor == 0 || before.commit > search->floor) return true;
+    return cr_search_move_to(search, before.commit) ||
+           (before.position == 0 && before.commit > 0 &&
+            cr_search_move_to(search, before.commit - 1));
+}
+
 /* The list is newest first, and continues before the place `before`. */
 static enum cr_served answer_txs(struct cr_search *search, struct cr_replay *replay,
                                  const struct cr_hash *account, struct cr_place before,
@@ -60,6 +81,8 @@ static enum cr_served answer_txs(struct cr_search *search, struct cr_replay *rep
         char next[48];
         (void)snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu32, tx.commit, tx.position);
         json_object_set_new(json, "next", json_string(next));
+    } else {
+        add_gap(search, account, json);
     }
     return cr_search_answer(search, json);
 }
@@ -100,7 +123,7 @@ enum cr_served cr_serve_account_txs(struct cr_request *request)
     if (!search) return result;
     if (cursor->text != NULL && before.commit > search->newest)
         result = cr_search_too_early(search, before.commit); /* this node may miss older ones too */
-    else if (search->floor > 0 && before.commit <= search->floor)
+    else if (!move_to_cursor(search, before))
         result = cr_answer_pruned(request, search->floor + 1);
     else if (with_details)
         result = answer_details(search, &account, before, limit);

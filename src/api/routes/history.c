@@ -5,14 +5,34 @@
 #include <string.h>
 
 #include "api/search.h"
+#include "store/history/commit_set.h"
+
+/* Whether this commit is damaged, and no peer has it. */
+static bool is_lost(const struct cr_search *search, uint64_t commit)
+{
+    struct cr_history_stats stats;
+    struct cr_commit_set intact;
+    cr_history_stats(search->cursor.history, &stats);
+    if (search->is_earlier || !stats.is_settled || commit > stats.lost) return false;
+    cr_commit_set_of_history(search->cursor.history, commit, &intact);
+    return cr_commit_set_find(&intact, commit).last < commit;
+}
 
 /* A GIVE keeps the value, which may be older than the log. */
 static json_t *given_json(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                           const struct cr_version *version)
 {
     struct cr_write write;
-    const bool has_value = cr_search_write(search, key, key_bytes, version, &write);
-    if (!has_value && version->value_commit > search->floor) return NULL;
+    struct cr_record record;
+    bool has_value = cr_search_write(search, key, key_bytes, version, &write);
+    if (!has_value && version->value_commit > search->floor &&
+        !is_lost(search, version->value_commit))
+        return NULL;
+    if (!has_value && search->is_earlier &&
+        cr_search_current(search, key, key_bytes, version, &record)) {
+        write.value = (struct cr_state_value){record.value, record.value_bytes};
+        has_value = true;
+    }
     return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit,
                      "timestamp_ms", cr_search_time_json(search, version->commit), "value",
                      has_value ? cr_json_bytes(write.value.bytes, write.value.count) : NULL,
@@ -25,8 +45,8 @@ static json_t *version_json(struct cr_search *search, const uint8_t *key, uint32
                             const struct cr_version *version)
 {
     struct cr_write write;
-    if (!cr_hash_is_zero(&version->given_to) && version->commit > search->floor)
-        return given_json(search, key, key_bytes, version);
+    if (version->commit <= search->floor) return NULL;
+    if (!cr_hash_is_zero(&version->given_to)) return given_json(search, key, key_bytes, version);
     if (!cr_search_write(search, key, key_bytes, version, &write)) return NULL;
     json_t *json = json_pack("{s:I, s:o*}", "version", (json_int_t)version->commit, "timestamp_ms",
                              cr_search_time_json(search, version->commit));
@@ -55,46 +75,88 @@ static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_
 
 /* ---- GET /v1/history/{key} ---- */
 
-static enum cr_served answer_versions(struct cr_search *search, const uint8_t *key,
-                                      uint32_t key_bytes, uint64_t newest, uint64_t limit)
+struct page {
+    struct cr_state_value key;
+    uint64_t before; /* the list continues before this commit */
+    json_t *versions;
+    json_t *gap; /* at which the list has ended; NULL: none */
+};
+
+/* The last version up to the floor of the main index is certain. So if that version is before a
+ * gap, the gap has not written the record, and the list goes on. */
+static enum cr_err find_version(struct cr_search *search, const struct page *page,
+                                struct cr_version *out)
 {
-    if (newest < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
-    json_t *list = json_array();
-    struct cr_version version = {.commit = newest + 1};
-    bool more = true;
-    enum cr_err err = CR_OK;
-    for (uint64_t i = 0; more && i < limit && version.commit > 0; i++) {
-        err = cr_index_version(search->index, key, key_bytes, version.commit - 1, &version);
-        if (err != CR_OK) break;
-        json_t *item = version_json(search, key, key_bytes, &version);
-        if (!item && version.commit <= search->floor) {
-            add_if_current(search, key, key_bytes, &version, list);
-            err = CR_ERR_NOT_FOUND;
-            break;
-        }
-        if (!item) {
-            json_decref(list);
-            return cr_answer_unreadable(search->request);
-        }
-        more = cr_search_add(search, list, item);
+    const struct cr_state_value key = page->key;
+    const enum cr_err err =
+        cr_index_version(search->index, key.bytes, key.count, page->before - 1, out);
+    if (err != CR_OK || out->commit > search->floor || search->is_earlier) return err;
+    if (!cr_search_move_to(search, out->commit)) return CR_OK;
+    return cr_index_version(search->index, key.bytes, key.count, out->commit, out);
+}
+
+/* The gap that ends with the floor, if the record has versions before it. */
+static json_t *find_gap(struct cr_search *search, struct cr_state_value key)
+{
+    struct cr_version version;
+    uint64_t first;
+    struct cr_index_search *earlier = cr_search_before_gap(search, &first);
+    const bool has_more =
+        earlier != NULL &&
+        cr_index_version(earlier, key.bytes, key.count, first - 1, &version) != CR_ERR_NOT_FOUND;
+    cr_index_end(earlier);
+    return has_more ? cr_gap_json(first, search->floor, "") : NULL;
+}
+
+/* CR_OK: more may follow. CR_ERR_NOT_FOUND: the list has ended. CR_ERR_UNAVAILABLE: a version
+ * cannot be read now. */
+static enum cr_err fill_page(struct cr_search *search, struct page *page, uint64_t limit)
+{
+    const struct cr_state_value key = page->key;
+    struct cr_version version;
+    for (;;) {
+        const enum cr_err err = find_version(search, page, &version);
+        if (err == CR_ERR_NOT_FOUND) page->gap = find_gap(search, key);
+        if (err != CR_OK) return err;
+        json_t *item = version_json(search, key.bytes, key.count, &version);
+        if (item == NULL) break;
+        page->before = version.commit;
+        if (!cr_search_add(search, page->versions, item) || --limit == 0) return CR_OK;
     }
+    if (version.commit <= search->floor) {
+        page->gap = find_gap(search, key);
+    } else if (is_lost(search, version.commit)) {
+        page->gap = cr_gap_json(version.commit, version.commit, "");
+        search->floor = version.commit;
+    } else {
+        return CR_ERR_UNAVAILABLE;
+    }
+    if (!search->is_earlier) add_if_current(search, key.bytes, key.count, &version, page->versions);
+    return CR_ERR_NOT_FOUND;
+}
+
+static enum cr_served answer_versions(struct cr_search *search, struct cr_state_value key,
+                                      uint64_t newest, uint64_t limit)
+{
+    if (newest < search->floor && !cr_search_move_to(search, newest) &&
+        !cr_search_move_to(search, newest + 1))
+        return cr_search_pruned(search, search->floor);
+    struct page page = {.key = key, .before = newest + 1, .versions = json_array()};
+    const enum cr_err err = fill_page(search, &page, limit);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
-        json_decref(list);
-        return CR_NOT_SERVED;
+        json_decref(page.versions);
+        return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : CR_NOT_SERVED;
     }
-    if (json_array_size(list) == 0 && newest == search->newest) {
-        json_decref(list);
-        if (search->floor > 0) return cr_answer_pruned(search->request, search->floor + 1);
+    if (json_array_size(page.versions) == 0 && newest == search->newest) {
+        json_decref(page.versions);
+        if (search->floor > 0) return cr_answer_gap(search->request, search->floor + 1, page.gap);
         return cr_answer_missing(search->request, "no-such-key",
                                  "there was never a record under this key");
     }
-    json_t *json = json_pack("{s:o, s:o}", "key", cr_json_bytes(key, key_bytes), "versions", list);
-    if (err == CR_OK) {
-        char next[24];
-        (void)snprintf(next, sizeof next, "%" PRIu64, version.commit);
-        json_object_set_new(json, "next", json_string(next));
-    }
-    return cr_search_answer(search, json);
+    json_t *next = err == CR_OK ? json_sprintf("%" PRIu64, page.before) : NULL;
+    return cr_search_answer(search, json_pack("{s:o, s:o, s:o*, s:o*}", "key",
+                                              cr_json_bytes(key.bytes, key.count), "versions",
+                                              page.versions, "next", next, "gap", page.gap));
 }
 
 enum cr_served cr_serve_history(struct cr_request *request)
@@ -118,7 +180,7 @@ enum cr_served cr_serve_history(struct cr_request *request)
     if (params[1].text != NULL && cursor > search->newest)
         result = cr_search_too_early(search, cursor); /* this node may miss earlier versions */
     else
-        result = answer_versions(search, key.bytes, key.count, newest, limit);
+        result = answer_versions(search, key, newest, limit);
     cr_search_close(search);
     return result;
 }

@@ -6,6 +6,7 @@
 
 #include "api/page_time.h"
 #include "api/request.h"
+#include "store/history/commit_set.h"
 
 /* These bound the work between two looks at the clock. */
 enum { WINDOW_POSITIONS = 32, SKIPPED_COMMITS = 64 };
@@ -19,6 +20,7 @@ struct window {
 struct page {
     struct cr_place before; /* the list continues before this place */
     uint64_t limit, after;  /* it ends above the commit `after` */
+    uint64_t gap_first;     /* of the gap at which it ends; 0: nothing before a gap is wanted */
     size_t bytes;
     json_t *items;
 };
@@ -118,10 +120,12 @@ static enum cr_served answer_page(struct cr_request *request, struct page *page,
     char next[48];
     (void)snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu32, page->before.commit,
                    page->before.position);
+    const bool is_at_gap = next_commit(page) <= page->after && page->gap_first > 0;
     return cr_answer_json(request, CR_HTTP_OK,
-                          json_pack("{s:O, s:s*, s:o*}", "transactions", page->items, "next",
+                          json_pack("{s:O, s:s*, s:o*, s:o*}", "transactions", page->items, "next",
                                     next_commit(page) > page->after ? next : NULL, "first_commit",
-                                    floor > 0 ? cr_json_number(floor + 1) : NULL));
+                                    floor > 0 ? cr_json_number(floor + 1) : NULL, "gap",
+                                    is_at_gap ? cr_gap_json(page->gap_first, floor, ".0") : NULL));
 }
 
 /* Without a cursor, `before` stays zero. */
@@ -135,6 +139,21 @@ static bool read_params(struct cr_request *request, struct page *page)
            (!after->text || cr_param_number(after->text, after->count, INT64_MAX, &page->after));
 }
 
+/* Lowers *floor if the cursor is before a gap. False: the node does not have that commit. */
+static bool find_range(struct cr_request *request, struct page *page, uint64_t *floor)
+{
+    struct cr_commit_set earlier;
+    cr_commit_set_of_history(request->api->config.backend.history, *floor, &earlier);
+    if (page->before.commit > 0 && *floor > 0 && next_commit(page) <= *floor) {
+        const struct cr_commit_range range = cr_commit_set_find(&earlier, next_commit(page));
+        if (range.last == 0 || range.last < next_commit(page)) return false;
+        *floor = range.first - 1;
+    }
+    const uint64_t older = cr_commit_set_find(&earlier, *floor).last;
+    if (older > page->after && older < *floor) page->gap_first = older + 1;
+    return true;
+}
+
 enum cr_served cr_serve_latest(struct cr_request *request)
 {
     struct cr_ledger_head head = {0};
@@ -142,10 +161,9 @@ enum cr_served cr_serve_latest(struct cr_request *request)
     if (!read_params(request, &page))
         return cr_answer_malformed(request, "the parameters are 'limit', from 1 to 1000, 'after', "
                                             "a commit, and 'cursor', the 'next' of an answer");
-    const uint64_t floor = cr_request_floor(request);
+    uint64_t floor = cr_request_floor(request);
     const bool has_cursor = page.before.commit > 0;
-    if (has_cursor && floor > 0 && next_commit(&page) <= floor)
-        return cr_answer_pruned(request, floor + 1);
+    if (!find_range(request, &page, &floor)) return cr_answer_pruned(request, floor + 1);
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     (void)cr_state_reader_head(request->reader, &head); /* else there is no commit yet */
     if (!has_cursor) page.before.commit = head.index + 1;

@@ -4,6 +4,7 @@
 
 #include "api/request.h"
 #include "api/text.h"
+#include "store/history/commit_set.h"
 
 static json_t *sync_json(const struct cr_node_sync *sync)
 {
@@ -125,14 +126,29 @@ static void add_commit_digest(struct cr_request *request, const struct cr_node_s
     json_object_set_new(json, "commit_digest", cr_json_id(&row.digest));
 }
 
+static void add_kept_commits(struct cr_request *request, json_t *json)
+{
+    const uint64_t floor = cr_request_floor(request);
+    struct cr_commit_set earlier;
+    json_object_set_new(json, "first_commit", cr_json_number(floor + 1));
+    cr_commit_set_of_history(request->api->config.backend.history, floor, &earlier);
+    if (earlier.count == 0) return;
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < earlier.count; i++) {
+        const struct cr_commit_range range = earlier.ranges[i];
+        json_array_append_new(list, json_pack("{s:I, s:I}", "first_commit", (json_int_t)range.first,
+                                              "last_commit", (json_int_t)range.last));
+    }
+    json_object_set_new(json, "earlier_commits", list);
+}
+
 enum cr_served cr_serve_status(struct cr_request *request)
 {
     struct cr_node_status status;
     cr_request_node_status(request, &status);
     json_t *json = status_json(&status, request->api->config.version);
     add_commit_digest(request, &status, json);
-    json_object_set_new(json, "first_commit",
-                        json_integer((json_int_t)cr_request_floor(request) + 1));
+    add_kept_commits(request, json);
     json_object_set_new(json, "degraded", degraded_json(&status.degraded));
     json_object_set_new(json, "peers", peers_json(&status));
     return cr_answer_json(request, CR_HTTP_OK, json);

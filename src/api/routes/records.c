@@ -151,8 +151,9 @@ static enum cr_served answer_list(struct cr_search *search, struct list *list, u
 {
     if (list->commit == UINT64_MAX) list->commit = search->newest;
     if (list->commit > search->newest) return cr_search_too_early(search, list->commit);
+    if (list->commit < search->floor) (void)cr_search_move_to(search, list->commit);
     if (list->commit < search->complete_from)
-        return cr_answer_pruned(search->request, search->complete_from + 1);
+        return cr_search_pruned(search, search->complete_from);
     json_t *records = json_array();
     const enum cr_err err = find_records(search, list, limit, records);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
@@ -191,18 +192,21 @@ static enum cr_served answer_record(struct cr_search *search, const struct cr_in
 {
     struct cr_version version = {0};
     if (commit > search->newest) return cr_search_too_early(search, commit);
-    if (commit < search->floor) return cr_answer_pruned(search->request, search->floor + 1);
+    if (commit < search->floor && !cr_search_move_to(search, commit))
+        return cr_search_pruned(search, search->floor);
     const enum cr_err err =
         cr_index_version(search->index, key->bytes, key->count, commit, &version);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return CR_NOT_SERVED;
+    if (search->is_earlier && err == CR_OK && version.commit <= search->floor)
+        return cr_search_pruned(search, search->floor); /* a gap may have replaced it */
     if (err == CR_ERR_NOT_FOUND && commit < search->complete_from)
-        return cr_answer_pruned(search->request, search->complete_from + 1);
+        return cr_search_pruned(search, search->complete_from);
     if (err == CR_ERR_NOT_FOUND || version.deleted)
         return cr_answer_missing(search->request, "no-such-key",
                                  "there was no record under this key after that commit");
     json_t *json = record_json(search, key, &version);
     if (!json && version.value_commit <= search->floor)
-        return cr_answer_pruned(search->request, search->floor + 1);
+        return cr_search_pruned(search, search->floor);
     if (!json) return cr_answer_unreadable(search->request);
     json_object_set_new(json, "at", json_integer((json_int_t)commit));
     return cr_answer_json(search->request, CR_HTTP_OK, json);

@@ -33,28 +33,57 @@ static int find_time(struct cr_urls *urls, uint64_t commit, uint64_t *out)
     return code;
 }
 
-/* The last commit whose agreed time is no later. That time never decreases. */
+/* Raises *early to the last commit before `late` whose agreed time is no later. That time never
+ * decreases. *later_ms is the time of the next commit; UINT64_MAX: that was not seen. */
+static int bisect(struct cr_query *query, uint64_t unix_ms, uint64_t *early, uint64_t late,
+                  uint64_t *later_ms)
+{
+    *later_ms = UINT64_MAX;
+    while (*early + 1 < late) {
+        const uint64_t middle = *early + (late - *early) / 2;
+        uint64_t time_ms;
+        const int code = find_time(&query->urls, middle, &time_ms);
+        if (code != CR_EXIT_OK) return code;
+        *(time_ms <= unix_ms ? early : &late) = middle;
+        if (time_ms > unix_ms) *later_ms = time_ms;
+    }
+    return CR_EXIT_OK;
+}
+
+/* The node must also have the commit after the moment, or the moment may be in a gap. */
+static int find_before_gap(struct cr_query *query, uint64_t unix_ms, uint64_t *out)
+{
+    json_t *status;
+    int code = cr_cli_get_json(&query->urls, "/v1/node/status", &status);
+    const json_t *ranges = json_object_get(status, "earlier_commits");
+    const size_t count = json_array_size(ranges);
+    bool is_found = false;
+    for (size_t i = 0; i < count && code == CR_EXIT_OK && !is_found; i++) {
+        const json_t *range = json_array_get(ranges, i);
+        const uint64_t first = cr_max(cr_client_number(range, "first_commit"), 1);
+        uint64_t later_ms;
+        *out = first - 1;
+        code = bisect(query, unix_ms, out, cr_client_number(range, "last_commit") + 1, &later_ms);
+        is_found = *out >= first && later_ms != UINT64_MAX;
+    }
+    json_decref(status);
+    if (code != CR_EXIT_OK || is_found) return code;
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "the history of this node %s %s; ask an archive node",
+                       count > 0 ? "has a gap at" : "begins after", query->at);
+}
+
 static int find_commit(struct cr_query *query, uint64_t unix_ms, uint64_t *out)
 {
     struct cr_client_chain chain;
-    uint64_t time_ms = 0, later_ms = UINT64_MAX;
+    uint64_t later_ms;
     int code = cr_cli_chain(&query->urls, &chain);
     if (code != CR_EXIT_OK) return code;
     const uint64_t first = cr_max(chain.first_commit, 1);
     uint64_t early = first - 1, late = chain.commit_index + 1000; /* the status is a moment old */
-    while (late - early > 1 && code == CR_EXIT_OK) {
-        const uint64_t middle = early + (late - early) / 2;
-        code = find_time(&query->urls, middle, &time_ms);
-        *(time_ms <= unix_ms ? &early : &late) = middle;
-        if (time_ms > unix_ms) later_ms = time_ms;
-    }
+    code = bisect(query, unix_ms, &early, late, &later_ms);
     *out = early;
     if (code != CR_EXIT_OK) return code;
-    if (early < first && first > 1) {
-        return cr_cli_fail(CR_EXIT_UNKNOWN,
-                           "the history of this node begins after %s; ask an archive node",
-                           query->at);
-    }
+    if (early < first && first > 1) return find_before_gap(query, unix_ms, out);
     if (later_ms != UINT64_MAX) return code;
     return cr_cli_fail(code,
                        "warning: no commit is later than %s yet, so this may still change; it is "

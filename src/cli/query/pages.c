@@ -39,7 +39,7 @@ static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_i
         if (code == CR_EXIT_OK) code = visit(context, item);
     }
     const uint64_t first = cr_client_number(pages->page.json, "first_commit");
-    if (pages->is_done && first > 1) {
+    if (pages->is_done && first > 1 && !json_object_get(pages->page.json, "gap")) {
         fprintf(stderr,
                 "creto: the history of this node begins with commit %" PRIu64
                 "; an archive node may have more\n",
@@ -48,23 +48,47 @@ static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_i
     return code;
 }
 
+/* Names the gap at which `answer` ends, if any, and lets the list go on before it. */
+static bool cross_gap(struct cr_pages *pages, const json_t *answer, uint64_t *crossed)
+{
+    const json_t *gap = json_object_get(answer, "gap");
+    const uint64_t first = cr_client_number(gap, "first_commit");
+    if (gap == NULL) return false;
+    fprintf(stderr,
+            "creto: warning: commits %" PRIu64 " to %" PRIu64
+            " are missing at this node, so this list may be incomplete\n",
+            first, cr_client_number(gap, "last_commit"));
+    if (first >= *crossed) return false; /* a faulty node must not lead in a circle */
+    *crossed = first;
+    return cr_pages_resume(pages, json_object_get(gap, "cursor"));
+}
+
 int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *list,
                        cr_item_visit *visit, void *context)
 {
     struct cr_pages pages = {.client = query->urls.client, .question = *CR_GET(path), .list = list};
     int code = CR_EXIT_OK;
+    uint64_t crossed = UINT64_MAX;
+    bool is_newest_known = true;
     for (uint64_t left = query->limit; left > 0 && !pages.is_done && code == CR_EXIT_OK;) {
         pages.limit = (uint32_t)cr_min(left, PAGE_MAX);
         cr_progress("asking for %s", path);
         if (cr_pages_next(&pages) != CR_FOUND) {
             cr_network_warn(pages.page.warning);
-            return cr_cli_read_failure(&pages.page);
+            if (!cross_gap(&pages, pages.page.problem, &crossed))
+                return cr_cli_read_failure(&pages.page);
+            is_newest_known = false;
+            continue;
         }
         code = visit_page(query, &pages, visit, context);
         left -= json_array_size(json_object_get(pages.page.json, list)); /* opening drops some */
+        if (pages.is_done) (void)cross_gap(&pages, pages.page.json, &crossed);
     }
     cr_read_free(&pages.page);
-    return code;
+    if (code != CR_EXIT_OK || is_newest_known) return code;
+    return cr_cli_fail(
+        CR_EXIT_UNKNOWN,
+        "the newest version may be in the missing commits; ask a node that has them");
 }
 
 struct printing {

@@ -94,6 +94,9 @@ void cr_history_stats(struct cr_history *h, struct cr_history_stats *out)
         if (h->entries[i].health != CR_PIECE_INTACT)
             out->lost = cr_min(floor, h->entries[i].range.last);
     }
+    const size_t next = cr_history_place(h, h->unreadable);
+    if (h->unreadable > floor && (next == h->count || h->entries[next].range.first > h->unreadable))
+        out->lost = h->unreadable;
     pthread_mutex_unlock(&h->lock);
 }
 

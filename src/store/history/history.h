@@ -36,7 +36,7 @@ struct cr_history_stats {
     uint64_t bytes;
     uint64_t newest;   /* the last commit of a piece */
     uint64_t damaged;  /* pieces */
-    uint64_t lost;     /* the last commit of a damaged piece that the log does not have; 0: none */
+    uint64_t lost;     /* the last commit that damage has taken from pieces and log; 0: none */
     bool is_settled;   /* the last attempt found no peer that has more */
     bool awaits_peers; /* too few of them were asked yet to say that a gap stays */
 };

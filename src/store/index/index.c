@@ -3,12 +3,14 @@
 #include "store/index/index_internal.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
+#include "store/history/history_internal.h"
 #include "store/index/index_keys.h"
 #include "wire/applied.h"
 #include "wire/cursor.h"
@@ -186,6 +188,7 @@ static bool put_given(struct cr_index *index, const struct cr_ledger_tx_result *
     struct cr_version version = {.value_commit = result->commit_index - 1}; /* see find_value */
     const enum cr_err err = find_given(index, &key, &version);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND) return false;
+    if (version.commit < index->unbroken_from) version.value_commit = result->commit_index - 1;
     if (version.value_commit != result->commit_index)
         version = (struct cr_version){.value_commit = version.value_commit};
     version.commit = result->commit_index;
@@ -363,23 +366,8 @@ static void report_damage(const struct cr_store_failure *failure)
         cr_report_quote(failure->text, quoted, sizeof quoted));
 }
 
-/* An empty state makes all rows useless. They may even be wrong, if that is why it was removed. */
-static enum cr_err open_or_replace(struct cr_index *index, uint64_t newest,
-                                   struct cr_store_failure *failure)
-{
-    enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(index, newest, failure);
-    if (err == CR_ERR_CORRUPT) {
-        if (newest > 0) report_damage(failure);
-        close_rows(index);
-        err = cr_index_delete(index->options.io, index->path, failure);
-        if (err == CR_OK) err = open_rows(index, newest, failure);
-    }
-    if (err != CR_OK) close_rows(index);
-    return err;
-}
-
-enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
-                            struct cr_store_failure *failure)
+static enum cr_err delete_runs(const struct cr_files *io, const char *path,
+                               struct cr_store_failure *failure)
 {
     enum cr_err err = cr_files_empty_folder(io, CR_NO_FOLDER, path, cr_rows_is_foreign, failure);
     const int folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
@@ -388,6 +376,42 @@ enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
         err = cr_store_fail_errno(failure, "sync", path);
     cr_files_close(io, folder);
     return err;
+}
+
+/* An empty state makes all rows useless. They may even be wrong, if that is why it was removed. */
+static enum cr_err open_or_replace(struct cr_index *index, uint64_t newest,
+                                   struct cr_store_failure *failure)
+{
+    enum cr_err err = newest == 0 ? CR_ERR_CORRUPT : open_rows(index, newest, failure);
+    if (err == CR_ERR_CORRUPT) {
+        if (newest > 0) report_damage(failure);
+        close_rows(index);
+        err = delete_runs(index->options.io, index->path, failure);
+        if (err == CR_OK) err = open_rows(index, newest, failure);
+    }
+    if (err != CR_OK) close_rows(index);
+    return err;
+}
+
+struct cr_earlier_path cr_earlier_path(const char *path)
+{
+    struct cr_earlier_path out;
+    const int count = snprintf(out.text, sizeof out.text, "%s/earlier", path);
+    CR_ASSERT(count < (int)sizeof out.text); /* configured paths are shorter */
+    return out;
+}
+
+enum cr_err cr_index_delete_earlier(const struct cr_files *io, const char *path,
+                                    struct cr_store_failure *failure)
+{
+    return delete_runs(io, cr_earlier_path(path).text, failure);
+}
+
+enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
+                            struct cr_store_failure *failure)
+{
+    const enum cr_err err = cr_index_delete_earlier(io, path, failure);
+    return err == CR_OK ? delete_runs(io, path, failure) : err;
 }
 
 enum cr_err cr_index_open(const char *path, const struct cr_hash *genesis_id,
@@ -403,7 +427,10 @@ enum cr_err cr_index_open(const char *path, const struct cr_hash *genesis_id,
     index->options = *options;
     index->genesis_id = *genesis_id;
     cr_thread_init(&index->thread);
-    const enum cr_err err = open_or_replace(index, newest, failure);
+    enum cr_err err = open_or_replace(index, newest, failure);
+    /* After a restore or a repair, earlier rows may be those of an abandoned branch. */
+    if (err == CR_OK && index->newest == 0)
+        err = cr_index_delete_earlier(options->io, path, failure);
     if (err == CR_OK)
         *out = index;
     else
@@ -457,6 +484,7 @@ void cr_index_stats(struct cr_index *index, struct cr_index_stats *out)
     cr_thread_lock(&index->thread);
     *out = (struct cr_index_stats){.newest = index->newest};
     if (index->rows != NULL) out->bytes = cr_rows_bytes(index->rows);
+    if (index->earlier.served.count > 0) out->bytes += cr_rows_bytes(index->earlier.index->rows);
     cr_thread_unlock(&index->thread);
 }
 
@@ -474,7 +502,9 @@ bool cr_index_is_outgrown(const struct cr_index *index)
     if (index->floor == 0 || !index->history) return false;
     const uint64_t floor = cr_history_floor(index->history);
     cr_history_stats(index->history, &stats);
-    return cr_max(floor, stats.lost) < index->floor && (stats.is_settled || floor == 0);
+    if (cr_max(floor, stats.lost) >= index->floor || (!stats.is_settled && floor > 0)) return false;
+    /* A start forgets which commits the log has lost, so a piece must show that this one is back. */
+    return cr_history_find(index->history, index->floor, &(struct cr_piece_entry){0});
 }
 
 /* ---- searches ---- */

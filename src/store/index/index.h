@@ -53,6 +53,12 @@ struct cr_index_search;
 /* Waits a moment until `commit` was added. CR_ERR_BUSY: it will take longer. */
 CR_MUST_CHECK enum cr_err cr_index_begin(struct cr_index *index, uint64_t commit,
                                          struct cr_index_search **out);
+/* Searches the commits up to the floor that the history still has, because they are before a gap.
+ * *range is the newest unbroken range of them that begins with `commit` or before it. A version
+ * from before that range may have been replaced in a gap. CR_ERR_NOT_FOUND: there is no range. */
+CR_MUST_CHECK enum cr_err cr_index_begin_earlier(struct cr_index *index, uint64_t commit,
+                                                 struct cr_commit_range *range,
+                                                 struct cr_index_search **out);
 void cr_index_end(struct cr_index_search *search); /* NULL is allowed */
 /* The index has all commits after this one. It is above the floor of the history while that is
  * being fetched. */

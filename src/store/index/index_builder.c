@@ -14,6 +14,7 @@ enum {
     PART_US = 5 * 1000, /* of work under one snapshot of the state */
     RETRY_US = 10 * 1000 * 1000,
     PROGRESS_US = 10 * 1000 * 1000,
+    LOOK_US = 100 * 1000, /* between two looks for commits before a gap */
     WRITE_US = 5 * 1000 * 1000,
     UNWRITTEN_COMMITS_MAX = 8192,
     UNWRITTEN_DELETIONS_MAX = 512,
@@ -33,7 +34,9 @@ struct cr_index_builder {
         uint64_t us, commit, deletions;
     } written; /* when rows last left the memory early */
     uint64_t told_us;
-    bool failed; /* a failure has been reported */
+    uint64_t earlier_us; /* when to look for commits before a gap */
+    bool earlier_failed; /* that has been reported */
+    bool failed;         /* a failure has been reported */
     struct cr_history_cursor cursor;
     struct cr_commit_walk walk;
 };
@@ -55,28 +58,29 @@ static enum cr_err put_item(void *index, const struct cr_history_item *item,
 }
 
 /* Such a row has no place in the log, and the position as its number. */
-static enum cr_err add_from_history(struct cr_index_builder *b, uint64_t commit)
+static enum cr_err add_from_history(struct cr_index_builder *b, struct cr_index *index,
+                                    uint64_t commit)
 {
     const struct cr_history_item *item = &b->cursor.item;
     for (uint32_t position = 0;; position = item->position + 1) {
         const enum cr_err err = cr_history_seek(&b->cursor, commit, position);
         if (err != CR_OK || !item->is_tx) return err;
-        if (put_item(b->index, item, &(struct cr_tx_place){.number = item->position}) != CR_OK)
+        if (put_item(index, item, &(struct cr_tx_place){.number = item->position}) != CR_OK)
             return CR_ERR_FULL;
     }
 }
 
 static enum cr_err add_commit(struct cr_index_builder *b, uint64_t commit)
 {
-    if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, commit);
+    if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, b->index, commit);
     b->walk.log = b->log;
     b->walk.reader = b->reader;
     struct cr_handover_visit visit = {
         .reader = CR_HANDOVER_INDEX, .each = put_item, .context = b->index, .commit.index = commit};
     const enum cr_err err = cr_commit_walk_items(&b->walk, b->index->options.handover, &visit);
     /* If it was pruned meanwhile, results may have been missing. */
-    if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, commit);
-    return err == CR_OK || add_from_history(b, commit) == CR_OK ? CR_OK : err;
+    if (commit <= cr_log_floor(b->log).commit) return add_from_history(b, b->index, commit);
+    return err == CR_OK || add_from_history(b, b->index, commit) == CR_OK ? CR_OK : err;
 }
 
 /* ---- records whose commits are forgotten ---- */
@@ -154,6 +158,48 @@ static enum cr_err follow_floor(struct cr_index_builder *b)
     const enum cr_err err = cr_index_reopen(index, &failure);
     raise_floor(index, b->scan.floor);
     return err;
+}
+
+/* ---- commits before a gap ---- */
+
+static enum cr_err add_earlier_range(struct cr_index_builder *b, struct cr_commit_range range)
+{
+    struct cr_earlier *earlier = &b->index->earlier;
+    const uint64_t end_us = cr_now_us() + PART_US;
+    uint64_t commit = range.first;
+    enum cr_err err;
+    if (!cr_rows_has_room(earlier->index->rows)) return CR_ERR_BUSY;
+    earlier->index->unbroken_from = range.first;
+    do {
+        err = add_from_history(b, earlier->index, commit);
+        commit += err == CR_OK;
+    } while (err == CR_OK && commit <= range.last && cr_now_us() < end_us);
+    cr_history_cursor_close(&b->cursor);
+    range.last = commit - 1;
+    if (!cr_earlier_put_range(earlier, range)) return CR_ERR_FULL;
+    /* The next look leaves out a piece that is damaged or gone. */
+    return err == CR_ERR_CORRUPT || err == CR_ERR_NOT_FOUND ? CR_ERR_BUSY : err;
+}
+
+/* New commits come first, and a failure here does not concern them. */
+static void add_earlier(struct cr_index_builder *b)
+{
+    struct cr_commit_range missing;
+    if (b->index->newest < b->executed || cr_now_us() < b->earlier_us) return;
+    enum cr_err err = cr_earlier_follow_history(b->index, &missing);
+    if (err == CR_OK && missing.last > 0) err = add_earlier_range(b, missing);
+    const bool has_failed = err != CR_OK && err != CR_ERR_BUSY;
+    if (has_failed && !b->earlier_failed) {
+        cr_report(CR_LOG_LEVEL_ERROR, "store", "index-incomplete",
+                  "commit=%" PRIu64 " text=\"%s; searches end at this gap of the history\"",
+                  b->index->floor, cr_err_text(err));
+    }
+    b->earlier_failed = has_failed;
+    if (has_failed) cr_earlier_close(b->index);
+    if (err == CR_OK && missing.last > 0)
+        cr_index_wake(b->index);
+    else
+        b->earlier_us = cr_now_us() + (has_failed ? RETRY_US : LOOK_US);
 }
 
 /* ---- the thread ---- */
@@ -261,6 +307,7 @@ static void *work(void *context)
         index->executed = false;
         cr_thread_unlock(&index->thread);
         const enum cr_err err = add_some(b);
+        if (err == CR_OK) add_earlier(b);
         report_progress(b);
         cr_thread_lock(&index->thread);
         if (err == CR_ERR_BUSY)
@@ -311,6 +358,7 @@ void cr_index_builder_stop(struct cr_index_builder *b)
 {
     if (b == NULL) return;
     cr_thread_stop(&b->index->thread);
+    cr_earlier_close(b->index);
     cr_state_reader_close(b->reader);
     free(b);
 }

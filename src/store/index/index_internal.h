@@ -3,18 +3,32 @@
 #ifndef CR_STORE_INDEX_INDEX_INTERNAL_H
 #define CR_STORE_INDEX_INDEX_INTERNAL_H
 
+#include <limits.h>
+
 #include "ledger/entry.h"
 #include "os/thread.h"
+#include "store/history/commit_set.h"
 #include "store/index/index.h"
 #include "store/rows/rows.h"
 
 #define CR_INDEX_NO_FLOOR UINT64_MAX
 
+/* The commits before a gap. The builder owns it. Other threads read `served` with the lock of the
+ * main index, and `index` while `served` is not empty. */
+struct cr_earlier {
+    struct cr_index *index; /* without a builder of its own; NULL: it is not open */
+    struct cr_commit_set added, served;
+    uint64_t pruned; /* merges delete rows up to this commit */
+    bool is_deleted; /* its folder is known to have no runs */
+};
+
 struct cr_index {
     struct cr_index_options options;
     struct cr_hash genesis_id;
     char *path;
-    uint64_t deletions; /* of records, that the builder has put */
+    struct cr_earlier earlier;
+    uint64_t unbroken_from; /* since this commit, all commits were put in their order */
+    uint64_t deletions;     /* of records, that the builder has put */
     struct {
         uint64_t commit;
         uint32_t run;   /* the newest one before its first row */
@@ -55,5 +69,24 @@ bool cr_index_is_outgrown(const struct cr_index *index);
 
 /* Marks the rows as damaged, so that they are rebuilt. */
 void cr_index_condemn(struct cr_index *index);
+
+struct cr_earlier_path {
+    char text[PATH_MAX];
+};
+/* For these two, `path` is the folder of the main index. */
+struct cr_earlier_path cr_earlier_path(const char *path);
+CR_MUST_CHECK enum cr_err cr_index_delete_earlier(const struct cr_files *io, const char *path,
+                                                  struct cr_store_failure *failure);
+
+/* ---- index_earlier.c, for the builder ---- */
+
+/* Opens, prunes or deletes the earlier rows, to match the history. *missing: the commits to put
+ * next; zeros if there are none. After an error, close the rows. */
+CR_MUST_CHECK enum cr_err cr_earlier_follow_history(struct cr_index *index,
+                                                    struct cr_commit_range *missing);
+/* All transactions of these commits were put. False: out of memory. */
+CR_MUST_CHECK bool cr_earlier_put_range(struct cr_earlier *earlier, struct cr_commit_range range);
+/* Waits for their searches. */
+void cr_earlier_close(struct cr_index *index);
 
 #endif

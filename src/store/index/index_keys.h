@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* index_keys.h: the keys of the rows of the index (docs/spec/rows.md). Only for index.c. */
+/* index_keys.h: the keys of the rows of the index (docs/spec/rows.md). Internal to store/index. */
 #ifndef CR_STORE_INDEX_INDEX_KEYS_H
 #define CR_STORE_INDEX_INDEX_KEYS_H
 
@@ -8,7 +8,7 @@
 #include "store/index/index_internal.h"
 
 enum table {
-    ROWS_EXTENT = 1, /* two rows: the last commit that was added; the floor */
+    ROWS_EXTENT = 1, /* which commits were added */
     ROWS_RECORDS,    /* by key and commit */
     ROWS_OWNERS,     /* by owner, key and commit */
     ROWS_ACCOUNTS,   /* by account, commit and position */

@@ -20,6 +20,7 @@ export interface Page<Item> {
   items: Item[];
   next?: string;
   first_commit?: number;
+  gap?: unknown;
 }
 
 export type Listed = LedgerRecord[] | AsyncIterable<LedgerRecord>;
@@ -55,7 +56,7 @@ function questionOfPage<Item>(
     return { ...page, items };
   };
   // Nodes differ in how far back their history goes, and so in `first_commit`.
-  const gist = (page: Page<Item>) => question.gist?.({ ...page, first_commit: 0 }) ?? "";
+  const gist = (page: Page<Item>) => question.gist?.({ ...page, first_commit: 0, gap: 0 }) ?? "";
   return { ...question, read, gist, wait: 2 };
 }
 

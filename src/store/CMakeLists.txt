@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(Threads REQUIRED)
 cr_layer(store
-    SOURCES batch.c cosigned.c endorsements.c epochs.c epochs_places.c files.c testing/memory_disk.c
+    SOURCES batch.c cosigned.c direct_buffer.c endorsements.c epochs.c epochs_places.c files.c testing/memory_disk.c
         backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
         backup/copy_epochs.c backup/copy_file.c backup/copy_floor.c backup/copy_history.c backup/copy_log.c
         backup/backup_merge.c backup/backup_signatures.c backup/pieces.c backup/segments.c backup/view.c

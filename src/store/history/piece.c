@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "store/direct_buffer.h"
+
 enum {
     VERSION = 1,
     VERSION_WITH_MOVEMENTS = 2,
@@ -59,7 +61,7 @@ struct cr_piece_writer *cr_piece_create(const struct cr_piece_folder *folder, co
                                         const struct cr_summaries *start)
 {
     struct cr_piece_writer *w = calloc(1, sizeof *w);
-    if (w) w->chunk = aligned_alloc(CR_FILES_DIRECT_BYTES, CHUNK_BYTES + OVERHANG_BYTES);
+    if (w) w->chunk = cr_direct_buffer_new(CHUNK_BYTES + OVERHANG_BYTES);
     if (!w || !w->chunk) {
         free(w);
         return NULL;
@@ -192,7 +194,7 @@ void cr_piece_writer_free(struct cr_piece_writer *w)
     if (w->name) (void)cr_files_remove(w->folder->io, w->folder->fd, w->name);
     free(w->subtrees.list);
     free(w->directory);
-    free(w->chunk);
+    cr_direct_buffer_free(w->chunk);
     free(w);
 }
 

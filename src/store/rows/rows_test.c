@@ -3,6 +3,8 @@
 #include "store/rows/rows.h"
 #include "store/testing/disk.h"
 
+#include <malloc.h>
+
 enum { KEYS = 3000, VALUE_MAX = 60, MEMORY = 24 * 1024 };
 
 static const struct cr_hash genesis_id = {{9}};
@@ -315,9 +317,31 @@ static void what_is_left_of_a_payment_starts_no_merge(void **state)
     assert_int_equal(names_with("rows", ".run").count, 3);
 }
 
+/* With the thresholds of a node. Each run needs a buffer of 1 MiB for a moment. This test comes
+ * first, because it needs a heap without much free space. */
+static void the_heap_does_not_grow_with_each_run(void **state)
+{
+    const struct cr_rows_options options = {
+        .io = test_files, .memory_bytes = 2 << 20, .end = never_ends, .no_thread = true};
+    struct cr_store_failure failure;
+    struct cr_rows *rows;
+    (void)state;
+    (void)mallopt(M_MMAP_THRESHOLD, 2 << 20);
+    (void)mallopt(M_TRIM_THRESHOLD, 8 << 20);
+    assert_int_equal(cr_rows_open("rows", &genesis_id, &options, &rows, &failure), CR_OK);
+    const size_t before = mallinfo2().arena;
+    for (uint32_t i = 0; i < 100; i++) {
+        put_number(rows, i, 0);
+        assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
+    }
+    assert_in_range(mallinfo2().arena, 0, before + (6 << 20));
+    cr_rows_close(rows);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        DISK_TEST(the_heap_does_not_grow_with_each_run),
         DISK_TEST(rows_are_found_again),
         DISK_TEST(files_stay_few),
         DISK_TEST(a_flush_at_the_end_waits_for_no_merge),

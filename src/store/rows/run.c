@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/crc32c.h"
+#include "store/direct_buffer.h"
 #include "wire/cursor.h"
 
 /* File: header, blocks, index (one entry for each block), filter, end. */
@@ -178,7 +179,7 @@ static void write_header(struct cr_run_writer *writer)
 static void free_writer(struct cr_run_writer *writer)
 {
     if (writer->fd >= 0) cr_files_close(writer->io, writer->fd);
-    free(writer->buffer);
+    cr_direct_buffer_free(writer->buffer);
     free(writer->index);
     free(writer->filter);
     free(writer);
@@ -194,7 +195,7 @@ enum cr_err cr_run_create(const struct cr_files *io, int folder, const char *nam
     writer->genesis_id = *genesis_id;
     writer->most = *most;
     writer->filter_bytes = filter_bytes_for(most->filtered);
-    writer->buffer = aligned_alloc(CR_FILES_DIRECT_BYTES, BUFFER_BYTES + OVERHANG_BYTES);
+    writer->buffer = cr_direct_buffer_new(BUFFER_BYTES + OVERHANG_BYTES);
     writer->previous.key = writer->last_key;
     writer->filter = calloc(1, writer->filter_bytes);
     CR_ASSERT(strlen(name) < sizeof writer->name);
@@ -483,7 +484,7 @@ struct cr_run_window {
 enum cr_err cr_run_stream_open(const struct cr_run *run, int folder, const char *name,
                                struct cr_run_cursor *out)
 {
-    struct cr_run_window *window = aligned_alloc(CR_FILES_DIRECT_BYTES, sizeof *window);
+    struct cr_run_window *window = cr_direct_buffer_new(sizeof *window);
     *out = (struct cr_run_cursor){.run = run, .window = window};
     if (window == NULL) return CR_ERR_FULL;
     window->at = window->count = 0;
@@ -497,7 +498,7 @@ void cr_run_stream_close(struct cr_run_cursor *cursor)
 {
     if (cursor->window != NULL && cursor->window->fd >= 0)
         cr_files_close(cursor->run->io, cursor->window->fd);
-    free(cursor->window);
+    cr_direct_buffer_free(cursor->window);
 }
 
 /* The last bytes of a file are no whole page, and some file systems refuse all direct reads. */

@@ -8,6 +8,7 @@
 
 #include "ledger/summary.h"
 #include "ledger/tree/tree_save.h"
+#include "store/direct_buffer.h"
 #include "store/state/aside.h"
 #include "store/state/state_internal.h"
 #include "wire/cursor.h"
@@ -199,14 +200,14 @@ void cr_state_index_close(struct cr_index_file *file)
     if (file->fd >= 0) cr_files_close(file->io, file->fd);
     if (!file->has_name) (void)cr_files_remove(file->io, file->folder, CR_STATE_SAVING);
     atomic_store_explicit(file->saving_bytes, 0, memory_order_relaxed);
-    free(file);
+    cr_direct_buffer_free(file);
 }
 
 struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
                                            const struct cr_state_capture *capture,
                                            struct cr_store_failure *failure)
 {
-    struct cr_index_file *file = aligned_alloc(_Alignof(struct cr_index_file), sizeof *file);
+    struct cr_index_file *file = cr_direct_buffer_new(sizeof *file);
     if (file == NULL) {
         (void)cr_store_fail(failure, CR_ERR_FULL, "out of memory");
         return NULL;

@@ -549,6 +549,10 @@ static void write_four_pieces(void)
 {
     write_record("often", "1");
     write_record("once", "2");
+    tx_begin(world, 0, 0);
+    tx_put(world, "brief", "3");
+    tx_delete(world, "brief");
+    tx_end(world);
     write_record("deleted", "3");
     write_record("given", "4");
     save_history();
@@ -606,6 +610,8 @@ static void check_states_around_gaps(void)
     get("/v1/state/deleted?at=5", PRUNED);
     get("/v1/state/deleted?at=7", PRUNED);
     has("'first_commit':10");
+    get("/v1/state/brief?at=4", "no-such-key");
+    get("/v1/state/brief?at=7", PRUNED); /* the gap may have written it again */
     get("/v1/state/never?at=7", PRUNED);
     get("/v1/state/often?at=8", "'value':'7'");
     get("/v1/state/often?at=9", PRUNED);

@@ -334,7 +334,7 @@ static void the_heap_does_not_grow_with_each_run(void **state)
         put_number(rows, i, 0);
         assert_int_equal(cr_rows_flush(rows, &failure), CR_OK);
     }
-    assert_in_range(mallinfo2().arena, 0, before + (6 << 20));
+    assert_in_range(mallinfo2().arena, 0, before + (5 << 20));
     cr_rows_close(rows);
 }
 

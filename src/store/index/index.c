@@ -503,7 +503,7 @@ bool cr_index_is_outgrown(const struct cr_index *index)
     const uint64_t floor = cr_history_floor(index->history);
     cr_history_stats(index->history, &stats);
     if (cr_max(floor, stats.lost) >= index->floor || (!stats.is_settled && floor > 0)) return false;
-    /* A start forgets which commits the log has lost, so a piece must show that this one is back. */
+    /* A start forgets which commits the log has lost, so a piece must have this one. */
     return cr_history_find(index->history, index->floor, &(struct cr_piece_entry){0});
 }
 

@@ -50,6 +50,10 @@ for kind in proof chain; do
     works "$creto" epoch show --$kind --out $kind.json
     check "a $kind of epochs crosses the gap" works "$creto" epoch verify $kind.json --genesis genesis.json
 done
+works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home/link.wasm"
+works "$creto" prefix set cargo/ client.key --key client.key
+check 'so does a new link' works "$creto" link new own.json --genesis genesis.json --prefix cargo/ --from "$CRETO_API" \
+    --module link.wasm --key client.key
 [ "${1:-}" = --libraries ] || exit 0
 
 cd "$installed" || exit 1

@@ -186,6 +186,10 @@ static void recover_chain(struct cr_machine *adviser, const char *unused)
         cr_machine(i)->calls_left = 0;
     }
     struct cr_machine *author = choose_author(trusted);
+    if (cr_advice.kept_commit < cr_advice.backup_commit) { /* the guide: look for newer data */
+        restore_backup(cr_machine(0), "backup restore backup");
+        author = choose_author(trusted);
+    }
     cr_advice.lost_txs += cr_naive_rewind(cr_advice.kept_commit);
     snprintf(line, sizeof line, "recover sign manifest.json --trusted %s", trusted);
     for (uint32_t i = 0; i < cr_world.machines; i++)

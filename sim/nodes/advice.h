@@ -16,8 +16,9 @@ enum cr_effort {
 
 struct cr_advice {
     /* Set by the caller. */
-    uint32_t kills;      /* so many commands may be killed, and are then repeated */
-    uint64_t free_bytes; /* on the disk while `creto repair` runs */
+    uint32_t kills;         /* so many commands may be killed, and are then repeated */
+    uint64_t free_bytes;    /* on the disk while `creto repair` runs */
+    uint64_t backup_commit; /* of node 0 */
     /* Results. */
     enum cr_effort effort;
     uint64_t kept_commit; /* by a recovery */

@@ -38,7 +38,6 @@ enum moment { STOPPED, KILLED, POWERLESS, RUNNING, MOMENTS };
 static struct {
     enum retention retention;
     bool is_old;
-    uint64_t backup_commit; /* of node 0 */
 } network;
 
 static struct victim {
@@ -150,7 +149,7 @@ static void make_backup(void)
     const struct cr_output output = cr_creto(cr_machine(0), "backup new backup");
     const char *commit = strstr(output.text, "up to commit ");
     if (output.code != 0 || !commit) cr_world_fail("VERDICT: no backup: %s", output.text);
-    network.backup_commit = strtoull(commit + strlen("up to commit "), NULL, 10);
+    cr_advice.backup_commit = strtoull(commit + strlen("up to commit "), NULL, 10);
 }
 
 void cr_sweep_prepare(uint64_t number)
@@ -213,7 +212,7 @@ static bool peer_has_records(const struct victim *victim)
 static struct cr_commit_range find_lost(const struct victim *victim)
 {
     const struct cr_commit_range lost = {
-        cr_max(victim->injury.commits.first, network.backup_commit + 1),
+        cr_max(victim->injury.commits.first, cr_advice.backup_commit + 1),
         cr_min(victim->injury.commits.last, floor_of_peers())};
     const bool has_copy =
         cr_world.machines == 1 ? is_in(victim, "data/history") : network.retention != ONE_HISTORY;
@@ -355,7 +354,7 @@ static void judge_figures(const struct victim *victim)
         cr_network_fetched_bytes(victim->machine->number) - victim->fetched_bytes;
     if (victims_count > 1 || !strstr(injury->path, ".seg")) return;
     if (injury->harm == CR_HARM_BIT && cr_advice.effort == CR_EFFORT_RESTORE &&
-        injury->commits.last <= network.backup_commit)
+        injury->commits.last <= cr_advice.backup_commit)
         cr_world_fail("SPACE: one bit in %s needs room for a whole backup", injury->path);
     if (cr_world.machines == 1 || !peer_has_records(victim)) return;
     if (injury->harm == CR_HARM_BIT && cr_advice.effort > CR_EFFORT_NONE)

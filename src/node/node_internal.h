@@ -264,6 +264,8 @@ struct cr_node {
 CR_MUST_CHECK int cr_node_open(struct cr_node *node);
 /* The same without threads, sockets and core, also after a halt. */
 CR_MUST_CHECK int cr_node_open_stopped(struct cr_node *node, bool with_data);
+/* The same with data, but without secret keys. */
+CR_MUST_CHECK int cr_node_open_copy(struct cr_node *node);
 int cr_node_open_api(struct cr_node *node); /* open_api.c, like the next */
 int cr_node_open_quic(struct cr_node *node);
 void cr_node_close(struct cr_node *node); /* also a node that is only partly open */

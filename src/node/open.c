@@ -455,6 +455,17 @@ int cr_node_open_stopped(struct cr_node *node, bool with_data)
     return code;
 }
 
+int cr_node_open_copy(struct cr_node *node)
+{
+    node->data_lock = -1;
+    node->own_key = (struct cr_public_key){.alg = CR_ALG_MLDSA65}; /* of no validator */
+    cr_node_raise_files_limit();
+    int code = open_loop(node);
+    if (code == CR_EXIT_OK) code = open_genesis(node);
+    if (code == CR_EXIT_OK) code = open_storage(node);
+    return code == CR_EXIT_OK ? open_parts(node) : code;
+}
+
 /* Answers the clients that wait, executes the commits that are ready, and makes everything durable
  * that was queued for the log. If that fails, it sets the exit code. */
 void cr_node_close(struct cr_node *node)

@@ -8,6 +8,7 @@
 #include "repair/backup_manifest.h"
 #include "repair/last_copy.h"
 #include "repair/members.h"
+#include "repair/replay.h"
 #include "repair/take_back.h"
 #include "store/repair/patient_disk.h"
 #include "store/repair/records.h"
@@ -222,6 +223,8 @@ void cr_repair_plan_supply(struct cr_repair *r, const char *from)
         check_supply(r, cr_supply_find_pieces(&r->supply, &r->genesis->id, &r->pieces));
     const uint64_t certificates = r->backup.files_count > 0 ? supply_certificates(r, NULL) : 0;
     plan_copies(r, certificates);
+    r->replays = cr_repair_ok(r->job) && cr_replay_is_needed(r->job, &r->supply, &r->backup);
+    if (r->replays) cr_plan_describe(&r->plan, "make pieces from the log of the backup");
     if (r->records + r->pieces.count + certificates == 0) check_log_is_supplied(r);
 }
 
@@ -310,15 +313,46 @@ void cr_repair_plan_discard(struct cr_repair *r, uint64_t number, const char *ba
 
 /* ---- applying ---- */
 
-static void stage_pieces(struct cr_repair *r)
+static void stage_pieces(struct cr_repair *r, struct cr_backup_job *from,
+                         const struct cr_commit_ranges *pieces)
 {
-    struct cr_repair_path path = cr_plan_stage(&r->plan, name_of(r->pieces.list[0]).text);
+    struct cr_repair_path path = cr_plan_stage(&r->plan, name_of(pieces->list[0]).text);
     if (!cr_repair_ok(r->job)) return;
     *strrchr(path.text, '/') = 0;
     const char *folder = path.text + strlen(r->job->config->data) + 1;
     const struct cr_aside_name source = cr_aside_kept_folder(r->giver, "history/");
-    check_supply(
-        r, cr_supply_copy_pieces(&r->supply, &r->genesis->id, &r->pieces, source.text, folder));
+    const enum cr_err err =
+        cr_supply_copy_pieces(from, &r->genesis->id, pieces, source.text, folder);
+    if (err != CR_OK) cr_repair_fail(r->job, err, "%s", from->failure.text);
+}
+
+/* Adds the new pieces to the plan, and stages them. A failure stays in `job`. */
+static void stage_replayed(struct cr_repair *r, struct cr_repair_job *job)
+{
+    const struct cr_repair_path folder = cr_repair_in_data(job, CR_REPLAY_FOLDER);
+    struct cr_backup_job copy = r->supply;
+    struct cr_commit_ranges pieces = {0};
+    copy.folder = folder.text;
+    cr_replay_run(job, &r->supply, &r->backup);
+    if (!cr_repair_ok(job)) return;
+    const enum cr_err err = cr_supply_find_pieces(&copy, &r->genesis->id, &pieces);
+    if (err != CR_OK) cr_repair_fail(job, err, "%s", copy.failure.text);
+    for (size_t i = 0; cr_repair_ok(job) && i < pieces.count; i++) {
+        if (pieces.list[i].last <= cr_replay_history_end(&r->backup)) continue;
+        stage_pieces(r, &copy, &(struct cr_commit_ranges){.list = &pieces.list[i], .count = 1});
+        cr_plan_replace_file(&r->plan, name_of(pieces.list[i]).text);
+    }
+    free(pieces.list);
+}
+
+/* The other steps do not depend on this one, so the caller reports its failure after them. */
+static struct cr_store_failure replay_backup(struct cr_repair *r)
+{
+    struct cr_repair_job replay = *r->job, cleanup = *r->job;
+    if (!r->replays) return (struct cr_store_failure){0};
+    stage_replayed(r, &replay);
+    cr_replay_clean(&cleanup);
+    return cr_repair_ok(&replay) ? cleanup.failure : replay.failure;
 }
 
 static void apply_to_log(struct cr_repair *r)
@@ -344,12 +378,14 @@ void cr_repair_apply(struct cr_repair *r)
     if (r->makes_first_segment)
         cr_repair_write(job, cr_repair_in_data(job, CR_REPAIR_FIRST_SEGMENT).text, "", 0, true);
     apply_to_log(r);
-    if (r->pieces.count > 0) stage_pieces(r);
+    if (r->pieces.count > 0) stage_pieces(r, &r->supply, &r->pieces);
+    const struct cr_store_failure replay = replay_backup(r);
     if (r->rewrites_certificates)
         (void)supply_certificates(r, cr_plan_stage(&r->plan, "epochs").text);
     if (r->condemns_state)
         cr_repair_write(job, cr_plan_stage(&r->plan, "state/condemned").text, "", 0, false);
     if (json_array_size(r->plan.moves) > 0) cr_plan_apply(&r->plan, r->stopped->guard);
+    if (replay.err != CR_OK) cr_repair_fail(r->job, replay.err, "%s", replay.text);
     if (r->undone != NULL && cr_aside_count(job, r->undone).present == 0)
         cr_aside_discard(job, r->undone);
     if (r->discarded != NULL)

@@ -27,6 +27,7 @@ struct cr_repair {
     /* Steps that are more than moves. */
     bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, makes_first_segment,
         rewrites_certificates;
+    bool replays;                   /* the log of the backup (replay.h) */
     struct cr_commit_ranges pieces; /* to copy */
     json_t *suspects;               /* names of segments that the node is to repair */
     uint64_t records;               /* of the log, to copy */

@@ -92,15 +92,22 @@ static int describe_data(struct cr_node *node, struct cr_stopped_node *out)
         node, &(struct cr_host_failure){.problem = CR_HOST_STATE_DAMAGED, .err = err});
 }
 
-int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out)
+static struct cr_node *new_node(const struct cr_config *config)
 {
     struct cr_node *node = calloc(1, sizeof *node);
-    *out = (struct cr_stopped_node){.node = node};
-    if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    if (!node) return NULL;
     node->config = config;
     node->phase = CR_PHASE_STOPPED;
     pthread_mutex_init(&node->submit_lock, NULL);
     pthread_mutex_init(&node->status_lock, NULL);
+    return node;
+}
+
+int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out)
+{
+    struct cr_node *node = new_node(config);
+    *out = (struct cr_stopped_node){.node = node};
+    if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     int code = cr_node_open_stopped(node, has_data(config));
     if (code == CR_EXIT_OK) code = node->executor ? execute_log(node) : open_guard(node);
     if (code == CR_EXIT_OK && node->executor) code = describe_data(node, out);
@@ -119,6 +126,28 @@ void cr_stopped_node_close(struct cr_stopped_node *stopped)
 {
     if (stopped->node) cr_node_close(stopped->node);
     free(stopped->node);
+}
+
+static enum cr_err write_history(struct cr_node *node)
+{
+    struct cr_transcriber *transcriber = cr_transcriber_new(node->history, node->db);
+    if (!transcriber) return cr_store_fail(&node->failure, CR_ERR_FULL, "out of memory");
+    const enum cr_err err = cr_transcriber_drain(transcriber, &node->failure);
+    cr_transcriber_free(transcriber);
+    return err;
+}
+
+int cr_stopped_node_transcribe(const struct cr_config *config)
+{
+    struct cr_node *node = new_node(config);
+    if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
+    cr_report_level(
+        CR_LOG_LEVEL_ERROR); /* warnings about the copy would seem to be about the node */
+    int code = cr_node_open_copy(node);
+    if (code == CR_EXIT_OK) code = execute_log(node);
+    if (code == CR_EXIT_OK) code = exit_code_of(node, write_history(node));
+    cr_stopped_node_close(&(struct cr_stopped_node){.node = node});
+    return code;
 }
 
 /* ---- the steps of a recovery ---- */
@@ -192,10 +221,7 @@ static enum cr_err store_certificate(struct cr_node *node, const struct cr_epoch
  * What it still has of them goes into the history first. No segment is deleted. */
 static enum cr_err begin_log_after(struct cr_node *node, uint64_t commit)
 {
-    struct cr_transcriber *transcriber = cr_transcriber_new(node->history, node->db);
-    if (!transcriber) return cr_store_fail(&node->failure, CR_ERR_FULL, "out of memory");
-    const enum cr_err err = cr_transcriber_drain(transcriber, &node->failure);
-    cr_transcriber_free(transcriber);
+    const enum cr_err err = write_history(node);
     struct cr_log_floor floor = cr_log_floor(node->log);
     floor.commit = commit;
     return err == CR_OK ? cr_log_prune(node->log, &floor, &node->failure) : err;

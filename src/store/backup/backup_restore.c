@@ -142,6 +142,7 @@ static enum cr_err restore_pieces(const struct restore *restore, bool intact)
     if (err == CR_OK) err = cr_pieces_open(job, id, job->data, CR_BACKUP_HISTORY, false, &own);
     for (size_t i = 0; err == CR_OK && i < from.ranges.count; i++) {
         struct cr_commit_range wanted = from.ranges.list[i];
+        if (wanted.last < job->history_from) continue;
         if (wanted.last <= newest && check_piece(&own, wanted) != CR_OK &&
             cr_commit_ranges_miss(&to.ranges, &wanted))
             err = restore_piece(&from, &to, from.ranges.list[i], intact);

@@ -51,7 +51,7 @@ cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_histo
 cr_e2e(SCRIPTS contract_scripts)
 cr_e2e(LONG SCRIPTS contract_kits)
 
-cr_e2e(LONG SCRIPTS log_repair lost_records)
+cr_e2e(LONG SCRIPTS backup_replay log_repair lost_records)
 cr_e2e(LONG SCRIPTS discard)
 
 cr_e2e(SCRIPTS late_disks)

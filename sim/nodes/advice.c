@@ -31,11 +31,12 @@ static void note_effort(enum cr_effort effort)
 
 struct cr_output cr_advice_run(struct cr_machine *machine, const char *line)
 {
-    const bool is_repair = strncmp(line, "repair", strlen("repair")) == 0;
+    const bool is_tight =
+        strncmp(line, "repair", strlen("repair")) == 0 && cr_advice.effort < CR_EFFORT_RESTORE;
     struct cr_output output = {.code = CR_KILLED};
     cr_machine_stop(machine);
     cr_machine_limit(machine,
-                     is_repair ? cr_memory_disk_bytes(machine->disk) + cr_advice.free_bytes : 0, 0);
+                     is_tight ? cr_memory_disk_bytes(machine->disk) + cr_advice.free_bytes : 0, 0);
     while (output.code == CR_KILLED) {
         machine->calls_left = cr_advice.kills > 0 ? 1 + cr_draw(1 + cr_draw(60)) : 0;
         output = cr_creto(machine, "%s", line);

@@ -17,7 +17,7 @@ enum cr_effort {
 struct cr_advice {
     /* Set by the caller. */
     uint32_t kills;         /* so many commands may be killed, and are then repeated */
-    uint64_t free_bytes;    /* on the disk while `creto repair` runs */
+    uint64_t free_bytes;    /* on the disk for `creto repair`, until a restore or recovery */
     uint64_t backup_commit; /* of node 0 */
     /* Results. */
     enum cr_effort effort;

@@ -38,6 +38,7 @@ enum moment { STOPPED, KILLED, POWERLESS, RUNNING, MOMENTS };
 static struct {
     enum retention retention;
     bool is_old;
+    uint64_t backup_epoch; /* the backup has its certificate */
 } network;
 
 static struct victim {
@@ -144,6 +145,15 @@ static void set_retention(struct cr_machine *machine)
                    is_first ? "3650" : "0");
 }
 
+static uint64_t read_newest_epoch(void)
+{
+    struct cr_reply reply = {0};
+    cr_http_get(&reply, "/v1/epochs/latest");
+    const uint64_t epoch = cr_member_number(reply.json, "epoch");
+    json_decref(reply.json);
+    return epoch;
+}
+
 static void make_backup(void)
 {
     const struct cr_output output = cr_creto(cr_machine(0), "backup new backup");
@@ -171,8 +181,10 @@ void cr_sweep_prepare(uint64_t number)
     make_payments(6);
     if (network.is_old) cr_threads_sleep(150 * CR_SECOND);
     make_payments(8);
+    network.backup_epoch = read_newest_epoch();
     make_backup();
     make_payments(cr_draw(6));
+    cr_advice.effort = CR_EFFORT_NONE; /* a node that joins may have asked for a proof of keys */
 }
 
 /* ---- what has no other copy ---- */
@@ -234,21 +246,18 @@ static struct cr_commit_range find_gap(const struct victim *victim)
 
 /* ---- the judge ---- */
 
+/* A lone validator has only those of its backup if it has lost their file, or their commits. */
 static bool find_certificates(struct cr_reply *reply)
 {
-    for (uint64_t epoch = 2; epoch <= newest_epoch; epoch++) {
+    const bool is_lost = strcmp(victims->injury.path, "data") == 0 ||
+                         strcmp(victims->injury.path, "data/epochs") == 0 ||
+                         (cr_advice.kept_commit > 0 && cr_advice.kept_commit <= victims->commit);
+    const uint64_t last = cr_world.machines == 1 && is_lost ? network.backup_epoch : newest_epoch;
+    for (uint64_t epoch = 2; epoch <= last; epoch++) {
         cr_http_get(reply, "/v1/epochs/%" PRIu64, epoch);
         if (reply->status != CR_HTTP_OK) return false;
     }
     return true;
-}
-
-static void note_certificates(void)
-{
-    struct cr_reply reply = {0};
-    cr_http_get(&reply, "/v1/epochs/latest");
-    newest_epoch = cr_member_number(reply.json, "epoch");
-    json_decref(reply.json);
 }
 
 static void judge_recovery(void)
@@ -432,7 +441,7 @@ void cr_sweep_run(void)
 {
     const bool has_kills = cr_draw(4) == 0;
     make_payments(cr_draw(2));
-    note_certificates();
+    newest_epoch = read_newest_epoch();
     if (cr_draw(2) == 0) (void)cr_payers_pay_at(0);
     injure_machine(cr_machine(0));
     begin_choices();

@@ -209,6 +209,7 @@ bool cr_damage(struct cr_machine *machine, const struct cr_target *target, enum 
     if (target->spot < CR_SPOT_FOLDER) return damage_any_file(machine, out);
     cr_world_note(machine->number, "--- DAMAGE: %s", target->name);
     out->harm = CR_HARM_REMOVED;
+    if (target->spot == CR_SPOT_MISTAKE) out->file_bytes = bytes;
     if (target->spot == CR_SPOT_SPACE) cr_machine_limit(machine, bytes + cr_draw(20000), 0);
     if (target->spot == CR_SPOT_INODES)
         cr_machine_limit(machine, 0, cr_memory_disk_names(machine->disk) - cr_draw(8));

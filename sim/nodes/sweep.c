@@ -180,6 +180,13 @@ void cr_sweep_prepare(uint64_t number)
     heal_network();
     make_payments(6);
     if (network.is_old) cr_threads_sleep(150 * CR_SECOND);
+    /* Pruning begins after two snapshots, and a lone validator never prunes. */
+    while (network.retention != WHOLE_LOGS && cr_world.machines > 1 &&
+           cr_world.counts.prunings == 0) {
+        if (cr_naive_txs_count() > 100) cr_world_fail("STUCK: no node prunes its log");
+        make_payments(1);
+        cr_threads_sleep(CR_SECOND);
+    }
     make_payments(8);
     network.backup_epoch = read_newest_epoch();
     make_backup();

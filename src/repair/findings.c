@@ -80,7 +80,7 @@ static bool advise_lone(struct cr_repair *r, const char *name)
             cr_plan_describe(&r->plan,
                              "put an empty file in the place of " CR_REPAIR_FIRST_SEGMENT);
         r->makes_first_segment = true;
-        leave_to_node(r, name);
+        leave_to_node(r, strcmp(name, "log/floor") == 0 ? CR_REPAIR_FIRST_SEGMENT : name);
         return true;
     }
     leave_to_operator(r, name, "is damaged or missing, and no other validator has a copy",
@@ -92,7 +92,10 @@ static bool advise_lone(struct cr_repair *r, const char *name)
 
 static void mend_log(struct cr_repair *r, const char *name)
 {
-    static const char problem[] = "is damaged or missing, so the node cannot start";
+    const char *problem =
+        strcmp(name, "log/floor") == 0 && !has_in_data(r, name)
+            ? "is missing, or else the first segments are, so the node cannot start"
+            : "is damaged or missing, so the node cannot start";
     if (!cr_repair_is_log_refused(r)) {
         leave_to_node(r, name);
         return;
@@ -104,12 +107,19 @@ static void mend_log(struct cr_repair *r, const char *name)
         return;
     }
     if (advise_lone(r, name)) return;
-    if (r->job->config->archive ||
-        cr_members_find(r->job, r->genesis, &r->stopped->account).is_alone) {
+    const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
+    if (r->job->config->archive || members.is_alone) {
         leave_to_operator(r, name, problem,
                           "this log may be the last copy: run 'creto repair --from BACKUP'. If "
                           "that is not enough, restore a backup; or, if another node has the "
                           "whole log, run 'creto repair --set-aside log'");
+        return;
+    }
+    if (!members.others_are_quorum && !cr_stopped_is_exact(r->stopped)) {
+        leave_to_operator(
+            r, name, problem,
+            "without this log the chain may need a recovery, so first run 'creto repair "
+            "--from BACKUP'. The last resort is 'creto repair --set-aside log'");
         return;
     }
     add(r, name, problem, "the node fetches its log from the others");

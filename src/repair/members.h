@@ -8,7 +8,8 @@
 #include "repair/job.h"
 
 struct cr_members {
-    /* False: the node has no readable state, not even one that a repair has set aside. The rest is then a guess from the genesis. */
+    /* False: the node has no readable state, not even one that a repair has set aside.
+     * The rest is then a guess from the genesis. */
     bool is_known;
     uint32_t count;         /* of the validators that have a vote */
     bool is_alone;          /* no other validator has one */

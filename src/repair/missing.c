@@ -90,23 +90,50 @@ static bool has_had(const struct search *s, struct cr_commit_range gap)
     return gap.last > s->floor;
 }
 
-static void find_in_history(struct search *s)
+/* Of the commit before the oldest piece. 0: not known. */
+static uint64_t read_time_before_history(struct search *s)
+{
+    const struct cr_repair_path path = cr_repair_in_data(s->job, "history");
+    const int fd = cr_files_open(&s->disk.io, CR_NO_FOLDER, path.text, O_RDONLY | O_DIRECTORY);
+    if (fd < 0) return 0;
+    const struct cr_piece_folder folder = {&s->disk.io, fd, path.text, *s->genesis_id};
+    struct cr_piece *piece = NULL;
+    const bool is_read = s->pieces.count > 0 &&
+                         cr_piece_open(&folder, s->pieces.list[0], &piece) == CR_OK &&
+                         cr_piece_load(piece, 0) == CR_OK;
+    const uint64_t time_ms = is_read ? piece->start.last.timestamp_ms : 0;
+    cr_piece_close(piece);
+    cr_files_close(&s->disk.io, fd);
+    return time_ms;
+}
+
+/* Whether a limit explains that the history begins late. */
+static bool may_have_forgotten(struct search *s)
 {
     const struct cr_config *config = s->job->config;
+    if (config->archive) return false;
+    if (cr_config_is_set(config, "storage.keep_bytes")) return true;
+    if (!cr_config_is_set(config, "storage.keep_days")) return false;
+    const uint64_t kept_ms = config->keep_days * UINT64_C(24) * 60 * 60 * 1000;
+    return s->state.commit == 0 || read_time_before_history(s) + kept_ms <= s->state.time_ms;
+}
+
+static void find_in_history(struct search *s)
+{
     if (is_folder_lost(s, CR_PART_HISTORY)) {
         report(s, true, "history", "is missing", IF_MOUNTED FROM_PEERS);
         return;
     }
     cr_repair_list_part(s->job, CR_PART_HISTORY, note_history_file, s);
+    cr_commit_ranges_sort(&s->pieces);
+    const bool may_begin_late = may_have_forgotten(s);
     cr_commit_ranges_join(&s->pieces);
     const size_t count = s->pieces.count;
     const uint64_t last = cr_max(s->floor, count > 0 ? s->pieces.list[count - 1].last : 0);
-    const bool may_forget = !config->archive && (cr_config_is_set(config, "storage.keep_days") ||
-                                                 cr_config_is_set(config, "storage.keep_bytes"));
     for (struct cr_commit_range gap = {1, last};
          gap.first > 0 && cr_commit_ranges_miss(&s->pieces, &gap);
          gap = (struct cr_commit_range){gap.last + 1, last}) {
-        if (may_forget && gap.first == 1) continue;
+        if (gap.first == 1 && may_begin_late) continue;
         const struct cr_repair_path problem =
             cr_repair_path("is missing commits %" PRIu64 " to %" PRIu64, gap.first, gap.last);
         report(s, has_had(s, gap), "history", problem.text,

@@ -85,7 +85,7 @@ static const char *describe_loss_of_log(const struct cr_members *members,
         return "the others are no quorum, and this validator has neither log nor guard: the chain "
                "stalls until the members sign a recovery";
     }
-    if (cr_guard_names_vertex(&stopped->record)) {
+    if (!cr_stopped_is_exact(stopped)) {
         return "the others are no quorum, and this validator was not stopped cleanly: the chain "
                "stalls until the members sign a recovery, unless its signer has kept running";
     }

@@ -59,6 +59,12 @@ void cr_stopped_open_guard(struct cr_repair_job *job, const struct cr_public_key
         cr_repair_fail(job, err, "%s", failure.text);
 }
 
+bool cr_stopped_is_exact(const struct cr_stopped *stopped)
+{
+    return stopped->guard != NULL && !stopped->record.lost &&
+           !cr_guard_names_vertex(&stopped->record);
+}
+
 void cr_stopped_unlock(const struct cr_repair_job *job, struct cr_stopped *stopped)
 {
     cr_guard_close(stopped->guard);

@@ -21,6 +21,8 @@ void cr_stopped_lock(struct cr_repair_job *job, struct cr_stopped *out);
 /* A guard that is missing, damaged or of another key is no failure. */
 void cr_stopped_open_guard(struct cr_repair_job *job, const struct cr_public_key *key,
                            struct cr_stopped *stopped);
+/* Whether the guard alone says what the key has signed last, as after a clean stop. */
+bool cr_stopped_is_exact(const struct cr_stopped *stopped);
 void cr_stopped_unlock(const struct cr_repair_job *job, struct cr_stopped *stopped);
 
 /* Renames a file to PATH.forgotten-N. */

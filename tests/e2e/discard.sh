@@ -18,15 +18,17 @@ stop_node() { kill "-$1" "$(cut -d ' ' -f 1 node0/node.pid)" && wait_until 20 is
 count_pieces() { find node0/data/history -name '*.piece' | wc -l; }
 has_pieces() { [ "$(count_pieces)" -ge "$1" ]; }
 more_pieces() { wait_until 30 has_pieces $(($(count_pieces) + $1)); }
-run_copy() { # until it is ready
+run_copy() { # run_copy COMMAND...: until that succeeds
     "$creto" start --home copy 2>>copy.log &
     started+=($!)
-    wait_until 30 is_ready 0 && kill $! && wait $!
+    wait_until 30 "$@" >/dev/null && kill $! && wait $!
 }
 
 must 'a node comes up' up 1 --epoch-rounds 20
 must 'it has an old backup' eval 'more_pieces 2 && works "$creto" backup new old --home node0'
-must 'a write is final' eval 'works put 0 invoice the-only-copy && more_pieces 3'
+must 'a write is final' works put 0 invoice the-only-copy
+must 'and in the history' \
+    eval 'wait_until 30 grep -rqs --include "*.piece" the-only-copy node0/data/history && more_pieces 2'
 must 'the node stops' stop_node TERM
 must 'and has a new backup' works "$creto" backup new new --home node0
 
@@ -42,7 +44,9 @@ check 'the state' misses data/state 'state is missing'
 check 'the certificates' misses data/epochs 'epochs is missing'
 check 'the guard' misses keys/guard 'guard is missing'
 check 'a piece' misses 'data/history/*.piece' 'history is missing commits 1 to'
-check 'which a backup gives back' eval 'works repair --from new --apply && is_healthy'
+check 'also within a limit' eval 'CRETO_STORAGE_KEEP_DAYS=9 fails_with 4 "missing commits" repair'
+check 'but not beyond it' eval 'CRETO_STORAGE_KEEP_DAYS=0 is_healthy'
+check 'the node writes it again' eval 'run_copy compgen -G "copy/data/history/000000000001-*.piece" && is_healthy'
 fresh_copy && truncate -s 0 copy/data/epochs
 check 'single certificates are named' fails_with 0 'the first of epoch 2' repair
 fresh_copy && rm -r copy/data/history/*
@@ -62,7 +66,7 @@ restore_old() { repair --set-aside data --apply && in_copy backup restore old; }
 recover() { local step; for step in new sign apply; do in_copy recover $step manifest.json || return; done; }
 for commands in 'repair --set-aside '{log,state,history,data}' --apply' 'repair --from old --apply' \
     '! in_copy backup restore old' 'restore_old && repair --undo 1 --apply' 'restore_old && ! in_copy backup new new' \
-    'restore_old && recover && run_copy'; do
+    'restore_old && recover && run_copy is_ready 0'; do
     check "the write outlives: $commands" keeps_the_write "$commands"
 done
 check 'a recovered node is healthy' is_healthy
@@ -92,3 +96,7 @@ must 'and votes' eval 'wait_until 30 is_ready 1 && more_pieces 1'
 must 'the founder is killed' eval 'stop_node KILL && fresh_copy'
 check 'it is healthy' is_healthy
 check 'and no lone validator' fails_with 0 'the others are no quorum' repair --set-aside log
+rm copy/keys/guard && mv copy/data/log/0000000{0,7}.seg && rm -f copy/data/log/00000001.seg
+check 'the floor of a log that begins late is missed' fails_with 4 'log/floor is missing' repair
+check 'a step that leads to a recovery is left to the operator' \
+    eval 'fails_with 4 "may need a recovery" repair --apply && [ -e copy/data/log/00000007.seg ]'

@@ -20,7 +20,7 @@ struct inspector {
     enum cr_err err;
     uint8_t *image;                       /* of a segment */
     char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
-    uint32_t segments_end;
+    uint32_t segments_begin, segments_end;
     bool has_log;
 };
 
@@ -77,8 +77,10 @@ static bool survey_file(void *argument, const char *name)
     if (fd < 0 && cr_files_is_obstacle(errno)) return judge(in, CR_ERR_IO, CR_DAMAGE_LOG, name);
     if (fd >= 0) cr_files_close(in->of->io, fd);
     in->has_log = in->has_log || cr_part_of(name) == CR_PART_LOG;
-    if (last != NULL && cr_segment_parse_name(last + 1, &segment) && segment >= in->segments_end)
-        in->segments_end = segment + 1;
+    if (last != NULL && cr_segment_parse_name(last + 1, &segment)) {
+        if (in->segments_end == 0 || segment < in->segments_begin) in->segments_begin = segment;
+        if (segment >= in->segments_end) in->segments_end = segment + 1;
+    }
     if (has_suffix(name, ".tree") && last == strchr(name, '/') && strcmp(name, in->newest_save) > 0)
         (void)snprintf(in->newest_save, sizeof in->newest_save, "%s", name);
     return true;
@@ -309,9 +311,11 @@ static void check_log(struct inspector *in)
     struct cr_log_floor floor = {0};
     if (in->err != CR_OK || !in->has_log) return;
     const int folder = open_folder(in, "log");
-    const enum cr_err err =
+    enum cr_err err =
         folder < 0 ? CR_ERR_IO : cr_log_floor_read(in->of->io, folder, &in->of->genesis_id, &floor);
     if (folder >= 0) cr_files_close(in->of->io, folder);
+    /* Without its floor, all the segments that a log has pruned would seem to be lost. */
+    if (err == CR_OK && floor.position.segment == 0 && in->segments_begin > 1) err = CR_ERR_CORRUPT;
     if (err == CR_OK)
         check_segments(in, &floor);
     else

@@ -228,7 +228,7 @@ static bool load_from_history(struct cr_search *search, const uint8_t *key, uint
     return load_write(item, key, key_bytes, version, out);
 }
 
-/* The main index knows which commit up to its floor has written a record last, but not the place. */
+/* The main index knows which commit up to its floor last wrote a record, but not the place. */
 static bool load_before_gap(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                             uint64_t commit, struct cr_write *out)
 {

@@ -113,6 +113,8 @@ class Node(Service):
         super().start()
 
     def start_signer(self) -> None:
+        if not self.signer.runs():
+            (self.signer_folder / "socket").unlink(missing_ok=True)
         self.signer.start()
         wait_until("a signer listens", lambda: (self.signer_folder / "socket").exists() or not self.signer.runs())
 
@@ -202,7 +204,7 @@ class Network:
         options = f"mode=700,size={used * 100 // percent},nr_inodes=1000"
         subprocess.run(["mount", "-t", "tmpfs", "-o", options, "none", folder], check=True)
         self.disks.append(folder)
-        shutil.copytree(former, folder, dirs_exist_ok=True)
+        shutil.copytree(former, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("socket"))
         shutil.rmtree(former)
 
     def close(self) -> None:

@@ -17,7 +17,7 @@ PHRASES = {
     r"as its user: creto signer forget": "signer forget",
 }
 # These give something up for good, have a condition that never holds here, or are a step of other advice.
-IGNORED = re.compile(r"--accept-loss|^guard adopt|^init$|^epoch show|^recover (show|sign|apply)|^status|^doctor")
+IGNORED = re.compile(r"--accept-loss|^guard adopt$|^init$|^epoch show|^recover (show|sign|apply)|^status|^doctor")
 
 
 def find_advice(text: str) -> list[str]:
@@ -32,6 +32,7 @@ class Person:
         self.patience_s = patience_s  # a running node gets so long to solve a problem by itself
         self.story = story
         self.followed: Counter[tuple[str, str]] = Counter()
+        self.refused: list[tuple[str, str]] = []  # worth another try after any step that succeeds
         self.heard = {node.name: "" for node in network.nodes}  # the newest first
         self.recovery = ""  # what the author of the manifest was told
 
@@ -104,6 +105,11 @@ class Person:
             result = self.carry_out(node, command)
             while result.code != 0 and self.follow(node, result.text) and command != "repair":
                 result = self.carry_out(node, command)
+            if result.code != 0:
+                self.refused.append((node.name, command))
+            else:
+                self.followed.subtract(self.refused)
+                self.refused.clear()
             self.heard[node.name] = result.text + self.heard[node.name]
             return True
         return False

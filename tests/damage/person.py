@@ -155,6 +155,5 @@ class Person:
         """Tries to free the space of all repairs. False: there are none."""
         numbers = self.list_repairs(node)
         for number in numbers:
-            stop(node)
-            self.enter_at(node, "repair", "--discard", number, "--apply")
+            self.follow(node, f"'creto repair --discard {number} --apply'")
         return bool(numbers)

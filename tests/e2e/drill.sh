@@ -11,7 +11,7 @@ cd "$home" || exit
 if [ $# = 0 ] && [ "${CR_EXHAUSTIVE:-}" = 1 ]; then
     set -- '*/vertex/flip' '*/nothing/none' 'one/backup*' limits/data/set-aside grown/machine/replace
 elif [ $# = 0 ]; then
-    set -- --patience 120 one/{nothing/none,entries/cut,backup-genesis/flip,backup/no-inodes} \
+    set -- --patience 120 one/{nothing/none,state/remove,backup-genesis/flip,backup/no-inodes} \
         three/{vertex/flip,transport-key/cut,state/no-space}
 fi
 if unshare --mount mount -t tmpfs none "$home" 2>/dev/null; then

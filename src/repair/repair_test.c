@@ -457,7 +457,7 @@ static void commits_that_a_recovery_has_abandoned_stay(void **state)
     (void)state;
     set_aside_as_first(CR_PART_LOG);
     put_log(3, 5, 1);
-    check_refused("a branch that the node has left");
+    check_refused("to 3 (ending on a branch that the node has left)");
     put_log(4, 5, 1);
     put_pieces("data/history", 3, 1);
     config.archive = true;

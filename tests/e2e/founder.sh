@@ -15,7 +15,7 @@ names_the_step() { field 0 .advice | grep -q 'creto init --epochs'; }
 has_epoch() { get 1 "/v1/epochs/$1" >/dev/null; }
 
 idle_ms=60
-make_network 1 --epoch-rounds 20 --set absent_epochs=0
+make_network 1 --epoch-rounds 40 --set absent_epochs=0
 start 0
 must 'the founder runs' wait_until 20 is_ready 0
 for n in 1 2 3; do

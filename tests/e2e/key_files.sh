@@ -65,8 +65,10 @@ try_all() {
 }
 
 idle_ms=20
-make_network "$count" --epoch-rounds 12 --set absent_epochs=0
+# A chain that goes on without node 0 needs epochs in which that node can catch up.
+make_network "$count" --epoch-rounds $((count < 4 ? 12 : 60)) --set absent_epochs=0
 for ((n = 0; n < count; n++)); do start $n; done
+for ((n = 0; n < count; n++)); do wait_until 30 is_ready $n; done
 must 'the network runs' writes
 at0 key backup backup
 try cut node0/keys/guard

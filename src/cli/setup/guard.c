@@ -227,7 +227,7 @@ static const char *explain_new_log(const struct cr_guard_record *record)
                "if they are no quorum without it, the chain needs a recovery";
     }
     if (cr_guard_names_vertex(record)) {
-        return "the node leaves out a round that it may have signed, unless its signer still runs;\n"
+        return "the node leaves out a round it may have signed, unless its signer still runs;\n"
                "if a third of the stake leaves out the same round, the chain needs a recovery";
     }
     return "the guard knows the last round, so the node leaves out no further one";

@@ -90,6 +90,19 @@ static bool advise_lone(struct cr_repair *r, const char *name)
     return true;
 }
 
+static void advise_short_log(struct cr_repair *r, const char *name, const char *problem)
+{
+    if (r->job->config->archive) {
+        leave_to_operator(
+            r, name, problem,
+            "its end may have been the last copy: run 'creto repair --from BACKUP'. If "
+            "that is not enough, run 'creto guard keep', and the node fetches the rest");
+        return;
+    }
+    add(r, name, problem, "the node fetches the end of its log from the others");
+    cr_repair_plan_short_log(r);
+}
+
 static void mend_log(struct cr_repair *r, const char *name)
 {
     const char *problem =
@@ -108,6 +121,11 @@ static void mend_log(struct cr_repair *r, const char *name)
     }
     if (advise_lone(r, name)) return;
     const struct cr_members members = cr_members_find(r->job, r->genesis, &r->stopped->account);
+    const bool may_stall = !members.others_are_quorum && !cr_stopped_is_exact(r->stopped);
+    if (!members.is_alone && !may_stall && cr_repair_is_log_short(r)) {
+        advise_short_log(r, name, problem);
+        return;
+    }
     if (r->job->config->archive || members.is_alone) {
         leave_to_operator(r, name, problem,
                           "this log may be the last copy: run 'creto repair --from BACKUP'. If "
@@ -115,7 +133,7 @@ static void mend_log(struct cr_repair *r, const char *name)
                           "whole log, run 'creto repair --set-aside log'");
         return;
     }
-    if (!members.others_are_quorum && !cr_stopped_is_exact(r->stopped)) {
+    if (may_stall) {
         leave_to_operator(
             r, name, problem,
             "without this log the chain may need a recovery, so first run 'creto repair "

@@ -8,6 +8,7 @@
 #include "repair/backup_manifest.h"
 #include "repair/last_copy.h"
 #include "repair/members.h"
+#include "repair/reach.h"
 #include "repair/replay.h"
 #include "repair/take_back.h"
 #include "store/repair/patient_disk.h"
@@ -45,7 +46,7 @@ void cr_repair_deinit(struct cr_repair *r)
     free(r->pieces.list);
 }
 
-bool cr_repair_is_log_refused(struct cr_repair *r)
+static bool is_log_refused(struct cr_repair *r, uint64_t durable)
 {
     struct cr_repair_job *job = r->job;
     struct cr_store_failure failure;
@@ -54,10 +55,20 @@ bool cr_repair_is_log_refused(struct cr_repair *r)
     struct cr_patient_disk disk;
     cr_patient_disk_init(&disk, job->io);
     const struct cr_repair_path path = cr_repair_in_data(job, "log");
-    const enum cr_err err = cr_log_try_open(&disk.io, path.text, &r->genesis->id,
-                                            r->stopped->record.log_sequence, &failure);
+    const enum cr_err err =
+        cr_log_try_open(&disk.io, path.text, &r->genesis->id, durable, &failure);
     cr_repair_check_read(job, disk.obstacle, err, path.text);
     return err != CR_OK;
+}
+
+bool cr_repair_is_log_refused(struct cr_repair *r)
+{
+    return is_log_refused(r, r->stopped->record.log_sequence);
+}
+
+bool cr_repair_is_log_short(struct cr_repair *r)
+{
+    return !is_log_refused(r, 0) && cr_reach_find(r->job, &r->genesis->id, 0).log.commit > 0;
 }
 
 /* ---- whole parts ---- */
@@ -100,6 +111,14 @@ static void foresee_loss_of_log(struct cr_repair *r)
     add_consequence(r, describe_loss_of_log(&members, r->stopped));
     if (r->job->config->archive)
         add_consequence(r, "this archive needs a peer or a backup that has the whole log");
+}
+
+void cr_repair_plan_short_log(struct cr_repair *r)
+{
+    if (r->forgets_log_end) return;
+    r->forgets_log_end = true;
+    cr_plan_describe(&r->plan, "let the node start with the rest of its log");
+    foresee_loss_of_log(r);
 }
 
 /* Whether the plan is about to take files of this part from the node. */
@@ -363,6 +382,10 @@ static void apply_to_log(struct cr_repair *r)
         cr_repair_write(job, cr_repair_path("%s/%s" CR_LOG_SUSPECT, job->config->data, name).text,
                         "", 0, false);
     }
+    struct cr_store_failure failure;
+    if (r->forgets_log_end && cr_repair_ok(job) &&
+        cr_guard_forget_log(r->stopped->guard, &failure) != CR_OK)
+        cr_repair_fail(job, CR_ERR_UNAVAILABLE, "%s", failure.text);
     if (r->records == 0) return;
     cr_repair_remove(job, cr_repair_in_data(job, "log/" CR_LOG_UNREPAIRED).text);
     supply_records(r, true);

@@ -25,6 +25,7 @@ struct cr_repair {
 
     struct cr_plan plan;
     /* Steps that are more than moves. */
+    bool forgets_log_end;
     bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, makes_first_segment,
         rewrites_certificates;
     bool replays;                   /* the log of the backup (replay.h) */
@@ -49,6 +50,10 @@ void cr_repair_deinit(struct cr_repair *repair);
 void cr_repair_find(struct cr_repair *repair);
 /* Whether the node refuses its log, or has failed to repair it. */
 bool cr_repair_is_log_refused(struct cr_repair *repair);
+/* Whether the refused log has commits, and only ends before the record that the guard knows. */
+bool cr_repair_is_log_short(struct cr_repair *repair);
+/* Plans that the node starts with such a log, and fetches the rest. */
+void cr_repair_plan_short_log(struct cr_repair *repair);
 /* These two can be combined. CR_PARTS stands for all parts but the halt. */
 void cr_repair_plan_set_aside(struct cr_repair *repair, enum cr_part part);
 void cr_repair_plan_clear_halt(struct cr_repair *repair);

@@ -12,8 +12,8 @@ from nodes import LIVE, Fault, Network, Node, Result, attempt, happens, stop
 # Advice that is no command in quotation marks.
 PHRASES = {
     r"[Rr]estore a backup": "backup restore",
-    r"docs/guides/recovery\.md": "recover new",
-    r"docs/guides/damage\.md": "repair",
+    r"docs/guides/recovery.md": "recover new",
+    r"docs/guides/damage.md": "repair",
     r"as its user: creto signer forget": "signer forget",
 }
 # These give something up for good, have a condition that never holds here, or are a step of other advice.

@@ -210,11 +210,12 @@ static int print_saved(const struct wishes *wishes, const struct cr_backup *back
 {
     const struct cr_backup_job *job = &wishes->job;
     if (job->damaged > 0 && !job->repairs) {
-        return cr_cli_fail(
-            CR_EXIT_VERIFICATION,
-            "the backup in %s reaches commit %" PRIu64
-            " now, but has lost history that this node does not have: back up a node that has it into this folder, or give it up with 'creto backup new --repair'",
-            job->folder, cr_backup_commit(backup));
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "the backup in %s reaches commit %" PRIu64
+                           " now, but has lost history that this node does not have: "
+                           "back up a node that has it into this folder, or give it up with "
+                           "'creto backup new --repair'",
+                           job->folder, cr_backup_commit(backup));
     }
     print_backup(wishes, backup, "saved", "new_bytes", &job->new_bytes);
     return CR_EXIT_OK;

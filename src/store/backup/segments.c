@@ -2,6 +2,7 @@
 /* segments.c: finds records and commits in segments of a log that may be damaged. */
 
 #include "store/backup/backup_internal.h"
+#include "store/log/segment.h"
 #include "wire/commit_record.h"
 
 struct cr_segment_walk cr_segment_walk_begin(const struct cr_hash *genesis_id, const uint8_t *image,
@@ -45,13 +46,20 @@ static bool read_commit(const uint8_t *body, size_t count, struct cr_backup_comm
     return true;
 }
 
+static size_t end_of_damaged(const struct cr_segment_walk *walk)
+{
+    const struct cr_log_position at = {.sequence = walk->sequence, .offset = (uint32_t)walk->end};
+    return cr_segment_end_of_damaged(&walk->hasher, walk->image, walk->count, at);
+}
+
 bool cr_segment_walk_next(struct cr_segment_walk *walk)
 {
     struct cr_record_header header;
     size_t at = walk->end;
-    for (; !cr_segment_has_record(walk, at, &header); at++) {
+    while (!cr_segment_has_record(walk, at, &header)) {
         if (at >= walk->count) return false;
         if (at == walk->end && cr_is_zero(walk->image + at, walk->count - at)) return false;
+        at = cr_max(at + 1, at == walk->end ? end_of_damaged(walk) : 0);
     }
     if (at > walk->end && walk->hole == 0) walk->hole = walk->end;
     if (at > walk->end) {

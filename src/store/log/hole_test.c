@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/backup/backup_internal.h"
+#include "store/log/correct.h"
 #include "store/testing/log_sample.h"
 
 /* Writes the true records into all holes, and returns how many that were. */
@@ -102,11 +104,91 @@ static void a_record_inside_a_value_ends_no_hole(void **state)
         assert_int_equal(
             cr_log_append(log, CR_LOG_VERTEX, value, sizeof value, NULL, 0, &at, &failure), CR_OK);
         append_many(log, 5, next);
-        cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * at.offset);
+        cr_memory_disk_flip(test_disk, "log/00000000.seg",
+                            8 * (at.offset + CR_RECORD_CHECKSUM_BYTES));
         assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
         assert_memory_equal(&hole.next, &next[0], sizeof hole.next);
         cr_log_close(log);
     }
+}
+
+/* Makes a log whose sixth and last record has a value that imitates the record `guess`. */
+static struct cr_log_position end_with_imitation(uint64_t guess, size_t value_at, size_t count)
+{
+    static uint8_t body[64 * 1024];
+    struct cr_log_position at;
+    struct cr_log *log;
+    use_new_disk();
+    assert_int_equal(open_real("log", 0, &log), CR_OK);
+    append_many(log, 5, NULL);
+    memset(body, 'x', count);
+    cr_log_patch_seal(
+        log, &(struct cr_log_patch){{.sequence = guess}, CR_LOG_COMMIT, body + value_at, 9});
+    assert_int_equal(cr_log_append(log, CR_LOG_VERTEX, body, count, NULL, 0, &at, &failure), CR_OK);
+    assert_int_equal(cr_log_sync(log, &failure), CR_OK);
+    cr_log_close(log);
+    return at;
+}
+
+/* No true record follows a torn one, so none can contradict the imitation. */
+static void a_record_inside_a_torn_tail_is_cut_off(void **state)
+{
+    static const uint8_t unwritten[16 * 1024];
+    struct cr_log *log;
+    (void)state;
+    (void)end_with_imitation(7, 40 * 1024, 56 * 1024);
+    file_write("log/00000000.seg", 48 * 1024, unwritten, sizeof unwritten);
+    assert_int_equal(open_real("log", 5, &log), CR_OK);
+    assert_int_equal(cr_log_durable(log), 5);
+    assert_int_equal(check_log(log), 5);
+    cr_log_close(log);
+}
+
+static void a_record_inside_the_last_one_prevents_no_repair(void **state)
+{
+    struct cr_log_hole hole;
+    struct cr_log *log;
+    (void)state;
+    const struct cr_log_position at = end_with_imitation(1000000, 50, 200);
+    cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * (at.offset + CR_RECORD_HEADER_BYTES));
+    assert_int_equal(open_real("log", 6, &log), CR_OK);
+    assert_int_equal(cr_log_durable(log), 6);
+    assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
+    assert_int_equal(cr_log_correct(log, &hole, &failure), CR_OK);
+    cr_log_close(log);
+}
+
+/* An imitation in a second damaged record must not outvote the intact records before it. */
+static void a_record_inside_a_later_hole_hides_nothing(void **state)
+{
+    const struct cr_log_position first = {1, 0, CR_SEGMENT_HEADER_BYTES};
+    struct cr_log_hole hole;
+    struct cr_log *log;
+    (void)state;
+    const struct cr_log_position last = end_with_imitation(2, 50, 200);
+    assert_int_equal(open_real("log", 6, &log), CR_OK);
+    cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * first.offset);
+    cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * last.offset);
+    assert_int_equal(cr_log_find_hole(log, &first, &hole, &failure), CR_OK);
+    assert_true(hole.next.offset < last.offset);
+    cr_log_close(log);
+}
+
+/* A backup supplies no record whose place seems to have an intact one. */
+static void the_walk_of_a_backup_takes_no_imitation(void **state)
+{
+    uint8_t image[SEGMENT];
+    struct cr_log *log;
+    (void)state;
+    const struct cr_log_position last = end_with_imitation(7, 50, 200);
+    assert_int_equal(open_real("log", 6, &log), CR_OK);
+    cr_log_read_remains(log, &(struct cr_log_position){0}, image, sizeof image);
+    cr_log_close(log);
+    image[last.offset] ^= 1;
+    struct cr_segment_walk walk = cr_segment_walk_begin(&genesis, image, sizeof image);
+    while (cr_segment_walk_next(&walk))
+        continue;
+    assert_int_equal(walk.end, last.offset);
 }
 
 int main(void)
@@ -115,6 +197,10 @@ int main(void)
         DISK_TEST(every_flipped_byte_is_found),
         DISK_TEST(lost_sectors_and_segments_are_holes),
         DISK_TEST(a_record_inside_a_value_ends_no_hole),
+        DISK_TEST(a_record_inside_a_torn_tail_is_cut_off),
+        DISK_TEST(a_record_inside_the_last_one_prevents_no_repair),
+        DISK_TEST(a_record_inside_a_later_hole_hides_nothing),
+        DISK_TEST(the_walk_of_a_backup_takes_no_imitation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

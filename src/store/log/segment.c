@@ -126,6 +126,27 @@ struct cr_segment_scan cr_segment_scan(const struct cr_hasher *hasher, const uin
                                     .is_clean = is_zero_from(image, image_bytes, at.offset)};
 }
 
+uint32_t cr_segment_end_of_damaged(const struct cr_hasher *hasher, const uint8_t *image,
+                                   size_t image_bytes, struct cr_log_position at)
+{
+    enum { LENGTHS_MAX = 16 };
+    const uint32_t body = at.offset + CR_RECORD_HEADER_BYTES;
+    struct cr_record_header header, next;
+    if (body > image_bytes || !cr_record_decode(image + at.offset, &header) ||
+        header.sequence != at.sequence || header.bytes > image_bytes - body)
+        return at.offset;
+    /* The length itself may be the damage. Then the checksum confirms a shorter one. */
+    const uint32_t claimed = body + header.bytes;
+    for (uint32_t end = body, tried = 0; end < claimed && tried < LENGTHS_MAX; end++) {
+        if (end + CR_RECORD_HEADER_BYTES > image_bytes) break;
+        if (!cr_record_decode(image + end, &next) || next.sequence != at.sequence + 1) continue;
+        header.bytes = end - body;
+        if (cr_record_is_valid(hasher, &header, image + body)) return end;
+        tried++;
+    }
+    return claimed;
+}
+
 enum { LOOK_AHEAD_BYTES = 256 * 1024 }; /* a search ends within so many bytes of the last zeros */
 
 /* Valid records in a row. */
@@ -156,7 +177,13 @@ bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, siz
     struct cr_log_position from = *at;
     struct run best, later;
     if (has_record(hasher, image, image_bytes, from, from.sequence, &header)) return true;
+    from.offset = cr_segment_end_of_damaged(hasher, image, image_bytes, from);
     from.sequence++;
+    if (from.offset > at->offset &&
+        has_record(hasher, image, image_bytes, from, from.sequence, &header)) {
+        *at = from;
+        return true;
+    }
     if (!find_run(hasher, image, image_bytes, from, &best)) return false;
     /* A misplaced write, or a value of a client, can look like records. Then the numbers of the
      * true ones behind it do not go on from there. */

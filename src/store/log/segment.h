@@ -36,6 +36,10 @@ struct cr_segment_scan cr_segment_scan(const struct cr_hasher *hasher, const uin
 /* Moves *at behind the valid records that begin there. */
 void cr_segment_pass(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
                      struct cr_log_position *at);
+/* Where the damaged record at `at` ends, if its header still tells that; else at.offset. A search
+ * for records goes on there, because a value of a client in its body can imitate them. */
+uint32_t cr_segment_end_of_damaged(const struct cr_hasher *hasher, const uint8_t *image,
+                                   size_t image_bytes, struct cr_log_position at);
 /* Moves *at, where a record should begin, to the next intact record. False: there is none. */
 bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
                        struct cr_log_position *at);

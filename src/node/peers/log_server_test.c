@@ -9,6 +9,7 @@
 #include "node/testing/ranges_sample.h"
 #include "os/clock.h"
 #include "peer/budget.h"
+#include "store/repair/records.h"
 #include "wire/state_message.h"
 
 enum { GREEDY = 1, OTHER = 3, PATIENCE_MS = 60 * 1000 };
@@ -130,9 +131,37 @@ static void slow_snapshots_get_a_quarter_of_the_budget(void **state)
     }
 }
 
+static bool gets_by_round(uint32_t peer, const struct cr_ref *ref)
+{
+    static uint8_t answer[CR_FRAME_BYTES_MAX];
+    uint8_t request[CR_STATE_HEAD_BYTES + CR_RECORDS_REQUEST_BYTES];
+    struct cr_writer out = cr_writer_of(request, sizeof request);
+    struct cr_snapshot_server direct = {.db = db, .log = chain_log, .peer = peer};
+    cr_state_message_begin(&out, &(struct cr_state_message){
+                                     .type = CR_STATE_GET, .what = CR_STATE_HISTORY, .number = 2});
+    cr_write_le(&out, CR_RECORDS_ROUND, 4);
+    cr_write_le(&out, EPOCH, 8);
+    cr_write_le(&out, ref->round, 4);
+    cr_write_le(&out, ref->author, 4);
+    assert_int_equal(cr_state_reader_open(db, &direct.reader), CR_OK);
+    const size_t count = cr_snapshot_server_answer(&direct, request, out.position, answer);
+    cr_state_reader_close(direct.reader);
+    return count > CR_STATE_HEAD_BYTES;
+}
+
+/* Must hold: no peer can take a vertex from the log that this node has signed, but not sent. */
+static void only_its_author_gets_a_vertex_by_its_round(void **state)
+{
+    (void)state;
+    assert_true(gets_by_round(refs[LATER].author, &refs[LATER]));
+    assert_false(gets_by_round(GREEDY, &refs[LATER]));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_its_author_gets_a_vertex_by_its_round, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(requests_are_answered_in_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_greedy_peer_holds_up_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(answers_end_with_the_connection, set_up, tear_down),

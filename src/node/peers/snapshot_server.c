@@ -47,8 +47,8 @@ static bool write_body(const struct cr_snapshot_server *server, struct cr_state_
         return cr_snapshot_read(server->db, request->number, &request->body, out);
     case CR_STATE_HISTORY:
         if (cr_records_is_request(request->body))
-            return cr_records_serve(server->log, server->reader, request->number, request->body,
-                                    out);
+            return cr_records_serve(server->log, server->reader, server->peer, request->number,
+                                    request->body, out);
         return cr_backfill_serve(server->history, request->number, request->body, out);
     }
     CR_UNREACHABLE();

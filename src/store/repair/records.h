@@ -62,7 +62,7 @@ enum { CR_RECORDS_REQUEST_BYTES = 4 + CR_HASH_BYTES };
 
 bool cr_records_is_request(struct cr_reader request);
 /* Writes the body of the record. False: it is not available. */
-bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint64_t commit,
-                      struct cr_reader request, struct cr_writer *out);
+bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint32_t peer,
+                      uint64_t commit, struct cr_reader request, struct cr_writer *out);
 
 #endif

@@ -104,8 +104,8 @@ bool cr_records_is_request(struct cr_reader request)
     return what == CR_RECORDS_COMMIT || what == CR_RECORDS_VERTEX || what == CR_RECORDS_ROUND;
 }
 
-bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint64_t commit,
-                      struct cr_reader request, struct cr_writer *out)
+bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint32_t peer,
+                      uint64_t commit, struct cr_reader request, struct cr_writer *out)
 {
     struct server s = {.log = log,
                        .bytes = out->bytes + out->position,
@@ -117,6 +117,9 @@ bool cr_records_serve(struct cr_log *log, struct cr_state_reader *reader, uint64
         s.epoch = cr_read_le(&request, 8);
         s.wanted.round = (uint32_t)cr_read_le(&request, 4);
         s.wanted.author = (uint32_t)cr_read_le(&request, 4);
+        /* The log has our own vertex before the guard lets it leave, and keeps one that was held
+         * back because of a duplicate signer. */
+        if (s.wanted.author != peer) return false;
     } else {
         s.wanted.digest = cr_read_hash(&request);
     }

@@ -45,10 +45,9 @@ check 'its own gives back what was cut off' fails_with 0 'copy records of the lo
 check 'byte for byte' eval 'truncate -s 16M node2/data/log/00000000.seg && cmp intact.seg node2/data/log/00000000.seg'
 
 must 'the chain goes on' eval 'start_network 3; write 2 after-backup'
-stop 1 && truncate -s 200000 node1/data/log/00000000.seg
+localnet down && truncate -s 200000 node1/data/log/00000000.seg
 check 'a log that only ends early is not set aside' \
     fails_with 0 'start with the rest' env CRETO_STORAGE_ARCHIVE=false "$creto" repair --apply --home node1
-localnet down
 
 spoil 2 text:second-value signature
 must 'a backup has a wrong signature under a right checksum' works at 2 backup new forged

@@ -138,6 +138,7 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
               "text=\"the log was moved away; it is fetched from the other validators\"");
     err = cr_guard_forget_log(node->guard, failure);
     if (err != CR_OK) return err;
+    node->guard_record = cr_guard_last(node->guard); /* it may be lost now */
     return cr_log_open(path, &node->genesis->id, 0, &node->log, failure);
 }
 

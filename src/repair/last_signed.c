@@ -102,7 +102,7 @@ enum cr_err cr_last_signed_find(const char *path, const struct cr_hash *genesis_
     struct search *search = calloc(1, sizeof *search);
     if (search == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     enum cr_err err = cr_log_survey(path, genesis_id, note_vertex, search, &survey, failure);
-    if (err == CR_OK && survey.damaged > 0) {
+    if (err == CR_OK && (survey.damaged > 0 || survey.may_miss_end)) {
         err = cr_store_fail(failure, CR_ERR_CORRUPT,
                             "the log '%s' is damaged, so it cannot tell what the key has signed; "
                             "see 'Lost guards' in docs/guides/incidents.md",

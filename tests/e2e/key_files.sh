@@ -4,6 +4,7 @@
 # Method: each file is damaged, cut or removed, and the advice is followed. By default a sample runs, with three
 # validators, because these need each other. CR_EXHAUSTIVE=1 runs all cases, and E2E_NODES sets the number.
 . "$(dirname "$0")/lib.sh"
+spoil_log=$(realpath "$(dirname "$0")/spoil_log.py")
 cd "$home" || exit 1
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
 count=${E2E_NODES:-3} nodes=() signer=
@@ -89,3 +90,12 @@ key=$(echo signer/*.key)
 try damaged "${key%.key}.epoch"
 try_all "${key%.key}".{headers,epoch,key} node0/keys/consensus.key
 check 'no key has signed twice' equal "$(get 0 /v1/offences | jq -c .offences)" '[]'
+
+stop "${nodes[0]}"
+mv node0/keys/guard own-guard && python3 "$spoil_log" node0/data/log vertex:12 cut
+check 'a log that is cut short makes no guard' \
+    contains "$("$creto" guard adopt --log --home node0 2>&1)" 'is damaged'
+mv own-guard node0/keys/guard && truncate -s 4096 node0/keys/guard && rm -r node0/data/log
+start 0
+check 'half a guard is not trusted by the start that gives up the log' \
+    wait_until 20 grep -q 'missing or a copy' node0/node.log

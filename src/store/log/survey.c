@@ -60,7 +60,9 @@ static enum cr_err visit_segment(struct survey *survey, int folder, uint32_t ind
         return CR_OK;
     }
     switch (cr_segment_header_decode(survey->image, &header)) {
-    case CR_SEGMENT_EMPTY: return CR_OK;
+    case CR_SEGMENT_EMPTY:
+        survey->out->may_miss_end |= !cr_is_zero(survey->image, count);
+        return CR_OK;
     case CR_SEGMENT_BAD: survey->out->damaged++; return CR_OK;
     case CR_SEGMENT_NEWER:
         return cr_store_fail(survey->failure, CR_ERR_VERSION, "'%s' was written by a newer program",
@@ -70,6 +72,7 @@ static enum cr_err visit_segment(struct survey *survey, int folder, uint32_t ind
     if (!cr_hash_equal(&header.genesis_id, survey->genesis_id))
         return cr_store_fail(survey->failure, CR_ERR_MISMATCH,
                              "'%s' belongs to another chain than the genesis file", survey->path);
+    survey->out->may_miss_end = count < header.segment_bytes;
     visit_records(survey, count, header.first_sequence);
     return CR_OK;
 }

@@ -10,6 +10,7 @@ struct cr_log_survey {
     uint64_t records;  /* valid ones */
     uint32_t segments; /* segments that hold valid records */
     uint32_t damaged;  /* segments whose records end in something else than zeros; gaps */
+    bool may_miss_end; /* the newest segment is cut short, or has zeros in place of its header */
 };
 
 /* A valid record; false ends the survey. `body` is valid during the call. */

@@ -68,6 +68,14 @@ static void a_survey_goes_on_behind_damage(void **state)
     assert_int_equal(seen.damaged, 0);
     assert_int_equal(seen.segments, segments - 1);
 
+    assert_false(seen.may_miss_end);
+    const int newest = open(path_in(path.text, "00000002.seg").text, O_RDWR);
+    assert_int_equal(pwrite(newest, (uint8_t[512]){0}, 512, 0), 512);
+    close(newest);
+    assert_int_equal(look(path.text, &genesis), CR_OK);
+    assert_int_equal(seen.damaged, 0); /* a loss of power can leave the same */
+    assert_true(seen.may_miss_end);
+
     const struct cr_hash other = {{9}};
     assert_int_equal(look(path.text, &other), CR_ERR_MISMATCH);
     assert_int_equal(look(path_of("nothing").text, &genesis), CR_ERR_NOT_FOUND);

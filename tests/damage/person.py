@@ -14,6 +14,7 @@ PHRASES = {
     r"[Rr]estore a backup": "backup restore",
     r"docs/guides/recovery.md": "recover new",
     r"docs/guides/damage.md": "repair",
+    r"unset storage.archive": "unset archive",
     r"as its user: creto signer forget": "signer forget",
 }
 # These give something up for good, have a condition that never holds here, or are a step of other advice.
@@ -76,6 +77,11 @@ class Person:
         if command.startswith("recover new"):
             return self.recover()
         stop(node)
+        if command == "unset archive":
+            config = node.home / "creto.conf"
+            config.write_text(config.read_text().replace("archive = true", ""))
+            self.story.append(f"storage.archive is unset in {config}")
+            return Result(0, "")
         if command.startswith("init --epochs"):
             return self.prove_keys(node)
         if command.startswith("signer forget"):
@@ -99,7 +105,7 @@ class Person:
             needs_backup = command.startswith("backup") or "--from" in command
             if self.followed[node.name, command] >= (2 if command == "repair" else 1):
                 continue
-            if needs_backup and not node.backed_up:
+            if (needs_backup and not node.backed_up) or ("--undo" in command and not self.list_repairs(node)):
                 continue
             self.followed[node.name, command] += 1
             result = self.carry_out(node, command)

@@ -48,6 +48,10 @@ must 'the chain goes on' eval 'start_network 3; write 2 after-backup'
 localnet down && truncate -s 200000 node1/data/log/00000000.seg
 check 'a log that only ends early is not set aside' \
     fails_with 0 'start with the rest' env CRETO_STORAGE_ARCHIVE=false "$creto" repair --apply --home node1
+check 'an archive keeps the length of its intact log' fails_with 7 'is not lost' at 0 guard keep
+cp node0/data/log/00000000.seg whole.seg && truncate -s 200000 node0/data/log/00000000.seg
+check 'but gives up a lost end as it is advised' eval 'fails_with 4 "guard keep" at 0 repair && works at 0 guard keep'
+cp whole.seg node0/data/log/00000000.seg
 
 spoil 2 text:second-value signature
 must 'a backup has a wrong signature under a right checksum' works at 2 backup new forged

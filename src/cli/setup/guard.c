@@ -9,6 +9,7 @@
 #include "repair/stopped.h"
 #include "store/epochs.h"
 #include "store/keys/key_folder.h"
+#include "store/log/hole.h"
 #include "store/log/survey.h"
 
 /* Opens the guard of a home folder. No node may be running there. */
@@ -220,6 +221,18 @@ static enum cr_err check_log_is_lost(const struct home *home, struct cr_store_fa
                          home->log.text);
 }
 
+/* The lost end of its log may have been the last copy, so only the operator gives it up. */
+static bool is_short_archive(const struct home *home, const struct cr_guard_record *record)
+{
+    const struct cr_files *io = &cr_files_system;
+    const struct cr_hash *id = &home->genesis.id;
+    struct cr_store_failure failure;
+    return home->config.archive &&
+           cr_log_try_open(io, home->log.text, id, record->log_sequence, &failure) ==
+               CR_ERR_CORRUPT &&
+           cr_log_try_open(io, home->log.text, id, 0, &failure) == CR_OK;
+}
+
 static const char *explain_new_log(const struct cr_guard_record *record)
 {
     if (record->lost) {
@@ -248,6 +261,7 @@ static int run_guard_keep(const struct cr_command *command, int words, char **wo
     if (code == CR_EXIT_OK) code = open_guard(flag, path, &guard, &record);
     if (code != CR_EXIT_OK) return code;
     enum cr_err err = check_log_is_lost(&home, &failure);
+    if (err == CR_ERR_EXISTS && is_short_archive(&home, &record)) err = CR_OK;
     if (err == CR_OK) err = cr_guard_forget_log(guard, &failure);
     record = cr_guard_last(guard);
     cr_guard_close(guard);

@@ -97,7 +97,7 @@ static const char *explain_left_behind(const struct cr_node *node)
 {
     if (cr_state_db_aside(node->db)->head.index > 0)
         return "all peers have pruned the next commit: 'creto repair --undo' puts the former log "
-               "back";
+               "back; or else restore a backup";
     if (node->config->archive)
         return "all peers have pruned the next commit: restore a backup or unset storage.archive";
     return "all peers have pruned the next commit: set storage.log_days to drop the log";
@@ -227,7 +227,7 @@ static const char *advise_on_signing(const struct cr_node *node, const struct cr
         return "its signer has signed a round that its log does not have: if the chain "
                "stands since then, see docs/guides/recovery.md";
     }
-    if (s->stake_up < s->stake_total) return NULL;
+    if (s->stake_up < s->stake_total || is_left_behind(node)) return NULL;
     if (s->peers_up == 0 && cr_node_is_behind_file(node)) return NULL;
     return "after a fork, or if more than a third of the stake has lost its log,"
            " see docs/guides/recovery.md";

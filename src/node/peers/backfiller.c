@@ -263,7 +263,8 @@ static uint64_t run(struct cr_backfiller *b)
 static void *work(void *context)
 {
     struct cr_backfiller *b = context;
-    (void)setpriority(PRIO_PROCESS, 0, NICE); /* on Linux this changes only this thread */
+    /* On Linux this changes only this thread. Without a core, the start waits for its work. */
+    if (b->repairer.job.has_core) (void)setpriority(PRIO_PROCESS, 0, NICE);
     cr_thread_lock(&b->thread);
     while (!b->thread.stopping) {
         if (!b->is_due) {

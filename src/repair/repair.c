@@ -202,10 +202,11 @@ static void supply_records(struct cr_repair *r, bool writes)
 static void check_log_is_supplied(struct cr_repair *r)
 {
     if (!cr_repair_ok(r->job) || !cr_repair_is_log_refused(r)) return;
-    cr_repair_fail(r->job, CR_ERR_CHECKSUM,
-                   "the log is still damaged: %s is too old, or no backup of this node's log. Run "
-                   "'creto repair' to see what else helps",
-                   r->source.text);
+    cr_repair_fail(
+        r->job, CR_ERR_CHECKSUM,
+        "the log is still damaged: %s is too old, or no backup of this node's log, or "
+        "no record is left to compare it with. Run 'creto repair' to see what else helps",
+        r->source.text);
 }
 
 /* Returns how many records the source adds. `path` is the new file; NULL: it only counts. */

@@ -190,3 +190,18 @@ enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
     cr_log_encode_header(log, segment, first.sequence, bytes);
     return write_at(log, segment, 0, bytes, CR_SEGMENT_HEADER_BYTES, failure);
 }
+
+enum cr_err cr_log_restore_header_before(struct cr_log *log, const struct cr_log_hole *hole,
+                                         struct cr_store_failure *failure)
+{
+    const uint32_t segment = hole->first.segment;
+    uint8_t bytes[CR_SEGMENT_HEADER_BYTES];
+    struct cr_segment_header header;
+    if (hole->first.offset != CR_SEGMENT_HEADER_BYTES || hole->next.segment != segment)
+        return CR_OK;
+    if (!salvage(log, segment, 0, bytes, sizeof bytes)) return fail(log, "read", segment, failure);
+    if (cr_segment_header_decode(bytes, &header) == CR_SEGMENT_VALID && header.index == segment)
+        return CR_OK;
+    cr_log_encode_header(log, segment, hole->first.sequence, bytes);
+    return write_at(log, segment, 0, bytes, sizeof bytes, failure);
+}

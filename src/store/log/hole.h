@@ -49,6 +49,11 @@ CR_MUST_CHECK enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_ho
 /* Writes the header of a segment again if it is damaged, and the first record is intact. */
 CR_MUST_CHECK enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                                                 struct cr_store_failure *failure);
+/* The same for a segment that begins with a hole that stays. Without a header, the records behind
+ * that hole would look like a torn tail. */
+CR_MUST_CHECK enum cr_err cr_log_restore_header_before(struct cr_log *log,
+                                                       const struct cr_log_hole *hole,
+                                                       struct cr_store_failure *failure);
 
 /* ---- log_open.c ---- */
 

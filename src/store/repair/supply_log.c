@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* supply_log.c: takes damaged and missing records of a log from a backup of that same log. They
- * have
- * the same places there, so only damaged bytes are overwritten. */
+ * have the same places there, so only damaged bytes are overwritten. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,6 +21,7 @@ struct supplier {
     int folder;
     struct cr_state_peek *state; /* for the keys; NULL: only those of the genesis are known */
     struct cr_segment_walk ours, theirs; /* at the start of the segment that is loaded */
+    size_t verified_end; /* of their records in that segment; SIZE_MAX: all are verified */
     struct cr_vertex vertex;
     uint8_t our_image[CR_LOG_SEGMENT_BYTES], their_image[CR_LOG_SEGMENT_BYTES];
 };
@@ -99,16 +99,20 @@ static enum cr_err check_same_log(struct supplier *s, uint32_t segment, bool *is
 
 /* ---- one segment ---- */
 
-/* A draft has no signature. Its signer refuses a second one for a round. */
-static bool is_genuine(struct supplier *s, const struct cr_segment_walk *walk)
+/* A draft has no signature. Its signer refuses a second one for a round. CR_ERR_NOT_FOUND: the
+ * author may have a key that the state does not know yet. */
+static enum cr_err check_record(struct supplier *s, const struct cr_segment_walk *walk)
 {
     const size_t body = walk->at + CR_RECORD_HEADER_BYTES;
-    if (!walk->is_vertex) return true;
-    if (!cr_vertex_is_whole(walk->image + body, walk->end - body, &s->vertex)) return false;
-    return s->vertex.header.epoch == 0 ||
-           cr_vertex_is_signed(
-               s->job->genesis, s->state ? cr_state_peek_validators(s->state) : NULL,
-               s->state ? cr_state_peek_head(s->state)->epoch.number : 1, &s->vertex);
+    const struct cr_state *keys = s->state ? cr_state_peek_validators(s->state) : NULL;
+    const uint64_t epoch = s->state ? cr_state_peek_head(s->state)->epoch.number : 1;
+    if (!walk->is_vertex) return CR_OK;
+    if (!cr_vertex_is_whole(walk->image + body, walk->end - body, &s->vertex))
+        return CR_ERR_CHECKSUM;
+    if (s->vertex.header.epoch == 0 ||
+        cr_vertex_is_signed(s->job->genesis, keys, epoch, &s->vertex))
+        return CR_OK;
+    return s->vertex.header.epoch > epoch ? CR_ERR_NOT_FOUND : CR_ERR_CHECKSUM;
 }
 
 /* Counts the records that only the backup has. False: one is forged. A commit is proven by the next
@@ -120,8 +124,12 @@ static bool verify(struct supplier *s, uint64_t *count)
     while (cr_segment_walk_next(&theirs)) {
         const bool is_ours = meets(&ours, &theirs);
         const struct cr_segment_walk *kept = is_ours ? &ours : &theirs;
-        *count += !is_ours;
-        if (!is_ours && !is_genuine(s, &theirs)) return false;
+        if (!is_ours && theirs.at < s->verified_end) {
+            const enum cr_err err = check_record(s, &theirs);
+            if (err == CR_ERR_CHECKSUM) return false;
+            if (err == CR_ERR_NOT_FOUND) s->verified_end = theirs.at;
+            *count += err == CR_OK;
+        }
         if (!kept->is_commit) continue;
         if (kept->commit.index == last.index + 1 &&
             !cr_hash_equal(&kept->commit.previous, &last.digest))
@@ -136,9 +144,9 @@ static bool write_records(const struct supplier *s, int fd)
     const struct cr_files *io = s->job->io;
     struct cr_segment_walk ours = s->ours, theirs = s->theirs;
     bool is_written = true;
-    if (ours.sequence == 0 && theirs.sequence != 0)
+    if (ours.sequence != theirs.sequence && theirs.sequence != 0)
         is_written = cr_segment_overwrite(io, fd, theirs.image, CR_SEGMENT_HEADER_BYTES, 0);
-    while (is_written && cr_segment_walk_next(&theirs)) {
+    while (is_written && cr_segment_walk_next(&theirs) && theirs.at < s->verified_end) {
         if (meets(&ours, &theirs)) continue;
         is_written = cr_segment_overwrite(io, fd, theirs.image + theirs.at, theirs.end - theirs.at,
                                           theirs.at);
@@ -183,14 +191,23 @@ static enum cr_err supply_segments(struct supplier *s)
     if (err == CR_ERR_IO)
         return cr_store_fail_errno(&s->job->failure, "read the log in", s->job->data);
     if (err != CR_OK) return CR_OK; /* the caller finds that the log is still damaged */
-    for (uint32_t i = 0; err == CR_OK && i < backup->files_count; i++) {
+    s->verified_end = SIZE_MAX;
+    for (uint32_t i = 0; err == CR_OK && s->verified_end == SIZE_MAX && i < backup->files_count;
+         i++) {
         const char *name = backup->files[i].name;
         uint32_t segment;
         if (strncmp(name, "log/", 4) == 0 && cr_segment_parse_name(name + 4, &segment) &&
             segment >= floor.position.segment)
             err = supply_segment(s, segment);
     }
-    return err;
+    if (err != CR_OK || s->verified_end == SIZE_MAX) return err;
+    if (!s->order->writes && s->order->added > 0) return CR_OK; /* these are written first */
+    return cr_store_fail(&s->job->failure, CR_ERR_CHECKSUM,
+                         "%" PRIu64
+                         " records were copied. The next one in '%s' cannot be verified, "
+                         "because this node's state is older than its key: start the node, so "
+                         "that it executes its log, and then run this again",
+                         s->order->added, s->job->folder);
 }
 
 enum cr_err cr_supply_records(struct cr_backup_job *job, struct cr_supply_records *order)

@@ -145,16 +145,20 @@ static bool check_mounted(const struct cr_config *config, const struct list *lis
     return false;
 }
 
-bool cr_mounts_check(const struct cr_config *config, struct cr_config_failure *failure)
+bool cr_mounts_check_listed(const struct cr_config *config, struct cr_config_failure *failure)
 {
     struct list list;
     read_list(config, &list);
-    for (uint32_t i = 0; i < FOLDERS; i++) {
-        const struct path folder = folder_of(config, i);
-        if (!check_links(folder, failure) || !check_mounted(config, &list, folder, failure))
-            return false;
-    }
+    for (uint32_t i = 0; list.text[0] != 0 && i < FOLDERS; i++)
+        if (!check_mounted(config, &list, folder_of(config, i), failure)) return false;
     return true;
+}
+
+bool cr_mounts_check(const struct cr_config *config, struct cr_config_failure *failure)
+{
+    for (uint32_t i = 0; i < FOLDERS; i++)
+        if (!check_links(folder_of(config, i), failure)) return false;
+    return cr_mounts_check_listed(config, failure);
 }
 
 /* The disk of the home needs no line: the list itself is on it. */

@@ -14,6 +14,9 @@
  * disk. Changes nothing. */
 CR_MUST_CHECK bool cr_mounts_check(const struct cr_config *config,
                                    struct cr_config_failure *failure);
+/* The same without the links, for commands that report these themselves. */
+CR_MUST_CHECK bool cr_mounts_check_listed(const struct cr_config *config,
+                                          struct cr_config_failure *failure);
 /* Renews the list, after the check has passed. It logs a failure. */
 void cr_mounts_remember(const struct cr_config *config);
 /* Whether the folder shows no file but a lock. It may be missing or unreadable, or have folders. */

@@ -44,6 +44,12 @@ for folder in "${folders[@]}"; do
     check "$folder is a bare mount point" refuses mounted
     mount --move away "$folder"
 done
+works "$creto" backup new backup --home node0
+mount --move node0/data/log away
+for words in 'repair --apply' 'recover new manifest.json' 'guard keep' 'backup restore backup'; do
+    check "$words waits for the disk" fails_with 74 'no disk is mounted' "$creto" $words --home node0
+done
+mount --move away node0/data/log
 umount node0/data/index
 check 'config check names the way on' fails_with 74 'delete its line' "$creto" config check --home node0
 sed -i /index$/d node0/mounts

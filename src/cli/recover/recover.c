@@ -512,7 +512,7 @@ static int run(const struct cr_command *command, int words, char **word,
         cr_options_read(command, words, word, step == plan ? of_plan : of_others, count, &files);
     if (code >= 0) return code;
     r.path = files.list[0];
-    code = cr_cli_config_load(r.home, &r.config);
+    code = cr_cli_config_load_mounted(r.home, &r.config);
     if (code != CR_EXIT_OK) return code;
     (void)signal(SIGXFSZ, SIG_IGN);
     cr_report_level(CR_LOG_LEVEL_WARN);

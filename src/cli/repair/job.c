@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/repair/job.h"
+#include "node/mounts.h"
 
 static void report(const char *text)
 {
@@ -41,4 +42,12 @@ int cr_cli_job_result(const struct cr_repair_job *job)
     if (run->key_code != CR_EXIT_OK) return run->key_code;
     return cr_cli_fail(err == CR_ERR_UNAVAILABLE ? CR_EXIT_IO : cr_cli_exit_of(err), "%s",
                        job->failure.text);
+}
+
+int cr_cli_config_load_mounted(const char *flag, struct cr_config *out)
+{
+    struct cr_config_failure failure;
+    const int code = cr_cli_config_load(flag, out);
+    if (code != CR_EXIT_OK || cr_mounts_check_listed(out, &failure)) return code;
+    return cr_cli_fail(CR_EXIT_IO, "%s", failure.text);
 }

@@ -16,4 +16,8 @@ struct cr_repair_job *cr_cli_job_init(struct cr_cli_job *out, const struct cr_co
 /* Prints the failure of such a job, if it has one, and returns the exit code. */
 int cr_cli_job_result(const struct cr_repair_job *job);
 
+/* Like cr_cli_config_load, but it also fails while a disk of the node is not mounted. A file in the
+ * bare mount point would let the node start there. */
+int cr_cli_config_load_mounted(const char *flag, struct cr_config *out);
+
 #endif

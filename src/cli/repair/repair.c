@@ -184,7 +184,7 @@ static int lock_and_run(void)
 static int load_node(void)
 {
     struct cr_config_failure failure;
-    int code = cr_cli_config_load(wishes.home, &config);
+    int code = cr_cli_config_load_mounted(wishes.home, &config);
     if (code == CR_EXIT_OK) code = cr_cli_find_home(config.home, CR_EXIT_NOT_FOUND);
     if (code != CR_EXIT_OK) return code;
     const enum cr_err err = cr_genesis_load(config.genesis, &genesis, &failure);

@@ -71,7 +71,7 @@ static int load_node(struct wishes *wishes, struct cr_config *config, struct cr_
 {
     static struct cr_genesis genesis;
     struct cr_config_failure failure;
-    const int code = cr_cli_config_load(wishes->home, config);
+    const int code = cr_cli_config_load_mounted(wishes->home, config);
     if (code != CR_EXIT_OK) return code;
     const enum cr_err err = cr_genesis_load(config->genesis, &genesis, &failure);
     *id = genesis.id;

@@ -110,7 +110,7 @@ static int read_home(const char *flag, struct home *home)
 {
     struct cr_config_failure failure;
     char path[CR_PATH_BYTES_MAX];
-    const int code = cr_cli_config_load(flag, &home->config);
+    const int code = cr_cli_config_load_mounted(flag, &home->config);
     if (code != CR_EXIT_OK) return code;
     if (cr_genesis_load(home->config.genesis, &home->genesis, &failure) != CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);

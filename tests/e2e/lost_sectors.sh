@@ -27,3 +27,6 @@ must 'the node goes on without its first sector' localnet restart 0
 must 'whose record stays lost' wait_until 60 grep -q event=log-not-repaired node0/node.log
 localnet down
 check 'a backup can still be made' eval 'works at backup new holed && works "$creto" backup verify holed'
+keeps_log() { works at recover new "$1.json" && grep -q late-value $segment; }
+check 'without a guard, the log is not cut at that hole' eval 'works at guard forget && keeps_log forgotten'
+check 'nor is it after a restore' eval 'rm -r node0/data && works at backup restore holed && keeps_log restored'

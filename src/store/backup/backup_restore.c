@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "store/backup/backup_internal.h"
+#include "store/log/hole.h"
 #include "store/repair/parts.h"
 #include "store/rows/rows.h"
 
@@ -84,6 +85,15 @@ static enum cr_err salvage_floor(struct cr_backup_job *job, const struct cr_back
     return CR_OK;
 }
 
+/* Otherwise a start could cut the log off at the hole in this segment. */
+static enum cr_err mark_hole(const struct restore *restore, const struct cr_backup_file *file)
+{
+    char name[sizeof file->name + sizeof CR_LOG_SUSPECT];
+    (void)snprintf(name, sizeof name, "%s" CR_LOG_SUSPECT, file->name);
+    const int fd = openat(restore->target, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    return fd >= 0 && close(fd) == 0 ? CR_OK : cannot_write(restore);
+}
+
 /* A salvaged chunk is written as it is: the node checks each record and entry that it reads. */
 static enum cr_err restore_file(const struct restore *restore, const struct cr_backup_file *file)
 {
@@ -103,6 +113,8 @@ static enum cr_err restore_file(const struct restore *restore, const struct cr_b
     }
     if (err == CR_OK && !cr_files_sync(job->io, fd)) err = cannot_write(restore);
     if (fd >= 0) close(fd);
+    if (err == CR_OK && file->is_damaged && cr_backup_file_is(file, ".seg"))
+        err = mark_hole(restore, file);
     return err;
 }
 

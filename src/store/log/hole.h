@@ -80,6 +80,9 @@ struct cr_log_position cr_log_segment_start(struct cr_log *log, uint32_t segment
 enum { CR_LOG_SUSPECTS_MAX = 64 };
 void cr_log_suspect(struct cr_log *log, uint32_t segment);
 void cr_log_acquit(struct cr_log *log, uint32_t segment);
+/* Leaves that file, so that a start without a guard takes no known hole for a torn tail. */
+void cr_log_mark(struct cr_log *log, uint32_t segment);
+bool cr_log_is_marked(const struct cr_log *log, uint32_t segment);
 uint32_t cr_log_suspects(struct cr_log *log, uint32_t out[CR_LOG_SUSPECTS_MAX]);
 
 #endif

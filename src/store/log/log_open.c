@@ -249,6 +249,13 @@ static bool looks_torn(const uint8_t *image, size_t from, size_t end)
     return false;
 }
 
+/* After a restore or the loss of the guard, only a mark tells a hole from a torn tail. */
+static bool has_known_hole(const struct recovery *recovery, uint32_t segment)
+{
+    const struct cr_log *log = recovery->log;
+    return recovery->durable < log->floor.position.sequence && cr_log_is_marked(log, segment);
+}
+
 /* Behind the record that the guard knows, damage may be a torn tail. But a vertex there may also
  * have been sent. So what a loss of power does not explain is a hole: one wrong bit, or damage
  * without zeros in a record that is too long to be corrected, or before more than that. */
@@ -259,7 +266,7 @@ static bool pass_hole(struct recovery *recovery, struct cr_log_position *at)
     struct cr_log_patch patch = {.position = *at, .bytes = recovery->image + at->offset};
     struct cr_log_position next = *at;
     struct cr_record_header header;
-    const bool is_durable = at->sequence <= recovery->durable;
+    bool is_durable = at->sequence <= recovery->durable;
     if (!is_durable && cr_log_flip_wrong_bit(&log->hasher, &patch, room)) return true;
     if (!cr_segment_resume(&log->hasher, recovery->image, size, &next)) {
         if (is_durable || room < CR_RECORD_HEADER_BYTES ||
@@ -268,6 +275,8 @@ static bool pass_hole(struct recovery *recovery, struct cr_log_position *at)
             return false;
         next.sequence++;
         next.offset += CR_RECORD_HEADER_BYTES + header.bytes;
+    } else if (has_known_hole(recovery, at->segment)) {
+        is_durable = true;
     }
     if (!is_durable && looks_torn(recovery->image, at->offset, next.offset)) return false;
     cr_segment_pass(&log->hasher, recovery->image, size, &next);
@@ -310,7 +319,8 @@ static enum cr_err scan_without_header(struct recovery *recovery)
     if (at.segment == recovery->files_count) return CR_OK;
     enum cr_err err = load(recovery, at.segment, CR_SEGMENT_HEADER_BYTES);
     if (err != CR_OK) return err;
-    if (at.sequence > recovery->durable && cr_is_zero(recovery->image, CR_SEGMENT_HEADER_BYTES))
+    if (at.sequence > recovery->durable && cr_is_zero(recovery->image, CR_SEGMENT_HEADER_BYTES) &&
+        !has_known_hole(recovery, at.segment))
         return CR_OK;
     err = load(recovery, at.segment, size);
     if (err != CR_OK || !cr_segment_resume(&log->hasher, recovery->image, size, &at)) return err;

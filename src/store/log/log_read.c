@@ -101,12 +101,34 @@ void cr_log_suspect(struct cr_log *log, uint32_t segment)
     pthread_mutex_unlock(&log->suspects_lock);
 }
 
+struct mark {
+    char name[CR_SEGMENT_NAME_BYTES + sizeof CR_LOG_SUSPECT];
+};
+
+static struct mark mark_of(uint32_t segment)
+{
+    struct mark mark;
+    cr_segment_name(segment, mark.name);
+    memcpy(mark.name + strlen(mark.name), CR_LOG_SUSPECT, sizeof CR_LOG_SUSPECT);
+    return mark;
+}
+
+void cr_log_mark(struct cr_log *log, uint32_t segment)
+{
+    const struct cr_files *io = log->options.io;
+    const int fd = cr_files_open(io, log->folder, mark_of(segment).name, O_WRONLY | O_CREAT);
+    if (fd >= 0) cr_files_close(io, fd); /* else the next attempt at a repair makes it */
+}
+
+bool cr_log_is_marked(const struct cr_log *log, uint32_t segment)
+{
+    return cr_files_has(log->options.io, log->folder, mark_of(segment).name);
+}
+
 void cr_log_acquit(struct cr_log *log, uint32_t segment)
 {
-    char name[CR_SEGMENT_NAME_BYTES + sizeof CR_LOG_SUSPECT];
-    cr_segment_name(segment, name);
-    memcpy(name + strlen(name), CR_LOG_SUSPECT, sizeof CR_LOG_SUSPECT);
-    (void)cr_files_remove(log->options.io, log->folder, name); /* else it is read once more */
+    /* If the mark stays, the segment is read once more. */
+    (void)cr_files_remove(log->options.io, log->folder, mark_of(segment).name);
     pthread_mutex_lock(&log->suspects_lock);
     remove_suspect(log, segment);
     pthread_mutex_unlock(&log->suspects_lock);

@@ -65,8 +65,10 @@ static enum cr_err repair_segment(struct cr_records *r, uint32_t segment)
         if (job->repaired > repaired) continue;
         *(err == CR_ERR_NOT_FOUND ? &job->lost : &job->postponed) +=
             hole.next.sequence - at.sequence;
-        if (err == CR_ERR_NOT_FOUND)
+        if (err == CR_ERR_NOT_FOUND) {
+            cr_log_mark(job->log, hole.first.segment);
             err = cr_log_restore_header_before(job->log, &hole, &job->failure);
+        }
         at = hole.next;
         attempts = 0;
     }

@@ -18,5 +18,6 @@ if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     cr_exhaustive(sim.nodes.rest)
     cr_test(sim.nodes_contracts COMMAND creto-sim-nodes --contracts --seed 3 --steps 3 TIMEOUT 300)
     cr_test(sim.nodes_holes COMMAND creto-sim-nodes --holes --seed 0 --count 40 TIMEOUT 300)
+    cr_test(sim.nodes_damage COMMAND creto-sim-nodes --damage --seed 0 --count 80 TIMEOUT 600)
     cr_test(sim.nodes_twice COMMAND creto-sim-nodes --seed 100 --steps 2 --twice TIMEOUT 300)
 endif()

@@ -44,9 +44,9 @@ struct cr_output cr_advice_run(struct cr_machine *machine, const char *line)
     }
     machine->calls_left = 0;
     cr_machine_limit(machine, 0, 0);
-    if (strstr(output.text, "No space left"))
-        cr_world_fail("SPACE: creto %s: %s", line, output.text);
-    return output;
+    if (!strstr(output.text, "No space left")) return output;
+    cr_advice.has_needed_space = true;
+    return cr_creto(machine, "%s", line);
 }
 
 static void run_and_follow(struct cr_machine *machine, const char *line)
@@ -66,6 +66,13 @@ static void restart_node(struct cr_machine *machine, const char *unused)
 {
     (void)unused;
     cr_machine_stop(machine);
+}
+
+static void end_archive(struct cr_machine *machine, const char *unused)
+{
+    (void)unused;
+    cr_machine_stop(machine);
+    cr_machine_set(machine, "storage.archive", "false");
 }
 
 static void make_space(struct cr_machine *machine, const char *unused)
@@ -229,6 +236,7 @@ static const struct step {
     {"'creto key restore'", restore_keys, ""},
     {"'creto init --epochs", prove_keys, ""},
     {"restart the node", restart_node, ""},
+    {"unset storage.archive", end_archive, ""},
     {"No space left", make_space, ""},
     {"'creto recover new", recover_chain, ""},
     {"docs/guides/recovery.md", recover_chain, ""},

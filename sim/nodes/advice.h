@@ -21,8 +21,9 @@ struct cr_advice {
     uint64_t backup_commit; /* of node 0 */
     /* Results. */
     enum cr_effort effort;
-    uint64_t kept_commit; /* by a recovery */
-    uint32_t lost_txs;    /* likewise */
+    bool has_needed_space; /* beyond `free_bytes` */
+    uint64_t kept_commit;  /* by a recovery */
+    uint32_t lost_txs;     /* likewise */
 };
 extern struct cr_advice cr_advice;
 

@@ -15,7 +15,8 @@
 #include "readers.h"
 #include "store/log/log_internal.h"
 
-#define HEAL_US (90 * CR_SECOND)
+#define SILENT_PEER_US (15 * CR_SECOND) /* a repair waits ten seconds for a peer that withholds */
+#define HEAL_US        (150 * CR_SECOND)
 
 enum {
     LOG_TARGETS = 3, /* the first ones, which get more seeds */
@@ -347,7 +348,7 @@ static void judge_last_check(const struct victim *victim)
         cr_machine_start(victim->machine);
         heal_network();
         scrub_files(victim);
-        cr_threads_sleep((uint64_t)checks * CR_SECOND);
+        cr_threads_sleep(checks == 1 ? CR_SECOND : SILENT_PEER_US);
         heal_network();
         audit_victim(victim);
     }
@@ -368,6 +369,7 @@ static void judge_figures(const struct victim *victim)
     const struct cr_injury *injury = &victim->injury;
     const uint64_t fetched =
         cr_network_fetched_bytes(victim->machine->number) - victim->fetched_bytes;
+    if (cr_advice.has_needed_space) cr_world_fail("SPACE: a repair needs more room than its files");
     if (victims_count > 1 || !strstr(injury->path, ".seg")) return;
     if (injury->harm == CR_HARM_BIT && cr_advice.effort == CR_EFFORT_RESTORE &&
         injury->commits.last <= cr_advice.backup_commit)

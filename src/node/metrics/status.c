@@ -223,6 +223,10 @@ static const char *advise_on_signing(const struct cr_node *node, const struct cr
                "--log'; see 'Lost guards' in docs/guides/incidents.md";
     }
     if (!s->degraded.causes[CR_CAUSE_NO_COMMITS].active) return NULL;
+    if (node->config->archive && cr_node_is_behind_file(node)) {
+        return "its peers send no old commits: if they have pruned them, restore a backup or unset "
+               "storage.archive";
+    }
     if (node->view->skips_round) {
         return "its signer has signed a round that its log does not have: if the chain "
                "stands since then, see docs/guides/recovery.md";

@@ -83,6 +83,25 @@ static void compare(const struct supplier *s, struct likeness *out)
     }
 }
 
+/* No record can be compared if the backup has only the segment that is lost. But a lone validator
+ * is the only author of its log, so it is enough that these records end before our next segment. */
+static enum cr_err check_lone_log(struct supplier *s, uint32_t segment, bool *is_same)
+{
+    enum cr_err err = load_both(s, segment);
+    if (err == CR_OK) err = load_ours(s, segment + 1);
+    if (err != CR_OK) return err;
+    struct cr_segment_walk walk = s->theirs;
+    while (cr_segment_walk_next(&walk)) {
+        const size_t body = walk.at + CR_RECORD_HEADER_BYTES;
+        if (!walk.is_vertex) continue;
+        if (!cr_vertex_is_whole(walk.image + body, walk.end - body, &s->vertex) ||
+            s->vertex.header.validators_count > 1)
+            return CR_OK;
+    }
+    *is_same = walk.sequence > 0 && walk.sequence <= s->ours.sequence;
+    return CR_OK;
+}
+
 /* The neighbours count too, because the segment itself may be missing. */
 static enum cr_err check_same_log(struct supplier *s, uint32_t segment, bool *is_same)
 {
@@ -94,7 +113,7 @@ static enum cr_err check_same_log(struct supplier *s, uint32_t segment, bool *is
         compare(s, &likeness);
     }
     *is_same = likeness.same > likeness.different * SAME_PER_DIFFERENT_MIN;
-    return CR_OK;
+    return likeness.same + likeness.different > 0 ? CR_OK : check_lone_log(s, segment, is_same);
 }
 
 /* ---- one segment ---- */

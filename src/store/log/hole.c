@@ -171,6 +171,19 @@ enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_hole *hole,
     return cr_log_restore_header(log, at->segment, failure);
 }
 
+enum cr_err cr_log_restore_size(struct cr_log *log, uint32_t segment,
+                                struct cr_store_failure *failure)
+{
+    const struct cr_files *io = log->options.io;
+    const uint32_t size = log->options.segment_bytes;
+    const int fd = cr_segment_open(io, log->folder, segment, O_RDWR);
+    if (fd < 0) return errno == ENOENT ? CR_OK : fail(log, "open", segment, failure);
+    const bool is_whole =
+        cr_files_size(io, fd) >= size || (cr_files_allocate(io, fd, size) && cr_files_sync(io, fd));
+    cr_files_close(io, fd);
+    return is_whole ? CR_OK : fail(log, "repair", segment, failure);
+}
+
 enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                                   struct cr_store_failure *failure)
 {

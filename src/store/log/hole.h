@@ -46,6 +46,10 @@ void cr_log_read_remains(struct cr_log *log, const struct cr_log_position *at, u
 CR_MUST_CHECK enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_hole *hole,
                                       const struct cr_log_patch *patch,
                                       struct cr_store_failure *failure);
+/* Fills a segment that was cut short with zeros. A record that has lost only zeros is no hole, but
+ * cannot be read until then. */
+CR_MUST_CHECK enum cr_err cr_log_restore_size(struct cr_log *log, uint32_t segment,
+                                              struct cr_store_failure *failure);
 /* Writes the header of a segment again if it is damaged, and the first record is intact. */
 CR_MUST_CHECK enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                                                 struct cr_store_failure *failure);

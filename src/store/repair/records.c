@@ -59,7 +59,10 @@ static enum cr_err repair_segment(struct cr_records *r, uint32_t segment)
         attempts = err == CR_OK ? 0 : attempts + 1;
         if (err == CR_OK) continue;
         err = cr_log_find_hole(job->log, &at, &hole, &job->failure);
-        if (err == CR_ERR_NOT_FOUND) job->postponed++; /* the fault has passed */
+        if (err == CR_ERR_NOT_FOUND) { /* the fault has passed, or zeros were cut off */
+            job->postponed++;
+            return cr_log_restore_size(job->log, at.segment, &job->failure);
+        }
         if (err != CR_OK) break;
         err = attempts <= ATTEMPTS_MAX ? fill(r, &hole) : CR_ERR_NOT_FOUND;
         if (job->repaired > repaired) continue;

@@ -251,6 +251,7 @@ bool cr_advice_follow(struct cr_machine *machine, const char *text)
     for (size_t i = 0; i < CR_COUNT_OF(steps); i++) {
         const char *at = strcasestr(text, steps[i].words);
         if (!at || tries[i] == TRIES_MAX) continue;
+        if (steps[i].take == prove_keys && cr_world.machines == 1) continue; /* none has joined */
         if (strstr(steps[i].line, "backup") && !cr_disk_has(machine->disk, "backup")) continue;
         if (first && (tries[i] == tries[best] ? at > first : tries[i] > tries[best])) continue;
         first = at;

@@ -728,7 +728,7 @@ enum cr_err cr_epochs_open_with(const struct cr_files *io, const char *certs_pat
         err = cr_store_fail(failure, CR_ERR_CONFIG, "the path '%.200s...' is too long", certs_path);
     if (err == CR_OK && e->fd < 0) err = cr_store_fail_errno(failure, "open", certs_path);
     if (err == CR_OK) err = scan(e, certs_path, failure);
-    if (err == CR_OK && e->end == 0 && !cr_files_sync_parent(io, certs_path))
+    if (err == CR_OK && e->end == 0 && !cr_files_sync_parent(io, certs_path) && errno != EINVAL)
         err = cr_store_fail_errno(failure, "sync the folder of", certs_path);
     if (err == CR_OK) err = read_vote(e, failure);
     if (err == CR_OK) {

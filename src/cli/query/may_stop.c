@@ -71,9 +71,9 @@ static int report_failure(struct cr_read *read)
     }
     if (read->status != 404) return cr_cli_unknown("whether the node may stop", read);
     cr_read_free(read);
-    return cr_cli_fail(
-        CR_EXIT_UNKNOWN,
-        "this server cannot tell; ask a member that is newer than 0.4.0: creto may-stop NAME --api URL");
+    return cr_cli_fail(CR_EXIT_UNKNOWN,
+                       "this server cannot tell; ask a member that is newer than 0.4.0: "
+                       "creto may-stop NAME --api URL");
 }
 
 static int run_may_stop(const struct cr_command *command, int words, char **word)

@@ -217,12 +217,9 @@ static void inodes_run_out(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DISK_TEST(answers_like_the_file_system),
-        DISK_TEST(each_sector_is_old_or_new),
-        DISK_TEST(names_need_a_sync_of_their_folder),
-        DISK_TEST(a_failed_sync_loses_writes),
-        DISK_TEST(a_folder_moves_with_its_files),
-        DISK_TEST(inodes_run_out),
+        DISK_TEST(answers_like_the_file_system),      DISK_TEST(each_sector_is_old_or_new),
+        DISK_TEST(names_need_a_sync_of_their_folder), DISK_TEST(a_failed_sync_loses_writes),
+        DISK_TEST(a_folder_moves_with_its_files),     DISK_TEST(inodes_run_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

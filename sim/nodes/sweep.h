@@ -10,7 +10,7 @@ enum { CR_SWEEP_SEEDS_PER_NETWORK = 20 };
 
 /* Before the first fork: makes the table in which all processes count. */
 void cr_sweep_init(void);
-void cr_sweep_prepare(uint64_t network);
+void cr_sweep_prepare(uint64_t number);
 void cr_sweep_run(void);
 void cr_sweep_print(void);
 

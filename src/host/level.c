@@ -27,13 +27,23 @@ static void sort_members(struct cr_host *host, const struct cr_core_stats *core,
     }
 }
 
+/* The next round needs this member, which may have signed it and has lost that vertex. */
+static bool blocks_next_round(const struct cr_host *host, const struct cr_core_stats *core)
+{
+    const struct cr_host_view *view = &host->view;
+    return cr_host_is_member(view) && !view->sent &&
+           host->config.guard.epoch == view->epoch.number && host->start_round >= core->clock &&
+           view->committee.stake[view->self] > view->committee.faulty;
+}
+
 static void note_progress(struct cr_host *host, const struct cr_core_stats *core, uint64_t now_us)
 {
     const uint64_t executed_index = host->io.head(host->io.context)->index;
     /* One member can show a node without votes a vertex that the others never get. */
     const bool is_quiet = core->pausing || (!cr_host_is_member(&host->view) &&
                                             core->commit_index == core->commit_index_quorum);
-    const bool none_is_due = is_quiet && executed_index == core->commit_index;
+    const bool none_is_due =
+        is_quiet && executed_index == core->commit_index && !blocks_next_round(host, core);
     const bool stood_still =
         host->last_level.us == 0 || now_us - host->last_level.us > OWN_PAUSE_US;
     if (none_is_due || stood_still || executed_index != host->last_level.executed_index)

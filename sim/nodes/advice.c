@@ -248,6 +248,7 @@ bool cr_advice_follow(struct cr_machine *machine, const char *text)
     uint32_t *tries = all_tries[machine->number];
     const char *first = NULL;
     size_t best = 0;
+    if (cr_advice.peers_keep_history && strstr(text, "if no peer keeps the history")) return false;
     for (size_t i = 0; i < CR_COUNT_OF(steps); i++) {
         const char *at = strcasestr(text, steps[i].words);
         if (!at || tries[i] == TRIES_MAX) continue;

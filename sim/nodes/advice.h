@@ -21,6 +21,7 @@ struct cr_advice {
     uint64_t backup_commit; /* of node 0 */
     /* Results. */
     enum cr_effort effort;
+    bool peers_keep_history;
     bool has_needed_space; /* beyond `free_bytes` */
     uint64_t kept_commit;  /* by a recovery */
     uint32_t lost_txs;     /* likewise */

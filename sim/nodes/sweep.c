@@ -171,6 +171,7 @@ void cr_sweep_prepare(uint64_t number)
     cr_world.machines = machines[shape];
     cr_world.founders = founders[shape];
     network.retention = (enum retention)((number / CR_COUNT_OF(sizes) + shape) % RETENTIONS);
+    cr_advice.peers_keep_history = cr_world.machines > 1 && network.retention != ONE_HISTORY;
     network.is_old = number % 13 == 12;
     cr_world_note(0, "--- NETWORK: %s, %s", size, retentions[network.retention]);
     cr_machines_start();

@@ -237,6 +237,15 @@ static enum cr_err finish(struct cr_node *node, const struct cr_state_sync_view 
     return CR_OK;
 }
 
+/* Without a state save_history has saved nothing, and the peers go on pruning during a wait. */
+static void warn_of_unsaved_history(const struct cr_node *node)
+{
+    if (!cr_node_is_below_floor(node) || cr_log_end(node->log).sequence == 1) return;
+    cr_report(CR_LOG_LEVEL_WARN, "store", "history-at-risk",
+              "text=\"the newest commits may be only in the log, which a snapshot replaces; if no "
+              "peer keeps the history, stop the node and run 'creto repair --from BACKUP'\"");
+}
+
 static void show_progress(struct cr_node *node, const struct cr_state_sync_view *view)
 {
     struct cr_node_status *status = &node->figures.status;
@@ -278,8 +287,10 @@ static void show_progress(struct cr_node *node, const struct cr_state_sync_view 
     cr_node_gather_peers(node, &node->figures);
     pthread_mutex_unlock(&node->status_lock);
     if (node->now_us < node->state_sync.told_us + REPORT_US) return;
+    const bool is_first = node->state_sync.told_us == node->state_sync.began_us;
     node->state_sync.told_us = node->now_us;
     cr_report(CR_LOG_LEVEL_INFO, "node", "not-ready", "because=\"%s\"", status->not_ready_because);
+    if (is_first && view->target.index == 0) warn_of_unsaved_history(node);
 }
 
 /* Only if no peer offers a snapshot that this program can use: one offer may be forged. */

@@ -11,7 +11,8 @@
 
 /* The last commit that the pieces of a backup have; 0: it has no piece. */
 uint64_t cr_replay_history_end(const struct cr_backup *backup);
-/* Whether the backup has a later commit that the node has neither in its log nor in a piece. */
+/* Whether the backup has a later commit that the node has neither in its log nor in a piece, or
+ * the node has lost the state with which it could make pieces from its own log. */
 bool cr_replay_is_needed(struct cr_repair_job *job, struct cr_backup_job *source,
                          const struct cr_backup *backup);
 /* Afterwards the history of the copy has all commits of the backup from its last piece on. */

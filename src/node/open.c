@@ -221,6 +221,8 @@ static int open_storage(struct cr_node *node)
     snprintf(path, sizeof path, "%s/guard", node->config->keys);
     if (cr_guard_open(path, &owner, &node->guard, &node->guard_record, &found, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
+    snprintf(path, sizeof path, "%s/log", node->config->data);
+    if (!found) cr_log_mark_holes(path, &node->genesis->id);
     const int code = open_data(node, found ? node->guard_record.log_sequence : 0);
     if (code != CR_EXIT_OK) return code;
     report_map_bytes(node->config);

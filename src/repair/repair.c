@@ -11,6 +11,7 @@
 #include "repair/reach.h"
 #include "repair/replay.h"
 #include "repair/take_back.h"
+#include "store/repair/inspect.h"
 #include "store/repair/patient_disk.h"
 #include "store/repair/records.h"
 #include "store/repair/supply.h"
@@ -209,6 +210,34 @@ static void check_log_is_supplied(struct cr_repair *r)
         r->source.text);
 }
 
+static void note_hole(void *context, enum cr_damage damage, const char *name)
+{
+    struct cr_repair *r = context;
+    CR_ASSERT(damage == CR_DAMAGE_LOG);
+    json_t *finding = json_pack("{s:s, s:s, s:s}", "file", name, "problem",
+                                "has damage that this backup does not repair", "remedy",
+                                "try another backup, or run the command without --from");
+    r->needs_operator = true;
+    if (json_array_append_new(r->findings, finding) != 0)
+        cr_repair_fail(r->job, CR_ERR_FULL, "out of memory");
+}
+
+/* A log opens despite holes, so only reading all of it shows what a backup has left. */
+static void find_remaining_holes(struct cr_repair *r)
+{
+    struct cr_store_failure failure;
+    const struct cr_inspection inspection = {.io = r->job->io,
+                                             .data = r->job->config->data,
+                                             .genesis_id = r->genesis->id,
+                                             .durable = r->stopped->record.log_sequence,
+                                             .is_log_only = true,
+                                             .context = r,
+                                             .found = note_hole};
+    if (!cr_repair_ok(r->job) || r->backup.files_count == 0) return;
+    const enum cr_err err = cr_inspect(&inspection, &failure);
+    if (err != CR_OK) cr_repair_fail(r->job, err, "%s", failure.text);
+}
+
 /* Returns how many records the source adds. `path` is the new file; NULL: it only counts. */
 static uint64_t supply_certificates(struct cr_repair *r, const char *path)
 {
@@ -246,6 +275,7 @@ void cr_repair_plan_supply(struct cr_repair *r, const char *from)
     r->replays = cr_repair_ok(r->job) && cr_replay_is_needed(r->job, &r->supply, &r->backup);
     if (r->replays) cr_plan_describe(&r->plan, "make pieces from the log of the backup");
     if (r->records + r->pieces.count + certificates == 0) check_log_is_supplied(r);
+    if (r->records == 0) find_remaining_holes(r);
 }
 
 /* ---- earlier repairs ---- */
@@ -416,4 +446,5 @@ void cr_repair_apply(struct cr_repair *r)
         cr_aside_discard(job, r->discarded);
     else if (r->source.text[0] != 0)
         check_log_is_supplied(r);
+    if (r->records > 0) find_remaining_holes(r);
 }

@@ -27,6 +27,20 @@ must 'the node goes on without its first sector' localnet restart 0
 must 'whose record stays lost' wait_until 60 grep -q event=log-not-repaired node0/node.log
 localnet down
 check 'a backup can still be made' eval 'works at backup new holed && works "$creto" backup verify holed'
+check 'it does not pass for a repair' fails_with 4 'does not repair' at repair --from holed --apply
+head -c 4096 node0/keys/guard >half.guard
+check 'half a guard is not adopted' fails_with 1 'damaged slot' at guard adopt --from half.guard
+rm $segment.suspect
 keeps_log() { works at recover new "$1.json" && grep -q late-value $segment; }
-check 'without a guard, the log is not cut at that hole' eval 'works at guard forget && keeps_log forgotten'
+check 'without a guard, the log is not cut at an unmarked hole' eval 'works at guard forget && keeps_log forgotten'
 check 'nor is it after a restore' eval 'rm -r node0/data && works at backup restore holed && keeps_log restored'
+
+rm -r "${home:?}"/* && idle_ms=
+must 'another chain has a short log' eval 'up 1 && write lost && write second && write third && localnet down'
+python3 "$spoil_log" node0/data/log text:lost-value 1
+must 'a hole above the horizon prevents no backup' works at backup new recent
+must 'which is restored' eval 'rm -r node0/data && works at backup restore recent'
+check 'its hole is reported' fails_with 4 'damaged records' at repair
+recovers() { for step in new sign apply; do works at recover $step recent.json || return; done; }
+check 'and a recovery keeps the write' \
+    eval 'recovers && localnet restart 0 && wait_until 20 get 0 /v1/state/lost >/dev/null'

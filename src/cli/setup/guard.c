@@ -69,6 +69,15 @@ static enum cr_err check_forgotten(const char *keys, const struct cr_hash *owner
     return err;
 }
 
+/* An adopted record has no log sequence. A guard can also be adopted before there is a genesis. */
+static void mark_holes(const struct cr_config *config)
+{
+    static struct cr_genesis genesis;
+    struct cr_config_failure ignored;
+    if (cr_genesis_load(config->genesis, &genesis, &ignored) == CR_OK)
+        cr_log_mark_holes(cr_repair_path("%s/log", config->data).text, &genesis.id);
+}
+
 static int adopt_from(const char *flag, const char *file, bool json)
 {
     static struct cr_config config;
@@ -88,6 +97,7 @@ static int adopt_from(const char *flag, const char *file, bool json)
     enum cr_err err = cr_guard_open(file, &owner, &other, &record, &found, &failure);
     if (err == CR_OK) err = check_forgotten(config.keys, &owner, &record, file, &failure);
     if (err == CR_OK) err = cr_guard_open(path, &owner, &own, &present, &found, &failure);
+    if (err == CR_OK) mark_holes(&config);
     if (err == CR_OK) err = cr_guard_adopt_from(own, other, &failure);
     /* The original must not look like the newest guard any more. */
     if (err == CR_OK) err = cr_guard_mark_lost(other, &failure);
@@ -147,6 +157,7 @@ static int adopt_log(const char *flag, bool json)
     const char *log = home.log.text;
     enum cr_err err = cr_guard_open(path.text, &owner, &guard, &record, &found, &failure);
     if (err == CR_OK && record.lost) {
+        cr_log_mark_holes(log, &home.genesis.id);
         err = cr_last_signed_find(log, &home.genesis.id, &home.key, &record, &failure);
         if (err == CR_OK) err = check_epoch(&home, record.epoch, &failure);
         if (err == CR_OK) err = check_forgotten(home.config.keys, &owner, &record, log, &failure);
@@ -261,7 +272,10 @@ static int run_guard_keep(const struct cr_command *command, int words, char **wo
     if (code == CR_EXIT_OK) code = open_guard(flag, path, &guard, &record);
     if (code != CR_EXIT_OK) return code;
     enum cr_err err = check_log_is_lost(&home, &failure);
-    if (err == CR_ERR_EXISTS && is_short_archive(&home, &record)) err = CR_OK;
+    if (err == CR_ERR_EXISTS && is_short_archive(&home, &record)) {
+        cr_log_mark_holes(home.log.text, &home.genesis.id);
+        err = CR_OK;
+    }
     if (err == CR_OK) err = cr_guard_forget_log(guard, &failure);
     record = cr_guard_last(guard);
     cr_guard_close(guard);

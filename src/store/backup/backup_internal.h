@@ -69,6 +69,7 @@ struct cr_backup_commit {
     uint64_t index; /* 0: none */
     uint64_t epoch;
     struct cr_hash digest, previous;
+    uint32_t leader_round;
     struct cr_log_position scan; /* a start after this commit reads the log from here on */
 };
 

@@ -99,6 +99,7 @@ static enum cr_err restore_file(const struct restore *restore, const struct cr_b
 {
     struct cr_backup_job *job = restore->job;
     const int fd = cr_files_open(job->io, restore->target, file->name, O_WRONLY | O_CREAT | O_EXCL);
+    const uint64_t damaged_before = job->damaged;
     enum cr_err err = fd < 0 ? cannot_write(restore) : CR_OK;
     for (uint64_t i = 0; err == CR_OK && i < cr_backup_chunks(file); i++) {
         const uint64_t damaged = job->damaged;
@@ -113,8 +114,8 @@ static enum cr_err restore_file(const struct restore *restore, const struct cr_b
     }
     if (err == CR_OK && !cr_files_sync(job->io, fd)) err = cannot_write(restore);
     if (fd >= 0) close(fd);
-    if (err == CR_OK && file->is_damaged && cr_backup_file_is(file, ".seg"))
-        err = mark_hole(restore, file);
+    const bool has_hole = file->is_damaged || job->damaged > damaged_before;
+    if (err == CR_OK && has_hole && cr_backup_file_is(file, ".seg")) err = mark_hole(restore, file);
     return err;
 }
 

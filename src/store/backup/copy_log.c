@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "store/backup/copy.h"
+#include "wire/vertex.h"
 
 enum { SEGMENT_PATH_BYTES = CR_SEGMENT_NAME_BYTES + 4 };
 
@@ -311,23 +312,35 @@ enum cr_err cr_copy_log(struct cr_copy *copy)
     return after.position.segment > index ? CR_ERR_BUSY : err;
 }
 
+/* The vertices of a lone validator are a chain, so the saved state has all up to this one. */
+static bool is_lone_leader(const struct cr_segment_walk *walk, const struct cr_backup_commit *saved)
+{
+    const size_t body = walk->at + CR_RECORD_HEADER_BYTES;
+    struct cr_vertex vertex;
+    return walk->is_vertex && saved->index > 0 &&
+           cr_vertex_decode(walk->image + body, walk->end - body, &vertex) == CR_OK &&
+           vertex.header.validators_count == 1 && vertex.header.epoch == saved->epoch &&
+           vertex.header.round == saved->leader_round;
+}
+
 /* A start reads the log from `scan` on. An idle node keeps its last segment for days, so the holes
  * of that one are compared by their offsets. */
 static enum cr_err check_damaged(const struct cr_copy *copy, const struct cr_backup_file *file,
-                                 uint32_t index, struct cr_log_position scan)
+                                 uint32_t index, const struct cr_backup_commit *saved)
 {
+    const struct cr_log_position scan = saved->scan;
     char next[SEGMENT_PATH_BYTES];
     struct cr_segment_walk walk;
     if (index < scan.segment) return CR_OK;
     segment_path(index + 1, next);
-    if (index > scan.segment || cr_backup_find(copy->out, next) != NULL)
-        return refuse_log(copy, index, NEEDED_BY_START);
+    if (cr_backup_find(copy->out, next) != NULL) return refuse_log(copy, index, NEEDED_BY_START);
     const enum cr_err err = cr_backup_walk(copy->job, copy->out, file, copy->job->image, &walk);
     if (err != CR_OK) return err;
     const bool has_header = walk.hole == 0;
+    size_t needed = index == scan.segment ? scan.offset : 0;
     while (cr_segment_walk_next(&walk))
-        continue;
-    if (has_header && walk.last_hole_end <= scan.offset) return CR_OK;
+        if (is_lone_leader(&walk, saved)) needed = cr_max(needed, walk.at);
+    if (has_header && walk.last_hole_end <= needed) return CR_OK;
     return refuse_log(copy, index, NEEDED_BY_START);
 }
 
@@ -345,7 +358,7 @@ enum cr_err cr_copy_check_log(struct cr_copy *copy)
         const struct cr_backup_file *file = &copy->out->files[i];
         uint32_t index;
         if (!file->is_damaged || !is_segment(file, &index)) continue;
-        err = check_damaged(copy, file, index, saved.scan);
+        err = check_damaged(copy, file, index, &saved);
         if (err != CR_OK) return err;
         cr_backup_report(copy->job, false, "%s/%s has damaged records; all others are copied",
                          copy->job->data, file->name);

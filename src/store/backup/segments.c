@@ -42,6 +42,7 @@ static bool read_commit(const uint8_t *body, size_t count, struct cr_backup_comm
                                      .epoch = commit.head.epoch,
                                      .digest = cr_commit_view_digest(&commit),
                                      .previous = commit.head.previous,
+                                     .leader_round = commit.head.leader_round,
                                      .scan = record.scan};
     return true;
 }

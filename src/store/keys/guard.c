@@ -417,6 +417,12 @@ enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *o
     if (other->blind)
         return cr_store_fail(failure, CR_ERR_NOT_FOUND,
                              "'%s' does not know what the key has signed", other->path);
+    if (other->has_bad_slot) {
+        return cr_store_fail(failure, CR_ERR_CORRUPT,
+                             "'%s' has a damaged slot, which may be the newest: start the node, "
+                             "which asks the others; if they are no quorum, see the option --log",
+                             other->path);
+    }
     return cr_guard_adopt_record(guard, &other->record, other->path, failure);
 }
 

@@ -44,7 +44,8 @@ CR_MUST_CHECK enum cr_err cr_guard_forget_log(struct cr_guard *guard,
 /* Accepts a copied guard: the operator vouches that it is the newest copy and that the original
  * will never be used again. CR_ERR_NOT_FOUND: it is not a copy but replaces a missing guard. */
 CR_MUST_CHECK enum cr_err cr_guard_adopt(struct cr_guard *guard, struct cr_store_failure *failure);
-/* The same for the record of another guard of this key. CR_ERR_EXISTS: `guard` has a later one. */
+/* The same for the record of another guard of this key. CR_ERR_EXISTS: `guard` has a later one.
+ * CR_ERR_CORRUPT: a slot of `other` is damaged. */
 CR_MUST_CHECK enum cr_err cr_guard_adopt_from(struct cr_guard *guard, const struct cr_guard *other,
                                               struct cr_store_failure *failure);
 /* The same for a record that was found in `source`. Its log sequence may be of another log, and is

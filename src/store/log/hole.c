@@ -184,6 +184,26 @@ enum cr_err cr_log_restore_size(struct cr_log *log, uint32_t segment,
     return is_whole ? CR_OK : fail(log, "repair", segment, failure);
 }
 
+/* Nothing tells how many records were lost below the floor, so they count as one. */
+static enum cr_err restore_pruned_header(struct cr_log *log, uint32_t segment,
+                                         struct cr_store_failure *failure)
+{
+    const struct cr_log_position floor = cr_log_floor(log).position;
+    const uint32_t size = log->options.segment_bytes;
+    struct cr_log_position next = start_of(segment, 1);
+    uint8_t bytes[CR_SEGMENT_HEADER_BYTES];
+    if (segment != floor.segment || floor.offset <= sizeof bytes) return CR_OK;
+    uint8_t *image = malloc(size);
+    if (image == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    const bool is_read = salvage(log, segment, 0, image, size);
+    if (!cr_segment_resume(&log->hasher, image, size, &next)) next = floor;
+    free(image);
+    if (!is_read) return fail(log, "read", segment, failure);
+    if (next.offset == sizeof bytes) return CR_OK; /* the fault has passed */
+    cr_log_encode_header(log, segment, cr_min(next.sequence, floor.sequence) - 1, bytes);
+    return write_at(log, segment, 0, bytes, sizeof bytes, failure);
+}
+
 enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                                   struct cr_store_failure *failure)
 {
@@ -193,13 +213,14 @@ enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
     if (!salvage(log, segment, 0, bytes, sizeof bytes)) return fail(log, "read", segment, failure);
     if (cr_segment_header_decode(bytes, &header) == CR_SEGMENT_VALID && header.index == segment)
         return CR_OK;
-    if (!cr_record_decode(bytes + CR_SEGMENT_HEADER_BYTES, &first)) return CR_OK;
+    if (!cr_record_decode(bytes + CR_SEGMENT_HEADER_BYTES, &first))
+        return restore_pruned_header(log, segment, failure);
     uint8_t *body = malloc(first.bytes + 1);
     if (body == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     const bool is_intact = salvage(log, segment, sizeof bytes, body, first.bytes) &&
                            cr_record_is_valid(&log->hasher, &first, body);
     free(body);
-    if (!is_intact) return CR_OK;
+    if (!is_intact) return restore_pruned_header(log, segment, failure);
     cr_log_encode_header(log, segment, first.sequence, bytes);
     return write_at(log, segment, 0, bytes, CR_SEGMENT_HEADER_BYTES, failure);
 }

@@ -50,7 +50,8 @@ CR_MUST_CHECK enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_ho
  * cannot be read until then. */
 CR_MUST_CHECK enum cr_err cr_log_restore_size(struct cr_log *log, uint32_t segment,
                                               struct cr_store_failure *failure);
-/* Writes the header of a segment again if it is damaged, and the first record is intact. */
+/* Writes the header of a segment again if it is damaged, and the first record is intact or below
+ * the floor. */
 CR_MUST_CHECK enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                                                 struct cr_store_failure *failure);
 /* The same for a segment that begins with a hole that stays. Without a header, the records behind
@@ -66,6 +67,9 @@ CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char 
                                           const struct cr_hash *genesis_id,
                                           uint64_t durable_sequence,
                                           struct cr_store_failure *failure);
+/* For a log whose guard loses its log sequence: marks the newest segments if intact records follow
+ * damage in them, so that no start cuts these off. It leaves errors for that start to report. */
+void cr_log_mark_holes(const char *path, const struct cr_hash *genesis_id);
 /* Like cr_log_open, for a log that no peer makes up for. If it was cut short, it ends with a hole.
  * Records behind damage stay, unless a loss of power may have torn them. */
 CR_MUST_CHECK enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_id,

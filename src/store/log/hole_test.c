@@ -88,6 +88,30 @@ static void lost_sectors_and_segments_are_holes(void **state)
     }
 }
 
+static void a_header_is_restored_without_the_records_below_the_floor(void **state)
+{
+    static const uint8_t zeros[512];
+    static struct cr_log_position positions[120];
+    const struct cr_log_position *at = positions;
+    uint8_t image[SEGMENT];
+    struct cr_log *log;
+    (void)state;
+    make_log("log", 120, positions);
+    while (at->segment == 0 || at->offset < 2 * sizeof zeros)
+        at++;
+    const struct cr_log_floor floor = {.commit = 1, .position = *at};
+    assert_int_equal(open_log("log", 120, &log), CR_OK);
+    assert_int_equal(cr_log_prune(log, &floor, &failure), CR_OK);
+    file_write("log/00000001.seg", 0, zeros, sizeof zeros);
+    assert_false(cr_log_segment_is_intact(log, 1, image));
+    assert_int_equal(cr_log_restore_header(log, 1, &failure), CR_OK);
+    assert_true(cr_log_segment_is_intact(log, 1, image));
+    cr_log_read_remains(log, &(struct cr_log_position){.segment = 1}, image, sizeof image);
+    cr_log_close(log);
+    struct cr_segment_walk walk = cr_segment_walk_begin(&genesis, image, sizeof image);
+    assert_true(cr_segment_walk_next(&walk) && walk.at < at->offset);
+}
+
 /* A client can compute checksums, and guess the numbers of records. */
 static void a_record_inside_a_value_ends_no_hole(void **state)
 {
@@ -196,6 +220,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         DISK_TEST(every_flipped_byte_is_found),
         DISK_TEST(lost_sectors_and_segments_are_holes),
+        DISK_TEST(a_header_is_restored_without_the_records_below_the_floor),
         DISK_TEST(a_record_inside_a_value_ends_no_hole),
         DISK_TEST(a_record_inside_a_torn_tail_is_cut_off),
         DISK_TEST(a_record_inside_the_last_one_prevents_no_repair),

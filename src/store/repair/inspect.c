@@ -9,6 +9,7 @@
 
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
+#include "store/log/hole.h"
 #include "store/repair/patient_disk.h"
 #include "store/rows/run.h"
 #include "store/state/state_check.h"
@@ -22,6 +23,7 @@ struct inspector {
     char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
     uint32_t segments_begin, segments_end;
     bool has_log;
+    struct cr_log_position floor; /* no node reads or repairs the records before it */
 };
 
 struct path {
@@ -246,6 +248,7 @@ static void check_certificates(struct inspector *in)
 struct segment {
     char name[CR_PART_NAME_BYTES];
     bool exists;
+    bool has_known_hole;  /* it is marked, and intact records follow damage */
     bool is_garbled;      /* it has contents, but no valid header */
     uint64_t first, next; /* numbers of its records before any damage; 0: it has no header */
 };
@@ -280,8 +283,16 @@ static void read_segment(struct inspector *in, uint32_t index, struct segment *o
     struct cr_segment_walk walk =
         cr_segment_walk_begin(&header.genesis_id, in->image, (size_t)count);
     out->first = out->next = header.first_sequence;
+    if (index == in->floor.segment && in->floor.offset > walk.end) {
+        walk.end = in->floor.offset;
+        out->next = walk.sequence = in->floor.sequence;
+    }
     while (cr_segment_walk_next(&walk) && walk.hole == 0)
         out->next = walk.sequence;
+    char mark[CR_PART_NAME_BYTES];
+    (void)snprintf(mark, sizeof mark, "log/%s" CR_LOG_SUSPECT, name);
+    out->has_known_hole =
+        walk.hole != 0 && cr_files_has(in->of->io, CR_NO_FOLDER, path_of(in, mark).text);
 }
 
 /* From the newest segment down, so that it is known where each one should end. */
@@ -297,7 +308,7 @@ static void check_segments(struct inspector *in, const struct cr_log_floor *floo
             continue; /* only prepared */
         const bool is_intact =
             is_in_use ? following == 0 || segment.next == following : segment.next > durable;
-        if (in->err == CR_OK && (!is_intact || segment.first == 0))
+        if (in->err == CR_OK && (!is_intact || segment.first == 0 || segment.has_known_hole))
             in->of->found(in->of->context, CR_DAMAGE_LOG, segment.name);
         following = segment.first;
         is_in_use = true;
@@ -314,6 +325,7 @@ static void check_log(struct inspector *in)
     enum cr_err err =
         folder < 0 ? CR_ERR_IO : cr_log_floor_read(in->of->io, folder, &in->of->genesis_id, &floor);
     if (folder >= 0) cr_files_close(in->of->io, folder);
+    in->floor = floor.position;
     /* Without its floor, all the segments that a log has pruned would seem to be lost. */
     if (err == CR_OK && floor.position.segment == 0 && in->segments_begin > 1) err = CR_ERR_CORRUPT;
     if (err == CR_OK)
@@ -341,13 +353,15 @@ enum cr_err cr_inspect(const struct cr_inspection *inspection, struct cr_store_f
     for (enum cr_part part = 0; part < CR_PARTS; part++)
         visit(&in, part, survey_file);
     check_chain(&in);
-    check_state(&in);
+    if (!inspection->is_log_only) check_state(&in);
     check_log(&in);
-    visit(&in, CR_PART_INDEX, check_index_file);
-    find_missing_run(&in, CR_PART_INDEX, "index/", 0, CR_DAMAGE_INDEX);
-    visit(&in, CR_PART_HISTORY, check_history_file);
-    find_missing_run(&in, CR_PART_HISTORY, "history/ids/", 0, CR_DAMAGE_IDS);
-    check_certificates(&in);
+    if (!inspection->is_log_only) {
+        visit(&in, CR_PART_INDEX, check_index_file);
+        find_missing_run(&in, CR_PART_INDEX, "index/", 0, CR_DAMAGE_INDEX);
+        visit(&in, CR_PART_HISTORY, check_history_file);
+        find_missing_run(&in, CR_PART_HISTORY, "history/ids/", 0, CR_DAMAGE_IDS);
+        check_certificates(&in);
+    }
     free(in.image);
     return in.err;
 }

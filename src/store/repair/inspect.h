@@ -23,6 +23,7 @@ struct cr_inspection {
     const char *data;
     struct cr_hash genesis_id;
     uint64_t durable; /* by the guard, the log had this many records */
+    bool is_log_only;
     void *context;
     /* `name` is below `data`. The file may be missing. */
     void (*found)(void *context, enum cr_damage damage, const char *name);

@@ -47,6 +47,12 @@ struct piece {
     bool replaced;  /* that other one has taken the name of its file */
 };
 
+/* Of cr_rows_delete. */
+struct deletion {
+    cr_match_row *matches; /* NULL: none is under way */
+    uint64_t commit;
+};
+
 struct cr_rows {
     struct cr_rows_options options;
     struct cr_hash genesis_id;
@@ -65,6 +71,7 @@ struct cr_rows {
     bool has_new_waste;              /* since the last such merge began */
     uint64_t paid_bytes_left;        /* that such merges may write */
     struct cr_store_failure failure; /* of the thread; err CR_OK: none */
+    struct deletion deletion;
 };
 
 static void name_of(uint32_t from, uint32_t to, char name[NAME_BYTES])
@@ -486,6 +493,7 @@ static enum cr_err write_some(struct cr_rows *rows, struct cr_store_failure *fai
 struct merge {
     uint32_t first, count;
     uint64_t floor; /* 0: all rows stay */
+    struct deletion deletion;
 };
 
 /* New rows do not wait for the end of a merge, which can take a minute. CR_ERR_BUSY: merges end. */
@@ -506,18 +514,26 @@ static enum cr_err fail_merge(const struct cr_rows *rows, enum cr_err err,
                          err == CR_ERR_CORRUPT ? "one is damaged" : cr_err_text(err));
 }
 
-static enum cr_err merge_into(struct cr_rows *rows, uint64_t floor, struct cr_run_merge *runs,
-                              struct cr_run_writer *writer, struct cr_store_failure *failure)
+static bool is_deleted(struct deletion deletion, const struct cr_batch_record *row)
+{
+    return deletion.matches != NULL && deletion.matches(row, deletion.commit);
+}
+
+static enum cr_err merge_into(struct cr_rows *rows, const struct merge *plan,
+                              struct cr_run_merge *runs, struct cr_run_writer *writer,
+                              struct cr_store_failure *failure)
 {
     uint8_t key[CR_ROW_KEY_BYTES_MAX];
     struct cr_batch_record previous = {.key = key};
     const struct cr_batch_record *row = NULL;
+    const uint64_t floor = plan->floor;
     for (uint64_t count = 0;; count++) {
         enum cr_err err =
             count % MERGED_BETWEEN_LOOKS == 0 ? look_up_from_merge(rows, failure) : CR_OK;
         if (err != CR_OK) return err;
         err = cr_run_merge_next(runs, &row);
         if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? CR_OK : fail_merge(rows, err, failure);
+        if (is_deleted(plan->deletion, row)) continue;
         const bool stays =
             floor == 0 || rows->options.age(row, &previous, floor) != CR_ROW_OBSOLETE;
         if (stays && !cr_run_add(writer, row)) return CR_OK; /* cr_run_finish says why */
@@ -546,7 +562,7 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
     err = err == CR_OK ? create_run(rows, MERGING_NAME, &most, &writer, failure)
                        : fail_merge(rows, err, failure);
     if (err == CR_OK) {
-        err = merge_into(rows, plan->floor, &runs, writer, failure);
+        err = merge_into(rows, plan, &runs, writer, failure);
         if (err == CR_OK)
             err = cr_run_finish(writer, failure);
         else
@@ -618,7 +634,7 @@ static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t cou
     struct piece *old[MERGED];
     struct piece *merged = NULL;
     /* A row that is deleted from a later run could uncover one in an earlier run. */
-    const struct merge plan = {first, count, first == 0 ? rows->floor : 0};
+    const struct merge plan = {first, count, first == 0 ? rows->floor : 0, rows->deletion};
     memcpy(old, &rows->pieces[first], count * sizeof(struct piece *));
     cr_thread_unlock(&rows->thread);
     const enum cr_err err = merge(rows, &plan, &merged, failure);
@@ -701,6 +717,30 @@ static enum cr_err merge_newest(struct cr_rows *rows, uint32_t count,
     return err;
 }
 
+/* With the lock, but releases it. The search of a run ends at damage, which its readers report. */
+static enum cr_err delete_matches(struct cr_rows *rows, struct cr_store_failure *failure)
+{
+    const struct deletion deletion = rows->deletion;
+    uint8_t *buffer = malloc(CR_RUN_BLOCK_BYTES_MAX);
+    enum cr_err err = buffer != NULL ? CR_OK : fail_merge(rows, CR_ERR_FULL, failure);
+    for (uint32_t i = 0; err == CR_OK && i < rows->pieces_count; i++) {
+        struct cr_run_cursor cursor = {.run = rows->pieces[i]->run, .buffer = buffer};
+        cr_thread_unlock(&rows->thread);
+        enum cr_err found = cr_run_next(&cursor);
+        while (found == CR_OK && !is_deleted(deletion, &cursor.row))
+            found = cr_run_next(&cursor);
+        cr_thread_lock(&rows->thread);
+        if (found == CR_OK)
+            err = merge_some(rows, i, 1, failure);
+        else if (found != CR_ERR_NOT_FOUND && found != CR_ERR_CORRUPT)
+            err = fail_merge(rows, found, failure);
+    }
+    free(buffer);
+    rows->deletion.matches = NULL;
+    cr_thread_wake(&rows->thread);
+    return err;
+}
+
 /* With the lock. False: there is nothing to do. */
 static bool work_once(struct cr_rows *rows)
 {
@@ -711,6 +751,8 @@ static bool work_once(struct cr_rows *rows)
     const uint32_t paid = rows->merges_end ? 0 : count_paid_runs(rows);
     if (rows->frozen != NULL)
         err = write_some(rows, &failure);
+    else if (rows->deletion.matches != NULL)
+        err = delete_matches(rows, &failure);
     else if (first < RUNS_MAX && has_space(rows, first, MERGED))
         err = merge_some(rows, first, MERGED, &failure);
     else if (paid > 1 && has_space(rows, rows->pieces_count - paid, paid))
@@ -810,6 +852,21 @@ enum cr_err cr_rows_flush(struct cr_rows *rows, struct cr_store_failure *failure
     if (err == CR_OK && !frozen) err = cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     cr_thread_unlock(&rows->thread);
     return err;
+}
+
+enum cr_err cr_rows_delete(struct cr_rows *rows, cr_match_row *matches, uint64_t commit,
+                           struct cr_store_failure *failure)
+{
+    CR_ASSERT(!rows->merges_end);
+    const enum cr_err err = cr_rows_flush(rows, failure);
+    if (err != CR_OK) return err;
+    cr_thread_lock(&rows->thread);
+    rows->deletion = (struct deletion){matches, commit};
+    cr_thread_wake(&rows->thread);
+    while (rows->deletion.matches != NULL && rows->failure.err == CR_OK)
+        await_work(rows);
+    cr_thread_unlock(&rows->thread);
+    return cr_rows_failure(rows, failure);
 }
 
 uint64_t cr_rows_bytes(struct cr_rows *rows)

@@ -83,6 +83,10 @@ CR_MUST_CHECK enum cr_err cr_rows_verify(struct cr_rows *rows);
 /* Lets the thread delete rows that are obsolete at this floor, when there are enough of them. From
  * any thread; it does not wait. */
 void cr_rows_prune(struct cr_rows *rows, uint64_t floor);
+typedef bool cr_match_row(const struct cr_batch_record *row, uint64_t commit);
+/* Reads all runs, and durably deletes the rows that match. From the thread that puts. */
+CR_MUST_CHECK enum cr_err cr_rows_delete(struct cr_rows *rows, cr_match_row *matches,
+                                         uint64_t commit, struct cr_store_failure *failure);
 /* The error that stopped the thread. */
 enum cr_err cr_rows_failure(struct cr_rows *rows, struct cr_store_failure *failure);
 uint64_t cr_rows_bytes(struct cr_rows *rows); /* on the disk */

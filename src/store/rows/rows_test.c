@@ -338,6 +338,33 @@ static void the_heap_does_not_grow_with_each_run(void **state)
     cr_rows_close(rows);
 }
 
+static bool is_longer(const struct cr_batch_record *row, uint64_t bytes)
+{
+    return row->value_bytes > bytes;
+}
+
+/* The second deletion leaves an empty run. */
+static void deleted_rows_stay_away(void **state)
+{
+    static const uint32_t limits[] = {20, 0};
+    struct cr_prng prng = cr_prng_stream(1, 0, 0);
+    struct cr_store_failure failure;
+    (void)state;
+    memset(model, 0, sizeof model);
+    struct cr_rows *rows = open_rows();
+    put_some(rows, &prng, 100);
+    for (size_t i = 0; i < CR_COUNT_OF(limits); i++) {
+        assert_int_equal(cr_rows_delete(rows, is_longer, limits[i], &failure), CR_OK);
+        for (uint32_t key = 0; key < KEYS; key++)
+            if (model[key].bytes > limits[i]) model[key].is_there = false;
+        compare_all(rows);
+        cr_rows_close(rows);
+        rows = open_rows();
+        compare_all(rows);
+    }
+    cr_rows_close(rows);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -350,6 +377,7 @@ int main(void)
         DISK_TEST(a_merge_of_large_runs_lets_new_rows_pass),
         DISK_TEST(searches_cannot_wear_out_the_disk),
         DISK_TEST(what_is_left_of_a_payment_starts_no_merge),
+        DISK_TEST(deleted_rows_stay_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

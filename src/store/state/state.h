@@ -151,6 +151,10 @@ const struct cr_save_failures *cr_state_db_save_failures(const struct cr_state_d
 /* Deletes, in the background, rows of commits and vertices below `commit`, and of transactions that
  * were valid only below it. `commit` is the floor of the log, and durable. From any thread. */
 void cr_state_db_prune(struct cr_state_db *db, uint64_t commit);
+/* Deletes the rows of transactions after commit `kept`. Runs may be ahead of the state, and a
+ * recovery gives these numbers to other commits. */
+CR_MUST_CHECK enum cr_err cr_state_db_abandon_results(struct cr_state_db *db, uint64_t kept,
+                                                      struct cr_store_failure *failure);
 
 /* ---- readers: any thread, one reader object per thread at a time ---- */
 struct cr_state_reader;

@@ -78,6 +78,17 @@ void cr_state_db_prune(struct cr_state_db *db, uint64_t commit)
     cr_rows_prune(db->rows, commit);
 }
 
+static bool is_later_tx(const struct cr_batch_record *row, uint64_t kept)
+{
+    return row->key[0] == CR_ROWS_TXS && row->value_bytes >= 8 && cr_load_le(row->value, 8) > kept;
+}
+
+enum cr_err cr_state_db_abandon_results(struct cr_state_db *db, uint64_t kept,
+                                        struct cr_store_failure *failure)
+{
+    return cr_rows_delete(db->rows, is_later_tx, kept, failure);
+}
+
 uint32_t cr_row_encode_head(const struct cr_ledger_head *head, uint8_t bytes[CR_HEAD_ROW_BYTES_MAX])
 {
     struct cr_writer writer = cr_writer_of(bytes, CR_HEAD_ROW_BYTES_MAX);

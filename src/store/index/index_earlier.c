@@ -28,6 +28,7 @@ static enum cr_err read_added(struct cr_earlier *earlier)
 {
     struct cr_rows_cursor *cursor = NULL;
     struct cr_batch_record row;
+    CR_ASSERT(earlier->index != NULL);
     enum cr_err err = cr_rows_cursor_open(earlier->index->rows, &cursor);
     if (err == CR_OK) err = cr_rows_cursor_seek(cursor, added_key, sizeof added_key, &row);
     const uint32_t bytes = err == CR_OK && row.key[0] == ROWS_EXTENT ? row.value_bytes : 0;

@@ -129,7 +129,7 @@ static void a_record_inside_a_value_ends_no_hole(void **state)
             cr_log_append(log, CR_LOG_VERTEX, value, sizeof value, NULL, 0, &at, &failure), CR_OK);
         append_many(log, 5, next);
         cr_memory_disk_flip(test_disk, "log/00000000.seg",
-                            8 * (at.offset + CR_RECORD_CHECKSUM_BYTES));
+                            UINT64_C(8) * (at.offset + CR_RECORD_CHECKSUM_BYTES));
         assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
         assert_memory_equal(&hole.next, &next[0], sizeof hole.next);
         cr_log_close(log);
@@ -161,7 +161,7 @@ static void a_record_inside_a_torn_tail_is_cut_off(void **state)
     struct cr_log *log;
     (void)state;
     (void)end_with_imitation(7, 40 * 1024, 56 * 1024);
-    file_write("log/00000000.seg", 48 * 1024, unwritten, sizeof unwritten);
+    file_write("log/00000000.seg", (size_t)48 * 1024, unwritten, sizeof unwritten);
     assert_int_equal(open_real("log", 5, &log), CR_OK);
     assert_int_equal(cr_log_durable(log), 5);
     assert_int_equal(check_log(log), 5);
@@ -174,7 +174,8 @@ static void a_record_inside_the_last_one_prevents_no_repair(void **state)
     struct cr_log *log;
     (void)state;
     const struct cr_log_position at = end_with_imitation(1000000, 50, 200);
-    cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * (at.offset + CR_RECORD_HEADER_BYTES));
+    cr_memory_disk_flip(test_disk, "log/00000000.seg",
+                        UINT64_C(8) * (at.offset + CR_RECORD_HEADER_BYTES));
     assert_int_equal(open_real("log", 6, &log), CR_OK);
     assert_int_equal(cr_log_durable(log), 6);
     assert_int_equal(cr_log_find_hole(log, &at, &hole, &failure), CR_OK);
@@ -191,8 +192,8 @@ static void a_record_inside_a_later_hole_hides_nothing(void **state)
     (void)state;
     const struct cr_log_position last = end_with_imitation(2, 50, 200);
     assert_int_equal(open_real("log", 6, &log), CR_OK);
-    cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * first.offset);
-    cr_memory_disk_flip(test_disk, "log/00000000.seg", 8 * last.offset);
+    cr_memory_disk_flip(test_disk, "log/00000000.seg", UINT64_C(8) * first.offset);
+    cr_memory_disk_flip(test_disk, "log/00000000.seg", UINT64_C(8) * last.offset);
     assert_int_equal(cr_log_find_hole(log, &first, &hole, &failure), CR_OK);
     assert_true(hole.next.offset < last.offset);
     cr_log_close(log);

@@ -133,6 +133,13 @@ static void mend_log(struct cr_repair *r, const char *name)
                           "whole log, run 'creto repair --set-aside log'");
         return;
     }
+    if (may_stall && cr_repair_is_log_short(r)) {
+        leave_to_operator(
+            r, name, problem,
+            "without its end the chain may need a recovery, so first run 'creto repair --from "
+            "BACKUP'. The last resort is 'creto guard keep', which keeps the rest of the log");
+        return;
+    }
     if (may_stall) {
         leave_to_operator(
             r, name, problem,

@@ -6,6 +6,7 @@
 #include "cli/repair/job.h"
 #include "config/genesis/genesis_file.h"
 #include "repair/last_signed.h"
+#include "repair/members.h"
 #include "repair/stopped.h"
 #include "store/epochs.h"
 #include "store/keys/key_folder.h"
@@ -232,13 +233,20 @@ static enum cr_err check_log_is_lost(const struct home *home, struct cr_store_fa
                          home->log.text);
 }
 
-/* The lost end of its log may have been the last copy, so only the operator gives it up. */
-static bool is_short_archive(const struct home *home, const struct cr_guard_record *record)
+static bool may_stall_chain(const struct home *home)
+{
+    struct cr_repair_job job = {.io = &cr_files_system, .config = &home->config};
+    const struct cr_members members = cr_members_find(&job, &home->genesis, NULL);
+    return cr_repair_ok(&job) && !members.is_alone && !members.others_are_quorum;
+}
+
+/* A log without its end, where `creto repair` leaves the decision to the operator. */
+static bool may_keep_short_log(const struct home *home, const struct cr_guard_record *record)
 {
     const struct cr_files *io = &cr_files_system;
     const struct cr_hash *id = &home->genesis.id;
     struct cr_store_failure failure;
-    return home->config.archive &&
+    return (home->config.archive || may_stall_chain(home)) &&
            cr_log_try_open(io, home->log.text, id, record->log_sequence, &failure) ==
                CR_ERR_CORRUPT &&
            cr_log_try_open(io, home->log.text, id, 0, &failure) == CR_OK;
@@ -272,7 +280,7 @@ static int run_guard_keep(const struct cr_command *command, int words, char **wo
     if (code == CR_EXIT_OK) code = open_guard(flag, path, &guard, &record);
     if (code != CR_EXIT_OK) return code;
     enum cr_err err = check_log_is_lost(&home, &failure);
-    if (err == CR_ERR_EXISTS && is_short_archive(&home, &record)) {
+    if (err == CR_ERR_EXISTS && may_keep_short_log(&home, &record)) {
         cr_log_mark_holes(home.log.text, &home.genesis.id);
         err = CR_OK;
     }

@@ -16,7 +16,7 @@ cr_layer(store
         repair/inspect.c repair/parts.c repair/patient_disk.c repair/supply.c
         repair/packing.c repair/records.c repair/records_executed.c repair/records_fetch.c
         repair/records_pending.c repair/records_serve.c repair/genuine.c repair/supply_log.c
-        rows/memtable.c rows/merge.c rows/rows.c rows/run.c
+        rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
         state/state_check.c state/state_peek.c

@@ -160,7 +160,7 @@ static void a_record_inside_a_torn_tail_is_cut_off(void **state)
     static const uint8_t unwritten[16 * 1024];
     struct cr_log *log;
     (void)state;
-    (void)end_with_imitation(7, 40 * 1024, 56 * 1024);
+    (void)end_with_imitation(7, (size_t)40 * 1024, (size_t)56 * 1024);
     file_write("log/00000000.seg", (size_t)48 * 1024, unwritten, sizeof unwritten);
     assert_int_equal(open_real("log", 5, &log), CR_OK);
     assert_int_equal(cr_log_durable(log), 5);

@@ -10,6 +10,7 @@
 #include "base/prefetch.h"
 #include "os/thread.h"
 #include "store/rows/merge.h"
+#include "store/rows/run_name.h"
 
 enum {
     RUNS_MAX = 256,
@@ -18,11 +19,7 @@ enum {
     ROWS_FOR_A_STEP = 16,     /* a merge of so many takes about as long as one step of a search */
     FORESEEN_STEPS_MIN = 256, /* of a new run; fewer are not worth a merge in advance */
     MERGED_BETWEEN_LOOKS = 4096, /* rows; then the thread looks for more urgent work */
-    NAME_BYTES = 32,
 };
-/* Runs that are being written: of new rows, and by a merge. */
-#define NEW_NAME     "new"
-#define MERGING_NAME "merging"
 /* Merges that searches pay for write at most two memtables, and so many times the bytes of new
  * runs. Otherwise anybody who may read could wear out the disk. */
 enum { PAID_TIMES_NEW = 8 };
@@ -74,36 +71,10 @@ struct cr_rows {
     struct deletion deletion;
 };
 
-static void name_of(uint32_t from, uint32_t to, char name[NAME_BYTES])
-{
-    (void)snprintf(name, NAME_BYTES, "%08" PRIu32 "-%08" PRIu32 ".run", from, to);
-}
-
-static bool parse_name(const char *name, uint32_t *from, uint32_t *to)
-{
-    char expected[NAME_BYTES];
-    char *end;
-    const unsigned long first = strtoul(name, &end, 10);
-    if (*end != '-') return false;
-    const unsigned long last = strtoul(end + 1, NULL, 10);
-    if (first > last || last > UINT32_MAX) return false;
-    *from = (uint32_t)first;
-    *to = (uint32_t)last;
-    name_of(*from, *to, expected);
-    return strcmp(name, expected) == 0;
-}
-
-bool cr_rows_is_foreign(const char *name)
-{
-    uint32_t from, to;
-    return !parse_name(name, &from, &to) && strcmp(name, NEW_NAME) != 0 &&
-           strcmp(name, MERGING_NAME) != 0;
-}
-
 static void delete_piece(struct cr_rows *rows, struct piece *piece)
 {
-    char name[NAME_BYTES];
-    name_of(piece->from, piece->to, name);
+    char name[CR_RUN_NAME_BYTES];
+    cr_run_name(piece->from, piece->to, name);
     cr_run_close(piece->run);
     /* If it stays, the next start deletes it. */
     if (!piece->replaced) (void)cr_files_remove(rows->options.io, rows->folder, name);
@@ -395,8 +366,8 @@ static enum cr_err create_run(struct cr_rows *rows, const char *name,
 static enum cr_err name_run(struct cr_rows *rows, const char *written, uint32_t from, uint32_t to,
                             struct piece **out, struct cr_store_failure *failure)
 {
-    char name[NAME_BYTES];
-    name_of(from, to, name);
+    char name[CR_RUN_NAME_BYTES];
+    cr_run_name(from, to, name);
     struct piece *piece = calloc(1, sizeof *piece);
     if (piece == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     piece->from = from;
@@ -436,7 +407,7 @@ static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out, uint32
     const uint32_t count = cr_memtable_sort(memory, sorted);
     const bool ordered = rows->options.weigh == NULL;
     const struct cr_run_counts counts = {.rows = count, .filtered = ordered ? 0 : count};
-    enum cr_err err = create_run(rows, NEW_NAME, &counts, &writer, failure);
+    enum cr_err err = create_run(rows, CR_RUN_NEW, &counts, &writer, failure);
     if (err == CR_OK) {
         struct cr_batch_record previous = {0};
         bool good = true;
@@ -450,7 +421,7 @@ static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out, uint32
         err = cr_run_finish(writer, failure);
     }
     free(sorted);
-    return err == CR_OK ? name_run(rows, NEW_NAME, rows->next, rows->next, out, failure) : err;
+    return err == CR_OK ? name_run(rows, CR_RUN_NEW, rows->next, rows->next, out, failure) : err;
 }
 
 static void add_piece(struct cr_rows *rows, struct piece *piece)
@@ -553,13 +524,13 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
     enum cr_err err = CR_OK;
     for (; err == CR_OK && runs.count < plan->count; runs.count++) {
         const struct piece *piece = pieces[runs.count];
-        char name[NAME_BYTES];
-        name_of(piece->from, piece->to, name);
+        char name[CR_RUN_NAME_BYTES];
+        cr_run_name(piece->from, piece->to, name);
         err = cr_run_stream_open(piece->run, rows->folder, name, &runs.cursors[runs.count]);
         most.rows += cr_run_counts(piece->run).rows;
         most.filtered += cr_run_counts(piece->run).filtered;
     }
-    err = err == CR_OK ? create_run(rows, MERGING_NAME, &most, &writer, failure)
+    err = err == CR_OK ? create_run(rows, CR_RUN_MERGING, &most, &writer, failure)
                        : fail_merge(rows, err, failure);
     if (err == CR_OK) {
         err = merge_into(rows, plan, &runs, writer, failure);
@@ -572,10 +543,11 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
         cr_run_stream_close(&runs.cursors[i]);
     if (err != CR_OK) {
         /* If it stays, the next start deletes it. */
-        (void)cr_files_remove(rows->options.io, rows->folder, MERGING_NAME);
+        (void)cr_files_remove(rows->options.io, rows->folder, CR_RUN_MERGING);
         return err;
     }
-    return name_run(rows, MERGING_NAME, pieces[0]->from, pieces[plan->count - 1]->to, out, failure);
+    return name_run(rows, CR_RUN_MERGING, pieces[0]->from, pieces[plan->count - 1]->to, out,
+                    failure);
 }
 
 /* With the lock: finds MERGED adjacent runs of which none is larger than the others together, and
@@ -906,7 +878,7 @@ static bool add_run(void *argument, const char *name)
     struct run_list *list = argument;
     struct cr_rows *rows = list->rows;
     uint32_t from, to;
-    if (!parse_name(name, &from, &to)) return true;
+    if (!cr_run_parse_name(name, &from, &to)) return true;
     struct piece *piece = calloc(1, sizeof *piece);
     if (piece == NULL || rows->pieces_count == RUNS_MAX) {
         free(piece);
@@ -937,8 +909,8 @@ static enum cr_err open_runs(struct cr_rows *rows, struct cr_store_failure *fail
     qsort(rows->pieces, rows->pieces_count, sizeof(struct piece *), compare_pieces);
     for (uint32_t i = 0; i < rows->pieces_count; i++) {
         struct piece *piece = rows->pieces[i];
-        char name[NAME_BYTES];
-        name_of(piece->from, piece->to, name);
+        char name[CR_RUN_NAME_BYTES];
+        cr_run_name(piece->from, piece->to, name);
         if (err == CR_OK && kept > 0 && piece->to <= rows->pieces[kept - 1]->to) {
             delete_piece(rows, piece);
             continue;
@@ -990,8 +962,8 @@ enum cr_err cr_rows_open(const char *path, const struct cr_hash *genesis_id,
     if (err == CR_OK) err = cr_files_open_folder(options->io, path, &rows->folder, failure);
     if (err == CR_OK) err = list_runs(rows, failure);
     if (err == CR_OK) err = open_runs(rows, failure);
-    if (err == CR_OK && cr_files_has(options->io, rows->folder, MERGING_NAME))
-        (void)cr_files_remove(options->io, rows->folder, MERGING_NAME); /* of a crash */
+    if (err == CR_OK && cr_files_has(options->io, rows->folder, CR_RUN_MERGING))
+        (void)cr_files_remove(options->io, rows->folder, CR_RUN_MERGING); /* of a crash */
     if (err == CR_OK && !options->no_thread &&
         !cr_thread_start(&rows->thread, "cr-rows", work, rows))
         err = cr_store_fail(failure, CR_ERR_FULL, "cannot start a thread");

@@ -257,6 +257,7 @@ struct cr_last_copy cr_last_copy_find(struct cr_repair_job *job, const struct cr
     c.original = (struct cr_holdings){.job = job, .genesis_id = *id};
     c.node = c.backup =
         (struct cr_holdings){.job = job, .genesis_id = *id, .original = &c.original};
+    c.keeps_log = c.repair == 0 && deletion->former->is_archive;
     if (c.repair > 0)
         read_repair_and_node(&c, deletion->genesis);
     else

@@ -154,10 +154,45 @@ static void print_backup(const struct wishes *wishes, const struct cr_backup *ba
 
 /* ---- create ---- */
 
+/* Two backups can end with the same commit, and the first one was kept as a last copy. */
+static int save_former(struct cr_backup_job *job, const struct cr_backup *older)
+{
+    const uint64_t until = cr_backup_commit(older);
+    struct cr_backup kept = {0};
+    const enum cr_err err = cr_backup_manifest_load(job, until, &kept, &(bool){false});
+    const bool is_other = err == CR_OK && kept.number != older->number;
+    cr_backup_free(&kept);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return fail_job(job, err);
+    if (!is_other) return fail_job(job, cr_backup_manifest_save(job, until, older));
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "the backup in %s has commits that this node does not have, and another "
+                       "one is kept under its name: use another folder, or give that one up with "
+                       "'creto backup forget --until %" PRIu64 "'",
+                       job->folder, until);
+}
+
+/* This reads both backups in full. Without new holes, the floors tell which commits leave the log. */
+static int keep_last_copy(struct cr_backup_job *folder, const struct cr_backup *older,
+                          const struct cr_backup *backup)
+{
+    struct cr_cli_job run;
+    struct cr_repair_job *job = cr_cli_job_init(&run, NULL);
+    struct cr_backup_job reading = *folder;
+    const struct cr_last_copy last = cr_last_copy_find(
+        job, &(struct cr_deletion){.former = older, .backup = backup, .folder = &reading});
+    if (!cr_repair_ok(job) || last.what[0] == 0) return cr_cli_job_result(job);
+    const int code = save_former(folder, older);
+    if (code != CR_EXIT_OK) return code;
+    return cr_cli_fail(CR_EXIT_OK,
+                       "the log of this node is damaged, and only the former backup has %s; it is "
+                       "kept for 'creto backup restore --until %" PRIu64 "'",
+                       last.what, cr_backup_commit(older));
+}
+
 static int keep_older(struct cr_backup_job *job, const struct cr_backup *older)
 {
     const uint64_t until = cr_backup_commit(older);
-    const int code = fail_job(job, cr_backup_manifest_save(job, until, older));
+    const int code = save_former(job, older);
     if (code != CR_EXIT_OK) return code;
     return cr_cli_fail(CR_EXIT_OK,
                        "the former backup has commits that the node no longer has, so it is "
@@ -183,7 +218,10 @@ static int create(struct wishes *wishes, const struct cr_config *config, struct 
     err = cr_backup_create(job, older, backup);
     code = fail_job(job, err);
     if (code == CR_EXIT_OK) code = cr_cli_home_stage(job, config, older, backup);
-    if (code == CR_EXIT_OK && job->needs_older) code = keep_older(job, older);
+    if (code == CR_EXIT_OK && job->needs_older)
+        code = keep_older(job, older);
+    else if (code == CR_EXIT_OK && job->has_new_holes)
+        code = keep_last_copy(job, older, backup);
     if (code == CR_EXIT_OK) code = fail_job(job, cr_backup_manifest_save(job, 0, backup));
     if (code == CR_EXIT_OK) code = cr_cli_home_commit(job, backup);
     /* Chunks of a failed backup would fill the disk, but they help the next try with a busy

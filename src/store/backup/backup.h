@@ -101,9 +101,10 @@ struct cr_backup_job {
 
     /* Results. */
     uint64_t new_bytes, history_bytes;
-    uint64_t damaged; /* how many findings were damage in the backup */
-    bool has_unread;  /* create: it has taken over something without reading it */
-    bool needs_older; /* create, with `allows_gaps`: only `older` has some commits, so keep it */
+    uint64_t damaged;   /* how many findings were damage in the backup */
+    bool has_unread;    /* create: it has taken over something without reading it */
+    bool has_new_holes; /* create: its log has damage where that of `older` may have none */
+    bool needs_older;   /* create, with `allows_gaps`: only `older` has some commits, so keep it */
     struct cr_store_failure failure;
 
     /* Private. */

@@ -14,6 +14,7 @@
 #include "store/repair/inspect.h"
 #include "store/repair/patient_disk.h"
 #include "store/repair/records.h"
+#include "store/repair/rescue.h"
 #include "store/repair/supply.h"
 
 void cr_repair_init(struct cr_repair *r, struct cr_repair_job *job,
@@ -422,6 +423,33 @@ static void apply_to_log(struct cr_repair *r)
     supply_records(r, true);
 }
 
+/* Whether the plan takes away one of the two sources of pieces, and leaves the history as it is. */
+static bool strands_commits(const struct cr_repair *r)
+{
+    const json_t *record = r->plan.record;
+    for (size_t i = 0; i < cr_aside_moves_count(record); i++)
+        if (cr_part_of(cr_aside_move(record, i).to) == CR_PART_HISTORY) return false;
+    return !cr_aside_has_part(record, CR_PART_HISTORY) &&
+           (cr_aside_has_part(record, CR_PART_LOG) || cr_aside_has_part(record, CR_PART_STATE));
+}
+
+/* A failure does not end the repair, because its cause may be what is being repaired. The results
+ * of a node that has halted may be wrong. */
+static void rescue_history(const struct cr_repair *r)
+{
+    struct cr_repair_job job = *r->job;
+    struct cr_store_failure failure;
+    if (!cr_repair_ok(&job) || !strands_commits(r) || cr_repair_has_part(&job, CR_PART_HALT))
+        return;
+    const struct cr_reach reach = cr_reach_find(&job, &r->genesis->id, 0);
+    if (cr_repair_ok(&job) && (reach.log.commit == 0 || reach.state.commit == 0)) return;
+    if (cr_rescue_history(job.config->data, r->genesis, &failure) == CR_OK) return;
+    cr_repair_warn(&job,
+                   "warning: the newest commits did not reach the history, so the node needs a "
+                   "peer or a backup that has them: %s",
+                   failure.text);
+}
+
 void cr_repair_apply(struct cr_repair *r)
 {
     struct cr_repair_job *job = r->job;
@@ -431,6 +459,7 @@ void cr_repair_apply(struct cr_repair *r)
         cr_stopped_set_aside(job, cr_repair_path("%s/" CR_EPOCHS_FILE, job->config->home).text);
     if (r->makes_first_segment)
         cr_repair_write(job, cr_repair_in_data(job, CR_REPAIR_FIRST_SEGMENT).text, "", 0, true);
+    rescue_history(r);
     apply_to_log(r);
     if (r->pieces.count > 0) stage_pieces(r, &r->supply, &r->pieces);
     const struct cr_store_failure replay = replay_backup(r);

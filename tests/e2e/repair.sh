@@ -44,7 +44,9 @@ mends() { # mends FILE OFFSET STEP
     fresh_copy && flip "$copy/data/$1" "$2" && before=$(files) || return
     fails_with 4 "plan     $3" repair && equal "$(files)" "$before" || return
     works repair --apply && [ "$(files)" != "$before" ] || return
-    works repair --undo 1 --apply && equal "$(files | grep -v /index/)" "$(grep -v /index/ <<<"$before")"
+    works repair --undo 1 --apply || return
+    # Only the index may differ, and there may be new pieces, whose lines begin with a tab.
+    equal "$(comm -3 <(echo "$before") <(files) | grep -vP '/index/|^\t.*\.piece$')" ''
 }
 fresh_copy && flip "$copy/data/log/00000000.seg" 100
 check 'a damaged record is left to the node' fails_with 4 'plan     tell the node to repair' repair

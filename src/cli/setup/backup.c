@@ -171,7 +171,7 @@ static int save_former(struct cr_backup_job *job, const struct cr_backup *older)
                        job->folder, until);
 }
 
-/* This reads both backups in full. Without new holes, the floors tell which commits leave the log. */
+/* This reads both backups in full. Without new holes, the floors tell what leaves the log. */
 static int keep_last_copy(struct cr_backup_job *folder, const struct cr_backup *older,
                           const struct cr_backup *backup)
 {

@@ -192,9 +192,9 @@ enum cr_err cr_backup_create(struct cr_backup_job *job, const struct cr_backup *
     if (copy.data < 0) return cr_store_fail_errno(&job->failure, "open folder", job->data);
     enum cr_err err = cr_backup_begin(job, true);
     if (err == CR_OK) err = copy_all(&copy);
-    job->has_new_holes = copy.damaged_until > 0;
     out->number = older->number + 1;
     cr_backup_end(job);
     close(copy.data);
+    job->has_new_holes = copy.damaged_until > 0;
     return err;
 }

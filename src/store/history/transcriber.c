@@ -17,7 +17,7 @@ struct cr_transcriber {
     struct cr_state_reader *reader;
     struct cr_piece_writer *writer; /* NULL: no piece is begun */
     bool is_complete;               /* that piece is */
-    bool drains;
+    bool drains, needs_proof;
     uint64_t unreadable;      /* a commit that could not be read; a piece ends before it */
     uint64_t summaries_epoch; /* this one and all later ones have summaries */
     struct cr_commit_walk walk;
@@ -123,6 +123,14 @@ static enum cr_err begin_piece(struct cr_transcriber *t, uint64_t first)
     return t->writer ? CR_OK : CR_ERR_FULL;
 }
 
+static void leave_to_peers(struct cr_history *h, uint64_t last)
+{
+    pthread_mutex_lock(&h->lock);
+    h->unreadable = last;
+    h->is_settled = false;
+    pthread_mutex_unlock(&h->lock);
+}
+
 /* The piece is written again up to the commit before. Then that commit is left to the peers. */
 static void give_up(struct cr_transcriber *t, const struct cr_gap *gap, uint64_t commit)
 {
@@ -132,10 +140,8 @@ static void give_up(struct cr_transcriber *t, const struct cr_gap *gap, uint64_t
     const bool is_again = t->unreadable == commit;
     t->unreadable = commit;
     if (!is_again) return;
-    pthread_mutex_lock(&h->lock);
-    h->unreadable = gap->is_repair ? gap->range.last : commit;
-    h->is_settled = false;
-    pthread_mutex_unlock(&h->lock);
+    leave_to_peers(h, gap->is_repair ? gap->range.last : commit);
+    if (t->needs_proof) return;
     cr_report(CR_LOG_LEVEL_ERROR, "store", "history-gap",
               "commit=%" PRIu64 " text=\"the log is damaged here; the history of this commit is "
               "fetched from a peer, if one has it\"",
@@ -180,13 +186,23 @@ static enum cr_err add_some(struct cr_transcriber *t, const struct cr_gap *gap)
     if (!cr_state_reader_head(t->reader, &head) || (cr_hash_is_zero(&head.results) && !t->drains) ||
         head.index < gap->range.first)
         return CR_ERR_NOT_FOUND;
+    /* Without its floor, a log seems to have all pruned commits. No file is begun for these. */
+    if (t->needs_proof &&
+        !cr_state_reader_commit(t->reader, gap->range.first, &(struct cr_commit_row){0})) {
+        leave_to_peers(t->history, gap->range.first);
+        return CR_OK;
+    }
     const enum cr_err err = t->writer ? CR_OK : begin_piece(t, gap->range.first);
     return err == CR_OK ? add_commits(t, gap, head.index) : err;
 }
 
 static enum cr_err end_piece(struct cr_transcriber *t, struct cr_store_failure *failure)
 {
-    const enum cr_err err = cr_history_add(t->history, t->writer, CR_FROM_LOG, failure);
+    enum cr_err err = CR_OK;
+    if (t->needs_proof && t->writer->chain.is_broken)
+        leave_to_peers(t->history, t->writer->chain.last.index);
+    else
+        err = cr_history_add(t->history, t->writer, CR_FROM_LOG, failure);
     drop_piece(t);
     return err;
 }
@@ -215,14 +231,25 @@ enum cr_err cr_transcriber_step(struct cr_transcriber *t, struct cr_store_failur
                          gap.range.first, t->history->path, cr_err_text(err));
 }
 
-enum cr_err cr_transcriber_drain(struct cr_transcriber *t, struct cr_store_failure *failure)
+static enum cr_err write_all(struct cr_transcriber *t, struct cr_store_failure *failure)
 {
     enum cr_err err = CR_OK;
-    t->drains = true;
     while (err == CR_OK)
         err = cr_transcriber_step(t, failure);
     if (err != CR_ERR_NOT_FOUND) return err;
     return t->writer ? end_piece(t, failure) : CR_OK;
+}
+
+enum cr_err cr_transcriber_drain(struct cr_transcriber *t, struct cr_store_failure *failure)
+{
+    t->drains = true;
+    return write_all(t, failure);
+}
+
+enum cr_err cr_transcriber_rescue(struct cr_transcriber *t, struct cr_store_failure *failure)
+{
+    t->needs_proof = true;
+    return write_all(t, failure);
 }
 
 struct cr_transcriber *cr_transcriber_new(struct cr_history *history, struct cr_state_db *db)

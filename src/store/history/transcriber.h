@@ -19,5 +19,9 @@ CR_MUST_CHECK enum cr_err cr_transcriber_step(struct cr_transcriber *transcriber
 /* Makes all executed commits durable, although their epoch has not ended. */
 CR_MUST_CHECK enum cr_err cr_transcriber_drain(struct cr_transcriber *transcriber,
                                                struct cr_store_failure *failure);
+/* The same, but it writes only pieces that their digests prove. Others give no receipts, and would
+ * keep the node from fetching better ones. */
+CR_MUST_CHECK enum cr_err cr_transcriber_rescue(struct cr_transcriber *transcriber,
+                                                struct cr_store_failure *failure);
 
 #endif

@@ -62,6 +62,11 @@ CR_MUST_CHECK enum cr_err cr_log_restore_header_before(struct cr_log *log,
 
 /* ---- log_open.c ---- */
 
+/* Opens any remains of a log, only for cr_log_read and cr_log_floor. It takes no lock and changes
+ * nothing. A damaged floor counts as none. */
+CR_MUST_CHECK enum cr_err cr_log_open_to_read(const struct cr_files *io, const char *path,
+                                              const struct cr_hash *genesis_id, struct cr_log **out,
+                                              struct cr_store_failure *failure);
 /* Returns what cr_log_open would, but takes no lock and changes nothing. */
 CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char *path,
                                           const struct cr_hash *genesis_id,

@@ -588,6 +588,26 @@ enum cr_err cr_log_try_open(const struct cr_files *io, const char *path,
     return cr_log_try_open_with(path, genesis_id, durable_sequence, &options, failure);
 }
 
+enum cr_err cr_log_open_to_read(const struct cr_files *io, const char *path,
+                                const struct cr_hash *genesis_id, struct cr_log **out,
+                                struct cr_store_failure *failure)
+{
+    struct cr_log_options options = cr_log_options_default;
+    options.io = io;
+    struct cr_log *log = new_log(path, genesis_id, &options);
+    if (log == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    log->folder = log->files.folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    if (log->folder < 0) {
+        const enum cr_err err = cr_store_fail_errno(failure, "open", path);
+        cr_log_close(log);
+        return err;
+    }
+    if (cr_log_floor_load(log) != CR_OK) log->floor = (struct cr_log_floor){0};
+    log->written = UINT64_MAX; /* each read checks its record */
+    *out = log;
+    return CR_OK;
+}
+
 void cr_log_mark_holes(const char *path, const struct cr_hash *genesis_id)
 {
     const struct cr_log_options *options = &cr_log_options_default;

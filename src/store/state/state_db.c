@@ -175,6 +175,11 @@ static void mark_as_converted(const struct cr_state_db *db)
     cr_files_close(io, fd);
 }
 
+static bool is_read_only(const struct cr_state_db *db)
+{
+    return db->options.file_bytes == CR_BATCH_FILES_READ_ONLY;
+}
+
 static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_store_failure *failure)
 {
     bool has_old = false, condemned = false;
@@ -182,6 +187,9 @@ static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_sto
     if (err == CR_OK) err = cr_state_has_file(db, "data.mdb", &has_old, failure);
     if (err == CR_OK) err = cr_state_has_file(db, CR_STATE_CONDEMNED, &condemned, failure);
     if (err != CR_OK) return err;
+    if (is_read_only(db) && condemned)
+        return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
+    if (is_read_only(db)) return open_parts(db, UINT64_MAX, failure);
     (void)cr_files_remove(db->options.io, db->folder, CR_STATE_SAVING); /* left by a kill */
     if (has_old) {
         err = cr_aside_make(db, NULL, failure);
@@ -301,7 +309,7 @@ void cr_state_db_close(struct cr_state_db *db)
     if (db == NULL) return;
     CR_ASSERT(db->readers == 0);
     if (db->executing) cr_state_db_cancel(db);
-    if (db->files != NULL && !db->importing &&
+    if (db->files != NULL && !db->importing && !is_read_only(db) &&
         !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         cr_rows_end_merges(db->rows);
         if (cr_state_save(db, &failure) != CR_OK) { /* the next start replays more */

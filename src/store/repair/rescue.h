@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* rescue.h: completes the history of a stopped node before its log and its state are parted. A
+ * piece needs the transactions of the one and the results of the other (docs/spec/repairs.md). */
+#ifndef CR_STORE_REPAIR_RESCUE_H
+#define CR_STORE_REPAIR_RESCUE_H
+
+#include "ledger/genesis.h"
+#include "store/files.h"
+
+/* The caller has locked the folder `data`. Log and state may be damaged, and are only read. */
+CR_MUST_CHECK enum cr_err cr_rescue_history(const char *data, const struct cr_genesis *genesis,
+                                            struct cr_store_failure *failure);
+
+#endif

@@ -3,7 +3,7 @@
 # Whole nodes on simulated machines (docs/internals/simulator-nodes.md).
 cr_rarely_sanitized()
 set(sources advice.c commands.c damage.c disk.c http.c keys.c kernel.c machine.c main.c memory.c naive.c
-    network.c operator.c paths.c payers.c readers.c sweep.c threads.c holes.c world.c)
+    network.c operator.c paths.c payers.c readers.c stops.c sweep.c threads.c holes.c world.c)
 cr_program(creto-sim-nodes SOURCES ${sources} USES node repair cli)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
 foreach(source ${sources})
@@ -19,5 +19,6 @@ if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     cr_test(sim.nodes_contracts COMMAND creto-sim-nodes --contracts --seed 3 --steps 3 TIMEOUT 300)
     cr_test(sim.nodes_holes COMMAND creto-sim-nodes --holes --seed 0 --count 40 TIMEOUT 300)
     cr_test(sim.nodes_damage COMMAND creto-sim-nodes --damage --seed 0 --count 80 TIMEOUT 600)
+    cr_test(sim.nodes_stops COMMAND creto-sim-nodes --clean-stops --seed 0 --count 16 TIMEOUT 300)
     cr_test(sim.nodes_twice COMMAND creto-sim-nodes --seed 100 --steps 2 --twice TIMEOUT 300)
 endif()

@@ -10,13 +10,14 @@
 
 #include "holes.h"
 #include "operator.h"
+#include "stops.h"
 #include "sweep.h"
 
 enum { EXIT_USAGE = 2, STEPS_MAX = 200 };
 
 struct arguments {
     uint64_t seed, count, steps;
-    bool contracts, damage, holes, trace, twice, stop;
+    bool contracts, damage, holes, stops, trace, twice, stop;
 };
 
 static _Noreturn void exit_with_usage(FILE *out, int code)
@@ -28,6 +29,7 @@ static _Noreturn void exit_with_usage(FILE *out, int code)
           "  --contracts protocol 3: clients also deploy and call\n"
           "  --damage    the sweep of damage, with repairs, backups and recoveries\n"
           "  --holes     holes in a log, which peers must fill\n"
+          "  --clean-stops  one of three validators stops, and loses its data\n"
           "  --trace     print the faults and the logs of all nodes\n"
           "  --twice     run each seed twice, and compare the traces\n"
           "  --stop      end at the first seed that fails\n",
@@ -45,17 +47,13 @@ static uint64_t parse_number(const char *text)
 
 static struct arguments parse_arguments(int argc, char **argv)
 {
-    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-                                            {"count", required_argument, NULL, 'c'},
-                                            {"steps", required_argument, NULL, 'n'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"twice", no_argument, NULL, '2'},
-                                            {"stop", no_argument, NULL, 'x'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"contracts", no_argument, NULL, 'k'},
-                                            {"damage", no_argument, NULL, 'd'},
-                                            {"holes", no_argument, NULL, 'o'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 's'},  {"count", required_argument, NULL, 'c'},
+        {"steps", required_argument, NULL, 'n'}, {"trace", no_argument, NULL, 't'},
+        {"twice", no_argument, NULL, '2'},       {"stop", no_argument, NULL, 'x'},
+        {"help", no_argument, NULL, 'h'},        {"contracts", no_argument, NULL, 'k'},
+        {"damage", no_argument, NULL, 'd'},      {"holes", no_argument, NULL, 'o'},
+        {"clean-stops", no_argument, NULL, 'p'}, {0}};
     struct arguments arguments = {.seed = 1, .count = 1, .steps = 6};
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
@@ -65,6 +63,7 @@ static struct arguments parse_arguments(int argc, char **argv)
         case 'k': arguments.contracts = true; break;
         case 'd': arguments.damage = true; break;
         case 'o': arguments.damage = arguments.holes = true; break;
+        case 'p': arguments.damage = arguments.stops = true; break;
         case 't': arguments.trace = true; break;
         case '2': arguments.twice = true; break;
         case 'x': arguments.stop = true; break;
@@ -106,6 +105,8 @@ static bool run_seed(const struct arguments *arguments, uint64_t seed)
     seed_world(seed, 0);
     if (arguments->holes)
         cr_holes_run();
+    else if (arguments->stops)
+        cr_stops_run();
     else if (arguments->damage)
         cr_sweep_run();
     else
@@ -137,7 +138,9 @@ static bool has_seeds_left(const struct arguments *arguments)
 static void count_failure(const struct arguments *arguments)
 {
     fprintf(stderr, "  replay: creto-sim-nodes --seed 0x%" PRIx64, next_seed(arguments));
-    if (arguments->damage)
+    if (arguments->stops)
+        fputs(" --clean-stops --trace\n", stderr);
+    else if (arguments->damage)
         fprintf(stderr, " --%s --trace\n", arguments->holes ? "holes" : "damage");
     else
         fprintf(stderr, " --steps %" PRIu64 "%s --trace\n", arguments->steps,
@@ -165,7 +168,10 @@ static void sweep_next_network(const struct arguments *arguments)
     const pid_t child = fork();
     if (child == 0) {
         seed_world(network * CR_SWEEP_SEEDS_PER_NETWORK, 1);
-        cr_sweep_prepare(arguments->holes ? cr_holes_network(network) : network);
+        if (arguments->stops)
+            cr_sweep_prepare(CR_STOPS_NETWORK);
+        else
+            cr_sweep_prepare(arguments->holes ? cr_holes_network(network) : network);
         while (has_seeds_left(arguments) &&
                next_seed(arguments) / CR_SWEEP_SEEDS_PER_NETWORK == network)
             run_next_seed(arguments);
@@ -191,7 +197,7 @@ int main(int argc, char **argv)
         else
             run_next_seed(&arguments);
     }
-    if (arguments.damage && !arguments.holes) cr_sweep_print();
+    if (arguments.damage && !arguments.holes && !arguments.stops) cr_sweep_print();
     printf("reached:");
     CR_WORLD_COUNTS(PRINT_COUNT)
     printf("\n%" PRIu64 " seeds held, %" PRIu64 " failed\n", results->held, results->failed);

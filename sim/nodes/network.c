@@ -37,7 +37,7 @@ struct cr_net {
 /* The seat of a validator is the number of its machine. */
 static struct cr_net *nets[CR_MACHINES];
 static uint64_t connections[CR_MACHINES][CR_MACHINES], connections_total; /* numbers; 0: down */
-static uint64_t isolated_until_us[CR_MACHINES], fetched_bytes[CR_MACHINES];
+static uint64_t isolated_until_us[CR_MACHINES], delay_us[CR_MACHINES], fetched_bytes[CR_MACHINES];
 static enum cr_provider liar_provider;
 
 void cr_network_set_provider(enum cr_provider provider)
@@ -48,6 +48,11 @@ void cr_network_set_provider(enum cr_provider provider)
 void cr_network_isolate(uint32_t machine, uint64_t for_us)
 {
     isolated_until_us[machine] = cr_world.now_us + for_us;
+}
+
+void cr_network_delay(uint32_t machine, uint64_t by_us)
+{
+    delay_us[machine] = by_us;
 }
 
 uint64_t cr_network_fetched_bytes(uint32_t machine)
@@ -121,7 +126,8 @@ enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr_net_class cla
     struct frame *frame = cr_world_take(sizeof *frame + block->bytes_count);
     frame->connection = net->known[peer];
     /* Whole milliseconds, so that a turn of the receiver often takes several frames. */
-    frame->due_us = ((cr_world.now_us + cr_draw(DELAY_US_MAX)) / CR_MS + 1) * CR_MS;
+    frame->due_us =
+        ((cr_world.now_us + delay_us[self] + cr_draw(DELAY_US_MAX)) / CR_MS + 1) * CR_MS;
     frame->count = block->bytes_count;
     memcpy(frame->bytes, block->bytes, frame->count);
     if (self == CR_LIAR && !falsify_answer(liar_provider, frame)) {
@@ -264,6 +270,11 @@ void cr_net_drop_replaced_keys(struct cr_net *net)
 void cr_net_peer_stats(const struct cr_net *net, uint32_t peer, struct cr_net_peer_stats *out)
 {
     *out = (struct cr_net_peer_stats){.up = net->known[peer] != 0, .rtt_us = DELAY_US_MAX};
+    for (uint32_t i = 0; nets[peer] && i < CR_NET_CLASSES; i++) {
+        const struct stream *stream = &nets[peer]->incoming[net->config.self][i];
+        for (const struct frame *frame = stream->first; frame; frame = frame->next)
+            if (frame->connection == net->known[peer]) out->queued_bytes += frame->count;
+    }
 }
 
 void cr_net_stats(const struct cr_net *net, struct cr_net_stats *out)

@@ -17,6 +17,8 @@ enum cr_provider {
 
 void cr_network_set_provider(enum cr_provider provider);
 void cr_network_isolate(uint32_t machine, uint64_t for_us);
+/* All that the machine sends from now on takes so much longer. */
+void cr_network_delay(uint32_t machine, uint64_t by_us);
 /* All that was sent to a machine so far, except the stream of consensus. */
 uint64_t cr_network_fetched_bytes(uint32_t machine);
 

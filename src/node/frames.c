@@ -78,6 +78,7 @@ bool cr_node_on_frame(void *context, uint32_t peer, enum cr_net_class class, con
 {
     const struct cr_node *node = context;
     (void)class;
+    if (node->stopping) return true; /* the host may have failed, and must begin nothing new */
     return cr_host_on_frame(node->host, peer, bytes, count);
 }
 
@@ -92,7 +93,7 @@ void cr_node_on_peer(void *context, uint32_t peer, bool up, const char *reason)
     else
         cr_report(CR_LOG_LEVEL_INFO, "net", "peer-down", "validator=%s reason=%s", name,
                   cr_report_quote(reason ? reason : "", quoted, sizeof quoted));
-    cr_host_on_peer(node->host, peer, up);
+    if (!node->stopping) cr_host_on_peer(node->host, peer, up);
 }
 
 void cr_node_on_net_report(void *context, const char *text)

@@ -28,6 +28,7 @@ enum {
     STATUS_PERIOD_US = 100 * 1000,
     IDLE_STATUS_PERIOD_US = 500 * 1000,
     LAST_DRAFT_US = 5 * 1000 * 1000,
+    LAST_FRAMES_US = 2 * 1000 * 1000,
     HISTORY_STEP_BYTES = 512 * 1024,
     CHORES_US = 20 * 1000, /* longer than a transaction takes among near validators */
 };
@@ -285,6 +286,29 @@ static void finish_vertex(struct cr_node *node)
     cr_net_flush(node->net, cr_now_us());
 }
 
+static bool has_frames_in_flight(const struct cr_node *node)
+{
+    for (uint32_t peer = 0; peer < node->view->committee.validators_count; peer++) {
+        struct cr_net_peer_stats stats;
+        if (!cr_authors_has(&node->view->up, peer)) continue;
+        cr_net_peer_stats(node->net, peer, &stats);
+        if (stats.queued_bytes > 0) return true;
+    }
+    return false;
+}
+
+/* A connection that is closed loses what was not acknowledged. This node may have committed with
+ * its last vertex, and then the peers need that one to make the same commit. */
+static void deliver_last_frames(struct cr_node *node)
+{
+    const uint64_t end_us = cr_now_us() + LAST_FRAMES_US;
+    while (has_frames_in_flight(node) && cr_now_us() < end_us) {
+        (void)poll(NULL, 0, 1);
+        cr_net_run(node->net, cr_now_us());
+        cr_net_flush(node->net, cr_now_us());
+    }
+}
+
 static int loop(struct cr_node *node)
 {
     node->now_us = node->commit_us = cr_now_us();
@@ -309,6 +333,7 @@ static int loop(struct cr_node *node)
     turn_until_stop(node, turn);
     finish_vertex(node);
     atomic_store_explicit(&node->accepting, false, memory_order_release);
+    if (!node->view->twin) deliver_last_frames(node);
     if (node->exit_code == CR_EXIT_OK && node->view->halted) return CR_EXIT_HALT;
     if (node->exit_code == CR_EXIT_OK && node->view->twin) return CR_EXIT_TWIN;
     return node->exit_code;

@@ -15,7 +15,11 @@ enum {
     QUIET_US = 5 * 1000 * 1000, /* between two questions while there is nothing to sign */
 };
 
-#define AWAY_TEXT "waits for its signer, which does not answer: see docs/guides/signer.md"
+static const char *explain_away(const struct cr_consensus_key *key)
+{
+    return key->is_full ? "waits for its signer, whose disk is full: free space or inodes there"
+                        : "waits for its signer, which does not answer: see docs/guides/signer.md";
+}
 
 static uint8_t *bytes_of(struct cr_node *node, uint32_t body)
 {
@@ -48,7 +52,7 @@ const char *cr_node_explain_signer(const struct cr_node *node)
 {
     if (cr_node_awaits_old_signer(node))
         return "waits for the signer of its old key to certify it: see docs/guides/signer.md";
-    return node->consensus_key->is_away ? AWAY_TEXT : NULL;
+    return node->consensus_key->is_away ? explain_away(node->consensus_key) : NULL;
 }
 
 /* ---- at the start, and with a new key ---- */
@@ -93,9 +97,9 @@ enum cr_err cr_node_await_signer(struct cr_node *node)
 {
     enum cr_err err = cr_node_ask_signer(node, node->consensus_key);
     if (!node->consensus_key->is_away) return err;
-    show_reason(node, AWAY_TEXT);
     say_away(node, node->failure.text);
     while (node->consensus_key->is_away) {
+        show_reason(node, explain_away(node->consensus_key));
         cr_supervisor_turn(cr_now_us());
         cr_node_read_signals(node);
         if (node->stopping) return CR_OK;

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node and its signer vote on epochs without free space or inodes, and the node says what is short.
+# A signer that could not reserve its space goes on when there is room.
 # Method: a lone validator has its keys, its signer and its history on a tmpfs each. Skipped without the right to mount.
 if [ -z "${IN_NAMESPACE:-}" ]; then
     unshare -m true 2>/dev/null || { echo 'skipped: namespaces need root'; exit 77; }
@@ -50,3 +51,21 @@ check 'no vote has failed' eval '! grep not-signed node0/node.log'
 check 'the log has warned' grep -q 'disk-fills.*node0/keys' node0/node.log
 take_inodes node0/data/history
 expect_shortage inodes data/history
+rm node0/data/history/other*
+
+awaits_room() { [[ $(field 0 .not_ready_because) = *'signer, whose disk is full'* ]]; }
+for resource in space inodes; do
+    kill "${started[@]}" && wait "${started[@]}"
+    rm signer/socket signer/*.headers # as before the first use of the key
+    "$creto" signer start signer 2>signer.log &
+    started=($!)
+    must 'the signer starts again' wait_until 20 test -S signer/socket
+    "take_$resource" signer
+    "$creto" start --home node0 2>node0/node.log &
+    started+=($!)
+    check "the node waits for a signer without $resource" wait_until 20 awaits_room
+    check 'its log says why' wait_until 20 grep -q 'signer-away.*is full: free space' node0/node.log
+    check 'so does that of the signer' grep -q "the disk of 'signer' is full" signer.log
+    rm signer/other*
+    check 'both go on when there is room' eval 'wait_until 20 is_ready 0 && certifies'
+done

@@ -58,7 +58,7 @@ mount --move node0/data/log away && cp -a away/. node0/data/log && umount away
 check 'it runs after disks were given up, replaced and emptied' runs
 
 start_signer() {
-    timeout 120 "$creto" signer start signer 2>>signer.log &
+    timeout 120 "$creto" signer start signer "$@" 2>>signer.log &
     wait_until 20 test -S signer/socket
 }
 mkdir -m 700 signer
@@ -68,3 +68,17 @@ wait $!
 check 'it exits when the disk arrives' equal $? 74
 umount signer
 check 'and leaves nothing below it' equal "$(ls -A signer)" ''
+
+new_disk signer
+must 'a signer gets a key on its disk' eval 'start_signer && works "$creto" signer add signer --home node0'
+kill $! && wait $!
+rm signer/socket && mount --move signer away
+ln -s none link
+for folder in signer signer/below link; do
+    command=(signer start "$folder" --late-disks)
+    check "a signer that expects its disk leaves $folder alone" refuses 'is its disk mounted'
+done
+mount --move away signer
+must 'it starts when the disk is there' start_signer --late-disks
+check 'and has its key' works "$creto" signer add signer --home node0
+kill $! && wait $!

@@ -8,15 +8,27 @@
 
 #include "cli/cli.h"
 #include "cli/passphrase.h"
+#include "node/mounts.h"
 #include "node/signer/consensus_key.h"
 #include "node/signer/process.h"
 
 static int run_signer_start(const struct cr_command *command, int words, char **word)
 {
     static struct cr_words folder;
-    const struct cr_option list[] = {CR_OPT_KEPT_PASSPHRASE};
+    bool expects_disks = false;
+    const struct cr_option list[] = {
+        CR_OPT_KEPT_PASSPHRASE,
+        CR_OPT_SWITCH("late-disks", &expects_disks,
+                      "exit with 74 if the folder is missing or empty"),
+    };
     const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
     if (code >= 0) return code;
+    if (expects_disks && cr_folder_is_bare(folder.list[0])) {
+        return cr_cli_fail(
+            CR_EXIT_IO,
+            "%s shows no key: is its disk mounted? Start a new signer without --late-disks",
+            folder.list[0]);
+    }
     if (!cr_passphrase_keep()) return CR_EXIT_USAGE;
     return cr_signer_process_run(folder.list[0], cr_passphrase_repeat(NULL));
 }

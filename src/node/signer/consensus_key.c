@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/signer/process.h"
 #include "os/clock.h"
 #include "os/report.h"
 
@@ -123,19 +124,23 @@ static bool send_request(const struct cr_consensus_key *key, int *connection,
 }
 
 /* CR_ERR_BUSY and CR_ERR_UNAVAILABLE have errno, and no failure. A signature that was spoiled on
- * its way counts as no answer. */
+ * its way counts as no answer, and so does a full disk. */
 static enum cr_err receive_answer(const struct cr_consensus_key *key, int connection,
                                   struct cr_key_request *request, int wait_ms,
                                   union cr_key_answer *out, struct cr_store_failure *failure)
 {
-    uint8_t is_refused = 0;
-    struct iovec parts[] = {{&is_refused, 1}, {out, sizeof *out}};
+    uint8_t verdict = CR_SIGNER_DONE;
+    struct iovec parts[] = {{&verdict, 1}, {out, sizeof *out}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
     errno = ETIMEDOUT;
     if (poll(&(struct pollfd){.fd = connection, .events = POLLIN}, 1, wait_ms) != 1)
         return CR_ERR_BUSY;
     const ssize_t count = recvmsg(connection, &message, 0) - 1;
-    if (count >= 0 && is_refused) {
+    if (count >= 0 && verdict == CR_SIGNER_FULL) {
+        errno = ENOSPC;
+        return CR_ERR_UNAVAILABLE;
+    }
+    if (count >= 0 && verdict != CR_SIGNER_DONE) {
         return cr_store_fail(failure, CR_ERR_PERMISSION, "the signer refuses: %.*s", (int)count,
                              (const char *)out);
     }
@@ -147,9 +152,15 @@ static enum cr_err receive_answer(const struct cr_consensus_key *key, int connec
     return CR_ERR_UNAVAILABLE;
 }
 
-static enum cr_err no_answer(const struct cr_consensus_key *key, enum cr_err err,
+static enum cr_err no_answer(struct cr_consensus_key *key, enum cr_err err,
                              struct cr_store_failure *failure)
 {
+    if (err != CR_ERR_BUSY) key->is_full = errno == ENOSPC;
+    if (key->is_full) {
+        return cr_store_fail(failure, err,
+                             "the disk of the signer at '%s' is full: free space or inodes there",
+                             key->signer.sun_path);
+    }
     return cr_store_fail(failure, err, "no signer answers at '%s': %s; see docs/guides/signer.md",
                          key->signer.sun_path, strerror(errno));
 }
@@ -237,6 +248,7 @@ enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, enum cr_key_use 
     if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) (void)no_answer(key, err, failure);
     if (err == CR_ERR_UNAVAILABLE) cr_consensus_key_hang_up(key);
     if (err != CR_ERR_BUSY) key->asked = 0;
+    if (err == CR_OK) key->is_full = false;
     return err;
 }
 

@@ -21,6 +21,7 @@ struct cr_consensus_key {
     enum cr_key_use asked; /* on that one; 0: no answer is outstanding */
     bool is_hurried;       /* a use waits 1 s at most; if it fails so, it sets the next */
     bool is_away;          /* a use fails at once */
+    _Atomic bool is_full;  /* the last request has failed because the signer's disk is full */
 };
 
 /* Both: NULL if out of memory, or the path is too long. The first takes `secret`. */

@@ -40,25 +40,38 @@ static void report(const char *event, const struct cr_store_failure *failure)
               cr_report_quote(failure->text, quoted, sizeof quoted));
 }
 
+/* A node waits for room if it cannot go on without the answer. */
+static enum cr_signer_verdict answer_request(struct process *p, size_t count,
+                                             union cr_key_answer *out,
+                                             struct cr_store_failure *failure)
+{
+    const enum cr_err err = cr_keyring_answer(&p->ring, p->request, count, out, failure);
+    const bool is_awaited = p->request[0] == CR_KEY_VERTEX || p->request[0] == CR_KEY_LAST;
+    if (err == CR_OK) return CR_SIGNER_DONE;
+    if (err != CR_ERR_NO_SPACE || !is_awaited) return CR_SIGNER_REFUSED;
+    cr_store_fail(failure, err, "the disk of '%s' is full: free space or inodes there",
+                  p->ring.folder);
+    return CR_SIGNER_FULL;
+}
+
 /* False: the connection ends. A node that has left gets no signature: it would lose a round. */
 static bool serve(struct process *p, const struct pollfd *client)
 {
     struct cr_store_failure failure = {0};
     struct {
-        uint8_t is_refused;
+        uint8_t verdict;
         union cr_key_answer answer;
     } reply;
     if (client->revents != POLLIN) return client->revents == 0;
     const ssize_t count = recv(client->fd, p->request, sizeof p->request, 0);
     if (count <= 0) return false;
     size_t bytes = cr_key_answer_bytes((enum cr_key_use)p->request[0]);
-    reply.is_refused =
-        cr_keyring_answer(&p->ring, p->request, (size_t)count, &reply.answer, &failure) != CR_OK;
-    if (reply.is_refused) {
+    reply.verdict = (uint8_t)answer_request(p, (size_t)count, &reply.answer, &failure);
+    if (reply.verdict != CR_SIGNER_DONE) {
         bytes = strlen(failure.text);
         memcpy(&reply.answer, failure.text, bytes);
     }
-    if (reply.is_refused && cr_now_us() >= p->quiet_until_us) {
+    if (reply.verdict != CR_SIGNER_DONE && cr_now_us() >= p->quiet_until_us) {
         report("refused", &failure);
         p->quiet_until_us = cr_now_us() + REPORT_EVERY_US;
     }

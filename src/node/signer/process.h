@@ -5,6 +5,9 @@
 
 #define CR_SIGNER_SOCKET "socket" /* in its folder */
 
+/* The first byte of an answer. */
+enum cr_signer_verdict { CR_SIGNER_DONE, CR_SIGNER_REFUSED, CR_SIGNER_FULL };
+
 /* Runs until SIGTERM or SIGINT, and returns the exit code. `passphrase` may be NULL. */
 int cr_signer_process_run(const char *folder, const char *passphrase);
 

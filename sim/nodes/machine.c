@@ -17,6 +17,7 @@
 #include "store/keys/guard_internal.h"
 #include "store/log/log_internal.h"
 #include "store/state/state_internal.h"
+#include "store/state/state_on.h"
 #include "wire/features.h"
 
 /* So small that a few seconds have segments, saves, merges and compaction. */
@@ -110,14 +111,14 @@ static enum cr_err open_log(const char *path, const struct cr_hash *genesis_id, 
 }
 CR_REPLACE(cr_log_open, open_log);
 
-static enum cr_err open_remains(const char *path, const struct cr_hash *genesis_id,
-                                uint64_t durable, struct cr_log **out,
-                                struct cr_store_failure *failure)
+static enum cr_err open_remains(const struct cr_files *io, const char *path,
+                                const struct cr_hash *genesis_id, uint64_t durable,
+                                struct cr_log **out, struct cr_store_failure *failure)
 {
     const struct cr_log_options options = {.segment_bytes = SEGMENT_BYTES,
                                            .buffer_bytes = SEGMENT_BYTES,
                                            .is_last_copy = true,
-                                           .io = &cr_files_system};
+                                           .io = io};
     return cr_log_open_with(path, genesis_id, durable, &options, out, failure);
 }
 CR_REPLACE(cr_log_open_remains, open_remains);
@@ -132,11 +133,12 @@ static enum cr_err try_log(const struct cr_files *io, const char *path,
 }
 CR_REPLACE(cr_log_try_open, try_log);
 
-static enum cr_err open_state(const char *path, const struct cr_hash *genesis_id,
-                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
+static enum cr_err open_state(const struct cr_files *io, const char *path,
+                              const struct cr_hash *genesis_id, struct cr_state_db **out,
+                              struct cr_ledger_head *head, bool *rebuilt,
                               struct cr_store_failure *failure)
 {
-    const struct cr_state_options options = {.io = &cr_files_system,
+    const struct cr_state_options options = {.io = io,
                                              .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
                                              .rows_bytes = ROWS_BYTES,
                                              .saved_bytes = SAVED_BYTES,
@@ -144,7 +146,7 @@ static enum cr_err open_state(const char *path, const struct cr_hash *genesis_id
                                              .secret = cr_world.trace};
     return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);
 }
-CR_REPLACE(cr_state_db_open, open_state);
+CR_REPLACE(cr_state_db_open_on, open_state);
 
 /* Each start has another size of pieces, so that those of different nodes overlap. */
 CR_ORIGINAL(cr_history_open, cr_original_history_open);

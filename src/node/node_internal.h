@@ -264,8 +264,8 @@ struct cr_node {
 CR_MUST_CHECK int cr_node_open(struct cr_node *node);
 /* The same without threads, sockets and core, also after a halt. */
 CR_MUST_CHECK int cr_node_open_stopped(struct cr_node *node, bool with_data);
-/* The same with data, but without secret keys. */
-CR_MUST_CHECK int cr_node_open_copy(struct cr_node *node);
+/* The same with data on the disk `io`, but without secret keys, guard and index. */
+CR_MUST_CHECK int cr_node_open_copy(struct cr_node *node, const struct cr_files *io);
 int cr_node_open_api(struct cr_node *node); /* open_api.c, like the next */
 int cr_node_open_quic(struct cr_node *node);
 void cr_node_close(struct cr_node *node); /* also a node that is only partly open */
@@ -349,8 +349,8 @@ void cr_node_end_lookups(struct cr_node *node);
 void cr_node_report_peers(struct cr_node *node); /* in each turn of the loop */
 void cr_node_gather_peers(const struct cr_node *node, struct cr_node_figures *figures);
 /* open_state.c: opens the state. The log is open. */
-CR_MUST_CHECK enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
-                                             struct cr_store_failure *failure);
+CR_MUST_CHECK enum cr_err cr_node_open_state(struct cr_node *node, const struct cr_files *io,
+                                             bool *rebuilt, struct cr_store_failure *failure);
 
 /* Whether the state of this start is older than the first commit of the log. */
 bool cr_node_is_below_floor(const struct cr_node *node);

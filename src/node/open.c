@@ -22,6 +22,7 @@
 #include "os/machine.h"
 #include "os/protocol.h"
 #include "store/backup/backup.h"
+#include "store/epochs_internal.h"
 #include "store/history/merge.h"
 #include "store/log/hole.h"
 #include "store/repair/parts.h"
@@ -127,10 +128,10 @@ static enum cr_err open_log(struct cr_node *node, uint64_t durable,
             node->config->data);
     }
     snprintf(path, sizeof path, "%s/log", node->config->data);
-    enum cr_err err =
-        node->phase == CR_PHASE_STOPPED
-            ? cr_log_open_remains(path, &node->genesis->id, durable, &node->log, failure)
-            : cr_log_open(path, &node->genesis->id, durable, &node->log, failure);
+    enum cr_err err = node->phase == CR_PHASE_STOPPED
+                          ? cr_log_open_remains(&cr_files_system, path, &node->genesis->id, durable,
+                                                &node->log, failure)
+                          : cr_log_open(path, &node->genesis->id, durable, &node->log, failure);
     /* A dangling link may point to a disk that is not mounted. */
     if (err != CR_ERR_NOT_FOUND || lstat(path, &stat) == 0 || !has_in_data(node, "state"))
         return err;
@@ -181,11 +182,12 @@ static void give_block(void *block)
     cr_net_block_give(block);
 }
 
-static enum cr_err open_history(struct cr_node *node, struct cr_store_failure *failure)
+static enum cr_err open_history(struct cr_node *node, const struct cr_files *io,
+                                struct cr_store_failure *failure)
 {
     node->handover = cr_handover_new(node->config->storage_index, give_block);
     if (!node->handover) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    const struct cr_history_options options = {.io = &cr_files_system,
+    const struct cr_history_options options = {.io = io,
                                                .piece_bytes = CR_PIECE_BYTES,
                                                .memory_bytes = 4 * 1024 * 1024,
                                                .merge_commits = CR_MERGE_COMMITS,
@@ -226,7 +228,7 @@ static int open_storage(struct cr_node *node)
     const int code = open_data(node, found ? node->guard_record.log_sequence : 0);
     if (code != CR_EXIT_OK) return code;
     report_map_bytes(node->config);
-    if (cr_node_open_state(node, &rebuilt, &failure) != CR_OK)
+    if (cr_node_open_state(node, &cr_files_system, &rebuilt, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
     cr_crash_watch(node->db);
     cr_snapshots_schedule(node->db, node->genesis->timestamp_ms,
@@ -240,7 +242,8 @@ static int open_storage(struct cr_node *node)
     if (cr_state_reader_open(node->db, &node->reader) != CR_OK ||
         cr_state_reader_open(node->db, &node->submit_reader) != CR_OK)
         return cr_node_refuse(CR_EXIT_IO, "storage", "cannot read the state database");
-    if (open_history(node, &failure) != CR_OK || open_index(node, &failure) != CR_OK)
+    if (open_history(node, &cr_files_system, &failure) != CR_OK ||
+        open_index(node, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
     char vote_path[sizeof path];
     snprintf(vote_path, sizeof vote_path, "%s/epoch", node->config->keys);
@@ -458,14 +461,31 @@ int cr_node_open_stopped(struct cr_node *node, bool with_data)
     return code;
 }
 
-int cr_node_open_copy(struct cr_node *node)
+static int open_copied_storage(struct cr_node *node, const struct cr_files *io)
+{
+    struct cr_store_failure failure = {.text = "out of memory"};
+    char path[CR_PATH_BYTES_MAX + 32], vote_path[sizeof path];
+    node->guard_record.lost = true;
+    snprintf(path, sizeof path, "%s/log", node->config->data);
+    cr_log_mark_holes_on(io, path, &node->genesis->id);
+    enum cr_err err = cr_log_open_remains(io, path, &node->genesis->id, 0, &node->log, &failure);
+    if (err == CR_OK) err = cr_node_open_state(node, io, &(bool){false}, &failure);
+    if (err == CR_OK) err = cr_state_reader_open(node->db, &node->reader);
+    if (err == CR_OK) err = open_history(node, io, &failure);
+    snprintf(path, sizeof path, "%s/epochs", node->config->data);
+    snprintf(vote_path, sizeof vote_path, "%s/epoch", node->config->keys);
+    if (err == CR_OK) err = cr_epochs_open_with(io, path, vote_path, &node->epochs, &failure);
+    return err == CR_OK ? CR_EXIT_OK : cr_node_refuse_store(&failure);
+}
+
+int cr_node_open_copy(struct cr_node *node, const struct cr_files *io)
 {
     node->data_lock = -1;
     node->own_key = (struct cr_public_key){.alg = CR_ALG_MLDSA65}; /* of no validator */
     cr_node_raise_files_limit();
     int code = open_loop(node);
     if (code == CR_EXIT_OK) code = open_genesis(node);
-    if (code == CR_EXIT_OK) code = open_storage(node);
+    if (code == CR_EXIT_OK) code = open_copied_storage(node, io);
     return code == CR_EXIT_OK ? open_parts(node) : code;
 }
 

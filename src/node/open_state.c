@@ -9,6 +9,7 @@
 #include "ledger/epochs/validators.h"
 #include "node/node_internal.h"
 #include "store/log/hole_walk.h"
+#include "store/state/state_on.h"
 #include "wire/features.h"
 
 static bool is_log_empty(const struct cr_node *node)
@@ -194,13 +195,13 @@ static enum cr_err recall_state(struct cr_node *node, struct cr_store_failure *f
     return cr_state_db_put_back(node->db, &node->recovered_head, failure);
 }
 
-enum cr_err cr_node_open_state(struct cr_node *node, bool *rebuilt,
+enum cr_err cr_node_open_state(struct cr_node *node, const struct cr_files *io, bool *rebuilt,
                                struct cr_store_failure *failure)
 {
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/state", node->config->data);
-    enum cr_err err = cr_state_db_open(path, &node->genesis->id, &node->db, &node->recovered_head,
-                                       rebuilt, failure);
+    enum cr_err err = cr_state_db_open_on(io, path, &node->genesis->id, &node->db,
+                                          &node->recovered_head, rebuilt, failure);
     if (err == CR_OK) err = recall_state(node, failure);
     for (bool fits = false; err == CR_OK && !fits;)
         err = fit_to_log(node, &fits, rebuilt, failure);

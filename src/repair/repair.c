@@ -378,14 +378,13 @@ static void stage_pieces(struct cr_repair *r, struct cr_backup_job *from,
 }
 
 /* Adds the new pieces to the plan, and stages them. A failure stays in `job`. */
-static void stage_replayed(struct cr_repair *r, struct cr_repair_job *job)
+static void stage_replayed(struct cr_repair *r, struct cr_repair_job *job,
+                           const struct cr_replay *replay)
 {
-    const struct cr_repair_path folder = cr_repair_in_data(job, CR_REPLAY_FOLDER);
     struct cr_backup_job copy = r->supply;
     struct cr_commit_ranges pieces = {0};
-    copy.folder = folder.text;
-    cr_replay_run(job, &r->supply, &r->backup);
-    if (!cr_repair_ok(job)) return;
+    copy.folder = replay->config.data;
+    copy.source_io = cr_overlay_files(replay->overlay);
     const enum cr_err err = cr_supply_find_pieces(&copy, &r->genesis->id, &pieces);
     if (err != CR_OK) cr_repair_fail(job, err, "%s", copy.failure.text);
     for (size_t i = 0; cr_repair_ok(job) && i < pieces.count; i++) {
@@ -399,11 +398,13 @@ static void stage_replayed(struct cr_repair *r, struct cr_repair_job *job)
 /* The other steps do not depend on this one, so the caller reports its failure after them. */
 static struct cr_store_failure replay_backup(struct cr_repair *r)
 {
-    struct cr_repair_job replay = *r->job, cleanup = *r->job;
-    if (!r->replays) return (struct cr_store_failure){0};
-    stage_replayed(r, &replay);
-    cr_replay_clean(&cleanup);
-    return cr_repair_ok(&replay) ? cleanup.failure : replay.failure;
+    struct cr_repair_job job = *r->job;
+    struct cr_replay replay;
+    if (!r->replays || !cr_repair_ok(&job)) return (struct cr_store_failure){0};
+    cr_replay_run(&replay, &job, &r->supply, &r->backup);
+    if (cr_repair_ok(&job)) stage_replayed(r, &job, &replay);
+    cr_replay_end(&replay);
+    return job.failure;
 }
 
 static void apply_to_log(struct cr_repair *r)

@@ -6,8 +6,12 @@
 
 #include "node/recovery/stopped_node.h"
 #include "repair/reach.h"
-#include "store/backup/backup_internal.h"
+#include "store/log/hole.h"
 #include "store/log/log_internal.h"
+
+#define NOT_TAKEN "the last commits of the backup were not taken"
+
+enum { OVERLAY_MEMORY_BYTES = 256 * 1024 * 1024 };
 
 uint64_t cr_replay_history_end(const struct cr_backup *backup)
 {
@@ -27,6 +31,74 @@ static uint64_t read_floor(struct cr_repair_job *job, const struct cr_hash *gene
     if (err == CR_ERR_IO) cr_repair_fail_disk(job, "read", path.text);
     if (folder >= 0) cr_files_close(job->io, folder);
     return err == CR_OK ? floor.commit : 0;
+}
+
+/* ---- the files of the overlay ---- */
+
+static void check_source(struct cr_replay *replay, enum cr_err err)
+{
+    if (err != CR_OK)
+        cr_repair_fail(replay->job, err, NOT_TAKEN ": %s", replay->source.failure.text);
+}
+
+static void show(struct cr_replay *replay, const char *name, const struct cr_files *disk,
+                 const char *source)
+{
+    const struct cr_repair_path path = cr_repair_path("%s/%s", replay->config.data, name);
+    if (cr_repair_ok(replay->job) && !cr_overlay_show(replay->overlay, path.text, disk, source))
+        cr_repair_fail_disk(replay->job, "read", source);
+}
+
+static void put(struct cr_replay *replay, const char *name, const void *bytes, size_t count)
+{
+    const struct cr_repair_path path = cr_repair_path("%s/%s", replay->config.data, name);
+    if (!cr_repair_save(cr_overlay_files(replay->overlay), path.text, bytes, count, true))
+        cr_repair_fail_disk(replay->job, "write", path.text);
+}
+
+/* Damage is treated as by a restore that salvages. */
+static void show_file(struct cr_replay *replay, const struct cr_backup_file *file)
+{
+    struct cr_backup_job *source = &replay->source;
+    source->damaged = 0;
+    for (uint64_t i = 0; cr_repair_ok(replay->job) && i < cr_backup_chunks(file); i++)
+        check_source(replay, cr_chunk_check(source, file, i));
+    show(replay, file->name, &replay->view.io, file->name);
+    if ((source->damaged > 0 || file->is_damaged) && cr_backup_file_is(file, ".seg"))
+        put(replay, cr_repair_path("%s" CR_LOG_SUSPECT, file->name).text, "", 0);
+    if (source->damaged > 0 && strcmp(file->name, "log/" CR_LOG_FLOOR_NAME) == 0) {
+        check_source(replay, cr_backup_salvage_floor(source, replay->view.backup));
+        put(replay, file->name, source->chunk, cr_backup_chunk_bytes(file, 0));
+    }
+}
+
+/* With these, only later commits become new pieces. */
+static bool show_piece(void *argument, const char *name)
+{
+    struct cr_replay *replay = argument;
+    struct cr_commit_range range;
+    if (!cr_piece_parse_name(name, &range) ||
+        range.last > cr_replay_history_end(replay->view.backup))
+        return true;
+    const struct cr_repair_path piece = cr_repair_path(CR_BACKUP_HISTORY "/%s", name);
+    show(replay, piece.text, replay->job->io,
+         cr_repair_path("%s/%s", replay->source.folder, piece.text).text);
+    return true;
+}
+
+static void show_backup(struct cr_replay *replay, const struct cr_backup *backup)
+{
+    static const char *const folders[] = {".", "log", "state", "state/history", CR_BACKUP_HISTORY};
+    const struct cr_files *io = cr_overlay_files(replay->overlay);
+    for (size_t i = 0; i < CR_COUNT_OF(folders); i++) {
+        const struct cr_repair_path path = cr_repair_path("%s/%s", replay->config.data, folders[i]);
+        if (io->make_folder(io->context, path.text) != 0)
+            cr_repair_fail_disk(replay->job, "create", path.text);
+    }
+    for (uint32_t i = 0; cr_repair_ok(replay->job) && i < backup->files_count; i++)
+        show_file(replay, &backup->files[i]);
+    cr_repair_list(replay->job, cr_repair_path("%s/" CR_BACKUP_HISTORY, replay->source.folder).text,
+                   show_piece, replay);
 }
 
 /* ---- the log of a node that has lost its state ---- */
@@ -54,51 +126,49 @@ static uint64_t find_stranded_commit(struct cr_repair_job *job, const struct cr_
     return reach.state.commit < floor ? reach.log.commit : 0;
 }
 
-static struct cr_repair_path segment_path(const char *data, uint32_t index)
+/* Whether the node's file begins with that of the backup. */
+static bool continues(struct cr_replay *replay, const struct cr_backup_file *file)
 {
-    char name[CR_SEGMENT_NAME_BYTES];
-    cr_segment_name(index, name);
-    return cr_repair_path("%s/log/%s", data, name);
-}
-
-/* Returns its size; 0: there is no such segment. */
-static size_t read_segment(struct cr_repair_job *job, const char *data, uint32_t index,
-                           uint8_t *image)
-{
-    const struct cr_repair_path path = segment_path(data, index);
-    if (!cr_repair_ok(job) || !cr_repair_has(job, path.text)) return 0;
+    struct cr_repair_job *job = replay->job;
+    struct cr_backup_job *source = &replay->source;
+    const struct cr_repair_path path = cr_repair_in_data(job, file->name);
     const int fd = cr_files_open(job->io, CR_NO_FOLDER, path.text, O_RDONLY);
-    const ssize_t count = fd < 0 ? -1 : cr_backup_read(job->io, fd, image, CR_LOG_SEGMENT_BYTES, 0);
-    if (count < 0) cr_repair_fail_disk(job, "read", path.text);
+    bool is_same = fd >= 0;
+    if (fd < 0) cr_repair_fail_disk(job, "read", path.text);
+    for (uint64_t i = 0; is_same && i < cr_backup_chunks(file); i++) {
+        const size_t count = cr_backup_chunk_bytes(file, i);
+        memset(source->chunk, 0, count);
+        if (cr_backup_read(job->io, fd, source->chunk, count, i * CR_BACKUP_CHUNK_BYTES) < 0)
+            cr_repair_fail_disk(job, "read", path.text);
+        const struct cr_hash digest = cr_hash_of(source->chunk, count);
+        is_same = cr_hash_equal(&digest, &file->chunks[i]);
+    }
     if (fd >= 0) cr_files_close(job->io, fd);
-    return count < 0 ? 0 : (size_t)count;
+    return is_same;
 }
 
-/* Gives the copy the newer records of the node, if these continue the log of the backup. */
-static void extend_log(struct cr_repair_job *job, const struct cr_backup *backup, const char *copy)
+/* Shows the newer records of the node, if these continue the log of the backup. */
+static void extend_log(struct cr_replay *replay, const struct cr_backup *backup)
 {
+    struct cr_repair_job *job = replay->job;
     uint32_t index = 0;
     const struct cr_backup_file *last = find_last_segment(backup, &index);
     if (last == NULL || find_stranded_commit(job, backup) <= cr_backup_commit(backup)) return;
-    uint8_t *ours = calloc(2, CR_LOG_SEGMENT_BYTES);
-    if (ours == NULL) {
-        cr_repair_fail(job, CR_ERR_FULL, "out of memory");
+    if (!continues(replay, last) && cr_repair_ok(job)) {
+        cr_repair_warn(job, "warning: the node's log does not continue that of the backup");
         return;
     }
-    uint8_t *theirs = ours + CR_LOG_SEGMENT_BYTES;
-    size_t count = read_segment(job, job->config->data, index, ours);
-    const bool continues = read_segment(job, copy, index, theirs) >= last->bytes &&
-                           memcmp(ours, theirs, last->bytes) == 0;
-    if (!continues && cr_repair_ok(job))
-        cr_repair_warn(job, "warning: the node's log does not continue that of the backup");
-    while (continues && count > 0) {
-        cr_repair_write(job, segment_path(copy, index).text, ours, count, true);
-        count = read_segment(job, job->config->data, ++index, ours);
+    for (; cr_repair_ok(job); index++) {
+        char segment[CR_SEGMENT_NAME_BYTES];
+        cr_segment_name(index, segment);
+        const struct cr_repair_path name = cr_repair_path("log/%s", segment);
+        const struct cr_repair_path path = cr_repair_in_data(job, name.text);
+        if (!cr_repair_has(job, path.text)) break;
+        show(replay, name.text, job->io, path.text);
     }
-    free(ours);
 }
 
-/* ---- the copy ---- */
+/* ---- the replay ---- */
 
 bool cr_replay_is_needed(struct cr_repair_job *job, struct cr_backup_job *source,
                          const struct cr_backup *backup)
@@ -124,62 +194,34 @@ bool cr_replay_is_needed(struct cr_repair_job *job, struct cr_backup_job *source
     return next <= last;
 }
 
-struct removal {
-    struct cr_repair_job *job;
-    const char *folder;
-};
-
-static bool remove_name(void *argument, const char *name)
+void cr_replay_run(struct cr_replay *replay, struct cr_repair_job *job,
+                   const struct cr_backup_job *source, const struct cr_backup *backup)
 {
-    const struct removal *parent = argument;
-    struct cr_repair_job *job = parent->job;
-    const struct cr_repair_path path = cr_repair_path("%s/%s", parent->folder, name);
-    struct stat status;
-    if (name[0] == '.' || !cr_repair_status(job, path.text, &status, AT_SYMLINK_NOFOLLOW))
-        return true;
-    if (!S_ISDIR(status.st_mode)) {
-        cr_repair_remove(job, path.text);
-        return true;
-    }
-    cr_repair_list(job, path.text, remove_name, &(struct removal){job, path.text});
-    if (cr_repair_ok(job) && job->io->remove_folder(job->io->context, path.text) != 0)
-        cr_repair_fail_disk(job, "remove", path.text);
-    return true;
-}
-
-void cr_replay_clean(struct cr_repair_job *job)
-{
-    (void)remove_name(&(struct removal){job, job->config->data}, CR_REPLAY_FOLDER);
-}
-
-void cr_replay_run(struct cr_repair_job *job, const struct cr_backup_job *source,
-                   const struct cr_backup *backup)
-{
-    struct cr_config config = *job->config;
-    struct cr_backup_job restore = {.io = job->io,
-                                    .folder = source->folder,
-                                    .data = config.data,
-                                    .salvages = true,
-                                    .history_from = cr_replay_history_end(backup),
-                                    .report = job->report};
-    config.storage_index = false;
-    config.recorder_bytes = 0;
-    if (!cr_path_join(config.data, config.data, CR_REPLAY_FOLDER) ||
-        !cr_path_copy(config.keys, config.data))
+    *replay = (struct cr_replay){.config = *job->config, .job = job, .source = *source};
+    struct cr_config *config = &replay->config;
+    config->storage_index = false;
+    if (!cr_path_join(config->data, config->data, "replaying") ||
+        !cr_path_copy(config->keys, config->data))
         cr_repair_fail(job, CR_ERR_TOO_BIG, "storage.path is too long");
-    cr_replay_clean(job);
+    check_source(replay, cr_backup_begin(&replay->source, false));
+    cr_backup_view_open(&replay->view, &replay->source, backup, "");
+    replay->overlay = cr_overlay_new(OVERLAY_MEMORY_BYTES, job->io, config->data);
+    if (replay->overlay == NULL) cr_repair_fail(job, CR_ERR_FULL, "out of memory");
+    if (cr_repair_ok(job)) show_backup(replay, backup);
+    if (cr_repair_ok(job)) extend_log(replay, backup);
     if (!cr_repair_ok(job)) return;
-    const enum cr_err err = cr_backup_restore(&restore, backup, NULL);
-    if (err != CR_OK) {
-        cr_repair_fail(job, err, "the last commits of the backup were not taken: %s",
-                       restore.failure.text);
-        return;
-    }
-    extend_log(job, backup, config.data);
-    if (cr_repair_ok(job) && cr_stopped_node_transcribe(&config) != 0) {
-        cr_repair_fail(job, CR_ERR_CORRUPT,
-                       "the last commits of the backup were not taken, because a copy of it cannot "
-                       "execute them; 'creto backup verify %s' shows whether it is damaged",
-                       source->folder);
-    }
+    const int code = cr_stopped_node_transcribe(config, cr_overlay_files(replay->overlay));
+    check_source(replay, cr_backup_view_close(&replay->view, CR_OK));
+    if (code == 0) return;
+    cr_repair_fail(
+        job, CR_ERR_CORRUPT,
+        NOT_TAKEN
+        ", because they cannot be executed; 'creto backup verify %s' shows whether it is damaged",
+        source->folder);
+}
+
+void cr_replay_end(struct cr_replay *replay)
+{
+    cr_overlay_free(replay->overlay);
+    cr_backup_end(&replay->source);
 }

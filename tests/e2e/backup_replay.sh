@@ -6,6 +6,8 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit
 at() { "$creto" "$@" --home node0; }
+small_files() ( ulimit -f 64 && "$@" )
+digests() { find backup -type f -exec cksum {} + | sort; }
 recover() { for step in new sign apply; do works at recover "$step" manifest.json || return; done; }
 
 must 'a lone validator runs' up 1
@@ -16,9 +18,10 @@ rm -r node0/data/log
 must 'it goes on from its state' recover
 
 check 'the plan names the log of the backup' fails_with 0 'make pieces' at repair --from backup
-mkdir -p node0/data/replaying/log && touch node0/data/replaying/log/00000000.seg
-check 'it is applied, also after an interruption' works at repair --from backup --apply
-check 'the temporary copy is gone' test ! -e node0/data/replaying
+before=$(digests)
+check 'it needs no room for a segment of the log' works small_files at repair --from backup --apply
+check 'the backup is unchanged' test "$(digests)" = "$before"
+check 'no temporary file is left' test ! -e node0/data/replaying
 check 'nothing is left to take' fails_with 0 'nothing to repair' at repair --from backup
 must 'the node starts' start_network 1
 check 'it serves the transaction' wait_until 30 eval "get 0 /v1/transactions/$id/contents | grep -q only-in-the-log"

@@ -137,15 +137,16 @@ static enum cr_err write_history(struct cr_node *node)
     return err;
 }
 
-int cr_stopped_node_transcribe(const struct cr_config *config)
+int cr_stopped_node_transcribe(const struct cr_config *config, const struct cr_files *io)
 {
     struct cr_node *node = new_node(config);
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
     cr_report_level(
         CR_LOG_LEVEL_ERROR); /* warnings about the copy would seem to be about the node */
-    int code = cr_node_open_copy(node);
+    int code = cr_node_open_copy(node, io);
     if (code == CR_EXIT_OK) code = execute_log(node);
     if (code == CR_EXIT_OK) code = exit_code_of(node, write_history(node));
+    if (node->db) cr_state_db_condemn(node->db); /* so that closing saves no index */
     cr_stopped_node_close(&(struct cr_stopped_node){.node = node});
     return code;
 }

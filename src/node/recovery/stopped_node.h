@@ -26,8 +26,9 @@ struct cr_stopped_node {
 CR_MUST_CHECK int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out);
 void cr_stopped_node_close(struct cr_stopped_node *stopped);
 /* Executes the log of a temporary copy of some data, and writes all commits into its history. It
- * reads no secret key, and leaves a guard of no validator in the folder of the keys. */
-CR_MUST_CHECK int cr_stopped_node_transcribe(const struct cr_config *config);
+ * reads no secret key, and leaves a state that cannot be used again. */
+CR_MUST_CHECK int cr_stopped_node_transcribe(const struct cr_config *config,
+                                             const struct cr_files *io);
 /* Finds the epoch that this commit after the head would begin. */
 CR_MUST_CHECK int cr_stopped_node_try(struct cr_stopped_node *stopped,
                                       const struct cr_commit *commit, struct cr_epoch_table *out);

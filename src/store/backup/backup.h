@@ -96,7 +96,7 @@ struct cr_backup_job {
     struct cr_trusted_epoch trusted;  /* create: of the node's configuration */
     const struct cr_genesis *genesis; /* verify, supply; NULL: no signature is verified */
     bool salvages;                    /* restore: goes on after damage */
-    uint64_t history_from; /* restore: leaves out the pieces that end before this commit */
+    const struct cr_files *source_io; /* supply: has the offered pieces; NULL: `io` has */
     void (*report)(const char *text); /* a finding that does not end the command */
 
     /* Results. */

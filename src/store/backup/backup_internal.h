@@ -25,6 +25,12 @@ enum cr_err cr_backup_out_of_memory(struct cr_backup_job *job);
 enum cr_err cr_backup_cannot_read(struct cr_backup_job *job); /* the backup; errno says why */
 enum cr_err cr_backup_cannot_write(struct cr_backup_job *job);
 
+/* ---- backup_restore.c ---- */
+
+/* Without its floor a node could use nothing of the log. This writes one into job->chunk. */
+CR_MUST_CHECK enum cr_err cr_backup_salvage_floor(struct cr_backup_job *job,
+                                                  const struct cr_backup *backup);
+
 /* ---- chunks.c ---- */
 
 /* Call cr_backup_end after an error, too. */
@@ -121,6 +127,10 @@ struct cr_pieces {
 CR_MUST_CHECK enum cr_err cr_pieces_open(struct cr_backup_job *job,
                                          const struct cr_hash *genesis_id, const char *parent,
                                          const char *name, bool makes, struct cr_pieces *out);
+/* The same below job->folder, on job->source_io. */
+CR_MUST_CHECK enum cr_err cr_pieces_open_source(struct cr_backup_job *job,
+                                                const struct cr_hash *genesis_id, const char *name,
+                                                struct cr_pieces *out);
 void cr_pieces_close(struct cr_pieces *pieces); /* zeros are allowed */
 uint64_t cr_pieces_bytes(const struct cr_pieces *pieces,
                          struct cr_commit_range range); /* 0: none */

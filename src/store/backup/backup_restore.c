@@ -68,8 +68,7 @@ static bool remove_staged(const struct restore *restore)
            remove_folder(restore->data, STAGED_PIECES, 0);
 }
 
-/* Without its floor a node could use nothing of the log. This writes one into job->chunk. */
-static enum cr_err salvage_floor(struct cr_backup_job *job, const struct cr_backup *backup)
+enum cr_err cr_backup_salvage_floor(struct cr_backup_job *job, const struct cr_backup *backup)
 {
     struct cr_log_floor floor = {.commit = cr_backup_floor(backup)};
     for (uint32_t i = 0; i < backup->files_count; i++) {
@@ -107,7 +106,7 @@ static enum cr_err restore_file(const struct restore *restore, const struct cr_b
         if (err == CR_OK) err = judge_damage(job);
         if (err == CR_OK && job->damaged > damaged &&
             strcmp(file->name, "log/" CR_LOG_FLOOR_NAME) == 0)
-            err = salvage_floor(job, restore->backup);
+            err = cr_backup_salvage_floor(job, restore->backup);
         if (err == CR_OK && !cr_files_write(job->io, fd, job->chunk, cr_backup_chunk_bytes(file, i),
                                             i * CR_BACKUP_CHUNK_BYTES))
             err = cannot_write(restore);
@@ -155,7 +154,6 @@ static enum cr_err restore_pieces(const struct restore *restore, bool intact)
     if (err == CR_OK) err = cr_pieces_open(job, id, job->data, CR_BACKUP_HISTORY, false, &own);
     for (size_t i = 0; err == CR_OK && i < from.ranges.count; i++) {
         struct cr_commit_range wanted = from.ranges.list[i];
-        if (wanted.last < job->history_from) continue;
         if (wanted.last <= newest && check_piece(&own, wanted) != CR_OK &&
             cr_commit_ranges_miss(&to.ranges, &wanted))
             err = restore_piece(&from, &to, from.ranges.list[i], intact);

@@ -28,27 +28,40 @@ static bool list_piece(void *context, const char *name)
     return listing->has_memory;
 }
 
-enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *genesis_id,
-                           const char *parent, const char *name, bool makes, struct cr_pieces *out)
+static enum cr_err open_on(const struct cr_files *io, struct cr_backup_job *job,
+                           const struct cr_hash *genesis_id, const char *parent, const char *name,
+                           bool makes, struct cr_pieces *out)
 {
     struct listing listing = {.ranges = &out->ranges, .has_memory = true};
-    *out = (struct cr_pieces){
-        .job = job, .folder = {.io = job->io, .path = out->path, .genesis_id = *genesis_id}};
+    *out = (struct cr_pieces){.job = job,
+                              .folder = {.io = io, .path = out->path, .genesis_id = *genesis_id}};
     (void)snprintf(out->path, sizeof out->path, "%s/%s", parent, name);
-    out->folder.fd = cr_backup_open_folder(job->io, parent, name, makes);
+    out->folder.fd = cr_backup_open_folder(io, parent, name, makes);
     if (out->folder.fd < 0)
-        return !makes && cr_files_is_absent(job->io, out->path) ? CR_OK
-                                                                : fail_in(out, "open folder");
-    if (!cr_files_list(job->io, out->folder.fd, list_piece, &listing)) return fail_in(out, "list");
+        return !makes && cr_files_is_absent(io, out->path) ? CR_OK : fail_in(out, "open folder");
+    if (!cr_files_list(io, out->folder.fd, list_piece, &listing)) return fail_in(out, "list");
     cr_commit_ranges_sort(&out->ranges);
     out->has_marks = listing.has_marks;
     return listing.has_memory ? CR_OK : cr_backup_out_of_memory(job);
 }
 
+enum cr_err cr_pieces_open(struct cr_backup_job *job, const struct cr_hash *genesis_id,
+                           const char *parent, const char *name, bool makes, struct cr_pieces *out)
+{
+    return open_on(job->io, job, genesis_id, parent, name, makes, out);
+}
+
+enum cr_err cr_pieces_open_source(struct cr_backup_job *job, const struct cr_hash *genesis_id,
+                                  const char *name, struct cr_pieces *out)
+{
+    const struct cr_files *io = job->source_io != NULL ? job->source_io : job->io;
+    return open_on(io, job, genesis_id, job->folder, name, false, out);
+}
+
 void cr_pieces_close(struct cr_pieces *pieces)
 {
     if (pieces->job != NULL && pieces->folder.fd >= 0)
-        cr_files_close(pieces->job->io, pieces->folder.fd);
+        cr_files_close(pieces->folder.io, pieces->folder.fd);
     free(pieces->ranges.list);
 }
 
@@ -85,7 +98,7 @@ static enum cr_err copy_bytes(const struct cr_pieces *from, int source, const st
     const struct cr_backup_job *job = from->job;
     ssize_t got = CR_BACKUP_CHUNK_BYTES;
     for (uint64_t at = 0; got == CR_BACKUP_CHUNK_BYTES; at += CR_BACKUP_CHUNK_BYTES) {
-        got = cr_backup_read(job->io, source, job->chunk, CR_BACKUP_CHUNK_BYTES, at);
+        got = cr_backup_read(from->folder.io, source, job->chunk, CR_BACKUP_CHUNK_BYTES, at);
         if (got < 0) return fail_in(from, "read pieces in");
         if (!cr_files_write(job->io, target, job->chunk, (size_t)got, at))
             return fail_in(to, "write to");
@@ -99,14 +112,14 @@ enum cr_err cr_pieces_copy(const struct cr_pieces *from, const struct cr_pieces 
     const struct cr_files *io = from->job->io;
     char name[CR_PIECE_NAME_BYTES];
     cr_piece_name(range, name);
-    const int source = cr_files_open(io, from->folder.fd, name, O_RDONLY);
+    const int source = cr_files_open(from->folder.io, from->folder.fd, name, O_RDONLY);
     if (source < 0)
         return cr_files_is_obstacle(errno) ? fail_in(from, "read pieces in") : CR_ERR_NOT_FOUND;
     const int target = cr_files_open(io, to->folder.fd, name, O_WRONLY | O_CREAT | O_TRUNC);
     const enum cr_err err =
         target < 0 ? fail_in(to, "write to") : copy_bytes(from, source, to, target);
     if (target >= 0) cr_files_close(io, target);
-    cr_files_close(io, source);
+    cr_files_close(from->folder.io, source);
     return err;
 }
 

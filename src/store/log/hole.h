@@ -75,9 +75,12 @@ CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char 
 /* For a log whose guard loses its log sequence: marks the newest segments if intact records follow
  * damage in them, so that no start cuts these off. It leaves errors for that start to report. */
 void cr_log_mark_holes(const char *path, const struct cr_hash *genesis_id);
+void cr_log_mark_holes_on(const struct cr_files *io, const char *path,
+                          const struct cr_hash *genesis_id);
 /* Like cr_log_open, for a log that no peer makes up for. If it was cut short, it ends with a hole.
  * Records behind damage stay, unless a loss of power may have torn them. */
-CR_MUST_CHECK enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_id,
+CR_MUST_CHECK enum cr_err cr_log_open_remains(const struct cr_files *io, const char *path,
+                                              const struct cr_hash *genesis_id,
                                               uint64_t durable_sequence, struct cr_log **out,
                                               struct cr_store_failure *failure);
 

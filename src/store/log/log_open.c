@@ -610,31 +610,39 @@ enum cr_err cr_log_open_to_read(const struct cr_files *io, const char *path,
 
 void cr_log_mark_holes(const char *path, const struct cr_hash *genesis_id)
 {
-    const struct cr_log_options *options = &cr_log_options_default;
-    struct cr_log *log = new_log(path, genesis_id, options);
+    cr_log_mark_holes_on(&cr_files_system, path, genesis_id);
+}
+
+void cr_log_mark_holes_on(const struct cr_files *io, const char *path,
+                          const struct cr_hash *genesis_id)
+{
+    struct cr_log_options options = cr_log_options_default;
+    options.io = io;
+    struct cr_log *log = new_log(path, genesis_id, &options);
     struct cr_store_failure ignored;
     if (log == NULL) return;
     struct recovery recovery = {.log = log,
                                 .durable = UINT64_MAX,
                                 .sequence = 1,
-                                .image = malloc(options->segment_bytes),
+                                .image = malloc(options.segment_bytes),
                                 .is_trial = true,
                                 .failure = &ignored};
-    log->folder = cr_files_open(options->io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
+    log->folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
     if (log->folder >= 0 && recovery.image != NULL) (void)examine(&recovery);
     for (uint32_t i = 0; i < log->suspects_count; i++) {
         cr_log_mark(log, log->suspects[i]);
-        if (!cr_files_sync_folder(options->io, log->folder)) break;
+        if (!cr_files_sync_folder(io, log->folder)) break;
     }
     free(recovery.image);
     cr_log_close(log);
 }
 
-enum cr_err cr_log_open_remains(const char *path, const struct cr_hash *genesis_id,
-                                uint64_t durable_sequence, struct cr_log **out,
-                                struct cr_store_failure *failure)
+enum cr_err cr_log_open_remains(const struct cr_files *io, const char *path,
+                                const struct cr_hash *genesis_id, uint64_t durable_sequence,
+                                struct cr_log **out, struct cr_store_failure *failure)
 {
     struct cr_log_options options = cr_log_options_default;
+    options.io = io;
     options.is_last_copy = true;
     return cr_log_open_with(path, genesis_id, durable_sequence, &options, out, failure);
 }

@@ -112,8 +112,7 @@ enum cr_err cr_supply_find_pieces(struct cr_backup_job *job, const struct cr_has
     struct cr_pieces node, offered = {0};
     struct own_history own = {0};
     enum cr_err err = cr_pieces_open(job, genesis_id, job->data, CR_BACKUP_HISTORY, false, &node);
-    if (err == CR_OK)
-        err = cr_pieces_open(job, genesis_id, job->folder, CR_BACKUP_HISTORY, false, &offered);
+    if (err == CR_OK) err = cr_pieces_open_source(job, genesis_id, CR_BACKUP_HISTORY, &offered);
     if (err == CR_OK) err = read_own(&node, &own);
     if (err == CR_OK) err = choose_pieces(&offered, &own, out);
     free(own.intact.list);
@@ -128,7 +127,7 @@ enum cr_err cr_supply_copy_pieces(struct cr_backup_job *job, const struct cr_has
                                   const char *staging)
 {
     struct cr_pieces from, to = {0}, own = {0};
-    enum cr_err err = cr_pieces_open(job, genesis_id, job->folder, source, false, &from);
+    enum cr_err err = cr_pieces_open_source(job, genesis_id, source, &from);
     if (err == CR_OK) err = cr_pieces_open(job, genesis_id, job->data, staging, false, &to);
     if (err == CR_OK)
         err = cr_pieces_open(job, genesis_id, job->data, CR_BACKUP_HISTORY, true, &own);

@@ -9,6 +9,7 @@
 #include "os/report.h"
 #include "store/state/aside.h"
 #include "store/state/state_internal.h"
+#include "store/state/state_on.h"
 
 /* ---- the tree reads what it hashes ---- */
 
@@ -252,7 +253,15 @@ enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
                              struct cr_store_failure *failure)
 {
-    struct cr_state_options options = {.io = &cr_files_system,
+    return cr_state_db_open_on(&cr_files_system, path, genesis_id, out, head, rebuilt, failure);
+}
+
+enum cr_err cr_state_db_open_on(const struct cr_files *io, const char *path,
+                                const struct cr_hash *genesis_id, struct cr_state_db **out,
+                                struct cr_ledger_head *head, bool *rebuilt,
+                                struct cr_store_failure *failure)
+{
+    struct cr_state_options options = {.io = io,
                                        .file_bytes = CR_BATCH_FILE_BYTES,
                                        .rows_bytes = 64 * 1024 * 1024,
                                        .saved_bytes = UINT64_C(1) << 30,

@@ -115,57 +115,109 @@ static const struct cr_backup_file *find_last_segment(const struct cr_backup *ba
     return NULL;
 }
 
-/* The last commit of the node's log, if only the state of the backup can execute it. Else 0. */
-static uint64_t find_stranded_commit(struct cr_repair_job *job, const struct cr_backup *backup)
+static struct cr_repair_path name_segment(uint32_t index)
 {
-    const struct cr_backup_file *last = find_last_segment(backup, &(uint32_t){0});
-    const uint64_t floor = read_floor(job, &backup->genesis_id);
-    if (floor == 0 || last == NULL || !cr_repair_has(job, cr_repair_in_data(job, last->name).text))
-        return 0;
-    const struct cr_reach reach = cr_reach_find(job, &backup->genesis_id, 0);
-    return reach.state.commit < floor ? reach.log.commit : 0;
+    char name[CR_SEGMENT_NAME_BYTES];
+    cr_segment_name(index, name);
+    return cr_repair_path("log/%s", name);
 }
 
-/* Whether the node's file begins with that of the backup. */
-static bool continues(struct cr_replay *replay, const struct cr_backup_file *file)
+/* Of the node. Returns its size; 0: there is no such segment. */
+static size_t read_segment(struct cr_repair_job *job, uint32_t index, uint8_t *image)
 {
-    struct cr_repair_job *job = replay->job;
-    struct cr_backup_job *source = &replay->source;
-    const struct cr_repair_path path = cr_repair_in_data(job, file->name);
+    const struct cr_repair_path path = cr_repair_in_data(job, name_segment(index).text);
+    if (!cr_repair_ok(job) || !cr_repair_has(job, path.text)) return 0;
     const int fd = cr_files_open(job->io, CR_NO_FOLDER, path.text, O_RDONLY);
-    bool is_same = fd >= 0;
-    if (fd < 0) cr_repair_fail_disk(job, "read", path.text);
-    for (uint64_t i = 0; is_same && i < cr_backup_chunks(file); i++) {
-        const size_t count = cr_backup_chunk_bytes(file, i);
-        memset(source->chunk, 0, count);
-        if (cr_backup_read(job->io, fd, source->chunk, count, i * CR_BACKUP_CHUNK_BYTES) < 0)
-            cr_repair_fail_disk(job, "read", path.text);
-        const struct cr_hash digest = cr_hash_of(source->chunk, count);
-        is_same = cr_hash_equal(&digest, &file->chunks[i]);
-    }
+    const ssize_t count = fd < 0 ? -1 : cr_backup_read(job->io, fd, image, CR_LOG_SEGMENT_BYTES, 0);
+    if (count < 0) cr_repair_fail_disk(job, "read", path.text);
     if (fd >= 0) cr_files_close(job->io, fd);
-    return is_same;
+    return count < 0 ? 0 : (size_t)count;
+}
+
+static bool begins_with(const uint8_t *image, size_t count, const struct cr_backup_file *file)
+{
+    if (count < file->bytes) return false;
+    for (uint64_t i = 0; i < cr_backup_chunks(file); i++) {
+        const struct cr_hash digest =
+            cr_hash_of(image + i * CR_BACKUP_CHUNK_BYTES, cr_backup_chunk_bytes(file, i));
+        if (!cr_hash_equal(&digest, &file->chunks[i])) return false;
+    }
+    return true;
+}
+
+static bool has_state(struct cr_repair_job *job, const struct cr_backup *backup, uint64_t floor)
+{
+    return floor == 0 || cr_reach_find_state(job, &backup->genesis_id, 0).commit >= floor;
+}
+
+/* The commits in the node's log that only the state of the backup can execute. */
+struct stranded {
+    uint64_t commit; /* the last one; 0: there is none */
+    uint32_t first_segment, last_segment;
+    size_t end;        /* of the record of `commit` */
+    bool is_other_log; /* the node has no state, and its log is not that of the backup */
+};
+
+/* They end before damage, and where the log leaps to a snapshot that the node has fetched. */
+static void follow_log(struct cr_repair_job *job, const struct cr_backup *backup, uint64_t until,
+                       uint8_t *image, struct stranded *out)
+{
+    uint64_t next = cr_backup_commit(backup) + 1;
+    for (uint32_t index = out->first_segment;; index++) {
+        const size_t count = read_segment(job, index, image);
+        if (count < CR_SEGMENT_HEADER_BYTES) return;
+        struct cr_segment_walk walk = cr_segment_walk_begin(&backup->genesis_id, image, count);
+        while (cr_segment_walk_next(&walk)) {
+            if (!walk.is_commit || walk.commit.index < next) continue;
+            const bool has_hole =
+                index == out->last_segment ? walk.last_hole >= out->end : walk.hole != 0;
+            if (has_hole || walk.commit.index > cr_min(next, until)) return;
+            out->commit = next++;
+            out->last_segment = index;
+            out->end = walk.end;
+        }
+    }
+}
+
+static struct stranded find_stranded(struct cr_repair_job *job, const struct cr_backup *backup)
+{
+    uint32_t index = 0;
+    const struct cr_backup_file *last = find_last_segment(backup, &index);
+    const uint64_t floor = read_floor(job, &backup->genesis_id);
+    if (floor == 0 || last == NULL) return (struct stranded){0};
+    struct stranded found = {.first_segment = index, .last_segment = index, .end = last->bytes};
+    const bool is_stateless = !has_state(job, backup, floor);
+    uint8_t *image = malloc(CR_LOG_SEGMENT_BYTES);
+    if (image == NULL) {
+        cr_repair_fail(job, CR_ERR_FULL, "out of memory");
+        return found;
+    }
+    const size_t count = read_segment(job, index, image);
+    if (begins_with(image, count, last))
+        follow_log(job, backup, is_stateless ? UINT64_MAX : floor, image, &found);
+    else
+        found.is_other_log = count > 0 && is_stateless;
+    free(image);
+    return found;
 }
 
 /* Shows the newer records of the node, if these continue the log of the backup. */
 static void extend_log(struct cr_replay *replay, const struct cr_backup *backup)
 {
     struct cr_repair_job *job = replay->job;
-    uint32_t index = 0;
-    const struct cr_backup_file *last = find_last_segment(backup, &index);
-    if (last == NULL || find_stranded_commit(job, backup) <= cr_backup_commit(backup)) return;
-    if (!continues(replay, last) && cr_repair_ok(job)) {
-        cr_repair_warn(job, "warning: the node's log does not continue that of the backup");
-        return;
+    const struct stranded stranded = find_stranded(job, backup);
+    if (stranded.commit == 0) return;
+    for (uint32_t index = stranded.first_segment; index <= stranded.last_segment; index++) {
+        const struct cr_repair_path name = name_segment(index);
+        show(replay, name.text, job->io, cr_repair_in_data(job, name.text).text);
     }
-    for (; cr_repair_ok(job); index++) {
-        char segment[CR_SEGMENT_NAME_BYTES];
-        cr_segment_name(index, segment);
-        const struct cr_repair_path name = cr_repair_path("log/%s", segment);
-        const struct cr_repair_path path = cr_repair_in_data(job, name.text);
-        if (!cr_repair_has(job, path.text)) break;
-        show(replay, name.text, job->io, path.text);
-    }
+    const struct cr_files *io = cr_overlay_files(replay->overlay);
+    const struct cr_repair_path path =
+        cr_repair_path("%s/%s", replay->config.data, name_segment(stranded.last_segment).text);
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path.text, O_RDWR);
+    if (fd < 0 || io->resize(io->context, fd, stranded.end) != 0)
+        cr_repair_fail_disk(job, "shorten", path.text);
+    if (fd >= 0) cr_files_close(io, fd);
 }
 
 /* ---- the replay ---- */
@@ -177,8 +229,12 @@ bool cr_replay_is_needed(struct cr_repair_job *job, struct cr_backup_job *source
     if (backup->files_count == 0) return false;
     uint64_t next = cr_max(cr_replay_history_end(backup), cr_backup_floor(backup)) + 1;
     const uint64_t floor = read_floor(job, &backup->genesis_id);
-    const uint64_t last =
-        cr_max(cr_min(cr_backup_commit(backup), floor), find_stranded_commit(job, backup));
+    const struct stranded stranded = find_stranded(job, backup);
+    if (stranded.is_other_log)
+        cr_repair_warn(job, "warning: the node's log does not continue that of the backup");
+    /* The node makes the pieces after its floor by itself, if it has a state. */
+    const uint64_t left = has_state(job, backup, floor) ? floor : UINT64_MAX;
+    const uint64_t last = cr_max(cr_min(cr_backup_commit(backup), left), stranded.commit);
     if (next > last) return false;
     enum cr_err err =
         cr_pieces_open(source, &backup->genesis_id, source->data, CR_BACKUP_HISTORY, false, &own);

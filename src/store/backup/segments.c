@@ -60,7 +60,8 @@ bool cr_segment_walk_next(struct cr_segment_walk *walk)
     while (!cr_segment_has_record(walk, at, &header)) {
         if (at >= walk->count) return false;
         if (at == walk->end && cr_is_zero(walk->image + at, walk->count - at)) return false;
-        at = cr_max(at + 1, at == walk->end ? end_of_damaged(walk) : 0);
+        at = cr_max(cr_segment_search_step(walk->image, walk->count, (uint32_t)at),
+                    at == walk->end ? end_of_damaged(walk) : 0);
     }
     if (at > walk->end && walk->hole == 0) walk->hole = walk->end;
     if (at > walk->end) {

@@ -57,6 +57,22 @@ static bool enter_segment(const uint8_t *image, uint32_t segment, bool was_zero,
     return false;
 }
 
+/* The last record that is known to lie in this segment or before it. */
+static uint64_t last_known(struct cr_log *log, uint32_t segment)
+{
+    const struct cr_log_position next = cr_log_segment_start(log, segment + 1);
+    return next.segment > segment ? next.sequence - 1 : cr_log_durable(log);
+}
+
+static bool resume(struct cr_log *log, const uint8_t *image, struct cr_log_position *at)
+{
+    const uint32_t size = log->options.segment_bytes;
+    const struct cr_log_position damaged = *at;
+    if (!cr_segment_resume(&log->hasher, image, size, at)) return false;
+    return at->sequence <= last_known(log, at->segment) ||
+           !cr_segment_may_end_in_one_vertex(&log->hasher, image, size, damaged);
+}
+
 static enum cr_err find_next(struct cr_log *log, uint8_t *image, struct cr_log_hole *hole,
                              struct cr_store_failure *failure)
 {
@@ -71,7 +87,7 @@ static enum cr_err find_next(struct cr_log *log, uint8_t *image, struct cr_log_h
         const uint32_t from =
             segment == hole->first.segment ? hole->first.offset : CR_SEGMENT_HEADER_BYTES;
         hole->next = (struct cr_log_position){hole->first.sequence, segment, from};
-        if (cr_segment_resume(&log->hasher, image, size, &hole->next)) return CR_OK;
+        if (resume(log, image, &hole->next)) return CR_OK;
         was_zero = from > CR_SEGMENT_HEADER_BYTES && cr_is_zero(image + from, size - from);
     }
     hole->next = start_of(segments, durable + 1);

@@ -2,6 +2,7 @@
 #include "store/backup/backup_internal.h"
 #include "store/log/correct.h"
 #include "store/testing/log_sample.h"
+#include "wire/tx.h"
 
 /* Writes the true records into all holes, and returns how many that were. */
 static uint64_t fill_holes(struct cr_log *log)
@@ -216,6 +217,118 @@ static void the_walk_of_a_backup_takes_no_imitation(void **state)
     assert_int_equal(walk.end, last.offset);
 }
 
+enum { VALUE_AT = 4096, IMITATION_AT = VALUE_AT + 100 };
+
+/* Appends a record that ends like a vertex: with a transaction. Its value imitates the next
+ * record. */
+static struct cr_log_position append_transaction(struct cr_log *log)
+{
+    enum { HEAD_BYTES = 74 + 8, VALUE_BYTES = 200 };
+    static uint8_t body[2 * VALUE_AT];
+    const uint32_t sig_bytes = cr_alg_sig_bytes(CR_ALG_MLDSA44);
+    const uint32_t count = HEAD_BYTES + VALUE_BYTES + 3 + sig_bytes;
+    uint8_t *tx = body + VALUE_AT - HEAD_BYTES;
+    struct cr_log_position at = {.sequence = cr_log_end(log).sequence + 1};
+    memset(body, 'x', sizeof body);
+    struct cr_writer out = cr_writer_of(tx - 4, 4 + count);
+    cr_write_le(&out, count, 4);
+    cr_write_bytes(&out, "CTX1", 4);
+    cr_write_le(&out, CR_TX_VERSION, 4);
+    out.position += CR_TX_CHAIN_BYTES + CR_HASH_BYTES + CR_TX_CLIENT_ID_BYTES + 8;
+    cr_write_le(&out, 1, 2);
+    cr_write_le(&out, CR_OP_PUT, 1);
+    cr_write_le(&out, 1, 2);
+    cr_write_bytes(&out, "k", 1);
+    cr_write_le(&out, VALUE_BYTES, 4);
+    out.position += VALUE_BYTES;
+    cr_write_le(&out, CR_ALG_MLDSA44, 1);
+    cr_write_le(&out, sig_bytes, 2);
+    cr_log_patch_seal(log, &(struct cr_log_patch){at, CR_LOG_COMMIT, body + IMITATION_AT, 9});
+    assert_int_equal(cr_tx_check(tx, count), CR_OK);
+    assert_int_equal(
+        cr_log_append(log, CR_LOG_VERTEX, body, (size_t)(tx - body), tx, count, &at, &failure),
+        CR_OK);
+    assert_int_equal(cr_log_sync(log, &failure), CR_OK);
+    return at;
+}
+
+static void erase(struct cr_log_position at, size_t count)
+{
+    static const uint8_t zeros[IMITATION_AT];
+    file_write("log/00000000.seg", at.offset, zeros, count);
+}
+
+/* Makes a log whose sixth and last record has lost its first bytes. */
+static struct cr_log_position end_without_header(size_t lost_bytes)
+{
+    struct cr_log *log;
+    use_new_disk();
+    assert_int_equal(open_real("log", 0, &log), CR_OK);
+    append_many(log, 5, NULL);
+    const struct cr_log_position at = append_transaction(log);
+    cr_log_close(log);
+    erase(at, lost_bytes);
+    return at;
+}
+
+/* The longer damage takes the start of the transaction, too. The hole must also stay the same when
+ * the log has got a true record with the number of the imitation. */
+static void a_last_record_without_a_header_is_one_hole(void **state)
+{
+    static const size_t lost_bytes[] = {CR_RECORD_HEADER_BYTES, IMITATION_AT};
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(lost_bytes); i++) {
+        const struct cr_log_position at = end_without_header(lost_bytes[i]);
+        struct cr_log_hole before, after;
+        struct cr_log *log;
+        assert_int_equal(open_real("log", 6, &log), CR_OK);
+        assert_int_equal(cr_log_durable(log), 6);
+        assert_int_equal(cr_log_find_hole(log, &at, &before, &failure), CR_OK);
+        append_many(log, 3, NULL);
+        assert_int_equal(cr_log_find_hole(log, &at, &after, &failure), CR_OK);
+        assert_true(before.is_open_ended && after.is_open_ended);
+        cr_log_close(log);
+    }
+}
+
+/* This needs no guard. */
+static void a_search_skips_transactions(void **state)
+{
+    const struct cr_hasher hasher = cr_record_hasher(&genesis);
+    struct cr_log_position at = end_without_header(CR_RECORD_HEADER_BYTES);
+    uint8_t image[4 * VALUE_AT];
+    struct cr_log *log;
+    (void)state;
+    assert_int_equal(open_real("log", 6, &log), CR_OK);
+    cr_log_read_remains(log, &(struct cr_log_position){0}, image, sizeof image);
+    cr_log_close(log);
+    assert_false(cr_segment_resume(&hasher, image, sizeof image, &at));
+    struct cr_segment_walk walk = cr_segment_walk_begin(&genesis, image, sizeof image);
+    while (cr_segment_walk_next(&walk))
+        continue;
+    assert_int_equal(walk.end, at.offset);
+}
+
+/* First the end of the log confirms them, and then the guard. */
+static void true_records_behind_a_lost_header_stay(void **state)
+{
+    struct cr_log_position first[5];
+    struct cr_log *log;
+    (void)state;
+    assert_int_equal(open_real("log", 0, &log), CR_OK);
+    append_many(log, 5, first);
+    const struct cr_log_position last = append_transaction(log);
+    cr_log_close(log);
+    erase(first[1], CR_RECORD_HEADER_BYTES);
+    assert_int_equal(open_real("log", 2, &log), CR_OK);
+    assert_int_equal(cr_log_durable(log), 6);
+    cr_log_close(log);
+    erase(last, CR_RECORD_HEADER_BYTES);
+    assert_int_equal(open_real("log", 3, &log), CR_OK);
+    assert_int_equal(cr_log_durable(log), 5);
+    cr_log_close(log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +340,9 @@ int main(void)
         DISK_TEST(a_record_inside_the_last_one_prevents_no_repair),
         DISK_TEST(a_record_inside_a_later_hole_hides_nothing),
         DISK_TEST(the_walk_of_a_backup_takes_no_imitation),
+        DISK_TEST(a_last_record_without_a_header_is_one_hole),
+        DISK_TEST(a_search_skips_transactions),
+        DISK_TEST(true_records_behind_a_lost_header_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

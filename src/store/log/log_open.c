@@ -256,6 +256,21 @@ static bool has_known_hole(const struct recovery *recovery, uint32_t segment)
     return recovery->durable < log->floor.position.sequence && cr_log_is_marked(log, segment);
 }
 
+/* Moves *at from a damaged record to the next true one. False: there is none. */
+static bool resume(const struct recovery *recovery, struct cr_log_position *at)
+{
+    const struct cr_hasher *hasher = &recovery->log->hasher;
+    const size_t size = recovery->log->options.segment_bytes;
+    struct cr_log_position next = *at;
+    if (!cr_segment_resume(hasher, recovery->image, size, &next)) return false;
+    const bool is_known =
+        next.sequence <= recovery->durable || has_known_hole(recovery, next.segment);
+    if (!is_known && cr_segment_may_end_in_one_vertex(hasher, recovery->image, size, *at))
+        return false;
+    *at = next;
+    return true;
+}
+
 /* Behind the record that the guard knows, damage may be a torn tail. But a vertex there may also
  * have been sent. So what a loss of power does not explain is a hole: one wrong bit, or damage
  * without zeros in a record that is too long to be corrected, or before more than that. */
@@ -268,7 +283,7 @@ static bool pass_hole(struct recovery *recovery, struct cr_log_position *at)
     struct cr_record_header header;
     bool is_durable = at->sequence <= recovery->durable;
     if (!is_durable && cr_log_flip_wrong_bit(&log->hasher, &patch, room)) return true;
-    if (!cr_segment_resume(&log->hasher, recovery->image, size, &next)) {
+    if (!resume(recovery, &next)) {
         if (is_durable || room < CR_RECORD_HEADER_BYTES ||
             !cr_record_decode(patch.bytes, &header) || header.sequence != at->sequence ||
             header.bytes > room - CR_RECORD_HEADER_BYTES)
@@ -323,7 +338,7 @@ static enum cr_err scan_without_header(struct recovery *recovery)
         !has_known_hole(recovery, at.segment))
         return CR_OK;
     err = load(recovery, at.segment, size);
-    if (err != CR_OK || !cr_segment_resume(&log->hasher, recovery->image, size, &at)) return err;
+    if (err != CR_OK || !resume(recovery, &at)) return err;
     cr_log_suspect(log, at.segment);
     set_end(recovery, find_end(recovery, at));
     return check_readable_from(recovery, log->index, log->offset);

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "wire/tx.h"
+
 void cr_segment_name(uint32_t index, char name[CR_SEGMENT_NAME_BYTES])
 {
     (void)snprintf(name, CR_SEGMENT_NAME_BYTES, "%08" PRIu32 ".seg", index); /* 15 bytes at most */
@@ -147,6 +149,18 @@ uint32_t cr_segment_end_of_damaged(const struct cr_hasher *hasher, const uint8_t
     return claimed;
 }
 
+uint32_t cr_segment_search_step(const uint8_t *image, size_t image_bytes, uint32_t offset)
+{
+    const uint32_t at = offset + 4; /* in a payload, each transaction follows its length */
+    if (at + 4 > image_bytes || memcmp(image + at, "CTX1", 4) != 0) return offset + 1;
+    const size_t count = cr_load_le(image + offset, 4);
+    struct cr_tx tx;
+    if (count > image_bytes - at || cr_tx_decode(image + at, count, &tx) != CR_OK)
+        return offset + 1;
+    /* Any bytes pass for the signature, also true records behind a misplaced write. */
+    return at + (uint32_t)cr_tx_signed_bytes(&tx);
+}
+
 enum { LOOK_AHEAD_BYTES = 256 * 1024 }; /* a search ends within so many bytes of the last zeros */
 
 /* Valid records in a row. */
@@ -160,9 +174,10 @@ static bool find_run(const struct cr_hasher *hasher, const uint8_t *image, size_
 {
     struct cr_record_header header;
     if (is_zero_from(image, image_bytes, from.offset)) return false;
-    for (; !has_record(hasher, image, image_bytes, from, UINT64_MAX, &header); from.offset++) {
+    while (!has_record(hasher, image, image_bytes, from, UINT64_MAX, &header)) {
         const bool looks_ahead = from.offset % LOOK_AHEAD_BYTES == 0 || from.offset >= image_bytes;
         if (looks_ahead && is_zero_from(image, image_bytes, from.offset)) return false;
+        from.offset = cr_segment_search_step(image, image_bytes, from.offset);
     }
     from.sequence = header.sequence;
     out->first = out->end = from;
@@ -195,6 +210,32 @@ bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, siz
     }
     *at = best.first;
     return true;
+}
+
+static bool ends_with_signature(const uint8_t *bytes, size_t count)
+{
+    for (enum cr_alg alg = CR_ALG_MLDSA44; alg <= CR_ALG_MLDSA87; alg++) {
+        const uint32_t sig_bytes = cr_alg_sig_bytes(alg);
+        if (count < 3 + sig_bytes) continue;
+        const uint8_t *block = bytes + count - sig_bytes - 3;
+        if (block[0] == alg && cr_load_le(block + 1, 2) == sig_bytes) return true;
+    }
+    return false;
+}
+
+/* A signature depends on the values before it, so no checksum in them can cover it. Its last byte
+ * counts its hints, and is not zero. */
+bool cr_segment_may_end_in_one_vertex(const struct cr_hasher *hasher, const uint8_t *image,
+                                      size_t image_bytes, struct cr_log_position at)
+{
+    size_t end = cr_min(image_bytes, at.offset + CR_RECORD_HEADER_BYTES + CR_VERTEX_BYTES_MAX);
+    if (!is_zero_from(image, image_bytes, end)) return false;
+    if (cr_segment_end_of_damaged(hasher, image, image_bytes, at) > at.offset) return false;
+    for (struct run run; find_run(hasher, image, end, at, &run);)
+        at.offset = run.end.offset;
+    while (end > at.offset && image[end - 1] == 0)
+        end--;
+    return ends_with_signature(image + at.offset, end - at.offset);
 }
 
 void cr_segment_files_init(struct cr_segment_files *files, const struct cr_files *io, int folder)

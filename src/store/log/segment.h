@@ -43,6 +43,12 @@ uint32_t cr_segment_end_of_damaged(const struct cr_hasher *hasher, const uint8_t
 /* Moves *at, where a record should begin, to the next intact record. False: there is none. */
 bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
                        struct cr_log_position *at);
+/* The next offset that a search for records tries. It skips the values of a transaction. */
+uint32_t cr_segment_search_step(const uint8_t *image, size_t image_bytes, uint32_t offset);
+/* Whether all bytes from the damaged record at `at` on may be that record alone. Then a record that
+ * is found in them counts only if the log is known to have one with its number. */
+bool cr_segment_may_end_in_one_vertex(const struct cr_hasher *hasher, const uint8_t *image,
+                                      size_t image_bytes, struct cr_log_position at);
 /* Like cr_files_read, but a page that the disk cannot read becomes zeros, and *lost_end the offset
  * behind it. */
 CR_MUST_CHECK ssize_t cr_segment_salvage(const struct cr_files *io, int fd, uint8_t *bytes,

@@ -25,6 +25,7 @@
 #include "store/epochs_internal.h"
 #include "store/history/merge.h"
 #include "store/log/hole.h"
+#include "store/log/length.h"
 #include "store/repair/parts.h"
 #include "wasm/wasm.h"
 
@@ -213,6 +214,14 @@ static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *fai
                          &node->index, failure);
 }
 
+/* A guard learns the length of the log only when its key signs. */
+static void note_log_length(const struct cr_node *node)
+{
+    if (node->log == NULL || node->guard == NULL) return;
+    if (cr_guard_last(node->guard).log_sequence < cr_log_floor(node->log).position.sequence)
+        cr_log_note_length(node->log, cr_log_durable(node->log));
+}
+
 static int open_storage(struct cr_node *node)
 {
     struct cr_store_failure failure = {0};
@@ -227,6 +236,7 @@ static int open_storage(struct cr_node *node)
     if (!found) cr_log_mark_holes(path, &node->genesis->id);
     const int code = open_data(node, found ? node->guard_record.log_sequence : 0);
     if (code != CR_EXIT_OK) return code;
+    note_log_length(node);
     report_map_bytes(node->config);
     if (cr_node_open_state(node, &cr_files_system, &rebuilt, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
@@ -529,6 +539,7 @@ void cr_node_close(struct cr_node *node)
     cr_state_reader_close(node->submit_reader);
     cr_crash_watch(NULL);
     cr_state_db_close(node->db);
+    note_log_length(node);
     cr_log_close(node->log);
     if (node->data_lock >= 0) cr_files_close(&cr_files_system, node->data_lock);
     cr_guard_close(node->guard);

@@ -416,6 +416,8 @@ static void apply_to_log(struct cr_repair *r)
                         "", 0, false);
     }
     struct cr_store_failure failure;
+    if (r->forgets_log_end && cr_repair_ok(job))
+        cr_log_mark_holes(cr_repair_in_data(job, "log").text, &r->genesis->id);
     if (r->forgets_log_end && cr_repair_ok(job) &&
         cr_guard_forget_log(r->stopped->guard, &failure) != CR_OK)
         cr_repair_fail(job, CR_ERR_UNAVAILABLE, "%s", failure.text);

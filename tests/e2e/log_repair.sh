@@ -46,8 +46,10 @@ check 'byte for byte' eval 'truncate -s 16M node2/data/log/00000000.seg && cmp i
 
 must 'the chain goes on' eval 'start_network 3; write 2 after-backup'
 localnet down && truncate -s 200000 node1/data/log/00000000.seg
+dd if=/dev/zero of=node1/data/log/00000000.seg bs=512 seek=100 count=1 conv=notrunc status=none
 check 'a log that only ends early is not set aside' \
     fails_with 0 'start with the rest' env CRETO_STORAGE_ARCHIVE=false "$creto" repair --apply --home node1
+check 'and no start will cut it at its hole' test -e node1/data/log/00000000.seg.suspect -a -s node1/data/log/length
 check 'an archive keeps the length of its intact log' fails_with 7 'is not lost' at 0 guard keep
 cp node0/data/log/00000000.seg whole.seg && truncate -s 200000 node0/data/log/00000000.seg
 check 'but gives up a lost end as it is advised' eval 'fails_with 4 "guard keep" at 0 repair && works at 0 guard keep'

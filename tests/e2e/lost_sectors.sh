@@ -34,6 +34,10 @@ rm $segment.suspect
 keeps_log() { works at recover new "$1.json" && grep -q late-value $segment; }
 check 'without a guard, the log is not cut at an unmarked hole' eval 'works at guard forget && keeps_log forgotten'
 check 'nor is it after a restore' eval 'rm -r node0/data && works at backup restore holed && keeps_log restored'
+restores_intact() { rm -r node0/data && works at backup restore intact; }
+check 'nor at damage that comes after the restore' eval 'restores_intact && lose_first_sector && keeps_log later'
+check 'or after the node has opened the log' \
+    eval 'restores_intact && rm -f node0/data/log/length && keeps_log opened && lose_first_sector && keeps_log last'
 
 rm -r "${home:?}"/* && idle_ms=
 must 'another chain has a short log' eval 'up 1 && write lost && write second && write third && localnet down'

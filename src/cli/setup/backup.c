@@ -16,6 +16,7 @@
 #include "repair/members.h"
 #include "repair/reach.h"
 #include "store/history/merge.h"
+#include "store/log/hole.h"
 #include "wire/features.h"
 
 enum { REREAD_BYTES = 256 * 1024 * 1024 }; /* a few seconds of a slow disk */
@@ -442,6 +443,8 @@ static int restore(struct wishes *wishes, const struct cr_config *config,
     wishes->job.io = &cr_files_system; /* a node needs a disk that syncs folders */
     wishes->job.data = config->data;
     const enum cr_err err = cr_backup_restore(&wishes->job, backup, guard);
+    if (err == CR_OK)
+        cr_log_mark_holes(cr_repair_path("%s/log", config->data).text, &backup->genesis_id);
     cr_guard_close(guard);
     if (err == CR_ERR_CORRUPT) return refuse_damage(wishes);
     code = fail_job(&wishes->job, err);

@@ -72,8 +72,9 @@ CR_MUST_CHECK enum cr_err cr_log_try_open(const struct cr_files *io, const char 
                                           const struct cr_hash *genesis_id,
                                           uint64_t durable_sequence,
                                           struct cr_store_failure *failure);
-/* For a log whose guard loses its log sequence: marks the newest segments if intact records follow
- * damage in them, so that no start cuts these off. It leaves errors for that start to report. */
+/* For a log whose guard loses its log sequence: notes its length, and marks the newest segments if
+ * intact records follow damage in them, so that no start cuts these off. It leaves errors for that
+ * start to report. */
 void cr_log_mark_holes(const char *path, const struct cr_hash *genesis_id);
 void cr_log_mark_holes_on(const struct cr_files *io, const char *path,
                           const struct cr_hash *genesis_id);

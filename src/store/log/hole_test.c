@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/backup/backup_internal.h"
 #include "store/log/correct.h"
+#include "store/log/length.h"
 #include "store/testing/log_sample.h"
 #include "wire/tx.h"
 
@@ -329,6 +330,29 @@ static void true_records_behind_a_lost_header_stay(void **state)
     cr_log_close(log);
 }
 
+static void the_noted_length_tells_a_hole_from_a_torn_tail(void **state)
+{
+    struct cr_log_position at[100];
+    struct cr_log *log;
+    (void)state;
+    assert_int_equal(open_real("log", 0, &log), CR_OK);
+    append_many(log, CR_COUNT_OF(at), at);
+    cr_log_note_length(log, 50);
+    cr_log_close(log);
+    erase(at[10], 512);
+    erase(at[50], 512);
+    assert_int_equal(open_real("log", 0, &log), CR_OK);
+    assert_int_equal(cr_log_durable(log), 50);
+    for (uint32_t bit = 0; bit < 8 * CR_RECORD_HEADER_BYTES; bit++) {
+        cr_memory_disk_flip(test_disk, "log/length", bit);
+        assert_int_equal(cr_log_noted_length(log), 0);
+        cr_log_note_length(log, 50);
+    }
+    cr_log_note_length(log, 0);
+    assert_int_equal(cr_log_noted_length(log), 0);
+    cr_log_close(log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +367,7 @@ int main(void)
         DISK_TEST(a_last_record_without_a_header_is_one_hole),
         DISK_TEST(a_search_skips_transactions),
         DISK_TEST(true_records_behind_a_lost_header_stay),
+        DISK_TEST(the_noted_length_tells_a_hole_from_a_torn_tail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "store/log/correct.h"
+#include "store/log/length.h"
 #include "store/log/log_internal.h"
 
 const struct cr_log_options cr_log_options_default = {
@@ -249,11 +250,12 @@ static bool looks_torn(const uint8_t *image, size_t from, size_t end)
     return false;
 }
 
-/* After a restore or the loss of the guard, only a mark tells a hole from a torn tail. */
-static bool has_known_hole(const struct recovery *recovery, uint32_t segment)
+/* After a restore or the loss of the guard, only a mark or the noted length tells a hole from a torn tail. */
+static bool has_known_hole(const struct recovery *recovery, const struct cr_log_position *at)
 {
     const struct cr_log *log = recovery->log;
-    return recovery->durable < log->floor.position.sequence && cr_log_is_marked(log, segment);
+    if (recovery->durable >= log->floor.position.sequence) return false;
+    return cr_log_is_marked(log, at->segment) || at->sequence <= cr_log_noted_length(log);
 }
 
 /* Moves *at from a damaged record to the next true one. False: there is none. */
@@ -263,8 +265,7 @@ static bool resume(const struct recovery *recovery, struct cr_log_position *at)
     const size_t size = recovery->log->options.segment_bytes;
     struct cr_log_position next = *at;
     if (!cr_segment_resume(hasher, recovery->image, size, &next)) return false;
-    const bool is_known =
-        next.sequence <= recovery->durable || has_known_hole(recovery, next.segment);
+    const bool is_known = next.sequence <= recovery->durable || has_known_hole(recovery, &next);
     if (!is_known && cr_segment_may_end_in_one_vertex(hasher, recovery->image, size, *at))
         return false;
     *at = next;
@@ -290,7 +291,7 @@ static bool pass_hole(struct recovery *recovery, struct cr_log_position *at)
             return false;
         next.sequence++;
         next.offset += CR_RECORD_HEADER_BYTES + header.bytes;
-    } else if (has_known_hole(recovery, at->segment)) {
+    } else if (has_known_hole(recovery, at)) {
         is_durable = true;
     }
     if (!is_durable && looks_torn(recovery->image, at->offset, next.offset)) return false;
@@ -335,7 +336,7 @@ static enum cr_err scan_without_header(struct recovery *recovery)
     enum cr_err err = load(recovery, at.segment, CR_SEGMENT_HEADER_BYTES);
     if (err != CR_OK) return err;
     if (at.sequence > recovery->durable && cr_is_zero(recovery->image, CR_SEGMENT_HEADER_BYTES) &&
-        !has_known_hole(recovery, at.segment))
+        !has_known_hole(recovery, &at))
         return CR_OK;
     err = load(recovery, at.segment, size);
     if (err != CR_OK || !resume(recovery, &at)) return err;
@@ -644,6 +645,7 @@ void cr_log_mark_holes_on(const struct cr_files *io, const char *path,
                                 .failure = &ignored};
     log->folder = cr_files_open(io, CR_NO_FOLDER, path, O_RDONLY | O_DIRECTORY);
     if (log->folder >= 0 && recovery.image != NULL) (void)examine(&recovery);
+    if (log->offset > 0) cr_log_note_length(log, recovery.sequence - 1); /* its end was found */
     for (uint32_t i = 0; i < log->suspects_count; i++) {
         cr_log_mark(log, log->suspects[i]);
         if (!cr_files_sync_folder(io, log->folder)) break;

@@ -14,6 +14,7 @@
 /* Peers may have supplied a few records in another order. But the log of another node has all the
  * same vertices, and many at the same places. */
 enum { SAME_PER_DIFFERENT_MIN = 20 };
+enum { SEGMENT_VERTICES_MAX = CR_LOG_SEGMENT_BYTES / 2048 }; /* a signature is longer */
 
 struct supplier {
     struct cr_backup_job *job;
@@ -23,6 +24,7 @@ struct supplier {
     struct cr_segment_walk ours, theirs; /* at the start of the segment that is loaded */
     size_t verified_end; /* of their records in that segment; SIZE_MAX: all are verified */
     struct cr_vertex vertex;
+    struct cr_peeked_vertex vertices[SEGMENT_VERTICES_MAX];
     uint8_t our_image[CR_LOG_SEGMENT_BYTES], their_image[CR_LOG_SEGMENT_BYTES];
 };
 
@@ -102,18 +104,53 @@ static enum cr_err check_lone_log(struct supplier *s, uint32_t segment, bool *is
     return CR_OK;
 }
 
+/* The state knows where its vertices were in the log. Commits would prove nothing: they often have
+ * the same places in all logs. */
+static void compare_with_state(struct supplier *s, struct likeness *out)
+{
+    size_t count = 0;
+    for (struct cr_segment_walk walk = s->theirs;
+         count < SEGMENT_VERTICES_MAX && cr_segment_walk_next(&walk);) {
+        const size_t body = walk.at + CR_RECORD_HEADER_BYTES;
+        if (!walk.is_vertex ||
+            cr_vertex_decode(walk.image + body, walk.end - body, &s->vertex) != CR_OK)
+            continue;
+        s->vertices[count++] = (struct cr_peeked_vertex){
+            .digest = s->vertex.digest,
+            .expected = {.sequence = walk.sequence - 1, .offset = (uint32_t)walk.at}};
+    }
+    cr_state_peek_vertices(s->state, s->vertices, count);
+    for (size_t i = 0; i < count; i++) {
+        const struct cr_log_position ours = s->vertices[i].position,
+                                     theirs = s->vertices[i].expected;
+        /* The end of a segment also stands for the start of the next one. */
+        const bool is_same =
+            ours.sequence == theirs.sequence &&
+            (ours.offset == theirs.offset || theirs.offset == CR_SEGMENT_HEADER_BYTES);
+        out->same += is_same;
+        out->different += !is_same && ours.sequence > 0;
+    }
+}
+
+static bool is_alike(const struct likeness *likeness)
+{
+    return likeness->same > likeness->different * SAME_PER_DIFFERENT_MIN;
+}
+
 /* The neighbours count too, because the segment itself may be missing. */
 static enum cr_err check_same_log(struct supplier *s, uint32_t segment, bool *is_same)
 {
-    struct likeness likeness = {0};
+    struct likeness likeness = {0}, rows = {0};
     for (uint64_t i = segment - (segment > 0); i <= segment + UINT64_C(1); i++) {
         if (find_file(s, (uint32_t)i) == NULL) continue;
         const enum cr_err err = load_both(s, (uint32_t)i);
         if (err != CR_OK) return err;
         compare(s, &likeness);
+        if (likeness.same == 0 && s->state != NULL) compare_with_state(s, &rows);
     }
-    *is_same = likeness.same > likeness.different * SAME_PER_DIFFERENT_MIN;
-    return likeness.same + likeness.different > 0 ? CR_OK : check_lone_log(s, segment, is_same);
+    const bool has_records = likeness.same + likeness.different > 0;
+    *is_same = is_alike(has_records ? &likeness : &rows);
+    return has_records || *is_same ? CR_OK : check_lone_log(s, segment, is_same);
 }
 
 /* ---- one segment ---- */

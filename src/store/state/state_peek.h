@@ -9,6 +9,7 @@
 
 #include "ledger/ledger.h"
 #include "store/files.h"
+#include "wire/log_record.h"
 
 struct cr_state_peek;
 
@@ -21,5 +22,14 @@ const struct cr_ledger_head *cr_state_peek_head(const struct cr_state_peek *peek
 /* It has only `get`, and is meant for the entries that ledger/epochs/validators.h reads: all others
  * are as old as the saved index. A value is valid until the next call. */
 const struct cr_state *cr_state_peek_validators(const struct cr_state_peek *peek);
+
+struct cr_peeked_vertex {
+    struct cr_hash digest;
+    struct cr_log_position expected; /* for the caller */
+    struct cr_log_position position; /* in the log; unchanged if it has no readable row */
+};
+/* Sorts the vertices, and finds their positions. */
+void cr_state_peek_vertices(struct cr_state_peek *peek, struct cr_peeked_vertex *vertices,
+                            size_t count);
 
 #endif

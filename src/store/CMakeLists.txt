@@ -29,7 +29,7 @@ cr_layer(store
         index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c
         log/hole_test.c log/log_floor_test.c log/log_test.c log/log_write_test.c log/survey_test.c
-        rows/rows_test.c
+        repair/records_fetch_test.c rows/rows_test.c
         state/batch_files_test.c state/expiries_test.c state/fingerprint_test.c state/state_damage_test.c
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
         state/state_test.c state/aside_test.c state/state_convert_test.c

@@ -301,7 +301,7 @@ struct cr_backfiller *cr_backfiller_start(const struct cr_node *node)
         .genesis = node->genesis,
         .log = node->log,
         .reader = b->reader,
-        .peers = {b, connected, ask, has_correct, are_enough, on_forged_record},
+        .peers = {b, connected, ask, has_correct, are_enough, on_forged_record, cr_now_us},
         .has_core = node->phase != CR_PHASE_LOG_REPAIR,
         .guard = node->guard_record};
     if (b->backfill && cr_thread_start(&b->thread, "cr-backfill", work, b)) return b;

@@ -2,6 +2,7 @@
 #include "node/peers/log_repairer.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "os/clock.h"
 #include "os/report.h"
@@ -61,6 +62,7 @@ void cr_log_repairer_run(struct cr_log_repairer *r, bool has_new_peers)
     r->attempts++;
     r->repaired += job->repaired;
     r->suspects = count_suspects(r);
+    if (r->suspects == 0) memset(job->waited_us, 0, sizeof job->waited_us);
     r->failures = job->repaired > 0 || r->suspects == 0 ? 0 : r->failures + 1;
     r->tried_us = cr_now_us();
     report(r);

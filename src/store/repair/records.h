@@ -23,6 +23,7 @@ struct cr_records_peers {
     /* Whether a record counts as lost if none of these has it. */
     bool (*are_enough)(void *context, const struct cr_authors *peers);
     void (*on_forged)(void *context, uint32_t peer);
+    uint64_t (*now_us)(void);
 };
 
 struct cr_records_job {
@@ -37,6 +38,8 @@ struct cr_records_job {
     uint32_t seat;
     struct cr_guard_record guard;
     uint64_t uncorrectable[61]; /* records with more than one wrong bit, by their remainders */
+    /* For the answers of each peer, since the log was last whole. */
+    uint64_t waited_us[CR_VALIDATORS_MAX];
 
     /* Results, which add up. */
     uint64_t repaired, blanks, fetched_bytes;

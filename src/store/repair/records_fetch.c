@@ -46,6 +46,19 @@ static void write_request(const struct cr_records_job *job, const struct inquiry
     }
 }
 
+/* The first of those that have cost the fewest whole seconds. So a repair stays with a quick peer,
+ * and asks a slow one last until each of the others has cost as much. */
+static uint32_t choose_peer(const struct cr_records_job *job, const struct cr_authors *open)
+{
+    enum { TURN_US = 1000 * 1000 };
+    uint32_t best = cr_authors_next(open, 0);
+    for (uint32_t peer = best; peer < CR_VALIDATORS_MAX; peer++) {
+        if (!cr_authors_has(open, peer)) continue;
+        if (job->waited_us[peer] / TURN_US < job->waited_us[best] / TURN_US) best = peer;
+    }
+    return best;
+}
+
 /* Puts the next answer that is not empty into r->fetched. False: all peers were asked. */
 static bool next_answer(struct cr_records *r, struct inquiry *q)
 {
@@ -58,10 +71,12 @@ static bool next_answer(struct cr_records *r, struct inquiry *q)
         struct cr_reader answer;
         const struct cr_authors done = cr_authors_or(q->answered, &r->silent);
         const struct cr_authors open = cr_authors_without(peers->connected(peers->context), &done);
-        q->peer = cr_authors_next(&open, 0);
+        q->peer = choose_peer(r->job, &open);
         if (q->peer == CR_VALIDATORS_MAX) return false;
+        const uint64_t asked_us = peers->now_us();
         const bool has_answered = peers->ask(peers->context, q->peer, q->commit,
                                              cr_reader_of(request, out.position), &answer);
+        r->job->waited_us[q->peer] += peers->now_us() - asked_us;
         cr_authors_add(has_answered ? &q->answered : &r->silent, q->peer);
         if (!has_answered || answer.count == 0) continue;
         CR_ASSERT(answer.count <= CR_LOG_RECORD_BYTES_MAX); /* it came in a frame */

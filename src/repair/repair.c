@@ -204,11 +204,11 @@ static void supply_records(struct cr_repair *r, bool writes)
 static void check_log_is_supplied(struct cr_repair *r)
 {
     if (!cr_repair_ok(r->job) || !cr_repair_is_log_refused(r)) return;
-    cr_repair_fail(
-        r->job, CR_ERR_CHECKSUM,
-        "the log is still damaged: %s is too old, or no backup of this node's log, or "
-        "no record is left to compare it with. Run 'creto repair' to see what else helps",
-        r->source.text);
+    cr_repair_fail(r->job, CR_ERR_CHECKSUM,
+                   "the log is still damaged: %s is too old, or no backup of this node's log, or "
+                   "neither records nor a state are left to compare it with. "
+                   "Run 'creto repair' to see what else helps",
+                   r->source.text);
 }
 
 static void note_hole(void *context, enum cr_damage damage, const char *name)

@@ -44,7 +44,8 @@ check 'that of another node has other positions' fails_with 4 'still damaged' at
 check 'its own gives back what was cut off' fails_with 0 'copy records of the log' at 2 repair --from own --apply
 check 'byte for byte' eval 'truncate -s 16M node2/data/log/00000000.seg && cmp intact.seg node2/data/log/00000000.seg'
 truncate -s 0 node2/data/log/00000000.seg
-check 'without any record, the state rules out the other log' fails_with 4 'still damaged' at 2 repair --from other --apply
+check 'without any record, the state rules out the other log' \
+    fails_with 4 'still damaged' at 2 repair --from other --apply
 check 'and confirms its own' fails_with 0 'copy records of the log' at 2 repair --from own --apply
 rm node2/data/log/*.seg
 must 'also without any segment' eval 'works at 2 repair --from own --apply && is_whole 2'

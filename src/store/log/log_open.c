@@ -250,7 +250,8 @@ static bool looks_torn(const uint8_t *image, size_t from, size_t end)
     return false;
 }
 
-/* After a restore or the loss of the guard, only a mark or the noted length tells a hole from a torn tail. */
+/* After a restore or the loss of the guard, only a mark or the noted length tells a hole from a
+ * torn tail. */
 static bool has_known_hole(const struct recovery *recovery, const struct cr_log_position *at)
 {
     const struct cr_log *log = recovery->log;

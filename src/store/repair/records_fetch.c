@@ -94,10 +94,12 @@ static void accuse(struct cr_records *r, uint32_t peer)
     r->job->peers.on_forged(r->job->peers.context, peer);
 }
 
-static enum cr_err give_up(const struct cr_records *r, const struct inquiry *q)
+static enum cr_err give_up(struct cr_records *r, const struct inquiry *q)
 {
     const struct cr_records_peers *peers = &r->job->peers;
-    return peers->are_enough(peers->context, &q->answered) ? CR_ERR_NOT_FOUND : CR_ERR_BUSY;
+    if (peers->are_enough(peers->context, &q->answered)) return CR_ERR_NOT_FOUND;
+    r->awaits_peers = true;
+    return CR_ERR_BUSY;
 }
 
 /* ---- vertices ---- */

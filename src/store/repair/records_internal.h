@@ -17,6 +17,7 @@ struct cr_records {
     struct cr_ledger_head head;
     uint64_t settled; /* records before this one are below the horizon of the head */
     struct cr_authors silent, forgers; /* they are not asked again */
+    bool awaits_peers;                 /* too few have answered for some record */
     enum cr_err state_err;             /* of the first read that has failed */
     struct cr_vertex vertex;
     struct cr_log_patch fetched; /* in `fetched_bytes` */

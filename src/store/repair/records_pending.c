@@ -381,8 +381,9 @@ static enum cr_err fill(struct pending *p, const struct cr_log_hole *first)
     const bool needs_lost_vertex = p->has_read_to_end && p->r->job->is_needed && p->misses_vertex;
     for (uint32_t i = 0; i < p->holes_count; i++)
         p->holes[i].takes_blanks = !needs_lost_vertex;
+    /* Some of the records may belong into an earlier hole that was postponed. */
     if (!cr_pack_records(p->holes, p->holes_count, p->records, p->records_count))
-        return CR_ERR_NOT_FOUND;
+        return p->r->awaits_peers ? CR_ERR_BUSY : CR_ERR_NOT_FOUND;
     for (uint32_t i = 0; err == CR_OK && i < p->holes_count; i++)
         err = write_hole(p, i);
     return err;

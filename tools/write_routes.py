@@ -71,6 +71,7 @@ class Route(NamedTuple):
     kind: str
     shape: str  # empty: the answer is not JSON
     names: str
+    own: str  # the members that are not compared, with blanks between them
 
 
 Shapes = dict[str, list[Member]]
@@ -122,7 +123,7 @@ def read_routes() -> list[Route]:
         answer, content = operation["x-answer"], operation["responses"]["200"]["content"]
         shape = name_of(content["application/json"]["schema"]) if "application/json" in content else ""
         routes.append(Route(path.replace("{hash}", "{id}"), answer["kind"], answer.get("shape", shape),
-                            answer.get("names", "")))
+                            answer.get("names", ""), answer.get("own", "")))
     return routes
 
 
@@ -194,7 +195,8 @@ def c_route(route: Route) -> str:
     start, name, end = [*re.split(r"[{}]", route.path), "", ""][:3]
     name = {"": "NONE", "key": "KEY", "id": "ID"}.get(name, "WORD")
     return (f'    ROUTE("{start}", {name}, "{end}", {route.kind.upper()}, '
-            f'{c_name(route.shape) if route.shape else "NULL"}, {json.dumps(route.names) if route.names else "NULL"}),')
+            f'{c_name(route.shape) if route.shape else "NULL"}, {json.dumps(route.names) if route.names else "NULL"}, '
+            f'"{route.own}"),')
 
 
 def c_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
@@ -226,6 +228,9 @@ def c_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
     for kind, labels in API["x-results"].items():
         yield from (f'    {{"{label}", CR_CLASS_{kind.upper()}}},' for label in labels)
     yield "    {0}};"
+    for kind, names in API["x-members"].items():
+        yield f"\nconst char cr_{kind}_members[] ="
+        yield "\n".join(f'    "{line} "' for line in textwrap.wrap(" ".join(names), 88)) + ";"
 
 
 # ---- JavaScript and Python, which write the rows of a table in the same way ----
@@ -248,16 +253,18 @@ def shape_rows(shapes: Shapes) -> Iterator[str]:
         yield "],"
 
 
-def class_rows() -> Iterator[str]:
-    for kind, labels in API["x-results"].items():
+def class_rows(table: str) -> Iterator[str]:
+    for kind, labels in API[table].items():
         yield from (f'"{label}": "{kind}",' for label in labels)
 
 
 def typescript_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
     yield f"// SPDX-License-Identifier: Apache-2.0\n// {NOTICE}\n// {LEGEND}"
-    for head, rows in (("ROUTES: Record<string, [kind: string, shape: string, names: string]>", route_rows(routes)),
+    for head, rows in (("ROUTES: Record<string, [kind: string, shape: string, names: string, own: string]>",
+                        route_rows(routes)),
                        ("SHAPES: Record<string, string[]>", shape_rows(shapes)),
-                       ("CLASSES: Record<string, string>", class_rows())):
+                       ("CLASSES: Record<string, string>", class_rows("x-results")),
+                       ("MEMBERS: Record<string, string>", class_rows("x-members"))):
         yield f"\n// biome-ignore format: generated\nexport const {head} = {{"
         yield from ("  " + row.replace("    ", "  ") for row in rows)
         yield "};"
@@ -267,7 +274,8 @@ def python_lines(routes: list[Route], shapes: Shapes) -> Iterator[str]:
     yield f"# SPDX-License-Identifier: Apache-2.0\n# {NOTICE}\n# {LEGEND}"
     for head, rows in (("ROUTES: dict[str, list[str]]", route_rows(routes)),
                        ("SHAPES: dict[str, list[str]]", shape_rows(shapes)),
-                       ("CLASSES: dict[str, str]", class_rows())):
+                       ("CLASSES: dict[str, str]", class_rows("x-results")),
+                       ("MEMBERS: dict[str, str]", class_rows("x-members"))):
         yield f"\n{head} = {{"
         yield from ("    " + row for row in rows)
         yield "}"

@@ -124,6 +124,11 @@ static void warn_of_unused_tokens(const char *path, const struct cr_pool *pool)
         (void)cr_cli_fail(CR_EXIT_OK, "%s has no line for %s", path, pool->nodes[0]->url.origin);
 }
 
+static void warn_of_overruled(const char *url)
+{
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: the other validators have overruled %s", url);
+}
+
 /* A node that is named twice is added twice, so that the indexes are those of the list. */
 static int open_client(const struct cr_nodes *nodes, const struct local_access *local,
                        struct cr_urls *urls)
@@ -141,6 +146,7 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
         err = cr_pool_add(&urls->client->pool, &url, why);
     }
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    urls->client->pool.on_overruled = warn_of_overruled;
     if (!cr_pool_suffices(&urls->client->pool, false))
         return cr_cli_fail(CR_EXIT_USAGE, CR_TOO_FEW_NODES);
     warn_of_unused_tokens(options.token_file, &urls->client->pool);

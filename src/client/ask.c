@@ -1,211 +1,252 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/ask.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/likeness.h"
 #include "client/subject.h"
 #include "os/clock.h"
 
 enum {
-    SLOW_US = 1000 * 1000, /* after this long, the next node is asked too */
-    ROUNDS_MAX = 20,       /* nodes may differ because a record changes between their answers */
-    ROUND_US = 50 * 1000,
+    SLOW_US = 1000 * 1000, /* after this long, another node is asked too */
+    PAUSE_US = 50 * 1000,  /* before a node gets the same question again */
+    LOOK_US = 250 * 1000,
+    QUERY_ROW_BYTES = 24,
 };
 
-/* An answer that counts once other nodes have confirmed its chain, or with `agree` all of it. */
+/* The last word of a node. */
 struct witness {
-    STAILQ_ENTRY(witness) entry;
     struct cr_pool_reply reply;
     json_t *json;
-    bool is_stale;
+    enum cr_word word;
 };
 
 struct asking {
     struct cr_call call;
     struct cr_question question;
     struct cr_subject subject;
-    enum cr_worth worth; /* of call.reply, while that is a failure */
-    STAILQ_HEAD(, witness) witnesses;
-    struct cr_authors doubters; /* current nodes that know no outcome of the transaction */
-    struct witness *unbounded;  /* an agreed page whose commit is not confirmed yet */
-    uint32_t round;
+    struct cr_poll poll;
+    bool is_compared;
+    uint64_t at, time_ms; /* that this round asks for; 0: the newest state */
+    uint64_t answered_us; /* when the first answer was complete; 0: there is none */
+    enum cr_worth worth;  /* of call.reply, while that is a failure */
+    struct witness *witnesses[CR_VALIDATORS_MAX];
     char *path;
     char copies[];
 };
 
-static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
+struct asked {
+    struct cr_call_attempt attempt;
+    uint64_t at;
+    char path[];
+};
+
+/* ---- asking ---- */
+
+/* Up to version 0.4.0 only a list of records names its commit, and no route takes a time. */
+static bool takes_at(const struct asking *a, uint32_t node)
 {
-    struct cr_call_attempt *attempt = calloc(1, sizeof *attempt);
-    (void)node;
-    if (attempt) attempt->attempt.request = ((struct asking *)call)->question.request;
-    return attempt;
+    const struct cr_voice *voice = &a->poll.voices[node];
+    if (a->witnesses[node]) return voice->height.commit > 0;
+    const struct cr_pool_node *known = a->call.client->pool.nodes[node];
+    return known->names_commits || known->heard_us == 0;
 }
 
-static void forget_witnesses(struct asking *a)
+static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 {
-    a->unbounded = NULL;
-    for (struct witness *w; (w = STAILQ_FIRST(&a->witnesses)) != NULL; free(w)) {
-        STAILQ_REMOVE_HEAD(&a->witnesses, entry);
-        cr_pool_reply_free(&w->reply);
-        json_decref(w->json);
+    struct asking *a = (struct asking *)call;
+    const struct witness *before = a->witnesses[node];
+    const size_t bytes = strlen(a->path) + 64;
+    struct asked *asked = calloc(1, sizeof *asked + bytes);
+    a->poll.voices[node].state = asked ? CR_VOICE_ASKED : CR_VOICE_OUT;
+    if (!asked) return NULL;
+    struct cr_http_request *request = &asked->attempt.attempt.request;
+    *request = a->question.request;
+    asked->at = takes_at(a, node) ? a->at : 0;
+    if (asked->at > 0 || (a->subject.is_fixed && before)) request->wait_seconds = 1;
+    if (asked->at == 0) return &asked->attempt;
+    const size_t count = (size_t)snprintf(asked->path, bytes, "%s%cat=%" PRIu64, a->path,
+                                          strchr(a->path, '?') ? '&' : '?', a->at);
+    if (!before || before->reply.height.commit > 0)
+        (void)snprintf(asked->path + count, bytes - count, "&time=%" PRIu64, a->time_ms);
+    request->path = asked->path;
+    return &asked->attempt;
+}
+
+static void begin_round(struct asking *a, const struct cr_ruling *ruling)
+{
+    const uint64_t now_us = a->call.client->pool.loop.now_us;
+    a->poll.round++;
+    if (a->at != ruling->height.commit) a->time_ms = cr_wall_ms();
+    a->at = ruling->height.commit;
+    a->call.slow_us = cr_max(a->call.slow_us, UINT64_C(2) * SLOW_US);
+    CR_FOR_EACH_VOICE (i, &ruling->voices) {
+        const bool pauses = a->witnesses[i] && a->witnesses[i]->reply.height.commit == 0;
+        a->poll.voices[i].state = CR_VOICE_ASKED;
+        a->call.retry_at_us[i] = now_us + (pauses ? PAUSE_US : 0);
     }
 }
 
-/* ---- which answer counts ---- */
-
-/* NULL: it has been removed, or has turned out to be of another chain. */
-static const struct cr_pool_node *node_of(const struct asking *a, const struct witness *w)
-{
-    const struct cr_pool_node *node = a->call.client->pool.nodes[w->reply.node];
-    return node && !cr_pool_is_of_another_chain(node) ? node : NULL;
-}
-
-/* As cr_pool_thirds. Without `agree` two nodes count as a third, and three as two thirds. */
-static uint32_t thirds_of(const struct cr_pool *pool, const struct cr_authors *voters)
-{
-    return pool->options.agree ? cr_pool_thirds(pool, voters)
-                               : cr_max32(cr_authors_count(voters), 1) - 1;
-}
-
-static uint32_t voter_of(const struct asking *a, const struct witness *w)
-{
-    return a->call.client->pool.options.agree ? w->reply.seat : w->reply.node;
-}
-
-static bool needs_agreement(const struct asking *a)
+/* Gives the poll what the pool knows now. */
+static void update_voices(struct asking *a)
 {
     const struct cr_pool *pool = &a->call.client->pool;
-    const bool needs_second = a->question.needs_second && cr_pool_count(pool) >= 2;
-    return (pool->options.agree || needs_second) && !a->question.is_pinned &&
-           (a->question.needs_ready || cr_subject_is_comparable(&a->subject));
+    struct cr_authors counted = {0};
+    for (uint32_t i = 0; i < a->poll.count; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        const struct witness *w = a->witnesses[i];
+        struct cr_voice *voice = &a->poll.voices[i];
+        if (!node || (w && cr_pool_is_of_another_chain(node)) ||
+            (a->question.is_pinned && i != a->question.node)) {
+            *voice = (struct cr_voice){.state = CR_VOICE_OUT};
+            continue;
+        }
+        voice->is_avoided = cr_pool_is_avoided(node);
+        voice->word = w ? w->word : CR_WORD_NONE;
+        if (a->is_compared) {
+            voice->weight =
+                w ? cr_pool_weigh(pool, w->reply.seat, &counted) : cr_pool_guess_weight(node);
+        } else {
+            voice->weight = 1;
+            if (voice->word == CR_WORD_ANSWER && !cr_pool_has_confirmed_chain(node))
+                voice->word = CR_WORD_STALE; /* so another node is asked */
+        }
+    }
 }
 
-static void adopt(struct asking *a, struct witness *w)
+/* A long answer may take its time, unless another node has shown that it need not. */
+static bool is_late(const struct asking *a, const struct cr_attempt *attempt)
 {
-    struct cr_client *client = a->call.client;
+    const uint64_t now_us = a->call.client->pool.loop.now_us;
+    if (cr_attempt_is_arriving(attempt))
+        return a->answered_us > 0 &&
+               now_us >= cr_max(a->answered_us, attempt->begun_us) + a->call.slow_us;
+    return attempt->node->is_suspected || now_us >= attempt->begun_us + a->call.slow_us;
+}
+
+/* Nodes can be added to the client at any time. False: out of memory. */
+static bool have_voices(struct asking *a)
+{
+    const uint32_t count = a->call.client->pool.nodes_end;
+    if (count <= a->poll.count) return true;
+    struct cr_voice *voices = realloc(a->poll.voices, count * sizeof *voices);
+    if (!voices) return false;
+    a->poll.voices = voices;
+    while (a->poll.count < count)
+        voices[a->poll.count++] = (struct cr_voice){0};
+    return true;
+}
+
+static uint64_t plan(struct cr_call *call)
+{
+    struct asking *a = (struct asking *)call;
+    struct cr_pool *pool = &call->client->pool;
+    uint64_t wake_us = pool->loop.now_us + LOOK_US;
+    if (!have_voices(a)) return UINT64_MAX;
+    for (struct cr_call_attempt *at = LIST_FIRST(&call->attempts); at; at = LIST_NEXT(at, entry))
+        if (is_late(a, &at->attempt)) a->poll.voices[at->attempt.reply.node].state = CR_VOICE_LATE;
+    update_voices(a);
+    for (uint32_t i = 0; i < a->poll.count; i++) {
+        if (a->poll.voices[i].state != CR_VOICE_ASKED) continue;
+        if (call->retry_at_us[i] <= pool->loop.now_us) cr_call_try(call, i);
+        wake_us = cr_min(wake_us, call->retry_at_us[i]);
+    }
+    const struct cr_ruling ruling = cr_rule_next(&a->poll);
+    struct cr_authors excluded = {0};
+    switch (ruling.step) {
+    case CR_RULE_WAIT: return wake_us;
+    case CR_RULE_ROUND: begin_round(a, &ruling); return 0;
+    case CR_RULE_ADD:
+        for (uint32_t i = 0; i < a->poll.count; i++)
+            if (!cr_authors_has(&ruling.voices, i)) cr_authors_add(&excluded, i);
+        cr_call_try(call, cr_pool_choose(pool, &excluded, call->preferred));
+        return 0;
+    default: cr_call_end(call); return UINT64_MAX;
+    }
+}
+
+/* ---- the end ---- */
+
+static void adopt(struct asking *a, uint32_t node)
+{
+    struct witness *w = a->witnesses[node];
     cr_pool_reply_free(&a->call.reply);
     a->call.reply = w->reply;
     w->reply = (struct cr_pool_reply){0};
     a->call.err = CR_OK;
-    a->worth = CR_WORTH_USEFUL;
     if (a->call.reply.status >= 300) cr_call_explain(&a->call, &a->call.reply, w->json);
-    if (client->pool.options.agree && !a->question.is_pinned && cr_subject_varies(&a->subject))
-        cr_call_warn(&a->call, a->call.reply.node, "is not confirmed: nodes differ in this answer");
-    if (w->is_stale && !a->subject.is_of_node)
-        cr_call_warn_stale(&a->call, a->call.reply.node, cr_pool_reply_staleness(&a->call.reply));
-    if (!client->pool.options.keeps_warm) client->favourite = a->call.reply.node;
+    if (w->word == CR_WORD_STALE && !a->subject.is_of_node)
+        cr_call_warn_stale(&a->call, node, cr_pool_reply_staleness(&a->call.reply));
 }
 
-/* The one at which further pages would be read. */
-static uint64_t commit_of(const struct witness *w)
+static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
 {
-    const char *next = cr_client_text(w->json, "next");
-    return next[0] ? strtoull(next, NULL, 10) : cr_client_number(w->json, "commit_index");
-}
-
-static bool confirms(const struct asking *a, const struct witness *w, const struct witness *of)
-{
-    return !w->is_stale && voter_of(a, w) != CR_NO_SEAT && node_of(a, w) &&
-           w->reply.status == of->reply.status && cr_subject_same(&a->subject, w->json, of->json);
-}
-
-/* Of the witnesses with the same answer, the one with the newest commit: a liar could choose an old
- * one for the further pages of a list. NULL: they are too few. */
-static struct witness *find_agreed(const struct asking *a, const struct witness *of)
-{
-    struct cr_authors voters = {0};
-    struct witness *newest = NULL;
-    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
-        if (!confirms(a, w, of)) continue;
-        cr_authors_add(&voters, voter_of(a, w));
-        if (!newest || commit_of(w) > commit_of(newest)) newest = w;
+    struct cr_client *client = a->call.client;
+    struct cr_height height = ruling->height;
+    CR_FOR_EACH_VOICE (i, &ruling->voices)
+        if (a->witnesses[i]->reply.height.commit == 0) height = (struct cr_height){0};
+    adopt(a, ruling->chosen);
+    if (!client->pool.options.keeps_warm && !cr_authors_has(&ruling->voices, client->favourite))
+        client->favourite = cr_authors_next(&ruling->voices, 0);
+    if (!a->is_compared) return;
+    a->call.reply.height = height;
+    cr_call_remember(&a->call, ruling->chosen, height);
+    cr_call_overrule(&a->call, &ruling->overruled);
+    for (uint32_t i = 0; i < a->poll.count && a->poll.round > 2; i++) {
+        if (a->poll.voices[i].word != CR_WORD_NONE && !cr_authors_has(&ruling->voices, i))
+            cr_pool_demote(client->pool.nodes[i], false);
     }
-    return thirds_of(&a->call.client->pool, &voters) >= 1 ? newest : NULL;
 }
 
-/* Of the witnesses with the same page, the newest whose commit lies between those of honest
- * validators: more than a third name it or a later one, and as many name it or an earlier one. */
-static struct witness *find_bounded(const struct asking *a, const struct witness *of)
+static void fail(struct asking *a, enum cr_err err, const char *text)
 {
-    const struct cr_pool *pool = &a->call.client->pool;
-    struct witness *same[CR_VALIDATORS_MAX], *best = NULL;
-    uint32_t count = 0;
-    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry))
-        if (count < CR_VALIDATORS_MAX && confirms(a, w, of)) same[count++] = w;
-    for (uint32_t i = 0; i < count; i++) {
-        const uint64_t commit = commit_of(same[i]);
-        struct cr_authors later = {0}, earlier = {0};
-        if (best && commit <= commit_of(best)) continue;
-        for (uint32_t k = 0; k < count; k++) {
-            if (commit_of(same[k]) >= commit) cr_authors_add(&later, voter_of(a, same[k]));
-            if (commit_of(same[k]) <= commit) cr_authors_add(&earlier, voter_of(a, same[k]));
-        }
-        if (thirds_of(pool, &later) >= 1 && thirds_of(pool, &earlier) >= 1) best = same[i];
+    struct cr_pool_reply failure = {0};
+    (void)snprintf(failure.text, sizeof failure.text, "%.120s%s%.270s", text,
+                   a->call.reply.text[0] ? "; " : "", a->call.reply.text);
+    cr_pool_reply_free(&a->call.reply);
+    a->call.reply = failure;
+    a->call.err = err;
+}
+
+/* Only the node that has received a transaction knows that it waits. */
+static uint32_t most_telling_doubt(const struct asking *a, uint32_t chosen)
+{
+    for (uint32_t i = 0; i < a->poll.count; i++) {
+        if (a->poll.voices[i].word == CR_WORD_DOUBT &&
+            strcmp(cr_client_text(a->witnesses[i]->json, "state"), "received") == 0)
+            return i;
     }
-    return best;
+    return chosen;
 }
 
-/* ---- the status, on which a transaction is built ----
- * A height that is too low lets it expire. With one that is too high the nodes refuse it, and a
- * liar can submit it later, when the caller has paid again. */
-
-/* False: it does not count. */
-static bool read_status(const struct asking *a, const struct witness *w,
-                        struct cr_client_chain *out)
+static void conclude(struct cr_call *call)
 {
-    const bool agrees = a->call.client->pool.options.agree;
-    return (agrees ? w->reply.seat != CR_NO_SEAT : !w->is_stale) && node_of(a, w) &&
-           cr_client_chain_read(w->json, out);
-}
-
-static bool has_reached(const struct cr_client_chain *chain, const struct cr_client_chain *least)
-{
-    return chain->era != least->era ? chain->era > least->era
-                                    : chain->commit_index >= least->commit_index;
-}
-
-/* Whether a transaction that is built on `status` keeps half of its life at the height of
- * `other`. */
-static bool is_near(const struct cr_client_chain *status, const struct cr_client_chain *other)
-{
-    const uint64_t life = cr_client_fit_ttl(status, CR_TTL_PRESET);
-    return status->era >= other->era && status->commit_index + life / 2 >= other->commit_index;
-}
-
-/* The newest status that more than a third have reached, with the same terms: no liar can raise it.
- * `is_enough`: nor has one lowered it much, because all are near it or two thirds have answered. */
-static struct witness *find_agreed_status(const struct asking *a, bool *is_enough)
-{
-    const struct cr_pool *pool = &a->call.client->pool;
-    struct cr_client_chain own, other, newest = {0};
-    struct witness *best = NULL;
-    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry)) {
-        struct cr_authors answered = {0}, reached = {0};
-        bool are_near = !w->is_stale;
-        if (!read_status(a, w, &own) || (best && !has_reached(&own, &newest))) continue;
-        for (struct witness *v = STAILQ_FIRST(&a->witnesses); v; v = STAILQ_NEXT(v, entry)) {
-            if (!read_status(a, v, &other)) continue;
-            const uint32_t voter = voter_of(a, v);
-            cr_authors_add(&answered, voter);
-            are_near &= is_near(&own, &other);
-            if (has_reached(&other, &own) && other.tx_ttl_max == own.tx_ttl_max &&
-                cr_hash_equal(&other.genesis_id, &own.genesis_id))
-                cr_authors_add(&reached, voter);
-        }
-        if (thirds_of(pool, &reached) == 0) continue;
-        best = w;
-        newest = own;
-        *is_enough = are_near || thirds_of(pool, &answered) >= 2;
+    struct asking *a = (struct asking *)call;
+    update_voices(a);
+    const struct cr_ruling ruling = cr_rule_end(&a->poll);
+    const struct witness *w = a->witnesses[ruling.chosen];
+    if (ruling.step == CR_RULE_ACCEPT) {
+        /* The absence at a stale node says less than the false receipt of another. */
+        if (w->word != CR_WORD_STALE || w->reply.status != 404 || call->err != CR_ERR_MISMATCH)
+            accept_answer(a, &ruling);
+    } else if (ruling.step == CR_RULE_UNCONFIRMED) {
+        cr_call_warn_unconfirmed(call, ruling.chosen);
+        adopt(a, ruling.chosen);
+    } else if (ruling.step == CR_RULE_DOUBT) {
+        adopt(a, most_telling_doubt(a, ruling.chosen));
+    } else if (ruling.step == CR_RULE_DIFFER) {
+        fail(a, CR_ERR_UNAVAILABLE,
+             "the nodes give different answers; try again, or name further nodes");
+    } else if (a->answered_us > 0 && a->is_compared) {
+        fail(a, a->worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
+             a->question.needs_ready ? "too few validators say their height"
+                                     : "too few validators answer");
     }
-    return best;
 }
 
-static bool needs_second_status(const struct asking *a)
-{
-    return a->question.needs_ready && !a->question.is_pinned &&
-           (needs_agreement(a) || cr_pool_count(&a->call.client->pool) >= 3);
-}
+/* ---- answers ---- */
 
 /* False: it names another chain than its node does. Version 0.3.0 names it only here. */
 static bool note_chain(struct cr_pool_node *node, const json_t *status)
@@ -217,121 +258,6 @@ static bool note_chain(struct cr_pool_node *node, const json_t *status)
     if (!node->chain[0]) memcpy(node->chain, hex, sizeof hex);
     return strcmp(node->chain, hex) == 0 && !cr_pool_is_of_another_chain(node);
 }
-
-/* ---- rounds ---- */
-
-static void begin_round(struct asking *a)
-{
-    const uint64_t at_us = a->call.client->pool.loop.now_us + ROUND_US;
-    a->call.preferred = STAILQ_FIRST(&a->witnesses)->reply.node;
-    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w; w = STAILQ_NEXT(w, entry))
-        a->call.retry_at_us[w->reply.node] = at_us;
-    for (uint32_t i = 0; i < a->call.client->pool.nodes_end; i++)
-        if (cr_authors_has(&a->doubters, i)) a->call.retry_at_us[i] = at_us;
-    a->doubters = (struct cr_authors){0};
-    forget_witnesses(a);
-    a->round++;
-}
-
-static struct witness *first_current(const struct asking *a)
-{
-    struct witness *w = STAILQ_FIRST(&a->witnesses);
-    while (w && (w->is_stale || !node_of(a, w)))
-        w = STAILQ_NEXT(w, entry);
-    return w;
-}
-
-/* Two nodes know no outcome, although they have had a round to catch up. */
-static bool is_doubted(const struct asking *a)
-{
-    return a->round > 0 && cr_authors_count(&a->doubters) >= 2;
-}
-
-static struct witness *choose_status(const struct asking *a)
-{
-    bool is_enough = false;
-    struct witness *best = find_agreed_status(a, &is_enough);
-    if (is_enough) return best;
-    if (cr_call_has_hope(&a->call)) return NULL;
-    return best || needs_agreement(a) ? best : first_current(a);
-}
-
-/* The records are agreed. If no further node can bound their commit, the newest counts. */
-static struct witness *choose_commit(struct asking *a, struct witness *newest)
-{
-    struct witness *bounded = find_bounded(a, newest);
-    a->unbounded = newest;
-    if (!bounded) return cr_call_has_hope(&a->call) ? NULL : newest;
-    if (a->round > 0 || commit_of(bounded) >= commit_of(first_current(a))) return bounded;
-    begin_round(a);
-    return NULL;
-}
-
-/* The first node may have the caller's own write before the others do. So it is overruled only in
- * a second round. */
-static struct witness *choose(struct asking *a)
-{
-    struct witness *first = first_current(a), *agreed = NULL;
-    bool differ = !cr_authors_is_empty(&a->doubters);
-    if (needs_second_status(a)) return choose_status(a);
-    if (!first) return NULL;
-    if (!needs_agreement(a))
-        return a->question.is_pinned || cr_pool_has_confirmed_chain(node_of(a, first)) ? first
-                                                                                       : NULL;
-    for (struct witness *w = first; w && !agreed; w = STAILQ_NEXT(w, entry)) {
-        agreed = find_agreed(a, w);
-        differ |=
-            !w->is_stale && node_of(a, w) && !cr_subject_same(&a->subject, w->json, first->json);
-    }
-    if (agreed && (a->round > 0 || find_agreed(a, first)))
-        return cr_subject_is_list(&a->subject) ? choose_commit(a, agreed) : agreed;
-    const bool may_settle = differ && a->round < ROUNDS_MAX && !is_doubted(a);
-    if (agreed || (may_settle && !cr_call_has_hope(&a->call))) begin_round(a);
-    return NULL;
-}
-
-static void fail(struct asking *a, const char *text)
-{
-    cr_pool_reply_free(&a->call.reply);
-    a->call.reply = (struct cr_pool_reply){0};
-    a->call.err = CR_ERR_UNAVAILABLE;
-    (void)snprintf(a->call.reply.text, sizeof a->call.reply.text, "%s", text);
-}
-
-/* Whether the failure that is kept says more than the answer of a stale node. That node may have
- * missed the transaction, or a recovery that has undone it. */
-static bool outweighs_stale(const struct asking *a)
-{
-    if (STAILQ_FIRST(&a->witnesses)->reply.status == 404)
-        return a->call.reply.status == 404 || a->call.err == CR_ERR_MISMATCH;
-    return !cr_authors_is_empty(&a->doubters);
-}
-
-/* No further node will answer. */
-static void conclude(struct cr_call *call)
-{
-    struct asking *a = (struct asking *)call;
-    struct witness *best = first_current(a);
-    if (a->worth == CR_WORTH_USEFUL || (STAILQ_EMPTY(&a->witnesses) && a->round == 0)) return;
-    if (is_doubted(a) || (!best && a->round == 0 && outweighs_stale(a))) return;
-    for (struct witness *w = STAILQ_FIRST(&a->witnesses); w && !best; w = STAILQ_NEXT(w, entry))
-        if (node_of(a, w)) best = w;
-    if (needs_second_status(a)) {
-        struct witness *agreed = find_agreed_status(a, &(bool){false});
-        if (agreed || needs_agreement(a)) best = agreed;
-        if (!best) fail(a, "too few validators say their height");
-    } else if (a->unbounded && node_of(a, a->unbounded)) {
-        best = a->unbounded;
-    } else if (needs_agreement(a) && a->round > 0) {
-        best = NULL;
-        fail(a, "the nodes give different answers; try again, or name further nodes");
-    } else if (best && needs_agreement(a)) {
-        cr_call_warn(call, best->reply.node, "is not confirmed by enough other validators");
-    }
-    if (best) adopt(a, best);
-}
-
-/* ---- answers ---- */
 
 static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *reply, json_t **json)
 {
@@ -362,42 +288,114 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
     return is_checked && (reply->status == 202 || is_open) ? CR_WORTH_MAY_BE_BETTER : worth;
 }
 
-static bool add_witness(struct asking *a, struct cr_pool_reply *reply, json_t *json)
+/* The binary outcomes of transactions, without the mark of those that wait at this node. */
+static json_t *rows_json(const struct cr_pool_reply *reply)
 {
-    struct witness *w = malloc(sizeof *w);
-    if (!w) return false;
-    *w = (struct witness){.reply = *reply, .json = json};
-    if (a->question.needs_ready) {
-        w->is_stale = !json_is_true(json_object_get(json, "ready"));
-    } else if (!a->subject.is_of_node) {
-        w->is_stale = cr_pool_reply_staleness(reply) != NULL;
+    char *rows = malloc(reply->body_bytes + 1);
+    if (!rows) return NULL;
+    for (size_t i = 0; i < reply->body_bytes; i++)
+        rows[i] = (char)(i % QUERY_ROW_BYTES == 0 && reply->body[i] == 1 ? 0 : reply->body[i]);
+    json_t *json = json_stringn_nocheck(rows, reply->body_bytes);
+    free(rows);
+    return json;
+}
+
+/* A record repeats the parameter, which the caller has not given. */
+static void remove_at(struct witness *w)
+{
+    char *text = json_object_del(w->json, "at") == 0 ? json_dumps(w->json, JSON_COMPACT) : NULL;
+    if (text && strlen(text) < w->reply.body_bytes)
+        w->reply.body_bytes = (size_t)snprintf(w->reply.body, w->reply.body_max, "%s\n", text);
+    free(text);
+}
+
+static enum cr_likeness likeness_of(const struct asking *a, const struct witness *w,
+                                    const struct witness *other)
+{
+    const struct cr_height ours = w->reply.height, theirs = other->reply.height;
+    if (w == other) return CR_SAME;
+    if (a->question.needs_ready) return cr_likeness_of_terms(w->json, other->json);
+    if (!cr_subject_is_comparable(&a->subject))
+        return w->reply.status == 404 ? CR_CONTRARY : CR_APART;
+    const enum cr_likeness likeness = cr_likeness_of(w->json, other->json, a->subject.route->own);
+    if (likeness < CR_PART) return likeness;
+    if (w->reply.status != other->reply.status) return CR_CONTRARY;
+    const bool is_together = ours.commit == theirs.commit && ours.era == theirs.era;
+    return a->question.is_dated && !is_together ? CR_APART : likeness;
+}
+
+static void free_witness(struct witness *w)
+{
+    if (!w) return;
+    cr_pool_reply_free(&w->reply);
+    json_decref(w->json);
+    free(w);
+}
+
+static void add_witness(struct asking *a, struct witness *w, uint64_t at)
+{
+    const uint32_t node = w->reply.node;
+    struct cr_voice *voice = &a->poll.voices[node];
+    free_witness(a->witnesses[node]);
+    a->witnesses[node] = w;
+    if (at > 0) remove_at(w);
+    if (a->is_compared && !w->json) w->json = rows_json(&w->reply);
+    if (a->answered_us == 0) a->answered_us = a->call.client->pool.loop.now_us;
+    voice->height = a->question.needs_ready ? (struct cr_height){0} : w->reply.height;
+    if (voice->height.commit == 0 && cr_subject_is_list(&a->subject))
+        voice->height =
+            (struct cr_height){a->poll.floor.era, cr_client_number(w->json, "commit_index")};
+    if (at > 0 && at == voice->height.commit) voice->pinned = at;
+    for (uint32_t i = 0; i < a->poll.count; i++) {
+        const struct witness *other = a->witnesses[i];
+        if (!other) continue;
+        const enum cr_likeness forth = likeness_of(a, w, other);
+        const bool is_mutual = forth == CR_SAME && !a->question.needs_ready;
+        cr_likeness_note(&a->poll, node, i, forth, is_mutual ? forth : likeness_of(a, other, w));
     }
-    STAILQ_INSERT_TAIL(&a->witnesses, w, entry);
-    *reply = (struct cr_pool_reply){0};
-    return true;
+}
+
+static enum cr_word word_of(const struct asking *a, const struct cr_pool_reply *reply,
+                            const json_t *json, enum cr_worth worth)
+{
+    if (worth == CR_WORTH_MAY_BE_BETTER && reply->status != 429 && reply->status < 500)
+        return a->question.needs_ready ? CR_WORD_NONE : CR_WORD_DOUBT;
+    if (worth != CR_WORTH_USEFUL) return CR_WORD_NONE;
+    const bool is_stale = a->question.needs_ready
+                              ? !json_is_true(json_object_get(json, "ready"))
+                              : !a->subject.is_of_node && cr_pool_reply_staleness(reply);
+    return is_stale ? CR_WORD_STALE : CR_WORD_ANSWER;
 }
 
 static void take(struct cr_call *call, struct cr_call_attempt *attempt)
 {
     struct asking *a = (struct asking *)call;
     struct cr_pool_reply *reply = &attempt->attempt.reply;
+    const uint64_t at = ((struct asked *)attempt)->at;
     json_t *json = NULL;
     const enum cr_worth worth = worth_of(a, reply, &json);
-    if (worth == CR_WORTH_MAY_BE_BETTER && cr_subject_is_comparable(&a->subject) &&
-        (reply->status == 404 || reply->status < 300) && !cr_pool_reply_staleness(reply))
-        cr_authors_add(&a->doubters, reply->node);
-    if (worth != CR_WORTH_USEFUL) cr_call_keep_failure(call, reply, json, worth, &a->worth);
-    if (worth != CR_WORTH_USEFUL || !add_witness(a, reply, json)) json_decref(json);
-    struct witness *chosen = choose(a);
-    if (!chosen) return;
-    adopt(a, chosen);
-    cr_call_end(call);
+    const enum cr_word word = word_of(a, reply, json, worth);
+    /* If it cannot answer for that commit, its earlier word stands. */
+    const bool is_declined = at > 0 && reply->status >= 400 && reply->height.commit != at;
+    struct witness *w = word != CR_WORD_NONE && !is_declined ? malloc(sizeof *w) : NULL;
+    a->poll.voices[reply->node].state = word != CR_WORD_NONE ? CR_VOICE_HEARD : CR_VOICE_OUT;
+    if (word == CR_WORD_NONE) cr_call_keep_failure(call, reply, json, worth, &a->worth);
+    if (!w) {
+        json_decref(json);
+        return;
+    }
+    *w = (struct witness){*reply, json, word};
+    *reply = (struct cr_pool_reply){0};
+    add_witness(a, w, at);
 }
 
 static void release(struct cr_call *call)
 {
-    forget_witnesses((struct asking *)call);
-    free(((struct asking *)call)->path);
+    struct asking *a = (struct asking *)call;
+    for (uint32_t i = 0; i < a->poll.count; i++)
+        free_witness(a->witnesses[i]);
+    free(a->poll.voices);
+    free(a->path);
 }
 
 /* ---- questions ---- */
@@ -415,9 +413,29 @@ bool cr_ask_path_ok(const char *path)
     return path[0] == '/' && strlen(path) <= CR_HTTP_HEAD_BYTES_MAX / 2 && cr_client_is_word(path);
 }
 
+static void begin_poll(struct asking *a, struct cr_client *client)
+{
+    struct cr_poll all = cr_pool_poll(&client->pool);
+    if (a->question.compares_two && !client->pool.options.agree &&
+        cr_pool_count(&client->pool) == 2)
+        all = (struct cr_poll){.needed = 2, .rigour = CR_RIGOUR_AGREE};
+    const bool is_terms = a->question.needs_ready;
+    a->is_compared = (all.needed > 1 || client->pool.options.agree) && !a->question.is_pinned &&
+                     (is_terms || cr_subject_is_comparable(&a->subject));
+    a->poll = (struct cr_poll){.needed = 1, .is_fixed = true, .round = 1};
+    if (!a->is_compared) return;
+    /* A client without a genesis follows its nodes to a new chain. */
+    if (cr_pool_is_another_chain(&client->pool, client->floor_chain))
+        client->floor = (struct cr_height){0};
+    a->poll.needed = all.needed;
+    a->poll.rigour = is_terms && all.rigour == CR_RIGOUR_AGREE ? CR_RIGOUR_STRICT : all.rigour;
+    a->poll.floor = client->floor;
+    a->poll.is_fixed = is_terms || a->subject.is_fixed;
+}
+
 struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *question)
 {
-    static const struct cr_call_kind kind = {prepare, take, conclude, release};
+    static const struct cr_call_kind kind = {prepare, take, conclude, release, plan};
     const struct cr_http_request *r = &question->request;
     const size_t texts = strlen(r->method) + (r->content_type ? strlen(r->content_type) : 0) + 2;
     const uint64_t now_us = cr_now_us();
@@ -426,7 +444,6 @@ struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *quest
     struct asking *a = malloc(sizeof *a + texts + r->body_bytes);
     if (!a) return NULL;
     *a = (struct asking){.call.kind = &kind, .question = *question};
-    STAILQ_INIT(&a->witnesses);
     if (cr_subject_of(r->path, &a->subject)) a->path = cr_subject_path(&a->subject, r->path);
     if (!a->path) {
         free(a);
@@ -442,8 +459,7 @@ struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *quest
         question->timeout_ms > 0 ? now_us + question->timeout_ms * UINT64_C(1000) : UINT64_MAX;
     a->call.slow_us = SLOW_US + r->wait_seconds * UINT64_C(1000000);
     a->call.preferred = has_favourite ? client->favourite : CR_NO_NODE;
-    for (uint32_t i = 0; question->is_pinned && i < client->pool.nodes_end; i++)
-        if (i != question->node) a->call.retry_at_us[i] = UINT64_MAX;
+    begin_poll(a, client);
     cr_call_start(client, &a->call);
     return &a->call;
 }

@@ -44,7 +44,7 @@ static void an_answer_about_something_else_is_none(void **state)
     add(2, "{\"type\":\"about:blank\"}")->status = 404;
     assert_int_equal(cr_call_status(get("/v1/state/k")), 0);
     add(3, RECORD("k", "v"));
-    expect_body(get("/v1/state/k"), RECORD("k", "v"), false);
+    expect_body(get("/v1/state/k"), RECORD("k", "v"), true);
     stop();
 }
 
@@ -75,7 +75,7 @@ static void without_a_genesis_two_nodes_name_the_chain(void **state)
     expect_body(get("/v1/state/k"), RECORD("k", "ours"), false);
     const uint64_t requests = pool->stats.requests;
     (void)get("/v1/state/k");
-    assert_int_equal(pool->stats.requests, requests + 1);
+    assert_int_equal(pool->stats.requests, requests + 2);
     stop();
 }
 
@@ -128,14 +128,64 @@ static void a_liar_chooses_no_future_commit(void **state)
     }
 }
 
+static const char *list_of_an_old_node(const char *path)
+{
+    return strcmp(path, "/v1/state?at=9") == 0 ? PAGE("9", ".61") : PAGE("8", ".61");
+}
+
 static void a_busy_chain_has_lists_with_two_nodes(void **state)
 {
     (void)state;
     start(false, CR_TRANSPORT_HTTP3);
     pool->options.agree = true;
-    add(0, PAGE("8", ".61"));
+    add(0, "")->answer_to = list_of_an_old_node;
     add(1, PAGE("9", ".61"));
     expect_body(get("/v1/state"), PAGE("9", ".61"), false);
+    stop();
+}
+
+static unsigned newest;
+
+/* Each request finds another commit, and the value is the index of the commit. */
+static void answer_busily(struct mock *mock, const char *path)
+{
+    static char text[400];
+    const char *at = strstr(path, "at=");
+    mock->commit = at ? (unsigned)strtoul(at + 3, NULL, 10) : ++newest;
+    (void)snprintf(text, sizeof text, "{%s\"key\":\"k\",\"value\":\"%u\"" REST_OF_RECORD "}",
+                   at ? "\"at\":1," : "", mock->commit);
+    mock->answer = text;
+}
+
+static void a_busy_value_is_read_at_one_commit_and_never_at_an_older_one(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, "")->prepare = answer_busily;
+    add(1, "")->prepare = answer_busily;
+    newest = 100;
+    const struct cr_call *call = get("/v1/state/k");
+    assert_int_equal(pool->stats.requests, 4);
+    assert_null(strstr(call->reply.body, "\"at\""));
+    assert_true(call->reply.height.commit > 101);
+    newest = 1;
+    expect_body(get("/v1/state/k"), call->reply.body, false);
+    stop();
+}
+
+static void by_default_a_liar_is_named_and_asked_last(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    for (uint32_t i = 0; i < NODES; i++)
+        add((uint8_t)i, i == 0 ? RECORD("k", "false") : RECORD("k", "true"))->commit = 7;
+    const struct cr_call *call = get("/v1/state/k");
+    expect_body(call, RECORD("k", "true"), false);
+    assert_string_equal(cr_call_overruled(call), mocks[0].url);
+    mocks[0].requests = client->favourite = 0;
+    expect_body(get("/v1/state/k"), RECORD("k", "true"), false);
+    assert_int_equal(mocks[0].requests, 0);
     stop();
 }
 
@@ -174,11 +224,6 @@ static void with_agree_a_liar_invents_no_outcome(void **state)
     assert_int_equal(get("/v1/transactions/" ID)->err, CR_ERR_UNAVAILABLE);
     add(2, UNKNOWN)->status = 404;
     assert_int_equal(cr_call_status(get("/v1/transactions/" ID)), 404);
-    mocks[0].answer = "{\"epoch\":1,\"validators\":[]}";
-    client->favourite = 0;
-    expect_body(get("/v1/validators"), mocks[0].answer, true);
-    mocks[0].answer = "{ no JSON";
-    expect_body(get("/v1/transactions/query"), mocks[0].answer, true);
     stop();
 }
 
@@ -222,6 +267,8 @@ int main(void)
         cmocka_unit_test(a_liar_neither_skips_records_nor_chooses_an_old_commit),
         cmocka_unit_test(a_liar_chooses_no_future_commit),
         cmocka_unit_test(a_busy_chain_has_lists_with_two_nodes),
+        cmocka_unit_test(a_busy_value_is_read_at_one_commit_and_never_at_an_older_one),
+        cmocka_unit_test(by_default_a_liar_is_named_and_asked_last),
         cmocka_unit_test(a_member_that_comes_twice_is_no_answer),
         cmocka_unit_test(a_stale_node_may_have_missed_a_recovery),
         cmocka_unit_test(with_agree_a_liar_invents_no_outcome),

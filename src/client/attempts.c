@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/pool.h"
+#include "ledger/ledger.h"
 
 enum {
     STREAMS_MIN = 4,
@@ -130,10 +131,15 @@ static void begin_again(struct cr_attempt *attempt)
     attempt->progress_us = 0;
 }
 
+static uint64_t number_in(const struct cr_pool_reply *reply, const char *header)
+{
+    const char *text = cr_http_head_find(&reply->head, header);
+    return text ? cr_min(strtoull(text, NULL, 10), INT64_MAX) : 0;
+}
+
 void cr_attempt_complete(struct cr_attempt *attempt)
 {
     struct cr_pool_node *node = attempt->node;
-    const char *level = cr_http_head_find(&attempt->reply.head, "Creto-Level");
     const int status = attempt->reply.status;
     const char *scheme = cr_http_head_find(&attempt->reply.head, "WWW-Authenticate");
     const char *chain = cr_http_head_find(&attempt->reply.head, "Creto-Chain");
@@ -156,7 +162,10 @@ void cr_attempt_complete(struct cr_attempt *attempt)
     if (attempt != &node->probe)
         node->is_denying = status == 403 || (scheme && strncmp(scheme, "Bearer", 6) == 0);
     if (attempt != &node->probe) node->late_until_us = 0;
-    node->level = level ? (uint32_t)strtoul(level, NULL, 10) : 0;
+    node->level = (uint32_t)number_in(&attempt->reply, "Creto-Level");
+    attempt->reply.height.era = cr_era_start(number_in(&attempt->reply, "Creto-Epoch"));
+    attempt->reply.height.commit = number_in(&attempt->reply, "Creto-Commit");
+    node->names_commits = attempt->reply.height.commit > 0;
     node->heard_us = node->pool->loop.now_us;
     node->is_down = node->is_suspected = false;
     count_result(node, attempt, status == 429 || status >= 500);

@@ -16,6 +16,13 @@ static void move_to(struct cr_call *call, struct cr_calls *list)
     call->list = list;
 }
 
+void cr_call_cancel(struct cr_call_attempt *attempt, bool is_late)
+{
+    LIST_REMOVE(attempt, entry);
+    cr_attempt_cancel(&attempt->attempt, is_late);
+    free(attempt);
+}
+
 void cr_call_end(struct cr_call *call)
 {
     if (call->is_done) return;
@@ -24,9 +31,8 @@ void cr_call_end(struct cr_call *call)
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
         next = LIST_NEXT(a, entry);
         /* A node has failed if another one, which was asked much later, has answered first. */
-        cr_attempt_cancel(&a->attempt, call->err == CR_OK &&
-                                           a->attempt.begun_us + call->slow_us <= loop->now_us);
-        free(a);
+        cr_call_cancel(a,
+                       call->err == CR_OK && a->attempt.begun_us + call->slow_us <= loop->now_us);
     }
     cr_timer_stop(loop, &call->timer);
     call->is_done = true;
@@ -48,7 +54,7 @@ static void on_ended(struct cr_attempt *attempt)
     free(a);
 }
 
-static void try_node(struct cr_call *call, uint32_t node)
+void cr_call_try(struct cr_call *call, uint32_t node)
 {
     struct cr_pool *pool = &call->client->pool;
     struct cr_call_attempt *a = call->kind->prepare(call, node);
@@ -64,10 +70,10 @@ static void try_node(struct cr_call *call, uint32_t node)
     cr_attempt_begin(pool->nodes[node], &a->attempt);
 }
 
-/* Begins an attempt if it is time. Returns when to look again. */
-static uint64_t try_next(struct cr_call *call, uint64_t now_us)
+uint64_t cr_call_try_in_turn(struct cr_call *call)
 {
     struct cr_pool *pool = &call->client->pool;
+    const uint64_t now_us = pool->loop.now_us;
     struct cr_authors excluded = {0};
     uint64_t wake_us = UINT64_MAX;
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a && !call->asks_all;
@@ -83,7 +89,7 @@ static uint64_t try_next(struct cr_call *call, uint64_t now_us)
     }
     const uint32_t node = cr_pool_choose(pool, &excluded, call->preferred);
     if (node == CR_NO_NODE) return wake_us;
-    try_node(call, node);
+    cr_call_try(call, node);
     return now_us;
 }
 
@@ -94,7 +100,8 @@ static void advance(void *context)
     const bool is_late = loop->now_us >= call->deadline_us;
     uint64_t wake_us = 0;
     while (!is_late && wake_us <= loop->now_us)
-        wake_us = try_next(call, loop->now_us);
+        wake_us = call->kind->plan ? call->kind->plan(call) : cr_call_try_in_turn(call);
+    if (call->is_done) return;
     if (is_late || (wake_us == UINT64_MAX && LIST_EMPTY(&call->attempts)))
         cr_call_end(call);
     else
@@ -110,20 +117,23 @@ void cr_call_start(struct cr_client *client, struct cr_call *call)
     cr_call_wake(call);
 }
 
-bool cr_call_has_hope(const struct cr_call *call)
+void cr_call_overrule(struct cr_call *call, const struct cr_authors *nodes)
 {
-    const struct cr_pool *pool = &call->client->pool;
-    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry)) {
-        if (!a->attempt.node->is_suspected &&
-            pool->loop.now_us < a->attempt.begun_us + call->slow_us)
-            return true;
+    CR_FOR_EACH_VOICE (i, nodes) {
+        struct cr_pool_node *node = call->client->pool.nodes[i];
+        if (!node) continue;
+        cr_pool_demote(node, true);
+        (void)snprintf(call->overruled, sizeof call->overruled, "%s", node->url.origin);
     }
-    for (uint32_t i = 0; i < pool->nodes_end; i++) {
-        const struct cr_pool_node *node = pool->nodes[i];
-        if (!node || node->is_suspected || cr_pool_is_avoided(node)) continue;
-        if (call->retry_at_us[i] != UINT64_MAX) return true;
-    }
-    return false;
+}
+
+void cr_call_remember(struct cr_call *call, uint32_t node, struct cr_height height)
+{
+    struct cr_client *client = call->client;
+    const struct cr_pool_node *named = client->pool.nodes[node];
+    if (!named || !cr_height_is_below(client->floor, height)) return;
+    client->floor = height;
+    memcpy(client->floor_chain, named->chain, sizeof named->chain);
 }
 
 void cr_call_shun(struct cr_call *call, uint32_t node)
@@ -166,6 +176,12 @@ void cr_call_warn(struct cr_call *call, uint32_t node, const char *text)
     const struct cr_pool_node *named = call->client->pool.nodes[node];
     (void)snprintf(call->warning, sizeof call->warning, "%s %s",
                    named ? named->url.origin : "a node", text);
+}
+
+void cr_call_warn_unconfirmed(struct cr_call *call, uint32_t node)
+{
+    call->is_unconfirmed = true;
+    cr_call_warn(call, node, "is not confirmed by enough other validators");
 }
 
 void cr_call_warn_stale(struct cr_call *call, uint32_t node, const char *word)
@@ -220,7 +236,8 @@ enum cr_worth cr_call_weigh(const struct cr_call *call, struct cr_pool_reply *re
         return discard_foreign(call, reply);
     if (cr_client_is_denial(*json)) return CR_WORTH_DENIED;
     const bool is_unknown =
-        status >= 400 && strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
+        status >= 400 && (strcmp(cr_client_text(*json, "outcome"), "unknown") == 0 ||
+                          strcmp(cr_client_result(*json), "not-indexed") == 0);
     if (status == 404 && cr_pool_reply_staleness(reply))
         return CR_WORTH_USEFUL; /* as an old value is */
     return status == 429 || status >= 500 || is_unknown ? CR_WORTH_MAY_BE_BETTER : CR_WORTH_USEFUL;
@@ -286,6 +303,11 @@ const char *cr_call_error(const struct cr_call *call)
 const char *cr_call_warning(const struct cr_call *call)
 {
     return call->warning;
+}
+
+const char *cr_call_overruled(const struct cr_call *call)
+{
+    return call->overruled;
 }
 
 void cr_call_free(struct cr_call *call)

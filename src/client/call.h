@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* call.h: a call tries one node after the other. The next one gets it at once after a failure or a
- * suspicion, and in addition if there is no answer in time. So it must be safe to send it twice.
+/* call.h: a call is one request, to as many nodes as it takes. A further one gets it at once after
+ * a
+ * failure or a suspicion, and also if there is no answer in time. So it must be safe to send it
+ * twice.
  * The kinds are reads (ask.h), transactions (deliver.h) and events (follow.h). */
 #ifndef CR_CLIENT_CALL_H
 #define CR_CLIENT_CALL_H
@@ -15,6 +17,8 @@ struct cr_client {
      * `keeps_warm` it is the node that answered last, and all calls begin here. */
     uint32_t favourite;
     uint64_t favourite_commit, favourite_until_us;
+    struct cr_height floor; /* the newest that enough nodes have confirmed, on this chain: */
+    char floor_chain[2 * CR_TX_CHAIN_BYTES + 1];
     struct cr_seal_pin *sealed; /* owned: the collections that the program has opened */
     size_t sealed_count;
     char why[CR_WHY_BYTES];
@@ -35,6 +39,8 @@ struct cr_call_kind {
     /* Is called as the call ends, however that comes. It may set the result. May be NULL. */
     void (*conclude)(struct cr_call *call);
     void (*release)(struct cr_call *call);
+    /* Begins attempts, or ends the call. Returns when to look again. NULL: cr_call_try_in_turn. */
+    uint64_t (*plan)(struct cr_call *call);
 };
 
 /* The first member of its kind's structure, which is from malloc. */
@@ -48,6 +54,8 @@ struct cr_call {
     struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */
     uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */
     char warning[400];
+    char overruled[CR_URL_BYTES_MAX]; /* may be empty */
+    bool is_unconfirmed;              /* too few nodes stand behind the result */
 
     struct cr_client *client;
     struct cr_calls *list; /* NULL: it is done, and the client has forgotten it */
@@ -64,8 +72,14 @@ void cr_call_start(struct cr_client *client, struct cr_call *call);
 void cr_call_end(struct cr_call *call);
 /* Lets it see a change of the nodes. */
 void cr_call_wake(struct cr_call *call);
-/* Whether a node that seems healthy has yet to answer. */
-bool cr_call_has_hope(const struct cr_call *call);
+void cr_call_try(struct cr_call *call, uint32_t node);
+/* Tries the next node unless an attempt is still in time. Returns when to look again. */
+uint64_t cr_call_try_in_turn(struct cr_call *call);
+/* Ends an attempt without `take`. */
+void cr_call_cancel(struct cr_call_attempt *attempt, bool is_late);
+void cr_call_overrule(struct cr_call *call, const struct cr_authors *nodes);
+/* Later reads accept no older state than this, which `node` and enough others have named. */
+void cr_call_remember(struct cr_call *call, uint32_t node, struct cr_height height);
 /* Opens the breaker of a node whose answer is none of ours, or refuses our token. */
 void cr_call_shun(struct cr_call *call, uint32_t node);
 /* The body of a reply, if it is JSON of a reasonable size. */
@@ -75,6 +89,7 @@ void cr_call_explain(struct cr_call *call, const struct cr_pool_reply *reply,
                      const json_t *problem);
 /* The node is the subject of `text`. The last warning of a call counts. */
 void cr_call_warn(struct cr_call *call, uint32_t node, const char *text);
+void cr_call_warn_unconfirmed(struct cr_call *call, uint32_t node);
 /* `word` is one of cr_pool_reply_staleness. */
 void cr_call_warn_stale(struct cr_call *call, uint32_t node, const char *word);
 

@@ -45,8 +45,8 @@ struct cr_client_options {
     const char *ca_file;    /* authorities for https://; default: the system's */
     const char *cert_file;  /* our certificate with its key, if nodes ask for one */
     enum cr_client_transport transport;
-    /* Outcomes, records and events count when more than a third of the stake reports them; without
-     * a genesis, more than a third of the nodes. */
+    /* An answer counts when more than a third of the nodes give it. With `agree` the stakes of the
+     * genesis count, two nodes are compared too, and a call fails if they differ. */
     bool agree;
     bool
         /* Connects to all nodes, checks their health, and spreads the load; default. Else it asks
@@ -166,9 +166,11 @@ void cr_call_follow_on(struct cr_call *call);
 int cr_call_status(const struct cr_call *call);
 const uint8_t *cr_call_body(const struct cr_call *call, size_t *count);
 const char *cr_call_error(const struct cr_call *call);
-/* Empty, or why a read or its events may be old or wrong: only a stale node has answered, or too
+/* Empty, or why the result may be old or wrong: only a stale node has answered, or too
  * few have confirmed it. */
 const char *cr_call_warning(const struct cr_call *call);
+/* Empty, or the URL of a node that the others have overruled. The result is theirs. */
+const char *cr_call_overruled(const struct cr_call *call);
 /* Cancels it if it is not done. Its transactions may still execute. NULL is allowed. */
 void cr_call_free(struct cr_call *call);
 

@@ -5,13 +5,17 @@
 #include <string.h>
 
 #include "base/backoff.h"
-#include "client/agree.h"
+#include "client/likeness.h"
 #include "client/routes.h"
 #include "client/trace.h"
 
 #define SECOND_US    UINT64_C(1000000)
 #define SLOW_US      (2 * SECOND_US) /* after this long, the next node is tried too */
 #define FAVOURITE_US (2 * SECOND_US)
+/* Witnesses wait so long for an id; then they get the bytes. */
+enum { WATCH_SECONDS = 2, WATCH_BYTES = CR_HASH_BYTES + 1 };
+/* A node that has given nothing until its pause has grown so long confirms nothing. */
+enum { MUTE_PAUSE_US = 800 * 1000 };
 /* The limits that nodes apply (docs/reference/limits.md). */
 enum { WAIT_SECONDS_MAX = 60, BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 
@@ -20,35 +24,46 @@ enum { ITEM_BYTES = 512, ITEM_MEMBERS = 13, RESULTS_BYTES = 32 * CR_OPS_MAX };
 /* Of the transactions with a trace in a batch, so that its answer stays below 64 MiB. */
 enum { TRACES_MAX = 128 };
 
+/* The last thing that a node has said about a transaction. */
+struct word {
+    json_t *item; /* NULL: nothing */
+    enum cr_delivery delivery;
+    uint32_t seat;
+    bool is_stale;
+    struct cr_height height;
+};
+
 struct tx {
     struct cr_parcel parcel;
     enum cr_delivery delivery; /* OPEN until it is settled */
-    enum cr_delivery agreed;   /* unless OPEN: it is settled but for its time and trace */
     json_t *item;
-    bool may_be_somewhere, has_refusal; /* one that we believe */
+    bool may_be_somewhere, is_unconfirmed;
+    bool has_refusal;   /* one that we believe */
+    struct word *words; /* by node */
+    uint32_t words_count;
     /* nodes */
     struct cr_authors asked, refusing;
     struct cr_authors spent;     /* have reported an outcome, or have pruned it */
     struct cr_authors doubtful;  /* their "expired" must be confirmed */
     struct cr_authors strangers; /* say that it is of another chain */
-    struct cr_claims
-        claims[CR_DELIVERY_FINAL + 1]; /* for each kind of open answer, and for outcomes */
-    struct cr_claims details;
 };
 
 struct sending {
     struct cr_call call;
     struct cr_delivery_order order;
     uint32_t open;
-    uint32_t cursor;           /* where the next batch begins */
+    uint32_t cursor;             /* where the next batch begins */
+    const struct batch *watched; /* while its witnesses are being asked */
     struct cr_authors away;    /* nodes that could not be reached, so they have received nothing */
     struct cr_authors denying; /* our token, or a certificate */
+    struct cr_authors mute;    /* nodes that cannot confirm an outcome now */
     uint32_t pause_us[CR_VALIDATORS_MAX];
     struct tx txs[]; /* their bytes follow */
 };
 
 struct batch {
     struct cr_call_attempt attempt;
+    bool is_watch;                       /* it has only the ids, and waits for their outcomes */
     char lookup[32 + 2 * CR_HASH_BYTES]; /* the path that confirms an expiry; empty: it submits */
     uint32_t count;
     uint32_t txs[]; /* its body follows */
@@ -103,11 +118,35 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
         .reply_bytes_max = reply_bytes};
 }
 
+static struct cr_call_attempt *prepare_watch(const struct sending *s)
+{
+    const uint32_t count = s->watched->count;
+    struct batch *batch = malloc(sizeof *batch + count * (sizeof *batch->txs + WATCH_BYTES));
+    if (!batch) return NULL;
+    *batch = (struct batch){.is_watch = true, .count = count};
+    uint8_t *body = mempcpy(batch->txs, s->watched->txs, count * sizeof *batch->txs), *at = body;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
+        at = mempcpy(at, parcel->id.bytes, CR_HASH_BYTES);
+        *at++ = (uint8_t)(parcel->is_independent | parcel->has_trace << 1);
+    }
+    batch->attempt.attempt.request = (struct cr_http_request){
+        .method = "POST",
+        .path = "/v1/transactions/outcomes",
+        .content_type = "application/octet-stream",
+        .body = body,
+        .body_bytes = (size_t)(at - body),
+        .wait_seconds = WATCH_SECONDS,
+        .reply_bytes_max = s->watched->attempt.attempt.request.reply_bytes_max};
+    return &batch->attempt;
+}
+
 static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 {
     struct sending *s = (struct sending *)call;
     uint32_t chosen[BATCH_MAX], count = 0, traces = 0;
     size_t bytes = 0;
+    if (s->watched) return prepare_watch(s);
     for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX && traces < TRACES_MAX; i++) {
         const struct tx *tx = &s->txs[s->cursor];
         if (tx->delivery == CR_DELIVERY_OPEN && !cr_authors_has(&tx->spent, node)) {
@@ -126,7 +165,63 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     return &batch->attempt;
 }
 
-/* ---- answers ---- */
+/* Has as many further nodes wait for these transactions as their outcomes need. */
+static void add_witnesses(struct sending *s, const struct batch *batch)
+{
+    struct cr_pool *pool = &s->call.client->pool;
+    const uint32_t preferred = s->call.preferred;
+    struct cr_authors excluded = {0};
+    uint64_t weight = cr_pool_guess_weight(batch->attempt.attempt.node);
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        if (pool->nodes[i] &&
+            (!pool->nodes[i]->names_commits || s->call.retry_at_us[i] > pool->loop.now_us))
+            cr_authors_add(&excluded, i);
+    }
+    s->watched = batch;
+    while (weight < cr_pool_poll(pool).needed) {
+        const uint32_t node = cr_pool_choose(pool, &excluded, s->call.preferred);
+        if (node == CR_NO_NODE) break;
+        cr_authors_add(&excluded, node);
+        weight += cr_pool_guess_weight(pool->nodes[node]);
+        cr_call_try(&s->call, node);
+    }
+    s->watched = NULL;
+    s->call.preferred = preferred;
+}
+
+/* Witnesses wait in vain unless a healthy node has the bytes, or all have a commit. */
+static bool is_worth_watching(const struct sending *s, const struct batch *watch)
+{
+    for (struct cr_call_attempt *a = LIST_FIRST(&s->call.attempts); a; a = LIST_NEXT(a, entry))
+        if (!((struct batch *)a)->is_watch && !a->attempt.node->is_suspected) return true;
+    for (uint32_t i = 0; i < watch->count; i++) {
+        const struct tx *tx = &s->txs[watch->txs[i]];
+        bool is_ordered = false;
+        CR_FOR_EACH_VOICE (node, &tx->spent)
+            is_ordered |= cr_client_number(tx->words[node].item, "commit_index") > 0;
+        if (!is_ordered) return false;
+    }
+    return true;
+}
+
+static uint64_t plan(struct cr_call *call)
+{
+    struct sending *s = (struct sending *)call;
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
+        next = LIST_NEXT(a, entry);
+        if (!((struct batch *)a)->is_watch || is_worth_watching(s, (struct batch *)a)) continue;
+        call->retry_at_us[a->attempt.reply.node] = 0;
+        cr_call_cancel(a, false);
+    }
+    const bool was_idle = LIST_EMPTY(&call->attempts);
+    const uint64_t wake_us = cr_call_try_in_turn(call);
+    const struct batch *batch = was_idle ? (struct batch *)LIST_FIRST(&call->attempts) : NULL;
+    if (batch && wait_seconds(s) > 0 && cr_authors_is_empty(&s->txs[batch->txs[0]].asked))
+        add_witnesses(s, batch);
+    return wake_us;
+}
+
+/* ---- which word counts ---- */
 
 static void settle(struct sending *s, struct tx *tx, enum cr_delivery delivery)
 {
@@ -142,62 +237,138 @@ static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
     return true;
 }
 
-/* Keeps the item, if it is to be believed. */
-static bool believe(const struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
-                    enum cr_delivery delivery, json_t *item)
+static void keep_item(struct tx *tx, json_t *item)
+{
+    json_decref(tx->item);
+    tx->item = json_incref(item);
+}
+
+/* Only some nodes have seen an expired transaction in a commit. */
+static enum cr_likeness likeness_of(const struct word *a, const struct word *b)
+{
+    if (a == b) return CR_SAME;
+    if (a->delivery != b->delivery ||
+        strcmp(cr_client_result(a->item), cr_client_result(b->item)) != 0)
+        return CR_CONTRARY;
+    const bool has_place = a->delivery == CR_DELIVERY_FINAL || a->delivery == CR_DELIVERY_REJECTED;
+    return has_place ? cr_likeness_of(a->item, b->item, "") : CR_SAME;
+}
+
+/* Among the outcomes, or else among the other words. Nodes that are not `absent` may say more. */
+static struct cr_ruling rule_on(const struct sending *s, const struct tx *tx, bool of_outcomes,
+                                const struct cr_authors *absent)
 {
     const struct cr_pool *pool = &s->call.client->pool;
-    struct cr_claims *claims = &tx->claims[cr_min(delivery, CR_DELIVERY_FINAL)];
-    /* After a failure the caller pays again, and a stale node may have missed a recovery. */
-    const bool needs_second = delivery > CR_DELIVERY_FINAL || cr_client_count_failed(item) > 0 ||
-                              (delivery == CR_DELIVERY_FINAL && cr_pool_reply_staleness(reply));
-    if (pool->options.agree)
-        item = cr_claims_add(claims, pool, reply->seat, delivery, item);
-    else if (needs_second && cr_pool_count(pool) >= 3 && !has_all_nodes(s, tx->strangers))
-        item = cr_claims_add(claims, pool, reply->node, delivery, item);
-    if (!item) return false;
-    json_incref(item);
-    json_decref(tx->item);
-    tx->item = item;
-    return true;
+    struct cr_voice voices[CR_VALIDATORS_MAX] __attribute__((uninitialized));
+    struct cr_poll poll = cr_pool_poll(pool);
+    struct cr_authors counted = {0};
+    poll.voices = voices;
+    poll.count = tx->words_count;
+    for (uint32_t i = 0; i < poll.count; i++) {
+        const struct word *word = &tx->words[i];
+        voices[i] = (struct cr_voice){.state = CR_VOICE_ASKED};
+        if (!word->item || (word->delivery >= CR_DELIVERY_FINAL) != of_outcomes) continue;
+        voices[i].word = word->is_stale && poll.needed > 1 ? CR_WORD_STALE : CR_WORD_ANSWER;
+        voices[i].weight = cr_pool_weigh(pool, word->seat, &counted);
+        for (uint32_t k = 0; k <= i; k++) {
+            if (voices[k].word == CR_WORD_NONE) continue;
+            const enum cr_likeness forth = likeness_of(word, &tx->words[k]);
+            cr_likeness_note(&poll, i, k, forth,
+                             forth == CR_SAME ? forth : likeness_of(&tx->words[k], word));
+        }
+    }
+    const bool is_over = !absent || has_all_nodes(s, cr_authors_or(*absent, &tx->asked));
+    struct cr_ruling ruling = is_over ? cr_rule_end(&poll) : cr_rule_next(&poll);
+    if (!cr_authors_is_empty(&ruling.voices)) ruling.overruled = voices[ruling.chosen].contrary;
+    return ruling;
 }
 
-/* A liar that confirms an outcome could erase its time or its trace, by naming others. Returns the
- * item if these need no further node. */
-static json_t *confirm_details(const struct sending *s, struct tx *tx,
-                               const struct cr_pool_reply *reply, enum cr_delivery delivery,
-                               const json_t *item)
+/* After a failure the caller pays again, and a stale node may have missed a recovery. */
+static bool may_stay_unconfirmed(const struct sending *s, const struct tx *tx,
+                                 const struct cr_ruling *ruling, const struct cr_authors *absent)
 {
-    tx->details.compares_details = true;
-    return cr_claims_add(&tx->details, &s->call.client->pool, reply->seat, delivery, item);
+    const struct word *word = &tx->words[ruling->chosen];
+    if (!has_all_nodes(s, cr_authors_or(cr_authors_or(*absent, &tx->spent), &tx->strangers)))
+        return false;
+    const bool is_success = word->delivery == CR_DELIVERY_FINAL && !word->is_stale &&
+                            cr_client_count_failed(word->item) == 0;
+    return cr_pool_poll(&s->call.client->pool).rigour == CR_RIGOUR_LENIENT &&
+           cr_authors_is_empty(&ruling->overruled) &&
+           (is_success || cr_authors_count(&ruling->voices) >= 2);
 }
 
-static void take_outcome(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
-                         enum cr_delivery delivery, json_t *item)
+/* Later reads shall see this outcome. */
+static void remember(struct sending *s, const struct tx *tx, const struct cr_ruling *ruling)
 {
     struct cr_client *client = s->call.client;
-    const uint64_t now_us = client->pool.loop.now_us,
-                   commit = cr_client_number(item, "commit_index");
-    const bool has_details = client->pool.options.agree &&
-                             (delivery == CR_DELIVERY_FINAL || delivery == CR_DELIVERY_REJECTED);
-    json_t *detailed = has_details ? confirm_details(s, tx, reply, delivery, item) : NULL;
-    cr_authors_add(&tx->spent, reply->node);
-    tx->may_be_somewhere = true;
-    if (!believe(s, tx, reply, delivery, item)) {
+    const uint64_t now_us = client->pool.loop.now_us;
+    struct cr_height height = {UINT64_MAX, cr_client_number(tx->item, "commit_index")};
+    bool is_named = !tx->is_unconfirmed;
+    if (tx->delivery != CR_DELIVERY_FINAL && tx->delivery != CR_DELIVERY_REJECTED) return;
+    CR_FOR_EACH_VOICE (i, &ruling->voices) {
+        height.era = cr_min(height.era, cr_max(tx->words[i].height.era, client->floor.era));
+        is_named &= tx->words[i].height.commit > 0;
+    }
+    if (is_named) cr_call_remember(&s->call, ruling->chosen, height);
+    if (height.commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
+    client->favourite = ruling->chosen;
+    client->favourite_commit = height.commit;
+    client->favourite_until_us = now_us + FAVOURITE_US;
+}
+
+/* `absent` is NULL if the call ends. */
+static void count_outcomes(struct sending *s, struct tx *tx, const struct cr_authors *absent)
+{
+    if (tx->delivery != CR_DELIVERY_OPEN || cr_authors_is_empty(&tx->spent)) return;
+    const struct cr_ruling ruling = rule_on(s, tx, true, absent);
+    tx->is_unconfirmed = absent && ruling.step == CR_RULE_UNCONFIRMED &&
+                         may_stay_unconfirmed(s, tx, &ruling, absent);
+    if (ruling.step != CR_RULE_ACCEPT && !tx->is_unconfirmed) return;
+    if (tx->is_unconfirmed) cr_call_warn_unconfirmed(&s->call, ruling.chosen);
+    cr_call_overrule(&s->call, &ruling.overruled);
+    keep_item(tx, tx->words[ruling.chosen].item);
+    settle(s, tx, tx->words[ruling.chosen].delivery);
+    remember(s, tx, &ruling);
+}
+
+/* ---- answers ---- */
+
+static void take_word(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
+                      enum cr_delivery delivery, json_t *item)
+{
+    const struct cr_pool *pool = &s->call.client->pool;
+    const bool is_spent =
+        delivery >= CR_DELIVERY_FINAL || strcmp(cr_client_result(item), "pruned") == 0;
+    tx->may_be_somewhere |= is_spent || delivery == CR_DELIVERY_RECEIVED;
+    if (reply->node >= tx->words_count) {
+        struct word *words = realloc(tx->words, pool->nodes_end * sizeof *words);
+        if (!words) return;
+        tx->words = words;
+        while (tx->words_count < pool->nodes_end)
+            words[tx->words_count++] = (struct word){0};
+    }
+    json_decref(tx->words[reply->node].item);
+    tx->words[reply->node] = (struct word){json_incref(item), delivery, reply->seat,
+                                           cr_pool_reply_staleness(reply) != NULL, reply->height};
+    if (is_spent) cr_authors_add(&tx->spent, reply->node);
+    if (delivery == CR_DELIVERY_REFUSED) cr_authors_add(&tx->refusing, reply->node);
+    if (delivery != CR_DELIVERY_OPEN) cr_authors_remove(&s->mute, reply->node);
+    if (delivery >= CR_DELIVERY_FINAL) {
         (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
                        "it may have executed, but too few validators report the same outcome");
         return;
     }
-    tx->agreed = delivery;
-    if (detailed) {
-        json_decref(tx->item);
-        tx->item = json_incref(detailed);
-    }
-    if (detailed || !has_details) settle(s, tx, delivery);
-    if (commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
-    client->favourite = reply->node;
-    client->favourite_commit = commit;
-    client->favourite_until_us = now_us + FAVOURITE_US;
+    /* These words are no outcomes. So without `agree`, one node's counts until others agree. */
+    const struct cr_ruling ruling = rule_on(s, tx, false, NULL);
+    const bool is_lenient = cr_pool_poll(pool).rigour == CR_RIGOUR_LENIENT;
+    const bool is_own = is_lenient && (ruling.step != CR_RULE_ACCEPT || cr_pool_count(pool) < 3 ||
+                                       delivery == CR_DELIVERY_RECEIVED);
+    if (!is_own && ruling.step != CR_RULE_ACCEPT) return;
+    const struct word *word = &tx->words[is_own ? reply->node : ruling.chosen];
+    keep_item(tx, word->item);
+    tx->has_refusal = word->delivery == CR_DELIVERY_REFUSED;
+    if (word->delivery == CR_DELIVERY_RECEIVED && pool->loop.now_us >= s->order.received_ok_us)
+        settle(s, tx, CR_DELIVERY_RECEIVED);
 }
 
 /* Items are kept, so they must be small. Only a trace is nested. */
@@ -245,29 +416,14 @@ static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, co
            !cr_http_head_find(&batch->attempt.attempt.reply.head, "Creto-Level");
 }
 
-static void take_open(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
-                      enum cr_delivery delivery, json_t *item)
-{
-    if (tx->agreed != CR_DELIVERY_OPEN) return; /* its item stays */
-    const bool is_pruned = strcmp(cr_client_result(item), "pruned") == 0;
-    const bool is_enough = s->call.client->pool.loop.now_us >= s->order.received_ok_us;
-    if (is_pruned) cr_authors_add(&tx->spent, reply->node);
-    if (delivery == CR_DELIVERY_REFUSED) cr_authors_add(&tx->refusing, reply->node);
-    if (is_pruned || delivery == CR_DELIVERY_RECEIVED) tx->may_be_somewhere = true;
-    if (!believe(s, tx, reply, delivery, item)) return;
-    tx->has_refusal = delivery == CR_DELIVERY_REFUSED;
-    if (delivery == CR_DELIVERY_RECEIVED && is_enough) settle(s, tx, delivery);
-}
-
 /* It may be the node that is of another chain. So it is an outcome only if all say so. */
 static void take_wrong_chain(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
                              json_t *item)
 {
     cr_authors_add(&tx->strangers, reply->node);
-    if (s->call.client->pool.options.agree || has_all_nodes(s, tx->strangers))
-        take_outcome(s, tx, reply, CR_DELIVERY_INVALID, item);
-    else
-        take_open(s, tx, reply, CR_DELIVERY_REFUSED, item);
+    const bool is_counted = s->call.client->pool.options.agree;
+    take_word(s, tx, reply, is_counted ? CR_DELIVERY_INVALID : CR_DELIVERY_REFUSED, item);
+    if (!is_counted && has_all_nodes(s, tx->strangers)) settle(s, tx, CR_DELIVERY_INVALID);
 }
 
 static void take_item(struct sending *s, const struct batch *batch, struct tx *tx, json_t *item)
@@ -275,6 +431,7 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     const struct cr_pool_reply *reply = &batch->attempt.attempt.reply;
     const enum cr_delivery delivery = cr_delivery_judge(reply->status, item);
     if (tx->delivery != CR_DELIVERY_OPEN) return;
+    if (batch->is_watch && cr_client_number(item, "commit_index") == 0) return;
     cr_authors_add(&tx->asked, reply->node);
     cr_authors_remove(&tx->refusing, reply->node);
     cr_authors_remove(&tx->doubtful, reply->node);
@@ -283,19 +440,18 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     if (!check_shape(s, reply, item) || !is_flat(item, tx) || !is_about(item, tx)) {
         tx->may_be_somewhere = true; /* a proxy may have passed it on */
         cr_call_shun(&s->call, reply->node);
+        cr_authors_add(&s->mute, reply->node);
     } else if (is_doubtful(batch, delivery, item)) {
         cr_authors_add(&tx->doubtful, reply->node);
     } else if (batch->lookup[0] && strcmp(cr_client_result(item), "unknown-transaction") == 0) {
         json_t *expired = json_pack("{s:O*,s:s,s:s,s:s}", "id", json_object_get(item, "id"),
                                     "state", "expired", "result", "expired", "outcome", "definite");
-        take_outcome(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
+        take_word(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
         json_decref(expired);
     } else if (strcmp(cr_client_result(item), "wrong-chain") == 0) {
         take_wrong_chain(s, tx, reply, item);
-    } else if (delivery >= CR_DELIVERY_FINAL) {
-        take_outcome(s, tx, reply, delivery, item);
     } else {
-        take_open(s, tx, reply, delivery, item);
+        take_word(s, tx, reply, delivery, item);
     }
 }
 
@@ -335,20 +491,16 @@ static void settle_refused(struct sending *s)
     }
 }
 
-/* Settles the agreed outcomes whose details no further healthy node can confirm. */
-static void settle_agreed(struct sending *s)
+static void settle_reported(struct sending *s)
 {
     const struct cr_pool *pool = &s->call.client->pool;
-    struct cr_authors absent = {0};
+    struct cr_authors absent = cr_authors_or(s->mute, &s->denying);
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
-        if (node && (node->is_suspected || cr_pool_is_avoided(node))) cr_authors_add(&absent, i);
+        if (node && (cr_pool_is_avoided(node) || node->is_stale)) cr_authors_add(&absent, i);
     }
-    for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
-        if (tx->delivery == CR_DELIVERY_OPEN && tx->agreed != CR_DELIVERY_OPEN &&
-            has_all_nodes(s, cr_authors_or(absent, &tx->asked)))
-            settle(s, tx, tx->agreed);
-    }
+    for (uint32_t i = 0; i < s->order.count; i++)
+        count_outcomes(s, &s->txs[i], &absent);
 }
 
 /* Whether only nodes that deny access could say more. */
@@ -394,11 +546,9 @@ static void end_if_known(struct sending *s)
 static void conclude(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
-    for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
-        if (tx->delivery != CR_DELIVERY_OPEN || tx->agreed == CR_DELIVERY_OPEN) continue;
-        settle(s, tx, tx->agreed);
-        if (s->open == 0) set_result(s);
-    }
+    for (uint32_t i = 0; i < s->order.count; i++)
+        count_outcomes(s, &s->txs[i], NULL);
+    if (s->open == 0) set_result(s);
 }
 
 static void note_node(struct sending *s, const struct cr_pool_reply *reply, const json_t *answer)
@@ -412,6 +562,7 @@ static void note_node(struct sending *s, const struct cr_pool_reply *reply, cons
         s->call.client->pool.loop.now_us + cr_max(told_us, s->pause_us[node]);
     cr_authors_remove(&s->away, node);
     cr_authors_remove(&s->denying, node);
+    if (reply->status == 0 || s->pause_us[node] >= MUTE_PAUSE_US) cr_authors_add(&s->mute, node);
     if (reply->err == CR_ERR_UNAVAILABLE) cr_authors_add(&s->away, node);
     if (reply->err != CR_ERR_PERMISSION && !cr_client_is_denial(answer)) return;
     cr_authors_add(&s->denying, node);
@@ -424,19 +575,24 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     const struct batch *batch = (struct batch *)attempt;
     const struct cr_pool_reply *reply = &attempt->attempt.reply;
     json_t *answer = cr_call_parse(reply), *results = json_object_get(answer, "results");
-    const uint32_t open = s->open;
-    note_node(s, reply, answer);
-    explain(s, reply, results ? json_array_get(results, 0) : answer);
-    for (uint32_t i = 0; i < batch->count; i++)
-        take_item(s, batch, &s->txs[batch->txs[i]], results ? json_array_get(results, i) : answer);
+    bool is_spent = true;
+    if (!batch->is_watch) {
+        note_node(s, reply, answer);
+        explain(s, reply, results ? json_array_get(results, 0) : answer);
+    }
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct tx *tx = &s->txs[batch->txs[i]];
+        take_item(s, batch, tx, results ? json_array_get(results, i) : answer);
+        is_spent &= tx->delivery != CR_DELIVERY_OPEN || cr_authors_has(&tx->spent, reply->node);
+    }
     json_decref(answer);
     const bool asks_again = cr_authors_has(&s->txs[batch->txs[0]].doubtful, reply->node);
-    if (asks_again || open - s->open == batch->count) call->retry_at_us[reply->node] = 0;
+    if (asks_again || is_spent || batch->is_watch) call->retry_at_us[reply->node] = 0;
     if (asks_again) {
         call->preferred = reply->node;
         s->cursor = batch->txs[0];
     }
-    settle_agreed(s);
+    settle_reported(s);
     settle_refused(s);
     end_if_known(s);
 }
@@ -446,13 +602,13 @@ static void release(struct cr_call *call)
     struct sending *s = (struct sending *)call;
     for (uint32_t i = 0; i < s->order.count; i++) {
         json_decref(s->txs[i].item);
-        cr_claims_free(&s->txs[i].details);
-        for (size_t k = 0; k < CR_COUNT_OF(s->txs[i].claims); k++)
-            cr_claims_free(&s->txs[i].claims[k]);
+        for (uint32_t k = 0; k < s->txs[i].words_count; k++)
+            json_decref(s->txs[i].words[k].item);
+        free(s->txs[i].words);
     }
 }
 
-static const struct cr_call_kind kind = {prepare, take, conclude, release};
+static const struct cr_call_kind kind = {prepare, take, conclude, release, plan};
 
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order)
 {
@@ -496,7 +652,9 @@ void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_de
     out->item = json_incref(tx->item);
     out->is_denied = tx->delivery == CR_DELIVERY_OPEN && call->err == CR_ERR_PERMISSION;
     const bool has_item = tx->item != NULL && call->reply.text[0] == 0;
-    (void)snprintf(out->text, sizeof out->text, "%s", has_item ? "" : cr_call_error(call));
+    const char *text = has_item ? "" : cr_call_error(call);
+    out->is_unconfirmed = tx->is_unconfirmed;
+    (void)snprintf(out->text, sizeof out->text, "%s", tx->is_unconfirmed ? call->warning : text);
 }
 
 void cr_deliver(struct cr_client *client, const struct cr_delivery_order *order,

@@ -14,11 +14,12 @@ struct cr_parcel {
     size_t count;
     struct cr_hash id;
     bool has_trace; /* so its outcome may be large */
+    bool is_independent;
 };
 static inline struct cr_parcel cr_parcel_of(const struct cr_tx *tx, const uint8_t *bytes,
                                             size_t count)
 {
-    return (struct cr_parcel){bytes, count, tx->id, tx->has_trace};
+    return (struct cr_parcel){bytes, count, tx->id, tx->has_trace, tx->flags & CR_TX_INDEPENDENT};
 }
 
 struct cr_delivery_order {
@@ -36,8 +37,9 @@ struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_deli
 struct cr_delivery_end {
     enum cr_delivery delivery; /* REFUSED: all nodes refuse it and none has it. OPEN: not known */
     json_t *item;              /* owned by the caller: the last answer; NULL: none */
-    bool is_denied; /* of OPEN: all nodes refuse our token or certificate, or we theirs */
-    char text[400]; /* of OPEN: why the last attempt has failed; may be empty */
+    bool is_denied;      /* of OPEN: all nodes refuse our token or certificate, or we theirs */
+    bool is_unconfirmed; /* of an outcome: too few nodes report it, so do not store it as settled */
+    char text[400]; /* of OPEN: why the last attempt has failed; else a warning. It may be empty */
 };
 void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_delivery_end *out);
 bool cr_call_is_delivery(const struct cr_call *call);

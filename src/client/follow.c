@@ -44,10 +44,6 @@ struct asked {
     char path[];
 };
 
-#define EACH_NODE(i, set)                                               \
-    for (uint32_t i = cr_authors_next(set, 0); (i) < CR_VALIDATORS_MAX; \
-         (i) = cr_authors_next(set, (i) + 1))
-
 static struct cr_place later_of(struct cr_place a, struct cr_place b)
 {
     return cr_place_is_before(a, b) ? b : a;
@@ -82,8 +78,8 @@ static struct cr_place first_place_of(const struct source *source)
  * confirm. */
 static uint32_t seconds_to_wait(const struct following *f)
 {
-    EACH_NODE(i, &f->answered)
-    if (has_events(&f->sources[i])) return 1;
+    CR_FOR_EACH_VOICE (i, &f->answered)
+        if (has_events(&f->sources[i])) return 1;
     if (!cr_authors_is_empty(&f->current) || f->page.more) return 0;
     return cr_authors_is_empty(&f->answered) ? f->wait_seconds : f->wait_seconds > 0;
 }
@@ -116,22 +112,22 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 
 /* ---- what enough nodes say ---- */
 
-static struct cr_authors seats_of(const struct following *f, const struct cr_authors *nodes)
-{
-    struct cr_authors seats = {0};
-    EACH_NODE(i, nodes)
-    if (f->sources[i].seat != CR_NO_SEAT) cr_authors_add(&seats, f->sources[i].seat);
-    return seats;
-}
-
-/* With `thirds` 1 one of them is honest, and with 2 most of them are. Without `agree`, one node may
- * be bad. */
+/* With `thirds` 1 one of them is honest, and with 2 most of them are. Two nodes are compared,
+ * too. */
 static bool are_enough(const struct following *f, const struct cr_authors *nodes, uint32_t thirds)
 {
     const struct cr_pool *pool = &f->call.client->pool;
-    const struct cr_authors seats = seats_of(f, nodes);
-    if (pool->options.agree) return cr_pool_thirds(pool, &seats) >= thirds;
-    return cr_authors_count(nodes) >= cr_min(thirds + 1, cr_pool_count(pool));
+    struct cr_authors counted = {0};
+    uint64_t weight = 0;
+    CR_FOR_EACH_VOICE (i, nodes)
+        weight += cr_pool_weigh(pool, f->sources[i].seat, &counted);
+    if (!pool->options.agree && cr_pool_count(pool) == 2) return weight == 2;
+    return weight > thirds * (cr_pool_poll(pool).needed - 1);
+}
+
+static bool is_strict(const struct following *f)
+{
+    return cr_pool_poll(&f->call.client->pool).rigour == CR_RIGOUR_STRICT;
 }
 
 /* Moves on to the latest place up to which enough nodes have searched. */
@@ -158,16 +154,14 @@ static bool is_before(struct cr_event_id a, struct cr_event_id b)
 static void begin_at_present(struct following *f, const struct cr_authors *nodes)
 {
     struct cr_event_id *present = &f->page.after;
-    EACH_NODE(i, nodes)
-    {
+    CR_FOR_EACH_VOICE (i, nodes) {
         if (!f->has_after || is_before(f->sources[i].next, *present)) *present = f->sources[i].next;
         f->has_after = true;
     }
-    EACH_NODE(i, nodes)
-    {
+    CR_FOR_EACH_VOICE (i, nodes) {
         struct cr_authors beyond = {0};
-        EACH_NODE(k, nodes)
-        if (!is_before(f->sources[k].next, f->sources[i].next)) cr_authors_add(&beyond, k);
+        CR_FOR_EACH_VOICE (k, nodes)
+            if (!is_before(f->sources[k].next, f->sources[i].next)) cr_authors_add(&beyond, k);
         if (are_enough(f, &beyond, 1) && is_before(*present, f->sources[i].next))
             *present = f->sources[i].next;
     }
@@ -181,8 +175,7 @@ static size_t count_confirmed(const struct following *f, const struct source *of
     size_t count = 0;
     for (; count < json_array_size(of->events); count++) {
         const json_t *event = json_array_get(of->events, count);
-        EACH_NODE(i, &f->answered)
-        {
+        CR_FOR_EACH_VOICE (i, &f->answered) {
             if (f->sources[i].next.era != of->next.era ||
                 !json_equal(event, json_array_get(f->sources[i].events, count)))
                 cr_authors_remove(&same, i);
@@ -195,29 +188,38 @@ static size_t count_confirmed(const struct following *f, const struct source *of
 static bool is_quiet(const struct following *f, const struct source *of)
 {
     struct cr_authors quiet = {0};
-    EACH_NODE(i, &f->current)
-    if (!has_events(&f->sources[i]) && f->sources[i].next.era == of->next.era)
-        cr_authors_add(&quiet, i);
+    CR_FOR_EACH_VOICE (i, &f->current)
+        if (!has_events(&f->sources[i]) && f->sources[i].next.era == of->next.era)
+            cr_authors_add(&quiet, i);
     return !has_events(of) && are_enough(f, &quiet, 1);
 }
 
 static void take_events(struct following *f, uint32_t node, size_t count)
 {
     const struct source *from = &f->sources[node];
+    struct cr_authors liars = {0};
     f->page.events = json_array();
     for (size_t i = 0; i < count; i++) {
         if (json_array_append(f->page.events, json_array_get(from->events, i)) != 0) return;
         f->page.after.place = cr_follow_place_of(json_array_get(from->events, i));
     }
-    EACH_NODE(i, &f->answered)
-    {
+    CR_FOR_EACH_VOICE (i, &f->answered) {
         struct source *source = &f->sources[i];
         const bool has_hidden =
             !has_events(source) && !cr_place_is_before(source->searched, first_place_of(from));
-        if (has_hidden && f->call.client->pool.nodes[i]) cr_call_shun(&f->call, i);
+        const bool differs =
+            has_events(source) && !source->stale &&
+            !json_equal(json_array_get(source->events, 0), json_array_get(from->events, 0));
+        if (has_hidden || differs) cr_authors_add(&liars, i);
         if (has_hidden) source->searched = (struct cr_place){0};
         if (json_equal(source->events, f->page.events)) source->searched = source->next.place;
     }
+    if (f->call.is_unconfirmed) return;
+    cr_call_overrule(&f->call, &liars);
+    /* A read after an event sees its effects. */
+    if (f->call.client->pool.nodes[node]->names_commits)
+        cr_call_remember(&f->call, node,
+                         (struct cr_height){from->next.era, f->page.after.place.commit});
 }
 
 /* Ends the round with the word of this node. A node without news does not begin the next one: it
@@ -230,8 +232,8 @@ static void decide(struct following *f, uint32_t node, size_t count)
     f->page.after.era = from->next.era;
     f->page.after.has_era = true;
     f->page.more = count > 0 && count < json_array_size(from->events);
-    EACH_NODE(i, &f->answered)
-    f->page.more |= f->sources[i].more;
+    CR_FOR_EACH_VOICE (i, &f->answered)
+        f->page.more |= f->sources[i].more;
     advance(f);
     f->first = count > 0 ? node : (f->first + 1) % f->call.client->pool.nodes_end;
     f->call.err = CR_OK;
@@ -246,8 +248,7 @@ static void decide(struct following *f, uint32_t node, size_t count)
 static uint32_t find_earliest(const struct following *f, const struct cr_authors *nodes)
 {
     uint32_t best = cr_authors_next(nodes, 0);
-    EACH_NODE(i, nodes)
-    {
+    CR_FOR_EACH_VOICE (i, nodes) {
         const struct source *a = &f->sources[i], *b = &f->sources[best];
         const bool is_earlier = has_events(a)
                                     ? cr_place_is_before(first_place_of(a), first_place_of(b))
@@ -265,8 +266,7 @@ static void settle_for_less(struct following *f)
     const struct source *from = &f->sources[node];
     size_t count = json_array_size(from->events);
     if (!f->has_after) begin_at_present(f, &nodes);
-    EACH_NODE(i, &nodes)
-    {
+    CR_FOR_EACH_VOICE (i, &nodes) {
         const struct source *other = &f->sources[i];
         if (count == 0 || i == node) continue;
         const bool is_behind =
@@ -275,16 +275,25 @@ static void settle_for_less(struct following *f)
             cr_call_warn(&f->call, node, "reports an event that no other node has yet");
         count = is_behind ? 0 : 1;
     }
+    f->call.is_unconfirmed = count > 0;
     if (count > 0) cr_call_warn(&f->call, node, "reports events that too few other nodes confirm");
     decide(f, node, count);
     if (!has_events(from)) f->page.searched = later_of(f->page.searched, from->searched);
+}
+
+/* A node that has missed the recovery still answers, as a stale one. */
+static bool is_recovered(const struct following *f)
+{
+    return are_enough(f, &f->recovered, 1) ||
+           (!is_strict(f) && !cr_authors_is_empty(&f->recovered) &&
+            cr_authors_is_empty(&f->current));
 }
 
 static enum cr_err error_of(const struct following *f)
 {
     const struct cr_pool *pool = &f->call.client->pool;
     const int status = f->call.reply.status;
-    if (!cr_authors_is_empty(&f->recovered)) return CR_ERR_MISMATCH;
+    if (is_recovered(f)) return CR_ERR_MISMATCH;
     if (2 * cr_authors_count(&f->refusing) <= cr_pool_count(pool)) return CR_ERR_UNAVAILABLE;
     if (f->call.err == CR_ERR_PERMISSION) return CR_ERR_PERMISSION;
     return status == 400 ? CR_ERR_MALFORMED : CR_ERR_NOT_FOUND;
@@ -294,11 +303,12 @@ static void conclude(struct cr_call *call)
 {
     struct following *f = (struct following *)call;
     if (!f->is_decided) {
-        /* A node that has missed the recovery still answers, as a stale one. */
-        const bool is_recovered =
-            are_enough(f, &f->recovered, 1) ||
-            (!cr_authors_is_empty(&f->recovered) && cr_authors_is_empty(&f->current));
-        if (cr_authors_is_empty(&f->answered) || is_recovered) {
+        /* Of enough nodes, the earliest present is not too late. */
+        const bool may_settle = !is_strict(f) || (!f->has_after && are_enough(f, &f->answered, 1));
+        if (cr_authors_is_empty(&f->answered) || is_recovered(f) || !may_settle) {
+            if (f->worth == CR_WORTH_NOTHING)
+                (void)snprintf(call->reply.text, sizeof call->reply.text,
+                               "too few validators confirm the events");
             call->err = error_of(f);
             return;
         }
@@ -360,7 +370,6 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
         return CR_WORTH_FALSE;
     }
     source->events = json_incref(events);
-    source->seat = reply->seat;
     source->more = json_is_true(json_object_get(page, "more"));
     source->stale = cr_pool_reply_staleness(reply);
     source->has_later_era = false;
@@ -408,6 +417,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     struct cr_pool_reply *reply = &attempt->attempt.reply;
     const uint32_t node = reply->node;
     json_t *json = NULL;
+    if (reply->status != 0) f->sources[node].seat = reply->seat;
     enum cr_worth worth = cr_call_weigh(call, reply, true, &json);
     const bool is_page = worth == CR_WORTH_USEFUL && reply->status == 200;
     worth = is_page ? take_page(f, reply, json) : take_refusal(f, reply, json, worth);
@@ -424,8 +434,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
 static void release(struct cr_call *call)
 {
     struct following *f = (struct following *)call;
-    EACH_NODE(i, &f->answered)
-    {
+    CR_FOR_EACH_VOICE (i, &f->answered) {
         json_decref(f->sources[i].events);
         f->sources[i].events = NULL;
     }
@@ -433,7 +442,7 @@ static void release(struct cr_call *call)
     free(f->event_text);
 }
 
-static const struct cr_call_kind kind = {prepare, take, conclude, release};
+static const struct cr_call_kind kind = {prepare, take, conclude, release, NULL};
 
 static void begin_round(struct cr_client *client, struct following *f, uint32_t wait_seconds,
                         uint64_t at_us)

@@ -2,8 +2,8 @@
 /* follow.h: events, each once and in order (docs/reference/client-rules.md).
  *
  * One node could hide an event or invent one, and a node that is cut off looks like a quiet ledger.
- * So an event counts when two nodes report it as the next one, and a place when two have searched
- * up to it; with `agree`, more than a third of the stake. A call is one round of asking, and can be
+ * So an event counts when enough nodes report it as the next one, and a place when as many have
+ * searched up to it. A call is one round of asking, and can be
  * started again for the next. */
 #ifndef CR_CLIENT_FOLLOW_H
 #define CR_CLIENT_FOLLOW_H

@@ -14,6 +14,7 @@
 #include "base/authors.h"
 #include "client/credentials.h"
 #include "client/proxy.h"
+#include "client/rule.h"
 #include "config/address.h"
 #include "http/conn.h"
 #include "peer/breaker.h"
@@ -47,7 +48,8 @@ struct cr_pool_reply {
     int status;    /* 0 with an error */
     bool was_cut;  /* the node may have got the request without answering it */
     bool is_unfit; /* we refuse its chain, key or version of TLS, so no credentials can help */
-    uint32_t node, seat; /* its seat is proven by its key or named by the user, or CR_NO_SEAT */
+    uint32_t node, seat;     /* its seat is proven by its key or named by the user, or CR_NO_SEAT */
+    struct cr_height height; /* by its headers */
     struct cr_http_head head;
     char *body; /* a zero byte follows it; NULL: empty */
     size_t body_bytes, body_max;
@@ -97,14 +99,16 @@ struct cr_pool_node {
     bool has_wrong_key; /* at its last handshake of HTTP/3 */
     bool is_impostor;   /* that key is another validator's */
     bool is_ready;      /* by its last probe */
-    bool is_stale;      /* by its last answer, like the next two */
+    bool is_stale;      /* by its last answer, like the next three */
     uint32_t level;
+    bool names_commits;                    /* as nodes do after version 0.4.0 */
     char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* may be empty */
     uint64_t suspected_us;                 /* when it was last found to hang */
     uint64_t late_until_us; /* a request was late, and none has been answered since */
-    uint64_t mean_us;       /* of its answers */
-    uint64_t heard_us;      /* its last answer; 0: never */
-    uint64_t busy_us;       /* since when attempts are open */
+    uint64_t demoted_until_us;
+    uint64_t mean_us;                               /* of its answers */
+    uint64_t heard_us;                              /* its last answer; 0: never */
+    uint64_t busy_us;                               /* since when attempts are open */
     uint64_t probe_at_us, probe_pause_us, probe_us; /* the next one; back-off; what the last took */
     /* attempts */
     struct cr_attempts waiting, sent;
@@ -127,12 +131,16 @@ struct cr_pool {
     struct cr_loop loop;
     struct cr_client_options options; /* its texts are not valid any more */
     struct cr_credentials credentials;
+    /* A context sets `agree`. With NARROW, its URLs do not have enough stake. */
+    enum { CR_CONTEXT_NONE, CR_CONTEXT_WIDE, CR_CONTEXT_NARROW } context;
     struct cr_prng prng;
     struct cr_timer work;
     uint64_t worked_us, renewed_us;
     uint32_t renewals; /* of its files */
     /* Is told when files of the options were read again. `failure` may be NULL. */
     void (*on_renewal)(const char *failure);
+    /* Is told when the other nodes have overruled one. May be NULL. */
+    void (*on_overruled)(const char *url);
     uint64_t pass;                   /* counts the runs of `work` */
     TAILQ_HEAD(, cr_pool_link) idle; /* the least recently used first */
     uint32_t links_count;
@@ -163,13 +171,20 @@ uint32_t cr_pool_count(const struct cr_pool *pool); /* of its nodes */
 bool cr_pool_is_avoided(const struct cr_pool_node *node);
 /* It hangs or is slow, so others come first until it answers. */
 void cr_pool_suspect(struct cr_pool_node *node);
-/* 1 if these seats have more than a third of the stake, 2 with more than two thirds; else 0.
- * Without a genesis each node is a seat, and all have the same stake. */
-uint32_t cr_pool_thirds(const struct cr_pool *pool, const struct cr_authors *seats);
+/* It has differed from the others, so it is asked after them for a while. */
+void cr_pool_demote(struct cr_pool_node *node, bool is_overruled);
+/* A first round among its nodes, which still needs its voices. */
+struct cr_poll cr_pool_poll(const struct cr_pool *pool);
+/* Of the node that has answered for this seat: its stake, or 1 if URLs are counted. Each seat
+ * counts once, so it is added to `counted`. */
+uint64_t cr_pool_weigh(const struct cr_pool *pool, uint32_t seat, struct cr_authors *counted);
+/* What a node will probably weigh. */
+uint64_t cr_pool_guess_weight(const struct cr_pool_node *node);
 /* The right chain is that of the genesis or the trust file, or else the one that most nodes
  * name. */
+bool cr_pool_is_another_chain(const struct cr_pool *pool, const char *chain);
 bool cr_pool_is_of_another_chain(const struct cr_pool_node *node);
-/* False: of three or more nodes, only this one has named its chain so far. */
+/* False: of three or more nodes, at most a third have named its chain so far. */
 bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node);
 /* Whether the nodes can give an outcome: with `agree`, whether they have enough stake. `for_now`
  * counts those that are ready; otherwise a node without a name counts as the largest validator. */

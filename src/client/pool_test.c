@@ -193,7 +193,7 @@ static void agreement_counts_each_validator_once(void **state)
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
     add(2, FINAL_AT("1", ""));
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
-    mocks[3].answer = FINAL(",\"timestamp_ms\":2");
+    mocks[3].answer = FINAL("");
     struct cr_call *call = submit();
     assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
     cr_delivery_end_of(call, 0, &end);
@@ -226,9 +226,9 @@ static void an_outcome_stands_if_nobody_confirms_its_time(void **state)
     add(2, "{\"state\":\"received\"}");
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
     mocks[2].answer = NULL;
+    mocks[2].requests = 0;
     struct cr_call *call = submit();
-    struct cr_call_result result;
-    UNTIL(cr_call_outcome(call, 0, &result) != CR_OUTCOME_OPEN || result.result[0]) continue;
+    UNTIL(mocks[2].requests > 0) continue;
     cr_call_end(call);
     assert_int_equal(call->err, CR_OK);
     assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
@@ -300,6 +300,7 @@ static void a_node_of_another_chain_gives_no_outcome(void **state)
     start(false, CR_TRANSPORT_TCP);
     add(0, "{\"state\":\"rejected\",\"result\":\"wrong-chain\"}");
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_REJECTED);
+    pool->credentials.chain[0] = 'a';
     add(1, EXPIRED)->chain[0] = 'f';
     add(2, FINAL(""));
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
@@ -308,6 +309,53 @@ static void a_node_of_another_chain_gives_no_outcome(void **state)
     add(0, "{\"state\":\"rejected\",\"result\":\"wrong-chain\"}");
     add(1, FINAL(""));
     assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
+    stop();
+}
+
+/* The first node throws the transaction away. The others know it only if they get its bytes. */
+static void answer_only_bytes(struct mock *mock, const char *path)
+{
+    mock->answer = strstr(path, "outcomes") ? "{\"state\":\"unknown\"}" : FINAL("");
+}
+
+static void witnesses_get_the_id_and_then_the_bytes(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    for (uint32_t i = 0; i < NODES; i++) {
+        add((uint8_t)i, FINAL(""))->commit = 12;
+        pool->nodes[i]->names_commits = true;
+    }
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_FINAL);
+    assert_string_equal(mocks[1].path, "/v1/transactions/outcomes");
+    assert_int_equal(client->floor.commit, 9);
+    mocks[0].answer = FINAL_AT("5", "");
+    for (uint32_t i = 1; i < NODES; i++)
+        mocks[i].prepare = answer_only_bytes;
+    struct cr_call *call = submit();
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    assert_int_equal(cr_client_number(cr_delivery_outcome(call, 0), "position"), 0);
+    assert_string_equal(cr_call_overruled(call), mocks[0].url);
+    assert_string_equal(cr_call_warning(call), "");
+    stop();
+}
+
+static void the_success_of_one_node_of_three_has_a_warning(void **state)
+{
+    struct cr_delivery_end end;
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, FINAL(""));
+    add(1, DENIED);
+    add(2, "<html>");
+    struct cr_call *call = submit();
+    assert_int_equal(outcome_of(call), CR_OUTCOME_FINAL);
+    cr_delivery_end_of(call, 0, &end);
+    assert_true(end.is_unconfirmed && strstr(end.text, "not confirmed"));
+    json_decref(end.item);
+    mocks[2].answer = DENIED;
+    mocks[0].answer = EXPIRED;
+    assert_int_equal(outcome_of(submit()), CR_OUTCOME_OPEN);
     stop();
 }
 
@@ -409,7 +457,7 @@ static void no_liar_sets_the_last_valid_commit(void **state)
     mocks[0].answer = AT("9999999");
     client->favourite = 0;
     assert_int_equal(cr_client_terms(client, &terms, why), CR_OK);
-    assert_int_equal(terms.valid_until_commit, 70001);
+    assert_int_equal(terms.valid_until_commit, 70000);
     stop();
 }
 
@@ -417,6 +465,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_of_another_chain_gives_no_outcome),
+        cmocka_unit_test(witnesses_get_the_id_and_then_the_bytes),
+        cmocka_unit_test(the_success_of_one_node_of_three_has_a_warning),
         cmocka_unit_test(one_validator_neither_refuses_nor_receives),
         cmocka_unit_test(bloated_answers_are_dropped),
         cmocka_unit_test(a_failure_needs_a_second_node),

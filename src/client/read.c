@@ -53,6 +53,8 @@ static enum cr_found take_answer(struct cr_call *call, bool is_raw, struct cr_re
     const char *origin = call->client->pool.nodes[reply->node]->url.origin;
     char why[CR_WHY_BYTES];
     out->status = reply->status;
+    out->is_unconfirmed = call->is_unconfirmed;
+    out->commit = reply->height.commit;
     (void)snprintf(out->warning, sizeof out->warning, "%s", cr_call_warning(call));
     if (reply->status != 200) return take_problem(reply, origin, out);
     if (is_raw) {

@@ -30,6 +30,10 @@ struct cr_read {
      * node. CR_ERR_MISMATCH: the answer is false. CR_ERR_UNAVAILABLE: pruned, or any other failure.
      */
     enum cr_err err;
+    bool is_unconfirmed; /* too few nodes stand behind it: store nothing as settled */
+    /* The state is that after this commit or a later one; exactly that if the question `is_dated`.
+     * 0: the nodes name none. */
+    uint64_t commit;
     bool needs_access;          /* another token or certificate may help */
     char why[CR_WHY_BYTES];     /* unless it is found */
     char warning[CR_WHY_BYTES]; /* the answer is stale or unconfirmed; else empty */

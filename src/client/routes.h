@@ -7,12 +7,10 @@
 #include "client/shape.h"
 
 enum cr_route_kind {
-    CR_ROUTE_SINGLE,   /* one node's answer is taken; its caller may verify it */
+    CR_ROUTE_SINGLE,   /* it has signatures or proofs, which its caller verifies */
     CR_ROUTE_LOCAL,    /* it is about the node, not about the ledger */
     CR_ROUTE_OUTCOMES, /* of a submission; deliver.h judges each of them */
     CR_ROUTE_COMPARED, /* nodes with the same commits give the same answer */
-    CR_ROUTE_DATED,    /* the same, but for the commit that it names and estimates of times */
-    CR_ROUTE_VARYING,  /* honest nodes differ, and nothing proves it */
     CR_ROUTE_RECEIPT,
     CR_ROUTE_MODULE,
 };
@@ -23,8 +21,11 @@ struct cr_route {
     enum cr_route_kind kind;
     const struct cr_shape_member *shape; /* of a success; NULL: it is not JSON */
     const char *names;                   /* the member that repeats the name, or NULL */
+    const char *own; /* the members that are not compared, with blanks between them */
 };
 extern const struct cr_route cr_routes[];
+/* Such lists of the members that a node may have pruned, and of those that it only estimates. */
+extern const char cr_prunable_members[], cr_unsure_members[];
 /* Of one transaction in the answer to a submission, and of a page of events. */
 extern const struct cr_shape_member cr_outcome_shape[], cr_events_shape[];
 

@@ -39,8 +39,8 @@ static void a_run_has_its_contract_and_the_bytes_of_its_output(void **state)
     stop();
 }
 
-/* The second of two validators names another output. The outcome stands, without a trace
- * unless a third validator confirms one. */
+/* The second of two validators names another output. The outcome is open until a third one
+ * confirms a trace. */
 static void a_trace_that_is_not_confirmed_is_not_shown(void **state)
 {
     struct cr_run run;
@@ -52,7 +52,7 @@ static void a_trace_that_is_not_confirmed_is_not_shown(void **state)
     assert_true(cr_call_run(submit(), 0, 1, &run));
     second->answer = FINAL("\"2\"");
     struct cr_call *call = submit();
-    assert_int_equal(cr_call_outcome(call, 0, NULL), CR_OUTCOME_FINAL);
+    assert_int_equal(cr_call_outcome(call, 0, NULL), CR_OUTCOME_OPEN);
     assert_false(cr_call_run(call, 0, 1, &run));
     add_at("http://127.0.0.1", "#c", 2, FINAL("\"1\""));
     client->favourite = 0;

@@ -4,6 +4,8 @@
 
 #include "client/pool.h"
 
+#define OVERRULED_US (3600 * UINT64_C(1000000))
+
 void cr_pool_suspect(struct cr_pool_node *node)
 {
     node->is_suspected = true;
@@ -15,6 +17,15 @@ bool cr_pool_is_avoided(const struct cr_pool_node *node)
     const uint64_t now_us = node->pool->loop.now_us;
     return (node->is_suspected && now_us < node->suspected_us + CR_AVOID_US) ||
            now_us < node->late_until_us;
+}
+
+void cr_pool_demote(struct cr_pool_node *node, bool is_overruled)
+{
+    const struct cr_pool *pool = node->pool;
+    const bool is_known = node->demoted_until_us > pool->loop.now_us + CR_AVOID_US;
+    if (is_known) return;
+    node->demoted_until_us = pool->loop.now_us + (is_overruled ? OVERRULED_US : CR_AVOID_US);
+    if (is_overruled && pool->on_overruled) pool->on_overruled(node->url.origin);
 }
 
 bool cr_pool_is_ready(const struct cr_pool_node *node)
@@ -47,10 +58,30 @@ static uint64_t total_stake_of(const struct cr_pool *pool)
     return pool->credentials.seats ? pool->credentials.stake_total : cr_max(cr_pool_count(pool), 3);
 }
 
-uint32_t cr_pool_thirds(const struct cr_pool *pool, const struct cr_authors *seats)
+struct cr_poll cr_pool_poll(const struct cr_pool *pool)
 {
-    const uint64_t stake = stake_of(pool, seats), third = total_stake_of(pool) / 3;
-    return stake > 2 * third ? 2 : stake > third;
+    const uint64_t total = pool->options.agree ? total_stake_of(pool) : cr_pool_count(pool);
+    struct cr_poll poll = {.needed = total / 3 + 1, .round = 1, .count = pool->nodes_end};
+    if (pool->context == CR_CONTEXT_WIDE) poll.rigour = CR_RIGOUR_STRICT;
+    if (pool->context == CR_CONTEXT_NONE && pool->options.agree) poll.rigour = CR_RIGOUR_AGREE;
+    return poll;
+}
+
+uint64_t cr_pool_weigh(const struct cr_pool *pool, uint32_t seat, struct cr_authors *counted)
+{
+    const struct cr_credentials *known = &pool->credentials;
+    if (!pool->options.agree || !known->seats) return 1;
+    if (seat >= known->seats_count || cr_authors_has(counted, seat)) return 0;
+    cr_authors_add(counted, seat);
+    return known->seats[seat].stake;
+}
+
+uint64_t cr_pool_guess_weight(const struct cr_pool_node *node)
+{
+    const struct cr_credentials *known = &node->pool->credentials;
+    if (node->pool->options.agree && known->seats && node->named_seat == CR_NO_SEAT)
+        return known->stake_total / known->seats_count;
+    return cr_pool_weigh(node->pool, node->named_seat, &(struct cr_authors){0});
 }
 
 bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
@@ -63,7 +94,7 @@ bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         const struct cr_pool_node *node = pool->nodes[i];
         if (!node || (for_now && !cr_pool_is_ready(node))) continue;
-        if (!pool->options.agree) return true;
+        if (!pool->options.agree || pool->context == CR_CONTEXT_NARROW) return true;
         const uint32_t seat = for_now ? node->probed_seat : node->named_seat;
         if (seat != CR_NO_SEAT)
             cr_authors_add(&seats, seat);
@@ -84,10 +115,14 @@ static uint32_t count_chain(const struct cr_pool *pool, const char *chain)
 
 bool cr_pool_is_of_another_chain(const struct cr_pool_node *node)
 {
-    const struct cr_pool *pool = node->pool;
-    if (!node->chain[0]) return false;
-    if (pool->credentials.chain[0]) return strcmp(node->chain, pool->credentials.chain) != 0;
-    const uint32_t own = count_chain(pool, node->chain);
+    return cr_pool_is_another_chain(node->pool, node->chain);
+}
+
+bool cr_pool_is_another_chain(const struct cr_pool *pool, const char *chain)
+{
+    if (!chain[0]) return false;
+    if (pool->credentials.chain[0]) return strcmp(chain, pool->credentials.chain) != 0;
+    const uint32_t own = cr_max32(count_chain(pool, chain), cr_pool_count(pool) / 3);
     for (uint32_t i = 0; i < pool->nodes_end && 2 * own < pool->nodes_end; i++)
         if (pool->nodes[i] && count_chain(pool, pool->nodes[i]->chain) > own) return true;
     return false;
@@ -97,7 +132,7 @@ bool cr_pool_has_confirmed_chain(const struct cr_pool_node *node)
 {
     const struct cr_pool *pool = node->pool;
     if (pool->credentials.chain[0] || !node->chain[0] || cr_pool_count(pool) < 3 ||
-        count_chain(pool, node->chain) > 1)
+        count_chain(pool, node->chain) > cr_pool_count(pool) / 3)
         return true;
     /* If all others have failed, it must not cost each request their timeouts. */
     for (uint32_t i = 0; i < pool->nodes_end; i++) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/subject.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,6 +67,8 @@ bool cr_subject_of(const char *path, struct cr_subject *out)
         if (take_name(route, target, out)) out->route = route;
     out->is_of_node =
         out->route ? out->route->kind == CR_ROUTE_LOCAL : strncmp(target->path, "/v1/", 4) != 0;
+    out->is_fixed = find_parameter(target, "at") ||
+                    (cr_subject_is_list(out) && find_parameter(target, "cursor"));
     free(target);
     return true;
 }
@@ -99,15 +100,9 @@ bool cr_subject_is_checked(const struct cr_subject *subject)
     return cr_subject_is_comparable(subject) || kind == CR_ROUTE_RECEIPT || kind == CR_ROUTE_MODULE;
 }
 
-bool cr_subject_varies(const struct cr_subject *subject)
-{
-    return subject->route && subject->route->kind == CR_ROUTE_VARYING;
-}
-
 bool cr_subject_is_comparable(const struct cr_subject *subject)
 {
-    return subject->route &&
-           (subject->route->kind == CR_ROUTE_COMPARED || subject->route->kind == CR_ROUTE_DATED);
+    return subject->route && subject->route->kind == CR_ROUTE_COMPARED;
 }
 
 bool cr_subject_is_list(const struct cr_subject *subject)
@@ -166,46 +161,4 @@ bool cr_subject_check(const struct cr_subject *subject, const struct cr_credenti
     }
     return !route->names || is_named(subject, json_object_get(json, route->names)) ||
            cr_json_refuse(why, "its answer is about something else");
-}
-
-static void remove_dates(json_t *answer)
-{
-    json_object_del(answer, "commit_index");
-    json_object_del(json_object_get(answer, "upgrade"), "from_ms");
-    json_object_del(json_object_get(answer, "upgrade"), "until_ms");
-}
-
-static json_t *without_dates(const json_t *answer)
-{
-    json_t *copy = json_deep_copy(answer);
-    const json_t *contracts = json_object_get(copy, "contracts");
-    remove_dates(copy);
-    for (size_t i = 0; i < json_array_size(contracts); i++)
-        remove_dates(json_array_get(contracts, i));
-    return copy;
-}
-
-/* A page of records names its commit, also at the beginning of `next`. */
-static json_t *without_progress(const struct cr_subject *subject, json_t *answer)
-{
-    const char *next = cr_client_text(answer, "next");
-    char commit[24];
-    if (json_object_get(answer, "type")) return json_incref(json_object_get(answer, "type"));
-    if (subject->route->kind == CR_ROUTE_DATED) return without_dates(answer);
-    if (!json_object_get(answer, "records") || subject->route->name != CR_NAMED_NONE)
-        return json_incref(answer);
-    const size_t count = (size_t)snprintf(commit, sizeof commit, "%" PRIu64 ".",
-                                          cr_client_number(answer, "commit_index"));
-    const bool is_same = strncmp(next, commit, count) == 0;
-    return json_pack("[O,b,s]", json_object_get(answer, "records"), is_same,
-                     is_same ? next + count : next);
-}
-
-bool cr_subject_same(const struct cr_subject *subject, json_t *a, json_t *b)
-{
-    json_t *left = without_progress(subject, a), *right = without_progress(subject, b);
-    const bool is_same = json_equal(left, right);
-    json_decref(left);
-    json_decref(right);
-    return is_same;
 }

@@ -12,6 +12,7 @@ struct cr_subject {
     const struct cr_route *route; /* NULL: nothing is known about its answers */
     bool is_of_node;              /* not of the ledger */
     bool needs_parameter;         /* a proxy could rewrite the key in its path */
+    bool is_fixed;                /* the path names its commit */
     size_t count;
     uint8_t name[CR_STATE_KEY_BYTES_MAX]; /* a key, a prefix or an id */
 };
@@ -25,9 +26,7 @@ char *cr_subject_path(const struct cr_subject *subject, const char *path);
 const struct cr_shape_member *cr_subject_shape(const struct cr_subject *subject);
 /* Whether its answer is compared or verified, so that another node may have a better one. */
 bool cr_subject_is_checked(const struct cr_subject *subject);
-/* Whether honest nodes differ in their answers, and nothing proves them. */
-bool cr_subject_varies(const struct cr_subject *subject);
-/* Whether all nodes with the same commits give the same answer, and whether that is JSON. */
+/* Whether all nodes with the same commits give the same answer. */
 bool cr_subject_is_comparable(const struct cr_subject *subject);
 /* Whether it is a list of records, whose first page chooses the commit for all others. */
 bool cr_subject_is_list(const struct cr_subject *subject);
@@ -36,7 +35,5 @@ bool cr_subject_is_list(const struct cr_subject *subject);
 bool cr_subject_check(const struct cr_subject *subject, const struct cr_credentials *known,
                       const struct cr_pool_reply *reply, const json_t *json,
                       char why[CR_JSON_WHY_BYTES]);
-/* Whether two nodes say the same, apart from how far each has come. */
-bool cr_subject_same(const struct cr_subject *subject, json_t *a, json_t *b);
 
 #endif

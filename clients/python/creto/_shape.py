@@ -15,6 +15,7 @@ class Route(NamedTuple):
     kind: str
     shape: str  # empty: the answer is not JSON
     names: str  # the member that repeats the key or the id, or empty
+    own: str  # the members that are not compared, with blanks between them
 
 
 FORMS = [(re.compile(re.sub("{[a-z]+}", ".*", path.replace("{id}", "[0-9a-fA-F]{64}"))), Route(path, *row))

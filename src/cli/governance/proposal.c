@@ -152,24 +152,12 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
 static bool withdraws;
 static const char *approved;
 
-/* The id proves the contents, but not the proposer of a head. One node of three is believed only in
- * what is proven. *out is NULL if there is no such proposal. */
+/* *out is NULL if there is no such proposal. */
 static int read_proposal(struct cr_urls *urls, const char *id, json_t **out)
 {
     char path[32 + 2 * CR_HASH_BYTES];
-    struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/proposals/%.64s", id);
-    enum cr_found found = cr_cli_read(urls, CR_GET(path), &read);
-    const bool is_proven =
-        found == CR_FOUND && take_contents(read.json, id) && !cr_cli_proposes_head(read.json);
-    if (read.status != 0 && urls->count >= 3 && !is_proven) {
-        cr_read_free(&read);
-        found = cr_cli_read(urls, CR_GET(path, .needs_second = true), &read);
-    }
-    const int code =
-        found == CR_FOUND || found == CR_ABSENT ? CR_EXIT_OK : cr_cli_read_failure(&read);
-    *out = cr_read_take(&read);
-    return code;
+    return cr_cli_look_up(urls, path, out);
 }
 
 /* Where records are sealed, an unknown proposal is refused: a node may hide it, or it may be

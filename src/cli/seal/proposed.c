@@ -141,7 +141,7 @@ int cr_cli_may_have_readers(struct cr_client *client, bool *out)
 {
     static const char path[] = "/v1/state?prefix=readers/&limit=1000&values=0";
     struct cr_read page;
-    const enum cr_found found = cr_read(client, CR_GET(path, .needs_second = true), &page);
+    const enum cr_found found = cr_read(client, CR_GET(path, .compares_two = true), &page);
     if (found == CR_FAILED && page.err == CR_ERR_UNAVAILABLE)
         return cr_cli_unknown("whether anybody seals records, so nothing was sent", &page);
     const json_t *records = json_object_get(page.json, "records");

@@ -34,8 +34,7 @@ static enum cr_found find_outcome(struct cr_submit *s)
     char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
     struct cr_read read;
     cr_hex_encode(s->tx.id.bytes, CR_HASH_BYTES, path + strlen(path));
-    const enum cr_found found =
-        cr_read(s->urls.client, CR_GET(path, .needs_second = s->urls.count >= 3), &read);
+    const enum cr_found found = cr_read(s->urls.client, CR_GET(path), &read);
     const enum cr_delivery delivery = cr_delivery_judge(200, read.json);
     cr_read_free(&read);
     if (found != CR_FOUND) return found;

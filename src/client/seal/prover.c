@@ -264,7 +264,7 @@ static enum cr_err list_agreed(struct cr_prover *p, struct cr_pages *pages, cr_l
 {
     uint8_t last[CR_STATE_KEY_BYTES_MAX] = {0};
     pages->question.is_pinned = false;
-    pages->question.needs_second = true;
+    pages->question.compares_two = true;
     pages->limit = AGREED_PAGE_ITEMS;
     for (uint32_t doubtful = 0; doubtful < PAGES_MAX;) {
         if (cr_pages_next(pages) != CR_FOUND) return judge_read(p, CR_FAILED, &pages->page);

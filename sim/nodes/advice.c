@@ -128,6 +128,8 @@ static struct cr_output propose_recovery(struct cr_machine *machine)
     for (;;) {
         cr_memory_disk_remove_folder(machine->disk, "manifest.json");
         const struct cr_output output = cr_creto(machine, "recover new manifest.json");
+        const char *keeping = strstr(output.text, "to keep them, run");
+        if (keeping && follow_stopped(machine, keeping)) continue;
         if (output.code == 0 || cr_world.machines > 1) return output;
         if (!follow_stopped(machine, output.text))
             cr_world_fail("STUCK: no manifest: %s", output.text);

@@ -8,6 +8,7 @@
 #include "wire/commit_record.h"
 
 #define MINUTE_US (UINT64_C(60) * 1000 * 1000)
+#define WEEK_MS   (UINT64_C(7) * 24 * 60 * 60 * 1000)
 #define GIB       (UINT64_C(1) << 30)
 
 /* What keeps the log beyond its bound, and for how long that is normal. */
@@ -48,6 +49,25 @@ static uint64_t find_newest(struct cr_pruner *p, struct cr_bound bound,
     return goes;
 }
 
+/* Whether the log still has commits below its floor that have no piece, because their results were
+ * lost with the state. A backup can execute them, and they may have no other copy. */
+static bool has_stranded_commits(struct cr_pruner *p)
+{
+    const uint64_t missing = cr_history_missing(p->history);
+    struct cr_log_position position = cr_log_floor(p->log).position;
+    struct cr_commit_record record;
+    struct cr_commit_view commit;
+    enum cr_log_kind kind;
+    size_t count;
+    while (missing > 0 &&
+           cr_log_next(p->log, &position, &kind, p->record, sizeof p->record, &count) == CR_OK) {
+        if (kind != CR_LOG_COMMIT) continue;
+        return cr_commit_record_open(p->record, count, &record, &commit) == CR_OK &&
+               commit.head.index <= missing;
+    }
+    return false;
+}
+
 /* Sets `wanted` and `limits`. Returns the newest commit that may go now; index 0: none. The log
  * gives way first, so the history gets all bytes but those that the snapshots need. */
 static struct cr_commit_row plan(struct cr_pruner *p, const struct cr_retention *retention,
@@ -60,10 +80,14 @@ static struct cr_commit_row plan(struct cr_pruner *p, const struct cr_retention 
         cr_min(retention->log.ms, retention->all.ms),
         cr_min(retention->log.bytes, less(retention->all.bytes, history.bytes))};
     p->wanted = find_newest(p, log, snapshots);
+    uint64_t secured = cr_min(p->wanted, cr_history_secured(p->history));
+    if (secured > cr_log_floor(p->log).commit && !retention->is_disk_short &&
+        has_stranded_commits(p))
+        secured =
+            cr_min(secured, find_newest(p, (struct cr_bound){WEEK_MS, UINT64_MAX}, snapshots));
     if (cr_state_reader_commit(p->reader, snapshots[CR_SNAPSHOTS - 1].index, &row))
         p->limits.bytes = less(retention->all.bytes, bytes_from(p, &row.position));
-    const uint64_t index = cr_max(find_newest(p, retention->all, snapshots),
-                                  cr_min(p->wanted, cr_history_secured(p->history)));
+    const uint64_t index = cr_max(find_newest(p, retention->all, snapshots), secured);
     if (index <= cr_log_floor(p->log).commit || !cr_state_reader_commit(p->reader, index, &row))
         row.index = 0;
     return row;

@@ -14,7 +14,7 @@ struct cr_bound {
 };
 
 struct cr_retention {
-    bool may_prune;
+    bool may_prune, is_disk_short;
     struct cr_bound log;             /* beyond it, a commit is only in the history */
     struct cr_bound all;             /* of log and history: beyond it, a commit is forgotten */
     struct cr_trusted_epoch trusted; /* that the history has passed; number 0: none */

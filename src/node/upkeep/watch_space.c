@@ -34,6 +34,7 @@ static void keep_history(struct cr_node *node)
     const bool is_short = node->space >= CR_SPACE_SHORT;
     struct cr_retention retention = {
         .may_prune = may_prune(node),
+        .is_disk_short = is_short,
         .log = {config->log_days * DAY_MS, is_short ? 0 : config->log_bytes},
         .all = {config->keep_days * DAY_MS, config->keep_bytes}};
     if (!retention.may_prune) retention.all = (struct cr_bound){UINT64_MAX, UINT64_MAX};

@@ -266,6 +266,12 @@ bool cr_history_gap_for_peers(struct cr_history *h, uint64_t before, struct cr_g
     return found;
 }
 
+uint64_t cr_history_missing(struct cr_history *h)
+{
+    struct cr_gap gap;
+    return cr_history_gap_for_peers(h, cr_log_floor(h->log).commit + 1, &gap) ? gap.range.last : 0;
+}
+
 /* ---- opening ---- */
 
 struct listing {

@@ -103,6 +103,8 @@ CR_MUST_CHECK enum cr_err cr_history_sort_out(struct cr_history *history,
 CR_MUST_CHECK enum cr_err cr_history_check(struct cr_history *history,
                                            struct cr_state_reader *reader, uint64_t commit,
                                            struct cr_store_failure *failure);
+/* The newest commit up to the floor of the log that should have a piece, and has none; or 0. */
+uint64_t cr_history_missing(struct cr_history *history);
 /* The log may be pruned up to this commit: intact, checked pieces lead from its floor to there. */
 uint64_t cr_history_secured(struct cr_history *history);
 /* Merges some small pieces that are checked and below the floor of the log, or up to commit `aged`.

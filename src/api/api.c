@@ -28,10 +28,10 @@ static enum cr_err fail_for_memory(struct cr_store_failure *failure)
 
 static bool open_lanes(struct cr_api *api)
 {
-    static const char *const names[] = {"cr-api-submit", "cr-api-read", "cr-api-search",
-                                        "cr-api-events", "cr-api-trial"};
+    static const char *const names[] = {"cr-api-submit", "cr-api-read",  "cr-api-search",
+                                        "cr-api-events", "cr-api-trial", "cr-api-outcome"};
     /* On busy processors, consensus goes before reads. */
-    static const int niceness[] = {0, 5, 10, 5, 10};
+    static const int niceness[] = {0, 5, 10, 5, 10, 5};
     bool are_open = true;
     for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
         struct cr_api_lane *lane = &api->lanes[i];

@@ -23,10 +23,12 @@ static const struct route {
         LONG, /* reads up to thousands of rows */
         EVENTS,
         TRIAL, /* runs operations or contracts */
+        OUTCOMES,
     } work;
     cr_serve *serve;
 } routes[] = {
     {"POST", "/v1/transactions", false, false, WRITE, cr_serve_submit},
+    {"POST", "/v1/transactions/outcomes", false, true, OUTCOMES, cr_serve_outcomes},
     {"POST", "/v1/transactions/query", false, false, LONG, cr_serve_query},
     {"GET", "/v1/transactions/*/contents", true, true, LONG, cr_serve_contents},
     {"GET", "/v1/transactions/*/receipt", true, true, LONG, cr_serve_tx_receipt},
@@ -159,6 +161,7 @@ static enum cr_served serve(struct cr_request *request, cr_serve *serve_route)
 static enum cr_work_queue queue_of(const struct route *route, struct cr_request *request)
 {
     if (route->work == WRITE) return CR_WORK_TRANSACTIONS;
+    if (route->work == OUTCOMES) return CR_WORK_OUTCOMES;
     if (route->work == EVENTS) return CR_WORK_EVENTS;
     if (route->work == TRIAL) return CR_WORK_TRIALS;
     /* GET /v1/state/{key}?at=N reads the log, too. */

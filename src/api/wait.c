@@ -15,11 +15,13 @@ struct cr_waiters {
     struct cr_thread thread; /* wakes requests that time out; sleeps while none waits */
     bool stopping;           /* no request is parked any more */
     bool shedding;           /* the next tick wakes requests whose clients have left */
-    uint32_t ids_count;
     void (*wake)(void *);
     bool (*has_left)(void *);
     struct cr_waiter *first;
-    struct cr_wait_entry *buckets[BUCKETS];
+    struct table {
+        uint32_t ids_count;
+        struct cr_wait_entry *buckets[BUCKETS];
+    } tables[2]; /* by `is_reader` */
 };
 
 static uint32_t bucket_of(const struct cr_hash *id)
@@ -79,23 +81,26 @@ void cr_waiters_free(struct cr_waiters *w)
 
 bool cr_waiters_join(struct cr_waiters *w, struct cr_waiter *waiter)
 {
+    struct table *table = &w->tables[waiter->is_reader];
     cr_thread_lock(&w->thread);
     /* Large batches cannot keep a payment or a follower out. The connections bound those. */
     const bool room =
-        waiter->entries_count == 1 || w->ids_count + waiter->entries_count <= CR_WAIT_IDS_MAX;
+        waiter->entries_count == 1 || table->ids_count + waiter->entries_count <= CR_WAIT_IDS_MAX;
     if (room) {
         for (uint32_t i = 0; i < waiter->entries_count; i++) {
             struct cr_wait_entry *entry = &waiter->entries[i];
             entry->waiter = waiter;
-            entry->next = w->buckets[bucket_of(&entry->id)];
-            w->buckets[bucket_of(&entry->id)] = entry;
+            entry->link = &table->buckets[bucket_of(&entry->id)];
+            entry->next = *entry->link;
+            if (entry->next) entry->next->link = &entry->next;
+            *entry->link = entry;
         }
         waiter->open = waiter->entries_count;
         waiter->previous = NULL;
         waiter->next = w->first;
         if (w->first) w->first->previous = waiter;
         w->first = waiter;
-        w->ids_count += waiter->entries_count;
+        table->ids_count += waiter->entries_count;
         if (!waiter->next) cr_thread_wake(&w->thread);
     }
     cr_thread_unlock(&w->thread);
@@ -143,28 +148,33 @@ void cr_waiters_leave(struct cr_waiters *w, struct cr_waiter *waiter)
 {
     cr_thread_lock(&w->thread);
     for (uint32_t i = 0; i < waiter->entries_count; i++) {
-        struct cr_wait_entry **link = &w->buckets[bucket_of(&waiter->entries[i].id)];
-        while (*link != &waiter->entries[i])
-            link = &(*link)->next;
-        *link = waiter->entries[i].next;
+        const struct cr_wait_entry *entry = &waiter->entries[i];
+        *entry->link = entry->next;
+        if (entry->next) entry->next->link = entry->link;
     }
     if (waiter->previous)
         waiter->previous->next = waiter->next;
     else
         w->first = waiter->next;
     if (waiter->next) waiter->next->previous = waiter->previous;
-    w->ids_count -= waiter->entries_count;
+    w->tables[waiter->is_reader].ids_count -= waiter->entries_count;
     cr_thread_unlock(&w->thread);
+}
+
+static void settle_all(struct cr_waiters *w, const struct table *table,
+                       const struct cr_api_result *result)
+{
+    if (table->ids_count == 0) return;
+    for (struct cr_wait_entry *e = table->buckets[bucket_of(&result->id)]; e; e = e->next)
+        if (cr_hash_equal(&e->id, &result->id)) settle(w, e, result);
 }
 
 void cr_waiters_final(struct cr_waiters *w, const struct cr_api_result *results, uint32_t count)
 {
     cr_thread_lock(&w->thread);
     for (uint32_t i = 0; i < count; i++) {
-        const struct cr_api_result *result = &results[i];
-        for (struct cr_wait_entry *e = w->buckets[bucket_of(&result->id)]; e; e = e->next) {
-            if (cr_hash_equal(&e->id, &result->id)) settle(w, e, result);
-        }
+        settle_all(w, &w->tables[false], &results[i]);
+        if (results[i].commit_index > 0) settle_all(w, &w->tables[true], &results[i]);
     }
     cr_thread_unlock(&w->thread);
 }

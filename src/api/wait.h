@@ -4,7 +4,7 @@
  * A request that waits registers its ids before it submits them, so that no result can slip by.
  * When the last of its ids has a result, or its time is up, `wake` is called once, under the lock,
  * on the thread that found out. Beyond CR_WAIT_IDS_MAX ids in all, it takes only requests with one.
- * Thread-safe.
+ * Readers, who wait for ids without submitting them, have as much room of their own. Thread-safe.
  */
 #ifndef CR_API_WAIT_H
 #define CR_API_WAIT_H
@@ -20,7 +20,7 @@ struct cr_wait_entry {
     uint64_t commit_index;
     uint32_t position;
     struct cr_waiter *waiter;
-    struct cr_wait_entry *next; /* in the chain of its id's bucket */
+    struct cr_wait_entry *next, **link; /* in the chain of its id's bucket; *link is this entry */
 };
 
 struct cr_waiter {
@@ -29,6 +29,7 @@ struct cr_waiter {
     struct cr_wait_entry *entries;
     uint64_t deadline_us; /* may change until it is parked */
     bool parked;          /* the request sleeps and wants to be woken */
+    bool is_reader;       /* it chooses its ids freely, and hears only of results with a commit */
     void *wake_context;
     struct cr_waiter *next, *previous;
 };

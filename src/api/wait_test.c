@@ -185,10 +185,35 @@ static void a_stored_result_replaces_the_expiry_of_a_copy(void **state)
     cr_waiters_free(w);
 }
 
+/* Goal: readers cannot keep submissions out, and hear no news. Method: one fills their room with
+ * copies of one id. */
+static void readers_have_their_own_room(void **state)
+{
+    (void)state;
+    static struct cr_wait_entry many[CR_WAIT_IDS_MAX], two[2];
+    struct cr_waiter reader = {
+        .entries = many, .entries_count = CR_WAIT_IDS_MAX, .is_reader = true};
+    struct cr_waiter other = {.entries = two, .entries_count = 2, .is_reader = true};
+    struct cr_waiters *w = cr_waiters_new(wake, has_left);
+    assert_true(cr_waiters_join(w, &reader));
+    assert_false(cr_waiters_join(w, &other));
+    other.is_reader = false;
+    assert_true(cr_waiters_join(w, &other));
+    cr_waiters_final(w, &(struct cr_api_result){0}, 1);
+    assert_int_equal(other.open, 0);
+    assert_int_equal(reader.open, CR_WAIT_IDS_MAX);
+    cr_waiters_final(w, &(struct cr_api_result){.commit_index = 1}, 1);
+    assert_int_equal(reader.open, 0);
+    cr_waiters_leave(w, &reader);
+    cr_waiters_leave(w, &other);
+    cr_waiters_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(last_result_wakes),
+        cmocka_unit_test(readers_have_their_own_room),
         cmocka_unit_test(first_answer_stays),
         cmocka_unit_test(time_and_stop_wake),
         cmocka_unit_test(those_who_left_are_woken),

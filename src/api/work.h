@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work.h: serves requests that take longer, one after the other, on a thread of its own: they read
  * the state or the log, or check signatures. The thread of the server stays free to answer health
- * checks, however much is asked of the node. Transactions, short reads, long reads, events and
- * dry runs have a thread each, so payments do not wait behind queries. */
+ * checks, however much is asked of the node. Transactions, short reads, long reads, events,
+ * dry runs and awaited outcomes have a thread each, so payments do not wait behind queries. */
 #ifndef CR_API_WORK_H
 #define CR_API_WORK_H
 
@@ -14,6 +14,7 @@ enum cr_work_queue {
     CR_WORK_LONG,
     CR_WORK_EVENTS,
     CR_WORK_TRIALS,
+    CR_WORK_OUTCOMES,
     CR_WORK_QUEUES
 };
 

@@ -752,6 +752,7 @@ static const struct cr_shape_member health_shape[] = {
 
 const struct cr_route cr_routes[] = {
     ROUTE("/v1/transactions", NONE, "", OUTCOMES, outcomes_shape, NULL, ""),
+    ROUTE("/v1/transactions/outcomes", NONE, "", OUTCOMES, outcomes_shape, NULL, ""),
     ROUTE("/v1/transactions/query", NONE, "", COMPARED, NULL, NULL, ""),
     ROUTE("/v1/transactions/", ID, "", COMPARED, found_outcome_shape, "id", ""),
     ROUTE("/v1/transactions/", ID, "/contents", COMPARED, contents_shape, "id", ""),

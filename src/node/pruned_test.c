@@ -198,23 +198,33 @@ enum cr_err __wrap_cr_log_read(struct cr_log *log, const struct cr_log_position 
 
 /* ---- the client ---- */
 
-/* Returns the body of the answer. */
-static const char *call(const char *path, const void *body, size_t count)
+static int send_request(const char *path, const char *headers, const void *body, size_t count)
 {
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
     if (!is_silent) wait_for_index();
     assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
-    dprintf(
-        fd,
-        "%s %s HTTP/1.0\r\nContent-Type: application/octet-stream\r\nContent-Length: %zu\r\n\r\n",
-        body ? "POST" : "GET", path, count);
+    dprintf(fd,
+            "%s %s HTTP/1.0\r\n%s"
+            "Content-Type: application/octet-stream\r\nContent-Length: %zu\r\n\r\n",
+            body ? "POST" : "GET", path, headers, count);
     if (body) assert_int_equal(send(fd, body, count, MSG_NOSIGNAL), count);
+    return fd;
+}
+
+/* Returns the body of the answer. */
+static const char *receive(int fd)
+{
     memset(answer, 0, sizeof answer);
     assert_true(recv(fd, answer, sizeof answer - 1, MSG_WAITALL) > 0);
     close(fd);
     for (char *at = answer; *at != 0; at++)
         if (*at == '"') *at = '\'';
     return strstr(answer, "\r\n\r\n") + 4;
+}
+
+static const char *call(const char *path, const void *body, size_t count)
+{
+    return receive(send_request(path, "", body, count));
 }
 
 static void has(const char *part)
@@ -305,6 +315,47 @@ static void a_forgotten_payment_is_never_expired(void **state)
     get(with_id("/v1/transactions/", unpaid.id, ""), "'state':'expired'");
     assert_int_equal(call("/v1/transactions/query", &paid.id, CR_HASH_BYTES)[0], 0);
     assert_int_equal(call("/v1/transactions/query", &unpaid.id, CR_HASH_BYTES)[0], 2);
+}
+
+/* The executor reports this result until the reader of the id has its answer. */
+static const char *await_outcome(struct cr_api_result result)
+{
+    uint8_t row[CR_HASH_BYTES + 1] = {0}, byte;
+    memcpy(row, result.id.bytes, CR_HASH_BYTES);
+    const int fd =
+        send_request("/v1/transactions/outcomes", "Prefer: wait=60\r\n", row, sizeof row);
+    while (recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0) {
+        cr_api_final(node.api, &result, 1);
+        usleep(1000);
+    }
+    return receive(fd);
+}
+
+/* An expiry without a row stands for a late copy of a payment that the node has forgotten. */
+static void a_reader_gets_the_outcomes_of_a_submission(void **state)
+{
+    static char submitted[sizeof answer];
+    const struct payment paid = sign_payment(2), other = sign_payment(3);
+    uint8_t rows[2][CR_HASH_BYTES + 1] = {0};
+    (void)state;
+    order(&paid);
+    snprintf(submitted, sizeof submitted, "%s",
+             call("/v1/transactions?operations=1", paid.framed, paid.count));
+    memcpy(rows[0], paid.id.bytes, CR_HASH_BYTES);
+    assert_string_equal(call("/v1/transactions/outcomes", rows, sizeof rows[0]), submitted);
+    rows[0][CR_HASH_BYTES] = 1;
+    call("/v1/transactions/outcomes", rows, sizeof rows);
+    has("'operations':['ok']},");
+    has("'state':'unknown','outcome':'unknown'}]}");
+    await_outcome((struct cr_api_result){other.id, 1, 7, CR_RESULT_OK});
+    has("'commit_index':1,'timestamp_ms':7001,'position':7}");
+    await_outcome((struct cr_api_result){other.id, 1, 7, CR_RESULT_EXPIRED});
+    has("'state':'unknown','outcome':'unknown'}]}");
+    call("/v1/transactions/outcomes", rows, sizeof rows - 1);
+    has("malformed");
+    rows[1][CR_HASH_BYTES] = 4;
+    call("/v1/transactions/outcomes", rows, sizeof rows);
+    has("malformed");
 }
 
 /* Copies with a false signature stand before and after the payment in its commit. */
@@ -880,6 +931,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_forgotten_payment_is_never_expired, begin, end),
+        cmocka_unit_test_setup_teardown(a_reader_gets_the_outcomes_of_a_submission, begin, end),
         cmocka_unit_test_setup_teardown(contents_have_the_signature_that_was_executed, begin, end),
         cmocka_unit_test_setup_teardown(a_transaction_in_no_commit_has_no_contents, begin, end),
         cmocka_unit_test_setup_teardown(records_outlive_their_commits, begin, end),

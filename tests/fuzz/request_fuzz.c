@@ -96,11 +96,17 @@ static void start_server(void)
 
 static void write_request(FILE *out, uint8_t number, const uint8_t *bytes, size_t count)
 {
-    static const char *const routes[] = {"GET /v1/state?",        "GET /v1/state/",
-                                         "GET /v1/history/",      "GET /v1/accounts/",
-                                         "GET /v1/commits?",      "GET /v1/transactions/",
-                                         "POST /v1/transactions", "POST /v1/transactions/query",
-                                         "POST /v1/trials",       "GET /tlog/tile/"};
+    static const char *const routes[] = {"GET /v1/state?",
+                                         "GET /v1/state/",
+                                         "GET /v1/history/",
+                                         "GET /v1/accounts/",
+                                         "GET /v1/commits?",
+                                         "GET /v1/transactions/",
+                                         "POST /v1/transactions",
+                                         "POST /v1/transactions/query",
+                                         "POST /v1/trials",
+                                         "GET /tlog/tile/",
+                                         "POST /v1/transactions/outcomes"};
     const char *route = routes[(uint8_t)(number - '0') % CR_COUNT_OF(routes)];
     const size_t path_bytes = route[0] == 'G' ? count : 0;
     (void)fputs(route, out);

@@ -5,6 +5,7 @@
 // biome-ignore format: generated
 export const ROUTES: Record<string, [kind: string, shape: string, names: string, own: string]> = {
   "/v1/transactions": ["outcomes", "Outcomes", "", ""],
+  "/v1/transactions/outcomes": ["outcomes", "Outcomes", "", ""],
   "/v1/transactions/query": ["compared", "", "", ""],
   "/v1/transactions/{id}": ["compared", "FoundOutcome", "id", ""],
   "/v1/transactions/{id}/contents": ["compared", "Contents", "id", ""],

@@ -4,6 +4,7 @@
 
 ROUTES: dict[str, list[str]] = {
     "/v1/transactions": ["outcomes", "Outcomes", "", ""],
+    "/v1/transactions/outcomes": ["outcomes", "Outcomes", "", ""],
     "/v1/transactions/query": ["compared", "", "", ""],
     "/v1/transactions/{id}": ["compared", "FoundOutcome", "id", ""],
     "/v1/transactions/{id}/contents": ["compared", "Contents", "id", ""],

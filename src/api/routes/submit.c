@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* submit.c: POST /v1/transactions: JSON for people, batches of binary transactions for programs. */
+/* submit.c: POST /v1/transactions: JSON for people, batches of binary transactions for programs.
+ * POST /v1/transactions/outcomes gives the same answer for a batch that another node has received. */
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -275,12 +276,17 @@ void cr_request_leave(struct cr_request *request)
     request->counted = false;
 }
 
-static enum cr_served wait_or_answer(struct cr_request *request)
+/* False: it has nothing to wait for. */
+static bool park(struct cr_request *request)
 {
     request->parked_once = true;
     cr_upload_free(request); /* it may wait for a minute */
-    if (cr_waiters_park(request->api->waiters, &request->waiter, cr_request_park)) return CR_SERVED;
-    return answer(request);
+    return cr_waiters_park(request->api->waiters, &request->waiter, cr_request_park);
+}
+
+static enum cr_served wait_or_answer(struct cr_request *request)
+{
+    return park(request) ? CR_SERVED : answer(request);
 }
 
 static enum cr_served refuse(struct cr_request *request, unsigned status, const char *label,
@@ -396,4 +402,87 @@ enum cr_served cr_serve_submit(struct cr_request *request)
     if (type && strncasecmp(type, "application/json", 16) == 0) return submit_json(request);
     return refuse(request, CR_HTTP_UNSUPPORTED_MEDIA_TYPE, "media-type",
                   "Content-Type must be application/json or application/octet-stream");
+}
+
+/* ---- POST /v1/transactions/outcomes ---- */
+
+enum { ROW_BYTES = CR_HASH_BYTES + 1, ROW_IS_INDEPENDENT = 1, ROW_HAS_TRACE = 2 };
+
+static bool has_rows(const struct cr_request *request)
+{
+    const size_t count = request->body_count / ROW_BYTES;
+    for (size_t at = CR_HASH_BYTES; at < request->body_count; at += ROW_BYTES)
+        if (request->body[at] > (ROW_IS_INDEPENDENT | ROW_HAS_TRACE)) return false;
+    return count > 0 && count <= CR_SUBMISSIONS_MAX && request->body_count % ROW_BYTES == 0;
+}
+
+/* False: the transaction has no row. Otherwise *out has a commit, unless only the history could
+ * give the outcome. That is not searched, because a reader could name thousands of old ids. */
+static bool find_recent(struct cr_request *request, const struct cr_hash *id,
+                        struct cr_api_result *out)
+{
+    struct cr_tx_lookup tx;
+    cr_history_look_up(request->api->config.backend.history, request->reader, id, UINT64_MAX, &tx);
+    *out = (struct cr_api_result){0};
+    if (tx.found && cr_tx_row_is_outcome(&tx.row, tx.floor) && tx.row.commit_index > tx.floor)
+        *out = (struct cr_api_result){*id, tx.row.commit_index, tx.row.position, tx.row.result};
+    return tx.found;
+}
+
+static bool settle_recent(struct cr_request *request)
+{
+    if (!cr_read_begin(request)) return false;
+    for (uint32_t i = 0; i < request->waiter.entries_count; i++) {
+        struct cr_wait_entry *wait = &request->waiter.entries[i];
+        struct cr_api_result found;
+        if (find_recent(request, &wait->id, &found))
+            cr_waiters_settle(request->api->waiters, wait, &found);
+    }
+    return cr_read_end(request);
+}
+
+/* A failure that the executor has reported may be that of a late copy of an executed transaction.
+ * So only its row counts. */
+static enum cr_served answer_reader(struct cr_request *request)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    cr_request_leave(request);
+    if (!cr_read_begin(request)) return CR_NOT_SERVED;
+    for (uint32_t i = 0; i < request->waiter.entries_count; i++) {
+        struct cr_wait_entry *wait = &request->waiter.entries[i];
+        if (wait->done && wait->result != CR_RESULT_OK) {
+            struct cr_api_result found;
+            (void)find_recent(request, &wait->id, &found);
+            wait->result = found.result;
+            wait->commit_index = found.commit_index;
+            wait->position = found.position;
+        }
+        wait->done = wait->commit_index > 0;
+        if (!wait->done && backend->pending(backend->context, &wait->id))
+            request->submitted[i].answer = CR_SUBMIT_PENDING;
+    }
+    return cr_read_end(request) ? answer(request) : CR_NOT_SERVED;
+}
+
+enum cr_served cr_serve_outcomes(struct cr_request *request)
+{
+    if (request->parked_once) return answer_reader(request);
+    if (!has_rows(request)) {
+        return cr_answer_malformed(request,
+                                   "the body must be 1 to 4096 rows of 33 bytes: the id of a "
+                                   "transaction, and flags from 0 to 3");
+    }
+    if (!make_room(request, (uint32_t)(request->body_count / ROW_BYTES))) return CR_NOT_SERVED;
+    for (size_t i = 0; i < request->waiter.entries_count; i++) {
+        const uint8_t *row = request->body + i * ROW_BYTES;
+        struct cr_submitted *submitted = &request->submitted[i];
+        memcpy(submitted->wait->id.bytes, row, CR_HASH_BYTES);
+        submitted->answer = CR_SUBMIT_EXECUTED; /* its state is unknown until it has a result */
+        submitted->names_operations = (row[CR_HASH_BYTES] & ROW_IS_INDEPENDENT) != 0;
+        submitted->shows_trace = (row[CR_HASH_BYTES] & ROW_HAS_TRACE) != 0;
+    }
+    request->waiter.is_reader = true;
+    if (!join(request)) return cr_refuse_crowd(request, "clients wait for too many outcomes");
+    if (!settle_recent(request)) return CR_NOT_SERVED;
+    return park(request) ? CR_SERVED : answer_reader(request);
 }

@@ -87,7 +87,8 @@ static bool send_answer(struct cr_request *request)
 static bool has_room(const struct cr_api_listener *listener, enum cr_work_queue queue, bool is_lone)
 {
     const uint32_t max = listener->api->config.connections_max, *waiting = listener->waiting;
-    const uint32_t reads = waiting[CR_WORK_SHORT] + waiting[CR_WORK_LONG] + waiting[CR_WORK_EVENTS];
+    const uint32_t reads = waiting[CR_WORK_SHORT] + waiting[CR_WORK_LONG] +
+                           waiting[CR_WORK_EVENTS] + waiting[CR_WORK_OUTCOMES];
     const uint32_t spare = is_lone ? max / 8 : 0;
     if (queue >= CR_WORK_LONG && waiting[queue] >= max / 4 + spare) return false;
     if (queue != CR_WORK_TRANSACTIONS && reads >= max / 2 + spare) return false;

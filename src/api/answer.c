@@ -62,6 +62,26 @@ const char *cr_request_stale(const struct cr_request *request)
     return words[atomic_load_explicit(&request->api->stale, memory_order_relaxed)];
 }
 
+struct cr_state_span cr_request_span(const struct cr_request *request)
+{
+    struct cr_state_db *state = request->api->config.backend.state;
+    return state != NULL ? cr_state_db_span(state) : (struct cr_state_span){0};
+}
+
+/* A refusal of this node shows no state, and tells the client for which commit it can ask. */
+static void add_height(struct cr_request *request)
+{
+    struct cr_answer *answer = &request->answer;
+    const struct cr_state_span span = cr_request_span(request);
+    const bool shows_state = request->moment.has_commit && answer->status != CR_HTTP_GONE &&
+                             answer->status < CR_HTTP_TOO_MANY_REQUESTS;
+    snprintf(answer->commit, sizeof answer->commit, "%" PRIu64,
+             shows_state ? request->moment.commit : span.newest);
+    snprintf(answer->epoch, sizeof answer->epoch, "%" PRIu64, span.epoch);
+    add_header(answer, "Creto-Commit", answer->commit);
+    add_header(answer, "Creto-Epoch", answer->epoch);
+}
+
 static void add_usual_headers(struct cr_request *request, const char *type)
 {
     static const char *const levels[] = {"0", "1", "2", "3", "4"};
@@ -73,12 +93,13 @@ static void add_usual_headers(struct cr_request *request, const char *type)
     add_header(answer, "Creto-Chain", request->api->chain);
     add_header(answer, "Creto-Level",
                levels[atomic_load_explicit(&request->api->level, memory_order_relaxed)]);
+    add_height(request);
     if (stale && !answer->may_be_cached) add_header(answer, "Creto-Stale", stale);
     if (answer->may_be_cached) add_header(answer, "Vary", "Origin");
     if (!origin) return;
     add_header(answer, "Access-Control-Allow-Origin", origin);
     add_header(answer, "Access-Control-Expose-Headers",
-               "Creto-Chain, Creto-Level, Creto-Stale, Retry-After");
+               "Creto-Chain, Creto-Level, Creto-Stale, Retry-After, Creto-Commit, Creto-Epoch");
 }
 
 static void count_time(struct cr_request *request)

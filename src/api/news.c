@@ -66,7 +66,6 @@ bool cr_request_sleep(struct cr_request *request, uint64_t until_us)
 {
     if (!request->is_listening || cr_now_us() >= until_us || request->transport->has_left(request))
         return false;
-    cr_upload_free(request);
     request->listener.deadline_us = until_us;
     if (!cr_waiters_park(request->api->waiters, &request->listener, cr_request_park))
         (void)cr_request_yield(request);

@@ -22,30 +22,37 @@ struct cr_pair cr_request_find(struct cr_request *request, enum cr_pairs which, 
 }
 
 struct search {
-    struct cr_param *list;
-    uint32_t count;
+    struct cr_param *list, moment[2];
+    uint32_t count, moment_count;
     bool good;
 };
+
+static struct cr_param *find(struct cr_param *list, uint32_t count, const struct cr_pair *pair)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (strlen(list[i].name) == pair->name_count && strcmp(list[i].name, pair->name) == 0)
+            return &list[i];
+    }
+    return NULL;
+}
 
 static bool take(void *context, const struct cr_pair *pair)
 {
     struct search *search = context;
-    for (uint32_t i = 0; i < search->count; i++) {
-        struct cr_param *param = &search->list[i];
-        if (strlen(param->name) != pair->name_count || strcmp(param->name, pair->name) != 0)
-            continue;
-        search->good = param->text == NULL && pair->value != NULL;
-        param->text = pair->value;
-        param->count = pair->value_count;
-        return search->good;
-    }
-    search->good = false;
-    return false;
+    struct cr_param *param = find(search->list, search->count, pair);
+    if (param == NULL) param = find(search->moment, search->moment_count, pair);
+    search->good = param != NULL && param->text == NULL && pair->value != NULL;
+    if (!search->good) return false;
+    param->text = pair->value;
+    param->count = pair->value_count;
+    return true;
 }
 
 bool cr_request_params(struct cr_request *request, struct cr_param *list, uint32_t count)
 {
-    struct search search = {.list = list, .count = count, .good = true};
+    struct search search = {
+        .list = list, .moment = {{.name = "at"}, {.name = "time"}}, .count = count, .good = true};
+    if (request->moment.reach != CR_REACH_NONE) search.moment_count = CR_COUNT_OF(search.moment);
     request->transport->visit(request, CR_PARAMETERS, take, &search);
     return search.good;
 }

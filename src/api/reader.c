@@ -3,12 +3,14 @@
 #include <stdlib.h>
 
 #include "api/request.h"
-#include "os/clock.h"
 
 bool cr_read_begin(struct cr_request *request)
 {
     pthread_mutex_lock(&request->api->lanes[request->queue].lock);
-    if (cr_state_reader_begin(request->reader) == CR_OK) return true;
+    if (cr_state_reader_begin(request->reader) == CR_OK) {
+        if (cr_moment_enter(request, request->reader)) return true;
+        (void)!cr_state_reader_end(request->reader);
+    }
     pthread_mutex_unlock(&request->api->lanes[request->queue].lock);
     return false;
 }
@@ -18,7 +20,7 @@ bool cr_read_view(struct cr_request *request, struct cr_view *out)
     struct cr_ledger_head head;
     if (!cr_state_reader_head(request->reader, &head)) return false;
     cr_view_init(out, request->api->config.backend.genesis, cr_state_reader_state(request->reader),
-                 &head, cr_wall_ms());
+                 &head, request->moment.wall_ms);
     return true;
 }
 

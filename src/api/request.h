@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "api/api.h"
+#include "api/moment.h"
 #include "api/refusals.h"
 #include "api/shares.h"
 #include "api/transport.h"
@@ -70,6 +71,7 @@ struct cr_request {
     const char *route; /* NULL: its time is not counted */
     struct cr_route_times *times;
     cr_serve *serve;
+    struct cr_request_moment moment;
     enum cr_work_queue queue;
     uint32_t client;                /* a hash of its host and token */
     bool is_lone;                   /* a read whose client has no other in this queue */
@@ -135,6 +137,7 @@ enum cr_served cr_request_yield(struct cr_request *request);
 
 /* ---- what the node says of itself (answer.c) ---- */
 void cr_request_node_status(struct cr_request *request, struct cr_node_status *out);
+struct cr_state_span cr_request_span(const struct cr_request *request);
 /* Why its answers may be old, as in the header Creto-Stale. NULL: they are current. */
 const char *cr_request_stale(const struct cr_request *request);
 /* The outcome for something absent from our state: "unknown" if this node may be behind. */
@@ -158,7 +161,8 @@ struct cr_param {
     const char *text; /* NULL: it was not given */
     size_t count;
 };
-/* Fills in the list. False: a parameter is unknown or repeated. */
+/* Fills in the list. False: a parameter is unknown or repeated. Those of moment.h need not be in
+ * the list. */
 bool cr_request_params(struct cr_request *request, struct cr_param *list, uint32_t count);
 /* Parses a decimal number up to `most`, which is below 2^63. */
 bool cr_param_number(const char *text, size_t count, uint64_t most, uint64_t *out);
@@ -267,9 +271,10 @@ json_t *cr_executed_json(const struct cr_history_item *item);
 json_t *cr_commit_time_json(struct cr_request *request, uint64_t commit);
 bool cr_commit_time(struct cr_request *request, struct cr_state_reader *reader, uint64_t commit,
                     uint64_t *ms);
-/* A snapshot of the state in request->reader. False: no memory. */
+/* A snapshot of the state in request->reader, after cr_moment_enter. False: no memory, or the
+ * commit is too old. */
 bool cr_read_begin(struct cr_request *request);
-/* That snapshot as the rules would see it now. False: the state is empty. */
+/* That snapshot as the rules would see it at that moment. False: the state is empty. */
 bool cr_read_view(struct cr_request *request, struct cr_view *out);
 /* For the commits of that snapshot. NULL: no memory. */
 struct cr_replay *cr_read_replay(struct cr_request *request);

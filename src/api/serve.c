@@ -25,59 +25,60 @@ static const struct route {
         TRIAL, /* runs operations or contracts */
         OUTCOMES,
     } work;
+    enum cr_reach reach;
     cr_serve *serve;
 } routes[] = {
-    {"POST", "/v1/transactions", false, false, WRITE, cr_serve_submit},
-    {"POST", "/v1/transactions/outcomes", false, true, OUTCOMES, cr_serve_outcomes},
-    {"POST", "/v1/transactions/query", false, false, LONG, cr_serve_query},
-    {"GET", "/v1/transactions/*/contents", true, true, LONG, cr_serve_contents},
-    {"GET", "/v1/transactions/*/receipt", true, true, LONG, cr_serve_tx_receipt},
-    {"GET", "/v1/transactions/latest", false, true, LONG, cr_serve_latest},
-    {"GET", "/v1/transactions/", true, false, SHORT, cr_serve_tx},
-    {"GET", "/v1/accounts/*/transactions", true, true, LONG, cr_serve_account_txs},
-    {"GET", "/v1/accounts/*/receipt", true, true, LONG, cr_serve_balance_receipt},
-    {"GET", "/v1/accounts/", true, true, SHORT, cr_serve_account},
-    {"GET", "/v1/ids/", true, true, LONG, cr_serve_ids},
-    {"GET", "/v1/organisations/", true, true, SHORT, cr_serve_organisation},
-    {"GET", "/v1/prefixes/", true, true, SHORT, cr_serve_prefix},
-    {"GET", "/v1/state", false, true, LONG, cr_serve_list},
-    {"GET", "/v1/state/", true, true, SHORT, cr_serve_state},
-    {"GET", "/v1/proofs", false, true, LONG, cr_serve_proofs},
-    {"GET", "/v1/proofs/", true, true, SHORT, cr_serve_proof},
-    {"GET", "/v1/history/", true, true, LONG, cr_serve_history},
-    {"GET", "/v1/commits", false, true, LONG, cr_serve_commits},
-    {"GET", "/v1/events", false, false, EVENTS, cr_serve_events},
-    {"GET", "/v1/receipts/", true, true, LONG, cr_serve_record_receipt},
-    {"GET", "/v1/cosigners", false, true, LONG, cr_serve_cosigners},
-    {"GET", "/v1/committees", false, true, LONG, cr_serve_committees},
-    {"GET", "/v1/tlog/state", false, true, LONG, cr_serve_state_head},
-    {"GET", "/v1/tlog/proof", false, true, LONG, cr_serve_tlog_proof},
-    {"GET", "/tlog/checkpoint", false, true, LONG, cr_serve_checkpoint},
-    {"GET", "/tlog/tile/", true, true, LONG, cr_serve_tile},
-    {"GET", "/v1/offences", false, true, SHORT, cr_serve_offences},
-    {"GET", "/v1/epochs/", true, true, SHORT, cr_serve_epoch},
-    {"GET", "/v1/validators", false, true, SHORT, cr_serve_validators},
-    {"GET", "/v1/settings", false, true, SHORT, cr_serve_settings},
-    {"GET", "/v1/proposals", false, true, LONG, cr_serve_proposals},
-    {"GET", "/v1/proposals/", true, true, SHORT, cr_serve_proposal},
-    {"POST", "/v1/trials", false, true, TRIAL, cr_serve_trial},
-    {"GET", "/v1/contracts", false, true, LONG, cr_serve_contracts},
-    {"GET", "/v1/contracts/", true, true, SHORT, cr_serve_contract},
-    {"POST", "/v1/contracts/", true, true, TRIAL, cr_serve_contract_query},
-    {"GET", "/v1/code/", true, true, LONG, cr_serve_code},
-    {"GET", "/v1/rewards/", true, true, SHORT, cr_serve_rewards},
-    {"GET", "/v1/service/", true, true, SHORT, cr_serve_service},
-    {"GET", "/v1/protocol", false, true, SHORT, cr_serve_protocol},
-    {"GET", "/v1/node/status", false, false, SHORT, cr_serve_status},
-    {"GET", "/v1/node/dag", false, true, SHORT, cr_serve_dag},
-    {"GET", "/v1/node/may-stop", false, true, SHORT, cr_serve_may_stop},
-    {"GET", "/v1/status", false, false, QUICK, cr_serve_short_status},
-    {"GET", "/startupz", false, false, HEALTH, cr_serve_startupz},
-    {"GET", "/livez", false, false, HEALTH, cr_serve_livez},
-    {"GET", "/readyz", false, false, HEALTH, cr_serve_readyz},
-    {"GET", "/metrics", false, false, QUICK, cr_serve_metrics},
-    {"GET", "/", false, false, HEALTH, cr_serve_page},
-    {"GET", "/page/", true, false, HEALTH, cr_serve_page},
+    {"POST", "/v1/transactions", false, false, WRITE, CR_REACH_NONE, cr_serve_submit},
+    {"POST", "/v1/transactions/outcomes", false, true, OUTCOMES, CR_REACH_NONE, cr_serve_outcomes},
+    {"POST", "/v1/transactions/query", false, false, LONG, CR_REACH_ANY, cr_serve_query},
+    {"GET", "/v1/transactions/*/contents", true, true, LONG, CR_REACH_ANY, cr_serve_contents},
+    {"GET", "/v1/transactions/*/receipt", true, true, LONG, CR_REACH_NONE, cr_serve_tx_receipt},
+    {"GET", "/v1/transactions/latest", false, true, LONG, CR_REACH_ANY, cr_serve_latest},
+    {"GET", "/v1/transactions/", true, false, SHORT, CR_REACH_ANY, cr_serve_tx},
+    {"GET", "/v1/accounts/*/transactions", true, true, LONG, CR_REACH_ANY, cr_serve_account_txs},
+    {"GET", "/v1/accounts/*/receipt", true, true, LONG, CR_REACH_NONE, cr_serve_balance_receipt},
+    {"GET", "/v1/accounts/", true, true, SHORT, CR_REACH_RECENT, cr_serve_account},
+    {"GET", "/v1/ids/", true, true, LONG, CR_REACH_ANY, cr_serve_ids},
+    {"GET", "/v1/organisations/", true, true, SHORT, CR_REACH_RECENT, cr_serve_organisation},
+    {"GET", "/v1/prefixes/", true, true, SHORT, CR_REACH_RECENT, cr_serve_prefix},
+    {"GET", "/v1/state", false, true, LONG, CR_REACH_ANY, cr_serve_list},
+    {"GET", "/v1/state/", true, true, SHORT, CR_REACH_ANY, cr_serve_state},
+    {"GET", "/v1/proofs", false, true, LONG, CR_REACH_NONE, cr_serve_proofs},
+    {"GET", "/v1/proofs/", true, true, SHORT, CR_REACH_NONE, cr_serve_proof},
+    {"GET", "/v1/history/", true, true, LONG, CR_REACH_ANY, cr_serve_history},
+    {"GET", "/v1/commits", false, true, LONG, CR_REACH_ANY, cr_serve_commits},
+    {"GET", "/v1/events", false, false, EVENTS, CR_REACH_NONE, cr_serve_events},
+    {"GET", "/v1/receipts/", true, true, LONG, CR_REACH_NONE, cr_serve_record_receipt},
+    {"GET", "/v1/cosigners", false, true, LONG, CR_REACH_NONE, cr_serve_cosigners},
+    {"GET", "/v1/committees", false, true, LONG, CR_REACH_NONE, cr_serve_committees},
+    {"GET", "/v1/tlog/state", false, true, LONG, CR_REACH_NONE, cr_serve_state_head},
+    {"GET", "/v1/tlog/proof", false, true, LONG, CR_REACH_NONE, cr_serve_tlog_proof},
+    {"GET", "/tlog/checkpoint", false, true, LONG, CR_REACH_NONE, cr_serve_checkpoint},
+    {"GET", "/tlog/tile/", true, true, LONG, CR_REACH_NONE, cr_serve_tile},
+    {"GET", "/v1/offences", false, true, SHORT, CR_REACH_RECENT, cr_serve_offences},
+    {"GET", "/v1/epochs/", true, true, SHORT, CR_REACH_NONE, cr_serve_epoch},
+    {"GET", "/v1/validators", false, true, SHORT, CR_REACH_RECENT, cr_serve_validators},
+    {"GET", "/v1/settings", false, true, SHORT, CR_REACH_RECENT, cr_serve_settings},
+    {"GET", "/v1/proposals", false, true, LONG, CR_REACH_RECENT, cr_serve_proposals},
+    {"GET", "/v1/proposals/", true, true, SHORT, CR_REACH_RECENT, cr_serve_proposal},
+    {"POST", "/v1/trials", false, true, TRIAL, CR_REACH_RECENT, cr_serve_trial},
+    {"GET", "/v1/contracts", false, true, LONG, CR_REACH_RECENT, cr_serve_contracts},
+    {"GET", "/v1/contracts/", true, true, SHORT, CR_REACH_RECENT, cr_serve_contract},
+    {"POST", "/v1/contracts/", true, true, TRIAL, CR_REACH_RECENT, cr_serve_contract_query},
+    {"GET", "/v1/code/", true, true, LONG, CR_REACH_NONE, cr_serve_code},
+    {"GET", "/v1/rewards/", true, true, SHORT, CR_REACH_RECENT, cr_serve_rewards},
+    {"GET", "/v1/service/", true, true, SHORT, CR_REACH_RECENT, cr_serve_service},
+    {"GET", "/v1/protocol", false, true, SHORT, CR_REACH_RECENT, cr_serve_protocol},
+    {"GET", "/v1/node/status", false, false, SHORT, CR_REACH_NONE, cr_serve_status},
+    {"GET", "/v1/node/dag", false, true, SHORT, CR_REACH_NONE, cr_serve_dag},
+    {"GET", "/v1/node/may-stop", false, true, SHORT, CR_REACH_NONE, cr_serve_may_stop},
+    {"GET", "/v1/status", false, false, QUICK, CR_REACH_NONE, cr_serve_short_status},
+    {"GET", "/startupz", false, false, HEALTH, CR_REACH_NONE, cr_serve_startupz},
+    {"GET", "/livez", false, false, HEALTH, CR_REACH_NONE, cr_serve_livez},
+    {"GET", "/readyz", false, false, HEALTH, CR_REACH_NONE, cr_serve_readyz},
+    {"GET", "/metrics", false, false, QUICK, CR_REACH_NONE, cr_serve_metrics},
+    {"GET", "/", false, false, HEALTH, CR_REACH_NONE, cr_serve_page},
+    {"GET", "/page/", true, false, HEALTH, CR_REACH_NONE, cr_serve_page},
 };
 _Static_assert(CR_COUNT_OF(routes) <= CR_API_ROUTES_MAX, "each has its times");
 
@@ -154,7 +155,13 @@ static enum cr_served serve(struct cr_request *request, cr_serve *serve_route)
     /* An EventSource reconnects after a closed connection, but not after an error status. */
     if (late && request->queue == CR_WORK_EVENTS) return CR_NOT_SERVED;
     if (late && !request->parked_once) return cr_refuse_for_now(request, "The node stops");
+    if (request->moment.has_at) {
+        enum cr_served served;
+        if (!cr_moment_await(request, request->moment.at, &served)) return served;
+        cr_moment_show(request, request->moment.at);
+    }
     if (serve_route(request) == CR_SERVED) return CR_SERVED;
+    if (request->moment.is_too_old) return cr_moment_refuse_old(request);
     return cr_refuse_for_now(request, "The node cannot read its state");
 }
 
@@ -164,10 +171,9 @@ static enum cr_work_queue queue_of(const struct route *route, struct cr_request 
     if (route->work == OUTCOMES) return CR_WORK_OUTCOMES;
     if (route->work == EVENTS) return CR_WORK_EVENTS;
     if (route->work == TRIAL) return CR_WORK_TRIALS;
-    /* GET /v1/state/{key}?at=N reads the log, too. */
-    const bool is_long =
-        route->work == LONG || cr_request_find(request, CR_PARAMETERS, "at").value != NULL;
-    return is_long ? CR_WORK_LONG : CR_WORK_SHORT;
+    const bool reads_log = route->reach == CR_REACH_ANY && request->moment.has_at &&
+                           request->moment.at < cr_request_span(request).oldest;
+    return route->work == LONG || reads_log ? CR_WORK_LONG : CR_WORK_SHORT;
 }
 
 static enum cr_served dispatch(struct cr_request *request)
@@ -181,7 +187,10 @@ static enum cr_served dispatch(struct cr_request *request)
     request->times = &api->routes[route - routes];
     if (route->work <= QUICK) return route->serve(request);
     if (route->state && !cr_request_has_started(request)) return cr_refuse_early(request);
-    request->queue = queue_of(route, request);
+    if (!cr_moment_parse(request, route->reach))
+        return cr_answer_malformed(request, CR_MOMENT_FORM);
+    /* The server counts a request in the queue of its first turn. */
+    if (!request->serve) request->queue = queue_of(route, request);
     request->reader = api->lanes[request->queue].reader;
     if (atomic_load_explicit(&api->stopping, memory_order_relaxed))
         return serve(request, route->serve);

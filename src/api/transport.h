@@ -39,9 +39,9 @@ typedef bool cr_pair_visitor(void *context, const struct cr_pair *pair);
 struct cr_answer {
     unsigned status;
     uint32_t headers_count;
-    struct cr_http_field headers[16];
-    char retry_after[16]; /* the value of that header */
-    char *body;           /* from malloc; NULL: there is no answer */
+    struct cr_http_field headers[18];
+    char retry_after[16], commit[24], epoch[24]; /* the values of these headers */
+    char *body;                                  /* from malloc; NULL: there is no answer */
     size_t body_count;
     bool may_be_cached;
     bool is_endless; /* when it has left, the request is served again, for more of the body */

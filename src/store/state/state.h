@@ -114,6 +114,8 @@ bool cr_state_db_is_crowded(const struct cr_state_db *db);
 /* About how many entries are in buckets without a digest; each KiB of them counts as one more. */
 uint64_t cr_state_db_unhashed(const struct cr_state_db *db);
 void cr_state_db_put_commit(struct cr_state_db *db, const struct cr_commit_row *row);
+/* Call it after each commit of an execution, if readers are to go back to it. */
+void cr_state_db_mark_commit(struct cr_state_db *db, const struct cr_ledger_head *head);
 /* Keeps the head after a commit, where the history cannot compute it from the rows. */
 void cr_state_db_put_head(struct cr_state_db *db, const struct cr_ledger_head *head);
 /* Adds the state root to the row of an earlier commit. */
@@ -157,6 +159,13 @@ CR_MUST_CHECK enum cr_err cr_state_db_abandon_results(struct cr_state_db *db, ui
                                                       struct cr_store_failure *failure);
 
 /* ---- readers: any thread, one reader object per thread at a time ---- */
+/* The commits whose state a reader can have at present. */
+struct cr_state_span {
+    uint64_t oldest, newest;
+    uint64_t epoch; /* after the newest */
+};
+struct cr_state_span cr_state_db_span(struct cr_state_db *db);
+
 struct cr_state_reader;
 /* CR_ERR_FULL: out of memory. */
 CR_MUST_CHECK enum cr_err cr_state_reader_open(struct cr_state_db *db,
@@ -165,6 +174,9 @@ void cr_state_reader_close(struct cr_state_reader *reader);
 /* begin takes a snapshot, end releases it. Be quick: until then, no replaced memory or file is
  * freed. CR_ERR_FULL: more than 127 at a time. */
 CR_MUST_CHECK enum cr_err cr_state_reader_begin(struct cr_state_reader *reader);
+/* Makes a new snapshot show the entries, rows and head after this commit. For an earlier commit it
+ * has no scans, digests or proofs. False: the commit is not in the span, and nothing changes. */
+CR_MUST_CHECK bool cr_state_reader_go_back(struct cr_state_reader *reader, uint64_t commit);
 /* An error means that a read since begin has failed. Its data looked absent, so nothing that was
  * read may be used: CR_ERR_CORRUPT (condemned), CR_ERR_FULL (out of memory). */
 CR_MUST_CHECK enum cr_err cr_state_reader_end(struct cr_state_reader *reader);

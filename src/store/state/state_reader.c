@@ -160,6 +160,20 @@ enum cr_err cr_state_reader_begin(struct cr_state_reader *reader)
     return reader->is_active ? CR_OK : CR_ERR_FULL;
 }
 
+struct cr_state_span cr_state_db_span(struct cr_state_db *db)
+{
+    pthread_mutex_lock(&db->publishing);
+    const struct cr_state_span span = {db->head.index, db->head.index, db->head.epoch.number};
+    pthread_mutex_unlock(&db->publishing);
+    return span;
+}
+
+bool cr_state_reader_go_back(struct cr_state_reader *reader, uint64_t commit)
+{
+    CR_ASSERT(reader->is_active);
+    return commit == reader->head.index;
+}
+
 enum cr_err cr_state_reader_end(struct cr_state_reader *reader)
 {
     CR_ASSERT(reader->is_active);

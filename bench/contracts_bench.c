@@ -143,6 +143,7 @@ static struct cost execute_tx(enum cr_result expected)
     const uint64_t begin_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
     need(cr_state_db_begin(bench.db, &failure));
     cr_ledger_execute(bench.ledger, &commit);
+    cr_state_db_mark_commit(bench.db, cr_ledger_head(bench.ledger));
     need(cr_state_db_end(bench.db, cr_ledger_head(bench.ledger), &failure));
     const uint64_t took_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID) - begin_us;
     CR_ASSERT(bench.fuel > 0);

@@ -227,6 +227,7 @@ static void execute_commit(void)
                                             .payloads = &payload};
     need(cr_state_db_begin(bench.db, &failure));
     cr_ledger_execute(bench.ledger, &commit);
+    cr_state_db_mark_commit(bench.db, cr_ledger_head(bench.ledger));
     need(cr_state_db_end(bench.db, cr_ledger_head(bench.ledger), &failure));
 }
 

@@ -47,6 +47,7 @@ static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry, b
         state->put(state->context, &keys[i], entry, CR_BENCH_ENTRY_BYTES);
     }
     head.index++;
+    cr_state_db_mark_commit(db, &head);
     must(cr_state_db_end(db, &head, &failure) == CR_OK, failure.text);
     return found;
 }

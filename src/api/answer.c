@@ -241,6 +241,7 @@ enum cr_served cr_answer_malformed(struct cr_request *request, const char *why)
 const char *cr_outcome_of_absence(struct cr_request *request)
 {
     struct cr_node_status status;
+    if (request->moment.has_at) return "definite"; /* no later commit changes that */
     cr_request_node_status(request, &status);
     return status.syncing || status.stake_up < status.stake_quorum ? "unknown" : "definite";
 }

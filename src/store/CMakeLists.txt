@@ -19,7 +19,7 @@ cr_layer(store
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
-        state/state_check.c state/state_peek.c
+        state/past.c state/state_check.c state/state_peek.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
@@ -32,7 +32,7 @@ cr_layer(store
         repair/records_fetch_test.c rows/rows_test.c
         state/batch_files_test.c state/expiries_test.c state/fingerprint_test.c state/state_damage_test.c
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
-        state/state_test.c state/aside_test.c state/state_convert_test.c
+        state/state_test.c state/aside_test.c state/state_convert_test.c state/past_test.c
     USES base crypto wire ledger os receipt LIBS cr_dep_lmdb Threads::Threads)
 target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)
 target_link_libraries(state_convert_test PRIVATE cr_dep_lmdb)

@@ -25,13 +25,15 @@ enum cr_served cr_serve_state(struct cr_request *request)
 {
     struct cr_state_value key;
     struct cr_record record;
-    uint64_t commit;
+    struct cr_ledger_head head;
+    const struct cr_request_moment *moment = &request->moment;
     if (!cr_param_key(request, "/v1/state/", &key))
         return cr_answer_malformed(request, CR_KEY_FORM);
-    if (!take_number(request, "at", UINT64_MAX, &commit))
-        return cr_answer_malformed(request, "'at' is not the index of a commit");
-    if (commit != UINT64_MAX) return cr_serve_record_at(request, key.bytes, key.count, commit);
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
+    if (cr_state_reader_head(request->reader, &head) && head.index != moment->commit) {
+        if (!cr_read_end(request)) return CR_NOT_SERVED;
+        return cr_serve_record_at(request, key.bytes, key.count, moment->commit);
+    }
     const bool found = cr_ledger_find_record(cr_state_reader_state(request->reader), key.bytes,
                                              key.count, &record);
     json_t *json =
@@ -44,8 +46,13 @@ enum cr_served cr_serve_state(struct cr_request *request)
         json_decref(json);
         return CR_NOT_SERVED;
     }
-    if (!found)
-        return cr_answer_missing(request, "no-such-key", "there is no record under this key");
+    if (!found) {
+        return cr_answer_missing(request, "no-such-key",
+                                 moment->has_at
+                                     ? "there was no record under this key after that commit"
+                                     : "there is no record under this key");
+    }
+    if (moment->has_at) json_object_set_new(json, "at", cr_json_number(moment->at));
     return cr_answer_json(request, CR_HTTP_OK, json);
 }
 

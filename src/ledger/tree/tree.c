@@ -249,6 +249,7 @@ static void change_entry(struct cr_tree_branch *branch, const struct cr_tree_sou
     splice.at = find_leaf(source, leaves, splice.count, &change->key, change->exists, &found);
     splice.removed = found;
     change->place = found ? leaves[splice.at].place : 0;
+    if (found && change->old_digest) *change->old_digest = leaves[splice.at].digest;
     if (place == 0 && !found) return;
     if (place != 0 && found && cr_tree_age(old) == 0) {
         memcpy(&leaves[splice.at], &leaf, sizeof leaf);

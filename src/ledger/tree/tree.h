@@ -52,8 +52,9 @@ struct cr_tree_change {
     uint64_t place;       /* in: the new place, 0: erase. Out: the old place, 0: none */
     uint64_t fingerprint; /* of the new entry; the tree only keeps it for cr_tree_match */
     /* What the caller knows saves the tree a read of the old entry, and of the new one. */
-    bool exists;           /* the key is in the tree; false: not known */
-    struct cr_hash digest; /* of the new leaf; zeros: not known */
+    bool exists;                /* the key is in the tree; false: not known */
+    struct cr_hash digest;      /* of the new leaf; zeros: not known */
+    struct cr_hash *old_digest; /* unless NULL, receives that of a leaf that is replaced */
 };
 
 /* Applied in order. The source must already have the new entries. */

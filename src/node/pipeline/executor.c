@@ -499,6 +499,7 @@ static void put_rows(struct cr_executor *e, const struct cr_ledger_commit *commi
                                 .has_movements = e->has_movements};
     if (head->checkpoint_index == commit->index) row.state_root = head->state_root;
     cr_state_db_put_commit(e->config.db, &row);
+    cr_state_db_mark_commit(e->config.db, head);
 }
 
 /* Gives the hash of a finished checkpoint to the ledger and stores it. */

@@ -12,9 +12,11 @@ struct cr_change {
     uint64_t place;       /* in the batch, while it is applied */
     uint32_t count;
     uint32_t slot; /* its index in `slots` */
-    bool exists;   /* the key is in the tree; false: not known */
-    bool unread;   /* it exists, but `bytes` are not known yet */
-    bool written;  /* it is in `written` */
+    /* While it is `written`: the steps (past.h) of its first and its last write. */
+    uint16_t first_step, last_step;
+    bool exists;  /* the key is in the tree; false: not known */
+    bool unread;  /* it exists, but `bytes` are not known yet */
+    bool written; /* it is in `written` */
 };
 
 struct cr_changes {

@@ -118,6 +118,8 @@ static void apply_some(struct cr_state_db *db, struct member *member, const uint
 {
     struct cr_tree_change changes[APPLIED_MAX] __attribute__((uninitialized)); /* `count` of them */
     struct cr_fingerprints *fingerprints = member ? &member->fingerprints : &db->fingerprints;
+    struct cr_undo *undos = db->applying.undos;
+    if (undos != NULL) undos += items - db->applying.items;
     for (uint32_t i = 0; i < count; i++) {
         const struct cr_change *change = &db->changes.items[items[i]];
         if (change->bytes != NULL) cr_prefetch(change->bytes, cr_min(change->count, 256));
@@ -128,6 +130,10 @@ static void apply_some(struct cr_state_db *db, struct member *member, const uint
         const struct cr_state_value entry = {change->bytes, change->count};
         cr_batch_files_fill(db->files, change->place, &record);
         changes[i] = (struct cr_tree_change){.key = change->key, .exists = change->exists};
+        if (undos != NULL) {
+            undos[i] = (struct cr_undo){.key = change->key, .step = change->first_step};
+            changes[i].old_digest = &undos[i].digest;
+        }
         if (change->bytes == NULL) continue;
         changes[i].place = change->place;
         cr_fingerprints_add(fingerprints, &change->key, entry, &changes[i].fingerprint);
@@ -141,6 +147,8 @@ static void apply_some(struct cr_state_db *db, struct member *member, const uint
     }
     for (uint32_t i = 0; i < count; i++)
         places[i] = changes[i].place;
+    for (uint32_t i = 0; undos != NULL && i < count; i++)
+        undos[i].place = places[i];
 }
 
 static void release_places(struct cr_state_db *db, const uint32_t *items, uint32_t count,
@@ -223,6 +231,8 @@ static void apply_shared(struct cr_state_db *db, const uint32_t *items, uint32_t
 void cr_state_apply(struct cr_state_db *db)
 {
     const uint32_t *items = cr_changes_sort(&db->changes), count = db->changes.written_count;
+    db->applying.items = items;
+    db->applying.undos = cr_past_reserve(&db->past, count);
     reserve_places(db, items, count);
     if (db->team != NULL && count >= SHARED_MIN)
         apply_shared(db, items, count);

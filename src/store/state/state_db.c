@@ -38,6 +38,7 @@ static void close_parts(struct cr_state_db *db)
         cr_state_forget_dead(&db->space, slot);
     free(db->space.cursor.buffer);
     db->space.cursor.buffer = NULL;
+    cr_past_clear(&db->past);
     cr_rows_close(db->rows);
     cr_batch_files_close(db->files);
     cr_expiries_free(db->expiries);
@@ -211,6 +212,7 @@ static void free_db(struct cr_state_db *db)
     if (db->folder >= 0) cr_files_close(db->options.io, db->folder); /* releases the lock */
     pthread_mutex_destroy(&db->buckets.lock);
     pthread_mutex_destroy(&db->publishing);
+    cr_past_deinit(&db->past);
     cr_changes_free(&db->changes);
     free(db->new_rows);
     free(db->moves);
@@ -235,6 +237,7 @@ enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesi
     db->folder = -1;
     pthread_mutex_init(&db->buckets.lock, NULL);
     pthread_mutex_init(&db->publishing, NULL);
+    cr_past_init(&db->past);
     cr_state_writer_init(db);
     bool was_rebuilt = false;
     enum cr_err err = cr_files_open_folder(options->io, path, &db->folder, failure);

@@ -13,6 +13,7 @@
 #include "store/state/changes.h"
 #include "store/state/expiries.h"
 #include "store/state/fingerprint.h"
+#include "store/state/past.h"
 #include "store/state/snapshot.h"
 
 /* ---- rows ---- */
@@ -194,6 +195,9 @@ struct cr_snapshots {
  * through a save. */
 #define CR_STATE_IMPORTED UINT64_MAX
 
+/* The past keeps the head like an entry that each commit replaces. No hash gives its key. */
+#define CR_STATE_HEAD_KEY (&(const struct cr_hash){{0}})
+
 struct cr_state_db {
     struct cr_state_options options;
     char *path;
@@ -205,6 +209,7 @@ struct cr_state_db {
     struct cr_state_buckets buckets;
     struct cr_tree *tree;
     struct cr_state_memory memory;
+    struct cr_past past;
     _Atomic bool wants_save, wants_snapshot;
     _Atomic bool condemned; /* relaxed: it orders no other data */
     _Atomic uint32_t readers;
@@ -223,6 +228,11 @@ struct cr_state_db {
     struct cr_save_failures save_failures;
     struct cr_state keeper;
     struct cr_changes changes;
+    struct cr_ledger_head marked; /* after the last commit of the execution so far */
+    struct {
+        const uint32_t *items; /* of `changes` */
+        struct cr_undo *undos; /* one for each; NULL: none are kept */
+    } applying;
     struct cr_fingerprints fingerprints;
     struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */
     uint32_t new_rows_count, new_rows_max;

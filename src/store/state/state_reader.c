@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_reader.c: snapshots of the newest execution for any thread. */
+/* state_reader.c: snapshots of the newest execution, or of a recent commit, for any thread. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +11,7 @@ struct cr_state_reader {
     enum cr_err err; /* the first error since begin */
     struct cr_state keeper;
     struct cr_tree_view view;
+    struct cr_past_view past; /* open if the snapshot has gone back */
     struct cr_ledger_head head;
     bool has_head;
     uint64_t execution;
@@ -74,11 +75,16 @@ static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
 static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state_value *out)
 {
     struct cr_state_reader *reader = context;
-    struct cr_hash digest;
+    struct cr_past_entry entry = {0};
     CR_ASSERT(reader->is_active);
-    const uint64_t place = cr_tree_find(&reader->view, key, &digest);
-    if (place == 0) return false;
-    const enum cr_err err = cr_state_read(reader->db, place, &digest, &reader->read);
+    entry.place = cr_tree_find(&reader->view, key, &entry.digest);
+    if (reader->past.layer != NULL) cr_past_undo(&reader->past, key, &entry);
+    if (entry.value.bytes != NULL) {
+        *out = entry.value;
+        return true;
+    }
+    if (entry.place == 0) return false;
+    const enum cr_err err = cr_state_read(reader->db, entry.place, &entry.digest, &reader->read);
     const struct cr_state_value value = reader->read.value;
     uint8_t *bytes = err == CR_OK ? cr_changes_room(&reader->values, value.count + 1) : NULL;
     if (bytes == NULL) {
@@ -90,10 +96,15 @@ static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state
     return true;
 }
 
+static bool shows_its_tree(const struct cr_state_reader *reader)
+{
+    return reader->is_active && reader->past.layer == NULL;
+}
+
 static void keeper_scan(void *context, uint32_t bucket, cr_state_each *each, void *each_context)
 {
     struct cr_state_reader *reader = context;
-    CR_ASSERT(reader->is_active && bucket < CR_BUCKETS);
+    CR_ASSERT(shows_its_tree(reader) && bucket < CR_BUCKETS);
     const enum cr_err err =
         cr_state_scan_bucket(&reader->scan, reader->db, &reader->view, bucket, each, each_context);
     if (err != CR_OK) fail(reader, err);
@@ -115,7 +126,7 @@ static bool keeper_bucket_get(void *context, uint32_t bucket, struct cr_hash *di
 static struct cr_hash keeper_top(void *context)
 {
     const struct cr_state_reader *reader = context;
-    CR_ASSERT(reader->is_active);
+    CR_ASSERT(shows_its_tree(reader));
     return cr_tree_view_top(&reader->view);
 }
 
@@ -162,21 +173,31 @@ enum cr_err cr_state_reader_begin(struct cr_state_reader *reader)
 
 struct cr_state_span cr_state_db_span(struct cr_state_db *db)
 {
+    const uint64_t oldest = cr_past_oldest(&db->past);
     pthread_mutex_lock(&db->publishing);
-    const struct cr_state_span span = {db->head.index, db->head.index, db->head.epoch.number};
+    const struct cr_state_span span = {cr_min(oldest, db->head.index), db->head.index,
+                                       db->head.epoch.number};
     pthread_mutex_unlock(&db->publishing);
     return span;
 }
 
 bool cr_state_reader_go_back(struct cr_state_reader *reader, uint64_t commit)
 {
+    struct cr_past_entry head = {0};
     CR_ASSERT(reader->is_active);
-    return commit == reader->head.index;
+    if (commit == reader->head.index) return true;
+    CR_ASSERT(shows_its_tree(reader));
+    if (!cr_past_open(&reader->db->past, commit, reader->head.index, &reader->past)) return false;
+    cr_past_undo(&reader->past, CR_STATE_HEAD_KEY, &head);
+    const bool is_decoded = cr_row_decode_head(&head.value, &reader->head);
+    CR_ASSERT(is_decoded && reader->head.index == commit);
+    return true;
 }
 
 enum cr_err cr_state_reader_end(struct cr_state_reader *reader)
 {
     CR_ASSERT(reader->is_active);
+    cr_past_close(&reader->db->past, &reader->past);
     cr_tree_reader_end(reader->db->tree, &reader->view);
     cr_changes_clear(&reader->values);
     reader->is_active = false;
@@ -191,7 +212,7 @@ const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader)
 size_t cr_state_reader_prove(struct cr_state_reader *reader, const struct cr_hash *key,
                              uint8_t *out)
 {
-    CR_ASSERT(reader->is_active);
+    CR_ASSERT(shows_its_tree(reader));
     return cr_tree_prove(&reader->view, key, out);
 }
 

@@ -199,6 +199,7 @@ void cr_state_remove_files(struct cr_state_db *db)
         if (space->live[slot] != 0 || !cr_batch_files_has(db->files, file)) continue;
         if (space->changed[slot] > older->execution || space->changed[slot] > oldest) continue;
         if (is_in_snapshot(&db->snapshots, slot)) continue;
+        if (cr_past_needs(&db->past, space->changed[slot])) continue;
         cr_batch_files_remove(db->files, file);
         space->skipped[slot] = false;
         space->changed[slot] = 0;

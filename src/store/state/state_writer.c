@@ -134,6 +134,31 @@ uint64_t cr_state_db_unhashed(const struct cr_state_db *db)
 
 /* ---- changes ---- */
 
+/* Before the entry gets its new value. What the tree has is noted when it is replaced there. But a
+ * value of an earlier commit in this execution never gets that far. */
+static void note_write(struct cr_state_db *db, struct cr_change *change)
+{
+    if (!change->written) {
+        change->first_step = db->past.step;
+    } else if (change->last_step != db->past.step) {
+        const struct cr_state_value old = {change->bytes, change->count};
+        cr_past_add_value(&db->past, &change->key, old);
+    }
+    change->last_step = db->past.step;
+}
+
+void cr_state_db_mark_commit(struct cr_state_db *db, const struct cr_ledger_head *head)
+{
+    uint8_t bytes[CR_HEAD_ROW_BYTES_MAX] __attribute__((uninitialized));
+    const struct cr_ledger_head *before = db->past.step == 0 ? &db->head : &db->marked;
+    CR_ASSERT(db->executing);
+    CR_ASSERT(head->index == before->index + 1);
+    const struct cr_state_value old = {bytes, cr_row_encode_head(before, bytes)};
+    cr_past_add_value(&db->past, CR_STATE_HEAD_KEY, old);
+    cr_past_end_commit(&db->past);
+    db->marked = *head;
+}
+
 static void keeper_put(void *context, const struct cr_hash *key, const uint8_t *bytes,
                        uint32_t count)
 {
@@ -149,6 +174,7 @@ static void keeper_put(void *context, const struct cr_hash *key, const uint8_t *
         return;
     }
     if (count > 0) memcpy(copy, bytes, count);
+    note_write(db, change);
     change->bytes = copy;
     change->count = count;
     change->unread = false;
@@ -161,6 +187,7 @@ static void keeper_erase(void *context, const struct cr_hash *key)
     struct cr_state_db *db = context;
     struct cr_change *change = entry_at(db, key, true);
     if (change == NULL || (change->bytes == NULL && !change->unread)) return;
+    note_write(db, change);
     change->bytes = NULL;
     change->unread = false;
     cr_changes_write(&db->changes, change);
@@ -406,6 +433,7 @@ static void throw_away(struct cr_state_db *db)
     cr_batch_files_cancel(db->files);
     cr_expiries_undo(db->expiries);
     keep_digests(&db->buckets, false);
+    cr_past_cancel(&db->past);
     cr_changes_clear(&db->changes);
     db->new_rows_count = 0;
     db->executing = false;
@@ -415,6 +443,18 @@ void cr_state_db_cancel(struct cr_state_db *db)
 {
     CR_ASSERT(db->executing);
     throw_away(db);
+}
+
+static void keep_past(struct cr_state_db *db, const struct cr_ledger_head *head,
+                      const struct cr_batch_point *start)
+{
+    const struct cr_past_execution execution = {.number = db->executions + 1,
+                                                .from = db->head.index,
+                                                .to = head->index,
+                                                .timestamp_ms = head->timestamp_ms,
+                                                .first_place =
+                                                    cr_place(start->file, start->offset, 0)};
+    cr_past_keep(&db->past, &execution);
 }
 
 static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
@@ -459,11 +499,13 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     /* A reader may have found damage since begin, and a new state root may be wrong. */
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed))
         fail(db, CR_ERR_CORRUPT, "cannot trust");
+    const struct cr_batch_point start = cr_batch_files_point(db->files);
     const uint64_t bytes_added = cr_batch_files_added_bytes(db->files);
     const uint64_t commit = db->importing ? CR_STATE_IMPORTED : head->index;
     if (db->failed.err == CR_OK)
         (void)!cr_batch_files_write(db->files, commit, &db->failed); /* the error is in `failed` */
     if (db->failed.err == CR_OK) {
+        keep_past(db, head, &start);
         publish(db, head);
         /* Compaction pauses while a save reads the tree, so it needs the time between two. */
         if (!atomic_load_explicit(&db->saving_tree, memory_order_relaxed))

@@ -13,6 +13,7 @@ enum {
     GROWTH_US = 100 * 1000, /* for one more stream */
     PAUSE_US = 1000 * 1000,
     ARRIVAL_US = 20 * 1000 * 1000, /* a liar could send for hours */
+    REACH_US = 30 * 1000 * 1000,   /* the resolver gives each of three name servers 5 s, twice */
     REPLY_BYTES_MAX = 64 << 20,
     REPLIES_BYTES_MAX = 128 << 20, /* of one node; beyond it, each may have the next */
     SMALL_REPLY_BYTES = 64 << 10,
@@ -56,6 +57,7 @@ static void enqueue(struct cr_attempt *attempt, bool goes_first)
     else
         TAILQ_INSERT_TAIL(&node->waiting, attempt, entry);
     node->waiting_count++;
+    node->prompt += attempt->request.wait_seconds == 0;
     cr_pool_wake(node->pool);
 }
 
@@ -66,6 +68,8 @@ static void dequeue(struct cr_attempt *attempt)
     struct cr_attempts *list = stream ? &node->sent : &node->waiting;
     TAILQ_REMOVE(list, attempt, entry);
     node->waiting_count -= !stream;
+    node->prompt -= !stream && attempt->request.wait_seconds == 0;
+    node->held -= stream && attempt->request.wait_seconds > 0;
     attempt->stream = NULL;
     if (!stream) return;
     attempt->reply.was_cut |= !attempt->is_complete;
@@ -181,17 +185,39 @@ static void note_late(const struct cr_attempt *attempt)
     if (attempt != &node->probe) node->late_until_us = node->pool->loop.now_us + CR_AVOID_US;
 }
 
+/* Whether it waits only because our other requests have the connections. */
+static bool is_queued(const struct cr_attempt *attempt)
+{
+    const struct cr_pool_node *node = attempt->node;
+    return !attempt->stream && attempt != &node->probe && !TAILQ_EMPTY(&node->sent) &&
+           !node->is_suspected && node->pool->loop.now_us >= node->late_until_us;
+}
+
+/* Whether it waits for a name server, or for a further address. */
+static bool is_finding_node(const struct cr_attempt *attempt)
+{
+    const struct cr_pool_node *node = attempt->node;
+    return !attempt->stream && node->pool->loop.now_us < attempt->begun_us + REACH_US &&
+           (node->addresses.count == 0 || node->tcp.failures > 0 || node->quic.failures > 0);
+}
+
 static void on_timeout(void *context)
 {
     struct cr_attempt *attempt = context;
     struct cr_pool_node *node = attempt->node;
+    if (is_queued(attempt) || is_finding_node(attempt)) {
+        cr_timer_set(&node->pool->loop, &attempt->timeout, node->pool->loop.now_us + PAUSE_US);
+        return;
+    }
     node->streams = cr_max32(cr_attempts_per_link(node) * 4 / 5, STREAMS_MIN);
     node->streams_us = node->pool->loop.now_us;
     note_late(attempt);
-    cr_attempt_fail(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE, strerror(ETIMEDOUT));
+    cr_attempt_fail(attempt, attempt->stream ? CR_ERR_IO : CR_ERR_UNAVAILABLE,
+                    node->addresses.count == 0 ? "the look-up of its name has timed out"
+                                               : strerror(ETIMEDOUT));
 }
 
-static void start_timeout(struct cr_attempt *attempt)
+void cr_attempt_start_timeout(struct cr_attempt *attempt)
 {
     struct cr_loop *loop = &attempt->node->pool->loop;
     attempt->due_us = loop->now_us + attempt->request.wait_seconds * UINT64_C(1000000) +
@@ -208,12 +234,13 @@ void cr_attempt_begin(struct cr_pool_node *node, struct cr_attempt *attempt)
     attempt->begun_us = node->pool->loop.now_us;
     attempt->timeout = (struct cr_timer){.fire = on_timeout, .context = attempt};
     if (node->open++ == 0) node->busy_us = attempt->begun_us;
-    start_timeout(attempt);
+    cr_attempt_start_timeout(attempt);
     enqueue(attempt, attempt == &node->probe);
 }
 
 void cr_attempt_cancel(struct cr_attempt *attempt, bool is_late)
 {
+    if (is_queued(attempt)) is_late = false;
     if (is_late) count_result(attempt->node, attempt, true);
     if (is_late) note_late(attempt);
     detach(attempt);
@@ -251,10 +278,11 @@ bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn)
     if (!stream) return false;
     dequeue(attempt);
     TAILQ_INSERT_TAIL(&node->sent, attempt, entry);
+    node->held += request->wait_seconds > 0;
     attempt->renewals = node->pool->renewals;
     attempt->stream = stream;
     stream->user = attempt;
-    start_timeout(attempt);
+    cr_attempt_start_timeout(attempt);
     if (attempt == &node->probe) return true;
     node->pool->stats.requests++;
     node->pool->stats.requests_warm += attempt->pass == node->pool->pass;

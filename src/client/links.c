@@ -119,6 +119,9 @@ static bool send_attempt(struct cr_pool_link *link, struct cr_attempt *attempt)
 {
     if (!cr_attempt_send(attempt, link->conn)) return false;
     attempt->reply.seat = link->seat;
+    /* It may have waited for other requests, which is not the node's time. */
+    if (link->has_served && !attempt->reply.was_cut)
+        attempt->begun_us = link->node->pool->loop.now_us;
     unlist(link);
     link->streams++;
     enlist(link);
@@ -343,6 +346,8 @@ static bool resolve(struct cr_pool_node *node)
         found = *cr_lookup_answer(node->lookup);
         cr_lookup_end(node->lookup);
         node->lookup = NULL;
+        for (struct cr_attempt *a = TAILQ_FIRST(&node->waiting); a; a = TAILQ_NEXT(a, entry))
+            if (node->addresses.count == 0) cr_attempt_start_timeout(a);
     }
     node->resolved_us = now_us;
     if (found.count > 0) node->addresses = found;
@@ -439,6 +444,19 @@ struct cr_pool_link *cr_links_acquire(struct cr_pool_node *node)
     return link;
 }
 
+/* Requests that wait at the node leave an eighth of the places to the others. NULL: none may go. */
+static struct cr_attempt *next_to_send(const struct cr_pool_node *node)
+{
+    const uint32_t places = node->quic.up > 0 ? node->quic.up * cr_attempts_per_link(node)
+                                              : node->pool->options.tcp_per_node;
+    struct cr_attempt *attempt = TAILQ_FIRST(&node->waiting);
+    if (node->held < places - places / 8) return attempt;
+    if (node->prompt == 0) return NULL;
+    while (attempt->request.wait_seconds > 0)
+        attempt = TAILQ_NEXT(attempt, entry);
+    return attempt;
+}
+
 void cr_links_work(struct cr_pool_node *node)
 {
     struct cr_pool *pool = node->pool;
@@ -452,9 +470,10 @@ void cr_links_work(struct cr_pool_node *node)
     if (node->waiting_count > 0 && node->quic.count == 0 && may_use_quic(node) &&
         dial(node, &node->quic) && node->quic.failures == 0)
         node->tcp.dial_at_us = pool->loop.now_us + HEAD_START_US;
-    while (node->waiting_count > 0 && (link = cr_links_acquire(node)) != NULL &&
-           send_attempt(link, TAILQ_FIRST(&node->waiting)))
-        continue;
+    while (node->waiting_count > 0 && (link = cr_links_acquire(node)) != NULL) {
+        struct cr_attempt *attempt = next_to_send(node);
+        if (!attempt || !send_attempt(link, attempt)) break;
+    }
     if (node->quic.up > 0)
         grow_quic(node);
     else if (may_use_tcp(node))

@@ -165,7 +165,8 @@ static void work(void *context)
 
 static const char *variable(const char *name, const char *other)
 {
-    return getenv(name) ? getenv(name) : getenv(other);
+    const char *value = getenv(name);
+    return value && value[0] ? value : getenv(other);
 }
 
 static enum cr_err check_node(struct cr_pool_node *node, char why[CR_WHY_BYTES])

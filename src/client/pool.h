@@ -106,6 +106,7 @@ struct cr_pool_node {
     uint64_t suspected_us;                 /* when it was last found to hang */
     uint64_t late_until_us; /* a request was late, and none has been answered since */
     uint64_t demoted_until_us;
+    uint64_t overruled;                             /* answers */
     uint64_t mean_us;                               /* of its answers */
     uint64_t heard_us;                              /* its last answer; 0: never */
     uint64_t busy_us;                               /* since when attempts are open */
@@ -113,6 +114,8 @@ struct cr_pool_node {
     /* attempts */
     struct cr_attempts waiting, sent;
     uint32_t waiting_count, open;
+    uint32_t held;      /* are sent, and may wait at the node */
+    uint32_t prompt;    /* are not sent, and will not wait there */
     size_t reply_bytes; /* of answers that are arriving */
     /* connections */
     struct cr_pool_links quic, tcp;
@@ -203,6 +206,8 @@ bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn);
 void cr_attempt_on_head(struct cr_http_stream *stream);
 void cr_attempt_on_data(struct cr_http_stream *stream, const uint8_t *bytes, size_t count);
 void cr_attempt_on_end(struct cr_http_stream *stream);
+/* Its time begins now. */
+void cr_attempt_start_timeout(struct cr_attempt *attempt);
 void cr_attempt_complete(struct cr_attempt *attempt);
 /* CR_ERR_UNTRUSTED gives a reply with CR_ERR_PERMISSION that `is_unfit`. */
 void cr_attempt_fail(struct cr_attempt *attempt, enum cr_err err, const char *why);

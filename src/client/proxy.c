@@ -27,12 +27,22 @@ static bool is_in_network(const char *host, const char *network)
     return true;
 }
 
-static bool is_in_domain(const char *name, const char *domain)
+/* Without a port or a final dot. */
+static size_t host_bytes_of(const char *name)
 {
+    const size_t count = strcspn(name, ":");
+    return count - (count > 0 && name[count - 1] == '.');
+}
+
+static bool is_in_domain(const struct cr_url *node, const char *domain)
+{
+    const char *name = node->host, *port = strchr(domain, ':');
+    if (strchr(name, ':')) return strcasecmp(node->authority, domain) == 0;
+    if (port && strcmp(port + 1, node->port) != 0) return false;
     domain += strspn(domain, "*.");
-    const size_t count = strlen(name), domain_count = strlen(domain);
+    const size_t count = host_bytes_of(name), domain_count = host_bytes_of(domain);
     return domain_count > 0 && domain_count <= count &&
-           strcasecmp(name + count - domain_count, domain) == 0 &&
+           strncasecmp(name + count - domain_count, domain, domain_count) == 0 &&
            (domain_count == count || name[count - domain_count - 1] == '.');
 }
 
@@ -43,7 +53,7 @@ static bool is_excepted(const struct cr_url *node, const char *list)
         count = strcspn(list, ", ");
         (void)snprintf(entry, sizeof entry, "%.*s", (int)count, list);
         if (strcmp(entry, "*") == 0 || is_in_network(node->host, entry) ||
-            is_in_domain(node->host, entry) || is_in_domain(node->authority, entry))
+            is_in_domain(node, entry))
             return true;
     }
     return false;

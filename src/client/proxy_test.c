@@ -26,6 +26,9 @@ static void exceptions_are_domains_and_networks(void **state)
                 {"https://a.example", "ample,.,b.a.example", true},
                 {"https://a.example:7443", "a.example:7443", false},
                 {"https://a.example:7443", "a.example:443", true},
+                {"https://a.example", "a.example.:443", false},
+                {"https://a.example.", "a.example", false},
+                {"https://[fd00::1]", "[fd00::1]:443", false},
                 {"https://10.1.2.3", "10.0.0.0/15", false},
                 {"https://10.2.2.3", "10.0.0.0/15,10.2.2.3/33", true},
                 {"https://[fd00::1]", "fd00::/8", false}};

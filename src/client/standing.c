@@ -23,6 +23,7 @@ void cr_pool_demote(struct cr_pool_node *node, bool is_overruled)
 {
     const struct cr_pool *pool = node->pool;
     const bool is_known = node->demoted_until_us > pool->loop.now_us + CR_AVOID_US;
+    node->overruled += is_overruled;
     if (is_known) return;
     node->demoted_until_us = pool->loop.now_us + (is_overruled ? OVERRULED_US : CR_AVOID_US);
     if (is_overruled && pool->on_overruled) pool->on_overruled(node->url.origin);

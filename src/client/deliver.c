@@ -85,6 +85,12 @@ static uint32_t trace_bytes_of(const struct cr_parcel *parcel)
     return parcel->has_trace ? CR_TRACE_JSON_BYTES_MAX : 0;
 }
 
+static uint32_t item_bytes_of(const struct cr_parcel *parcel)
+{
+    const size_t results = parcel->count > 0 ? 6 * parcel->count : RESULTS_BYTES;
+    return ITEM_BYTES + (uint32_t)cr_min(results, RESULTS_BYTES) + trace_bytes_of(parcel);
+}
+
 static void write_request(const struct sending *s, struct batch *batch, uint32_t node)
 {
     struct cr_http_request *request = &batch->attempt.attempt.request;
@@ -103,8 +109,7 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
     }
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
-        reply_bytes += ITEM_BYTES + (uint32_t)cr_min(6 * parcel->count, RESULTS_BYTES);
-        reply_bytes += trace_bytes_of(parcel);
+        reply_bytes += item_bytes_of(parcel);
         cr_store_le(at, parcel->count, 4);
         at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
     }
@@ -118,17 +123,19 @@ static void write_request(const struct sending *s, struct batch *batch, uint32_t
         .reply_bytes_max = reply_bytes};
 }
 
-static struct cr_call_attempt *prepare_watch(const struct sending *s)
+static struct cr_call_attempt *prepare_watch(const struct sending *s, const uint32_t *txs,
+                                             uint32_t count)
 {
-    const uint32_t count = s->watched->count;
+    uint32_t reply_bytes = RESULTS_BYTES;
     struct batch *batch = malloc(sizeof *batch + count * (sizeof *batch->txs + WATCH_BYTES));
     if (!batch) return NULL;
     *batch = (struct batch){.is_watch = true, .count = count};
-    uint8_t *body = mempcpy(batch->txs, s->watched->txs, count * sizeof *batch->txs), *at = body;
+    uint8_t *body = mempcpy(batch->txs, txs, count * sizeof *batch->txs), *at = body;
     for (uint32_t i = 0; i < count; i++) {
         const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
         at = mempcpy(at, parcel->id.bytes, CR_HASH_BYTES);
         *at++ = (uint8_t)(parcel->is_independent | parcel->has_trace << 1);
+        reply_bytes += item_bytes_of(parcel);
     }
     batch->attempt.attempt.request = (struct cr_http_request){
         .method = "POST",
@@ -136,8 +143,8 @@ static struct cr_call_attempt *prepare_watch(const struct sending *s)
         .content_type = "application/octet-stream",
         .body = body,
         .body_bytes = (size_t)(at - body),
-        .wait_seconds = WATCH_SECONDS,
-        .reply_bytes_max = s->watched->attempt.attempt.request.reply_bytes_max};
+        .wait_seconds = s->order.has_only_ids ? wait_seconds(s) : WATCH_SECONDS,
+        .reply_bytes_max = reply_bytes};
     return &batch->attempt;
 }
 
@@ -146,7 +153,7 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     struct sending *s = (struct sending *)call;
     uint32_t chosen[BATCH_MAX], count = 0, traces = 0;
     size_t bytes = 0;
-    if (s->watched) return prepare_watch(s);
+    if (s->watched) return prepare_watch(s, s->watched->txs, s->watched->count);
     for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX && traces < TRACES_MAX; i++) {
         const struct tx *tx = &s->txs[s->cursor];
         if (tx->delivery == CR_DELIVERY_OPEN && !cr_authors_has(&tx->spent, node)) {
@@ -157,6 +164,7 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
         }
         s->cursor = (s->cursor + 1) % s->order.count;
     }
+    if (count > 0 && s->order.has_only_ids) return prepare_watch(s, chosen, count);
     struct batch *batch = count > 0 ? malloc(sizeof *batch + count * sizeof *chosen + bytes) : NULL;
     if (!batch) return NULL;
     *batch = (struct batch){.count = count};
@@ -207,6 +215,7 @@ static bool is_worth_watching(const struct sending *s, const struct batch *watch
 static uint64_t plan(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
+    if (s->order.has_only_ids) return cr_call_try_in_turn(call);
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
         next = LIST_NEXT(a, entry);
         if (!((struct batch *)a)->is_watch || is_worth_watching(s, (struct batch *)a)) continue;
@@ -587,7 +596,8 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     }
     json_decref(answer);
     const bool asks_again = cr_authors_has(&s->txs[batch->txs[0]].doubtful, reply->node);
-    if (asks_again || is_spent || batch->is_watch) call->retry_at_us[reply->node] = 0;
+    if (asks_again || is_spent || (batch->is_watch && !s->order.has_only_ids))
+        call->retry_at_us[reply->node] = 0;
     if (asks_again) {
         call->preferred = reply->node;
         s->cursor = batch->txs[0];

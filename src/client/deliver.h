@@ -28,6 +28,7 @@ struct cr_delivery_order {
     uint64_t deadline_us;    /* cr_now_us */
     uint64_t received_ok_us; /* from then on RECEIVED is enough; 0: never */
     uint64_t taken_by_us;    /* from then on it ends if no node has any of them; 0: never */
+    bool has_only_ids;       /* it sends nothing, and each node is asked for the outcomes once */
     bool is_json;            /* there is one, in JSON */
     bool sent_before;        /* an earlier process has sent them, so a node may have them */
 };

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/text.h"
+#include "client/subject.h"
 #include "gateway/forward.h"
 
 /* The best one of the nodes that answer. */
@@ -31,6 +32,7 @@ static const char *chain_of(const struct cr_pool *pool)
 struct fields {
     uint32_t count;
     struct cr_http_field list[12];
+    char commit[24], epoch[24];
 };
 
 /* Some values come from nodes, and must stay one line. */
@@ -40,6 +42,18 @@ static void add_field(struct fields *fields, const char *name, const char *value
         if (*at < ' ' || *at > '~') return;
     CR_ASSERT(fields->count < CR_COUNT_OF(fields->list));
     if (value && value[0]) fields->list[fields->count++] = (struct cr_http_field){name, value};
+}
+
+/* The nodes agree only on the era, so its first epoch stands for it. */
+static void add_height(struct fields *fields, const struct cr_forward *forward)
+{
+    const struct cr_height height =
+        forward->height.commit > 0 ? forward->height : forward->gateway->client->floor;
+    if (height.commit == 0 || forward->is_undated) return;
+    (void)snprintf(fields->commit, sizeof fields->commit, "%" PRIu64, height.commit);
+    (void)snprintf(fields->epoch, sizeof fields->epoch, "%" PRIu64, height.era);
+    add_field(fields, "Creto-Commit", fields->commit);
+    add_field(fields, "Creto-Epoch", fields->epoch);
 }
 
 /* `label` is that of a problem, or NULL. */
@@ -60,6 +74,8 @@ static void send_answer(struct cr_forward *forward, unsigned status, const char 
     add_field(&fields, "Creto-Stale", forward->stale);
     add_field(&fields, "Creto-Warning", forward->warning);
     add_field(&fields, "Creto-Problem", label && strlen(label) < 64 ? label : NULL);
+    add_field(&fields, "Idempotent-Replayed", forward->is_repeated ? "true" : NULL);
+    add_height(&fields, forward);
     if (status == 405) add_field(&fields, "Allow", allow);
     if (status == 401)
         add_field(&fields, "WWW-Authenticate",
@@ -134,6 +150,19 @@ void cr_gateway_await(struct cr_forward *forward, struct cr_call *call,
 
 /* ---- reads ---- */
 
+/* The commit of an answer that is not compared is the word of one node. */
+static void note_height(struct cr_forward *forward)
+{
+    const struct cr_pool *pool = &forward->gateway->client->pool;
+    struct cr_subject subject;
+    const bool is_compared =
+        cr_subject_of(cr_http_head_find(&forward->stream->head, ":path"), &subject) &&
+        cr_subject_is_comparable(&subject);
+    if (!is_compared && cr_pool_poll(pool).needed > 1) return;
+    forward->height = forward->call->reply.height;
+    forward->is_undated = forward->height.commit == 0;
+}
+
 /* A node must not serve a page in the gateway's name, or leave a body where HTTP has none. */
 void cr_gateway_answer_read(struct cr_forward *forward)
 {
@@ -148,6 +177,7 @@ void cr_gateway_answer_read(struct cr_forward *forward)
     if (forward->call->err != CR_OK || (reply->status > 202 && reply->status < 400)) {
         cr_gateway_refuse_call(forward);
     } else {
+        note_height(forward);
         send_answer(forward, (unsigned)reply->status,
                     cr_http_head_find(&reply->head, "Creto-Problem"), type, reply->body,
                     reply->body_bytes);
@@ -213,12 +243,13 @@ static unsigned status_of(const json_t *item)
     return strcmp(cr_client_text(item, "state"), "received") == 0 ? 202 : 200;
 }
 
-static void answer_batch(struct cr_forward *forward)
+static void answer_batch(struct cr_forward *forward,
+                         json_t *(*make_item)(const struct cr_forward *, uint32_t))
 {
     json_t *results = json_array();
     unsigned status = 200;
     for (uint32_t i = 0; i < forward->txs_count; i++) {
-        json_t *item = item_of(forward, i);
+        json_t *item = make_item(forward, i);
         if (status_of(item) == 202) status = 202;
         json_array_append_new(results, item);
     }
@@ -230,12 +261,29 @@ static void answer_batch(struct cr_forward *forward)
 void cr_gateway_answer_submission(struct cr_forward *forward)
 {
     json_t *item = forward->is_json ? item_of(forward, 0) : NULL;
+    forward->warning = cr_call_warning(forward->call);
     if (item)
         cr_gateway_send(forward, status_of(item), item);
     else if (forward->is_json || forward->call->err == CR_ERR_PERMISSION)
         cr_gateway_refuse_call(forward);
     else
-        answer_batch(forward);
+        answer_batch(forward, item_of);
+    cr_call_free(forward->call);
+    forward->call = NULL;
+}
+
+static json_t *watched_item_of(const struct cr_forward *forward, uint32_t index)
+{
+    struct cr_call_result result;
+    if (cr_call_outcome(forward->call, index, &result) != CR_OUTCOME_OPEN)
+        return item_of(forward, index);
+    return json_pack("{s:s,s:s,s:s}", "id", result.id, "state", "unknown", "outcome", "unknown");
+}
+
+void cr_gateway_answer_outcomes(struct cr_forward *forward)
+{
+    forward->warning = cr_call_warning(forward->call);
+    answer_batch(forward, watched_item_of);
     cr_call_free(forward->call);
     forward->call = NULL;
 }
@@ -256,6 +304,10 @@ static void answer_metrics(struct cr_forward *forward, const struct cr_client_st
                       node->url.origin, i % 2 ? "quic" : "tcp",
                       i % 2 ? node->quic.up : node->tcp.up);
     }
+    cr_text_print(&text, METRIC("overruled_total", "counter", "Answers that other nodes refute."));
+    for (uint32_t i = 0; i < pool->nodes_end; i++)
+        cr_text_print(&text, "creto_client_overruled_total{node=\"%s\"} %" PRIu64 "\n",
+                      pool->nodes[i]->url.origin, pool->nodes[i]->overruled);
     cr_text_print(&text, METRIC("nodes_ready", "gauge", "Nodes that take transactions."));
     cr_text_print(&text, "creto_client_nodes_ready %u\n", stats->nodes_ready);
     cr_text_print(&text, METRIC("requests_total", "counter", "Requests to nodes."));

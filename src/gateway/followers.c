@@ -179,7 +179,7 @@ static void on_news_turn(void *context)
     cr_follow_again(all->news, NEWS_WAIT_S);
 }
 
-/* If it has failed or fallen behind, all followers ask, and the first one that waits again begins a
+/* If it has failed, is unconfirmed or has fallen behind, all followers ask, and the first one that waits again begins a
  * new watch. */
 void cr_followers_take_news(struct cr_followers *all)
 {
@@ -188,7 +188,8 @@ void cr_followers_take_news(struct cr_followers *all)
     const bool has_turned_stale = page.stale && !all->is_stale;
     const bool is_behind = page.more && json_array_size(page.events) == NEWS_MAX;
     all->is_stale = page.stale != NULL;
-    if (all->news->err != CR_OK || is_behind || has_turned_stale || TAILQ_EMPTY(&all->all)) {
+    const bool has_failed = all->news->err != CR_OK || all->news->is_unconfirmed;
+    if (has_failed || is_behind || has_turned_stale || TAILQ_EMPTY(&all->all)) {
         cr_call_free(all->news);
         all->news = NULL;
         cr_feeds_clear(&all->feeds);
@@ -250,7 +251,8 @@ static void answer_from_nodes(struct cr_follower *f, const struct cr_follow_page
         is_whole = events[i].text != NULL;
     }
     f->forward->stale = page->stale;
-    f->forward->warning = cr_call_warning(f->forward->call);
+    if (cr_call_warning(f->forward->call)[0])
+        f->forward->warning = cr_call_warning(f->forward->call);
     if (is_whole)
         answer(f, &(struct cr_feed_page){events, count, page->after, page->more});
     else
@@ -281,6 +283,8 @@ static void take_round(struct cr_forward *forward)
     /* Without `agree`, a gateway whose other nodes are down goes on by the word of the last one. */
     f->filter.after =
         forward->gateway->client->pool.options.agree ? page.after.place : page.searched;
+    if (cr_place_is_before(page.after.place, f->filter.after))
+        forward->warning = "too few nodes confirm that no event is missing";
     if (call->err == CR_OK && !page.events && !page.more && may_wait) {
         park(f, page.after.era);
         cr_call_free(forward->call);

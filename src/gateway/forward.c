@@ -17,6 +17,7 @@
 #define OUTAGE_US (2 * SECOND_US)
 enum {
     SIGNING_WAIT_S = 30,
+    ID_ROW_BYTES = CR_HASH_BYTES + 1,
     LARGE_BYTES = 16 << 10,
     BURST_US = 200 * 1000,
     CALLER_REQUESTS = 8, /* the last places are for callers that have fewer */
@@ -94,6 +95,35 @@ static void submit(struct cr_forward *forward)
                                             .taken_by_us = client->pool.loop.now_us + OUTAGE_US,
                                             .is_json = forward->is_json};
     cr_gateway_await(forward, cr_delivery_start(client, &order), cr_gateway_answer_submission);
+}
+
+static void await_outcomes(struct cr_forward *forward)
+{
+    struct cr_parcel *parcels = forward->gateway->parcels;
+    struct cr_client *client = forward->gateway->client;
+    const uint32_t count = (uint32_t)(forward->body_count / ID_ROW_BYTES);
+    bool is_valid =
+        count > 0 && count <= CR_SUBMISSIONS_MAX && forward->body_count % ID_ROW_BYTES == 0;
+    for (size_t i = 0; i < count && is_valid; i++) {
+        const uint8_t *row = forward->body + i * ID_ROW_BYTES, flags = row[CR_HASH_BYTES];
+        parcels[i] =
+            (struct cr_parcel){.bytes = row, .is_independent = flags & 1, .has_trace = flags & 2};
+        memcpy(parcels[i].id.bytes, row, CR_HASH_BYTES);
+        is_valid = flags <= 3;
+    }
+    if (!is_valid) {
+        cr_gateway_refuse(forward, 400, "malformed",
+                          "the body must be 1 to 4096 rows of an id and a byte of flags");
+        return;
+    }
+    const uint64_t until_us = client->pool.loop.now_us + wait_us(forward, 0);
+    const struct cr_delivery_order order = {.parcels = parcels,
+                                            .count = count,
+                                            .deadline_us = until_us + GRACE_US,
+                                            .received_ok_us = until_us,
+                                            .has_only_ids = true};
+    forward->txs_count = count;
+    cr_gateway_await(forward, cr_delivery_start(client, &order), cr_gateway_answer_outcomes);
 }
 
 /* ---- other requests ---- */
@@ -222,6 +252,8 @@ static void route(struct cr_forward *forward, const struct cr_http_target *targe
         sign(forward);
     } else if (is_post && strcmp(path, "/v1/transactions") == 0) {
         submit(forward);
+    } else if (is_post && strcmp(path, "/v1/transactions/outcomes") == 0) {
+        await_outcomes(forward);
     } else if (!is_post && strcmp(path, "/v1/events") == 0) {
         cr_followers_add(forward, target, wait_us(forward, 0));
     } else {

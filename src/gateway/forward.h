@@ -53,6 +53,9 @@ struct cr_forward {
     struct cr_call *call;
     void (*on_done)(struct cr_forward *forward); /* of that call */
     const char *stale, *warning;                 /* for the headers of its answer; may be NULL */
+    struct cr_height height;                     /* that its answer shows; zero: the newest one */
+    bool is_undated;                             /* its nodes have not named that commit */
+    bool is_repeated;                            /* its answer is that of an earlier request */
     uint32_t txs_count;                          /* 0: it has sent no transaction */
     bool is_json;
     struct cr_follower *follower;
@@ -68,6 +71,7 @@ void cr_gateway_await(struct cr_forward *forward, struct cr_call *call,
                       void (*on_done)(struct cr_forward *forward));
 void cr_gateway_answer_read(struct cr_forward *forward);
 void cr_gateway_answer_submission(struct cr_forward *forward);
+void cr_gateway_answer_outcomes(struct cr_forward *forward);
 /* Takes `json`. */
 void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json);
 void cr_gateway_send_text(struct cr_forward *forward, const char *json, size_t count);

@@ -21,6 +21,12 @@ static void report_renewal(const char *failure)
     }
 }
 
+static void report_overruled(const char *url)
+{
+    cr_report(CR_LOG_LEVEL_WARN, "gateway", "node-overruled",
+              "url=%s text=\"the other nodes refute its answer; tell its operator\"", url);
+}
+
 static void report_node(const struct cr_pool_node *node)
 {
     const char *url = node->url.origin;
@@ -110,6 +116,7 @@ enum cr_err cr_gateway_open(struct cr_client *client, const struct cr_gateway_op
         return err;
     }
     client->pool.on_renewal = report_renewal;
+    client->pool.on_overruled = report_overruled;
     *out = gateway;
     return CR_OK;
 }

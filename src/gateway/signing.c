@@ -221,6 +221,7 @@ static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_
     struct cr_tx_builder builder;
     out->bytes = signer->bytes;
     out->has_trace = s->has_trace;
+    out->is_independent = s->file.independent;
     out->id = build(signer, s, s->entry, &builder);
     if (!has_hash(s->entry, "id", &out->id))
         return cr_client_fail(why, CR_ERR_MISMATCH, "the journal has another transaction for it");

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(gateway
-    SOURCES answers.c feeds.c followers.c forward.c gateway.c journal.c signing.c
+    SOURCES answers.c feeds.c followers.c forward.c gateway.c journal.c operations.c signing.c
+        transaction.c
     TESTS callers_test.c feeds_test.c followers_test.c forward_test.c gateway_journal_test.c
     USES base crypto crypto_ossl wire ledger os json store http config api client
     LIBS cr_dep_jansson cr_dep_lmdb)

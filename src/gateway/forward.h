@@ -5,7 +5,7 @@
  *   forward.c    requests become calls
  *   answers.c    calls become answers, and the gateway's own answers
  *   followers.c  requests for events, which wait here and not at the nodes
- *   signing.c    operations that the gateway signs
+ *   signing.c    operations that the gateway signs, with the files of signer.h
  *   journal.c    what it has signed, on disk */
 #ifndef CR_GATEWAY_FORWARD_H
 #define CR_GATEWAY_FORWARD_H

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "store/files.h"
+#include "json/op.h"
 
 enum { FORMAT = 1, SPARE_BYTES = 64 << 20 };
 
@@ -147,4 +148,11 @@ const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash 
     if (error == 0) return text_of(mdb_txn_commit(txn));
     mdb_txn_abort(txn);
     return text_of(error);
+}
+
+bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)
+{
+    struct cr_hash found;
+    return cr_json_read_hex(json_object_get(entry, name), found.bytes, CR_HASH_BYTES) &&
+           cr_hash_equal(&found, hash);
 }

@@ -21,4 +21,6 @@ extern const char cr_journal_race[];
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
                                const json_t *old, const json_t *next);
 
+bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash);
+
 #endif

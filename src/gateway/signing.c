@@ -8,48 +8,14 @@
 
 #include "client/fate.h"
 #include "client/fuel.h"
-#include "client/sign.h"
 #include "client/trace.h"
-#include "gateway/forward.h"
-#include "gateway/journal.h"
+#include "gateway/signer.h"
 #include "os/report.h"
-#include "wire/op_form.h"
-#include "json/tx_file.h"
 
-enum { KEY_BYTES_MAX = 255, GRACE_US = 4 * 1000 * 1000 };
-
-struct cr_gateway_signer {
-    const struct cr_secret_key *key;
-    struct cr_public_key public;
-    struct cr_hash account;
-    struct cr_journal *journal;
-    const char *path;
-    uint8_t bytes[CR_TX_BYTES_MAX];
-};
-
-struct cr_signing {
-    struct cr_hash name;    /* of its entry in the journal */
-    struct cr_hash request; /* of the account and the operations, in their binary form */
-    json_t *root;
-    struct cr_tx_file file;
-    struct cr_client_chain chain;
-    json_t *entry; /* as the journal has it; NULL: none */
-    uint64_t deadline_us;
-    bool has_trace;
-    struct cr_pay pay;
-    json_t *signed_entry;       /* between CR_PAY_SIGN and CR_PAY_STORE */
-    struct cr_delivery_end end; /* the last answer */
-};
+enum { GRACE_US = 4 * 1000 * 1000 };
 
 /* The entry that names the account and the chain of all others. */
 static const struct cr_hash owner_name = {{0}};
-
-static bool has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)
-{
-    struct cr_hash found;
-    return cr_json_read_hex(json_object_get(entry, name), found.bytes, CR_HASH_BYTES) &&
-           cr_hash_equal(&found, hash);
-}
 
 static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
 {
@@ -58,7 +24,7 @@ static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WH
     const char *fault = cr_journal_open(signer->path, &signer->journal);
     if (!fault) fault = cr_journal_find(signer->journal, &owner_name, &owner);
     if (fault) return cr_client_fail(why, CR_ERR_CONFIG, "--journal: %s: %s", signer->path, fault);
-    if (owner && !has_hash(owner, "account", &signer->account)) {
+    if (owner && !cr_journal_has_hash(owner, "account", &signer->account)) {
         err = cr_client_fail(why, CR_ERR_CONFIG,
                              "--journal: %s is that of another account. If that account has this "
                              "key now, add --account %s; otherwise name a new file",
@@ -158,75 +124,7 @@ static void refuse_for_journal(struct cr_forward *forward, const char *fault)
     answer_open(forward, "unavailable", why);
 }
 
-/* ---- the transaction ---- */
-
-static void begin(struct cr_gateway_signer *signer, const struct cr_signing *s,
-                  uint64_t valid_until, struct cr_tx_builder *builder)
-{
-    struct cr_tx fields = {.account = signer->account,
-                           .valid_until_commit = valid_until,
-                           .flags = s->file.independent ? CR_TX_INDEPENDENT : 0};
-    memcpy(fields.chain, s->chain.chain, sizeof fields.chain);
-    memcpy(fields.client_id, s->name.bytes, sizeof fields.client_id);
-    cr_tx_begin(builder, signer->bytes, sizeof signer->bytes, &fields);
-}
-
-/* `fuel` has the amounts that the request leaves out (client/fuel.h). */
-static bool add_operations(const struct cr_gateway_signer *signer, const struct cr_signing *s,
-                           const json_t *fuel, struct cr_tx_builder *builder,
-                           struct cr_tx_file_failure *failure)
-{
-    json_t *fuelled = cr_fuel_is_missing(&s->file) ? cr_fuel_add(&s->file, fuel) : NULL;
-    const struct cr_tx_file file = {fuelled ? fuelled : s->file.operations, s->file.independent};
-    const bool is_added = cr_tx_file_add(&file, &signer->public, builder, failure) == CR_OK;
-    json_decref(fuelled);
-    return is_added;
-}
-
-/* The id follows from the request, and "valid_until" and "fuel" of its entry. So the same
- * transaction can be signed again, also by a new key of the account. */
-static struct cr_hash build(struct cr_gateway_signer *signer, const struct cr_signing *s,
-                            const json_t *entry, struct cr_tx_builder *builder)
-{
-    struct cr_tx_file_failure failure;
-    struct cr_hash id = {{0}};
-    begin(signer, s, cr_client_number(entry, "valid_until"), builder);
-    if (add_operations(signer, s, json_object_get(entry, "fuel"), builder, &failure)) {
-        struct cr_tx_builder ended = *builder;
-        (void)!cr_tx_end(&ended, &id); /* signing reports a failure */
-    }
-    return id;
-}
-
-static uint64_t valid_until_of(const struct cr_signing *s)
-{
-    return cr_min(cr_client_valid_until(&s->chain), INT64_MAX);
-}
-
-/* `fuel` may be NULL. */
-static json_t *new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s, json_t *fuel)
-{
-    struct cr_tx_builder builder;
-    json_t *entry = json_pack("{s:o, s:I, s:O*}", "request", cr_json_id(&s->request), "valid_until",
-                              (json_int_t)valid_until_of(s), "fuel", fuel);
-    const struct cr_hash id = build(signer, s, entry, &builder);
-    if (json_object_set_new(entry, "id", cr_json_id(&id)) == 0) return entry;
-    json_decref(entry);
-    return NULL;
-}
-
-static enum cr_err sign_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
-                              struct cr_parcel *out, char why[CR_WHY_BYTES])
-{
-    struct cr_tx_builder builder;
-    out->bytes = signer->bytes;
-    out->has_trace = s->has_trace;
-    out->is_independent = s->file.independent;
-    out->id = build(signer, s, s->entry, &builder);
-    if (!has_hash(s->entry, "id", &out->id))
-        return cr_client_fail(why, CR_ERR_MISMATCH, "the journal has another transaction for it");
-    return cr_sign_built(signer->key, signer->public.alg, &builder, &out->count, why);
-}
+/* ---- the entry ---- */
 
 /* Takes `next`. Returns the failure, or NULL. */
 static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s, json_t *next)
@@ -248,7 +146,7 @@ static bool read_entry(struct cr_forward *forward)
         refuse_for_journal(forward, fault);
         return false;
     }
-    if (!s->entry || has_hash(s->entry, "request", &s->request)) return true;
+    if (!s->entry || cr_journal_has_hash(s->entry, "request", &s->request)) return true;
     cr_gateway_refuse(forward, 422, "key-reused",
                       "this Idempotency-Key was used for other operations; nothing was done now");
     return false;
@@ -280,8 +178,8 @@ static void advance(struct cr_forward *forward);
 static void sign_anew(struct cr_forward *forward, json_t *fuel)
 {
     struct cr_signing *s = forward->signing;
-    s->signed_entry = new_entry(forward->gateway->signer, s, fuel);
-    s->pay.entry = (struct cr_pay_entry){.exists = true, .valid_until = valid_until_of(s)};
+    s->signed_entry = cr_signing_new_entry(forward->gateway->signer, s, fuel);
+    s->pay.entry = (struct cr_pay_entry){.exists = true, .valid_until = cr_signing_valid_until(s)};
     advance(forward);
 }
 
@@ -344,7 +242,7 @@ static void ask_for_dry_run(struct cr_forward *forward)
     struct cr_tx_builder builder;
     struct cr_question question;
     char why[CR_WHY_BYTES];
-    begin(signer, s, valid_until_of(s), &builder);
+    cr_signing_begin(signer, s, cr_signing_valid_until(s), &builder);
     if (cr_fuel_question(&s->file, &signer->public, &builder, &question, why) == CR_OK)
         cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_dry_run);
     else
@@ -386,7 +284,7 @@ static void send_entry(struct cr_forward *forward)
     struct cr_signing *s = forward->signing;
     struct cr_parcel parcel;
     char why[CR_WHY_BYTES];
-    if (sign_entry(forward->gateway->signer, s, &parcel, why) != CR_OK) {
+    if (cr_signing_sign(forward->gateway->signer, s, &parcel, why) != CR_OK) {
         answer_open(forward, "unavailable", why);
         return;
     }
@@ -493,85 +391,6 @@ static void take_status(struct cr_forward *forward)
 
 /* ---- the request ---- */
 
-static bool find_no_account(const char *word, struct cr_hash *out)
-{
-    (void)word;
-    (void)out;
-    return false;
-}
-
-/* A caller must not get a power that outlasts its token. A contract can grant one, so the operator
- * chooses the contracts. Returns why the operation is not signed, or NULL. */
-static const char *find_objection(const struct cr_gateway_options *options, const struct cr_op *op)
-{
-    if (op->type == CR_OP_CALL) {
-        for (uint32_t i = 0; i < options->contracts_count; i++)
-            if (cr_hash_equal(&options->contracts[i], &op->to)) return NULL;
-        return options->calls_any ? NULL
-                                  : "this gateway calls only the contracts of its --contract";
-    }
-    if (op->type == CR_OP_CODE || op->type == CR_OP_DEPLOY)
-        return options->calls_any ? NULL : "a gateway deploys only with --contract any";
-    return cr_op_has(op->type, CR_TRAIT_GATEWAY_SIGNS)
-               ? NULL
-               : "a gateway signs only register, transfer, put, delete, check and give, "
-                 "and with --contract also call, code and deploy";
-}
-
-/* False: the request is answered. */
-static bool read_operations(struct cr_forward *forward)
-{
-    struct cr_gateway_signer *signer = forward->gateway->signer;
-    struct cr_signing *s = forward->signing;
-    struct cr_tx_file_failure failure;
-    struct cr_tx_builder builder;
-    struct cr_tx tx;
-    struct cr_op op;
-    s->root = cr_tx_file_parse(forward->body ? (const char *)forward->body : "",
-                               forward->body_count, find_no_account, &failure);
-    bool is_valid = s->root && cr_tx_file_read(s->root, &s->file, &failure) == CR_OK;
-    cr_tx_begin(&builder, signer->bytes, sizeof signer->bytes - CR_SIG_BYTES_MAX - 3,
-                &(struct cr_tx){.account = signer->account,
-                                .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
-    is_valid = is_valid && add_operations(signer, s, NULL, &builder, &failure);
-    if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
-                     cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))
-        is_valid = cr_json_refuse(failure.text, "these operations do not make a transaction");
-    if (!is_valid) {
-        cr_gateway_refuse(forward, 400, "malformed", failure.text);
-        return false;
-    }
-    if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
-        forward->warning = "two operations put the same key; only the later value is kept";
-    s->has_trace = tx.has_trace;
-    if (cr_fuel_is_missing(&s->file)) /* that is another request than one with the fuel 0 */
-        s->request = cr_hash_of(s->request.bytes, sizeof s->request.bytes);
-    const char *objection = NULL;
-    for (size_t position = 0; !objection && cr_tx_op_next(&tx, &position, &op);)
-        objection = find_objection(&forward->gateway->options, &op);
-    if (objection) cr_gateway_refuse(forward, 403, "forbidden", objection);
-    return !objection;
-}
-
-/* The draft of the IETF puts it in quotes, and most programs do not. False: it is not valid. */
-static bool read_name(const struct cr_http_head *head, struct cr_hash *out)
-{
-    const char *key = NULL;
-    for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);) {
-        if (strcasecmp(field.name, "Idempotency-Key") != 0) continue;
-        if (key) return false;
-        key = field.value;
-    }
-    size_t count = key ? strlen(key) : 0;
-    if (count >= 2 && key[0] == '"' && key[count - 1] == '"') {
-        key++;
-        count -= 2;
-    }
-    if (count == 0 || count > KEY_BYTES_MAX) return false;
-    *out = cr_hash_of(key, count);
-    return true;
-}
-
 void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
 {
     struct cr_client *client = forward->gateway->client;
@@ -583,10 +402,10 @@ void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
         cr_gateway_refuse(forward, 415, "media-type", "Content-Type must be application/json");
     } else if (cr_http_head_find(&forward->stream->head, "Content-Encoding")) {
         cr_gateway_refuse(forward, 415, "media-type", "send the body without Content-Encoding");
-    } else if (!read_name(&forward->stream->head, &s->name)) {
+    } else if (!cr_signing_read_name(&forward->stream->head, &s->name)) {
         cr_gateway_refuse(forward, 400, "malformed",
                           "send one header Idempotency-Key with 1 to 255 bytes, such as a UUID");
-    } else if (read_operations(forward) && read_entry(forward)) {
+    } else if (cr_signing_read_operations(forward) && read_entry(forward)) {
         s->deadline_us = client->pool.loop.now_us + wait_us + GRACE_US;
         cr_gateway_await(forward, cr_ask(client, &cr_status_question), take_status);
     }

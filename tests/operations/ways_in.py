@@ -41,7 +41,7 @@ def gateway(op):
     return request(os.environ["GATEWAY"] + "/v1/transactions", sign_offline(op).read_bytes())["id"]
 
 
-@way(WAYS, "src/gateway/signing.c")
+@way(WAYS, "src/gateway/operations.c", "src/gateway/transaction.c")
 def gateway_with_a_key(op):
     headers = {"Authorization": "Bearer " + Path("token").read_text().strip(), "Idempotency-Key": os.urandom(8).hex()}
     answer = request(os.environ["SIGNING_GATEWAY"] + "/v1/operations", json.dumps(for_file(op)).encode(), more=headers)

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* operations.c: what a caller asks to have signed, and whether it may. */
+#include <string.h>
+#include <strings.h>
+
+#include "client/fuel.h"
+#include "gateway/signer.h"
+#include "wire/op_form.h"
+
+enum { KEY_BYTES_MAX = 255 };
+
+static bool find_no_account(const char *word, struct cr_hash *out)
+{
+    (void)word;
+    (void)out;
+    return false;
+}
+
+/* A caller must not get a power that outlasts its token. A contract can grant one, so the operator
+ * chooses the contracts. Returns why the operation is not signed, or NULL. */
+static const char *find_objection(const struct cr_gateway_options *options, const struct cr_op *op)
+{
+    if (op->type == CR_OP_CALL) {
+        for (uint32_t i = 0; i < options->contracts_count; i++)
+            if (cr_hash_equal(&options->contracts[i], &op->to)) return NULL;
+        return options->calls_any ? NULL
+                                  : "this gateway calls only the contracts of its --contract";
+    }
+    if (op->type == CR_OP_CODE || op->type == CR_OP_DEPLOY)
+        return options->calls_any ? NULL : "a gateway deploys only with --contract any";
+    return cr_op_has(op->type, CR_TRAIT_GATEWAY_SIGNS)
+               ? NULL
+               : "a gateway signs only register, transfer, put, delete, check and give, "
+                 "and with --contract also call, code and deploy";
+}
+
+bool cr_signing_read_operations(struct cr_forward *forward)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    struct cr_signing *s = forward->signing;
+    struct cr_tx_file_failure failure;
+    struct cr_tx_builder builder;
+    struct cr_tx tx;
+    struct cr_op op;
+    s->root = cr_tx_file_parse(forward->body ? (const char *)forward->body : "",
+                               forward->body_count, find_no_account, &failure);
+    bool is_valid = s->root && cr_tx_file_read(s->root, &s->file, &failure) == CR_OK;
+    cr_tx_begin(&builder, signer->bytes, sizeof signer->bytes - CR_SIG_BYTES_MAX - 3,
+                &(struct cr_tx){.account = signer->account,
+                                .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
+    is_valid = is_valid && cr_signing_add_operations(signer, s, NULL, &builder, &failure);
+    if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
+                     cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))
+        is_valid = cr_json_refuse(failure.text, "these operations do not make a transaction");
+    if (!is_valid) {
+        cr_gateway_refuse(forward, 400, "malformed", failure.text);
+        return false;
+    }
+    if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
+        forward->warning = "two operations put the same key; only the later value is kept";
+    s->has_trace = tx.has_trace;
+    if (cr_fuel_is_missing(&s->file)) /* that is another request than one with the fuel 0 */
+        s->request = cr_hash_of(s->request.bytes, sizeof s->request.bytes);
+    const char *objection = NULL;
+    for (size_t position = 0; !objection && cr_tx_op_next(&tx, &position, &op);)
+        objection = find_objection(&forward->gateway->options, &op);
+    if (objection) cr_gateway_refuse(forward, 403, "forbidden", objection);
+    return !objection;
+}
+
+/* The draft of the IETF puts it in quotes, and most programs do not. */
+bool cr_signing_read_name(const struct cr_http_head *head, struct cr_hash *out)
+{
+    const char *key = NULL;
+    for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);) {
+        if (strcasecmp(field.name, "Idempotency-Key") != 0) continue;
+        if (key) return false;
+        key = field.value;
+    }
+    size_t count = key ? strlen(key) : 0;
+    if (count >= 2 && key[0] == '"' && key[count - 1] == '"') {
+        key++;
+        count -= 2;
+    }
+    if (count == 0 || count > KEY_BYTES_MAX) return false;
+    *out = cr_hash_of(key, count);
+    return true;
+}

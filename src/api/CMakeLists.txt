@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(api
-    SOURCES access.c answer.c api.c dry_run.c shares.c moment.c news.c params.c prefer.c reader.c refusals.c search.c serve.c text.c
+    SOURCES access.c answer.c api.c dry_run.c shares.c moment.c news.c paging.c params.c prefer.c reader.c refusals.c search.c serve.c text.c
         tokens.c upload.c wait.c work.c
         routes/account_txs.c routes/accounts.c routes/committees.c routes/contracts.c routes/epochs.c routes/groups.c routes/history.c
         routes/ids.c routes/latest.c routes/may_stop.c

@@ -208,6 +208,8 @@ enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_pro
         json_pack("{s:s, s:s, s:i, s:o, s:s}", "type", type, "title", problem->title, "status",
                   (int)problem->status, "detail", detail_json(text), "outcome", problem->outcome);
     if (json && problem->id) json_object_set_new(json, "id", cr_json_id(problem->id));
+    if (json && problem->first_commit > 0)
+        json_object_set_new(json, "first_commit", cr_json_number(problem->first_commit));
     if (json && problem->gap) json_object_set(json, "gap", problem->gap);
     if (json && problem->extra_name) {
         json_object_set_new(json, problem->extra_name,

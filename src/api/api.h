@@ -155,12 +155,6 @@ struct cr_submission {
 struct cr_roll_call; /* peer/roll_call.h */
 struct cr_text;      /* api/text.h */
 
-/* An offence that is recorded on the chain. */
-struct cr_api_offence {
-    const char *validator; /* its name; static */
-    struct cr_entry_offence offence;
-};
-
 /* Every result is a type of problem, and the interface has fewer than 32 of its own. */
 enum { CR_API_PROBLEMS_MAX = CR_RESULTS_END + 32 };
 
@@ -193,7 +187,7 @@ struct cr_api_backend {
     bool (*pending)(void *context, const struct cr_hash *id);
     void (*metrics)(void *context, const struct cr_api_figures *api, struct cr_text *out);
     /* Fills in up to CR_VALIDATORS_MAX offences, sorted by author; returns how many. */
-    uint32_t (*offences)(void *context, struct cr_api_offence *out);
+    uint32_t (*offences)(void *context, struct cr_entry_offence *out);
     void (*activity)(void *context, struct cr_node_activity *out);
     /* Copies the last roll call if it began at `since_us` or later. Otherwise it has one made, and
      * returns false; CR_NEWS_ROLL_CALL follows. */

@@ -10,7 +10,7 @@ enum { WAITING_MOST = CONNECTIONS - CONNECTIONS / 4, CLIENTS = 3 * CONNECTIONS }
 static sem_t begun, may_go_on;
 
 /* Blocks until released; each call then releases the next. */
-static uint32_t offences(void *context, struct cr_api_offence *out)
+static uint32_t offences(void *context, struct cr_entry_offence *out)
 {
     (void)context;
     (void)out;

@@ -63,6 +63,7 @@ struct cr_request {
     struct cr_submitted *submitted; /* waiter.entries_count of them */
     /* routes that are served in several turns (news.c) */
     void *progress; /* from malloc */
+    struct cr_paging *paging;
     bool is_listening, is_follower, is_streaming;
     struct cr_waiter listener;
     struct cr_wait_entry news;
@@ -203,8 +204,9 @@ struct cr_problem {
     unsigned retry_after;
     const char *extra_name, *extra_value; /* one more member, or NULL */
     uint64_t extra_number;                /* its value, if extra_value is NULL */
-    const char *allow;                    /* with 405: the methods of the path */
-    json_t *gap;                          /* with 410: cr_gap_json, borrowed; or NULL */
+    uint64_t first_commit; /* of a history that may be too short for the answer; 0: none */
+    const char *allow;     /* with 405: the methods of the path */
+    json_t *gap;           /* with 410: cr_gap_json, borrowed; or NULL */
 };
 enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
                                  const char *detail, ...) __attribute__((format(printf, 3, 4)));

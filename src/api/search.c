@@ -8,10 +8,6 @@
 #include "wire/applied.h"
 #include "wire/payload.h"
 
-enum {
-    ANSWER_BYTES = 1024 * 1024,
-};
-
 static enum cr_served refuse_unindexed(struct cr_request *request)
 {
     const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
@@ -41,12 +37,14 @@ static enum cr_served refuse_late(struct cr_request *request, uint64_t newest)
 static enum cr_err begin(struct cr_search *search)
 {
     const struct cr_api_backend *backend = &search->request->api->config.backend;
-    struct cr_ledger_head head;
+    struct cr_ledger_head head = {0};
     enum cr_err err = cr_state_reader_open(backend->state, &search->reader);
     if (err == CR_OK) err = cr_state_reader_begin(search->reader);
     if (err != CR_OK) return err;
-    if (cr_state_reader_head(search->reader, &head)) search->newest = head.index;
-    err = cr_index_begin(backend->index, search->newest, &search->index);
+    (void)cr_state_reader_head(search->reader, &head); /* else there is no commit yet */
+    if (!cr_moment_enter(search->request, search->reader)) return CR_ERR_NOT_FOUND;
+    search->newest = search->request->moment.commit;
+    err = cr_index_begin(backend->index, head.index, &search->index);
     if (err != CR_OK) return err;
     /* From here on the search loses no rows. */
     search->floor = cr_max(cr_request_floor(search->request), cr_index_floor(search->index));
@@ -54,7 +52,7 @@ static enum cr_err begin(struct cr_search *search)
     search->first_commit = search->floor + 1;
     search->cursor.history = backend->history;
     /* The index may have been made from a state that is newer than this snapshot. */
-    return search->complete_from <= search->newest ? CR_OK : CR_ERR_BUSY;
+    return search->complete_from <= head.index ? CR_OK : CR_ERR_BUSY;
 }
 
 struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result)
@@ -69,9 +67,9 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
     memset(search, 0, offsetof(struct cr_search, record));
     search->request = request;
     const enum cr_err err = begin(search);
-    search->time = cr_page_time_begin();
+    if (request->paging) cr_paging_begin_turn(request->paging);
     if (err == CR_OK) return search;
-    if (err == CR_ERR_BUSY) *result = refuse_late(request, search->newest);
+    if (err == CR_ERR_BUSY) *result = refuse_late(request, cr_request_span(request).newest);
     cr_search_close(search);
     return NULL;
 }
@@ -84,18 +82,11 @@ void cr_search_close(struct cr_search *search)
     free(search);
 }
 
-bool cr_search_add(struct cr_search *search, json_t *list, json_t *item)
-{
-    search->bytes += cr_json_size(item) + 1;
-    json_array_append_new(list, item);
-    return search->bytes < ANSWER_BYTES && cr_page_time_step(&search->time);
-}
-
-enum cr_served cr_search_answer(struct cr_search *search, json_t *page)
+enum cr_served cr_search_answer(struct cr_search *search, const char *name, json_t *frame)
 {
     if (search->floor > 0)
-        json_object_set_new(page, "first_commit", json_integer((json_int_t)search->floor + 1));
-    return cr_answer_json(search->request, CR_HTTP_OK, page);
+        json_object_set_new(frame, "first_commit", json_integer((json_int_t)search->floor + 1));
+    return cr_paging_answer(search->request, name, frame);
 }
 
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
@@ -258,18 +249,4 @@ bool cr_search_write(struct cr_search *search, const uint8_t *key, uint32_t key_
     if (!search->is_earlier)
         search->floor = cr_max(search->floor, cr_request_floor(search->request));
     return false;
-}
-
-enum cr_served cr_search_too_early(struct cr_search *search, uint64_t commit)
-{
-    const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
-                                       .label = "no-such-commit",
-                                       .title = "Not found",
-                                       .outcome = "unknown",
-                                       .extra_name = "commit_index",
-                                       .extra_number = search->newest};
-    return cr_answer_problem(search->request, &problem,
-                             "commit %" PRIu64 " is not executed here yet, the newest is %" PRIu64
-                             "; ask another node, or later",
-                             commit, search->newest);
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* search.h: a request that searches the index (store/index/index.h) in a snapshot of the state, and
- * reads contents from the log or the history. It has limits of its own: other requests must not
- * wait for it. */
+ * reads contents from the log or the history. A search lasts for one turn. */
 #ifndef CR_API_SEARCH_H
 #define CR_API_SEARCH_H
 
-#include "api/page_time.h"
+#include "api/paging.h"
 #include "api/request.h"
 #include "store/index/index.h"
 #include "wire/op_form.h"
@@ -14,14 +13,12 @@ struct cr_search {
     struct cr_request *request;
     struct cr_state_reader *reader;
     struct cr_index_search *index;
-    uint64_t newest;        /* last executed commit of the snapshot */
+    uint64_t newest;        /* the commit of the answer */
     uint64_t floor;         /* contents up to this commit are gone */
     uint64_t complete_from; /* from this commit on it is known which records there were */
     uint64_t first_commit;  /* from which on the node has no gap */
     bool is_earlier;        /* `index`, `floor` and `complete_from` are those before a gap */
-    size_t bytes;           /* of the items so far */
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
-    struct cr_page_time time;
     struct cr_history_cursor cursor;
     struct cr_vertex vertex;
     uint8_t record[CR_VERTEX_BYTES_MAX]; /* not cleared from here on */
@@ -47,9 +44,6 @@ struct cr_index_search *cr_search_before_gap(struct cr_search *search, uint64_t 
 /* 410, because commits up to `commit` are needed. */
 enum cr_served cr_search_pruned(struct cr_search *search, uint64_t commit);
 
-/* Adds an item to a list. False: the answer is long enough, or took long enough. */
-bool cr_search_add(struct cr_search *search, json_t *list, json_t *item);
-
 /* Reads the operation that wrote the value of a version, valid until the next call on this search.
  * False: it cannot be read, or the version is not above `floor`, which may have risen.
  * */
@@ -59,9 +53,7 @@ json_t *cr_search_time_json(struct cr_search *search, uint64_t commit); /* NULL:
 /* Whether the snapshot of the state has this version. */
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                        const struct cr_version *version, struct cr_record *out);
-/* Answers with a page of a history, and says where that begins if it is pruned. */
-enum cr_served cr_search_answer(struct cr_search *search, json_t *page);
-/* Answers a request for a commit that this node has not executed yet. */
-enum cr_served cr_search_too_early(struct cr_search *search, uint64_t commit);
+/* Like cr_paging_answer. It also says where the history begins, if that is pruned. */
+enum cr_served cr_search_answer(struct cr_search *search, const char *name, json_t *frame);
 
 #endif

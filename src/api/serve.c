@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/paging.h"
 #include "api/request.h"
 #include "api/routes/accounts.h"
 #include "api/routes/groups.h"
@@ -47,7 +48,7 @@ static const struct route {
     {"GET", "/v1/proofs/", true, true, SHORT, CR_REACH_NONE, cr_serve_proof},
     {"GET", "/v1/history/", true, true, LONG, CR_REACH_ANY, cr_serve_history},
     {"GET", "/v1/commits", false, true, LONG, CR_REACH_ANY, cr_serve_commits},
-    {"GET", "/v1/events", false, false, EVENTS, CR_REACH_NONE, cr_serve_events},
+    {"GET", "/v1/events", false, false, EVENTS, CR_REACH_ANY, cr_serve_events},
     {"GET", "/v1/receipts/", true, true, LONG, CR_REACH_NONE, cr_serve_record_receipt},
     {"GET", "/v1/cosigners", false, true, LONG, CR_REACH_NONE, cr_serve_cosigners},
     {"GET", "/v1/committees", false, true, LONG, CR_REACH_NONE, cr_serve_committees},
@@ -324,6 +325,7 @@ void cr_request_free(struct cr_request *request)
     cr_request_leave(request);
     cr_request_stop_listening(request);
     request->api->followers -= request->is_follower;
+    cr_paging_free(request);
     free(request->progress);
     free(request->answer.body);
     free(request->waiter.entries);

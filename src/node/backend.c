@@ -284,15 +284,12 @@ static bool pending(void *context, const struct cr_hash *id)
     return cr_mempool_find(node->mempool, id, &carried);
 }
 
-static uint32_t offences(void *context, struct cr_api_offence *out)
+static uint32_t offences(void *context, struct cr_entry_offence *out)
 {
     struct cr_node *node = context;
     pthread_mutex_lock(&node->status_lock);
     const uint32_t count = node->figures.offences_count;
-    for (uint32_t i = 0; i < count; i++) {
-        out[i].offence = node->figures.offences[i];
-        out[i].validator = cr_node_seat_name(node, node->figures.offences[i].author);
-    }
+    memcpy(out, node->figures.offences, count * sizeof *out);
     pthread_mutex_unlock(&node->status_lock);
     return count;
 }

@@ -8,7 +8,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "api/page_time.h"
+#include "api/paging.h"
 #include "api/server/server.h"
 #include "node/node_internal.h"
 #include "store/history/history_internal.h"
@@ -305,6 +305,8 @@ static void a_forgotten_payment_is_never_expired(void **state)
     submit(&unpaid, "'result':'expired','outcome':'definite'");
     submit(&known, "'state':'final'");
     get(with_id("/v1/transactions/", paid.id, ""), "'outcome':'unknown'");
+    has("'first_commit':4");
+    get(with_id("/v1/ids/", paid.id, ""), "'first_commit':4");
     order(&paid);
     order(&unpaid);
     submit(&paid, unknown);
@@ -494,7 +496,7 @@ static void the_status_needs_no_row(void **state)
     start();
     get("/v1/node/status", with_id("'commit_digest':'", world_head(world)->commit_digest, "'"));
     has("'first_commit':2");
-    get("/v1/commits", "{'commits':[]}");
+    get("/v1/commits", "{'commits':[],'first_commit':2}");
 }
 
 static void a_search_wakes_the_builder(void **state)
@@ -858,17 +860,19 @@ static void an_account_lists_details_on_request(void **state)
     get(with_id("/v1/accounts/", tx.account, "/transactions?details=1"), "'amount':5");
 }
 
-/* The time of each kind of page is up after its first item. */
-static void a_stall_does_not_cut_a_short_list(void **state)
+/* The first turn of each kind of page is over after its first item. */
+static void a_stall_does_not_change_a_page(void **state)
 {
-    const char *const lists[][2] = {
-        {"/v1/history/a", "'version':"},
-        {"/v1/state?prefix=b&at=17", "'key':"},
-        {"/v1/transactions/latest", "'commit_index':"},
-        {with_id("/v1/accounts/", test_account(0), "/transactions?details=1"), "'state':"},
-    };
+    static char quick[sizeof answer];
+    const char *const lists[] = {
+        "/v1/history/a",
+        "/v1/state?prefix=b&at=17",
+        "/v1/transactions/latest",
+        "/v1/transactions/latest?limit=17",
+        "/v1/events?after=0&limit=17",
+        with_id("/v1/accounts/", test_account(0), "/transactions?details=1")};
     (void)state;
-    for (uint32_t i = 0; i <= CR_PAGE_STEPS_MIN; i++) {
+    for (uint32_t i = 0; i <= CR_TURN_STEPS_MIN; i++) {
         tx_begin(world, 0, 0);
         tx_put(world, "a", "value");
         tx_put(world, (const char[]){'b', (char)('a' + i), 0}, "value");
@@ -878,13 +882,59 @@ static void a_stall_does_not_cut_a_short_list(void **state)
     write_record("ba", "changed, so that the old value is read from the log");
     wait_for_index();
     for (uint32_t i = 0; i < CR_COUNT_OF(lists); i++) {
-        uint32_t items = 0;
+        snprintf(quick, sizeof quick, "%s", call(lists[i], NULL, 0));
+        has("'timestamp_ms':7017");
         stalls = true;
-        get(lists[i][0], "'next':'");
-        for (const char *at = answer; (at = strstr(at, lists[i][1])) != NULL; at++)
-            items++;
-        assert_int_equal(items, CR_PAGE_STEPS_MIN);
+        assert_string_equal(call(lists[i], NULL, 0), quick);
+        assert_false(stalls);
     }
+}
+
+/* Each route is read after commit 1, and again with `at` after later commits: from the log, and from the history. */
+static void later_commits_do_not_change_an_answer(void **state)
+{
+    static char paths[11][128] = {"/v1/history/a?limit=9",      "/v1/history/b?limit=9",
+                                  "/v1/state?limit=2",          "/v1/transactions/latest?limit=9",
+                                  "/v1/events?after=0&limit=9", "/v1/commits?from=2"};
+    static char before[CR_COUNT_OF(paths)][1024];
+    const struct payment later = sign_payment(9);
+    (void)state;
+    snprintf(paths[6], sizeof *paths, "%.127s", with_id("/v1/transactions/", later.id, "?time=1"));
+    snprintf(paths[7], sizeof *paths, "%.127s",
+             with_id("/v1/transactions/", later.id, "/contents?time=1"));
+    snprintf(paths[8], sizeof *paths, "%.127s", with_id("/v1/ids/", later.id, "?time=1"));
+    snprintf(paths[9], sizeof *paths, "%.127s", with_id("/v1/ids/", test_account(1), "?time=1"));
+    snprintf(paths[10], sizeof *paths, "%.127s",
+             with_id("/v1/accounts/", test_account(0), "/transactions?details=1"));
+    write_record("a", "1");
+    for (uint32_t i = 0; i < CR_COUNT_OF(paths); i++) {
+        snprintf(before[i], sizeof *before, "%s", call(paths[i], NULL, 0));
+        has("Creto-Commit: 1\r");
+    }
+    order(&later);
+    write_record("a", "3");
+    write_record("b", "4");
+    for (uint32_t turn = 0; turn < 2; turn++) {
+        for (uint32_t i = 0; i < CR_COUNT_OF(paths); i++) {
+            char path[160];
+            snprintf(path, sizeof path, "%.127s&at=1", paths[i]);
+            assert_string_equal(call(path, NULL, 0), before[i]);
+            has("Creto-Commit: 1\r");
+            assert_string_not_equal(call(paths[i], NULL, 0), before[i]);
+        }
+        assert_int_equal(call("/v1/transactions/query?at=1", &later.id, CR_HASH_BYTES)[0], 0);
+        assert_int_equal(call("/v1/transactions/query?at=2", &later.id, CR_HASH_BYTES)[0], 2);
+        assert_string_equal(list_latest("limit=1&at=3"), "3.0 2.0 1.0 ");
+        get("/v1/state?cursor=3...", "Creto-Commit: 3\r");
+        if (turn > 0) break;
+        save_history();
+        prune();
+        stop();
+        start();
+        while (cr_history_check(node.history, node.submit_reader, UINT64_MAX, &failure) == CR_OK)
+            continue;
+    }
+    get("/v1/events?at=1", "malformed");
 }
 
 /* Odd and even numbers of digits; rows in memory, in runs, and those of the history. */
@@ -952,7 +1002,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_latest_transactions_come_newest_first, begin, end),
         cmocka_unit_test_setup_teardown(the_latest_transactions_end_at_the_floor, begin, end),
         cmocka_unit_test_setup_teardown(an_account_lists_details_on_request, begin, end),
-        cmocka_unit_test_setup_teardown(a_stall_does_not_cut_a_short_list, begin, end),
+        cmocka_unit_test_setup_teardown(a_stall_does_not_change_a_page, begin, end),
+        cmocka_unit_test_setup_teardown(later_commits_do_not_change_an_answer, begin, end),
         cmocka_unit_test_setup_teardown(first_digits_find_an_id, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

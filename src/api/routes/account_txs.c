@@ -52,43 +52,42 @@ static bool move_to_cursor(struct cr_search *search, struct cr_place before)
             cr_search_move_to(search, before.commit - 1));
 }
 
-/* The list is newest first, and continues before the place `before`. */
-static enum cr_served answer_txs(struct cr_search *search, struct cr_replay *replay,
-                                 const struct cr_hash *account, struct cr_place before,
-                                 uint64_t limit)
+/* The list is newest first, and continues before the place `before`. CR_ERR_NOT_FOUND: it has ended. */
+static enum cr_err fill_page(struct cr_search *search, struct cr_replay *replay,
+                             const struct cr_hash *account, struct cr_place *before)
 {
-    json_t *list = json_array();
-    struct cr_account_tx tx = {.commit = before.commit, .position = before.position};
-    if (before.commit > search->newest) tx = (struct cr_account_tx){.commit = search->newest + 1};
-    enum cr_err err = CR_OK;
-    bool more = true;
-    while (err == CR_OK && more && json_array_size(list) < limit) {
-        const bool first = tx.position == 0; /* first in its commit */
-        if (first && tx.commit == 0) err = CR_ERR_NOT_FOUND;
-        if (err == CR_OK)
-            err = cr_index_account_tx(search->index, account, tx.commit - first,
-                                      first ? CR_POSITION_MAX : tx.position - 1, &tx);
-        if (err == CR_OK && tx.commit <= search->floor) err = CR_ERR_NOT_FOUND;
-        if (err != CR_OK) break;
-        more = cr_search_add(search, list, tx_json(search, replay, &tx));
-    }
-    json_t *json = json_pack("{s:o}", "transactions", list);
-    if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
-        json_decref(json);
-        return CR_NOT_SERVED;
-    }
-    if (err == CR_OK) {
-        char next[48];
-        (void)snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu32, tx.commit, tx.position);
-        json_object_set_new(json, "next", json_string(next));
-    } else {
-        add_gap(search, account, json);
-    }
-    return cr_search_answer(search, json);
+    struct cr_paging *paging = search->request->paging;
+    do {
+        struct cr_account_tx tx;
+        const bool first = before->position == 0; /* first in its commit */
+        if (first && before->commit == 0) return CR_ERR_NOT_FOUND;
+        const enum cr_err err =
+            cr_index_account_tx(search->index, account, before->commit - first,
+                                first ? CR_POSITION_MAX : before->position - 1, &tx);
+        if (err != CR_OK) return err;
+        if (tx.commit <= search->floor) return CR_ERR_NOT_FOUND;
+        cr_paging_add(paging, tx_json(search, replay, &tx));
+        if (replay) paging->skipped += tx.position; /* a commit is read from its beginning */
+        *before = (struct cr_place){tx.commit, tx.position};
+    } while (cr_paging_step(paging));
+    return CR_OK;
+}
+
+static enum cr_served answer_txs(struct cr_search *search, struct cr_replay *replay,
+                                 const struct cr_hash *account, struct cr_place before)
+{
+    const enum cr_err err = fill_page(search, replay, account, &before);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND) return CR_NOT_SERVED;
+    if (cr_paging_yield(search->request, &before)) return CR_SERVED;
+    json_t *next =
+        err == CR_OK ? json_sprintf("%" PRIu64 ".%" PRIu32, before.commit, before.position) : NULL;
+    json_t *frame = json_pack("{s:[], s:o*}", "transactions", "next", next);
+    if (err != CR_OK) add_gap(search, account, frame);
+    return cr_search_answer(search, "transactions", frame);
 }
 
 static enum cr_served answer_details(struct cr_search *search, const struct cr_hash *account,
-                                     struct cr_place before, uint64_t limit)
+                                     struct cr_place before)
 {
     const struct cr_api_backend *backend = &search->request->api->config.backend;
     struct cr_replay *replay = calloc(1, sizeof *replay);
@@ -96,7 +95,7 @@ static enum cr_served answer_details(struct cr_search *search, const struct cr_h
     replay->cursor.history = backend->history;
     replay->walk.log = backend->log;
     replay->walk.reader = search->reader;
-    const enum cr_served result = answer_txs(search, replay, account, before, limit);
+    const enum cr_served result = answer_txs(search, replay, account, before);
     cr_history_cursor_close(&replay->cursor);
     free(replay);
     return result;
@@ -119,16 +118,19 @@ enum cr_served cr_serve_account_txs(struct cr_request *request)
                                    "the parameters are 'limit', from 1 to 1000, 'details', 0 "
                                    "or 1, and 'cursor', which is the 'next' of an answer");
     }
+    if (cursor->text && !request->moment.has_at &&
+        !cr_moment_await(request, before.commit, &result))
+        return result;
+    if (!cr_paging_begin(request, limit, &before, sizeof before)) return CR_NOT_SERVED;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
-    if (cursor->text != NULL && before.commit > search->newest)
-        result = cr_search_too_early(search, before.commit); /* this node may miss older ones too */
-    else if (!move_to_cursor(search, before))
+    if (before.commit > search->newest) before = (struct cr_place){search->newest + 1, 0};
+    if (!move_to_cursor(search, before))
         result = cr_answer_pruned(request, search->floor + 1);
     else if (with_details)
-        result = answer_details(search, &account, before, limit);
+        result = answer_details(search, &account, before);
     else
-        result = answer_txs(search, NULL, &account, before, limit);
+        result = answer_txs(search, NULL, &account, before);
     cr_search_close(search);
     return result;
 }

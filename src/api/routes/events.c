@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "api/request.h"
+#include "api/paging.h"
 #include "api/routes/event_filter.h"
 #include "ledger/epochs/eras.h"
 #include "os/clock.h"
@@ -25,11 +25,12 @@ struct turn {
     struct follower *follower;
     struct cr_replay *replay;
     bool has_failed, is_behind;
+    bool goes_on; /* with the page of the last turn */
     uint64_t era;
-    uint64_t next_era; /* after that of the client; 0: it is not of an earlier one */
-    size_t bytes;
-    char *part;   /* of a stream */
-    json_t *list; /* of a page */
+    uint64_t next_era;      /* after that of the client; 0: it is not of an earlier one */
+    char *part;             /* of a stream */
+    size_t bytes;           /* of that part */
+    struct cr_paging *page; /* NULL: it is a stream */
 };
 
 static const char *id_of(const struct turn *t, struct cr_place place, char out[CR_EVENT_ID_BYTES])
@@ -107,11 +108,8 @@ static bool add_to_part(struct turn *t, const char *id, const char *type, const 
 
 static bool add_to_page(struct turn *t, const char *id, const char *type, json_t *data)
 {
-    if (json_array_size(t->list) == t->follower->filter.limit || t->bytes >= CR_BODY_BYTES_MAX)
-        return false;
-    json_array_append_new(t->list,
-                          json_pack("{s:s, s:s, s:O}", "id", id, "event", type, "data", data));
-    t->bytes += cr_json_size(data);
+    if (cr_paging_is_full(t->page)) return false;
+    cr_paging_add(t->page, json_pack("{s:s, s:s, s:O}", "id", id, "event", type, "data", data));
     return true;
 }
 
@@ -119,8 +117,9 @@ static bool add_to_page(struct turn *t, const char *id, const char *type, json_t
 static bool pass(struct turn *t, struct cr_place place, const char *type, json_t *data)
 {
     char id[CR_EVENT_ID_BYTES];
-    const bool fits = !data || (t->list ? add_to_page(t, id_of(t, place, id), type, data)
+    const bool fits = !data || (t->page ? add_to_page(t, id_of(t, place, id), type, data)
                                         : add_to_part(t, id_of(t, place, id), type, data));
+    if (t->page && !data) t->page->skipped++;
     json_decref(data);
     if (fits) t->follower->filter.after = place;
     return fits;
@@ -159,6 +158,11 @@ static bool pass_item(void *context, const struct cr_history_item *item)
                 is_wanted ? cr_executed_json(item) : NULL);
 }
 
+static bool has_skipped_enough(const struct turn *t)
+{
+    return t->page && t->page->skipped >= CR_PAGE_SKIPPED_MAX;
+}
+
 /* False: the next commit cannot be read. */
 static bool read_events(struct turn *t)
 {
@@ -171,22 +175,24 @@ static bool read_events(struct turn *t)
     t->replay = cr_read_replay(t->request);
     (void)cr_state_reader_head(t->request->reader, &head);
     t->era = cr_era_start(head.epoch.number);
-    if (!filter->has_after) filter->after = (struct cr_place){head.index, CR_POSITION_LAST};
+    uint64_t last = t->request->moment.commit;
+    if (!filter->has_after) filter->after = (struct cr_place){last, CR_POSITION_LAST};
     filter->has_after = true;
     if (filter->has_era && filter->era != t->era) {
         t->next_era =
             filter->era < t->era
                 ? cr_eras_after(cr_state_reader_state(t->request->reader), filter->era, t->era)
                 : 0;
-        head.index = 0; /* no event counts */
+        last = 0; /* no event counts */
     }
-    while (t->replay && err == CR_OK && place_after(filter->after).commit <= head.index) {
+    while (t->replay && err == CR_OK && place_after(filter->after).commit <= last) {
         err = cr_replay_commit(t->replay, place_after(filter->after), pass_item, t);
-        if (cr_now_us() >= until_us) break;
+        if (has_skipped_enough(t) || cr_now_us() >= until_us) break;
     }
-    t->is_behind = place_after(filter->after).commit <= head.index;
+    t->is_behind = place_after(filter->after).commit <= last;
+    if (t->page) t->page->is_paused = t->is_behind && err == CR_OK && !has_skipped_enough(t);
     t->has_failed |= !cr_read_end(t->request) || !t->replay;
-    return err == CR_OK || err == CR_ERR_EXISTS || t->bytes > 0;
+    return err == CR_OK || err == CR_ERR_EXISTS || (t->page ? t->page->count : t->bytes) > 0;
 }
 
 /* ---- answers ---- */
@@ -238,14 +244,19 @@ static enum cr_served refuse_era(const struct turn *t)
 static enum cr_served answer_page(struct turn *t, bool may_wait)
 {
     char id[CR_EVENT_ID_BYTES];
-    if (t->bytes == 0 && !t->is_behind && may_wait) {
-        if (!take_place(t->request)) return refuse_follower(t->request);
-        if (cr_request_await(t->request, 0)) return CR_SERVED;
+    struct cr_request *request = t->request;
+    const struct cr_place *after = &t->follower->filter.after;
+    if (cr_paging_yield(request, after)) return CR_SERVED;
+    const bool is_empty = t->page->count == 0;
+    if (is_empty && !t->is_behind && may_wait) {
+        if (!take_place(request)) return refuse_follower(request);
+        cr_paging_free(request); /* the next turn begins a page for a later commit */
+        if (cr_request_await(request, 0)) return CR_SERVED;
     }
-    return cr_answer_json(t->request, CR_HTTP_OK,
-                          json_pack("{s:O, s:s, s:b, s:I}", "events", t->list, "next",
-                                    id_of(t, t->follower->filter.after, id), "more", t->is_behind,
-                                    "era", (json_int_t)t->era));
+    json_t *frame = json_pack("{s:[], s:s, s:b, s:I}", "events", "next", id_of(t, *after, id),
+                              "more", t->is_behind, "era", (json_int_t)t->era);
+    return is_empty ? cr_answer_json(request, CR_HTTP_OK, frame)
+                    : cr_paging_answer(request, "events", frame);
 }
 
 /* A stale node ends the stream, so that its client can go to another one. That waits for the second
@@ -287,19 +298,21 @@ static enum cr_served take_turn(struct turn *t)
 {
     const struct cr_event_filter *filter = &t->follower->filter;
     const bool had_place = filter->has_after; /* else it must learn where it begins */
-    cr_request_listen(t->request, CR_NEWS_EXECUTED);
+    /* A page that goes on must still hear of the commits since its first turn. */
+    if (!t->goes_on) cr_request_listen(t->request, CR_NEWS_EXECUTED);
     if (!cr_request_has_started(t->request))
-        return t->list ? cr_refuse_early(t->request) : answer_stream(t);
+        return t->page ? cr_refuse_early(t->request) : answer_stream(t);
     const bool is_read = read_events(t);
     if (t->has_failed || cr_answer_is_spoiled()) return CR_NOT_SERVED;
     if (filter->has_era && filter->era != t->era) return refuse_era(t);
     if (!is_read) return cr_answer_lost(t->request, place_after(filter->after).commit);
-    return t->list ? answer_page(t, had_place) : answer_stream(t);
+    return t->page ? answer_page(t, had_place && !t->request->moment.has_at) : answer_stream(t);
 }
 
 static bool add_parameter(void *context, const struct cr_pair *pair)
 {
     struct follower *f = context;
+    if (strcmp(pair->name, "at") == 0 || strcmp(pair->name, "time") == 0) return true;
     f->fault = cr_event_filter_add(&f->filter, pair);
     return !f->fault;
 }
@@ -313,22 +326,25 @@ static struct follower *new_follower(struct cr_request *request)
     if (!f->fault && last.value_count > 0)
         (void)add_parameter(
             f, &(struct cr_pair){"after", last.value, strlen("after"), last.value_count});
+    if (!f->fault && request->moment.has_at && f->filter.limit == 0)
+        f->fault = "a stream has no last commit; send 'at' with 'limit'";
     return f;
 }
 
 enum cr_served cr_serve_events(struct cr_request *request)
 {
     if (!request->progress) request->progress = new_follower(request);
-    struct turn t = {.request = request, .follower = request->progress};
+    struct turn t = {
+        .request = request, .follower = request->progress, .goes_on = request->paging != NULL};
     if (!t.follower || t.follower->has_ended) return CR_NOT_SERVED;
     if (t.follower->fault) return cr_answer_malformed(request, t.follower->fault);
-    if (t.follower->filter.limit == 0 && !take_place(request)) return refuse_follower(request);
-    if (t.follower->filter.limit > 0)
-        t.list = json_array();
-    else
+    struct cr_event_filter *filter = &t.follower->filter;
+    if (filter->limit == 0 && !take_place(request)) return refuse_follower(request);
+    if (filter->limit == 0)
         t.part = malloc(PART_BYTES);
-    const enum cr_served served = t.list || t.part ? take_turn(&t) : CR_NOT_SERVED;
-    json_decref(t.list);
+    else if (cr_paging_begin(request, filter->limit, &filter->after, sizeof filter->after))
+        t.page = request->paging;
+    const enum cr_served served = t.page || t.part ? take_turn(&t) : CR_NOT_SERVED;
     free(t.part);
     return served;
 }

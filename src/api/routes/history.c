@@ -62,15 +62,15 @@ static json_t *version_json(struct cr_search *search, const uint8_t *key, uint32
 
 /* A version that is not in the log is known while the state has it, but its transaction is not. */
 static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
-                           const struct cr_version *version, json_t *list)
+                           const struct cr_version *version)
 {
     struct cr_record record;
     if (!cr_search_current(search, key, key_bytes, version, &record)) return;
-    json_array_append_new(list,
-                          json_pack("{s:I, s:o*, s:o, s:o}", "version", (json_int_t)record.version,
-                                    "timestamp_ms", cr_search_time_json(search, record.version),
-                                    "value", cr_json_bytes(record.value, record.value_bytes),
-                                    "owner", cr_json_id(&record.owner)));
+    cr_paging_add(search->request->paging,
+                  json_pack("{s:I, s:o*, s:o, s:o}", "version", (json_int_t)record.version,
+                            "timestamp_ms", cr_search_time_json(search, record.version), "value",
+                            cr_json_bytes(record.value, record.value_bytes), "owner",
+                            cr_json_id(&record.owner)));
 }
 
 /* ---- GET /v1/history/{key} ---- */
@@ -78,8 +78,7 @@ static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_
 struct page {
     struct cr_state_value key;
     uint64_t before; /* the list continues before this commit */
-    json_t *versions;
-    json_t *gap; /* at which the list has ended; NULL: none */
+    json_t *gap;     /* at which the list has ended; NULL: none */
 };
 
 /* The last version up to the floor of the main index is certain. So if that version is before a
@@ -110,7 +109,7 @@ static json_t *find_gap(struct cr_search *search, struct cr_state_value key)
 
 /* CR_OK: more may follow. CR_ERR_NOT_FOUND: the list has ended. CR_ERR_UNAVAILABLE: a version
  * cannot be read now. */
-static enum cr_err fill_page(struct cr_search *search, struct page *page, uint64_t limit)
+static enum cr_err fill_page(struct cr_search *search, struct page *page)
 {
     const struct cr_state_value key = page->key;
     struct cr_version version;
@@ -121,7 +120,8 @@ static enum cr_err fill_page(struct cr_search *search, struct page *page, uint64
         json_t *item = version_json(search, key.bytes, key.count, &version);
         if (item == NULL) break;
         page->before = version.commit;
-        if (!cr_search_add(search, page->versions, item) || --limit == 0) return CR_OK;
+        cr_paging_add(search->request->paging, item);
+        if (!cr_paging_step(search->request->paging)) return CR_OK;
     }
     if (version.commit <= search->floor) {
         page->gap = find_gap(search, key);
@@ -131,32 +131,31 @@ static enum cr_err fill_page(struct cr_search *search, struct page *page, uint64
     } else {
         return CR_ERR_UNAVAILABLE;
     }
-    if (!search->is_earlier) add_if_current(search, key.bytes, key.count, &version, page->versions);
+    if (!search->is_earlier) add_if_current(search, key.bytes, key.count, &version);
     return CR_ERR_NOT_FOUND;
 }
 
 static enum cr_served answer_versions(struct cr_search *search, struct cr_state_value key,
-                                      uint64_t newest, uint64_t limit)
+                                      uint64_t newest)
 {
     if (newest < search->floor && !cr_search_move_to(search, newest) &&
         !cr_search_move_to(search, newest + 1))
         return cr_search_pruned(search, search->floor);
-    struct page page = {.key = key, .before = newest + 1, .versions = json_array()};
-    const enum cr_err err = fill_page(search, &page, limit);
-    if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
-        json_decref(page.versions);
+    struct page page = {.key = key, .before = newest + 1};
+    const enum cr_err err = fill_page(search, &page);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND)
         return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : CR_NOT_SERVED;
-    }
-    if (json_array_size(page.versions) == 0 && newest == search->newest) {
-        json_decref(page.versions);
+    if (cr_paging_yield(search->request, &page.before)) return CR_SERVED;
+    if (search->request->paging->count == 0 && newest == search->newest) {
         if (search->floor > 0) return cr_answer_gap(search->request, search->floor + 1, page.gap);
         return cr_answer_missing(search->request, "no-such-key",
                                  "there was never a record under this key");
     }
     json_t *next = err == CR_OK ? json_sprintf("%" PRIu64, page.before) : NULL;
-    return cr_search_answer(search, json_pack("{s:o, s:o, s:o*, s:o*}", "key",
-                                              cr_json_bytes(key.bytes, key.count), "versions",
-                                              page.versions, "next", next, "gap", page.gap));
+    return cr_search_answer(search, "versions",
+                            json_pack("{s:o, s:[], s:o*, s:o*}", "key",
+                                      cr_json_bytes(key.bytes, key.count), "versions", "next", next,
+                                      "gap", page.gap));
 }
 
 enum cr_served cr_serve_history(struct cr_request *request)
@@ -174,13 +173,12 @@ enum cr_served cr_serve_history(struct cr_request *request)
     if (params[1].text != NULL &&
         (!cr_param_number(params[1].text, params[1].count, INT64_MAX, &cursor) || cursor == 0))
         return cr_answer_malformed(request, "'cursor' is not the 'next' of an answer");
+    if (params[1].text && !request->moment.has_at && !cr_moment_await(request, cursor, &result))
+        return result;
+    if (!cr_paging_begin(request, limit, &cursor, sizeof cursor)) return CR_NOT_SERVED;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
-    const uint64_t newest = params[1].text != NULL ? cursor - 1 : search->newest;
-    if (params[1].text != NULL && cursor > search->newest)
-        result = cr_search_too_early(search, cursor); /* this node may miss earlier versions */
-    else
-        result = answer_versions(search, key, newest, limit);
+    result = answer_versions(search, key, cr_min(cursor - 1, search->newest));
     cr_search_close(search);
     return result;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ids.c: completes the first digits of the id of a transaction or an account. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/request.h"
@@ -16,6 +17,24 @@ static bool read_prefix(const struct cr_request *request, struct cr_id_prefix *o
     return cr_hex_decode(padded, sizeof padded, out->least.bytes, CR_HASH_BYTES) == CR_OK;
 }
 
+/* A search moves only forward, so this needs one of its own. */
+static enum cr_err drop_later_accounts(struct cr_index *index, uint64_t commit,
+                                       struct cr_id_prefix *prefix)
+{
+    struct cr_index_search *search = NULL;
+    uint32_t count = 0;
+    enum cr_err err = cr_index_begin(index, commit, &search);
+    for (uint32_t i = 0; err == CR_OK && i < prefix->count; i++) {
+        struct cr_account_tx tx;
+        err = cr_index_account_tx(search, &prefix->ids[i], commit, CR_POSITION_MAX, &tx);
+        if (err == CR_OK) prefix->ids[count++] = prefix->ids[i];
+        if (err == CR_ERR_NOT_FOUND) err = CR_OK;
+    }
+    cr_index_end(search);
+    prefix->count = count;
+    return err;
+}
+
 static enum cr_err find_accounts(struct cr_index *index, uint64_t commit,
                                  struct cr_id_prefix *prefix)
 {
@@ -24,7 +43,33 @@ static enum cr_err find_accounts(struct cr_index *index, uint64_t commit,
     if (err != CR_OK) return err;
     err = cr_index_complete_account(search, prefix);
     cr_index_end(search);
-    return err;
+    return err == CR_OK ? drop_later_accounts(index, commit, prefix) : err;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return memcmp(a, b, CR_HASH_BYTES);
+}
+
+/* Often only the node that has received a transaction knows of its expiry. So an answer with `at`,
+ * which a client compares, leaves it out. False: the history cannot be read. */
+static bool find_transactions(struct cr_request *request, struct cr_id_prefix *prefix)
+{
+    struct cr_history *history = request->api->config.backend.history;
+    uint32_t count = 0;
+    cr_state_reader_complete_tx(request->reader, prefix);
+    if (history && cr_history_complete_tx(history, prefix) != CR_OK) return false;
+    for (uint32_t i = 0; i < prefix->count; i++) {
+        struct cr_tx_lookup tx;
+        cr_history_look_up(history, request->reader, &prefix->ids[i], 0, &tx);
+        if (!tx.found && tx.is_unavailable) return false;
+        if (!tx.found || tx.row.commit_index > request->moment.commit) continue;
+        if (tx.row.result != CR_RESULT_EXPIRED || !request->moment.has_at)
+            prefix->ids[count++] = prefix->ids[i];
+    }
+    prefix->count = count;
+    qsort(prefix->ids, count, sizeof prefix->ids[0], compare_ids);
+    return true;
 }
 
 static json_t *ids_json(const struct cr_id_prefix *prefix)
@@ -38,20 +83,21 @@ static json_t *ids_json(const struct cr_id_prefix *prefix)
 enum cr_served cr_serve_ids(struct cr_request *request)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;
-    struct cr_ledger_head head = {0};
     struct cr_id_prefix txs;
     if (!read_prefix(request, &txs) || !cr_request_params(request, NULL, 0))
         return cr_answer_malformed(request, "give the first 8 to 64 hexadecimal digits of an id");
     struct cr_id_prefix accounts = txs;
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    (void)cr_state_reader_head(request->reader, &head); /* else there is no commit yet */
-    cr_state_reader_complete_tx(request->reader, &txs);
+    const bool is_read = find_transactions(request, &txs);
+    const uint64_t commit = request->moment.commit;
     if (!cr_read_end(request)) return CR_NOT_SERVED;
-    if (backend->history && cr_history_complete_tx(backend->history, &txs) != CR_OK)
-        return cr_answer_unreadable(request);
-    if (backend->index && find_accounts(backend->index, head.index, &accounts) != CR_OK)
+    if (!is_read) return cr_answer_unreadable(request);
+    if (backend->index && find_accounts(backend->index, commit, &accounts) != CR_OK)
         return cr_refuse_for_now(request, "The index is behind");
-    return cr_answer_json(
-        request, CR_HTTP_OK,
-        json_pack("{s:o, s:o}", "transactions", ids_json(&txs), "accounts", ids_json(&accounts)));
+    /* Without an index the node knows the accounts of no commit. */
+    const uint64_t floor = backend->index ? cr_request_floor(request) : commit;
+    return cr_answer_json(request, CR_HTTP_OK,
+                          json_pack("{s:o, s:o, s:o*}", "transactions", ids_json(&txs), "accounts",
+                                    ids_json(&accounts), "first_commit",
+                                    floor > 0 ? cr_json_number(floor + 1) : NULL));
 }

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "api/page_time.h"
+#include "api/paging.h"
 #include "api/request.h"
 #include "store/history/commit_set.h"
 
@@ -21,8 +21,7 @@ struct page {
     struct cr_place before; /* the list continues before this place */
     uint64_t limit, after;  /* it ends above the commit `after` */
     uint64_t gap_first;     /* of the gap at which it ends; 0: nothing before a gap is wanted */
-    size_t bytes;
-    json_t *items;
+    struct cr_paging *paging;
 };
 
 /* Duplicates take positions, so a window at the end of a commit may have more items than
@@ -78,12 +77,12 @@ static uint64_t next_commit(const struct page *page)
 static bool add_window(struct cr_replay *replay, struct page *page)
 {
     const uint64_t commit = next_commit(page);
-    const uint32_t wanted =
-        (uint32_t)cr_min(page->limit - json_array_size(page->items), WINDOW_POSITIONS);
+    const uint32_t wanted = (uint32_t)cr_min(page->limit - page->paging->count, WINDOW_POSITIONS);
     uint32_t count;
     if (!count_txs(replay, commit, &count)) return false;
     if (count == 0) {
         page->before = (struct cr_place){skip_empty(replay, commit, page->after), 0};
+        page->paging->skipped += commit + 1 - page->before.commit;
         return true;
     }
     const uint32_t end = page->before.position > 0 ? page->before.position : CR_COMMIT_END;
@@ -95,9 +94,8 @@ static bool add_window(struct cr_replay *replay, struct page *page)
         cr_replay_commit(replay, (struct cr_place){commit, window.start}, add_to_window, &window);
     const bool is_read = err == CR_OK || err == CR_ERR_EXISTS;
     for (size_t i = json_array_size(window.items); is_read && i > 0; i--)
-        json_array_append(page->items, json_array_get(window.items, i - 1));
+        cr_paging_add(page->paging, json_incref(json_array_get(window.items, i - 1)));
     json_decref(window.items);
-    page->bytes += window.bytes;
     if (is_read) page->before = (struct cr_place){commit, window.start};
     return is_read;
 }
@@ -105,12 +103,9 @@ static bool add_window(struct cr_replay *replay, struct page *page)
 static bool fill_page(struct cr_request *request, struct page *page)
 {
     struct cr_replay *replay = cr_read_replay(request);
-    struct cr_page_time time = cr_page_time_begin();
     while (next_commit(page) > page->after) {
         if (!replay || !add_window(replay, page)) return false;
-        if (json_array_size(page->items) == page->limit || page->bytes >= CR_BODY_BYTES_MAX ||
-            !cr_page_time_step(&time))
-            break;
+        if (next_commit(page) > page->after && !cr_paging_step(page->paging)) break;
     }
     return true;
 }
@@ -121,11 +116,12 @@ static enum cr_served answer_page(struct cr_request *request, struct page *page,
     (void)snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu32, page->before.commit,
                    page->before.position);
     const bool is_at_gap = next_commit(page) <= page->after && page->gap_first > 0;
-    return cr_answer_json(request, CR_HTTP_OK,
-                          json_pack("{s:O, s:s*, s:o*, s:o*}", "transactions", page->items, "next",
-                                    next_commit(page) > page->after ? next : NULL, "first_commit",
-                                    floor > 0 ? cr_json_number(floor + 1) : NULL, "gap",
-                                    is_at_gap ? cr_gap_json(page->gap_first, floor, ".0") : NULL));
+    return cr_paging_answer(
+        request, "transactions",
+        json_pack("{s:[], s:s*, s:o*, s:o*}", "transactions", "next",
+                  next_commit(page) > page->after ? next : NULL, "first_commit",
+                  floor > 0 ? cr_json_number(floor + 1) : NULL, "gap",
+                  is_at_gap ? cr_gap_json(page->gap_first, floor, ".0") : NULL));
 }
 
 /* Without a cursor, `before` stays zero. */
@@ -156,32 +152,28 @@ static bool find_range(struct cr_request *request, struct page *page, uint64_t *
 
 enum cr_served cr_serve_latest(struct cr_request *request)
 {
-    struct cr_ledger_head head = {0};
+    enum cr_served served;
     struct page page = {0};
     if (!read_params(request, &page))
         return cr_answer_malformed(request, "the parameters are 'limit', from 1 to 1000, 'after', "
                                             "a commit, and 'cursor', the 'next' of an answer");
-    uint64_t floor = cr_request_floor(request);
+    const struct cr_request_moment *moment = &request->moment;
     const bool has_cursor = page.before.commit > 0;
+    if (moment->has_at && (!has_cursor || page.before.commit > moment->at))
+        page.before = (struct cr_place){moment->at + 1, 0};
+    if (has_cursor && !cr_moment_await(request, next_commit(&page), &served)) return served;
+    if (!cr_paging_begin(request, page.limit, &page.before, sizeof page.before))
+        return CR_NOT_SERVED;
+    page.paging = request->paging;
+    uint64_t floor = cr_request_floor(request);
+    /* A node that has pruned all commits up to `at` has an empty list, as it had at that time. */
+    if (!has_cursor && moment->has_at && moment->at == floor) page.before.commit = 0;
     if (!find_range(request, &page, &floor)) return cr_answer_pruned(request, floor + 1);
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
-    (void)cr_state_reader_head(request->reader, &head); /* else there is no commit yet */
-    if (!has_cursor) page.before.commit = head.index + 1;
+    if (page.before.commit == 0) page.before = (struct cr_place){moment->commit + 1, 0};
     page.after = cr_max(page.after, floor);
-    page.items = json_array();
-    const bool is_executed = next_commit(&page) <= head.index;
-    const bool is_read = is_executed && page.items && fill_page(request, &page);
-    enum cr_served served;
-    if (!cr_read_end(request) || !page.items)
-        served = CR_NOT_SERVED;
-    else if (!is_executed) {
-        served = cr_answer_missing(request, "no-such-commit",
-                                   "the commit of the cursor is not executed here yet");
-    } else if (!is_read && json_array_size(page.items) == 0) {
-        served = cr_answer_lost(request, next_commit(&page));
-    } else {
-        served = answer_page(request, &page, floor);
-    }
-    json_decref(page.items);
-    return served;
+    const bool is_read = fill_page(request, &page);
+    if (!cr_read_end(request)) return CR_NOT_SERVED;
+    if (!is_read && page.paging->count == 0) return cr_answer_lost(request, next_commit(&page));
+    return cr_paging_yield(request, &page.before) ? CR_SERVED : answer_page(request, &page, floor);
 }

@@ -173,21 +173,20 @@ static bool is_kept(const struct cr_request *request, uint64_t commit)
     return history == NULL || cr_history_has(history, commit);
 }
 
-/* False: page->next is not executed yet. */
+/* False: page->next is after the commit of the answer. */
 static bool list_commits(struct cr_request *request, struct page *page, uint8_t *buffer)
 {
     struct cr_summaries chain;
     struct cr_history_cursor cursor = {.history = request->api->config.backend.history,
                                        .chain = &chain};
-    struct cr_ledger_head head;
-    if (!cr_state_reader_head(request->reader, &head)) return false;
-    while (json_array_size(page->commits) < page->limit && page->next.commit <= head.index &&
+    const uint64_t last = request->moment.commit;
+    while (json_array_size(page->commits) < page->limit && page->next.commit <= last &&
            is_kept(request, page->next.commit)) {
         if (!add_commit(request, page, find_commit(request, &cursor, page->next.commit, buffer)))
             break;
     }
     cr_history_cursor_close(&cursor);
-    return page->next.commit <= head.index;
+    return page->next.commit <= last;
 }
 
 enum cr_served cr_serve_commits(struct cr_request *request)
@@ -203,7 +202,8 @@ enum cr_served cr_serve_commits(struct cr_request *request)
         !take_number(request, "position", 0, &position) || position > CR_POSITION_MAX)
         return cr_answer_malformed(
             request, "'transactions' is 0 or 1, 'position' the 'next_position' of an answer");
-    if (from == 0) from = cr_request_floor(request) + 1;
+    const bool has_from = from > 0;
+    if (!has_from) from = cr_request_floor(request) + 1;
     uint8_t *buffer = malloc(CR_LOG_RECORD_BYTES_MAX);
     page.next = (struct cr_place){from, (uint32_t)position};
     page.commits = json_array();
@@ -219,6 +219,7 @@ enum cr_served cr_serve_commits(struct cr_request *request)
         return good ? cr_answer_lost(request, from) : CR_NOT_SERVED;
     }
     json_t *json = json_pack("{s:o}", "commits", page.commits);
+    if (!has_from && from > 1) json_object_set_new(json, "first_commit", cr_json_number(from));
     if (has_more) json_object_set_new(json, "next", cr_json_number(page.next.commit));
     if (has_more && page.next.position > 0)
         json_object_set_new(json, "next_position", json_integer(page.next.position));

@@ -13,7 +13,7 @@
 struct list {
     uint64_t commit;
     struct cr_index_key key, prefix; /* the next key; what all keys begin with */
-    bool has_owner, without_values;
+    bool has_cursor, has_owner, without_values;
     struct cr_hash owner;
 };
 
@@ -63,23 +63,24 @@ static bool read_cursor(const char *text, size_t count, struct list *out)
 /* False: the request is malformed. */
 static bool read_list(struct cr_request *request, struct list *out, uint64_t *limit)
 {
-    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "prefix"},
-                                {.name = "owner"}, {.name = "values"}, {.name = "at"}};
+    struct cr_param params[] = {{.name = "limit"},
+                                {.name = "cursor"},
+                                {.name = "prefix"},
+                                {.name = "owner"},
+                                {.name = "values"}};
     uint64_t values = 1;
     const struct cr_param *cursor = &params[1], *prefix = &params[2], *owner = &params[3];
-    const struct cr_param *at = &params[5];
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], limit))
         return false;
     if (params[4].text && !cr_param_number(params[4].text, params[4].count, 1, &values))
         return false;
     out->without_values = values == 0;
-    if (cursor->text != NULL) {
-        return prefix->text == NULL && owner->text == NULL && at->text == NULL &&
+    out->has_cursor = cursor->text != NULL;
+    if (out->has_cursor) {
+        return prefix->text == NULL && owner->text == NULL && !request->moment.has_at &&
                read_cursor(cursor->text, cursor->count, out);
     }
-    out->commit = UINT64_MAX; /* the newest */
-    if (at->text && !cr_param_number(at->text, at->count, INT64_MAX, &out->commit)) return false;
     if (prefix->text != NULL) {
         if (prefix->count > CR_STATE_KEY_BYTES_MAX) return false;
         memcpy(out->prefix.bytes, prefix->text, prefix->count);
@@ -115,12 +116,13 @@ static bool has_prefix(const struct list *list)
            memcmp(list->key.bytes, list->prefix.bytes, list->prefix.count) == 0;
 }
 
-/* CR_ERR_NOT_FOUND: the list is complete. CR_ERR_UNAVAILABLE: the log cannot be read. */
-static enum cr_err find_records(struct cr_search *search, struct list *list, uint64_t limit,
-                                json_t *records)
+/* CR_ERR_NOT_FOUND: the list is complete. CR_ERR_UNAVAILABLE: the log cannot be read.
+ * Skipped keys do not end a page: their number depends on later commits, and on the merges of the
+ * index. */
+static enum cr_err find_records(struct cr_search *search, struct list *list)
 {
-    bool more = true;
-    while (more && json_array_size(records) < limit) {
+    struct cr_paging *paging = search->request->paging;
+    do {
         struct cr_version version;
         const enum cr_err err =
             cr_index_next_record(search->index, list->has_owner ? &list->owner : NULL, &list->key,
@@ -138,32 +140,26 @@ static enum cr_err find_records(struct cr_search *search, struct list *list, uin
             }
             if (!item) return CR_ERR_UNAVAILABLE;
             if (list->without_values) json_object_del(item, "value");
-            more = cr_search_add(search, records, item);
-        } else {
-            more = cr_page_time_step(&search->time);
+            cr_paging_add(paging, item);
         }
         cr_index_key_succeed(&list->key);
-    }
+    } while (cr_paging_step(paging));
     return CR_OK;
 }
 
-static enum cr_served answer_list(struct cr_search *search, struct list *list, uint64_t limit)
+static enum cr_served answer_list(struct cr_search *search, struct list *list)
 {
-    if (list->commit == UINT64_MAX) list->commit = search->newest;
-    if (list->commit > search->newest) return cr_search_too_early(search, list->commit);
+    list->commit = search->newest;
     if (list->commit < search->floor) (void)cr_search_move_to(search, list->commit);
     if (list->commit < search->complete_from)
         return cr_search_pruned(search, search->complete_from);
-    json_t *records = json_array();
-    const enum cr_err err = find_records(search, list, limit, records);
-    if (err != CR_OK && err != CR_ERR_NOT_FOUND) {
-        json_decref(records);
+    const enum cr_err err = find_records(search, list);
+    if (err != CR_OK && err != CR_ERR_NOT_FOUND)
         return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : CR_NOT_SERVED;
-    }
-    json_t *json =
-        json_pack("{s:I, s:o}", "commit_index", (json_int_t)list->commit, "records", records);
-    if (err == CR_OK) json_object_set_new(json, "next", cursor_json(list));
-    return cr_answer_json(search->request, CR_HTTP_OK, json);
+    if (cr_paging_yield(search->request, &list->key)) return CR_SERVED;
+    return cr_paging_answer(search->request, "records",
+                            json_pack("{s:I, s:[], s:o*}", "commit_index", (json_int_t)list->commit,
+                                      "records", "next", err == CR_OK ? cursor_json(list) : NULL));
 }
 
 enum cr_served cr_serve_list(struct cr_request *request)
@@ -178,9 +174,12 @@ enum cr_served cr_serve_list(struct cr_request *request)
             "from 1 to 1000; or 'cursor', which is the 'next' of an answer, and 'limit'. Both may "
             "have 'values=0'");
     }
+    if (!cr_moment_await(request, list.commit, &result)) return result;
+    if (list.has_cursor) cr_moment_show(request, list.commit);
+    if (!cr_paging_begin(request, limit, &list.key, sizeof list.key)) return CR_NOT_SERVED;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
-    result = answer_list(search, &list, limit);
+    result = answer_list(search, &list);
     cr_search_close(search);
     return result;
 }
@@ -191,7 +190,6 @@ static enum cr_served answer_record(struct cr_search *search, const struct cr_in
                                     uint64_t commit)
 {
     struct cr_version version = {0};
-    if (commit > search->newest) return cr_search_too_early(search, commit);
     if (commit < search->floor && !cr_search_move_to(search, commit))
         return cr_search_pruned(search, search->floor);
     const enum cr_err err =
@@ -217,10 +215,6 @@ enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key
 {
     struct cr_index_key copy = {.count = key_bytes};
     enum cr_served result;
-    struct cr_ledger_head head;
-    cr_request_listen(request, CR_NEWS_EXECUTED);
-    if (cr_read_head(request, &head) && head.index < commit && cr_request_await(request, 0))
-        return CR_SERVED;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
     memcpy(copy.bytes, key, key_bytes);

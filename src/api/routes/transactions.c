@@ -36,6 +36,8 @@ static bool look_up(struct cr_request *request, const struct cr_hash *id, struct
     const bool skips = waits || request->searches >= SEARCHES_MAX;
     cr_history_look_up(backend->history, request->reader, id, skips ? UINT64_MAX : 0, out);
     request->searches += out->was_searched;
+    if (out->found && request->moment.has_commit && out->row.commit_index > request->moment.commit)
+        out->found = false;
     return out->found && cr_tx_row_is_outcome(&out->row, out->floor);
 }
 
@@ -104,14 +106,15 @@ static json_t *row_json(struct cr_request *request, const struct cr_hash *id,
 
 static enum cr_served answer_unknown(struct cr_request *request, const struct cr_hash *id)
 {
+    const uint64_t floor = cr_request_floor(request);
     const struct cr_problem problem = {.status = CR_HTTP_NOT_FOUND,
                                        .label = "unknown-transaction",
                                        .title = "Not known here",
                                        .outcome = "unknown",
                                        .id = id,
                                        .extra_name = "state",
-                                       .extra_value = "unknown"};
-    const uint64_t floor = cr_request_floor(request);
+                                       .extra_value = "unknown",
+                                       .first_commit = floor > 0 ? floor + 1 : 0};
     if (floor > 0) {
         return cr_answer_problem(
             request, &problem,
@@ -246,10 +249,11 @@ static enum cr_err compare_tx(struct cr_commit_walk *walk, const struct cr_tx *t
 }
 
 /* The state keeps an executed proposal for ever, also when its row is pruned. */
-static bool find_proposal(struct cr_state_reader *reader, struct contents *c)
+static bool find_proposal(struct cr_request *request, struct contents *c)
 {
-    const struct cr_state *state = cr_state_reader_state(reader);
+    const struct cr_state *state = cr_state_reader_state(request->reader);
     if (!cr_proposals_find(state, &c->id, &c->proposal) || c->proposal.executed_at == 0 ||
+        c->proposal.executed_at > request->moment.commit ||
         !cr_proposals_find_tx(state, &c->id, c->walk.proposal_bytes, &c->tx))
         return false;
     if (!c->known.found || c->known.row.result != CR_RESULT_OK) {
@@ -275,7 +279,7 @@ static enum cr_err find_in_log(struct cr_request *request, struct contents *c)
 static enum cr_err find_tx(struct cr_request *request, struct contents *c)
 {
     c->has_outcome = look_up(request, &c->id, &c->known);
-    if (find_proposal(request->reader, c)) return CR_ERR_EXISTS;
+    if (find_proposal(request, c)) return CR_ERR_EXISTS;
     /* The log may have an expired copy of a transaction that was executed before the floor. */
     if (!c->has_outcome) return CR_OK;
     enum cr_err err = find_in_log(request, c);

@@ -595,8 +595,9 @@ static void expire(struct cr_executor *e)
     for (uint32_t i = 0; i < count; i++) {
         const struct cr_tx tx = {.id = list[i].id,
                                  .valid_until_commit = list[i].valid_until_commit};
+        /* Nodes end their executions at different commits, but must name the same one. */
         const struct cr_ledger_tx_result result = {
-            .tx = &tx, .commit_index = index, .result = CR_RESULT_EXPIRED};
+            .tx = &tx, .commit_index = tx.valid_until_commit, .result = CR_RESULT_EXPIRED};
         cr_state_db_put_tx(e->config.db, &result);
         e->stats.results[CR_RESULT_EXPIRED]++;
         note_result(e, &result);

@@ -188,6 +188,7 @@ static const struct cr_shape_member latest_transactions_shape[] = {
 static const struct cr_shape_member ids_shape[] = {
     NEEDS("transactions", HASH, LIST),
     NEEDS("accounts", HASH, LIST),
+    MAY("first_commit", COUNT),
     {0}};
 static const struct cr_shape_member account_transaction_shape[] = {
     NEEDS("state", TEXT),
@@ -290,6 +291,7 @@ static const struct cr_shape_member commit_shape[] = {
     {0}};
 static const struct cr_shape_member commits_shape[] = {
     NEEDS("commits", OBJECT, .shape = commit_shape, LIST),
+    MAY("first_commit", COUNT),
     MAY("next", COUNT),
     MAY("next_position", COUNT),
     {0}};
@@ -829,4 +831,4 @@ const char cr_prunable_members[] =
 
 const char cr_unsure_members[] =
     "first_commit gap detail ends_ms expires_ms from_ms until_ms may_leave_from_ms "
-    "recovery_from_ms unjail_from_ms withdraw_from_ms unjail_epoch from_epoch ";
+    "recovery_from_ms unjail_from_ms withdraw_from_ms unjail_epoch withdraw_epoch ";

@@ -149,7 +149,7 @@ export const SHAPES: Record<string, string[]> = {
     "transactions:[TransactionEvent] next?text gap?Gap first_commit?count",
   ],
   "Ids": [
-    "transactions:[hash] accounts:[hash]",
+    "transactions:[hash] accounts:[hash] first_commit?count",
   ],
   "AccountTransaction": [
     "state:text commit_index:count position:count timestamp_ms?integer id:hash account?hash",
@@ -202,7 +202,7 @@ export const SHAPES: Record<string, string[]> = {
     "transactions => digest:hash effects_digest:any",
   ],
   "Commits": [
-    "commits:[Commit] next_position?count",
+    "commits:[Commit] first_commit?count next_position?count",
   ],
   "CommitEvent": [
     "commit_index:count timestamp_ms:integer digest:hash movements?[Movement]",
@@ -468,5 +468,5 @@ export const MEMBERS: Record<string, string> = {
   "unjail_from_ms": "unsure",
   "withdraw_from_ms": "unsure",
   "unjail_epoch": "unsure",
-  "from_epoch": "unsure",
+  "withdraw_epoch": "unsure",
 };

@@ -147,7 +147,7 @@ SHAPES: dict[str, list[str]] = {
         "transactions:[TransactionEvent] next?text gap?Gap first_commit?count",
     ],
     "Ids": [
-        "transactions:[hash] accounts:[hash]",
+        "transactions:[hash] accounts:[hash] first_commit?count",
     ],
     "AccountTransaction": [
         "state:text commit_index:count position:count timestamp_ms?integer id:hash account?hash",
@@ -200,7 +200,7 @@ SHAPES: dict[str, list[str]] = {
         "transactions => digest:hash effects_digest:any",
     ],
     "Commits": [
-        "commits:[Commit] next_position?count",
+        "commits:[Commit] first_commit?count next_position?count",
     ],
     "CommitEvent": [
         "commit_index:count timestamp_ms:integer digest:hash movements?[Movement]",
@@ -464,5 +464,5 @@ MEMBERS: dict[str, str] = {
     "unjail_from_ms": "unsure",
     "withdraw_from_ms": "unsure",
     "unjail_epoch": "unsure",
-    "from_epoch": "unsure",
+    "withdraw_epoch": "unsure",
 }

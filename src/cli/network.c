@@ -74,6 +74,59 @@ int cr_cli_unknown(const char *what, struct cr_read *read)
                        read->needs_access ? "; " CR_ACCESS_HINT : "");
 }
 
+/* ---- the commits that the nodes have ---- */
+
+static enum cr_err read_height(struct cr_client *client, struct cr_client_chain *chain,
+                               struct cr_read *read)
+{
+    if (!cr_client_compares(client)) return CR_OK;
+    const enum cr_found found = cr_read(client, &cr_present_question, read);
+    cr_read_free(read);
+    if (found == CR_FOUND && read->commit > 0) chain->commit_index = read->commit;
+    return found == CR_ABSENT ? CR_OK : read->err;
+}
+
+int cr_network_confirm_height(struct cr_client *client, struct cr_client_chain *chain)
+{
+    struct cr_read read;
+    return read_height(client, chain, &read) == CR_OK ? CR_EXIT_OK
+                                                      : cr_cli_unknown("the present commit", &read);
+}
+
+/* Only the reads that follow decide a result, so this one has no warning. */
+static bool has_commit(struct cr_client *client, uint64_t index)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=1", index);
+    struct cr_call *call = cr_ask_nodes(client, CR_GET(path));
+    const bool is_found = call != NULL && cr_call_wait(call) == CR_OK && call->reply.status == 200;
+    cr_call_free(call);
+    return is_found;
+}
+
+enum cr_err cr_network_read_history(struct cr_client *client, struct cr_client_chain *out,
+                                    struct cr_read *read)
+{
+    enum cr_err err = cr_read_chain(client, out, read);
+    if (err == CR_OK) err = read_height(client, out, read);
+    if (err != CR_OK || !cr_client_compares(client)) return err;
+    uint64_t missing = 0, first = cr_max(cr_min(out->first_commit, out->commit_index), 1);
+    if (!has_commit(client, first)) {
+        missing = first;
+        first = cr_max(out->commit_index, first);
+    } else if (first > 1 && !has_commit(client, first - 1)) {
+        missing = first - 1;
+    }
+    while (missing + 1 < first) {
+        const uint64_t middle = missing + (first - missing) / 2;
+        *(has_commit(client, middle) ? &first : &missing) = middle;
+    }
+    out->first_commit = first;
+    return CR_OK;
+}
+
+/* ---- details ---- */
+
 /* What the protocol of the chain does not have is absent, like the settings in protocol 1. */
 static enum cr_found read_feature(const char *path, struct cr_read *out)
 {
@@ -262,7 +315,7 @@ static bool read_pace(struct pace *out, struct cr_read *read)
 {
     struct cr_client_chain chain;
     char path[96];
-    if (cr_read_chain(nodes->client, &chain, read) != CR_OK) return false;
+    if (cr_network_read_history(nodes->client, &chain, read) != CR_OK) return false;
     const uint64_t from = chain.commit_index > PACE_COMMITS ? chain.commit_index - PACE_COMMITS : 1;
     (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=%d",
                    cr_max(from, chain.first_commit), PACE_COMMITS);

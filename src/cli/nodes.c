@@ -147,6 +147,7 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
     }
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
     urls->client->pool.on_overruled = warn_of_overruled;
+    urls->client->on_warning = cr_network_warn;
     if (!cr_pool_suffices(&urls->client->pool, false))
         return cr_cli_fail(CR_EXIT_USAGE, CR_TOO_FEW_NODES);
     warn_of_unused_tokens(options.token_file, &urls->client->pool);

@@ -27,6 +27,7 @@ struct asking {
     struct cr_call call;
     struct cr_question question;
     struct cr_subject subject;
+    struct cr_route route; /* of the subject, if the question changes it */
     struct cr_poll poll;
     bool is_compared;
     uint64_t at, time_ms; /* that this round asks for; 0: the newest state */
@@ -99,6 +100,7 @@ static void update_voices(struct asking *a)
         const struct witness *w = a->witnesses[i];
         struct cr_voice *voice = &a->poll.voices[i];
         if (!node || (w && cr_pool_is_of_another_chain(node)) ||
+            cr_authors_has(&a->question.skipped, i) ||
             (a->question.is_pinned && i != a->question.node)) {
             *voice = (struct cr_voice){.state = CR_VOICE_OUT};
             continue;
@@ -191,6 +193,12 @@ static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
     if (!client->pool.options.keeps_warm && !cr_authors_has(&ruling->voices, client->favourite))
         client->favourite = cr_authors_next(&ruling->voices, 0);
     if (!a->is_compared) return;
+    const struct cr_authors inexact =
+        cr_authors_without(ruling->voices, &a->poll.voices[ruling->chosen].same);
+    if (!cr_authors_is_empty(&inexact) && height.commit == 0 && a->call.reply.status == 200 &&
+        cr_subject_is(&a->subject, "/v1/trials", ""))
+        cr_call_warn(&a->call, ruling->chosen,
+                     "is confirmed only in the result and the fuel of its dry run");
     a->call.reply.height = height;
     cr_call_remember(&a->call, ruling->chosen, height);
     cr_call_overrule(&a->call, &ruling->overruled);
@@ -272,9 +280,12 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
         cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, why);
         return CR_WORTH_FALSE;
     }
-    if (reply->status == 200 && is_checked &&
-        !cr_subject_check(&a->subject, &pool->credentials, reply, *json, why)) {
-        cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, why);
+    const struct cr_trust *trust = a->question.trust ? a->question.trust : &pool->credentials.trust;
+    const enum cr_err err = reply->status == 200 && is_checked
+                                ? cr_subject_check(&a->subject, trust, reply, *json, why)
+                                : CR_OK;
+    if (err != CR_OK) {
+        cr_call_discard(&a->call, reply, err, why);
         return CR_WORTH_FALSE;
     }
     if (a->question.needs_ready && reply->status != 200) return CR_WORTH_MAY_BE_BETTER;
@@ -318,6 +329,9 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
     if (!cr_subject_is_comparable(&a->subject))
         return w->reply.status == 404 ? CR_CONTRARY : CR_APART;
     const enum cr_likeness likeness = cr_likeness_of(w->json, other->json, a->subject.route->own);
+    if (likeness < CR_PART && (ours.commit == 0 || theirs.commit == 0) &&
+        cr_subject_is(&a->subject, "/v1/trials", "") && cr_dry_runs_are_alike(w->json, other->json))
+        return CR_PART;
     if (likeness < CR_PART) return likeness;
     if (w->reply.status != other->reply.status) return CR_CONTRARY;
     const bool is_together = ours.commit == theirs.commit && ours.era == theirs.era;
@@ -341,7 +355,8 @@ static void add_witness(struct asking *a, struct witness *w, uint64_t at)
     if (at > 0) remove_at(w);
     if (a->is_compared && !w->json) w->json = rows_json(&w->reply);
     if (a->answered_us == 0) a->answered_us = a->call.client->pool.loop.now_us;
-    voice->height = a->question.needs_ready ? (struct cr_height){0} : w->reply.height;
+    const bool is_of_commit = !a->question.needs_ready && !a->question.compares_all_but;
+    voice->height = !is_of_commit ? (struct cr_height){0} : w->reply.height;
     if (voice->height.commit == 0 && cr_subject_is_list(&a->subject))
         voice->height =
             (struct cr_height){a->poll.floor.era, cr_client_number(w->json, "commit_index")};
@@ -433,7 +448,27 @@ static void begin_poll(struct asking *a, struct cr_client *client)
     a->poll.is_fixed = is_terms || a->subject.is_fixed;
 }
 
-struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *question)
+const struct cr_question cr_present_question = {
+    .request = {.method = "GET", .path = "/v1/protocol"}, .is_dated = true};
+
+uint64_t cr_question_deadline_us(const struct cr_question *question)
+{
+    return question->timeout_ms > 0 ? cr_now_us() + question->timeout_ms * UINT64_C(1000)
+                                    : UINT64_MAX;
+}
+
+static void complete_subject(struct asking *a)
+{
+    if (a->question.prefix) a->subject.prefix = *a->question.prefix;
+    if (!a->question.compares_all_but || !a->subject.route) return;
+    a->route = *a->subject.route;
+    a->route.kind = CR_ROUTE_COMPARED;
+    a->route.own = a->question.compares_all_but;
+    a->subject.route = &a->route;
+    a->subject.is_fixed = true;
+}
+
+struct cr_call *cr_ask_nodes(struct cr_client *client, const struct cr_question *question)
 {
     static const struct cr_call_kind kind = {prepare, take, conclude, release, plan};
     const struct cr_http_request *r = &question->request;
@@ -455,10 +490,10 @@ struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *quest
     a->question.request.method = copy_text(&at, r->method);
     a->question.request.content_type = copy_text(&at, r->content_type);
     if (r->body_bytes > 0) a->question.request.body = memcpy(at, r->body, r->body_bytes);
-    a->call.deadline_us =
-        question->timeout_ms > 0 ? now_us + question->timeout_ms * UINT64_C(1000) : UINT64_MAX;
+    a->call.deadline_us = cr_question_deadline_us(question);
     a->call.slow_us = SLOW_US + r->wait_seconds * UINT64_C(1000000);
     a->call.preferred = has_favourite ? client->favourite : CR_NO_NODE;
+    complete_subject(a);
     begin_poll(a, client);
     cr_call_start(client, &a->call);
     return &a->call;

@@ -5,6 +5,9 @@
 #define CR_CLIENT_ASK_H
 
 #include "client/call.h"
+#include "client/record_key.h"
+
+enum { CR_FRESH_MS = 2 * 60 * 1000 }; /* an idle chain commits at least once in half this time */
 
 struct cr_question {
     struct cr_http_request request; /* is copied */
@@ -15,12 +18,22 @@ struct cr_question {
     bool is_raw;                    /* for cr_read: the answer is not JSON */
     bool is_pinned;                 /* only `node` is asked */
     uint32_t node;
+    struct cr_authors skipped; /* nodes that are not asked */
+    /* Each of these is borrowed until the call ends, or NULL. */
+    const struct cr_trust *trust;       /* a receipt must prove the answer, if it can have one */
+    const struct cr_record_key *prefix; /* of a list of records whose path has a cursor */
+    const char *compares_all_but;       /* these members, on a route that is not compared itself */
 };
 bool cr_ask_path_ok(const char *path);
 /* NULL: out of memory. */
 struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *question);
+/* The rule alone, without what vetted.h and proven.h add. */
+struct cr_call *cr_ask_nodes(struct cr_client *client, const struct cr_question *question);
+uint64_t cr_question_deadline_us(const struct cr_question *question);
 
 /* The status of a node that is ready. The other nodes confirm only the terms of a transaction. */
 extern const struct cr_question cr_status_question;
+/* Its reply has a present commit that no liar has chosen; 0 from nodes of version 0.4.0. */
+extern const struct cr_question cr_present_question;
 
 #endif

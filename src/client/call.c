@@ -9,6 +9,19 @@ enum {
     ARRIVAL_LOOK_US = 250 * 1000,
 };
 
+bool cr_client_compares(const struct cr_client *client)
+{
+    return client->pool.context != CR_CONTEXT_NARROW && cr_pool_poll(&client->pool).needed > 1;
+}
+
+const struct cr_trust *cr_client_proving_trust(const struct cr_client *client,
+                                               const struct cr_trust *given)
+{
+    const struct cr_trust *own = &client->pool.credentials.trust;
+    if (given) return given;
+    return client->pool.context == CR_CONTEXT_NARROW && own->chain ? own : NULL;
+}
+
 static void move_to(struct cr_call *call, struct cr_calls *list)
 {
     if (call->list) TAILQ_REMOVE(call->list, call, entry);
@@ -36,7 +49,8 @@ void cr_call_end(struct cr_call *call)
     }
     cr_timer_stop(loop, &call->timer);
     call->is_done = true;
-    move_to(call, &call->client->done);
+    move_to(call, call->whole ? NULL : &call->client->done);
+    if (call->whole) cr_call_wake(call->whole);
 }
 
 void cr_call_wake(struct cr_call *call)
@@ -108,7 +122,8 @@ static void advance(void *context)
     if (is_late || (wake_us == UINT64_MAX && LIST_EMPTY(&call->attempts)))
         cr_call_end(call);
     else
-        cr_timer_set(loop, &call->timer, cr_min(wake_us, call->deadline_us));
+        cr_timer_set(loop, &call->timer,
+                     cr_min(wake_us == CR_AFTER_PART ? UINT64_MAX : wake_us, call->deadline_us));
 }
 
 void cr_call_start(struct cr_client *client, struct cr_call *call)
@@ -195,16 +210,54 @@ void cr_call_warn_stale(struct cr_call *call, uint32_t node, const char *word)
     cr_call_warn(call, node, text);
 }
 
+/* ---- calls that consist of other calls ---- */
+
+struct cr_call *cr_call_add_part(struct cr_call *whole, struct cr_call *part)
+{
+    if (part) part->whole = whole;
+    return part;
+}
+
+void cr_call_adopt_warning(struct cr_call *whole, const struct cr_call *part)
+{
+    whole->is_unconfirmed |= part->is_unconfirmed;
+    if (part->warning[0]) memcpy(whole->warning, part->warning, sizeof part->warning);
+    if (part->overruled[0]) memcpy(whole->overruled, part->overruled, sizeof part->overruled);
+}
+
+void cr_call_adopt(struct cr_call *whole, struct cr_call *part)
+{
+    cr_pool_reply_free(&whole->reply);
+    whole->reply = part->reply;
+    whole->err = part->err;
+    part->reply = (struct cr_pool_reply){0};
+    cr_call_adopt_warning(whole, part);
+}
+
 /* ---- replies to reads ---- */
+
+bool cr_call_set_body(struct cr_pool_reply *reply, const json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT), *line;
+    const int count = text ? asprintf(&line, "%s\n", text) : -1;
+    free(text);
+    if (count < 0) return false;
+    free(reply->body);
+    reply->body = line;
+    reply->body_bytes = (size_t)count;
+    reply->body_max = reply->body_bytes + 1;
+    return true;
+}
 
 void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, enum cr_err err,
                      const char *why)
 {
+    const struct cr_pool_node *node = call->client->pool.nodes[reply->node];
     cr_pool_reply_free(reply);
     reply->err = err;
     reply->status = 0;
     (void)snprintf(reply->text, sizeof reply->text, "%.140s: %.250s",
-                   call->client->pool.nodes[reply->node]->url.origin, why);
+                   node ? node->url.origin : "a node", why);
 }
 
 static enum cr_worth discard_foreign(const struct cr_call *call, struct cr_pool_reply *reply)
@@ -265,6 +318,9 @@ enum cr_err cr_call_wait(struct cr_call *call)
 {
     while (!call->is_done)
         cr_loop_turn(&call->client->pool.loop, UINT64_MAX);
+    /* Only a call in a list is sure to have a client that is still open. */
+    if (call->list && call->reports_warning && call->warning[0] && call->client->on_warning)
+        call->client->on_warning(call->warning);
     move_to(call, NULL);
     return call->err;
 }

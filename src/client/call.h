@@ -21,8 +21,17 @@ struct cr_client {
     char floor_chain[2 * CR_TX_CHAIN_BYTES + 1];
     struct cr_seal_pin *sealed; /* owned: the collections that the program has opened */
     size_t sealed_count;
+    /* Is told the warning of each read or outcome for which cr_call_wait has waited. May be NULL. */
+    void (*on_warning)(const char *warning);
     char why[CR_WHY_BYTES];
 };
+
+/* Whether its nodes can confirm each other. Otherwise it believes one, or has a narrow context. */
+bool cr_client_compares(const struct cr_client *client);
+/* With which outcomes, records and balances must be proven: `given`, or that of a narrow context.
+ * NULL: they need no receipt. */
+const struct cr_trust *cr_client_proving_trust(const struct cr_client *client,
+                                               const struct cr_trust *given);
 
 /* From malloc; a kind may keep more behind it. */
 struct cr_call_attempt {
@@ -56,8 +65,10 @@ struct cr_call {
     char warning[400];
     char overruled[CR_URL_BYTES_MAX]; /* may be empty */
     bool is_unconfirmed;              /* too few nodes stand behind the result */
+    bool reports_warning;             /* to `on_warning` */
 
     struct cr_client *client;
+    struct cr_call *whole; /* of which it is a part, or NULL */
     struct cr_calls *list; /* NULL: it is done, and the client has forgotten it */
     TAILQ_ENTRY(cr_call) entry;
     LIST_HEAD(, cr_call_attempt) attempts;
@@ -93,7 +104,20 @@ void cr_call_warn_unconfirmed(struct cr_call *call, uint32_t node);
 /* `word` is one of cr_pool_reply_staleness. */
 void cr_call_warn_stale(struct cr_call *call, uint32_t node, const char *word);
 
+/* ---- calls that consist of other calls ---- */
+
+/* The end of `part` wakes `whole`, which frees it by its own end. Returns `part`; may be NULL. */
+struct cr_call *cr_call_add_part(struct cr_call *whole, struct cr_call *part);
+/* From `plan`: when a part has ended. */
+#define CR_AFTER_PART (UINT64_MAX - 1)
+/* Moves the reply of a part into the whole, with its error and its warning. */
+void cr_call_adopt(struct cr_call *whole, struct cr_call *part);
+void cr_call_adopt_warning(struct cr_call *whole, const struct cr_call *part);
+
 /* ---- replies to reads ---- */
+
+/* False: out of memory. */
+CR_MUST_CHECK bool cr_call_set_body(struct cr_pool_reply *reply, const json_t *json);
 
 /* If no node has a useful answer, a call keeps the failure that says most. */
 enum cr_worth {

@@ -191,7 +191,8 @@ struct cr_keyed_result {
 /* Signs, stores and sends the operations, and blocks. They execute at most once for an idempotency
  * key, so the call is safe to repeat after any error or crash, also by another process.
  *
- * CR_OK: *out has the outcome, which may be a rejection. A repetition gets the same one.
+ * CR_OK: *out has the outcome, which may be a rejection. A repetition gets the same one,
+ * unless `why` has a warning: then too few nodes confirm it, and a repetition asks them again.
  * CR_ERR_UNAVAILABLE, CR_ERR_BUSY: the outcome is not known yet; repeat the call.
  * CR_ERR_EXISTS: the key was used for other operations. CR_ERR_MISMATCH: the dry run fails.
  * CR_ERR_IO, CR_ERR_CORRUPT: the folder or the file of this key cannot be used. */

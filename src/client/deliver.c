@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "client/likeness.h"
+#include "client/proven.h"
 #include "client/routes.h"
 #include "client/trace.h"
 
@@ -23,6 +24,7 @@ enum { WAIT_SECONDS_MAX = 60, BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 enum { ITEM_BYTES = 512, ITEM_MEMBERS = 13, RESULTS_BYTES = 32 * CR_OPS_MAX };
 /* Of the transactions with a trace in a batch, so that its answer stays below 64 MiB. */
 enum { TRACES_MAX = 128 };
+enum { FETCHES_MAX = 16 }; /* of receipts at one time */
 
 /* The last thing that a node has said about a transaction. */
 struct word {
@@ -41,6 +43,8 @@ struct tx {
     bool has_refusal;   /* one that we believe */
     struct word *words; /* by node */
     uint32_t words_count;
+    struct cr_call *fetch;  /* of its receipt, or NULL */
+    uint32_t spent_fetched; /* how many nodes were `spent` when the last one began */
     /* nodes */
     struct cr_authors asked, refusing;
     struct cr_authors spent;     /* have reported an outcome, or have pruned it */
@@ -51,7 +55,7 @@ struct tx {
 struct sending {
     struct cr_call call;
     struct cr_delivery_order order;
-    uint32_t open;
+    uint32_t open, fetches;
     uint32_t cursor;             /* where the next batch begins */
     const struct batch *watched; /* while its witnesses are being asked */
     struct cr_authors away;    /* nodes that could not be reached, so they have received nothing */
@@ -212,7 +216,7 @@ static bool is_worth_watching(const struct sending *s, const struct batch *watch
     return true;
 }
 
-static uint64_t plan(struct cr_call *call)
+static uint64_t plan_attempts(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
     if (s->order.has_only_ids) return cr_call_try_in_turn(call);
@@ -325,14 +329,50 @@ static void remember(struct sending *s, const struct tx *tx, const struct cr_rul
     client->favourite_until_us = now_us + FAVOURITE_US;
 }
 
+static bool is_executed(enum cr_delivery delivery)
+{
+    return delivery == CR_DELIVERY_FINAL || delivery == CR_DELIVERY_REJECTED;
+}
+
+/* Once for each node that reports an outcome. If it fails, the next node gets the bytes. */
+static void fetch_receipt(struct sending *s, struct tx *tx)
+{
+    const uint32_t spent = cr_authors_count(&tx->spent);
+    if (tx->fetch || s->fetches == FETCHES_MAX || tx->spent_fetched == spent) return;
+    tx->spent_fetched = spent;
+    tx->fetch = cr_call_add_part(
+        &s->call, cr_proven_fetch_outcome(s->call.client, &tx->parcel.id, s->order.trust));
+    s->fetches += tx->fetch != NULL;
+}
+
+/* A client that can compare does that first, because its trust file may not know of a recovery. */
+static bool needs_receipt(const struct sending *s, const struct tx *tx,
+                          const struct cr_ruling *ruling)
+{
+    if (!s->order.trust) return false;
+    if (cr_client_compares(s->call.client))
+        return ruling && is_executed(tx->words[ruling->chosen].delivery);
+    CR_FOR_EACH_VOICE (i, &tx->spent)
+        if (is_executed(tx->words[i].delivery)) return true;
+    return false;
+}
+
 /* `absent` is NULL if the call ends. */
 static void count_outcomes(struct sending *s, struct tx *tx, const struct cr_authors *absent)
 {
     if (tx->delivery != CR_DELIVERY_OPEN || cr_authors_is_empty(&tx->spent)) return;
     const struct cr_ruling ruling = rule_on(s, tx, true, absent);
-    tx->is_unconfirmed = absent && ruling.step == CR_RULE_UNCONFIRMED &&
-                         may_stay_unconfirmed(s, tx, &ruling, absent);
-    if (ruling.step != CR_RULE_ACCEPT && !tx->is_unconfirmed) return;
+    const bool is_unconfirmed = absent && ruling.step == CR_RULE_UNCONFIRMED &&
+                                may_stay_unconfirmed(s, tx, &ruling, absent);
+    const bool has_ruling = ruling.step == CR_RULE_ACCEPT || is_unconfirmed;
+    if (needs_receipt(s, tx, has_ruling ? &ruling : NULL)) {
+        if (has_ruling && cr_client_compares(s->call.client))
+            cr_call_overrule(&s->call, &ruling.overruled);
+        if (absent) fetch_receipt(s, tx);
+        return;
+    }
+    if (!has_ruling) return;
+    tx->is_unconfirmed = is_unconfirmed;
     if (tx->is_unconfirmed) cr_call_warn_unconfirmed(&s->call, ruling.chosen);
     cr_call_overrule(&s->call, &ruling.overruled);
     keep_item(tx, tx->words[ruling.chosen].item);
@@ -547,16 +587,58 @@ static void set_result(struct sending *s)
 
 static void end_if_known(struct sending *s)
 {
-    const bool is_known = s->open == 0 || is_denied(s);
+    const bool is_known = s->open == 0 || (s->fetches == 0 && is_denied(s));
     if (is_known) set_result(s);
     if (is_known || is_taken_by_none(s)) cr_call_end(&s->call);
+}
+
+static void take_receipt(struct sending *s, struct tx *tx)
+{
+    json_t *item = cr_proven_outcome(tx->fetch);
+    if (!item) {
+        (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
+                       "there is no receipt for this outcome yet: %.350s",
+                       cr_proven_error(tx->fetch));
+        return;
+    }
+    /* Like a node, it names the results of operations only if they can tell something. */
+    const bool is_final = strcmp(cr_client_result(item), "ok") == 0;
+    const struct cr_height height = {cr_trust_era(s->order.trust),
+                                     cr_client_number(item, "commit_index")};
+    if (is_final && !tx->parcel.is_independent && !tx->parcel.has_trace)
+        json_object_del(item, "operations");
+    keep_item(tx, item);
+    json_decref(item);
+    settle(s, tx, is_final ? CR_DELIVERY_FINAL : CR_DELIVERY_REJECTED);
+    cr_call_remember(&s->call, tx->fetch->reply.node, height);
+}
+
+static uint64_t plan(struct cr_call *call)
+{
+    struct sending *s = (struct sending *)call;
+    const uint32_t fetches = s->fetches;
+    for (struct tx *tx = s->txs; tx < s->txs + s->order.count && s->fetches > 0; tx++) {
+        if (!tx->fetch || !tx->fetch->is_done) continue;
+        if (tx->delivery == CR_DELIVERY_OPEN) take_receipt(s, tx);
+        cr_call_free(tx->fetch);
+        tx->fetch = NULL;
+        s->fetches--;
+    }
+    if (s->fetches < fetches) {
+        settle_reported(s);
+        end_if_known(s);
+    }
+    if (call->is_done) return UINT64_MAX;
+    return s->fetches > 0 ? CR_AFTER_PART : plan_attempts(call);
 }
 
 static void conclude(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
-    for (uint32_t i = 0; i < s->order.count; i++)
+    for (uint32_t i = 0; i < s->order.count; i++) {
+        cr_call_free(s->txs[i].fetch);
         count_outcomes(s, &s->txs[i], NULL);
+    }
     if (s->open == 0) set_result(s);
 }
 
@@ -631,9 +713,11 @@ struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_deli
         .call = {.kind = &kind,
                  .deadline_us = order->deadline_us,
                  .slow_us = SLOW_US,
+                 .reports_warning = true,
                  .preferred = client->pool.options.keeps_warm ? CR_NO_NODE : client->favourite},
         .order = *order,
         .open = order->count};
+    s->order.trust = cr_client_proving_trust(client, order->trust);
     if (order->received_ok_us == 0) s->order.received_ok_us = UINT64_MAX;
     uint8_t *at = (uint8_t *)(s->txs + order->count);
     for (uint32_t i = 0; i < order->count; i++) {

@@ -31,6 +31,8 @@ struct cr_delivery_order {
     bool has_only_ids;       /* it sends nothing, and each node is asked for the outcomes once */
     bool is_json;            /* there is one, in JSON */
     bool sent_before;        /* an earlier process has sent them, so a node may have them */
+    /* Borrowed; receipts must prove the outcomes. May be NULL. */
+    const struct cr_trust *trust;
 };
 /* NULL: out of memory. */
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order);

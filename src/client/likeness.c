@@ -116,6 +116,23 @@ enum cr_likeness cr_likeness_of_terms(const json_t *a, const json_t *b)
     return theirs.commit_index - ours.commit_index <= half_life ? CR_SAME : CR_PART;
 }
 
+static bool have_equal(const json_t *a, const json_t *b, const char *name)
+{
+    return json_equal(json_object_get(a, name), json_object_get(b, name));
+}
+
+bool cr_dry_runs_are_alike(const json_t *a, const json_t *b)
+{
+    const json_t *ours = json_object_get(a, "trace"), *theirs = json_object_get(b, "trace");
+    for (size_t i = 0; i < cr_max(json_array_size(ours), json_array_size(theirs)); i++) {
+        const json_t *step = json_array_get(ours, i), *other = json_array_get(theirs, i);
+        const uint64_t x = cr_client_number(step, "fuel_used");
+        const uint64_t y = cr_client_number(other, "fuel_used");
+        if (!have_equal(step, other, "operation") || x > 2 * y || y > 2 * x) return false;
+    }
+    return have_equal(a, b, "result") && have_equal(a, b, "operations");
+}
+
 static void set(struct cr_authors *voices, uint32_t voice, bool is_member)
 {
     (is_member ? cr_authors_add : cr_authors_remove)(voices, voice);

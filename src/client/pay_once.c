@@ -37,6 +37,9 @@ enum cr_pay_action cr_pay_closing(const struct cr_pay *pay)
     const struct cr_pay_options *options = &pay->options;
     const enum cr_pay_action failed = options->closes_failures ? CR_PAY_FORGET : CR_PAY_DONE;
     if (pay->verdict != CR_PAY_AS_ANSWERED) return CR_PAY_DONE;
+    /* The next run asks again. Without a key, though, a success makes that a new request. */
+    if (pay->is_unconfirmed && !(options->has_no_key && pay->answer == CR_FATE_FINAL))
+        return CR_PAY_DONE;
     switch (pay->answer) {
     case CR_FATE_UNKNOWN:
     case CR_FATE_PRUNED: return CR_PAY_DONE;
@@ -57,6 +60,7 @@ enum cr_pay_action cr_pay_closing(const struct cr_pay *pay)
 static bool needs_new_transaction(const struct cr_pay *pay, enum cr_fate fate)
 {
     if (pay->has_signed) return false; /* so that each run ends */
+    if (pay->is_unconfirmed && fate != CR_FATE_FINAL) return false;
     if (fate == CR_FATE_EXPIRED) return true;
     if (fate == CR_FATE_REJECTED) return pay->options.retries_rejected && is_past_lifetime(pay);
     if (!is_final(fate) || !pay->options.has_no_key) return false;

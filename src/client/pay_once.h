@@ -55,7 +55,7 @@ enum cr_pay_action {
     CR_PAY_BEGIN = 0,     /* is never returned */
     CR_PAY_SIGN,          /* make a new transaction, and describe it in `entry` */
     CR_PAY_STORE,         /* store the transaction durably, without an outcome */
-    CR_PAY_SEND,          /* send it, and set `answer` */
+    CR_PAY_SEND,          /* send it, and set `answer` and `is_unconfirmed` */
     CR_PAY_ASK_KEPT,      /* set `kept_commit`, if a node names it */
     CR_PAY_STORE_OUTCOME, /* add the answer and `era` to the entry */
     CR_PAY_REPORT,        /* tell the user; `verdict` says what */
@@ -78,6 +78,7 @@ struct cr_pay {
     uint64_t era, height;
 
     enum cr_fate answer;
+    bool is_unconfirmed;  /* too few nodes stand behind `answer` */
     uint64_t kept_commit; /* the last commit of `entry.era` that the recovery has kept */
 
     /* Only cr_pay_next writes these. */

@@ -361,9 +361,27 @@ static void a_pruned_outcome_stands_if_the_recovery_has_kept_it(void **state)
     assert_int_equal(pay.verdict, CR_PAY_AS_STORED);
 }
 
+/* Each outcome in turn is unconfirmed, for an open entry that is past its lifetime. */
+static void an_unconfirmed_outcome_leaves_the_entry_open(void **state)
+{
+    (void)state;
+    for (enum cr_fate fate = CR_FATE_EXPIRED; fate <= CR_FATE_FINAL; fate++) {
+        struct cr_pay pay = {
+            .options = {.retries_rejected = true, .closes_failures = true, .reports_first = true},
+            .entry.exists = true,
+            .height = 1};
+        assert_int_equal(cr_pay_next(&pay), CR_PAY_SEND);
+        pay.answer = fate;
+        pay.is_unconfirmed = true;
+        assert_int_equal(cr_pay_next(&pay), CR_PAY_REPORT);
+        assert_int_equal(cr_pay_next(&pay), CR_PAY_DONE);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_unconfirmed_outcome_leaves_the_entry_open),
         cmocka_unit_test(an_idempotency_key_pays_once),
         cmocka_unit_test(a_command_with_an_id_pays_once),
         cmocka_unit_test(a_command_without_an_id_pays_once_until_it_says_so),

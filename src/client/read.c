@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/subject.h"
+
 static enum cr_found fail_read(struct cr_read *read, enum cr_err err, const char *why)
 {
     cr_read_free(read);
@@ -141,6 +143,12 @@ enum cr_found cr_pages_next(struct cr_pages *pages)
     question.request.path = path;
     pages->items = NULL;
     cr_read_free(page);
+    if (is_first) {
+        struct cr_subject subject;
+        if (!cr_subject_of(path, &subject)) return fail_read(page, CR_ERR_FULL, "out of memory");
+        pages->prefix = subject.prefix;
+    }
+    question.prefix = &pages->prefix;
 
     const enum cr_found found = cr_read(pages->client, &question, page);
     if (found == CR_ABSENT && !is_first)

@@ -66,9 +66,10 @@ struct cr_pages {
     uint32_t limit;              /* items of a page */
     const char *parameters;      /* for each page, like "&values=0"; or NULL */
 
-    struct cr_read page; /* the last one, or the reason why it was not read */
-    const json_t *items; /* its array; valid until the next page */
-    bool is_done;        /* it is the last page of the list */
+    struct cr_read page;         /* the last one, or the reason why it was not read */
+    const json_t *items;         /* its array; valid until the next page */
+    bool is_done;                /* it is the last page of the list */
+    struct cr_record_key prefix; /* of the first page */
     char next[CR_PAGES_PATH_BYTES];
 };
 

@@ -165,7 +165,7 @@ static enum cr_err ask_for_dry_run(struct cr_client *client, const struct cr_que
     }
     const char *result = cr_client_result(*answer);
     if (result[0] == 0) return cr_client_fail(why, CR_ERR_UNAVAILABLE, "the dry run has no result");
-    if (strcmp(result, "ok") == 0) return CR_OK;
+    if (strcmp(result, "ok") == 0) return cr_client_fail(why, CR_OK, "%s", read.warning);
     (void)cr_client_explain_step(result, cr_client_failed_step(json_object_get(*answer, "trace")),
                                  why);
     return CR_ERR_MISMATCH;

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/answers.h"
+#include "client/call.h"
+#include "client/contents.h"
 #include "http/target.h"
 #include "receipt/receipt.h"
 
@@ -69,6 +70,11 @@ bool cr_subject_of(const char *path, struct cr_subject *out)
         out->route ? out->route->kind == CR_ROUTE_LOCAL : strncmp(target->path, "/v1/", 4) != 0;
     out->is_fixed = find_parameter(target, "at") ||
                     (cr_subject_is_list(out) && find_parameter(target, "cursor"));
+    const struct cr_pair *prefix = find_parameter(target, "prefix");
+    if (prefix) {
+        out->prefix.count = cr_min(prefix->value_count, sizeof out->prefix.bytes);
+        memcpy(out->prefix.bytes, prefix->value, out->prefix.count);
+    }
     free(target);
     return true;
 }
@@ -105,9 +111,15 @@ bool cr_subject_is_comparable(const struct cr_subject *subject)
     return subject->route && subject->route->kind == CR_ROUTE_COMPARED;
 }
 
+bool cr_subject_is(const struct cr_subject *subject, const char *start, const char *end)
+{
+    const struct cr_route *route = subject->route;
+    return route && strcmp(route->start, start) == 0 && strcmp(route->end, end) == 0;
+}
+
 bool cr_subject_is_list(const struct cr_subject *subject)
 {
-    return subject->route && strcmp(subject->route->start, "/v1/state") == 0;
+    return cr_subject_is(subject, "/v1/state", "");
 }
 
 static bool is_name(const struct cr_subject *subject, const void *bytes, size_t count)
@@ -147,13 +159,12 @@ static bool check_receipt(const struct cr_subject *subject, const struct cr_trus
     return is_right;
 }
 
-bool cr_subject_check(const struct cr_subject *subject, const struct cr_credentials *known,
-                      const struct cr_pool_reply *reply, const json_t *json,
-                      char why[CR_JSON_WHY_BYTES])
+static bool is_about_subject(const struct cr_subject *subject, const struct cr_trust *trust,
+                             const struct cr_pool_reply *reply, const json_t *json,
+                             char why[CR_JSON_WHY_BYTES])
 {
     const struct cr_route *route = subject->route;
-    if (!route) return true;
-    if (route->kind == CR_ROUTE_RECEIPT) return check_receipt(subject, &known->trust, reply, why);
+    if (route->kind == CR_ROUTE_RECEIPT) return check_receipt(subject, trust, reply, why);
     if (route->kind == CR_ROUTE_MODULE) {
         const struct cr_hash hash = cr_hash_of(reply->body ? reply->body : "", reply->body_bytes);
         return is_name(subject, hash.bytes, CR_HASH_BYTES) ||
@@ -161,4 +172,46 @@ bool cr_subject_check(const struct cr_subject *subject, const struct cr_credenti
     }
     return !route->names || is_named(subject, json_object_get(json, route->names)) ||
            cr_json_refuse(why, "its answer is about something else");
+}
+
+static bool are_below(const json_t *records, const struct cr_record_key *prefix)
+{
+    struct cr_record_key key;
+    for (size_t i = 0; i < json_array_size(records) && prefix->count > 0; i++) {
+        const json_t *json = json_object_get(json_array_get(records, i), "key");
+        if (!cr_json_read_bytes(json, key.bytes, sizeof key.bytes, &key.count) ||
+            key.count < prefix->count || memcmp(key.bytes, prefix->bytes, prefix->count) != 0)
+            return false;
+    }
+    return true;
+}
+
+static bool is_consistent(const struct cr_subject *subject, const struct cr_pool_reply *reply,
+                          const json_t *json, char why[CR_JSON_WHY_BYTES])
+{
+    if (cr_subject_is(subject, "/v1/transactions/", "/contents") && !cr_contents_are_true(json))
+        return cr_json_refuse(why, "it sends other contents than the id stands for");
+    if (cr_subject_is_list(subject) &&
+        !are_below(json_object_get(json, "records"), &subject->prefix))
+        return cr_json_refuse(why, "it lists a key that does not begin with the prefix");
+    if (strstr(subject->route->own, "commit_index") && json_object_get(json, "commit_index") &&
+        reply->height.commit > 0 && cr_client_number(json, "commit_index") != reply->height.commit)
+        return cr_json_refuse(why, "its commit_index is not the commit of its header");
+    return true;
+}
+
+enum cr_err cr_subject_check(const struct cr_subject *subject, const struct cr_trust *trust,
+                             struct cr_pool_reply *reply, json_t *json, char why[CR_JSON_WHY_BYTES])
+{
+    if (!subject->route) return CR_OK;
+    if (!is_about_subject(subject, trust, reply, json, why)) return CR_ERR_MISMATCH;
+    if (!is_consistent(subject, reply, json, why)) return CR_ERR_UNAVAILABLE;
+    if (!cr_subject_is(subject, "/v1/proposals/", "") || !json_object_get(json, "transaction"))
+        return CR_OK;
+    if (!cr_contents_restore_proposal(json)) {
+        (void)cr_json_refuse(why, "it has forged this proposal; ask another node");
+        return CR_ERR_MISMATCH;
+    }
+    return cr_call_set_body(reply, json) || cr_json_refuse(why, "out of memory") ? CR_OK
+                                                                                 : CR_ERR_FULL;
 }

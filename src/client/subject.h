@@ -5,6 +5,7 @@
 #define CR_CLIENT_SUBJECT_H
 
 #include "client/pool.h"
+#include "client/record_key.h"
 #include "client/routes.h"
 #include "ledger/entry.h"
 
@@ -15,6 +16,7 @@ struct cr_subject {
     bool is_fixed;                /* the path names its commit */
     size_t count;
     uint8_t name[CR_STATE_KEY_BYTES_MAX]; /* a key, a prefix or an id */
+    struct cr_record_key prefix;          /* of a list of records */
 };
 
 /* False: out of memory. */
@@ -22,6 +24,8 @@ CR_MUST_CHECK bool cr_subject_of(const char *path, struct cr_subject *out);
 /* The path to send, from malloc: with `needs_parameter` it has the key in its query. */
 char *cr_subject_path(const struct cr_subject *subject, const char *path);
 
+/* Whether its route has this path before and after the name. */
+bool cr_subject_is(const struct cr_subject *subject, const char *start, const char *end);
 /* That a success must have as a whole, or NULL. */
 const struct cr_shape_member *cr_subject_shape(const struct cr_subject *subject);
 /* Whether its answer is compared or verified, so that another node may have a better one. */
@@ -30,10 +34,12 @@ bool cr_subject_is_checked(const struct cr_subject *subject);
 bool cr_subject_is_comparable(const struct cr_subject *subject);
 /* Whether it is a list of records, whose first page chooses the commit for all others. */
 bool cr_subject_is_list(const struct cr_subject *subject);
-/* False: `why` says what is wrong with this success. `json` is its body, or NULL. A receipt is
- * verified if there is a trust file. */
-bool cr_subject_check(const struct cr_subject *subject, const struct cr_credentials *known,
-                      const struct cr_pool_reply *reply, const json_t *json,
-                      char why[CR_JSON_WHY_BYTES]);
+/* Checks what needs no other node. After an error, `why` says what is wrong with this success.
+ * `json` is its body, or NULL; both get the true contents of a proposal. A receipt is verified if
+ * `trust` has a chain. */
+CR_MUST_CHECK enum cr_err cr_subject_check(const struct cr_subject *subject,
+                                           const struct cr_trust *trust,
+                                           struct cr_pool_reply *reply, json_t *json,
+                                           char why[CR_JSON_WHY_BYTES]);
 
 #endif

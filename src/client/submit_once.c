@@ -153,6 +153,7 @@ static void send_entry(struct run *r)
     json_decref(r->end.item);
     cr_deliver(r->client, &order, &r->end);
     r->pay.answer = cr_fate_of(&r->end, r->tx.valid_until_commit, &r->chain);
+    r->pay.is_unconfirmed = r->end.is_unconfirmed;
 }
 
 static enum cr_err report_outcome(struct run *r, struct cr_keyed_result *out)
@@ -173,6 +174,7 @@ static enum cr_err report_outcome(struct run *r, struct cr_keyed_result *out)
     tx->commit_index = cr_client_number(item, "commit_index");
     tx->position = (uint32_t)cr_client_number(item, "position");
     tx->operations_failed = cr_client_count_failed(item);
+    (void)snprintf(r->why, CR_WHY_BYTES, "%s", r->end.is_unconfirmed ? r->end.text : "");
     return CR_OK;
 }
 

@@ -276,6 +276,7 @@ static void take_answer(struct cr_forward *forward)
     json_decref(s->end.item);
     cr_delivery_end_of(forward->call, 0, &s->end);
     s->pay.answer = cr_fate_of(&s->end, s->pay.entry.valid_until, &s->chain);
+    s->pay.is_unconfirmed = s->end.is_unconfirmed;
     advance(forward);
 }
 

@@ -132,6 +132,7 @@ static bool read_entry(const struct cr_hash *key, struct cr_state_value entry,
         return false;
     memcpy(out->account.bytes, out->key.bytes, CR_HASH_BYTES);
     out->balance = account.balance;
+    out->account_entry = account;
     out->has_balance = true;
     return true;
 }

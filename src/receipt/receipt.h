@@ -67,6 +67,7 @@ struct cr_receipt {
     struct cr_entry_record record;
     struct cr_hash account;
     uint64_t balance;
+    struct cr_entry_account account_entry;
     /* by other receipts; 0: not proven */
     uint64_t existed_by_ms, put_commit;
     struct cr_hash put_by;

@@ -43,7 +43,7 @@ check 'a false origin after the true one' fails_with 2 'must ascend' creto trust
 
 # ---- other options ----
 check 'the last value counts' fails_with 0 '--key is given more than once' creto put k v --key none --key client.key
-check 'a trust file without a receipt' unused --trust creto put k v --trust trust.json
+check 'a trust file without a receipt' unused --trust creto list k --trust trust.json
 check 'but with one' no_warning creto put k v --trust trust.json --receipt k.r
 check 'or where the command makes one' no_warning creto file add value file --trust trust.json
 check 'no independent operations' unused --strict creto put k v --strict

@@ -21,15 +21,17 @@ static void begin_order(const struct cr_receipt_order *first, const char *ending
     the.order.trust = first->trust;
 }
 
-/* The newest version that is not a GIVE. */
+/* The newest version that is not a GIVE. If the nodes agree on none, a single archive may have it. */
 static bool find_put(struct cr_urls *urls, const struct cr_receipt_order *order, struct cr_hash *id)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
     bool is_found = false;
     cr_record_key_add(order->key, path, sizeof path);
-    for (uint32_t node = 0; node < urls->count && !is_found; node++) {
+    for (uint32_t turn = cr_client_compares(urls->client) ? 0 : 1; turn <= urls->count && !is_found;
+         turn++) {
         struct cr_read history;
-        const bool is_read = cr_cli_read(urls, CR_GET_FROM(node, path), &history) == CR_FOUND;
+        const struct cr_question *question = turn == 0 ? CR_GET(path) : CR_GET_FROM(turn - 1, path);
+        const bool is_read = cr_cli_read(urls, question, &history) == CR_FOUND;
         const json_t *versions = is_read ? json_object_get(history.json, "versions") : NULL;
         for (size_t i = 0; i < json_array_size(versions) && !is_found; i++) {
             const json_t *version = json_array_get(versions, i);

@@ -31,11 +31,16 @@ struct show {
     int code;           /* of the chain */
 };
 
+/* Users take trusted epochs from this answer. Honest nodes may have kept different votes. */
 static int fetch(struct show *show, const char *which, json_t **out)
 {
     char path[64];
+    struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/epochs/%.40s", which);
-    return cr_cli_get_json(&show->urls, path, out);
+    if (cr_cli_read(&show->urls, CR_GET(path, .compares_all_but = "votes"), &read) != CR_FOUND)
+        return cr_cli_read_failure(&read);
+    *out = cr_read_take(&read);
+    return CR_EXIT_OK;
 }
 
 /* *out is NULL if the epoch lies in a gap. *next: the next epoch that may have a certificate. */

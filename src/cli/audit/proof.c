@@ -166,6 +166,16 @@ static int check_owner(const struct cr_query *query, const struct claim *claim)
     return cr_cli_check_owner(query, owner);
 }
 
+/* No digest covers this member. */
+static int name_chain(struct cr_urls *urls, json_t *proof)
+{
+    struct cr_client_chain chain;
+    if (!cr_client_compares(urls->client)) return CR_EXIT_OK;
+    const int code = cr_cli_chain(urls, &chain);
+    if (code == CR_EXIT_OK) json_object_set_new(proof, "genesis_id", cr_json_id(&chain.genesis_id));
+    return code;
+}
+
 static int run_proof_get(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
@@ -196,6 +206,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
     json_object_set_new(json, "key", cr_record_json(claim.key.bytes, claim.key.count));
     code = check_claim(json, "the node's answer", &claim);
     if (code == CR_EXIT_OK) code = check_owner(&query, &claim);
+    if (code == CR_EXIT_OK) code = name_chain(&query.urls, json);
     if (code == CR_EXIT_OK && out)
         code = cr_cli_save_proof(out, json, "proof verify", "--effects DIGEST");
     if (code == CR_EXIT_OK && query.json)

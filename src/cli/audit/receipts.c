@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/contents.h"
 #include "config/text_file.h"
-#include "json/tx.h"
 
 enum { PASSES = 3 }; /* over all nodes, while one waits for its quorum */
 
@@ -152,7 +152,7 @@ static void write_path(const struct cr_receipt_order *order, const char *part, c
 static int save_transaction(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     static uint8_t bytes[CR_TX_BYTES_MAX];
-    char path[CR_PATH_BYTES_MAX + 2 * CR_SUMMARY_BYTES], why[CR_JSON_WHY_BYTES];
+    char path[CR_PATH_BYTES_MAX + 2 * CR_SUMMARY_BYTES];
     struct cr_tx tx;
     json_t *answer;
     if (order->path == NULL)
@@ -161,13 +161,9 @@ static int save_transaction(struct cr_urls *urls, struct cr_receipt_order *order
     write_path(order, "contents", path, sizeof path);
     int code = cr_cli_get_json(urls, path, &answer);
     if (code != CR_EXIT_OK) return code;
-    const json_t *binary = json_object_get(answer, "binary");
-    size_t count = cr_min(json_string_length(binary) / 2, sizeof bytes);
-    if (!cr_json_read_hex(binary, bytes, count))
-        count = cr_tx_json_read(json_object_get(answer, "transaction"), bytes, why);
+    const bool is_read = cr_contents_read(answer, bytes, &tx);
     json_decref(answer);
-    if (cr_tx_decode(bytes, count, &tx) != CR_OK ||
-        !cr_receipt_attach(&order->receipt, bytes, cr_tx_signed_bytes(&tx)))
+    if (!is_read || !cr_receipt_attach(&order->receipt, bytes, cr_tx_signed_bytes(&tx)))
         return cr_cli_fail(CR_EXIT_VERIFICATION, "the node sends other contents; ask another one");
     (void)snprintf(path, sizeof path, "%s.tx", order->path);
     code = cr_cli_save(path, bytes, cr_tx_signed_bytes(&tx));

@@ -76,11 +76,12 @@ static int find_commit(struct cr_query *query, uint64_t unix_ms, uint64_t *out)
 {
     struct cr_client_chain chain;
     uint64_t later_ms;
-    int code = cr_cli_chain(&query->urls, &chain);
-    if (code != CR_EXIT_OK) return code;
+    struct cr_read read;
+    if (cr_network_read_history(query->urls.client, &chain, &read) != CR_OK)
+        return cr_cli_read_failure(&read);
     const uint64_t first = cr_max(chain.first_commit, 1);
     uint64_t early = first - 1, late = chain.commit_index + 1000; /* the status is a moment old */
-    code = bisect(query, unix_ms, &early, late, &later_ms);
+    const int code = bisect(query, unix_ms, &early, late, &later_ms);
     *out = early;
     if (code != CR_EXIT_OK) return code;
     if (early < first && first > 1) return find_before_gap(query, unix_ms, out);

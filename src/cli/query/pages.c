@@ -26,7 +26,6 @@ static bool has_all_values(const json_t *page)
 static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_item_visit *visit,
                       void *context)
 {
-    cr_network_warn(pages->page.warning);
     if (!has_all_values(pages->page.json))
         return cr_cli_fail(CR_EXIT_UNKNOWN,
                            "the node lists a record without its value; ask another one");
@@ -74,7 +73,6 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
         pages.limit = (uint32_t)cr_min(left, PAGE_MAX);
         cr_progress("asking for %s", path);
         if (cr_pages_next(&pages) != CR_FOUND) {
-            cr_network_warn(pages.page.warning);
             if (!cross_gap(&pages, pages.page.problem, &crossed))
                 return cr_cli_read_failure(&pages.page);
             is_newest_known = false;

@@ -137,6 +137,22 @@ struct cr_unreadable cr_cli_unreadable(const json_t *item)
     return out;
 }
 
+/* With --trust, the present record comes from its receipt. */
+static int read_record(struct cr_query *query, const char *path, json_t **out)
+{
+    static struct cr_trust trust;
+    const bool is_proven = query->seal.trust != NULL && query->at == NULL;
+    struct cr_read read;
+    int code = CR_EXIT_OK;
+    if (is_proven && !cr_cli_trust_load(query->seal.trust, true, &trust, &code)) return code;
+    if (!is_proven && query->collection == NULL) cr_options_warn_unused("trust", "with --at");
+    if (cr_cli_read(&query->urls, CR_GET(path, .trust = is_proven ? &trust : NULL), &read) !=
+        CR_FOUND)
+        return cr_cli_read_failure(&read);
+    *out = cr_read_take(&read);
+    return CR_EXIT_OK;
+}
+
 int cr_cli_fetch_record(struct cr_query *query, json_t **out)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 64] = "/v1/state/";
@@ -151,7 +167,7 @@ int cr_cli_fetch_record(struct cr_query *query, json_t **out)
     int code = cr_cli_add_at(query, '?', path, sizeof path);
     if (code == CR_EXIT_OK && collection != NULL)
         code = cr_cli_collection_check(collection, cr_seal_check_record(collection, name, 0));
-    if (code == CR_EXIT_OK) code = cr_cli_get_json(&query->urls, path, out);
+    if (code == CR_EXIT_OK) code = read_record(query, path, out);
     if (code == CR_EXIT_OK && query->at != NULL && json_object_get(*out, "at") == NULL) {
         code = cr_cli_fail(CR_EXIT_FAILED, "this node has version 0.1 and knows only the newest "
                                            "value: name another one with --api");
@@ -169,7 +185,10 @@ static int run_get(const struct cr_command *command, int words, char **word)
                       .overridden_by = "json"),
         CR_OPT_HEX(&query.hex),
         CR_OPT_CONTRACT(&query),
-        CR_OPT_READER(&query.seal),
+        CR_OPT_SEAL(&query.seal),
+        CR_OPT_IDENTITY(&query.seal),
+        CR_OPT_TRUST(&query.seal.trust),
+        CR_OPT_UNPROVEN(&query.seal),
     };
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
@@ -279,8 +298,9 @@ static int run_commits(const struct cr_command *command, int words, char **word)
     uint64_t asked = query.limit;
     if (query.from == 0) {
         struct cr_client_chain chain;
-        code = cr_cli_chain(&query.urls, &chain);
-        if (code != CR_EXIT_OK) return code;
+        struct cr_read read;
+        if (cr_network_read_history(query.urls.client, &chain, &read) != CR_OK)
+            return cr_cli_read_failure(&read);
         query.from = chain.commit_index > query.limit ? chain.commit_index - query.limit + 1 : 1;
         query.from = cr_max(query.from, chain.first_commit);
         /* The status is up to half a second old, so there may be newer commits. */

@@ -22,6 +22,7 @@ static struct {
     struct cr_words prefixes, accounts, types, events;
     const char *after, *position;
     bool with_rejected, with_epoch_ends, has_place, is_cut_off;
+    bool is_unconfirmed;     /* the last event is, so the position stays before it */
     struct cr_event_id last; /* of the last event */
     uint64_t printed;
     char warning[CR_WHY_BYTES]; /* that was printed last; empty: confirmed events have come since */
@@ -75,6 +76,7 @@ static int keep_position(struct cr_place place, uint64_t era)
     (void)snprintf(id, sizeof id, "%" PRIu64 ".%" PRIu32 " era %" PRIu64, place.commit,
                    place.position, era);
     (void)snprintf(line, sizeof line, "%-*s\n", POSITION_BYTES - 1, id);
+    if (the.is_unconfirmed) return CR_EXIT_OK;
     if (the.position == NULL || (pwrite(the.fd, line, POSITION_BYTES, 0) == POSITION_BYTES &&
                                  ftruncate(the.fd, POSITION_BYTES) == 0))
         return CR_EXIT_OK;
@@ -171,6 +173,8 @@ static int take_round(struct cr_call *call)
     const struct cr_follow_page page = cr_follow_page_of(call);
     if (err == CR_OK) {
         if (page.events != NULL || cr_call_warning(call)[0] != 0) warn(cr_call_warning(call));
+        if (page.events != NULL)
+            the.is_unconfirmed = call->is_unconfirmed && cr_client_compares(call->client);
         return print_page(&page);
     }
     if (err == CR_ERR_MISMATCH) return explain_recovery(call);

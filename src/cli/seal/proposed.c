@@ -149,6 +149,5 @@ int cr_cli_may_have_readers(struct cr_client *client, bool *out)
     for (size_t i = 0; i < json_array_size(records) && !*out; i++)
         *out = strlen(cr_client_text(json_array_get(records, i), "key")) == READER_KEY_BYTES;
     cr_read_free(&page);
-    if (!*out) cr_network_warn(page.warning);
     return CR_EXIT_OK;
 }

@@ -279,7 +279,6 @@ static int change(const struct cr_command *command, int words, char **word, cr_t
                                       .make = make,
                                       .from = &the.pin.manager,
                                       .amend = amend_change,
-                                      .uses_trust = true,
                                       .conclude = conclude_change};
     return cr_tx_submit_with(command, words, word, &own);
 }
@@ -314,11 +313,8 @@ static int run_renew(const struct cr_command *command, int words, char **word)
 static int run_grant(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option option = CR_OPT_IDENTITY(&the.words);
-    const struct cr_tx_command own = {.options = &option,
-                                      .options_count = 1,
-                                      .make = make_grant,
-                                      .amend = amend_grant,
-                                      .uses_trust = true};
+    const struct cr_tx_command own = {
+        .options = &option, .options_count = 1, .make = make_grant, .amend = amend_grant};
     return cr_tx_submit_with(command, words, word, &own);
 }
 

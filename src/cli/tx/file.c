@@ -144,9 +144,7 @@ static int run_file_add(const struct cr_command *command, int words, char **word
 {
     const struct cr_option option = CR_OPT_SEAL(&cr_sealed_put);
     const struct cr_tx_command own = cr_sealed_put_add_hooks(
-        words, word,
-        (struct cr_tx_command){&option, 1, make_put, .receipt = the.receipt_path,
-                               .uses_trust = true});
+        words, word, (struct cr_tx_command){&option, 1, make_put, .receipt = the.receipt_path});
     return cr_tx_submit_with(command, words, word, &own);
 }
 

@@ -5,6 +5,7 @@
 #include "cli/tx/interrupt.h"
 #include "cli/tx/submit.h"
 #include "client/fuel.h"
+#include "client/proven.h"
 #include "client/sign.h"
 #include "os/clock.h"
 
@@ -180,9 +181,26 @@ static void warn_of_repetition(const struct cr_submit *s)
         fputs("creto: leave out --new when you repeat the command\n", stderr);
 }
 
+/* The run that has stored the outcome may have had no trust file. */
+static void prove_stored(struct cr_submit *s)
+{
+    struct cr_call *fetch = cr_proven_fetch_outcome(s->urls.client, &s->tx.id, &s->receipt.trust);
+    json_t *item = fetch != NULL && cr_call_wait(fetch) == CR_OK ? cr_proven_outcome(fetch) : NULL;
+    cr_call_free(fetch);
+    if (item == NULL) {
+        cr_network_warn("no receipt proves the outcome that an earlier run has stored");
+        return;
+    }
+    if (json_object_get(s->end.item, "operations") == NULL && cr_client_count_failed(item) == 0)
+        json_object_del(item, "operations");
+    json_decref(s->end.item);
+    s->end = (struct cr_delivery_end){.delivery = cr_delivery_judge(200, item), .item = item};
+}
+
 static int report_verdict(struct cr_submit *s)
 {
     cr_pending_apply_verdict(&s->pending, s->pay.verdict, &s->end);
+    if (s->pay.verdict == CR_PAY_AS_STORED && s->receipt.trust.chain != NULL) prove_stored(s);
     const int code = print_outcome(s, &s->tx, &s->end);
     if (s->pay.verdict == CR_PAY_PAID_EARLIER) return fail_paid_earlier(&s->tx);
     if (cr_submit_is_unfinished(code, &s->end))
@@ -217,6 +235,7 @@ static void send_transaction(struct cr_submit *s)
     cr_interrupt_watch(&s->tx.id, cr_tx_ask(&s->tx.id, &s->nodes, ask), s->pending.fd >= 0);
     cr_submit_send(s);
     s->pay.answer = cr_fate_of(&s->end, s->tx.valid_until_commit, &s->chain);
+    s->pay.is_unconfirmed = s->end.is_unconfirmed;
 }
 
 /* Once the outcome is printed, a file that cannot be changed is no failure of the command. */

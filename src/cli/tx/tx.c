@@ -67,7 +67,7 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_TEXT("receipt", "FILE", &s->receipt.path, "write its receipt into this new file",
                     .overridden_by = "dry-run"),
         CR_OPT_DATED(&s->receipt.is_dated),
-        CR_OPT_TRUST_FOR(&s->receipt.trust_flag, own->uses_trust ? NULL : "receipt seal"),
+        CR_OPT_TRUST(&s->receipt.trust_flag),
         CR_OPT_TEXT("pending", "DIR", &s->folder,
                     "where transactions are kept until their outcome is known",
                     .overridden_by = "dry-run"),
@@ -150,6 +150,13 @@ static json_t *read_file(const struct cr_words *words, struct cr_urls *urls, int
     return cr_cli_load_operations(words->list[0], cr_cli_find_account, code);
 }
 
+/* With --trust the outcome must be proven, also if its receipt is not kept. */
+static bool needs_receipt(const struct cr_submit *s)
+{
+    const bool is_proven = s->receipt.trust_flag != NULL && strcmp(s->wait, "final") == 0;
+    return !s->is_dry && (s->receipt.path != NULL || s->receipt.is_dated || is_proven);
+}
+
 static int prepare_receipt(struct cr_submit *s)
 {
     uint32_t protocol;
@@ -208,11 +215,11 @@ static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *roo
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
     if (code == CR_EXIT_OK) code = cr_cli_check_sealed(&s->chain.genesis_id, &s->sender.file);
-    if (code == CR_EXIT_OK && !s->is_dry && (s->receipt.path != NULL || s->receipt.is_dated))
-        code = prepare_receipt(s);
+    if (code == CR_EXIT_OK && needs_receipt(s)) code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
     uint64_t by_time = 0;
-    if (s->ttl_ms > 0) code = cr_network_commits_in(s->ttl_ms, &by_time);
+    if (s->lifetime != NULL) code = cr_network_confirm_height(s->urls.client, &s->chain);
+    if (code == CR_EXIT_OK && s->ttl_ms > 0) code = cr_network_commits_in(s->ttl_ms, &by_time);
     if (code != CR_EXIT_OK) return code;
     if (s->ttl == 0)
         s->ttl = cr_client_fit_ttl(&s->chain,

@@ -58,7 +58,6 @@ struct cr_tx_command {
      * registered if need be. */
     const char *key;
     const char *receipt; /* may be NULL. `make` puts here the path for --receipt */
-    bool uses_trust;     /* also without --receipt and --seal */
     /* May be NULL. Is asked before a new or refused transaction is sent, not for other retries.
      * Prints a failure and returns the exit code. */
     int (*check_new)(const struct cr_tx_check *check);

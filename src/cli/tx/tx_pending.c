@@ -162,7 +162,8 @@ static enum cr_err close_entry(struct cr_pending *p, const struct cr_delivery_en
 {
     const struct cr_pay pay = {.options = cr_submit_pay_options(p->once),
                                .entry = cr_pending_entry(&p->tx, p->json),
-                               .answer = cr_fate_of(end, p->tx.valid_until_commit, chain)};
+                               .answer = cr_fate_of(end, p->tx.valid_until_commit, chain),
+                               .is_unconfirmed = end->is_unconfirmed};
     const enum cr_pay_action action = cr_pay_closing(&pay);
     if (action == CR_PAY_DONE || pay.entry.outcome != CR_FATE_UNKNOWN) return CR_OK;
     return action == CR_PAY_FORGET ? cr_pending_remove(p)

@@ -42,7 +42,7 @@ static const char *remark_of(const json_t *item)
 /* ---- the list ---- */
 
 /* Changes take effect with the next epoch. */
-static void print_next_epoch(void)
+static void print_next_epoch(uint64_t running)
 {
     char text[CR_QUANTITY_BYTES];
     json_t *status = cr_network_detail("/v1/node/status", "when the next epoch begins");
@@ -57,7 +57,7 @@ static void print_next_epoch(void)
         printf(" %" PRIu64 " rounds", cr_client_number(status, "next_epoch_rounds"));
     if (seconds != NULL && rounds != NULL) printf(", whichever comes first");
     if (seconds != NULL || rounds != NULL)
-        printf(" (%s)\n", cr_network_future_epoch(cr_client_number(status, "epoch") + 1).text);
+        printf(" (%s)\n", cr_network_future_epoch(running + 1).text);
     json_decref(status);
 }
 
@@ -120,14 +120,18 @@ static void print_list(const json_t *answer)
     print_remarks(list, cr_client_number(answer, "replace_ms") == 0);
 }
 
+static void print_with_next_epoch(const json_t *answer)
+{
+    print_list(answer);
+    print_next_epoch(cr_client_number(answer, "epoch"));
+}
+
 static int run_validators(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
-    code = cr_cli_show(&query.urls, "/v1/validators", query.json, print_list);
-    if (code == CR_EXIT_OK && !query.json) print_next_epoch();
-    return code;
+    return cr_cli_show(&query.urls, "/v1/validators", query.json, print_with_next_epoch);
 }
 
 /* ---- one validator ---- */

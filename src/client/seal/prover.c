@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 
+#include "client/contents.h"
 #include "client/read.h"
 #include "os/clock.h"
-#include "json/tx.h"
 
 enum {
     PATH_BYTES = 4096,
@@ -112,18 +112,16 @@ bool cr_is_fresh(uint64_t timestamp_ms)
 
 static enum cr_err attach_contents(struct cr_prover *p, const char *id)
 {
-    char path[PATH_BYTES], fault[CR_JSON_WHY_BYTES];
+    char path[PATH_BYTES];
+    struct cr_tx tx;
     struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/transactions/%s/contents", id);
     const enum cr_err err =
         judge_read(p, cr_read(p->client, CR_GET_FROM(p->node, path), &read), &read);
-    json_t *answer = cr_read_take(&read);
-    const json_t *binary = json_object_get(answer, "binary");
-    size_t count = cr_min(json_string_length(binary) / 2, sizeof p->put_bytes);
-    if (!cr_json_read_hex(binary, p->put_bytes, count))
-        count = cr_tx_json_read(json_object_get(answer, "transaction"), p->put_bytes, fault);
-    json_decref(answer);
-    if (err != CR_OK || (count > 0 && cr_receipt_attach(&p->put, p->put_bytes, count))) return err;
+    const bool is_attached = cr_contents_read(read.json, p->put_bytes, &tx) &&
+                             cr_receipt_attach(&p->put, p->put_bytes, tx.bytes_count);
+    cr_read_free(&read);
+    if (err != CR_OK || is_attached) return err;
     return blame(p, CR_ERR_SIGNATURE, "sends other contents than the receipt has");
 }
 
@@ -289,7 +287,8 @@ enum cr_err cr_prover_list(struct cr_prover *p, const char *prefix, const struct
                              .list = "records",
                              .limit = 1000};
     enum cr_err err = CR_OK;
-    for (uint32_t count = 0; count < PAGES_MAX && err == CR_OK && !pages.is_done; count++) {
+    const uint32_t alone = owner != NULL && cr_client_compares(p->client) ? 0 : PAGES_MAX;
+    for (uint32_t count = 0; count < alone && err == CR_OK && !pages.is_done; count++) {
         err = judge_read(p, cr_pages_next(&pages), &pages.page);
         if (err == CR_OK) visit_page(pages.page.json, each, context);
     }

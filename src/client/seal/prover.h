@@ -11,8 +11,6 @@
 #include "client/ask.h"
 #include "receipt/sealed.h"
 
-enum { CR_FRESH_MS = 2 * 60 * 1000 };
-
 /* It has more than 300 KB. */
 struct cr_prover {
     struct cr_client *client;     /* borrowed, like the next */
@@ -55,7 +53,8 @@ CR_MUST_CHECK enum cr_err cr_prove_author(struct cr_prover *prover,
 CR_MUST_CHECK enum cr_err cr_prove_writer(struct cr_prover *prover, const struct cr_hash *account);
 
 /* Calls `each` with the records below a prefix, as the node lists them; nothing is proven. `owner`
- * may be NULL. The rest of a long list comes from nodes that agree. */
+ * may be NULL. Nodes must agree on the rest of a long list, and on all records of an owner: a node
+ * could hide the newest key of a reader. */
 struct cr_listed {
     struct cr_state_value value;
     const char *key; /* "" if it is no text */

@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: what a command checks beside the rule for answers (docs/spec/answers.md): ids, prefixes, receipts, and what it
+# stores. The sweep tries the rule itself.
+# Method: four validators, and one_liar.py before the first. Nothing listens at the URLs 7 and 8.
+. "$(dirname "$0")/lib.sh"
+tests=$(cd "$(dirname "$0")" && pwd)
+cd "$home" || exit 1
+export XDG_DATA_HOME=$home/data CRETO_API=$(url 0) CRETO_KEY=$home/client.key
+PATH=$CRETO_BIN_DIR:$PATH
+lie() { printf '%s\n' "$1" "$2" >lie.new && mv lie.new lie; } # lie PATTERN PROGRAM|@FILE
+alone() { creto "$@" --api "$(url 9)"; }
+first() { creto "$@" --api "$(urls 9 1 2 3)"; }
+cut_off() { creto "$@" --api "$(urls 9 7 8)"; }
+write() { # write KEY VALUE: and waits until all nodes have it
+    local n
+    creto put "$@" --json >put.json || return
+    for n in 1 2 3; do wait_until 20 reached $n "$(jq .commit_index put.json)" || return; done
+}
+
+must 'the nodes come up' up 4
+must 'with a trust file' wait_until 20 eval 'creto trust new --genesis genesis.json &>/dev/null'
+lie nothing .
+python3 "$tests/one_liar.py" "$(url 0)" $((api_port + 9)) 2>proxy.log &
+started+=($!)
+must 'the proxy answers' wait_until 20 alive 9
+must 'there is a record' write licence granted
+works creto proof get licence --receipt old.r
+works creto proof get licence --out old.json
+must 'which changes' write licence revoked
+id=$(jq -r .id put.json)
+
+# ---- what needs no other node ----
+lie contents '.transaction.operations[0].value = "granted"'
+check 'contents must have their id' fails_with 5 'other contents' alone tx show "$id"
+lie contents '.account = .id'
+check 'and their sender' fails_with 5 'other contents' alone tx show "$id"
+get 0 /v1/state >all.json && lie 'state\?' @all.json
+check 'nothing outside a prefix is deleted' fails_with 5 prefix alone delete --prefix tmp/ --yes
+lie prefix= '.next = "\(.commit_index)..."'
+check 'nor on a later page' fails_with 5 prefix alone delete --prefix tmp/ --yes
+lie contracts '.commit_index += 1'
+check 'a commit is that of the header' fails_with 5 header alone contract list
+
+# ---- the status ----
+lie status '.commit_index = 0 | .first_commit = 1000000'
+check 'a status does not shorten a list' equal "$(first commit list --limit 2 --json | jq '.commits | length')" 2
+check 'nor a lifetime' test "$(first put k v --ttl 5000 --json | jq .valid_until_commit)" -gt 5000
+
+# ---- receipts of the state ----
+lie /receipts/ @old.r
+check 'a receipt is current' contains "$(first proof get licence --receipt new.r --trust trust.json)" revoked
+lie /proofs/ @old.json
+check 'and so is a proof' contains "$(first proof get licence)" revoked
+lie /proofs/ '.entry = null'
+check 'a false proof does not block' contains "$(first proof get licence)" revoked
+lie /proofs/ '{type: "urn:creto:problem:no-proof", outcome: "definite"}'
+check 'nor does a refusal' contains "$(first proof get licence)" revoked
+lie /state/ '.value = "granted"'
+check 'a read with --trust is proven' equal "$(alone get licence --trust trust.json 2>&1)" revoked
+lie /state/ "$(get 0 /v1/state/licence | jq -c '.key = "none"')"
+check 'and so is an absence' fails_with 3 'no record' alone get none --trust trust.json
+lie /receipts/ @old.json
+check 'without a receipt it fails' fails_with 5 'no receipt' alone get licence --trust trust.json
+
+# ---- outcomes ----
+lie 'transactions\?' '.results[0].position = 99'
+check 'a receipt decides the outcome' contains "$(alone put k v --trust trust.json --receipt k.r)" pos=0
+works alone put k v --id "$(printf %032d 1)"
+check 'also a stored one' contains "$(alone put k v --id "$(printf %032d 1)" --trust trust.json 2>&1)" pos=0
+touch swallow
+lie 'transactions\?' '.results[0] |= {id, state: "final", result: "ok", commit_index: 1, position: 0}'
+check 'an invented outcome has none' fails_with 5 'no receipt' alone put lost 1 --trust trust.json
+works creto put passed on --trust trust.json --api "$(urls 9 0)"
+check 'so the next node gets the bytes' equal "$(creto get passed)" on
+once=(put rent paid --id "$(printf %032d 2)")
+check 'an unconfirmed outcome has a warning' fails_with 0 'not confirmed' cut_off "${once[@]}"
+works creto "${once[@]}"
+check 'and is not stored' equal "$(creto get rent)" paid
+rm swallow
+check 'an unconfirmed event has one' fails_with 0 'too few' cut_off watch --after 0.0 --position place --limit 1
+check 'and does not move the position' equal "$(grep -v '^0\.0 ' place)" ''

@@ -68,15 +68,12 @@ struct cr_state_span cr_request_span(const struct cr_request *request)
     return state != NULL ? cr_state_db_span(state) : (struct cr_state_span){0};
 }
 
-/* A refusal of this node shows no state, and tells the client for which commit it can ask. */
 static void add_height(struct cr_request *request)
 {
     struct cr_answer *answer = &request->answer;
     const struct cr_state_span span = cr_request_span(request);
-    const bool shows_state = request->moment.has_commit && answer->status != CR_HTTP_GONE &&
-                             answer->status < CR_HTTP_TOO_MANY_REQUESTS;
     snprintf(answer->commit, sizeof answer->commit, "%" PRIu64,
-             shows_state ? request->moment.commit : span.newest);
+             request->moment.has_commit ? request->moment.commit : span.newest);
     snprintf(answer->epoch, sizeof answer->epoch, "%" PRIu64, span.epoch);
     add_header(answer, "Creto-Commit", answer->commit);
     add_header(answer, "Creto-Epoch", answer->epoch);
@@ -192,6 +189,13 @@ static void add_headers(struct cr_answer *answer, const struct cr_problem *probl
     add_header(answer, "Retry-After", answer->retry_after);
 }
 
+/* Such a problem shows no state, so its header tells the client for which commit it can ask. */
+static bool is_about_node(const struct cr_problem *problem)
+{
+    return problem->status == CR_HTTP_GONE || problem->status >= CR_HTTP_TOO_MANY_REQUESTS ||
+           strcmp(problem->label, "not-indexed") == 0;
+}
+
 enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,
                                  const char *detail, ...)
 {
@@ -221,6 +225,7 @@ enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_pro
                             json_integer((json_int_t)problem->retry_after));
     request->answer = answer_of(json);
     add_headers(&request->answer, problem);
+    if (is_about_node(problem)) request->moment.has_commit = false;
     return deliver(request, problem->status, "application/problem+json");
 }
 

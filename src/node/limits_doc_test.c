@@ -33,6 +33,7 @@
 #include "peer/budget.h"
 #include "peer/peer_score.h"
 #include "store/log/log.h"
+#include "store/state/past.h"
 #include "verify/batch.h"
 #include "verify/verify.h"
 #include "wire/log_record.h"
@@ -162,6 +163,11 @@ static const struct limit {
     {"CR_VERIFY_CLIENTS_MAX", CR_VERIFY_CLIENTS_MAX, NULL},
     {"CR_VERIFY_JOBS_MAX", CR_VERIFY_JOBS_MAX, NULL},
     {"CR_VERTEX_BYTES_MAX", CR_VERTEX_BYTES_MAX, NULL},
+    {"CR_PAST_BYTES_MAX", CR_PAST_BYTES_MAX, NULL},
+    {"CR_PAST_COMMITS_MAX", CR_PAST_COMMITS_MAX, NULL},
+    {"CR_PAST_COMMITS_MIN", CR_PAST_COMMITS_MIN, NULL},
+    {"CR_PAST_MS", CR_PAST_MS, NULL},
+    {"CR_TIME_SKEW_MS_MAX", CR_TIME_SKEW_MS_MAX / 1000, NULL},
     {"CR_WAIT_IDS_MAX", CR_WAIT_IDS_MAX, NULL},
     {"CR_WAIT_SECONDS_MAX", CR_WAIT_SECONDS_MAX, NULL},
     {"CR_WALL_JUMP_MS", CR_WALL_JUMP_MS, NULL},

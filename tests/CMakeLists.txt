@@ -47,6 +47,7 @@ cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_histo
     kept_history kill_all last_copy lying_server manual metrics old_age operations operator protocol protocol_3 recover
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)
 
+cr_e2e(LONG SCRIPTS same_answers)
 cr_e2e(LONG SCRIPTS drill)
 
 # The day of a contract's author, without a node. The kits need Rust and npm.

@@ -890,6 +890,22 @@ static void a_stall_does_not_change_a_page(void **state)
     }
 }
 
+/* The empty commits have only their rows, so the index is not told of them. */
+static void a_page_ends_after_a_number_of_empty_commits(void **state)
+{
+    struct cr_ledger_head head = *world_head(world);
+    (void)state;
+    cr_index_builder_stop(node.index_builder);
+    node.index_builder = NULL;
+    is_silent = true;
+    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
+    while (head.index < CR_PAGE_SKIPPED_MAX + 100)
+        cr_state_db_put_commit(node.db, &(struct cr_commit_row){.index = ++head.index});
+    assert_int_equal(cr_state_db_end(node.db, &head, &failure), CR_OK);
+    get("/v1/transactions/latest", "{'transactions':[],'next':");
+    get("/v1/events?after=0&limit=1", "'more':true");
+}
+
 /* Each route is read after commit 1, and again with `at` after later commits: from the log, and from the history. */
 static void later_commits_do_not_change_an_answer(void **state)
 {
@@ -1004,6 +1020,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_account_lists_details_on_request, begin, end),
         cmocka_unit_test_setup_teardown(a_stall_does_not_change_a_page, begin, end),
         cmocka_unit_test_setup_teardown(later_commits_do_not_change_an_answer, begin, end),
+        cmocka_unit_test_setup_teardown(a_page_ends_after_a_number_of_empty_commits, begin, end),
         cmocka_unit_test_setup_teardown(first_digits_find_an_id, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

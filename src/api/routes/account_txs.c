@@ -52,7 +52,8 @@ static bool move_to_cursor(struct cr_search *search, struct cr_place before)
             cr_search_move_to(search, before.commit - 1));
 }
 
-/* The list is newest first, and continues before the place `before`. CR_ERR_NOT_FOUND: it has ended. */
+/* The list is newest first, and continues before the place `before`. CR_ERR_NOT_FOUND: it has
+ * ended. */
 static enum cr_err fill_page(struct cr_search *search, struct cr_replay *replay,
                              const struct cr_hash *account, struct cr_place *before)
 {

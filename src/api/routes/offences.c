@@ -42,7 +42,8 @@ static bool add_offences(json_t *list, struct cr_request *request, const struct 
 }
 
 /* A request cannot search all epochs, so the node notes the newest offence of each validator. Its
- * notes may be of a slightly earlier or later commit than the snapshot, so they only say where to look. */
+ * notes may be of a slightly earlier or later commit than the snapshot, so they only say
+ * where to look. */
 static json_t *list_offences(struct cr_request *request, const struct cr_entry_offence *known,
                              uint32_t count)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* submit.c: POST /v1/transactions: JSON for people, batches of binary transactions for programs.
- * POST /v1/transactions/outcomes gives the same answer for a batch that another node has received. */
+ * POST /v1/transactions/outcomes answers likewise for a batch that another node has received. */
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>

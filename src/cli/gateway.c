@@ -98,6 +98,14 @@ static int check_signing_options(const struct cr_gateway_options *options)
     }
     if (!given.key && (options->journal_file || given.account))
         return cr_cli_fail(CR_EXIT_USAGE, "--journal and --account need --key");
+    if (!options->once) return CR_EXIT_OK;
+    if (!given.key) return cr_cli_fail(CR_EXIT_USAGE, "--once needs --key");
+    if (!options->once[0] || strlen(options->once) > CR_GATEWAY_ONCE_BYTES_MAX ||
+        !cr_client_is_word(options->once)) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--once: write 1 to %d visible ASCII characters, such as bank-a/paid/",
+                           CR_GATEWAY_ONCE_BYTES_MAX);
+    }
     return CR_EXIT_OK;
 }
 
@@ -122,6 +130,8 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
                     "its account, if the key of that has changed"),
         CR_OPT_TEXT("journal", "FILE", &options.journal_file,
                     "keeps what it has signed; is made if need be"),
+        CR_OPT_TEXT("once", "PREFIX", &options.once,
+                    "write a record for each key, so that several gateways pay once"),
         CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
                     "also sign calls of this contract; 'any': of all, and deployments"),
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,

@@ -83,6 +83,7 @@ static uint32_t submissions;
 
 static const char *execute_everything(const char *path)
 {
+    if (strstr(path, "/v1/accounts/")) return "{\"transactions\":[]}";
     if (!strstr(path, "/v1/transactions")) return node_status;
     submissions++;
     return "{\"results\":[{\"state\":\"final\",\"result\":\"ok\","

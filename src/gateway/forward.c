@@ -171,8 +171,10 @@ static bool is_health(const char *path)
            strcmp(path, "/startupz") == 0;
 }
 
-static bool writes(const char *path)
+static bool writes(const struct cr_forward *forward)
 {
+    const char *path = path_of(forward->target);
+    if (strcmp(field_of(forward, ":method"), "POST") != 0) return false;
     return strcmp(path, "/v1/transactions") == 0 || strcmp(path, "/v1/operations") == 0;
 }
 
@@ -184,7 +186,7 @@ static bool has_access(struct cr_forward *forward, const char *path)
     if (!callers || is_health(path)) return true;
     const bool has_token = cr_token_of_header(field_of(forward, "Authorization"), &hash);
     const enum cr_may right = has_token ? cr_tokens_right(callers, &hash) : CR_MAY_NOTHING;
-    if (right >= (writes(path) ? CR_MAY_WRITE : CR_MAY_READ)) {
+    if (right >= (writes(forward) ? CR_MAY_WRITE : CR_MAY_READ)) {
         forward->caller = (uint32_t)cr_load_le(hash.bytes, 4) % CR_CALLERS;
         return true;
     }
@@ -232,24 +234,26 @@ static void route(struct cr_forward *forward, const struct cr_http_target *targe
 {
     const char *path = path_of(target), *method = field_of(forward, ":method");
     const bool is_post = strcmp(method, "POST") == 0;
-    const bool signs = is_post && strcmp(path, "/v1/operations") == 0;
+    const bool needs_signer = strcmp(path, "/v1/operations") == 0;
     if (!is_post && strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
         !(strcmp(method, "OPTIONS") == 0 && is_health(path))) {
         cr_gateway_refuse(forward, 405, "method",
                           "the methods of this interface are GET, HEAD and POST");
     } else if (target->has_too_many) {
         cr_gateway_refuse(forward, 400, "malformed", "it has more than 32 parameters");
-    } else if (signs && !forward->gateway->signer) {
+    } else if (needs_signer && !forward->gateway->signer) {
         cr_gateway_refuse(forward, 404, "no-such-resource",
                           "this gateway signs nothing: start it with --key");
-    } else if (signs && target->parameters_count > 0) {
+    } else if (needs_signer && target->parameters_count > 0) {
         cr_gateway_refuse(forward, 400, "malformed", "this route takes no parameters");
     } else if (cr_gateway_answer_itself(forward, path)) {
         return;
-    } else if (!take_place(forward, is_post && writes(path))) {
+    } else if (!take_place(forward, writes(forward))) {
         cr_gateway_refuse(forward, 429, "overloaded", "too many requests wait; try again later");
-    } else if (signs) {
+    } else if (needs_signer && is_post) {
         sign(forward);
+    } else if (needs_signer) {
+        cr_gateway_look_up(forward, wait_us(forward, SIGNING_WAIT_S));
     } else if (is_post && strcmp(path, "/v1/transactions") == 0) {
         submit(forward);
     } else if (is_post && strcmp(path, "/v1/transactions/outcomes") == 0) {
@@ -305,7 +309,7 @@ static void on_data(void *context, const uint8_t *bytes, size_t count)
         return;
     }
     const bool has_room =
-        cr_shares_grow(bodies, forward->caller, writes(path_of(forward->target)), old, old + count);
+        cr_shares_grow(bodies, forward->caller, writes(forward), old, old + count);
     if (has_room) forward->body_count += count;
     uint8_t *grown = has_room ? realloc(forward->body, old + count + 1) : NULL;
     if (!grown) {

@@ -96,12 +96,18 @@ void cr_followers_take_news(struct cr_followers *all);
 /* Answers all of them, and starts no further call. */
 void cr_followers_stop(struct cr_followers *all);
 
-/* ---- signing.c ---- */
+/* ---- signer.c ---- */
 /* Errors as for cr_gateway_open. Close *out in any case. */
-CR_MUST_CHECK enum cr_err cr_gateway_signer_open(const struct cr_gateway_options *options,
+CR_MUST_CHECK enum cr_err cr_gateway_signer_open(struct cr_client *client,
+                                                 const struct cr_gateway_options *options,
                                                  struct cr_gateway_signer **out,
                                                  char why[CR_WHY_BYTES]);
 void cr_gateway_signer_close(struct cr_gateway_signer *signer);
+
+/* ---- signing.c ---- */
+/* For a call that is done and has no user. False: it is not the signer's, which may be NULL. */
+bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_call *call);
+void cr_gateway_look_up(struct cr_forward *forward, uint64_t wait_us);
 void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us);
 void cr_gateway_signing_free(struct cr_signing *signing);
 

@@ -94,7 +94,7 @@ static enum cr_err open_files(struct cr_gateway *gateway, char why[CR_WHY_BYTES]
                               "--callers: %s has no token; 'creto token new --file' adds one",
                               options->callers_file);
     }
-    return cr_gateway_signer_open(options, &gateway->signer, why);
+    return cr_gateway_signer_open(gateway->client, options, &gateway->signer, why);
 }
 
 /* ---- from open to close ---- */
@@ -158,7 +158,7 @@ static void answer_done(struct cr_gateway *gateway)
         struct cr_forward *forward = cr_call_user(call);
         if (forward)
             forward->on_done(forward);
-        else
+        else if (!cr_gateway_signer_take(gateway->signer, call))
             cr_followers_take_news(gateway->followers);
     }
 }

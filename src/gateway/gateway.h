@@ -10,7 +10,11 @@
 #include "crypto/hash.h"
 #include "crypto/keys.h"
 
-enum { CR_GATEWAY_CONTRACTS_MAX = 64, CR_GATEWAY_CONNECTIONS_MIN = 4 };
+enum {
+    CR_GATEWAY_CONTRACTS_MAX = 64,
+    CR_GATEWAY_CONNECTIONS_MIN = 4,
+    CR_GATEWAY_ONCE_BYTES_MAX = 200
+};
 
 struct cr_gateway;
 
@@ -22,6 +26,7 @@ struct cr_gateway_options {
     const struct cr_secret_key *key;
     const struct cr_hash *account; /* NULL: the account that the key has made */
     const char *journal_file;
+    const char *once; /* the prefix of a record for each Idempotency-Key, in ASCII; NULL: none */
     /* Which contracts it calls. With any, it also deploys. */
     bool calls_any;
     uint32_t contracts_count;

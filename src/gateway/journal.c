@@ -13,7 +13,7 @@
 
 enum { FORMAT = 1, SPARE_BYTES = 64 << 20 };
 
-#define DAMAGED "it is damaged; with a copy or a new file, the keys that it misses would pay again"
+#define DAMAGED "it is damaged; name a copy or a new file, after reading docs/guides/gateway.md"
 
 struct cr_journal {
     MDB_env *env;
@@ -119,6 +119,26 @@ const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *ke
     return text_of(error);
 }
 
+const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
+                                 json_t **entry)
+{
+    struct cr_hash least = *key;
+    MDB_val found = {CR_HASH_BYTES, least.bytes}, value;
+    MDB_cursor *cursor = NULL;
+    MDB_txn *txn;
+    *entry = NULL;
+    int error = begin(journal, MDB_RDONLY, &txn);
+    if (error != 0) return text_of(error);
+    error = mdb_cursor_open(txn, journal->table, &cursor);
+    if (error == 0) error = mdb_cursor_get(cursor, &found, &value, MDB_SET_RANGE);
+    if (error == 0 && found.mv_size != CR_HASH_BYTES) error = MDB_CORRUPTED;
+    if (error == 0) memmove(least.bytes, found.mv_data, CR_HASH_BYTES);
+    if (error == 0) error = read_entry(journal, txn, least, entry);
+    mdb_cursor_close(cursor);
+    mdb_txn_abort(txn);
+    return error == MDB_NOTFOUND ? NULL : text_of(error);
+}
+
 static int write_entry(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
                        const json_t *entry)
 {
@@ -145,6 +165,24 @@ const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash 
     if (error == 0 && found != old && !json_equal(found, old)) error = MDB_KEYEXIST;
     json_decref(found);
     if (error == 0) error = write_entry(journal, txn, *key, next);
+    if (error == 0) return text_of(mdb_txn_commit(txn));
+    mdb_txn_abort(txn);
+    return text_of(error);
+}
+
+const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal_row *rows,
+                             size_t count, bool (*replaces)(const json_t *next, const json_t *old))
+{
+    MDB_txn *txn;
+    int error = begin(journal, 0, &txn);
+    if (error != 0) return text_of(error);
+    for (size_t i = 0; i < count && error == 0; i++) {
+        json_t *old = NULL;
+        if (replaces) error = read_entry(journal, txn, rows[i].key, &old);
+        if (error == 0 && (!replaces || replaces(rows[i].entry, old)))
+            error = write_entry(journal, txn, rows[i].key, rows[i].entry);
+        json_decref(old);
+    }
     if (error == 0) return text_of(mdb_txn_commit(txn));
     mdb_txn_abort(txn);
     return text_of(error);

@@ -15,11 +15,22 @@ const char *cr_journal_open(const char *path, struct cr_journal **out);
 void cr_journal_close(struct cr_journal *journal); /* NULL is allowed */
 /* *entry is NULL if there is none. The caller owns it. */
 const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *key, json_t **entry);
+/* The same for the least key that is not below this one. */
+const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
+                                 json_t **entry);
 /* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it
  * returns cr_journal_race, and changes nothing. */
 extern const char cr_journal_race[];
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
                                const json_t *old, const json_t *next);
+
+struct cr_journal_row {
+    struct cr_hash key;
+    json_t *entry;
+};
+/* Stores each row that `replaces` what its key has, or all if that is NULL, with one sync. */
+const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal_row *rows,
+                             size_t count, bool (*replaces)(const json_t *next, const json_t *old));
 
 bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash);
 

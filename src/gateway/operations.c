@@ -16,10 +16,18 @@ static bool find_no_account(const char *word, struct cr_hash *out)
     return false;
 }
 
+static bool changes_record_below(const struct cr_op *op, const char *prefix)
+{
+    return (op->type == CR_OP_PUT || op->type == CR_OP_DELETE || op->type == CR_OP_GIVE) &&
+           op->key_bytes >= strlen(prefix) && memcmp(op->key, prefix, strlen(prefix)) == 0;
+}
+
 /* A caller must not get a power that outlasts its token. A contract can grant one, so the operator
  * chooses the contracts. Returns why the operation is not signed, or NULL. */
 static const char *find_objection(const struct cr_gateway_options *options, const struct cr_op *op)
 {
+    if (options->once && changes_record_below(op, options->once))
+        return "the records below the prefix of --once are the gateway's own";
     if (op->type == CR_OP_CALL) {
         for (uint32_t i = 0; i < options->contracts_count; i++)
             if (cr_hash_equal(&options->contracts[i], &op->to)) return NULL;
@@ -49,6 +57,12 @@ bool cr_signing_read_operations(struct cr_forward *forward)
                 &(struct cr_tx){.account = signer->account,
                                 .flags = s->file.independent ? CR_TX_INDEPENDENT : 0});
     is_valid = is_valid && cr_signing_add_operations(signer, s, NULL, &builder, &failure);
+    struct cr_tx_builder longer = builder;
+    if (is_valid && signer->once && !cr_signing_add_record(s, signer->once, &longer)) {
+        is_valid = cr_json_refuse(
+            failure.text,
+            "this gateway has --once, so it needs the mode atomic, and room for two more operations");
+    }
     if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
                      cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))
         is_valid = cr_json_refuse(failure.text, "these operations do not make a transaction");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signing.c: POST /v1/operations. It performs the actions of client/pay_once.h on the journal's
+/* signing.c: /v1/operations. It performs the actions of client/pay_once.h on the journal's
  * entry for an Idempotency-Key. Fuel that a request leaves out is found by a dry run, and the
  * journal keeps it. */
 #include <stdlib.h>
@@ -14,62 +14,14 @@
 
 enum { GRACE_US = 4 * 1000 * 1000 };
 
-/* The entry that names the account and the chain of all others. */
-static const struct cr_hash owner_name = {{0}};
-
-static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
-{
-    json_t *owner = NULL;
-    enum cr_err err = CR_OK;
-    const char *fault = cr_journal_open(signer->path, &signer->journal);
-    if (!fault) fault = cr_journal_find(signer->journal, &owner_name, &owner);
-    if (fault) return cr_client_fail(why, CR_ERR_CONFIG, "--journal: %s: %s", signer->path, fault);
-    if (owner && !cr_journal_has_hash(owner, "account", &signer->account)) {
-        err = cr_client_fail(why, CR_ERR_CONFIG,
-                             "--journal: %s is that of another account. If that account has this "
-                             "key now, add --account %s; otherwise name a new file",
-                             signer->path, cr_client_text(owner, "account"));
-    }
-    json_decref(owner);
-    return err;
-}
-
-enum cr_err cr_gateway_signer_open(const struct cr_gateway_options *options,
-                                   struct cr_gateway_signer **out, char why[CR_WHY_BYTES])
-{
-    struct cr_gateway_signer *signer = *out = calloc(1, sizeof *signer);
-    if (!signer) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
-    signer->key = options->key;
-    cr_secret_key_public(signer->key, &signer->public);
-    signer->account = options->account ? *options->account : cr_public_key_account(&signer->public);
-    signer->path = options->journal_file;
-    return open_journal(signer, why);
-}
-
-void cr_gateway_signer_close(struct cr_gateway_signer *signer)
-{
-    if (!signer) return;
-    cr_journal_close(signer->journal);
-    free(signer);
-}
-
-void cr_gateway_signing_free(struct cr_signing *signing)
-{
-    if (!signing) return;
-    json_decref(signing->root);
-    json_decref(signing->entry);
-    json_decref(signing->signed_entry);
-    json_decref(signing->end.item);
-    free(signing);
-}
-
 /* ---- answers ---- */
 
 /* Takes `problem`, and adds the members of an outcome to it. */
 static void send_problem(struct cr_forward *forward, json_t *problem, json_t *outcome)
 {
     json_object_update_missing(problem, outcome);
-    json_object_set(problem, "id", json_object_get(forward->signing->entry, "id"));
+    if (!json_object_get(problem, "id"))
+        json_object_set(problem, "id", json_object_get(forward->signing->entry, "id"));
     cr_gateway_send(forward, (unsigned)cr_client_number(problem, "status"), problem);
 }
 
@@ -79,6 +31,7 @@ static void answer_outcome(struct cr_forward *forward, json_t *outcome)
     const json_t *results = json_object_get(outcome, "operations");
     const uint32_t failed = cr_client_count_failed(outcome);
     const bool is_final = strcmp(cr_client_text(outcome, "state"), "final") == 0;
+    forward->is_repeated = !forward->signing->pay.has_signed || forward->signing->is_adopted;
     if (is_final && failed == 0) {
         cr_gateway_send(forward, 200, json_incref(outcome));
     } else if (is_final) {
@@ -105,6 +58,22 @@ static void answer_open(struct cr_forward *forward, const char *label, const cha
     char detail[CR_WHY_BYTES + 64];
     (void)snprintf(detail, sizeof detail, "%s; send the same request with the same key again", why);
     send_problem(forward, cr_gateway_problem(503, label, detail), NULL);
+}
+
+static void refuse_reused_key(struct cr_forward *forward)
+{
+    cr_gateway_refuse(forward, 422, "key-reused",
+                      "this Idempotency-Key was used for other operations; nothing was done now");
+}
+
+/* Of its call. What follows from that answer is reported, but not stored. */
+static void keep_warning(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    if (!cr_call_warning(forward->call)[0]) return;
+    (void)snprintf(s->warning, sizeof s->warning, "%s", cr_call_warning(forward->call));
+    forward->warning = s->warning;
+    s->pay.is_unconfirmed = true;
 }
 
 static void report_journal(const struct cr_gateway_signer *signer, const char *fault)
@@ -146,33 +115,99 @@ static bool read_entry(struct cr_forward *forward)
         refuse_for_journal(forward, fault);
         return false;
     }
-    if (!s->entry || cr_journal_has_hash(s->entry, "request", &s->request)) return true;
-    cr_gateway_refuse(forward, 422, "key-reused",
-                      "this Idempotency-Key was used for other operations; nothing was done now");
+    if (!s->entry || s->is_lookup || cr_journal_has_hash(s->entry, "request", &s->request))
+        return true;
+    refuse_reused_key(forward);
     return false;
 }
 
-/* The first request makes the journal that of its account and chain. Returns the failure, or
- * NULL. */
-static const char *claim_journal(struct cr_gateway_signer *signer, const struct cr_hash *genesis_id)
-{
-    json_t *found, *own = json_pack("{s:o, s:o}", "account", cr_json_id(&signer->account),
-                                    "genesis_id", cr_json_id(genesis_id));
-    const char *fault = cr_journal_find(signer->journal, &owner_name, &found);
-    if (!fault && !own) fault = "out of memory";
-    if (!fault && !found) fault = cr_journal_replace(signer->journal, &owner_name, NULL, own);
-    if (!fault && found && !json_equal(found, own))
-        fault = "it is that of another chain or account; "
-                "its operator must correct --api or --journal";
-    json_decref(found);
-    json_decref(own);
-    return fault;
-}
-
-/* ---- signing, after a dry run if need be ---- */
+/* ---- what another gateway has done, by the record of --once ---- */
 
 /* Performs the next action. Each action ends with a call of it, or with an answer. */
 static void advance(struct cr_forward *forward);
+
+/* Reads the path that has `name` between two texts. */
+static void ask_about(struct cr_forward *forward, const char *before, const char *name,
+                      const char *after, void (*on_done)(struct cr_forward *forward))
+{
+    char escaped[3 * CR_STATE_KEY_BYTES_MAX + 4], path[sizeof escaped + 64];
+    CR_ASSERT(cr_http_escape(name, strnlen(name, CR_STATE_KEY_BYTES_MAX), escaped, sizeof escaped));
+    (void)snprintf(path, sizeof path, "%s%s%s", before, escaped, after);
+    const struct cr_question question = {.request = {.method = "GET", .path = path}};
+    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), on_done);
+}
+
+/* It takes the place of our own transaction's outcome, if there is one. */
+static void take_outcome(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_decref(s->end.item);
+    s->end.item = cr_call_parse(&forward->call->reply);
+    s->end.delivery = cr_delivery_judge(cr_call_status(forward->call), s->end.item);
+    keep_warning(forward);
+    if (s->end.delivery != CR_DELIVERY_FINAL && s->end.delivery != CR_DELIVERY_REJECTED) {
+        answer_open(forward, "unavailable", "the nodes give no outcome for this key");
+        return;
+    }
+    s->is_adopted = true;
+    s->pay.answer = cr_fate_of(&s->end, 0, &s->chain);
+    if (s->is_lookup || s->pay.action != CR_PAY_SEND)
+        answer_outcome(forward, s->end.item);
+    else
+        advance(forward);
+}
+
+/* Anybody can write a free key, and give that record to the account. */
+static void judge_record(struct cr_forward *forward, const json_t *version)
+{
+    const struct cr_signing *s = forward->signing;
+    const char *id = cr_client_text(version, "transaction");
+    if (!id[0] || json_object_get(version, "given") ||
+        !cr_journal_has_hash(version, "owner", &forward->gateway->signer->account)) {
+        answer_open(
+            forward, "key-taken",
+            "the record of --once was written, but its history does not show that this account has done so");
+    } else if (!s->is_lookup && !cr_journal_has_hash(version, "value", &s->request)) {
+        refuse_reused_key(forward);
+    } else {
+        ask_about(forward, "/v1/transactions/", id, "", take_outcome);
+    }
+}
+
+static void take_record(struct cr_forward *forward)
+{
+    const struct cr_signing *s = forward->signing;
+    const struct cr_call *call = forward->call;
+    const uint64_t commit = call->reply.height.commit;
+    json_t *page = cr_call_parse(&call->reply);
+    keep_warning(forward);
+    if (cr_call_status(call) == 200)
+        judge_record(forward, json_array_get(json_object_get(page, "versions"), 0));
+    else if (strcmp(cr_client_result(page), "no-such-key") != 0)
+        answer_open(forward, "unavailable", cr_call_error(call));
+    else if (cr_call_warning(call)[0] || (commit > 0 && commit < s->failed_commit))
+        answer_open(forward, "unavailable", "another gateway may have done it");
+    else
+        s->if_unpaid(forward);
+    json_decref(page);
+}
+
+/* The cause of any failure may be that another gateway was first. */
+static void ask_for_record(struct cr_forward *forward, void (*if_unpaid)(struct cr_forward *))
+{
+    struct cr_signing *s = forward->signing;
+    const char *prefix = json_string_value(json_object_get(s->entry, "once"));
+    char key[CR_STATE_KEY_BYTES_MAX];
+    if (!prefix) prefix = forward->gateway->signer->once;
+    s->if_unpaid = if_unpaid;
+    if (prefix)
+        ask_about(forward, "/v1/history/", cr_signing_record_key(s, prefix, key), "?limit=1",
+                  take_record);
+    else
+        if_unpaid(forward);
+}
+
+/* ---- signing, after a dry run if need be ---- */
 
 /* `fuel` may be NULL. */
 static void sign_anew(struct cr_forward *forward, json_t *fuel)
@@ -184,19 +219,23 @@ static void sign_anew(struct cr_forward *forward, json_t *fuel)
 }
 
 /* Nothing is signed. The rejection is stored like any other, so the key keeps its answer. */
-static void keep_failed_dry_run(struct cr_forward *forward, const json_t *answer)
+static void keep_failed_dry_run(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
+    const json_t *answer = s->end.item;
     json_t *outcome =
         json_pack("{s:s, s:s, s:s, s:b, s:O*, s:O*}", "state", "rejected", "result",
                   cr_client_result(answer), "outcome", "definite", "dry_run", true, "operations",
                   json_object_get(answer, "operations"), "trace", json_object_get(answer, "trace"));
     json_t *entry = json_pack("{s:o, s:o}", "request", cr_json_id(&s->request), "outcome", outcome);
-    const char *fault = store(forward->gateway->signer, s, entry);
+    const char *fault = entry && s->pay.is_unconfirmed
+                            ? NULL
+                            : store(forward->gateway->signer, s, json_incref(entry));
     if (fault)
         refuse_for_journal(forward, fault);
     else
         answer_outcome(forward, outcome);
+    json_decref(entry);
 }
 
 static void sign_with_fuel(struct cr_forward *forward, const json_t *trace)
@@ -230,7 +269,10 @@ static void take_dry_run(struct cr_forward *forward)
     } else if (may_pass(result, answer) || cr_pool_reply_staleness(&call->reply)) {
         answer_open(forward, label, cr_result_text(result));
     } else {
-        keep_failed_dry_run(forward, answer);
+        forward->signing->end.item = json_incref(answer);
+        forward->signing->failed_commit = call->reply.height.commit;
+        keep_warning(forward);
+        ask_for_record(forward, keep_failed_dry_run);
     }
     json_decref(answer);
 }
@@ -276,8 +318,13 @@ static void take_answer(struct cr_forward *forward)
     json_decref(s->end.item);
     cr_delivery_end_of(forward->call, 0, &s->end);
     s->pay.answer = cr_fate_of(&s->end, s->pay.entry.valid_until, &s->chain);
-    s->pay.is_unconfirmed = s->end.is_unconfirmed;
-    advance(forward);
+    s->failed_commit = cr_client_number(s->end.item, "commit_index");
+    json_object_set(s->end.item, "id", json_object_get(s->entry, "id"));
+    keep_warning(forward);
+    if (s->pay.answer == CR_FATE_REJECTED)
+        ask_for_record(forward, advance);
+    else
+        advance(forward);
 }
 
 static void send_entry(struct cr_forward *forward)
@@ -317,7 +364,6 @@ static void store_outcome(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
     json_t *next = json_copy(s->entry), *outcome = s->end.item;
-    json_object_set(outcome, "id", json_object_get(s->entry, "id"));
     json_object_set_new(outcome, "state",
                         json_string(s->end.delivery == CR_DELIVERY_FINAL ? "final" : "rejected"));
     json_object_set_new(outcome, "outcome", json_string("definite"));
@@ -364,6 +410,102 @@ static void advance(struct cr_forward *forward)
     }
 }
 
+/* ---- a key without a stored outcome ---- */
+
+static void begin_pay(struct cr_signing *s)
+{
+    s->pay = (struct cr_pay){
+        .entry = cr_fate_read_entry(s->entry, cr_client_number(s->entry, "valid_until")),
+        .era = s->chain.era,
+        .height = s->chain.commit_index};
+    if (s->entry && !json_object_get(s->entry, "id")) /* its dry run has failed */
+        s->pay.entry.outcome = CR_FATE_REJECTED;
+}
+
+static void look_up_transaction(struct cr_forward *forward)
+{
+    const struct cr_signing *s = forward->signing;
+    const char *id = cr_client_text(s->finding ? s->finding : s->entry, "id");
+    if (id[0]) {
+        ask_about(forward, "/v1/transactions/", id, "", take_outcome);
+    } else if (forward->gateway->signer->completion.state != CR_JOURNAL_COMPLETE) {
+        answer_open(forward, "unavailable",
+                    "the journal does not have this key, and is incomplete");
+    } else {
+        json_t *problem = cr_gateway_problem(404, "unknown-key",
+                                             "no request with this Idempotency-Key is known here");
+        json_object_set_new(problem, "outcome", json_string("unknown"));
+        send_problem(forward, problem, NULL);
+    }
+}
+
+/* The entry is open, so the transaction is sent again, and the nodes answer with its outcome. */
+static void adopt_finding(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_t *entry = NULL;
+    if (cr_signing_entry_of(forward->gateway->signer, s, s->finding, &entry) == CR_ERR_MISMATCH) {
+        refuse_reused_key(forward);
+        return;
+    }
+    const char *fault = store(forward->gateway->signer, s, entry);
+    begin_pay(s);
+    if (fault)
+        refuse_for_journal(forward, fault);
+    else
+        advance(forward);
+}
+
+static void begin_unsettled(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    const struct cr_completion *completion = &forward->gateway->signer->completion;
+    json_t *finding;
+    const char *fault = cr_completion_find(completion, &s->name, &finding);
+    /* A transaction is replaced only by one that lives longer. */
+    if (cr_client_number(finding, "valid_until") > s->pay.entry.valid_until)
+        s->finding = json_incref(finding);
+    json_decref(finding);
+    if (completion->state == CR_JOURNAL_UNCONFIRMED)
+        forward->warning = "too few nodes confirm that the journal has all keys";
+    if (fault)
+        refuse_for_journal(forward, fault);
+    else if (json_object_get(s->finding, "unconfirmed"))
+        answer_open(forward, "unavailable", "this key may be used, but too few nodes confirm it");
+    else if (s->is_lookup)
+        ask_for_record(forward, look_up_transaction);
+    else if (s->finding)
+        adopt_finding(forward);
+    else
+        advance(forward);
+}
+
+/* ---- the status, and the wait for a complete journal ---- */
+
+static void stop_waiting(struct cr_signing *s)
+{
+    struct cr_gateway *gateway = s->forward->gateway;
+    s->is_waiting = false;
+    TAILQ_REMOVE(&gateway->signer->waiting, s, in_waiting);
+    cr_timer_stop(&gateway->client->pool.loop, &s->timeout);
+}
+
+static void on_timeout(void *context)
+{
+    struct cr_signing *s = context;
+    stop_waiting(s);
+    answer_open(s->forward, "unavailable", "the gateway still completes its journal");
+}
+
+static void wait_for_completion(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    s->is_waiting = true;
+    s->timeout = (struct cr_timer){.fire = on_timeout, .context = s};
+    TAILQ_INSERT_TAIL(&forward->gateway->signer->waiting, s, in_waiting);
+    cr_timer_set(&forward->gateway->client->pool.loop, &s->timeout, s->deadline_us);
+}
+
 static void take_status(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
@@ -378,36 +520,87 @@ static void take_status(struct cr_forward *forward)
         answer_open(forward, "unavailable", has_chain ? "no node is current" : cr_call_error(call));
         return;
     }
-    const char *fault = claim_journal(forward->gateway->signer, &s->chain.genesis_id);
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    const char *fault = cr_signer_claim_journal(signer, &s->chain.genesis_id);
     if (fault) refuse_for_journal(forward, fault);
     if (fault || !read_entry(forward)) return;
-    s->pay = (struct cr_pay){
-        .entry = cr_fate_read_entry(s->entry, cr_client_number(s->entry, "valid_until")),
-        .era = s->chain.era,
-        .height = s->chain.commit_index};
-    if (s->entry && !json_object_get(s->entry, "id")) /* its dry run has failed */
-        s->pay.entry.outcome = CR_FATE_REJECTED;
-    advance(forward);
+    cr_completion_note(&signer->completion, (struct cr_height){s->chain.era, s->chain.commit_index},
+                       !call->is_unconfirmed);
+    begin_pay(s);
+    if (s->pay.entry.outcome >= CR_FATE_REJECTED && !cr_pay_is_reopened(&s->pay))
+        advance(forward);
+    else if (signer->completion.state == CR_JOURNAL_UNCHECKED)
+        wait_for_completion(forward);
+    else
+        begin_unsettled(forward);
+}
+
+static void ask_for_status(struct cr_forward *forward)
+{
+    cr_gateway_await(forward, cr_ask(forward->gateway->client, &cr_status_question), take_status);
+}
+
+bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_call *call)
+{
+    if (!signer || call != signer->completion.call) return false;
+    cr_completion_take_page(&signer->completion);
+    while (!signer->completion.call && !TAILQ_EMPTY(&signer->waiting)) {
+        struct cr_signing *s = TAILQ_FIRST(&signer->waiting);
+        stop_waiting(s);
+        if (signer->completion.state == CR_JOURNAL_UNCHECKED)
+            answer_open(s->forward, "unavailable", signer->completion.why);
+        else
+            ask_for_status(s->forward); /* its own may be old by now */
+    }
+    return true;
 }
 
 /* ---- the request ---- */
 
-void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
+/* False: the request is answered. */
+static bool begin_request(struct cr_forward *forward, uint64_t wait_us)
 {
-    struct cr_client *client = forward->gateway->client;
-    const char *type = cr_http_head_find(&forward->stream->head, "Content-Type");
     struct cr_signing *s = forward->signing = calloc(1, sizeof *s);
     if (!s) {
         cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
-    } else if (!type || strncasecmp(type, "application/json", 16) != 0 || !strchr("; ", type[16])) {
+        return false;
+    }
+    s->forward = forward;
+    s->deadline_us = forward->gateway->client->pool.loop.now_us + wait_us + GRACE_US;
+    if (cr_signing_read_name(&forward->stream->head, &s->name)) return true;
+    cr_gateway_refuse(forward, 400, "malformed",
+                      "send one header Idempotency-Key with 1 to 255 bytes, such as a UUID");
+    return false;
+}
+
+void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
+{
+    const char *type = cr_http_head_find(&forward->stream->head, "Content-Type");
+    if (!type || strncasecmp(type, "application/json", 16) != 0 || !strchr("; ", type[16])) {
         cr_gateway_refuse(forward, 415, "media-type", "Content-Type must be application/json");
     } else if (cr_http_head_find(&forward->stream->head, "Content-Encoding")) {
         cr_gateway_refuse(forward, 415, "media-type", "send the body without Content-Encoding");
-    } else if (!cr_signing_read_name(&forward->stream->head, &s->name)) {
-        cr_gateway_refuse(forward, 400, "malformed",
-                          "send one header Idempotency-Key with 1 to 255 bytes, such as a UUID");
-    } else if (cr_signing_read_operations(forward) && read_entry(forward)) {
-        s->deadline_us = client->pool.loop.now_us + wait_us + GRACE_US;
-        cr_gateway_await(forward, cr_ask(client, &cr_status_question), take_status);
+    } else if (begin_request(forward, wait_us) && cr_signing_read_operations(forward) &&
+               read_entry(forward)) {
+        ask_for_status(forward);
     }
+}
+
+void cr_gateway_look_up(struct cr_forward *forward, uint64_t wait_us)
+{
+    if (!begin_request(forward, wait_us)) return;
+    forward->signing->is_lookup = true;
+    ask_for_status(forward);
+}
+
+void cr_gateway_signing_free(struct cr_signing *signing)
+{
+    if (!signing) return;
+    if (signing->is_waiting) stop_waiting(signing);
+    json_decref(signing->root);
+    json_decref(signing->entry);
+    json_decref(signing->finding);
+    json_decref(signing->signed_entry);
+    json_decref(signing->end.item);
+    free(signing);
 }

@@ -28,15 +28,43 @@ bool cr_signing_add_operations(const struct cr_gateway_signer *signer, const str
     return is_added;
 }
 
-/* The id follows from the request, and "valid_until" and "fuel" of its entry. So the same
+const char *cr_signing_record_key(const struct cr_signing *s, const char *prefix,
+                                  char out[CR_STATE_KEY_BYTES_MAX])
+{
+    char client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
+    cr_hex_encode(s->name.bytes, CR_TX_CLIENT_ID_BYTES, client_id);
+    (void)snprintf(out, CR_STATE_KEY_BYTES_MAX, "%.*s%s", CR_GATEWAY_ONCE_BYTES_MAX, prefix,
+                   client_id);
+    return out;
+}
+
+/* They come last, so that the caller's operations keep their numbers. */
+bool cr_signing_add_record(const struct cr_signing *s, const char *prefix,
+                           struct cr_tx_builder *builder)
+{
+    struct cr_tx_file_failure failure;
+    char key[CR_STATE_KEY_BYTES_MAX];
+    cr_signing_record_key(s, prefix, key);
+    json_t *list =
+        json_pack("[{s:s, s:s, s:b}, {s:s, s:s, s:o}]", "op", "check", "key", key, "absent", true,
+                  "op", "put", "key", key, "value", cr_json_id(&s->request));
+    const struct cr_tx_file file = {list, s->file.independent};
+    const bool is_added = list && cr_tx_file_add(&file, NULL, builder, &failure) == CR_OK;
+    json_decref(list);
+    return is_added && builder->err == CR_OK;
+}
+
+/* The id follows from the request and the other members of its entry. So the same
  * transaction can be signed again, also by a new key of the account. */
 static struct cr_hash build(struct cr_gateway_signer *signer, const struct cr_signing *s,
                             const json_t *entry, struct cr_tx_builder *builder)
 {
     struct cr_tx_file_failure failure;
     struct cr_hash id = {{0}};
+    const char *once = json_string_value(json_object_get(entry, "once"));
     cr_signing_begin(signer, s, cr_client_number(entry, "valid_until"), builder);
-    if (cr_signing_add_operations(signer, s, json_object_get(entry, "fuel"), builder, &failure)) {
+    if (cr_signing_add_operations(signer, s, json_object_get(entry, "fuel"), builder, &failure) &&
+        (!once || cr_signing_add_record(s, once, builder))) {
         struct cr_tx_builder ended = *builder;
         (void)!cr_tx_end(&ended, &id); /* signing reports a failure */
     }
@@ -48,16 +76,53 @@ uint64_t cr_signing_valid_until(const struct cr_signing *s)
     return cr_min(cr_client_valid_until(&s->chain), INT64_MAX);
 }
 
-json_t *cr_signing_new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
-                             json_t *fuel)
+static json_t *make_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                          uint64_t valid_until, json_t *fuel, const char *once)
 {
     struct cr_tx_builder builder;
-    json_t *entry = json_pack("{s:o, s:I, s:O*}", "request", cr_json_id(&s->request), "valid_until",
-                              (json_int_t)cr_signing_valid_until(s), "fuel", fuel);
+    json_t *entry = json_pack("{s:o, s:I, s:O*, s:s*}", "request", cr_json_id(&s->request),
+                              "valid_until", (json_int_t)valid_until, "fuel", fuel, "once", once);
     const struct cr_hash id = build(signer, s, entry, &builder);
     if (json_object_set_new(entry, "id", cr_json_id(&id)) == 0) return entry;
     json_decref(entry);
     return NULL;
+}
+
+json_t *cr_signing_new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                             json_t *fuel)
+{
+    return make_entry(signer, s, cr_signing_valid_until(s), fuel, signer->once);
+}
+
+/* Of the fuel of all operations, the amounts that the request leaves out. NULL: out of memory. */
+static json_t *missing_fuel_of(const struct cr_signing *s, const json_t *all)
+{
+    json_t *amounts = json_array();
+    for (size_t i = 0; i < cr_min(cr_tx_file_count(&s->file), json_array_size(all)); i++) {
+        if (!cr_tx_file_lacks_fuel(cr_tx_file_at(&s->file, i))) continue;
+        if (json_array_append(amounts, json_array_get(all, i)) == 0) continue;
+        json_decref(amounts);
+        return NULL;
+    }
+    return amounts;
+}
+
+enum cr_err cr_signing_entry_of(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                                const json_t *finding, json_t **out)
+{
+    const char *prefixes[] = {signer->once, NULL}; /* it may be older than the option */
+    json_t *fuel = missing_fuel_of(s, json_object_get(finding, "fuel"));
+    enum cr_err err = fuel ? CR_ERR_MISMATCH : CR_ERR_FULL;
+    for (size_t i = 0; i < CR_COUNT_OF(prefixes) && err == CR_ERR_MISMATCH; i++) {
+        json_t *entry =
+            make_entry(signer, s, cr_client_number(finding, "valid_until"), fuel, prefixes[i]);
+        if (!entry) err = CR_ERR_FULL;
+        if (json_equal(json_object_get(entry, "id"), json_object_get(finding, "id"))) err = CR_OK;
+        if (err == CR_OK) *out = json_incref(entry);
+        json_decref(entry);
+    }
+    json_decref(fuel);
+    return err;
 }
 
 enum cr_err cr_signing_sign(struct cr_gateway_signer *signer, const struct cr_signing *s,

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a gateway before three nodes believes, and what it stores. */
+#include "gateway/testing.h"
+
+#include "gateway/signer.h"
+
+#define STATUS \
+    "{\"ready\":true,\"commit_index\":5,\"epoch\":1,\"genesis_id\":" SOME_HASH REST_OF_STATUS "}"
+#define PLACE(commit) \
+    "\"state\":\"final\",\"result\":\"ok\",\"position\":0,\"commit_index\":" #commit
+#define FINAL(commit) "{\"results\":[{" PLACE(commit) "}]}"
+#define TRIAL(result) \
+    "{\"result\":\"" result "\",\"commit_index\":5,\"operations\":[\"" result "\"]}"
+#define LIST(more) "{\"transactions\":[]" more "}"
+#define PUT        "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\"}"
+#define CALL       "{\"op\":\"call\",\"function\":\"f\",\"contract\":" SOME_HASH "}"
+
+static struct script {
+    const char *list, *older_list, *trial, *outcome;
+    bool is_down;
+} scripts[3];
+static uint32_t lists, submissions;
+
+static void follow_script(struct mock *mock, const char *path)
+{
+    const struct script *script = &scripts[mock - mocks];
+    const bool is_list = strstr(path, "/v1/accounts/") != NULL;
+    lists += is_list;
+    submissions += strstr(path, "/v1/transactions?") != NULL;
+    mock->cuts = script->is_down;
+    mock->commit = 9;
+    mock->answer = STATUS;
+    if (is_list) mock->answer = strstr(path, "cursor=") ? script->older_list : script->list;
+    if (strstr(path, "/v1/trials")) mock->answer = script->trial;
+    if (strstr(path, "/v1/transactions")) mock->answer = script->outcome;
+    mock->status = strstr(mock->answer, "problem:") ? 400 : 200;
+}
+
+static void all_list(const char *list, const char *older_list)
+{
+    for (size_t i = 0; i < CR_COUNT_OF(scripts); i++)
+        scripts[i] = (struct script){list, older_list, TRIAL("ok"), FINAL(7), false};
+}
+
+/* The nodes are honest, and the journal stays. */
+static void restart(void)
+{
+    static struct cr_secret_key *key;
+    if (!key) key = test_transport_key(9, &(struct cr_public_key){0});
+    node->prepare = follow_script;
+    while (mocks_count < CR_COUNT_OF(scripts))
+        add((uint8_t)mocks_count, "")->prepare = follow_script;
+    all_list(LIST(""), NULL);
+    OPEN_GATEWAY(.callers_file = callers_file, .key = key, .journal_file = journal_file,
+                 .calls_any = true);
+}
+
+/* Without operations it looks the key up. */
+static int request(const char *key, const char *operations)
+{
+    lists = submissions = 0;
+    return await_status(SEND("/v1/operations", .token = "writer", .type = "application/json",
+                             .field = {"Idempotency-Key", key}, .body = operations));
+}
+
+/* A list with other operations for the key "used". */
+static const char *list_with_key(void)
+{
+    static char list[400];
+    char client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
+    const struct cr_hash name = cr_hash_of("used", 4);
+    cr_hex_encode(name.bytes, CR_TX_CLIENT_ID_BYTES, client_id);
+    (void)snprintf(
+        list, sizeof list,
+        "{\"transactions\":[{%s,\"id\":%s,\"terms\":{\"client_id\":\"%s\",\"valid_until_commit\":99}}]}",
+        PLACE(2), SOME_HASH, client_id);
+    return list;
+}
+
+static void the_word_of_one_node_is_reported_but_not_stored(void **state)
+{
+    (void)state;
+    restart();
+    assert_int_equal(request("put", NULL), 404);
+    scripts[1].is_down = scripts[2].is_down = true;
+    scripts[0].outcome = FINAL(8);
+    scripts[0].trial = TRIAL("contract-failed");
+    assert_int_equal(request("put", PUT), 200);
+    assert_non_null(strstr(reply_field("Creto-Warning"), "not confirmed"));
+    assert_int_equal(request("call", CALL), 422);
+    assert_non_null(strstr(reply_field("Creto-Warning"), "not confirmed"));
+    EXPECT(200, "/v1/transactions", .token = "writer", .type = "application/octet-stream",
+           .body = "\1\0\0\0x", .body_count = 5);
+    assert_non_null(strstr(reply_field("Creto-Warning"), "not confirmed"));
+    restart();
+    assert_int_equal(request("put", PUT), 200);
+    assert_true(reply_has("\"commit_index\":7"));
+    assert_int_equal(request("call", CALL), 200);
+    assert_string_equal(reply_field("Creto-Warning"), "");
+}
+
+static void the_list_is_read_once_and_back_to_the_mark(void **state)
+{
+    (void)state;
+    restart();
+    all_list(LIST(",\"next\":\"4.0\""), list_with_key());
+    assert_int_equal(request("used", PUT), 422);
+    assert_int_equal(request("new", PUT), 200);
+    assert_int_equal(lists, 0);
+    restart();
+    all_list(LIST(",\"next\":\"4.0\""), "{}");
+    assert_int_equal(request("used", PUT), 422);
+}
+
+static void without_the_list_it_signs_only_if_the_nodes_have_none(void **state)
+{
+    (void)state;
+    restart();
+    all_list(LIST(",\"next\":\"4.0\""), LIST(",\"next\":\"4.0\""));
+    assert_int_equal(request("new", PUT), 503);
+    assert_int_equal(submissions, 0);
+    all_list("{\"type\":\"urn:creto:problem:malformed\"}", NULL);
+    assert_int_equal(request("new", NULL), 503);
+    assert_int_equal(request("new", PUT), 200);
+}
+
+static void a_key_that_one_node_invents_is_free_again(void **state)
+{
+    (void)state;
+    restart();
+    scripts[1].is_down = scripts[2].is_down = true;
+    scripts[0].list = list_with_key();
+    assert_int_equal(request("used", PUT), 503);
+    all_list(LIST(""), NULL);
+    gateway->signer->completion.retry_at_us = 0;
+    assert_int_equal(request("new", PUT), 200);
+    SERVE_UNTIL(gateway->signer->completion.state == CR_JOURNAL_COMPLETE);
+    assert_int_equal(request("used", PUT), 200);
+}
+
+static void outcomes_of_ids_are_compared(void **state)
+{
+    (void)state;
+    static const uint8_t row[CR_HASH_BYTES + 1];
+    restart();
+    scripts[0].outcome = FINAL(8);
+    EXPECT(400, "/v1/transactions/outcomes", .token = "reader", .body = row, .body_count = 32);
+    EXPECT(200, "/v1/transactions/outcomes", .token = "reader", .body = row, .body_count = 33);
+    assert_true(reply_has("\"commit_index\":7"));
+    assert_string_equal(reply_field("Creto-Commit"), "7");
+    assert_int_equal(pool->nodes[0]->overruled, 1);
+    scripts[1].is_down = scripts[2].is_down = true;
+    EXPECT(200, "/v1/transactions/outcomes", .token = "reader", .body = row, .body_count = 33);
+    assert_true(reply_has("\"state\":\"unknown\""));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GATEWAY_TEST(the_word_of_one_node_is_reported_but_not_stored),
+        GATEWAY_TEST(the_list_is_read_once_and_back_to_the_mark),
+        GATEWAY_TEST(without_the_list_it_signs_only_if_the_nodes_have_none),
+        GATEWAY_TEST(a_key_that_one_node_invents_is_free_again),
+        GATEWAY_TEST(outcomes_of_ids_are_compared),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

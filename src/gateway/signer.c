@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* signer.c: the key of a gateway, and the journal that belongs to it. */
+#include "gateway/signer.h"
+
+#include <stdlib.h>
+
+/* The entry that names the account and the chain of all others. */
+static const struct cr_hash owner_name = {{0}};
+
+static enum cr_err open_journal(struct cr_gateway_signer *signer, char why[CR_WHY_BYTES])
+{
+    json_t *owner = NULL;
+    enum cr_err err = CR_OK;
+    const char *fault = cr_journal_open(signer->path, &signer->journal);
+    if (!fault) fault = cr_journal_find(signer->journal, &owner_name, &owner);
+    if (fault) return cr_client_fail(why, CR_ERR_CONFIG, "--journal: %s: %s", signer->path, fault);
+    if (owner && !cr_journal_has_hash(owner, "account", &signer->account)) {
+        err = cr_client_fail(why, CR_ERR_CONFIG,
+                             "--journal: %s is that of another account. If that account has this "
+                             "key now, add --account %s; otherwise name a new file",
+                             signer->path, cr_client_text(owner, "account"));
+    }
+    json_decref(owner);
+    return err;
+}
+
+enum cr_err cr_gateway_signer_open(struct cr_client *client,
+                                   const struct cr_gateway_options *options,
+                                   struct cr_gateway_signer **out, char why[CR_WHY_BYTES])
+{
+    struct cr_gateway_signer *signer = *out = calloc(1, sizeof *signer);
+    if (!signer) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    signer->key = options->key;
+    cr_secret_key_public(signer->key, &signer->public);
+    signer->account = options->account ? *options->account : cr_public_key_account(&signer->public);
+    signer->path = options->journal_file;
+    signer->once = options->once;
+    TAILQ_INIT(&signer->waiting);
+    const enum cr_err err = open_journal(signer, why);
+    signer->completion = (struct cr_completion){
+        .client = client, .journal = signer->journal, .account = signer->account};
+    return err;
+}
+
+void cr_gateway_signer_close(struct cr_gateway_signer *signer)
+{
+    if (!signer) return;
+    cr_completion_close(&signer->completion);
+    cr_journal_close(signer->journal);
+    free(signer);
+}
+
+const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
+                                    const struct cr_hash *genesis_id)
+{
+    json_t *found, *own = json_pack("{s:o, s:o}", "account", cr_json_id(&signer->account),
+                                    "genesis_id", cr_json_id(genesis_id));
+    const char *fault = cr_journal_find(signer->journal, &owner_name, &found);
+    if (!fault && !own) fault = "out of memory";
+    if (!fault && !found) fault = cr_journal_replace(signer->journal, &owner_name, NULL, own);
+    if (!fault && found && !json_equal(found, own))
+        fault = "it is that of another chain or account; "
+                "its operator must correct --api or --journal";
+    json_decref(found);
+    json_decref(own);
+    return fault;
+}

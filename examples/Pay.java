@@ -30,7 +30,13 @@ public class Pay {
             try {
                 HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.ofString());
                 System.out.print(answer.statusCode() + " " + answer.body());
-                if (answer.statusCode() != 429 && answer.statusCode() < 500) {
+                if (answer.headers().firstValue("Idempotent-Replayed").isPresent()) {
+                    System.err.println("this is the outcome of an earlier request");
+                }
+                String warning = answer.headers().firstValue("Creto-Warning").orElse("");
+                if (!warning.isEmpty()) {
+                    System.err.println("not settled, trying again: " + warning);
+                } else if (answer.statusCode() != 429 && answer.statusCode() < 500) {
                     System.exit(answer.statusCode() == 200 ? 0 : 1);
                 }
             } catch (IOException failure) {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a gateway with a key executes operations exactly once for an Idempotency-Key (docs/guides/gateway.md).
-# Method: curl pays a shop through it, while it is killed and its node stands still. With --java, so does the example.
+# Method: curl pays a shop through it, while it is killed and its node stands still. With --examples, so do Java and Go.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=20
@@ -94,7 +94,7 @@ done
 wait "${callers[@]}"
 check '60 payments through 8 crashes' equal "$(balance)" 603
 check 'a stored outcome outlasts them' equal "$(send a "$(pay 1)") $(<answer)" "200 $first"
-if [ "${1:-}" = --java ]; then
+if [ "${1:-}" = --examples ]; then
     must 'the example for Java compiles' works javac -Xlint:all -Werror -d . "$CRETO_ROOT/examples/Pay.java"
     crash
     java -cp . Pay "$gateway" write.token java/1 "$shop" 1000 >java.txt 2>java.log &
@@ -105,6 +105,17 @@ if [ "${1:-}" = --java ]; then
     check 'and gets the same again' equal "$(java -cp . Pay "$gateway" write.token java/1 "$shop" 1000)" "$(<java.txt)"
     check 'but not for another amount' fails_with 1 key-reused java -cp . Pay "$gateway" write.token java/1 "$shop" 9
     check 'Java has paid once' equal "$(balance)" 1603
+    source=$CRETO_ROOT/examples/pay.go
+    must 'the example for Go compiles' eval 'equal "$(gofmt -d "$source")" "" && go build -o go-pay "$source"'
+    crash
+    ./go-pay "$gateway" write.token go/1 "$shop" 1000 >go.txt 2>go.log &
+    caller_pid=$!
+    started+=($!)
+    wait_until 60 test -s go.log && start
+    check 'it waits, too' wait $caller_pid
+    check 'sees a repetition' fails_with 0 'earlier request' ./go-pay "$gateway" write.token go/1 "$shop" 1000
+    check 'and a mistake' fails_with 1 key-reused ./go-pay "$gateway" write.token go/1 "$shop" 9
+    check 'Go has paid once' equal "$(balance)" 2603
 fi
 
 # ---- another chain, at which the key has an account too ----

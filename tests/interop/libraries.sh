@@ -22,6 +22,7 @@ must 'npm has the tools' works npm ci --no-audit --prefer-offline
 must 'JavaScript: lint and types' works npm run check
 check 'its vectors' works npm test
 check 'the OpenAPI file has no warning' works npx redocly lint --config test/redocly.yaml ../../docs/openapi.json
+check 'nor that of the gateway' works npx redocly lint --config test/redocly.yaml ../../docs/openapi-gateway.json
 must 'the package is built' works npm pack --pack-destination "$home"
 cd "$home" || exit 1
 must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz age-encryption@0.3.1

@@ -190,6 +190,11 @@ static const struct cr_shape_member ids_shape[] = {
     NEEDS("accounts", HASH, LIST),
     MAY("first_commit", COUNT),
     {0}};
+static const struct cr_shape_member terms_shape[] = {
+    NEEDS("client_id", HEX),
+    NEEDS("valid_until_commit", NUMBER),
+    MAY("fuel", COUNT, LIST),
+    {0}};
 static const struct cr_shape_member account_transaction_shape[] = {
     NEEDS("state", TEXT),
     NEEDS("commit_index", COUNT),
@@ -200,6 +205,7 @@ static const struct cr_shape_member account_transaction_shape[] = {
     NEEDS("result", TEXT),
     MAY("operations", OBJECT, .shape = operation_shape, LIST),
     MAY("movements", OBJECT, .shape = movement_shape, LIST),
+    MAY("terms", OBJECT, .shape = terms_shape),
     NEEDS("operations", ANY, IF(HAS("account"))),
     NEEDS("account", ANY, IF(HAS("operations"))),
     {0}};

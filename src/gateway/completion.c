@@ -150,7 +150,8 @@ static void ask_for_page(struct cr_completion *c)
     (void)snprintf(path, sizeof path, "/v1/accounts/%s/transactions?terms=1&limit=%d%s", account,
                    PAGE_ITEMS, cursor);
     const struct cr_question question = {
-        .request = {.method = "GET", .path = path, .reply_bytes_max = PAGE_BYTES_MAX}};
+        .request = {
+            .method = "GET", .path = path, .wait_seconds = 1, .reply_bytes_max = PAGE_BYTES_MAX}};
     c->call = cr_ask(c->client, &question);
     if (!c->call) fail_pass(c, "out of memory");
 }

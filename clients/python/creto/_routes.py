@@ -149,9 +149,12 @@ SHAPES: dict[str, list[str]] = {
     "Ids": [
         "transactions:[hash] accounts:[hash] first_commit?count",
     ],
+    "Terms": [
+        "client_id:hex valid_until_commit:number fuel?[count]",
+    ],
     "AccountTransaction": [
         "state:text commit_index:count position:count timestamp_ms?integer id:hash account?hash",
-        "result:text operations?[Operation] movements?[Movement]",
+        "result:text operations?[Operation] movements?[Movement] terms?Terms",
         "account => operations:any",
         "operations => account:any",
     ],

@@ -10,7 +10,7 @@
     "\"state\":\"final\",\"result\":\"ok\",\"position\":0,\"commit_index\":" #commit
 #define FINAL(commit) "{\"results\":[{" PLACE(commit) "}]}"
 #define TRIAL(result) \
-    "{\"result\":\"" result "\",\"commit_index\":5,\"operations\":[\"" result "\"]}"
+    "{\"result\":\"" result "\",\"commit_index\":9,\"operations\":[\"" result "\"]}"
 #define LIST(more) "{\"transactions\":[]" more "}"
 #define PUT        "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\"}"
 #define CALL       "{\"op\":\"call\",\"function\":\"f\",\"contract\":" SOME_HASH "}"

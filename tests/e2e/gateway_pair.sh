@@ -29,6 +29,7 @@ send() { ask "$1" "$2" -H @write --json "$3"; }
 look_up() { ask "$1" "$2" -H @read; }
 pay() { printf '{"op":"transfer","to":"%s","amount":%s}' "$shop" "$1"; }
 balance() { curl --silent -H @read "$(url 8)/v1/accounts/$shop${1:-}" "${@:2}" | jq .balance; }
+note='{"op":"put","key":"note","value":"v"}'
 call=$(jq -c '[{op: "check", key: "called", absent: true}, {op: "call", contract, function: "add"},
     {op: "put", key: "called", value: ""}]' counter.json)
 settle() { for n in 0 1 2; do wait_until 20 reached $n "$(jq .commit_index answer8)"; done; }
@@ -68,7 +69,7 @@ for source in ledger journal; do
     check "and repeats its answer from the $source" \
         equal "$(send 9 e "$(pay 100)") $(jq .id answer9)" "200 true $(jq .id answer8)"
 done
-check 'but not for other operations' equal "$(send 8 f "$(pay 0)"), $(send 9 f "$(pay 2)")" '200, 422 key-reused'
+check 'but not for other operations' equal "$(send 8 f "$note"), $(send 9 f "$(pay 2)")" '200, 422 key-reused'
 call=${call//called/again}
 check 'a dry run that fails after the other is no failure' \
     equal "$(send 8 g "$call" && settle), $(send 9 g "$call")" '200, 200 true'
@@ -85,11 +86,11 @@ check 'a check needs the mode atomic' \
 
 # A stranger copies the record of a gateway that has another prefix.
 start 9 right --once other/
-must 'that one is ready' equal "$(send 9 m "$(pay 0)"), $(send 8 n "$(pay 0)")" '200, 200'
+must 'that one is ready' equal "$(send 9 m "$note"), $(send 8 n "$note")" '200, 200'
 settle
 read -r key value < <(get 0 "/v1/transactions/$(jq -r .id answer8)/contents" |
     jq -r '.transaction.operations[-1] | "\(.key) \(.value)"')
 works "$creto" put "${key/paid/other}" "$value" --key shop.key
-check "a stranger's record is no payment" equal "$(send 9 n "$(pay 0)")" '503 key-taken'
+check "a stranger's record is no payment" equal "$(send 9 n "$note")" '503 key-taken'
 start 8 last --once paid/
 check 'a new journal finds the one that has paid' equal "$(send 8 e "$(pay 100)") $(balance)" '200 true 3111'

@@ -99,9 +99,22 @@ static void a_failed_search_is_no_empty_page(void **state)
     EXPECT(503, "/v1/events?limit=9&after=5");
 }
 
+static void a_place_that_only_one_node_names_has_a_warning(void **state)
+{
+    (void)state;
+    struct mock *other = add(1, PAGE("5", ""));
+    open_ledger();
+    EXPECT(200, "/v1/events?limit=9&after=1");
+    assert_string_equal(reply_field("Creto-Warning"), "");
+    other->cuts = UINT32_MAX;
+    EXPECT(200, "/v1/events?limit=9&after=1");
+    assert_non_null(strstr(reply_field("Creto-Warning"), "too few"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GATEWAY_TEST(a_place_that_only_one_node_names_has_a_warning),
         GATEWAY_TEST(an_event_wakes_only_the_followers_that_it_concerns),
         GATEWAY_TEST(followers_share_a_page_until_a_recovery),
         GATEWAY_TEST(a_follower_asks_for_pages_after_its_last_event),

@@ -347,6 +347,7 @@ static void take_kept_commit(struct cr_forward *forward)
 {
     json_t *problem = cr_call_parse(&forward->call->reply);
     forward->signing->pay.kept_commit = cr_client_number(problem, "kept_commit");
+    keep_warning(forward);
     json_decref(problem);
     advance(forward);
 }

@@ -11,8 +11,8 @@ import {
   type Step,
   verifyReceipt,
 } from "../src/receipt.js";
-import { readTrust, type Trust } from "../src/trust.js";
-import { accountOf, eraOf } from "../src/trust_update.js";
+import { eraOf, readTrust, type Trust } from "../src/trust.js";
+import { accountOf } from "../src/trust_update.js";
 import { effectLine, failureLines } from "./effects.js";
 import { commitLink, idLink, joined, keyLink, SAFE_DIGITS, validatorLink } from "./links.js";
 import { connect, type Status, type Validators } from "./node.js";

@@ -2,7 +2,7 @@
 // Asks the node several times a second, and shows its health, its figures and the validators.
 
 import { NodeError } from "../src/errors.js";
-import { pause } from "../src/nodes.js";
+import { pause } from "../src/tasks.js";
 import { hasEdges, showDag, showLegend } from "./dag.js";
 import { resetFeed, showFeed } from "./feed.js";
 import { validatorLink } from "./links.js";

@@ -115,11 +115,11 @@ export function exact(name: string, value: bigint): number | bigint {
 export function parseJson<T>(text: string): T {
   JSON.parse(text); // the pattern is quick only on valid JSON
   const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[-+.\deE]+/g, (token) =>
-    /^\d{16,20}$/.test(token) ? `{"$integer":"${token}"}` : token,
+    /^-?\d{16,20}$/.test(token) ? `{"$integer":"${token}"}` : token,
   );
   return JSON.parse(marked, (name, value) => {
     if (Number.isSafeInteger(value)) return exact(name, BigInt(value));
-    return value?.$integer?.length <= 20 ? exact(name, BigInt(value.$integer)) : value;
+    return value?.$integer?.length <= 21 ? exact(name, BigInt(value.$integer)) : value;
   });
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of an application. They follow docs/reference/client-rules.md.
-import { type Text, toBytes, toHex } from "./bytes.js";
+import { makeParts } from "./options.js";
+import { eitherOf, unlessAborted } from "./tasks.js";
+import { type Text, toHex } from "./bytes.js";
 import {
   type CallOptions,
   type Code,
@@ -17,16 +19,16 @@ import {
   type UpgradeOptions,
 } from "./contracts.js";
 import { deliver } from "./delivery.js";
-import { type Gap, NodeError, Warnings } from "./errors.js";
+import { type Gap, NodeError, demand, asFailure } from "./errors.js";
 import { Follower } from "./events.js";
 import type { Signer } from "./key.js";
-import { type Node, Nodes } from "./nodes.js";
+import type { Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
-import { findOutcome, type Outcome } from "./outcomes.js";
+import { type Outcome, orUnknown, questionOfOutcome } from "./outcomes.js";
 import { enrolment, keyChange } from "./possession.js";
 import { approvedBy, checkProposedHeads, findProposal, wrapProposal } from "./proposals.js";
 import { askNodes, orAbsent } from "./reads.js";
-import { ReceiptSource } from "./receipt_source.js";
+import type { ReceiptSource } from "./receipt_source.js";
 import { SealGuard } from "./seal_guard.js";
 import { findChain } from "./status.js";
 import { pathOf, pathOfId, percent, questionOf } from "./subject.js";
@@ -39,7 +41,7 @@ import {
 } from "./transaction.js";
 import { checkTls, type TlsOptions } from "./transport.js";
 import { type DryRun, type QueryResult, query, questionOfDryRun } from "./trials.js";
-import { readTrust, type Trust } from "./trust.js";
+import type { Trust } from "./trust.js";
 import type {
   Account,
   ClientOptions,
@@ -47,21 +49,31 @@ import type {
   EventFilter,
   LedgerEvent,
   LedgerRecord,
+  Node,
   Proposal,
   RecordVersion,
 } from "./types.js";
 
 type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string; gap?: Gap };
 
-/** What the entry point creto/sealed uses of a client. */
+/** The state of a client. The entry point creto/sealed uses it, too. */
 export interface Parts {
   nodes: Nodes;
   receipts: ReceiptSource;
   guard: SealGuard;
-  submitAll(transactions: Transaction[], agree: number): Promise<Outcome[]>;
+  names: Map<string, string>;
+  /** Followers that have yet to take their position. */
+  beginners: Set<Follower>;
 }
 
 export const PARTS = new WeakMap<Client, Parts>();
+
+/** A client that shares the state of another one, and asks by this view of its nodes. */
+export function viewOf(parts: Parts, nodes: Nodes): Client {
+  const view = new Client(nodes.all[0].url);
+  PARTS.set(view, { ...parts, nodes });
+  return view;
+}
 
 /**
  * A client of several nodes, any of which may be down, behind or lying. A call gives the right
@@ -69,38 +81,49 @@ export const PARTS = new WeakMap<Client, Parts>();
  * of `onWarning`.
  */
 export class Client {
-  readonly #nodes: Nodes;
-  readonly #receipts: ReceiptSource;
-  readonly #timeoutMs: number;
-  readonly #guard = new SealGuard();
-  /** Followers that have yet to take their position. */
-  readonly #beginners = new Set<Follower>();
-
   /**
    * Sends nothing. Under node.js, https nodes are reached through `HTTPS_PROXY` unless `NO_PROXY`
    * names them.
-   * @param nodes At least three nodes of different validators, so that one may be bad.
-   * @throws TypeError if a URL, the trust file, the token file, `tls` or `HTTPS_PROXY` is unusable.
+   * @param nodes Options with a `context`; or at least three nodes of different validators.
+   * @throws TypeError if a URL, a context, a trust or token file, `tls` or `HTTPS_PROXY` is unusable.
    * @throws RangeError if `agree: N` has fewer than 2 N - 1 nodes, or no `genesisId` or `trust`.
    */
-  constructor(nodes: Node | Node[], options: ClientOptions = {}) {
-    const { onTrust, agree = 1, timeoutMs = 30_000, tokenFile, tls } = options;
-    const trust = options.trust === undefined ? undefined : readTrust(options.trust);
-    const given = options.genesisId ?? trust?.genesis_id;
-    const genesisId = given ? toHex(encodeId(given)) : undefined;
-    const warnings = new Warnings(options.onWarning ?? ((text) => console.warn(`creto: ${text}`)));
-    this.#nodes = new Nodes([nodes].flat(), { genesisId, agree, tokenFile, tls, warnings });
-    const fits = Number.isInteger(agree) && agree >= 1 && 2 * agree - 1 <= this.#nodes.all.length;
-    if (!fits || (agree > 1 && !genesisId))
-      throw new RangeError("agree: N needs 2 N - 1 nodes, and genesisId or trust");
-    this.#receipts = new ReceiptSource(this.#nodes, timeoutMs, trust, onTrust);
-    this.#timeoutMs = timeoutMs;
-    PARTS.set(this, {
-      nodes: this.#nodes,
-      receipts: this.#receipts,
-      guard: this.#guard,
-      submitAll: (transactions, agree) => this.#submitAll(transactions, agree),
-    });
+  constructor(nodes: Node | Node[] | ClientOptions, options: ClientOptions = {}) {
+    const areOptions = typeof nodes === "object" && !Array.isArray(nodes) && !("url" in nodes);
+    const parts = areOptions ? makeParts([], { ...nodes, ...options }) : makeParts([nodes].flat(), options);
+    PARTS.set(this, { ...parts, guard: new SealGuard(), beginners: new Set() });
+  }
+
+  get #parts(): Parts {
+    return PARTS.get(this) as Parts;
+  }
+
+  get #nodes(): Nodes {
+    return this.#parts.nodes;
+  }
+
+  /**
+   * The same client, whose calls end at a signal, and then throw its reason. A submission throws
+   * OutcomeOpen instead, because it may still execute. Events end without an error.
+   * @example const record = await client.withSignal(request.signal).get("invoice/42");
+   */
+  withSignal(signal: AbortSignal): Client {
+    return viewOf(this.#parts, this.#nodes.with({ signal: eitherOf(this.#nodes.signal, signal) }));
+  }
+
+  /**
+   * The id of an account or contract, by the user's own name for it in a stored context.
+   * @throws RangeError if the word is neither such a name nor an id.
+   */
+  idOf(name: string): string {
+    const id = /^[0-9a-f]{64}$/i.test(name) ? name.toLowerCase() : this.#parts.names.get(name);
+    if (!id) throw new RangeError(`the context has no name ${JSON.stringify(name)}`);
+    return id;
+  }
+
+  /** The user's own name for this id, if any. No node can supply one. */
+  nameOf(id: string): string | undefined {
+    return [...this.#parts.names].find(([, each]) => each === id.toLowerCase())?.[0];
   }
 
   /**
@@ -132,14 +155,14 @@ export class Client {
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<Transaction> {
-    this.#guard.check(operations, terms.once);
+    this.#parts.guard.check(operations, terms.once);
     const transaction = await signTransaction(key, operations, await this.#completeTerms(terms));
     this.#warnOfMistakes(operations, terms);
     return transaction;
   }
 
   async #completeTerms(terms: Partial<Terms>): Promise<Terms> {
-    const { genesisId = this.#nodes.genesisId, validUntil } = terms;
+    const { genesisId = this.#nodes.known.genesisId, validUntil } = terms;
     if (genesisId && validUntil) return { ...terms, genesisId, validUntil };
     const chain = await findChain(this.#nodes);
     return {
@@ -185,13 +208,10 @@ export class Client {
     const decoded = Array.from(transactions, (each) =>
       decodeTransaction(each instanceof Uint8Array ? each : each.bytes),
     );
-    return this.#submitAll(decoded, this.#nodes.agree);
-  }
-
-  async #submitAll(transactions: Transaction[], agree: number): Promise<Outcome[]> {
-    for (const { operations } of transactions) this.#guard.check(operations);
-    await Promise.all([...this.#beginners].map((follower) => this.#begin(follower)));
-    return deliver(this.#nodes, transactions, this.#timeoutMs, agree);
+    for (const { operations } of decoded) this.#parts.guard.check(operations);
+    const begun = Promise.all([...this.#parts.beginners].map((follower) => this.#begin(follower)));
+    await unlessAborted(begun, this.#nodes.signal).catch(() => {}); // The delivery reports it.
+    return deliver(this.#nodes, decoded, this.#parts.receipts.timeoutMs);
   }
 
   /**
@@ -200,8 +220,15 @@ export class Client {
    * @returns Undefined if no node knows an outcome. The transaction may then still execute.
    * @throws NodeError if no node answers, or with "pruned" if the outcome is too old.
    */
-  outcome(id: string): Promise<Outcome | undefined> {
-    return findOutcome(this.#nodes, id);
+  async outcome(id: string): Promise<Outcome | undefined> {
+    const nodes = this.#nodes;
+    const ask = () => orUnknown(askNodes(nodes, questionOfOutcome(id)));
+    if (!nodes.stakes?.narrow) return ask();
+    const proven = await nodes.stakes.narrow.outcome(nodes, id.toLowerCase()).catch(asFailure);
+    if (!(proven instanceof NodeError)) return proven;
+    const claimed = await ask(); // No receipt proves that it is unknown or has expired.
+    if (claimed?.commit_index) throw proven;
+    return claimed;
   }
 
   // ---- reads ----
@@ -225,6 +252,8 @@ export class Client {
    * @throws NodeError if no node answers, or if the nodes do not agree.
    */
   get(key: Text | Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
+    const narrow = this.#nodes.stakes?.narrow;
+    if (narrow && at === undefined) return narrow.record(this.#nodes, key);
     const path = pathOf("state", key) + (at === undefined ? "" : `?at=${at}`);
     const question = { ...questionOf<LedgerRecord>(path), wait: at && 2 };
     return orAbsent(askNodes(this.#nodes, question), "no-such-key");
@@ -236,8 +265,11 @@ export class Client {
    * @returns Undefined if it is not registered.
    * @throws NodeError as `get` does.
    */
-  account(id: string): Promise<Account | undefined> {
-    return orAbsent(this.read<Account>(pathOfId("accounts", id)), "unknown-account");
+  async account(id: string): Promise<Account | undefined> {
+    const account = await orAbsent(this.read<Account>(pathOfId("accounts", id)), "unknown-account");
+    const narrow = this.#nodes.stakes?.narrow;
+    if (account && narrow) account.balance = await narrow.balance(this.#nodes, id);
+    return account;
   }
 
   /**
@@ -247,10 +279,18 @@ export class Client {
    * @throws NodeError as `get` does.
    */
   async *list(prefix: Text = ""): AsyncGenerator<LedgerRecord> {
-    const first = await this.read<Page<"records", LedgerRecord>>(
-      `/v1/state?prefix=${percent(prefix)}`,
-    );
-    yield* this.#readPages("records", first, "/v1/state?");
+    const start = percent(prefix);
+    const check = (page: Page<"records", LedgerRecord>) => {
+      const fits = page.records.every(({ key }) => percent(key).startsWith(start));
+      demand(fits, "it lists a key outside the prefix");
+      return page;
+    };
+    for (let query = `prefix=${start}`; ; ) {
+      const { records, next } = await askNodes(this.#nodes, questionOf(`/v1/state?${query}`, check));
+      yield* records;
+      if (!next) return;
+      query = `cursor=${encodeURIComponent(next)}`;
+    }
   }
 
   /**
@@ -295,7 +335,7 @@ export class Client {
   }
 
   /**
-   * Follows the events of the ledger. Two nodes must report an event, or `agree` if that is more.
+   * Follows the events of the ledger. An event counts like any answer; two URLs are compared, too.
    * While no node serves it, or only stale ones do, it warns and waits.
    * @param filter Without `after` the events begin at this call; a later `submit` of this client
    * waits until that position is taken.
@@ -306,14 +346,14 @@ export class Client {
    */
   events(filter: EventFilter = {}): AsyncGenerator<LedgerEvent> {
     const follower = new Follower(this.#nodes, filter);
-    this.#beginners.add(follower);
+    this.#parts.beginners.add(follower);
     this.#begin(follower);
     return follower.events();
   }
 
   async #begin(follower: Follower): Promise<void> {
     await follower.begin();
-    if (!follower.needsPosition) this.#beginners.delete(follower);
+    if (!follower.needsPosition) this.#parts.beginners.delete(follower);
   }
 
   // ---- contracts ----
@@ -419,7 +459,7 @@ export class Client {
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<DryRun> {
-    this.#guard.check(operations, terms.once);
+    this.#parts.guard.check(operations, terms.once);
     const all = await this.#completeTerms(terms);
     return askNodes(this.#nodes, questionOfDryRun(account, operations, all));
   }
@@ -481,7 +521,7 @@ export class Client {
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<Transaction & { proposal: string }> {
-    this.#guard.check(operations, terms.once);
+    this.#parts.guard.check(operations, terms.once);
     const account = await this.account(group);
     if (!account?.members)
       throw new NodeError(`there is no group ${group}`, 404, "unknown-account", true);
@@ -531,14 +571,14 @@ export class Client {
   }
 
   async #findGenesisId(): Promise<string> {
-    return this.#nodes.genesisId ?? (await findChain(this.#nodes)).genesisId;
+    return this.#nodes.known.genesisId ?? (await findChain(this.#nodes)).genesisId;
   }
 
   // ---- receipts ----
 
   /** The trust file, with all that the client has added. */
   get trust(): Trust | undefined {
-    return this.#receipts.trust;
+    return this.#parts.receipts.trust;
   }
 
   /**
@@ -547,7 +587,7 @@ export class Client {
    * @throws TypeError if the client has no trust file.
    */
   updateTrust(): Promise<void> {
-    return this.#receipts.updateTrust();
+    return unlessAborted(this.#parts.receipts.updateTrust(), this.#nodes.signal);
   }
 
   /**
@@ -556,25 +596,22 @@ export class Client {
    * @returns The text for `verifyReceipt`.
    * @throws NodeError if no node has a true receipt within `timeoutMs`.
    */
-  receipt(transaction: string | Transaction): Promise<string> {
-    const { id, bytes } =
-      typeof transaction === "string" ? { id: transaction, bytes: undefined } : transaction;
-    const path = `${pathOfId("transactions", id)}/receipt`;
-    return this.#receipts.fetch(path, { id: id.toLowerCase() }, bytes);
+  async receipt(transaction: string | Transaction): Promise<string> {
+    const wanted = typeof transaction === "string" ? { id: transaction } : { id: transaction.id, bytes: transaction.bytes };
+    return (await this.#parts.receipts.fetch(this.#nodes, wanted)).text;
   }
 
   /**
-   * Like `receipt`, for the record with this key, or its absence. Check the time that it proves: a
-   * node can send an old one.
+   * Like `receipt`, for the record with this key, or its absence. It is as current as a read. So
+   * with fewer than three nodes, check the time that it proves.
    */
-  recordReceipt(key: Text | Uint8Array): Promise<string> {
-    return this.#receipts.fetch(pathOf("receipts", key), { key: toHex(toBytes(key)) });
+  async recordReceipt(key: Text | Uint8Array): Promise<string> {
+    return (await this.#parts.receipts.fetch(this.#nodes, { key })).text;
   }
 
-  /** Like `receipt`, for the balance of an account. Verify it with `expect: { account }`. */
-  balanceReceipt(account: string): Promise<string> {
-    const path = `${pathOfId("accounts", account)}/receipt`;
-    return this.#receipts.fetch(path, { account: account.toLowerCase() });
+  /** Like `recordReceipt`, for the balance of an account. Verify it with `expect: { account }`. */
+  async balanceReceipt(account: string): Promise<string> {
+    return (await this.#parts.receipts.fetch(this.#nodes, { account })).text;
   }
 
   /**
@@ -583,6 +620,6 @@ export class Client {
    * @throws NodeError as `receipt` does.
    */
   signedPart(id: string): Promise<Uint8Array> {
-    return this.#receipts.signedPart(id);
+    return this.#parts.receipts.signedPart(this.#nodes, id);
   }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns a deploy, call or upgrade into operations by a dry run, and their outcome into a result
 // (docs/reference/client-rules.md, Contracts).
+import { type Likeness, likenessOfCounts } from "./likeness.js";
 import { blake3 } from "@noble/hashes/blake3.js";
-import { canonical, type Text, toHex } from "./bytes.js";
+import { type Text, toHex } from "./bytes.js";
 import type { Nodes } from "./nodes.js";
 import {
   type Action,
@@ -17,7 +18,7 @@ import type { Outcome } from "./outcomes.js";
 import { askNodes } from "./reads.js";
 import type { TraceStep } from "./steps.js";
 import type { Terms, Transaction } from "./transaction.js";
-import { ContractError, type DryRun, gistOfRun, questionOfDryRun } from "./trials.js";
+import { ContractError, type DryRun, questionOfDryRun } from "./trials.js";
 
 const FUEL_LEAST = 200_000;
 const DAY_MS = 86_400_000;
@@ -129,12 +130,15 @@ function codeOf({ actions: [start] = [] }: TraceStep): string | undefined {
 }
 
 /**
- * Outputs may depend on the time, so nodes need only agree on what is signed. Amounts of fuel with
- * the same highest bit differ by less than the margin, so each of them is enough.
+ * Nodes need only agree on what is signed. Up to version 0.4.0 each runs by its own clock, so an
+ * amount of fuel also confirms a smaller one that is still enough.
  */
-function gistForSigning(run: DryRun, agree: number): string {
-  if (run.result !== "ok") return agree > 1 ? gistOfRun(run) : run.result;
-  return canonical([codeOf(run.trace[0]), Math.clz32(fuelFor(run.trace[0]))]);
+function compareForSigning(a: DryRun, b: DryRun): Likeness | undefined {
+  if (a.result !== "ok" || b.result !== "ok") return undefined;
+  const [ours, theirs] = [fuelFor(a.trace[0]), fuelFor(b.trace[0])];
+  const isNear = ours < 2 * theirs && theirs < 2 * ours;
+  if (!isNear || codeOf(a.trace[0]) !== codeOf(b.trace[0])) return "contrary";
+  return likenessOfCounts(ours, theirs);
 }
 
 /**
@@ -151,8 +155,7 @@ export async function prepare(
   const runDry = () =>
     askNodes(nodes, {
       ...questionOfDryRun(sender, [...before, operation], terms),
-      gist: (run) => gistForSigning(run, nodes.agree),
-      needed: ({ result }) => (result === "ok" ? nodes.agree : nodes.agreeOnFailure),
+      compare: compareForSigning,
     });
   let run = await runDry();
   if (run.result === "no-such-code" && module) {

@@ -1,204 +1,190 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends the same bytes until their outcome is known (docs/guides/payments.md).
-import { canonical, parseJson, sized } from "./bytes.js";
+import { concat, fromHex, sized } from "./bytes.js";
 import { asFailure, demand, isDenial, mostTelling, NodeError } from "./errors.js";
-import { type Answer, type Nodes, type Peer, pause, resultOf } from "./nodes.js";
+import type { Nodes, Peer } from "./nodes.js";
 import { runsCode } from "./operations.js";
-import {
-  hasFailed,
-  isRefusal,
-  type Outcome,
-  OutcomeOpen,
-  outcomeOf,
-  Refused,
-  readOutcome,
-} from "./outcomes.js";
+import { compareOutcomes, isRefusal, type Outcome, OutcomeOpen, orUnknown, outcomeOf, questionOfOutcome, Refused } from "./outcomes.js";
+import { judge } from "./poll.js";
+import { type Reply, resultOf } from "./reply.js";
+import { contraryTo, weightOf } from "./rule.js";
+import type { Json } from "./shape.js";
 import { fitsOperations } from "./steps.js";
+import { Tasks } from "./tasks.js";
 import { isIndependent, type Transaction } from "./transaction.js";
 import { wasNotSent } from "./transport.js";
 
 // The limits that nodes apply to one request (docs/reference/limits.md).
 const BATCH_MAX = 4096;
 const BATCH_BYTES_MAX = 1 << 20;
+const WAIT_SECONDS = 2; // after this long, the next node gets the bytes, too
+const PAUSE_MS_MAX = 800;
+
+/** The last thing that a node has said about a transaction. Its value is an outcome. */
+type Word = Reply<Outcome> & { result: string };
+
+const compare = (a: Word, b: Word) => compareOutcomes(a.value, b.value);
+const isLasting = ({ result }: Word) => isDenial(result) || result === "wrong-chain";
 
 /** One transaction, and what the nodes have said about it. */
 class Parcel {
+  readonly words = new Map<Peer, Word>();
   outcome?: Outcome;
-  /** The outcomes that nodes have reported. These nodes are not asked again. */
-  readonly claims = new Map<Peer, string>();
-  /** The last word of each other node: a result, or the failure of its request. */
-  readonly words = new Map<Peer, string | NodeError>();
+  refusal?: string;
   /** A node has accepted it, or may have. */
   mayBeSomewhere = false;
 
   constructor(readonly transaction: Transaction) {}
 
-  get #results(): string[] {
-    return [...this.words.values()].map((word) => (typeof word === "string" ? word : word.result));
+  filter = (fits: (word: Word) => unknown) => [...this.words.values()].filter(fits);
+  claims = () => this.filter(({ value }) => value);
+  isOpen = () => !this.outcome && !this.refusal;
+  needs = (node: Peer) => this.isOpen() && !this.words.get(node)?.value;
+
+  /** `isOver`: all nodes have had their turn, so stale and partial words count, too. */
+  settle(nodes: Nodes, isOver = false): void {
+    const claims = this.claims().filter(({ stale }) => isOver || !stale);
+    if (this.outcome || !nodes.areEnough(claims)) return;
+    const { step, chosen, voices } = judge(nodes, claims, compare);
+    if (step !== "accept" || !chosen) return;
+    if (!isOver && voices.some((each) => compare(chosen, each) !== "same")) return;
+    this.outcome = chosen.value;
+    nodes.known.first = nodes.inTurn().find((first) => voices.some(({ node }) => node === first));
+    nodes.accept(voices, chosen.value?.commit_index ?? 0, contraryTo({ compare }, chosen, claims));
+    nodes.warnAbout(voices.map((each) => ({ ...each, stale: undefined })));
   }
 
-  /** The refusal of the transaction itself, or else that of the token or the chain. */
-  get refusal(): string | undefined {
-    if (this.mayBeSomewhere) return undefined;
-    const refusals = this.#results.filter(isRefusal);
-    const own = refusals.find((result) => !isDenial(result) && result !== "wrong-chain");
-    const isAway = (word: string | NodeError) => typeof word !== "string" && wasNotSent(word);
-    const away = [...this.words.values()].filter(isAway).length;
-    if (own) return refusals.length + away === this.words.size ? own : undefined;
-    return refusals.length === this.words.size ? refusals[0] : undefined;
+  /** An outcome counts with a warning if no other node can confirm it. */
+  settleForLess(nodes: Nodes, isPatient: boolean): void {
+    const isMute = (word: Word) =>
+      word.error?.status === 0 || isLasting(word) || (!isPatient && /^(unavailable|pruned)$/.test(word.result));
+    const { chosen, voices } = judge(nodes, this.claims(), compare);
+    if (!chosen?.value || this.filter((w) => !w.value && !w.stale && !isMute(w)).length > 0) return;
+    // After a failure the caller pays again, and a stale node may have missed a recovery.
+    const isSuccess = ({ value, stale }: Word) => value?.state === "final" && !value.failed && !stale;
+    const best = voices.length > 1 ? chosen : this.claims().find(isSuccess);
+    if (!best) return;
+    const [rival, ...more] = contraryTo({ compare }, best, this.claims());
+    // Only a lone failure at a node up to version 0.4.0 does not keep the outcome open.
+    if (rival && (more.length > 0 || rival.height.commit > 0 || isSuccess(rival))) return;
+    rival?.node.avoid();
+    const text = `too few other nodes confirm the answer of ${best.node.url}`;
+    if (!nodes.warnings.isTolerated("unconfirmed", text)) return;
+    [this.outcome, nodes.known.first] = [best.value, best.node];
   }
 
-  /** Whether asking again can bring the outcome. */
-  get mayChange(): boolean {
-    return !this.outcome && !this.refusal && this.#results.some((result) => !isRefusal(result));
-  }
-
-  /** Whether two nodes hold or refuse it, so that a node which hangs need not get it. */
-  get isAnswered(): boolean {
-    return this.#results.filter((r) => r === "received" || isRefusal(r)).length >= 2;
+  /** Takes the refusal of the transaction itself, or else that of the token or the chain. */
+  settleRefused(nodes: Nodes): void {
+    const refusals = this.filter(({ result }) => isRefusal(result));
+    const own = refusals.filter((word) => !isLasting(word));
+    const { step, chosen } = judge(nodes, own, (a, b) => (a.result === b.result ? "same" : "apart"));
+    if (step === "accept" || nodes.rigour !== "strict") this.refusal = chosen?.result;
+    if (refusals.length === this.words.size) this.refusal ??= refusals.find(isLasting)?.result;
   }
 
   get reason(): string {
-    if (this.claims.size > 0) return "too few nodes report the same one";
-    const words = [...this.words.values()];
-    const failures = words.filter((word) => typeof word !== "string");
-    const result = words.find((word) => typeof word === "string");
-    return result ?? (failures.length > 0 ? mostTelling(failures).message : "no answer in time");
+    if (this.claims().length > 0) return "too few nodes report the same one";
+    const errors = [...this.words.values()].flatMap(({ error }) => error ?? []);
+    return this.filter(({ error }) => !error).at(0)?.result ?? mostTelling(errors).message;
   }
 }
 
-/** The trace is part of the outcome on which nodes must agree, so one without it does not count. */
-function checkTrace(node: Peer, { operations }: Transaction, outcome: Outcome): Outcome {
-  const { trace = [], ...plain } = outcome;
-  if (!operations.some(runsCode)) return plain;
-  if (outcome.state === "final" && !fitsOperations(trace, operations, outcome.operations))
+/** Looks up what the answer to a submission leaves out. Nodes of all versions then agree. */
+async function complete(nodes: Nodes, node: Peer, tx: Transaction, outcome: Outcome) {
+  const lookUp = () => nodes.ask(node, questionOfOutcome(tx.id));
+  const hasTrace = tx.operations.some(runsCode);
+  // Version 0.1.0 answers "expired" to a late copy of an executed transaction.
+  let known = (outcome.state === "expired" && node.isOld && (await orUnknown(lookUp()))) || outcome;
+  const hasResults = () =>
+    known.result === "check-failed" || (known.state === "final" && isIndependent(tx));
+  // The answer to a large batch has no room for all traces.
+  if ((hasTrace && known.commit_index && !known.trace) || (hasResults() && !known.operations))
+    known = await lookUp();
+  const { operations, trace, ...plain } = known;
+  if (hasResults() && operations?.length !== tx.operations.length)
+    throw new NodeError(`${node.url} does not name the result of each operation`);
+  const results = hasResults() ? { operations } : { failed: 0 };
+  if (hasTrace && known.state === "final" && !fitsOperations(trace ?? [], tx.operations, results.operations))
     throw new NodeError(`${node.url} does not say what the contracts have done`);
-  return outcome;
+  return { ...plain, ...(hasTrace && trace && { trace }), ...results };
 }
 
-/** The delivery of the transactions that fit into one request. */
-class Delivery {
-  /** When a node that has sent `Retry-After` may be asked again. */
-  readonly #retryAt = new Map<Peer, number>();
-
-  constructor(
-    readonly nodes: Nodes,
-    readonly parcels: Parcel[],
-    readonly signal: AbortSignal,
-    readonly agree: number,
-  ) {}
-
-  /** Ends when no outcome can change any more, or at the signal. */
-  async run(): Promise<void> {
-    let open = this.parcels;
-    for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
-      for (const node of this.nodes.inTurn()) {
-        if (performance.now() < (this.#retryAt.get(node) ?? 0)) continue;
-        const batch = open.filter(({ outcome, claims }) => !outcome && !claims.has(node));
-        if (batch.length === 0 || (node.isLate && batch.every((p) => p.isAnswered))) continue;
-        try {
-          await this.#send(node, batch);
-        } catch (error) {
-          if (!this.signal.aborted || error !== this.signal.reason) throw error;
-          for (const parcel of batch) parcel.mayBeSomewhere = true;
-          return;
-        }
-      }
-      open = open.filter(({ mayChange }) => mayChange);
-      if (open.length === 0 || this.signal.aborted) return;
-      await pause(pauseMs * (0.5 + Math.random() / 2));
+/** Sends the transactions to a node, or has a witness wait for their ids. */
+async function send(nodes: Nodes, node: Peer, batch: Parcel[], isWitness: boolean) {
+  const rows = batch.map(({ transaction: tx }) => {
+    const flags = Number(isIndependent(tx)) + 2 * Number(tx.operations.some(runsCode));
+    return isWitness ? concat(fromHex(tx.id), Uint8Array.of(flags)) : sized(tx.bytes, 4);
+  });
+  const read = (_: string, { results }: Json) => {
+    demand((results as Json[]).length === batch.length, "its answer is about something else");
+    return (results as Json[]).map((item, i) => outcomeOf(batch[i].transaction.id, item) ?? resultOf(item));
+  };
+  const path = isWitness ? "/v1/transactions/outcomes" : "/v1/transactions?operations=1";
+  const reply = await nodes.hear(node, { path, body: concat(...rows), wait: WAIT_SECONDS, read });
+  for (const [i, parcel] of batch.entries()) {
+    const [item, tx] = [reply.value?.[i], parcel.transaction];
+    const result = reply.error?.result ?? ((typeof item === "string" && item) || "received");
+    const word: Word = { ...reply, json: undefined, value: undefined, result };
+    if (typeof item === "object" && parcel.needs(node)) {
+      const proof = item.commit_index ? nodes.stakes?.narrow?.outcome(nodes, tx.id, tx) : undefined;
+      const found = await (proof ?? complete(nodes, node, tx, item)).catch(asFailure);
+      Object.assign(word, found instanceof NodeError ? { error: found } : { value: found });
+      if (proof) parcel.outcome ??= word.value;
     }
+    if (!parcel.needs(node) || (isWitness && !word.value?.commit_index)) continue;
+    parcel.mayBeSomewhere ||= !isRefusal(result) && !(reply.error && wasNotSent(reply.error));
+    parcel.words.set(node, word);
+    parcel.settle(nodes, nodes.needed === 1n);
   }
+  return reply.error?.retryAfter ?? 0;
+}
 
-  async #send(node: Peer, batch: Parcel[]): Promise<void> {
-    const body = encodeBatch(batch);
-    const request = { path: "/v1/transactions?operations=1", body, wait: 2, signal: this.signal };
-    const read = (text: string) => {
-      const { results } = parseJson<{ results: Answer[] }>(text);
-      demand(results?.length === batch.length, "its answer is about something else");
-      return results.map((item, i) => ({
-        outcome: outcomeOf(batch[i].transaction.id, item),
-        result: resultOf(item) || "received",
-      }));
-    };
-    const reply = await this.nodes.ask(node, request, read).catch(asFailure);
-    if (reply instanceof NodeError) {
-      if (reply.retryAfter) this.#retryAt.set(node, performance.now() + 1000 * reply.retryAfter);
-      for (const parcel of batch) {
-        parcel.words.set(node, reply);
-        parcel.mayBeSomewhere ||= !wasNotSent(reply) && !isRefusal(reply.result);
-      }
-      return;
+/** Delivers the transactions that fit into one request, until no outcome can change any more. */
+async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Promise<void> {
+  const [sending, watching, resting] = [new Set<Peer>(), new Set<Peer>(), new Set<Peer>()];
+  const open = () => parcels.filter((parcel) => parcel.isOpen());
+  const until = (holds: () => boolean, ms: number) => tasks.until(() => holds() || !open()[0], ms);
+  const start = async (node: Peer, batch: Parcel[], busy: Set<Peer>) => {
+    busy.add(node);
+    const retrySeconds = await send(nodes, node, batch, busy === watching);
+    busy.delete(node);
+    if (retrySeconds === 0) return;
+    resting.add(node);
+    tasks.after(1000 * retrySeconds, () => resting.delete(node));
+  };
+  const [first, ...others] = nodes.inTurn();
+  for (const node of others.filter((each) => each.namesCommits && each.weight > 0))
+    if (weightOf([first, ...watching]) < nodes.needed) tasks.start(start(node, parcels, watching));
+  // If enough nodes hold or refuse a transaction, one that may hang need not get it.
+  const isAnswered = (parcel: Parcel) =>
+    nodes.paired.areEnough(parcel.filter((w) => !w.value && !w.error && !w.node.isDemoted()));
+  for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    for (const node of nodes.inTurn()) {
+      const batch = parcels.filter((parcel) => parcel.needs(node));
+      if (batch.length === 0 || sending.has(node) || resting.has(node)) continue;
+      if (node.isDemoted() && pauseMs === 50 && batch.every(isAnswered)) continue;
+      tasks.start(start(node, batch, sending));
+      await until(() => !sending.has(node), 1000 * WAIT_SECONDS);
+      if (open().every((parcel) => parcel.claims()[0]?.value?.commit_index))
+        await until(() => watching.size === 0, 1000);
+      if (open()[0]) for (const late of [...sending, ...watching]) late.hasFailed = true;
+      watching.clear();
     }
-    for (const [i, parcel] of batch.entries()) {
-      const { outcome, result } = reply.value[i];
-      const word = outcome
-        ? await this.#complete(node, parcel.transaction, outcome)
-            .then((known) => checkTrace(node, parcel.transaction, known))
-            .catch(asFailure)
-        : result;
-      parcel.mayBeSomewhere ||= outcome !== undefined || !isRefusal(result);
-      if (typeof word === "string" || word instanceof NodeError) parcel.words.set(node, word);
-      else this.#takeClaim(node, parcel, word, reply.stale);
+    for (const parcel of open()) {
+      parcel.settle(nodes, true);
+      const hasAll = nodes.all.every((node) => parcel.words.has(node) || node.isAvoided());
+      if (parcel.isOpen() && hasAll && nodes.rigour === "lenient")
+        parcel.settleForLess(nodes, pauseMs < PAUSE_MS_MAX);
+      if (!parcel.mayBeSomewhere && sending.size === 0) parcel.settleRefused(nodes);
     }
-    if (batch.some(({ outcome }) => outcome))
-      this.nodes.warnAbout(node, { warning: reply.warning });
-  }
-
-  /** Looks up what the answer to a submission leaves out. Nodes of all versions then agree. */
-  async #complete(node: Peer, transaction: Transaction, outcome: Outcome): Promise<Outcome> {
-    const { id, operations } = transaction;
-    const lookUp = async () => {
-      const request = { path: `/v1/transactions/${id}`, signal: this.signal };
-      return (await this.nodes.ask(node, request, (text) => readOutcome(id, text))).value;
-    };
-    let known = outcome;
-    // Version 0.1.0 answers "expired" to a late copy of an executed transaction.
-    if (outcome.state === "expired" && node.isOld) {
-      known = await lookUp().catch((error) => {
-        if (asFailure(error).result === "unknown-transaction") return outcome;
-        throw error;
-      });
-    }
-    // The answer to a large batch has no room for all traces.
-    if (known.commit_index && !known.trace && operations.some(runsCode)) known = await lookUp();
-    const hasResults =
-      known.result === "check-failed" || (known.state === "final" && isIndependent(transaction));
-    if (!hasResults) {
-      const { operations: _, ...plain } = known;
-      return { ...plain, failed: 0 };
-    }
-    if (!known.operations) known = await lookUp();
-    if (known.operations?.length !== operations.length)
-      throw new NodeError(`${node.url} does not name the result of each operation`);
-    return known;
-  }
-
-  #takeClaim(node: Peer, parcel: Parcel, outcome: Outcome, stale?: string): void {
-    const claim = canonical(outcome);
-    parcel.words.delete(node);
-    parcel.claims.set(node, claim);
-    const same = [...parcel.claims].filter(([, each]) => each === claim);
-    // A stale node may have missed a recovery that has undone it.
-    if (same.length < (hasFailed(outcome) || stale ? this.nodes.agreeOnFailure : this.agree))
-      return;
-    parcel.outcome = outcome;
-    this.nodes.first = same[0][0];
-    for (const [other, each] of parcel.claims) other.hasFailed ||= each !== claim;
+    const mayChange = (parcel: Parcel) =>
+      sending.size > 0 || parcel.words.size < nodes.all.length || parcel.filter((w) => !w.value && !isRefusal(w.result))[0];
+    if (!open().some(mayChange)) return;
+    await until(() => false, pauseMs * (0.5 + Math.random() / 2));
   }
 }
 
 const bytesOf = ({ transaction }: Parcel) => 4 + transaction.bytes.length;
-
-function encodeBatch(batch: Parcel[]): Uint8Array {
-  const body = new Uint8Array(batch.reduce((sum, parcel) => sum + bytesOf(parcel), 0));
-  let at = 0;
-  for (const parcel of batch) {
-    body.set(sized(parcel.transaction.bytes, 4), at);
-    at += bytesOf(parcel);
-  }
-  return body;
-}
 
 function splitIntoBatches(parcels: Parcel[]): Parcel[][] {
   const batches: Parcel[][] = [];
@@ -215,22 +201,26 @@ function splitIntoBatches(parcels: Parcel[]): Parcel[][] {
 }
 
 /** Each batch has `timeoutMs`. A refusal does not hold up later batches; an open outcome does. */
-export async function deliver(
-  nodes: Nodes,
-  transactions: Transaction[],
-  timeoutMs: number,
-  agree = nodes.agree,
-): Promise<Outcome[]> {
+export async function deliver(nodes: Nodes, transactions: Transaction[], timeoutMs: number) {
   const parcels = transactions.map((transaction) => new Parcel(transaction));
-  const isOpen = ({ outcome, refusal }: Parcel) => !outcome && !refusal;
+  const timeout = Symbol();
   for (const batch of splitIntoBatches(parcels)) {
-    await new Delivery(nodes, batch, AbortSignal.timeout(timeoutMs), agree).run();
-    if (batch.some(isOpen)) break;
+    const tasks = new Tasks(nodes.signal);
+    const run = async () => {
+      if (timeoutMs < 2 ** 31) tasks.after(timeoutMs, () => tasks.fail(timeout));
+      await nodes.stakes?.ready(tasks.signal);
+      await deliverBatch(nodes.with({ signal: tasks.signal }), batch, tasks);
+    };
+    await tasks.run(run).catch((error) => {
+      if (error !== timeout && !nodes.signal?.aborted) throw error;
+    });
+    if (batch.some(({ isOpen }) => isOpen())) break;
   }
   const outcomes = parcels.map(({ outcome }) => outcome);
-  const unknown = parcels.find(isOpen) ?? parcels.find(({ outcome }) => !outcome);
+  const unknown = parcels.find(({ isOpen }) => isOpen()) ?? parcels.find(({ outcome }) => !outcome);
   if (!unknown) return outcomes as Outcome[];
-  const { transaction, refusal, reason } = unknown;
+  const { transaction, refusal } = unknown;
+  const reason = nodes.signal?.aborted ? "it is cancelled" : (nodes.stakes?.gap ?? unknown.reason);
   const error = refusal ? new Refused(transaction, refusal) : new OutcomeOpen(transaction, reason);
   throw Object.defineProperty(error, "outcomes", { value: outcomes });
 }

@@ -45,6 +45,11 @@ export class NodeError extends Error {
     super(printable(message), options);
   }
 
+  /** Whether the node does not know, but another one may. */
+  get isDoubt(): boolean {
+    return this.isDefinite ? this.result === "not-indexed" : [202, 404, 410].includes(this.status);
+  }
+
   /** Whether the same request may succeed later. */
   get isTransient(): boolean {
     return (
@@ -61,6 +66,13 @@ export function asFailure(error: unknown): NodeError {
   throw error;
 }
 
+/** What the check of an answer throws is a failure of its node. */
+export function blame(url: string, error: unknown): NodeError {
+  if (error instanceof NodeError) return error;
+  const noJson = error instanceof SyntaxError && "it answers without JSON; is it a proxy?";
+  return new NodeError(`${url}: ${noJson || (error as Error).message}`);
+}
+
 function weightOf({ status, result, stale }: NodeError): number {
   if (status === 0) return result === "certificate" ? 1 : 0;
   if (result === "wrong-chain") return 2;
@@ -73,6 +85,7 @@ function weightOf({ status, result, stale }: NodeError): number {
 
 /** The failure that says most. */
 export function mostTelling(failures: NodeError[]): NodeError {
+  if (failures.length === 0) return new NodeError("no answer in time");
   return failures.reduce((best, each) => (weightOf(each) > weightOf(best) ? each : best));
 }
 
@@ -84,6 +97,25 @@ export class Warnings {
 
   give(text: string): void {
     this.onWarning(printable(text));
+  }
+
+  /** For what is no doubt about a result. A liar must not be able to make a call fail by it. */
+  async tell(text: string): Promise<void> {
+    try {
+      await this.onWarning(printable(text));
+    } catch {
+      // The result stands.
+    }
+  }
+
+  /** Like `set`, but false if `onWarning` throws. */
+  isTolerated(cause: string, text: string): boolean {
+    try {
+      this.set(cause, text);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   /** Without `text` the cause has ended. If `onWarning` throws, it is called the next time, too. */

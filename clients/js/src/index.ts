@@ -12,7 +12,6 @@ export type {
 export { NodeError } from "./errors.js";
 export type { Expected } from "./expected.js";
 export { Key, type Signer } from "./key.js";
-export type { Node } from "./nodes.js";
 export { type Action, type Algorithm, actorOf, type Effect, type Operation } from "./operations.js";
 export { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 export {
@@ -38,6 +37,7 @@ export type {
   LedgerEvent,
   LedgerRecord,
   Movement,
+  Node,
   Proposal,
   RecordVersion,
 } from "./types.js";

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The outcome of a transaction, and the errors that say that it is not known.
-import { canonical, parseJson } from "./bytes.js";
 import { asFailure, demand, NodeError } from "./errors.js";
-import { type Answer, type Nodes, resultOf } from "./nodes.js";
-import { askNodes, NO_OUTCOME } from "./reads.js";
+import { likenessOf } from "./likeness.js";
+import { resultOf } from "./reply.js";
+import type { Json } from "./shape.js";
+import { NO_OUTCOME } from "./reads.js";
 import { CLASSES } from "./routes.js";
 import { readTrace, type TraceStep } from "./steps.js";
 import { pathOfId } from "./subject.js";
@@ -81,8 +82,6 @@ export class Refused extends OutcomeOpen {
   }
 }
 
-export const hasFailed = ({ state, failed }: Outcome) => state !== "final" || failed > 0;
-
 export function readLabels(labels: unknown): string[] {
   const isLabel = (result: unknown) => typeof result === "string" && resultOf({ result }) !== "";
   demand(Array.isArray(labels) && labels.every(isLabel), "its results are malformed");
@@ -90,7 +89,7 @@ export function readLabels(labels: unknown): string[] {
 }
 
 /** Undefined: the answer has no outcome of this transaction. */
-export function outcomeOf(id: string, answer: Answer): Outcome | undefined {
+export function outcomeOf(id: string, answer: Json): Outcome | undefined {
   const { state, commit_index, position } = answer as Partial<Outcome>;
   const result = resultOf(answer);
   if (result === "malformed" && !commit_index) return { id, state: "rejected", result, failed: 0 };
@@ -107,28 +106,22 @@ export function outcomeOf(id: string, answer: Answer): Outcome | undefined {
   return { ...outcome, operations, failed };
 }
 
-/** Reads the answer of GET /v1/transactions/{id}. */
-export function readOutcome(id: string, text: string): Outcome {
-  const answer = parseJson<Answer>(text);
-  demand(answer.id === id, "its answer is about something else");
-  const outcome = outcomeOf(id, answer);
-  if (!outcome) throw new NodeError(`${id} has no outcome yet`, 202, "received");
-  return outcome;
+export const compareOutcomes = (a?: Outcome, b?: Outcome) =>
+  likenessOf({ trace: "unavailable", ...a }, { trace: "unavailable", ...b });
+
+export function questionOfOutcome(id: string) {
+  const read = (_: string, json: Json) => {
+    demand(json.id === id.toLowerCase(), "its answer is about something else");
+    const outcome = outcomeOf(json.id, json);
+    if (!outcome) throw new NodeError(`${id} has no outcome yet`, 202, "received");
+    return outcome;
+  };
+  return { path: pathOfId("transactions", id), read, compare: compareOutcomes };
 }
 
-/** Undefined: no node that answers knows an outcome. */
-export async function findOutcome(nodes: Nodes, id: string): Promise<Outcome | undefined> {
-  let failure: NodeError;
-  try {
-    return await askNodes<Outcome>(nodes, {
-      path: pathOfId("transactions", id),
-      read: (text) => readOutcome(id.toLowerCase(), text),
-      gist: canonical,
-      needed: (outcome) => (hasFailed(outcome) ? nodes.agreeOnFailure : nodes.agree),
-    });
-  } catch (error) {
-    failure = asFailure(error);
-  }
-  if (!NO_OUTCOME.includes(failure.result)) throw failure;
-  return undefined;
+/** Undefined if the nodes know no outcome. */
+export async function orUnknown(outcome: Promise<Outcome>): Promise<Outcome | undefined> {
+  const found = await outcome.catch(asFailure);
+  if (!(found instanceof NodeError)) return found;
+  if (!NO_OUTCOME.includes(found.result)) throw found;
 }

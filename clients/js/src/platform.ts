@@ -8,7 +8,12 @@ interface KeyObject {
   export(options: { format: "der"; type: "spki" }): Uint8Array;
 }
 
+export type Address = { address: string; family: number };
+
 interface Modules {
+  "node:dns": {
+    lookup(name: string, options: object, done: (error: unknown, all?: Address[]) => void): void;
+  };
   "node:crypto": {
     createPublicKey(options: { format: "jwk"; key: Record<string, string> }): KeyObject;
     generateKeyPairSync(type: "x25519"): { publicKey: KeyObject; privateKey: KeyObject };
@@ -21,6 +26,8 @@ interface Modules {
   };
   "node:fs": {
     readFileSync(path: string, encoding: "utf8"): string;
+    readFileSync(path: string): Uint8Array;
+    existsSync(path: string): boolean;
     statSync(path: string): { ino: number; size: number; ctimeMs: number; mode: number };
   };
   "node:net": {

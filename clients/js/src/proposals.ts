@@ -16,6 +16,7 @@ const CHECKED_MAX = 1024; // proposals for one approval
 
 /** A member approves the id, so the contents are taken from bytes that have this hash. */
 function checkContents(proposal: Proposal): Proposal {
+  demand(proposal.transaction ?? proposal.operations, "its proposal has no contents");
   if (proposal.transaction === undefined) return proposal;
   const [contents, { rest }] = decodeSignedPart(fromHex(proposal.transaction));
   demand(contents.id === proposal.id && rest.length === 0, "it has forged this proposal");
@@ -28,10 +29,11 @@ function checkContents(proposal: Proposal): Proposal {
   };
 }
 
+const readProposal = (nodes: Nodes, id: string) =>
+  askNodes(nodes, questionOf(pathOfId("proposals", id), checkContents));
+
 export async function findProposal(nodes: Nodes, id: string): Promise<Proposal | undefined> {
-  const question = questionOf<Proposal>(pathOfId("proposals", id));
-  const read = (text: string) => checkContents(question.read(text));
-  const proposal = await orAbsent(askNodes(nodes, { ...question, read }), "no-such-proposal");
+  const proposal = await orAbsent(readProposal(nodes, id), "no-such-proposal");
   if (proposal && proposal.transaction === undefined)
     nodes.warnings.give(
       `the node does not prove the contents of ${id}, so it is old or lies; ask another one before you approve`,
@@ -57,30 +59,6 @@ export function approvedBy(operations: Operation[]): string[] {
   );
 }
 
-/** The id does not prove the proposer, so one node's word is not enough for a head. */
-function judgeProposal(nodes: Nodes, id: string) {
-  const question = questionOf<Proposal>(pathOfId("proposals", id));
-  const read = (text: string) => {
-    const { transaction, proposer, group, operations } = checkContents(question.read(text));
-    const verdicts = allOperations(operations, [proposer, group]).flatMap(([operation, makers]) =>
-      readersOfHeads([operation]).map((readers) => makers.some((maker) => readers.includes(maker))),
-    );
-    return {
-      isProven: transaction !== undefined && verdicts.length === 0,
-      isAllowed: verdicts.every(Boolean),
-      approved: approvedBy(operations),
-    };
-  };
-  return askNodes(nodes, {
-    path: question.path,
-    read,
-    // No problem has such a label, so none counts as the same answer.
-    gist: ({ isAllowed, approved }) => (isAllowed ? `Allowed ${approved}` : "Forbidden"),
-    agree: nodes.agreeOnFailure,
-    needed: ({ isProven }) => (isProven ? 1 : nodes.agreeOnFailure),
-  });
-}
-
 /**
  * The proposer of a head knows its secret, so it must be a reader (docs/spec/sealed.md, Approvals).
  * Checks these proposals, and all that they approve through nested groups.
@@ -88,13 +66,17 @@ function judgeProposal(nodes: Nodes, id: string) {
 export async function checkProposedHeads(nodes: Nodes, ids: string[]): Promise<void> {
   const all = new Set(ids);
   for (const id of all) {
-    const { isAllowed, approved } = await judgeProposal(nodes, id);
+    // The id does not prove the proposer, so nodes must not differ about it.
+    const { proposer, group, operations } = await readProposal(nodes.careful, id);
+    const isAllowed = allOperations(operations, [proposer, group]).every(([operation, makers]) =>
+      readersOfHeads([operation]).every((readers) => makers.some((each) => readers.includes(each))),
+    );
     if (!isAllowed)
       throw new SealError(
         "not-reader",
         `the proposer of ${id} knows the secret of the new generation, but is none of its readers`,
       );
-    for (const next of approved) all.add(next);
+    for (const next of approvedBy(operations)) all.add(next);
     if (all.size > CHECKED_MAX)
       throw new SealError("too-many", "it approves too many proposals to check them");
   }

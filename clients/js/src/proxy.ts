@@ -24,26 +24,27 @@ function isInNetwork(host: string, network: string): boolean {
 }
 
 function isInDomain(name: string, entry: string): boolean {
-  const domain = entry.replace(/^[*.]+/, "").toLowerCase();
+  const domain = entry.replace(/^[*.]+|\.(?=:|$)/g, "").toLowerCase();
   return domain !== "" && (name === domain || name.endsWith(`.${domain}`));
 }
 
-function isExcepted({ hostname, port }: URL, list: string): boolean {
+function isExcepted(url: URL, list: string): boolean {
+  const hostname = url.hostname.replace(/\.$/, "");
   const host = hostname.replace(/^\[|\]$/g, "");
   const fits = (entry: string) =>
     entry === "*" ||
     isInNetwork(host, entry) ||
     isInDomain(host, entry) ||
-    isInDomain(`${hostname}:${port || 443}`, entry);
+    isInDomain(`${hostname}:${url.port || 443}`, entry);
   return list.split(/[, ]+/).some(fits);
 }
 
 /** Undefined: the node is reached directly. No error quotes the address: it may have a password. */
 export function proxyFor(node: string, env: Environment): HttpProxy | undefined {
   const url = new URL(node);
-  const address = env.https_proxy ?? env.HTTPS_PROXY;
+  const address = env.https_proxy || env.HTTPS_PROXY;
   if (!address || url.protocol !== "https:") return undefined;
-  if (isExcepted(url, `${LOOPBACK},${env.no_proxy ?? env.NO_PROXY ?? ""}`)) return undefined;
+  if (isExcepted(url, `${LOOPBACK},${env.no_proxy || env.NO_PROXY || ""}`)) return undefined;
   const [, user, place] = /^(?:(.*)@)?(.*)$/s.exec(address.replace(/^http:\/\//i, "")) ?? [];
   if (`${user}${place}`.includes("://") || !URL.canParse(`http://${place}`))
     throw new TypeError("HTTPS_PROXY must look like http://[USER:PASSWORD@]HOST:PORT");

@@ -1,207 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks nodes in turn until an answer counts (docs/reference/client-rules.md, Reads and lists).
-import { asFailure, mostTelling, NodeError } from "./errors.js";
-import { type Nodes, type Notes, type Peer, pause } from "./nodes.js";
+// Turns the poll about a question into a result, a warning or an error.
+import { mostTelling, NodeError } from "./errors.js";
+import { type Likeness, likenessOf } from "./likeness.js";
+import type { Nodes, Peer, Query } from "./nodes.js";
+import { plainWordOf, poll, type Round, type Survey } from "./poll.js";
+import type { Reply } from "./reply.js";
+import { type Json, routeOf } from "./shape.js";
 
-const ROUNDS_MAX = 20;
-const ROUND_MS = 50;
-const LAG_PAUSES_MAX = 4; // for a node that has yet to execute a commit
 export const NO_OUTCOME = ["received", "unknown-transaction"];
 
-export interface Question<T> {
-  path: string;
-  /** With it the request is a POST. */
-  body?: Uint8Array;
-  wait?: number;
-  /** Takes the body of a success, and throws if it is wrong. */
-  read(text: string): T;
-  /** The answer proves itself or is about the node, so that of a stale one is as good as any. */
-  isFixed?: boolean;
-  /** No problem that a node reports ends the search: another node may have the proof. */
-  doubts?: boolean;
-  /** Until this time it asks again while a failure may pass. */
-  patientUntil?: number;
-  /** What must be equal for nodes to agree. Without it one answer is enough. */
-  gist?(value: T): string;
-  /** Takes the place of the client's `agree`. */
-  agree?: number;
-  /** How many nodes must give this answer. Default: `agree`. */
-  needed?(value: T): number;
-  /** Of answers that agree, the one with the newest commit is taken. */
-  commit?(value: T): number;
-  /** Of the first page of a list: the path of that page as of this commit. */
-  pathAt?(commit: number): string;
+export interface Question<T> extends Query<T> {
+  /** Compares two successes in place of their JSON, unless it returns undefined. */
+  compare?(a: T, b: T): Likeness | undefined;
+  survey?: Partial<Survey<T>>;
+  onConfirmed?(value: T): unknown;
 }
 
-/** A success or a definite problem, which counts when enough nodes have the same `gist`. */
-interface Witness<T> extends Notes {
-  node: Peer;
-  value?: T;
-  problem?: NodeError;
-  gist?: string;
-  needed: number;
+async function hear<T>(question: Question<T>, nodes: Nodes, node: Peer, round: Round) {
+  const { path } = question;
+  const query = round.number > 1 ? { ...question, wait: 1 } : question;
+  if (!round.at) return nodes.hear(node, query);
+  // Up to version 0.4.0 only a list of records takes a commit, and no route takes a time.
+  const isEarly = node.namesCommits === false;
+  if (isEarly && !isList(path)) return nodes.hear(node, query);
+  const target = `at=${round.at}${isEarly ? "" : `&time=${round.timeMs}`}`;
+  const pinned = `${path}${path.includes("?") ? "&" : "?"}${target}`;
+  const reply = await nodes.hear(node, { ...query, path: pinned });
+  if (reply.error?.status === 400 && !node.namesCommits) return nodes.hear(node, query);
+  delete reply.json?.at; // A record repeats the parameter, which the caller has not given.
+  return reply.error && !node.hasFailed && reply.height.commit !== round.at ? undefined : reply;
 }
 
-function commitOf<T>({ value }: { value?: T }, { commit }: Question<T>): number {
-  return value && commit ? commit(value) : 0;
+const isList = (path: string) => /^\/v1\/state(\?|$)/.test(path);
+
+/** Version 0.3.0 lists only as of its newest commit, so it also confirms an earlier equal page. */
+function isEarlierPage(a: Json, b: Json): boolean {
+  const next = (b.next as string | undefined)?.replace(/^\d+/, `${a.commit_index}`);
+  const isEarlier = Number(a.commit_index) < Number(b.commit_index);
+  return isEarlier && likenessOf(a, { ...b, next }, "commit_index") === "same";
 }
 
-class Round<T> {
-  readonly failures: NodeError[] = [];
-  readonly #witnesses: Witness<T>[] = [];
-  #commitsDiffer = false;
-
-  constructor(
-    readonly nodes: Nodes,
-    readonly question: Question<T>,
-  ) {}
-
-  get witnesses(): Witness<T>[] {
-    return this.#witnesses.filter(({ node }) => !this.nodes.isOfAnotherChain(node));
-  }
-
-  get current(): Witness<T>[] {
-    return this.witnesses.filter(({ stale }) => !stale);
-  }
-
-  /** Asks until enough nodes agree, and returns these. */
-  async findAgreed(): Promise<Witness<T>[] | undefined> {
-    for (const node of this.nodes.inTurn()) {
-      if (node.isLate && this.current.length > 0 && !this.hasDissent) continue;
-      await this.#hear(node);
-      for (const witness of this.current) {
-        const same = this.current.filter(({ gist }) => gist === witness.gist);
-        if (same.length < witness.needed || this.nodes.needsChainConfirmed(witness.node)) continue;
-        const agreed = await this.#agreeOnCommit(same, witness.needed);
-        if (agreed) return agreed;
-        this.#commitsDiffer = true;
-        break;
-      }
-    }
-    return undefined;
-  }
-
-  /**
-   * Further pages are read at the commit of the first. It is not too high if enough nodes have this
-   * page at it, and not too low if as many name no later one. Returns those that name no later one.
-   */
-  async #agreeOnCommit(same: Witness<T>[], needed: number): Promise<Witness<T>[] | undefined> {
-    if (!this.question.pathAt) return same;
-    const named = (witness: Witness<T>) => commitOf(witness, this.question);
-    const ascending = same.map(named).sort((a, b) => a - b);
-    for (const commit of new Set(ascending.slice(needed - 1).reverse())) {
-      const others = same.filter((witness) => named(witness) !== commit);
-      let count = same.length - others.length;
-      for (const other of others)
-        if (count < needed && (await this.#hasPageAt(other, commit))) count++;
-      if (count >= needed) return same.filter((witness) => named(witness) <= commit);
-    }
-    return undefined;
-  }
-
-  async #hasPageAt({ node, gist }: Witness<T>, commit: number): Promise<boolean> {
-    const { question } = this;
-    let path = question.pathAt?.(commit) ?? question.path;
-    for (let pauses = 0; pauses < LAG_PAUSES_MAX; pauses++) {
-      const reply = await this.nodes.ask(node, { path }, question.read).catch(asFailure);
-      if (!(reply instanceof NodeError)) {
-        if (commitOf(reply, question) >= commit) return question.gist?.(reply.value) === gist;
-      } else if (reply.status === 400) {
-        path = question.path; // Version 0.3.0 lists only as of its newest commit.
-      } else if (reply.result !== "no-such-commit") break;
-      await pause(ROUND_MS);
-    }
-    return false;
-  }
-
-  get hasDissent(): boolean {
-    return this.#commitsDiffer || new Set(this.current.map(({ gist }) => gist)).size > 1;
-  }
-
-  async #hear(node: Peer): Promise<void> {
-    const { question } = this;
-    const agree = question.gist ? (question.agree ?? this.nodes.agree) : 1;
-    try {
-      const { value, stale, warning } = await this.nodes.ask(node, question, question.read);
-      this.#witnesses.push({
-        node,
-        value,
-        warning,
-        stale: question.isFixed ? undefined : stale,
-        gist: question.gist?.(value),
-        needed: question.needed?.(value) ?? agree,
-      });
-    } catch (error) {
-      const problem = asFailure(error);
-      const gist = question.gist && problem.result;
-      if (!problem.isDefinite || question.doubts) this.failures.push(problem);
-      else this.#witnesses.push({ ...node.notes, node, problem, gist, needed: agree });
-    }
-  }
-
-  /** The failures of current nodes that know no outcome of the transaction. */
-  get doubts(): NodeError[] {
-    if (!this.question.gist) return [];
-    return this.failures.filter(({ result, stale }) => !stale && NO_OUTCOME.includes(result));
-  }
-
-  get mayPass(): boolean {
-    const answers = this.failures.filter(({ status }) => status > 0);
-    return (answers.length > 0 ? answers : this.failures).some(({ isTransient }) => isTransient);
-  }
-}
-
-function adopt<T>(nodes: Nodes, witness: Witness<T>, isConfirmed: boolean): T {
-  const doubt = `too few other nodes confirm the answer of ${witness.node.url}`;
-  nodes.warnAbout(witness.node, witness);
-  if (witness.needed > 1) nodes.warnings.set("unconfirmed", !isConfirmed && doubt);
-  if (witness.problem) throw witness.problem;
-  return witness.value as T;
-}
-
-function newestOf<T>(agreed: Witness<T>[], question: Question<T>): Witness<T> {
-  return agreed.reduce((a, b) => (commitOf(b, question) > commitOf(a, question) ? b : a));
+function surveyOf<T>(nodes: Nodes, question: Question<T>): Survey<T> {
+  const { path, wait } = question;
+  const route = routeOf(path);
+  const isOfNode = !question.compare && (route ? route.kind === "local" : !path.startsWith("/v1/"));
+  const isComparable = route?.kind === "compared" || question.compare;
+  const isSingle = !isComparable || (nodes.needed === 1n && !nodes.stakes);
+  const isFixed = /[?&]at=|^\/v1\/(state\?(.*&)?cursor=|events)/.test(path);
+  const hasTarget = !isSingle && !isFixed && route?.kind === "compared";
+  const compare = (a: Reply<T>, b: Reply<T>): Likeness => {
+    const [ours = {}, theirs = {}, areValues] = [a.json, b.json, !a.error && !b.error];
+    const special = areValues && question.compare?.(a.value as T, b.value as T);
+    if (special) return special;
+    if (areValues && isList(path) && !b.height.commit && isEarlierPage(ours, theirs)) return "part";
+    const likeness = likenessOf(ours, theirs, route?.own);
+    return likeness === "apart" || a.error?.status === b.error?.status ? likeness : "contrary";
+  };
+  const wordOf = (reply: Reply<T>) => {
+    if (reply.error?.isDoubt || (!reply.error && reply.json?.outcome === "unknown")) return "doubt";
+    if (reply.error && !reply.error.isDefinite) return undefined;
+    // Further nodes must name their chain before a single answer counts.
+    if (isSingle && reply.node.chain && !nodes.chain && nodes.all.length >= 3) return "stale";
+    if (isOfNode) reply.stale = undefined;
+    return plainWordOf(reply);
+  };
+  const heightOf = ({ height, json, error }: Reply) => {
+    if (height.commit > 0 || error || !isList(path)) return height;
+    return { era: nodes.floor.era, commit: Number(json?.commit_index ?? 0) };
+  };
+  const survey = { wait, isSingle, hasTarget, compare, heightOf, wordOf, ...question.survey };
+  return { ...survey, hear: (...words) => hear(question, ...words) };
 }
 
 /** The answer that counts, perhaps after a warning. Otherwise it throws the failure that says most. */
 export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<T> {
-  for (let disputes = 0; ; ) {
-    const round = new Round(nodes, question);
-    const agreed = await round.findAgreed();
-    // The first node may have the caller's own write before the others do.
-    if (agreed && (disputes > 0 || agreed[0] === round.current[0]))
-      return adopt(nodes, newestOf(agreed, question), true);
-    const best = round.current[0] ?? round.witnesses[0];
-    // A stale node may have missed a recovery that has undone the transaction.
-    if (round.doubts.length > 0 && round.current.length === 0) throw mostTelling(round.doubts);
-    if (round.doubts.length > 1 && disputes > 0) throw mostTelling(round.doubts);
-    if (round.hasDissent || round.doubts.length > 0) {
-      if (disputes++ === ROUNDS_MAX)
-        throw new NodeError("the nodes give different answers; try again, or name further nodes");
-      await pause(ROUND_MS);
-    } else if (new Set(round.witnesses.flatMap(({ node }) => node.chain ?? [])).size > 1) {
-      throw new NodeError("the nodes name different chains; give genesisId", 421, "wrong-chain");
-    } else if (best) {
-      return adopt(nodes, best, false);
-    } else if (round.mayPass && performance.now() < (question.patientUntil ?? 0)) {
-      await pause(250);
-    } else {
-      const failure = mostTelling(round.failures);
-      const doubt = `only stale nodes (${failure.stale}) answer, so they may not know it yet`;
-      nodes.warnings.set(
-        "stale absence",
-        NO_OUTCOME.includes(failure.result) && failure.stale && doubt,
-      );
-      throw failure;
-    }
+  const survey = surveyOf(nodes, question);
+  const { step, chosen, agreed, replies, errors, height, overruled } = await poll(nodes, survey);
+  if (step !== "accept" && new Set(replies.flatMap(({ node }) => node.chain ?? [])).size > 1)
+    throw new NodeError("the nodes name different chains; give genesisId", 421, "wrong-chain");
+  if (step === "differ")
+    throw new NodeError("the nodes give different answers; try again, or name further nodes");
+  if (!chosen) throw replies.length > 0 ? explainTooFew(nodes, errors) : mostTelling(errors);
+  if (step === "doubt" && chosen.error) {
+    const error = !survey.isSingle && nodes.areEnough(agreed) ? chosen.error : mostTelling(errors);
+    const isStale = NO_OUTCOME.includes(error.result) && replies.every(({ stale }) => stale);
+    const text = `only stale nodes (${chosen.stale}) answer, so they may not know it yet`;
+    nodes.warnings.set("stale absence", isStale && text);
+    throw error;
   }
+  nodes.warnAbout(agreed);
+  if (!survey.isSingle) {
+    if (height) nodes.accept(agreed, height.commit, overruled);
+    // Among nodes up to version 0.4.0, the only current one is believed.
+    const others = replies.filter((each) => each !== chosen && each.stale && !each.height.commit);
+    const isLast = nodes.rigour === "lenient" && !nodes.stakes && others.length === nodes.all.length - 1;
+    const text = `too few other nodes confirm the answer of ${chosen.node.url}`;
+    nodes.warnings.set("unconfirmed", step === "unconfirmed" && !isLast && text);
+  }
+  if (chosen.error) throw chosen.error;
+  if (step === "accept" && !chosen.stale) question.onConfirmed?.(chosen.value as T);
+  return chosen.value as T;
+}
+
+export function explainTooFew(nodes: Nodes, errors: NodeError[]): NodeError {
+  const failures = errors.filter(({ isDefinite, isDoubt }) => !isDefinite && !isDoubt);
+  const cause = failures.length > 0 ? mostTelling(failures) : undefined;
+  const words = ["too few validators answer", nodes.stakes?.gap, cause?.message].filter(Boolean);
+  return new NodeError(words.join("; "), cause?.status, cause?.result);
 }
 
 /** Undefined if the question fails with this result. */
 export function orAbsent<T>(answer: Promise<T>, absence: string): Promise<T | undefined> {
   return answer.catch((error) => {
-    if (error instanceof NodeError && error.isDefinite && error.result === absence)
-      return undefined;
-    throw error;
+    if (!(error instanceof NodeError && error.isDefinite && error.result === absence)) throw error;
+    return undefined;
   });
 }

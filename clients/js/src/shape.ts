@@ -3,7 +3,7 @@
 import { demand } from "./errors.js";
 import { ROUTES, SHAPES } from "./routes.js";
 
-type Json = Record<string, unknown>;
+export type Json = Record<string, unknown>;
 
 export interface Route {
   /** As docs/openapi.json writes it. */
@@ -15,11 +15,13 @@ export interface Route {
   shape: string;
   /** The member that repeats the key or the id, or empty. */
   names: string;
+  /** The members in which honest nodes may differ. */
+  own: string;
 }
 
-const routes: Route[] = Object.entries(ROUTES).map(([path, [kind, shape, names]]) => {
+const routes: Route[] = Object.entries(ROUTES).map(([path, [kind, shape, names, own]]) => {
   const form = path.replace(/{\w+}/g, (name) => (name === "{id}" ? "([0-9a-fA-F]{64})" : "(.*)"));
-  return { path, form: new RegExp(`^${form}$`, "s"), kind, shape, names };
+  return { path, form: new RegExp(`^${form}$`, "s"), kind, shape, names, own };
 });
 
 export function routeOf(path: string): Route | undefined {
@@ -27,7 +29,7 @@ export function routeOf(path: string): Route | undefined {
   return routes.find(({ form }) => form.test(place));
 }
 
-const isObject = (value: unknown): value is Json =>
+export const isObject = (value: unknown): value is Json =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 const isText = (value: unknown): value is string => typeof value === "string";
 const isNumber = (value: unknown) => typeof value === "number" && value >= 0;
@@ -92,11 +94,16 @@ function checkValue(value: unknown, type: string, path: string): void {
   }
 }
 
-/** Throws if the body of a success lacks a member, or has one of another type. */
-export function checkShape(path: string, text: string): void {
-  const shape = routeOf(path)?.shape;
-  if (!shape) return;
+/** Throws if a member of a success is missing, or is of another type. False: it has no shape. */
+export function checkShape(path: string, text: string, commit: number): boolean {
+  const { shape, own } = routeOf(path) ?? {};
+  if (!shape) return false;
   const answer = JSON.parse(text);
   demand(isObject(answer), "its answer is not a JSON object; is it a creto node, or a proxy?");
   checkValue(answer, shape, "");
+  // Nodes are not compared in this member, so it must at least repeat the header.
+  const dated = commit > 0 && own === "commit_index" ? [answer, answer.contracts ?? []].flat() : [];
+  for (const { commit_index = commit } of dated as Json[])
+    demand(commit_index === commit, "its answer names two different commits");
+  return true;
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a GET request is about: how its key travels, and what its answer must name.
-import { canonical, fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
+import { fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
 import { demand } from "./errors.js";
-import type { Answer } from "./nodes.js";
+import { likenessOf } from "./likeness.js";
+import { checkContents } from "./transaction.js";
 import type { Question } from "./reads.js";
-import { type Route, routeOf } from "./shape.js";
+import { type Json, type Route, routeOf } from "./shape.js";
 
 export const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
 
@@ -40,60 +41,24 @@ export function protectKey(path: string): string {
   return `${start}${breaksPath ? "" : percent(key)}?key=${percent(key)}${query && `&${query}`}`;
 }
 
-function isNamed(answer: Answer, { names }: Route, name: string, query: string): boolean {
+function isNamed(answer: Json, { names }: Route, name: string, query: string): boolean {
   if (names === "id") return answer.id === name.toLowerCase();
   if (names !== "key") return true;
   const given = /(?:^|&)key=([^&]*)/.exec(query)?.[1].replaceAll("+", " ");
   return percent(answer.key as Text) === percent(fromPercent(given ?? name));
 }
 
-/** The times of an upgrade are estimates, which move with the commit. */
-function withoutDates(contract: Answer): Answer {
-  const upgrade = contract.upgrade && { ...contract.upgrade, from_ms: 0, until_ms: 0 };
-  return { ...contract, commit_index: 0, upgrade };
-}
-
-/**
- * A contract and the first page of records name their commit, the page also in `next`.
- * After a state sync a node may not know yet whether a transaction has a trace.
- */
-function gistOf(answer: Answer, route: Route, isFirstPage: boolean): string {
-  if (route.shape === "Contracts")
-    return canonical({ ...answer, contracts: (answer.contracts as Answer[]).map(withoutDates) });
-  if (route.kind === "dated") return canonical(withoutDates(answer));
-  if (answer.trace === "unavailable") return canonical({ ...answer, trace: undefined });
-  const { records, next, commit_index: commit } = answer;
-  if (!isFirstPage || !Number.isSafeInteger(commit)) return canonical(answer);
-  if (next === undefined) return canonical([records]);
-  if (typeof next !== "string" || !next.startsWith(`${commit}.`)) return canonical(answer);
-  return canonical([records, next.slice(next.indexOf("."))]);
-}
-
-/** The one at which further pages would be read. */
-const commitOf = ({ next, commit_index }: Answer) =>
-  Number.parseInt(String(next ?? commit_index), 10) || 0;
-
-/** How the JSON of any GET route is asked for, checked and compared. */
-export function questionOf<T>(path: string): Question<T> {
+/** How the JSON of any GET route is asked for and checked. `check` throws if it is wrong. */
+export function questionOf<T>(path: string, check = (answer: T) => answer): Question<T> {
   const [place, query] = splitPath(path);
   const route = routeOf(place);
   const name = route?.form.exec(place)?.[1] ?? "";
-  const isOfNode = route ? route.kind === "local" : !place.startsWith("/v1/");
-  const isFirstPage = place === "/v1/state" && !/(^|&)(at|cursor)=/.test(query);
-  const read = (text: string) => {
-    const answer = parseJson<Answer>(text);
-    demand(!route || isNamed(answer, route, name, query), "its answer is about something else");
-    return answer as T;
+  const read = (text: string, json: Json) => {
+    demand(!route || isNamed(json, route, name, query), "its answer is about something else");
+    if (route?.shape === "Contents") checkContents(name, json);
+    return check(route?.shape ? (json as T) : parseJson(text));
   };
-  return {
-    path: protectKey(path),
-    read,
-    isFixed: isOfNode,
-    gist:
-      route && ["compared", "dated"].includes(route.kind)
-        ? (value) => gistOf(value as Answer, route, isFirstPage)
-        : undefined,
-    commit: (value) => commitOf(value as Answer),
-    pathAt: isFirstPage ? (commit) => `${place}?${query && `${query}&`}at=${commit}` : undefined,
-  };
+  // Each node has collected other votes for the same certificate.
+  const compare = (a: T, b: T) => likenessOf(a as Json, b as Json, "votes summary");
+  return { path: protectKey(path), read, ...(route?.shape === "Certificate" && { compare }) };
 }

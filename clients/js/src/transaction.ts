@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+import { demand } from "./errors.js";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { randomBytes } from "@noble/hashes/utils.js";
 import {
   concat,
   equal,
+  fromHex,
   littleEndian,
   Reader,
   sized,
@@ -169,4 +171,19 @@ export function decodeSignedPart(bytes: Uint8Array): [Transaction, Reader] {
   const operations = Array.from({ length: reader.number(2) }, () => decodeOperation(reader));
   const id = toHex(blake3(bytes.subarray(0, bytes.length - reader.rest.length)));
   return [{ id, bytes, account, valid_until_commit, operations }, reader];
+}
+
+/**
+ * Checks an answer of GET /v1/transactions/{id}/contents against the id, and returns the signed
+ * part. If the answer has `binary`, what it shows is taken from that.
+ */
+export function checkContents(id: string, answer: Record<string, unknown>): Uint8Array {
+  const { binary, transaction } = answer as { binary?: string; transaction: TransactionJson };
+  const bytes = binary ? fromHex(binary) : encodeSignedPart(transaction);
+  const [decoded, signature] = decodeSignedPart(bytes);
+  const { account, operations, valid_until_commit } = decoded;
+  demand(decoded.id === id.toLowerCase() && account === answer.account, "it sends another transaction");
+  const mode = isIndependent(decoded) ? "independent" : "atomic";
+  if (binary) Object.assign(transaction, { account, mode, operations, valid_until_commit });
+  return bytes.subarray(0, bytes.length - signature.rest.length);
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One HTTP exchange: its connection, and the bounds of its time and size.
+import { HostName, Lane } from "./connections.js";
+import { onAbort, unlessAborted } from "./tasks.js";
 import { NodeError } from "./errors.js";
 import { environment, importPackage, isNode } from "./platform.js";
 import { type HttpProxy, proxyFor } from "./proxy.js";
@@ -7,6 +9,9 @@ import { type HttpProxy, proxyFor } from "./proxy.js";
 const GRACE_MS = 5000;
 const BYTES_PER_MS = 8;
 const ANSWER_BYTES_MAX = 8 << 20;
+/** For requests that do not wait at the node, those that wait briefly, and those of followers. */
+const CONNECTIONS_MAX = [16, 64, 256];
+const BRIEF_SECONDS = 2;
 
 type Pem = string | Uint8Array;
 
@@ -25,7 +30,6 @@ export interface Request {
   body?: Uint8Array;
   /** Seconds for which the node may hold it. */
   wait?: number;
-  signal?: AbortSignal;
 }
 
 export interface Exchange {
@@ -53,14 +57,14 @@ export function baseOf(url: string): string | undefined {
   }
 }
 
-async function openUndici(proxy?: HttpProxy, tls?: TlsOptions): Promise<Fetch> {
+async function openUndici(proxy?: HttpProxy, tls?: TlsOptions, name?: HostName): Promise<Fetch> {
   const undici = await importPackage<Undici>("undici").catch((cause) => {
     throw new Error("the option tls and HTTPS_PROXY need the package undici", { cause });
   });
   const connect = { ca: tls?.ca, cert: tls?.cert, key: tls?.key, timeout: GRACE_MS };
   const dispatcher = proxy
     ? new undici.ProxyAgent({ ...proxy, requestTls: connect })
-    : new undici.Agent({ connect });
+    : new undici.Agent({ connect: { ...connect, lookup: name?.lookup, autoSelectFamily: true } });
   return (url, init) => undici.fetch(url, { ...init, dispatcher });
 }
 
@@ -87,44 +91,76 @@ export function wasNotSent(error: NodeError): boolean {
 /** The way to one node. */
 export class Transport {
   readonly #proxy?: HttpProxy;
+  readonly #name?: HostName;
+  readonly #lanes = CONNECTIONS_MAX.map((count) => new Lane(count));
   #tls?: TlsOptions;
   #fetch?: Promise<Fetch>;
+  #answeredAt = 0;
 
+  /** `authority` replaces `tls.ca`. */
   constructor(
     readonly url: string,
+    private readonly findToken: () => string | undefined,
     tls?: TlsOptions,
+    private readonly authority?: string,
   ) {
+    const { hostname } = new URL(url);
     this.#proxy = proxyFor(url, environment());
+    if (isNode && !this.#proxy && !/^\[|^[\d.]+$/.test(hostname)) this.#name = new HostName(hostname);
     this.setTls(tls);
   }
 
   /** The former connections close when they have been idle for some seconds. */
   setTls(tls?: TlsOptions): void {
-    this.#tls = this.url.startsWith("https:") ? tls : undefined;
+    const own = this.authority ? { ...tls, ca: this.authority } : tls;
+    this.#tls = this.url.startsWith("https:") ? own : undefined;
     this.#fetch = undefined;
   }
 
-  /** Calls `onLate` if the node is more than a second late. Without an answer it throws NodeError. */
-  async exchange(request: Request, token: string | undefined, onLate: () => void) {
-    const { path, body, wait = 0, signal } = request;
-    if (this.#proxy || this.#tls) this.#fetch ??= openUndici(this.#proxy, this.#tls);
-    const send = (await this.#fetch) ?? fetch;
+  /** Calls `onHung` if the node has fallen silent. Without an answer it throws NodeError. */
+  async exchange(request: Request, signal: AbortSignal | undefined, onHung: () => unknown) {
+    const { wait = 0 } = request;
+    const lane = this.#lanes[Number(wait > 0) + Number(wait > BRIEF_SECONDS)];
+    if (this.#name) await unlessAborted(this.#name.refresh(), signal);
+    await lane.enter(signal);
+    try {
+      const token = this.findToken();
+      const exchange = await this.#send(request, token, signal, onHung);
+      // The token may have been replaced while the request was waiting.
+      if (exchange.status !== 401 || this.findToken() === token) return exchange;
+      return await this.#send(request, this.findToken(), signal, onHung);
+    } finally {
+      lane.leave();
+    }
+  }
+
+  /** The global `fetch` takes no addresses, and looks up the name for each new connection. */
+  async #chooseFetch(): Promise<Fetch> {
+    const open = () => openUndici(this.#proxy, this.#tls, this.#name);
+    if (this.#proxy || this.#tls) this.#fetch ??= open();
+    if (this.#name?.isTroubled) this.#fetch ??= open().catch(() => fetch);
+    return this.#fetch ?? fetch;
+  }
+
+  async #send(request: Request, token?: string, signal?: AbortSignal, onHung?: () => unknown) {
+    const { path, body, wait = 0 } = request;
+    const send = await this.#chooseFetch();
     const headers = {
       ...(body && { "Content-Type": "application/octet-stream" }),
       ...(token && { Authorization: `Bearer ${token}` }),
       ...(wait > 0 && { Prefer: `wait=${wait}` }),
     };
-    signal?.throwIfAborted();
     const attempt = new AbortController();
     const abort = () => attempt.abort(new Error("no answer in time"));
-    let dueAt = performance.now() + 1000 * wait + (body?.length ?? 0) / BYTES_PER_MS;
-    let timer = setTimeout(abort, dueAt + GRACE_MS - performance.now());
+    const forget = onAbort(signal, abort);
+    const [sentAt, lookUpMs] = [performance.now(), this.#name?.tookMs ?? 0];
+    let dueAt = sentAt + lookUpMs + 1000 * wait + (body?.length ?? 0) / BYTES_PER_MS;
+    let timer = setTimeout(abort, dueAt + GRACE_MS - sentAt);
     const noteProgress = (bytes: number) => {
       dueAt += bytes / BYTES_PER_MS;
       clearTimeout(timer);
       timer = setTimeout(abort, GRACE_MS + Math.min(0, dueAt - performance.now()));
     };
-    signal?.addEventListener("abort", abort);
     try {
       const response = await send(this.url + path, {
         method: body ? "POST" : "GET",
@@ -134,15 +170,19 @@ export class Transport {
         signal: attempt.signal,
       });
       const text = await readText(response, noteProgress);
+      this.#answeredAt = performance.now();
       return { status: response.status, headers: response.headers, text } satisfies Exchange;
-    } catch (error) {
+    } catch (cause) {
       signal?.throwIfAborted();
-      throw this.#explain(error);
-    } finally {
-      if (performance.now() > dueAt + 1000) onLate();
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", abort);
+      const error = this.#explain(cause);
+      const isSilent = attempt.signal.aborted && this.#answeredAt <= sentAt;
+      if (isSilent) onHung?.();
+      if (isSilent || wasNotSent(error)) for (const lane of this.#lanes) lane.fail(error);
       abort();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+      forget();
     }
   }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dry runs and queries: code that a node runs on its newest state, without keeping anything.
-import { canonical, parseJson, type Text, toBytes } from "./bytes.js";
+import { type Text, toBytes } from "./bytes.js";
 import { demand, printable } from "./errors.js";
-import { type Nodes, resultOf } from "./nodes.js";
+import type { Nodes } from "./nodes.js";
+import { resultOf } from "./reply.js";
+import type { Json } from "./shape.js";
 import { checkLabel, encodeId, FUEL_MAX, type Operation, runsCode } from "./operations.js";
 import { type Outcome, readLabels } from "./outcomes.js";
 import { askNodes, type Question } from "./reads.js";
@@ -10,7 +12,6 @@ import {
   type Ending,
   fitsOperations,
   isEnding,
-  isText,
   readTrace,
   type TraceStep,
   type Trap,
@@ -73,24 +74,15 @@ export class ContractError extends Error {
   }
 }
 
-function readLogs(logs: unknown = []): Text[] {
-  demand(Array.isArray(logs) && logs.every(isText), "its logs are malformed");
-  return logs;
-}
-
-function readDryRun(text: string, operations: Operation[]): DryRun {
-  const answer = parseJson<Record<string, unknown>>(text);
+function readDryRun(answer: Json, operations: Operation[]): DryRun {
   const [result, results] = [resultOf(answer), readLabels(answer.operations)];
   const trace = readTrace(answer.trace) ?? [];
   const isWhole =
     results.length === operations.length && fitsOperations(trace, operations, results);
   demand(result && (result !== "ok" || isWhole), "its answer is about something else");
-  const { commit_index } = answer as Partial<DryRun>;
-  return { result, operations: results, commit_index, trace, logs: readLogs(answer.logs) };
+  const { commit_index, logs = [] } = answer as Partial<DryRun>;
+  return { result, operations: results, commit_index, trace, logs };
 }
-
-/** Nodes that agree may be at different commits. */
-export const gistOfRun = (run: object) => canonical({ ...run, commit_index: 0 });
 
 /** Operations without `fuel` share what the others leave. */
 function addFuel(operations: Operation[]): Operation[] {
@@ -108,13 +100,13 @@ export function questionOfDryRun(
 ): Question<DryRun> {
   const body = encodeUnsigned(account, addFuel(given), terms);
   const [{ operations }] = decodeSignedPart(body);
-  const read = (text: string) => {
-    const run = readDryRun(text, operations);
+  const read = (_: string, json: Json) => {
+    const run = readDryRun(json, operations);
     const isAtomicSuccess = run.result === "ok" && !terms.independent;
     demand(!isAtomicSuccess || run.operations.every((each) => each === "ok"), "its results differ");
     return run;
   };
-  return { path: "/v1/trials", body, read, gist: gistOfRun };
+  return { path: "/v1/trials", body, read };
 }
 
 export async function query(
@@ -126,26 +118,14 @@ export async function query(
   encodeId(contract);
   checkLabel(name);
   if (/^\.\.?$/.test(name)) throw new RangeError(`a URL cannot name the function ${name}`);
-  const read = (text: string) => {
-    const answer = parseJson<Ending & { result: string; commit_index: number; logs?: Text[] }>(
-      text,
-    );
-    const result = resultOf({ result: answer.result });
-    const isWhole = isEnding(answer) && Number.isSafeInteger(answer.commit_index);
-    demand(
-      result && isWhole && (result !== "ok" || answer.output !== undefined),
-      "its answer is not that of a query",
-    );
-    return { ...answer, logs: readLogs(answer.logs) };
+  const read = (_: string, json: Json) => {
+    const answer = json as Json & Ending & QueryResult & { result: string };
+    demand(resultOf(json) && isEnding(answer), "its answer is not that of a query");
+    return answer;
   };
   const path = `${pathOfId("contracts", contract)}/query/${name}`;
-  const answer = await askNodes<ReturnType<typeof read>>(nodes, {
-    path,
-    body: toBytes(input),
-    read,
-    gist: gistOfRun,
-  });
-  const { result, output = "", fuel_used, commit_index, logs } = answer;
+  const answer = await askNodes(nodes, { path, body: toBytes(input), read });
+  const { result, output, fuel_used, commit_index, logs = [] } = answer;
   if (result !== "ok") throw new ContractError(result, answer, logs);
   return { output, fuel_used, commit_index, logs };
 }

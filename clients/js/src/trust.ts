@@ -27,7 +27,9 @@ export interface Trust {
 
 export const SEATS_MAX = 128;
 
-const isName = (name: unknown) => typeof name === "string" && /^[a-z\d][\w.-]{0,31}$/i.test(name);
+export const eraOf = (epoch: number) => epoch - (epoch % 1e9);
+
+export const isName = (name: unknown) => typeof name === "string" && /^[a-z\d][\w.-]{0,31}$/i.test(name);
 const isObject = (value: unknown) => typeof value === "object" && !Array.isArray(value);
 const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
 const isKey = (key: string) => typeof key === "string" && /^[0-9a-f]{2624}$/i.test(key);
@@ -51,7 +53,7 @@ const MEMBERS: Record<string, (trust: Trust) => boolean> = {
 };
 
 /** As creto-verify: no repeated member, no NUL, integers of 64 bits, and 1.0 is none of them. */
-function parseStrictly(text: string): Trust {
+export function parseStrictly<T = Trust>(text: string): T {
   JSON.parse(text); // the pattern is quick only on valid JSON
   const open: Set<string>[] = [];
   const tokens = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]|-?\d[-+.\deE]*/g;
@@ -60,7 +62,7 @@ function parseStrictly(text: string): Trust {
     if (token === "}") open.pop();
     if (quoted && colon) {
       const [names, name] = [open[open.length - 1], JSON.parse(quoted)];
-      demand(!names.has(name), "a member is repeated");
+      demand(!names.has(name), `the member ${quoted} is repeated`);
       names.add(name);
     }
     demand(!quoted || !JSON.parse(quoted).includes("\0"), "a text has a NUL");
@@ -68,7 +70,7 @@ function parseStrictly(text: string): Trust {
     demand(BigInt.asIntN(64, BigInt(token)) === BigInt(token), "an integer is too large");
     return token;
   });
-  return parseJson<Trust>(strict);
+  return parseJson<T>(strict);
 }
 
 export function readTrust(file: Trust | string | Uint8Array): Trust {

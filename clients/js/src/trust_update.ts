@@ -12,11 +12,13 @@ import {
   toBytes,
   toHex,
 } from "./bytes.js";
-import { demand, NodeError } from "./errors.js";
-import type { Nodes, Peer } from "./nodes.js";
+import { demand } from "./errors.js";
+import type { Nodes, Peer, Query } from "./nodes.js";
 import { encodeId } from "./operations.js";
-import { askNodes } from "./reads.js";
-import { type Committee, isQuorum, SEATS_MAX, type Trust, writeTrust } from "./trust.js";
+import { poll } from "./poll.js";
+import type { Reply } from "./reply.js";
+import { Tasks } from "./tasks.js";
+import { type Committee, eraOf, isQuorum, SEATS_MAX, type Trust, writeTrust } from "./trust.js";
 
 interface Seat {
   name: string;
@@ -52,8 +54,10 @@ interface Change {
 const ML_DSA_65 = Uint8Array.of(2);
 const PAGE_EPOCHS = 8192;
 const GAP_TRIES_MAX = 64;
-
-export const eraOf = (epoch: number) => epoch - (epoch % 1e9);
+/** After so many of its changes without a proof, the list of a node is ignored. */
+const UNPROVEN_MAX = 4;
+const STRAGGLER_MS = 1000;
+const UPDATE_MS_MAX = 600_000;
 
 function keyOf(hex: string): Uint8Array {
   const key = concat(ML_DSA_65, fromHex(hex));
@@ -138,23 +142,37 @@ function addChange(trust: Trust, { committee, origin, end }: Change): void {
   for (const signer of Object.keys(committee.stakes)) trust.keys[signer] ??= [];
 }
 
-/** The changes that any node lists after this epoch, and how far the lists reach. */
-async function listChanges(nodes: Nodes, after: number): Promise<[number[], number]> {
+/** Gives all nodes the same task. Once two thirds have done it, the others have one more second. */
+async function canvass<T>(nodes: Nodes, task: (asker: Nodes, node: Peer) => Promise<Reply<T>>) {
+  const [tasks, replies] = [new Tasks(), [] as Reply<T>[]];
+  const punctual = nodes.all.filter((node) => !node.isAvoided());
+  const asked = punctual.length > 0 && !nodes.stakes ? punctual : nodes.all;
+  const most = nodes.with({ signal: tasks.signal, needed: 2n * nodes.paired.needed - 1n });
+  const haveAll = () => replies.length === asked.length;
+  const haveMost = () => most.areEnough(replies.filter(({ error }) => error?.status !== 0));
+  await tasks.run(async () => {
+    for (const node of asked) tasks.start(task(most, node).then((reply) => replies.push(reply)));
+    while (!haveAll() && !haveMost()) await tasks.change();
+    await tasks.until(haveAll, STRAGGLER_MS);
+  });
+  for (const node of asked) if (!replies.some((each) => each.node === node)) node.demote();
+  return replies;
+}
+
+const askAll = <T>(nodes: Nodes, query: Query<T>) =>
+  canvass(nodes, (asker, node) => asker.hear(node, query));
+
+/** The changes that each node lists after this epoch. The list that reaches furthest is first. */
+async function listChanges(nodes: Nodes, after: number) {
   const last = Math.min(after + PAGE_EPOCHS, eraOf(after) + 1e9 - 1);
   const isInPage = (epoch: number) => Number.isSafeInteger(epoch) && after < epoch && epoch <= last;
   const read = (text: string) => {
     const { changes, through } = parseJson<{ changes: number[]; through: number }>(text);
     return { changes: changes.filter(isInPage), through: isInPage(through) ? through : after };
   };
-  const request = { path: `/v1/committees?after=${after}` };
-  const answers = await Promise.allSettled(
-    nodes.punctual().map((node) => nodes.ask(node, request, read)),
-  );
-  const pages = answers.flatMap((answer) =>
-    answer.status === "fulfilled" ? [answer.value.value] : [],
-  );
-  const changes = [...new Set(pages.flatMap((page) => page.changes))].sort((a, b) => a - b);
-  return [changes, Math.max(after, ...pages.map((page) => page.through))];
+  const replies = await askAll(nodes, { path: `/v1/committees?after=${after}`, read });
+  const pages = replies.flatMap(({ node, value }) => (value ? { node, ...value, unproven: 0 } : []));
+  return pages.sort((a, b) => b.through - a.through);
 }
 
 /** A node may have pruned the summary, or hide it. Then the others are asked, too. */
@@ -166,19 +184,18 @@ async function fetchChange(nodes: Nodes, epoch: number, trust: Trust): Promise<C
     return change;
   };
   const path = `/v1/epochs/${epoch}?full=1`;
-  return askNodes(nodes, { path, read, isFixed: true, doubts: true }).catch(() => change);
+  const hear = (asker: Nodes, node: Peer) => asker.hear(node, { path, read });
+  return (await poll(nodes, { hear, isSingle: true })).chosen?.value ?? change;
 }
 
 /** The epoch of a change, and then the first ones after its gap, if a node names one. */
 async function* proofsOf(nodes: Nodes, epoch: number, last: number): AsyncGenerator<number> {
   yield epoch;
   const later = new Set<number>();
-  const note = (error: unknown) => {
-    const next = error instanceof NodeError ? (error.nextEpoch ?? 0) : 0;
+  for (const { error } of await askAll(nodes, { path: `/v1/epochs/${epoch}`, read: String })) {
+    const next = error?.nextEpoch ?? 0;
     for (let i = 0; next > epoch && i < GAP_TRIES_MAX && next + i <= last; i++) later.add(next + i);
-  };
-  const request = { path: `/v1/epochs/${epoch}` };
-  await Promise.all(nodes.punctual().map((node) => nodes.ask(node, request, String).catch(note)));
+  }
   yield* [...later].sort((a, b) => a - b);
 }
 
@@ -186,19 +203,28 @@ async function* proofsOf(nodes: Nodes, epoch: number, last: number): AsyncGenera
 async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Promise<void> {
   let isProven = true;
   for (let after = trust.epoch ?? 1; performance.now() < deadline; ) {
-    const [changes, through] = await listChanges(nodes, after);
+    const pages = await listChanges(nodes, after);
+    const changes = [...new Set(pages.flatMap((page) => page.changes))].sort((a, b) => a - b);
+    const through = pages[0]?.through ?? after;
     // A gap may reach into this page.
     if (!isProven && changes[0] !== after + 1) changes.unshift(after + 1);
     for (const [i, listed] of changes.entries()) {
+      const listers = pages.filter((page) => page.changes.includes(listed));
+      if (listers.length > 0 && listers.every((page) => page.unproven >= UNPROVEN_MAX)) continue;
       for await (const epoch of proofsOf(nodes, listed, (changes[i + 1] ?? through + 1) - 1)) {
         const change = await fetchChange(nodes, epoch, trust);
         isProven = change !== undefined;
         if (change) addChange(trust, change);
+        if (change) nodes.stakes?.adopt(trust);
         if (performance.now() > deadline) return;
         if (isProven) break;
       }
+      for (const page of isProven ? [] : listers) page.unproven++;
     }
-    if (through < after + PAGE_EPOCHS) return;
+    const settled = pages.filter((page) => page.changes.every((at) => at <= (trust.epoch ?? 1)));
+    const checked = nodes.areEnough(settled) ? nodes.findReached(settled)?.through : after;
+    if (nodes.areEnough(pages) || nodes.stakes?.narrow) nodes.stakes?.adopt(trust, checked);
+    if ((nodes.findReached(pages)?.through ?? after) < after + PAGE_EPOCHS) return;
     after = through;
   }
 }
@@ -216,24 +242,27 @@ function addKey(trust: Trust, endorsement: Endorsement, taken: Map<string, numbe
   }
 }
 
-async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number): Promise<void> {
+async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number) {
   const taken = new Map<string, number>();
   const read = (text: string) => {
     const page = parseJson<{ cosigners: Endorsement[]; next?: number }>(text);
     for (const endorsement of page.cosigners) addKey(trust, endorsement, taken);
     return Number(page.next ?? 0);
   };
-  let from = 0;
-  do from = (await nodes.ask(node, { path: `/v1/cosigners?from=${from}` }, read)).value;
-  while (from > 0 && performance.now() < deadline);
+  for (let from = 0; ; ) {
+    const reply = await nodes.hear(node, { path: `/v1/cosigners?from=${from}`, read });
+    if (!reply.value || performance.now() > deadline) return reply;
+    from = reply.value;
+  }
 }
 
 /** Returns a copy with what the nodes can prove within this time. It enters no later era. */
-export async function updateTrust(nodes: Nodes, known: Trust, timeoutMs: number): Promise<Trust> {
+export async function updateTrust(nodes: Nodes, known: Trust, timeoutMs: number, withKeys: boolean) {
   const trust = { ...known, keys: { ...known.keys } };
-  await addCommittees(nodes, trust, performance.now() + timeoutMs / 2);
-  const deadline = performance.now() + timeoutMs / 2;
-  await Promise.allSettled(nodes.punctual().map((node) => addKeys(nodes, node, trust, deadline)));
+  const halfMs = Math.min(Math.max(timeoutMs, STRAGGLER_MS), UPDATE_MS_MAX) / 2;
+  await addCommittees(nodes, trust, performance.now() + halfMs);
+  const deadline = performance.now() + halfMs;
+  if (withKeys) await canvass(nodes, (asker, node) => addKeys(asker, node, trust, deadline));
   return trust;
 }
 

@@ -5,23 +5,32 @@ import type { Algorithm, Effect, Operation } from "./operations.js";
 import type { TlsOptions } from "./transport.js";
 import type { Trust } from "./trust.js";
 
+/** The URL of a node, which may have a path. A token goes only to its own node. */
+export type Node = string | { url: string; token?: string };
+
 export interface ClientOptions {
   /**
-   * Nodes of another chain are passed over. Default: that of `trust`; else the chain that two of
-   * three or more nodes name; else that of the first node.
+   * The name of a stored context, or the path or the contents of a network file. It takes the place
+   * of the nodes, and of `trust` unless that is newer. Browsers take only the contents.
+   */
+  context?: string | Uint8Array;
+  /**
+   * Nodes of another chain are passed over. Default: that of `trust`; else the chain that over a
+   * third of three or more nodes name; else that of the first node.
    */
   genesisId?: string;
   /** A trust file. With it, a node that sends a false receipt is passed over. */
   trust?: Trust | string | Uint8Array;
   /** Gets the text of the trust file when the client has updated it. Store it for verifyReceipt. */
   onTrust?: (file: string) => unknown;
-  /** How many nodes must give the same outcome or answer: one more than may lie. Default: 1. */
+  /** How many nodes must give the same answer, from 2. Default: more than a third of them. */
   agree?: number;
-  /** For an outcome or a receipt. Default: 30,000. */
+  /** For an outcome or a receipt. It may be Infinity. Default: 30,000. */
   timeoutMs?: number;
   /**
    * Is told that a result may be old or is not confirmed, once while the cause lasts. What it
-   * throws reaches the caller in place of the result. Default: `console.warn`.
+   * throws reaches the caller in place of the result; a submission stays open instead. It is also
+   * told of an overruled node, and what it throws then is ignored. Default: `console.warn`.
    */
   onWarning?: (text: string) => unknown;
   /** The path of a file with lines `URL TOKEN`. It is read again when it changes. Needs node.js. */

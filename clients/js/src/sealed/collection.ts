@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of an application on sealed records. They follow docs/spec/sealed.md.
+import { isFresh } from "../currency.js";
 import { type Text, toBytes, toHex } from "../bytes.js";
 import { type Client, PARTS } from "../client.js";
 import type { Signer } from "../key.js";
@@ -13,7 +14,7 @@ import { checkPins, isKeyOfValue, type Pins, readPins, writePins } from "./forma
 import { Generations } from "./generations.js";
 import { Heads } from "./heads.js";
 import { Identity } from "./identity.js";
-import { isFresh, lastPuts, Proofs } from "./proofs.js";
+import { lastPuts, Proofs } from "./proofs.js";
 import { Source } from "./source.js";
 import { type Opened, Opener, type SealedValue } from "./values.js";
 import { type Sender, Writes } from "./writes.js";
@@ -79,7 +80,7 @@ export class Collection {
     const genesis_id = readId(client.trust.genesis_id);
     const isText = typeof file === "string" || file instanceof Uint8Array;
     const pins = isText ? readPins(file) : checkPins({ genesis_id, ...file });
-    if (pins.genesis_id !== genesis_id || parts.nodes.genesisId !== genesis_id)
+    if (pins.genesis_id !== genesis_id || parts.nodes.known.genesisId !== genesis_id)
       throw new TypeError("the collection is of another chain than the client");
     const identities = [options.identities ?? []].flat();
     if (!identities.every((each) => each instanceof Identity))

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proves the head of a collection for a reader, a writer or the manager, and remembers the last one
 // (docs/spec/sealed.md, rules 2, 3, 5, 8 and 9).
+import { isFresh } from "../currency.js";
 import { decodeFile, equal, fromHex, toBytes, toHex } from "../bytes.js";
 import { asFailure, demand } from "../errors.js";
 import { SealError } from "../seal_guard.js";
 import type { LedgerRecord } from "../types.js";
 import { decodeHead, encodeHead, type Head, keyOfHead, type Pins, writePins } from "./formats.js";
-import { asPruned, isFresh, type PresentRecord, type Proofs } from "./proofs.js";
+import { asPruned, type PresentRecord, type Proofs } from "./proofs.js";
 
 const FORMAT = "creto-seal-head-1";
 

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proves records and their authors by receipts (docs/spec/sealed.md, rule 1).
+import { isFresh, makeCurrencyCheck } from "../currency.js";
 import { equal, type Text, toBytes } from "../bytes.js";
 import { lacksTransaction } from "../contents.js";
 import { asFailure, demand, NodeError } from "../errors.js";
-import type { Peer } from "../nodes.js";
 import { actorOf, type Effect } from "../operations.js";
 import { type Proven, parseReceipt, prove, RETIRED, ReceiptError } from "../receipt.js";
-import { readSignedPart } from "../receipt_source.js";
+import { queryOfSignedPart } from "../receipt_source.js";
 import { pathOf, pathOfId, protectKey } from "../subject.js";
-import type { Trust } from "../trust.js";
-import { eraOf } from "../trust_update.js";
-import { questionOfVersions, type Source } from "./source.js";
+import { eraOf, type Trust } from "../trust.js";
+import { type Contact, questionOfVersions, type Source } from "./source.js";
 
-const FRESH_MS = 120_000;
 const GIVES_MAX = 64;
 
 export type ProvenRecord = Proven & { state: "present" | "absent" };
@@ -30,8 +28,6 @@ export interface Put {
   value: Uint8Array;
   author: string;
 }
-
-export const isFresh = (timestampMs: number) => Date.now() - timestampMs <= FRESH_MS;
 
 /** The puts that are the last write of their key. */
 export function lastPuts({
@@ -61,7 +57,7 @@ const gives = ({ proven }: Evidence, key: Uint8Array) =>
   proven.operations.some((op) => op.op === "give" && equal(toBytes(op.key as Text), key));
 
 /** What `check` throws is the fault of the node that has sent the receipt. */
-function judge<T>(node: Peer, check: () => T): T {
+function judge<T>(node: Contact, check: () => T): T {
   try {
     return check();
   } catch (error) {
@@ -96,17 +92,20 @@ export class Proofs {
     return proven;
   }
 
-  #fetch(node: Peer, path: string): Promise<string> {
-    return this.source.ask(node, { path, wait: 2, read: (text) => text });
+  #fetch(node: Contact, path: string): Promise<string> {
+    return node.ask({ path, wait: 2, read: (text) => text });
   }
 
   /**
-   * The newer of the receipts of two nodes, so that one cannot pass off an old record.
+   * A receipt that is as current as a read. Where nodes cannot agree, the newest of theirs.
    * @param since The receipt is of this commit or a later one.
    * @param fresh It is at most 2 minutes old.
    */
   async record(key: Uint8Array, { since = 0, fresh = false } = {}): Promise<ProvenRecord> {
-    const all = await this.source.gather(this.source.witnesses, async (node) => {
+    const { nodes } = this.source;
+    const checkCurrency = await makeCurrencyCheck(nodes.careful);
+    const count = nodes.all.length < 3 || nodes.stakes?.narrow ? "enough" : "one";
+    const all = await this.source.gather(count, async (node) => {
       const text = await this.#fetch(node, protectKey(pathOf("receipts", key)));
       const record = judge(node, () => {
         const proven = this.#prove(text);
@@ -117,17 +116,17 @@ export class Proofs {
         throw new NodeError(`${node.url} has not reached commit ${since}`, 202, "behind");
       if (fresh && !isFresh(record.timestamp_ms))
         throw new NodeError(`the receipt of ${node.url} is over 2 minutes old`, 200, "too-old");
+      await checkCurrency(node, record);
       return record;
     });
     return all.reduce((newest, each) => (each.commit_index > newest.commit_index ? each : newest));
   }
 
-  async #askEvidence(node: Peer, id: string): Promise<Evidence> {
+  async #askEvidence(node: Contact, id: string): Promise<Evidence> {
     const path = pathOfId("transactions", id);
     const receipt = await this.#fetch(node, `${path}/receipt`);
-    const read = (text: string) => readSignedPart(id, text);
     const signedPart = judge(node, () => lacksTransaction(parseReceipt(receipt).extra))
-      ? await this.source.ask(node, { path: `${path}/contents`, read })
+      ? await node.ask(queryOfSignedPart(id))
       : undefined;
     return judge(node, () => {
       const proven = this.#prove(receipt, signedPart);
@@ -137,13 +136,13 @@ export class Proofs {
   }
 
   async transaction(id: string): Promise<Evidence> {
-    return (await this.source.gather(1, (node) => this.#askEvidence(node, id)))[0];
+    return (await this.source.gather("one", (node) => this.#askEvidence(node, id)))[0];
   }
 
   /** Which transaction has made this version. A cursor must not lie beyond the newest commit. */
-  async #askId(node: Peer, key: Uint8Array, version: number): Promise<string> {
+  async #askId(node: Contact, key: Uint8Array, version: number): Promise<string> {
     const ask = async (below?: number) =>
-      (await this.source.ask(node, questionOfVersions(key, below, 1))).items.at(0);
+      (await node.ask(questionOfVersions(key, below, 1))).items.at(0);
     let entry = await ask();
     if (entry && entry.version > version) entry = await ask(version + 1);
     if (entry?.version !== version)
@@ -157,7 +156,7 @@ export class Proofs {
     const { trust } = this;
     const last = this.#last?.trust === trust ? this.#last.evidence : undefined;
     if (last?.proven.commit_index === version && authorOf(last, key, value)) return last;
-    const [evidence] = await this.source.gather(1, async (node) => {
+    const [evidence] = await this.source.gather("one", async (node) => {
       const found = await this.#askEvidence(node, await this.#askId(node, key, version));
       const fits = authorOf(found, key, value) || gives(found, key);
       judge(node, () => demand(fits && found.proven.commit_index === version, "it is another one"));

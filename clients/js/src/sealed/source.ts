@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads records so that one hostile node can neither invent nor hide one. What proves itself is
-// taken from two nodes, and everything else needs two nodes that agree.
+// Reads records so that hostile nodes can neither invent nor hide one. What proves itself is taken
+// from enough nodes to include an honest one, and everything else needs as many that agree.
 import { type Text, toBytes, toHex } from "../bytes.js";
 import { asFailure, demand, mostTelling, NodeError } from "../errors.js";
-import { type Nodes, type Peer, pause } from "../nodes.js";
-import { askNodes, orAbsent, type Question } from "../reads.js";
+import type { Nodes, Peer, Query } from "../nodes.js";
+import { poll } from "../poll.js";
+import { NOWHERE } from "../rule.js";
+import { pause, unlessAborted } from "../tasks.js";
+import { askNodes, explainTooFew, orAbsent, type Question } from "../reads.js";
 import { type ReceiptSource, UPDATES_MAX } from "../receipt_source.js";
 import { isText } from "../steps.js";
 import { pathOf, percent, questionOf } from "../subject.js";
@@ -21,6 +24,12 @@ export interface Page<Item> {
   next?: string;
   first_commit?: number;
   gap?: unknown;
+}
+
+/** One node, for the requests of one attempt. */
+export interface Contact {
+  url: string;
+  ask<T>(query: Query<T>): Promise<T>;
 }
 
 export type Listed = LedgerRecord[] | AsyncIterable<LedgerRecord>;
@@ -47,17 +56,13 @@ function questionOfPage<Item>(
   check: (item: Item, before?: Item) => void,
   last?: Item,
 ): Question<Page<Item>> {
-  const question = questionOf<Page<Item>>(path);
-  const read = (text: string) => {
-    const page = question.read(text);
+  const read = (page: Page<Item>) => {
     const items = (page as unknown as Record<string, Item[]>)[member];
     demand(Array.isArray(items) && items.length <= 1000, "it sends no page of a list");
     for (const [i, item] of items.entries()) check(item, items[i - 1] ?? last);
     return { ...page, items };
   };
-  // Nodes differ in how far back their history goes, and so in `first_commit`.
-  const gist = (page: Page<Item>) => question.gist?.({ ...page, first_commit: 0, gap: 0 }) ?? "";
-  return { ...question, read, gist, wait: 2 };
+  return { ...questionOf(path, read), wait: 2 };
 }
 
 function questionOfRecords(prefix: Uint8Array, query: string, last?: LedgerRecord) {
@@ -86,52 +91,42 @@ export function questionOfVersions(key: Uint8Array, below: number | undefined, l
 }
 
 export class Source {
-  /** How many nodes are enough to have an honest one among them. */
-  readonly witnesses: number;
-
   constructor(
     readonly nodes: Nodes,
     readonly receipts: ReceiptSource,
-  ) {
-    this.witnesses = Math.min(Math.max(2, nodes.agree), nodes.all.length);
-  }
+  ) {}
 
   // ---- what proves itself ----
 
-  /** The results of `count` nodes, or of fewer if the others fail. There is at least one. */
-  async gather<T>(count: number, attempt: (node: Peer) => Promise<T>): Promise<T[]> {
+  /** The results of one node, or of enough. Without a context, fewer do if the others fail. */
+  async gather<T>(count: "one" | "enough", attempt: (node: Contact) => Promise<T>): Promise<T[]> {
     const deadline = performance.now() + this.receipts.timeoutMs;
-    await this.receipts.updateOldTrust();
+    const hear = async (asker: Nodes, node: Peer) => {
+      const found = await attempt({ url: node.url, ask: (query) => asker.ask(node, query) }).catch(asFailure);
+      if (!(found instanceof NodeError)) return { node, height: NOWHERE, value: found };
+      node.hasFailed = true;
+      return { node, height: NOWHERE, error: found };
+    };
+    await this.receipts.updateOldTrust(this.nodes.signal);
     for (let updates = 0; ; ) {
-      const [results, failures]: [T[], NodeError[]] = [[], []];
-      for (const node of this.nodes.inTurn()) {
-        if (results.length === count || (results.length > 0 && node.isLate)) break;
-        try {
-          results.push(await attempt(node));
-        } catch (error) {
-          failures.push(asFailure(error));
-          node.hasFailed = true;
-        }
-      }
-      if (results.length > 0) return results;
+      const survey = { hear, isSingle: count === "one" };
+      const { agreed, replies, errors: failures } = await poll<T>(this.nodes.paired, survey);
+      if (agreed.length > 0) return agreed.map(({ value }) => value as T);
+      if (replies.length > 0) throw explainTooFew(this.nodes, failures);
       const pruned = failures.filter(({ result }) => result === "pruned");
       if (2 * pruned.length > failures.length) throw pruned[0];
       // New validators may have signed. Their certificate can come some seconds later.
       if (failures.some(({ result }) => result === "no-quorum") && updates < UPDATES_MAX) {
         await pause(updates++ * 500);
-        await this.receipts.updateTrust();
+        await unlessAborted(this.receipts.updateTrust(), this.nodes.signal);
       } else if (failures.some(mayPass) && performance.now() < deadline) {
         await pause(250);
       } else throw mostTelling(failures);
     }
   }
 
-  async ask<T>(node: Peer, question: Question<T>): Promise<T> {
-    return (await this.nodes.ask(node, question, question.read)).value;
-  }
-
   /**
-   * The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven.
+   * The keys of a reader, links or grants, as each of enough nodes lists them. Nothing is proven.
    * Strangers can make a list long, and a node can make it endless. So a long one comes last, and
    * is read on demand from nodes that agree.
    */
@@ -148,18 +143,17 @@ export class Source {
 
   /** Undefined: the list of that node is long. */
   #shortLists(prefix: string, filter: string): Promise<(LedgerRecord[] | undefined)[]> {
-    return this.gather(this.witnesses, async (node) => {
+    return this.gather("enough", async (node) => {
       const deadline = performance.now() + this.receipts.timeoutMs;
       const records: LedgerRecord[] = [];
       let query = `prefix=${percent(prefix)}${filter}`;
       for (let pages = 0; pages < SHORT_LIST_PAGES_MAX && performance.now() < deadline; pages++) {
         const question = questionOfRecords(toBytes(prefix), `limit=1000&${query}`, records.at(-1));
-        const { items, next } = await this.ask(node, question);
+        const { items, next } = await node.ask(question);
         records.push(...items);
         if (!next) return records.filter(({ value }) => value !== undefined);
         query = `cursor=${percent(String(next))}`;
       }
-      node.hasFailed = true;
       return undefined;
     });
   }
@@ -167,22 +161,19 @@ export class Source {
   // ---- what nodes agree on ----
 
   #askAgreed<T>(question: Question<T>): Promise<T> {
-    return askNodes(this.nodes, { ...question, agree: this.nodes.agreeOnFailure });
+    return askNodes(this.nodes.careful, question);
   }
 
   get(key: Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
-    const question = questionOf<LedgerRecord>(
-      pathOf("state", key) + (at === undefined ? "" : `?at=${at}`),
-    );
-    const read = (text: string) => {
-      const record = question.read(text);
+    const path = pathOf("state", key) + (at === undefined ? "" : `?at=${at}`);
+    const read = (record: LedgerRecord) => {
       checkEntry(record);
       return record;
     };
-    return orAbsent(this.#askAgreed({ ...question, read, wait: at && 2 }), "no-such-key");
+    return orAbsent(this.#askAgreed({ ...questionOf(path, read), wait: at && 2 }), "no-such-key");
   }
 
-  /** As one node shows it. */
+  /** Without a receipt. */
   glance(key: Uint8Array): Promise<LedgerRecord> {
     return askNodes(this.nodes, questionOf<LedgerRecord>(pathOf("state", key)));
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends the transactions of a collection: values, changes of readers, and grants.
 import { concat, equal } from "../bytes.js";
-import type { Client, Parts } from "../client.js";
+import { type Client, type Parts, viewOf } from "../client.js";
 import type { Signer } from "../key.js";
 import type { Operation } from "../operations.js";
 import type { Outcome } from "../outcomes.js";
@@ -38,7 +38,7 @@ export class Writes {
 
   /** One node's word is not enough: it could pretend that a reader was removed. */
   async #submit(transaction: Transaction): Promise<Outcome> {
-    return (await this.parts.submitAll([transaction], this.parts.nodes.agreeOnFailure))[0];
+    return viewOf(this.parts, this.parts.nodes.careful).submit(transaction);
   }
 
   async #send({ key, account }: Sender, operations: Operation[]): Promise<Outcome> {

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// How one answer relates to another (docs/spec/answers.md, Comparing). Pure.
+import { MEMBERS } from "./routes.js";
+import { isObject, type Json } from "./shape.js";
+
+const DEPTH_MAX = 5; // below it, all members must be equal
+
+/** "part": the other answer includes this one. "apart": they differ, but both may be true. */
+export type Likeness = "same" | "part" | "apart" | "contrary";
+type Excuse = (part: Json, name: string) => boolean;
+
+const numberOf = (value: unknown) => (typeof value === "number" ? value : 0);
+const commitOf = (item?: Json) => Math.max(numberOf(item?.commit_index), numberOf(item?.version));
+
+/** Lists of `a` may end before the commit `cut`. */
+function isWithin(a: unknown, b: unknown, isExcused: Excuse, cut = 0, depth = 0): boolean {
+  const fits = (x: unknown, y: unknown) => isWithin(x, y, isExcused, cut, depth + 1);
+  if (Array.isArray(a) && Array.isArray(b)) {
+    const isWhole = a.length === b.length || (depth === 1 && commitOf(b[a.length]) < cut);
+    return isWhole && a.every((item, i) => fits(item, b[i]));
+  }
+  if (!isObject(a) || !isObject(b)) return a === b;
+  const names = Object.keys({ ...a, ...b });
+  return names.every((n) => fits(a[n], b[n]) || (depth <= DEPTH_MAX && isExcused(a, n)));
+}
+
+/** Whether the node with this problem cannot know what the other one says. */
+function cannotKnow({ type, first_commit, detail }: Json, other: Json): boolean {
+  if (typeof type !== "string") return false;
+  if (!type.endsWith(":unknown-transaction")) return /:(pruned|not-indexed)$/.test(type);
+  if (other.state === "expired") return true; // perhaps before any commit
+  if (first_commit !== undefined) return commitOf(other) < numberOf(first_commit);
+  return typeof detail === "string" && detail.includes("history begins"); // version 0.4.0
+}
+
+/** `own`: the members that belong to one node, with blanks between them. */
+export function likenessOf(a: Json, b: Json, own = ""): Likeness {
+  const isOwn: Excuse = (_, name) => name !== "" && own.split(" ").includes(name);
+  if (isWithin(a, b, isOwn)) return "same";
+  const [first, otherFirst] = [a.first_commit, b.first_commit].map(numberOf);
+  const cut = (a.versions || a.transactions) && !("next" in a) && first > otherFirst ? first : 0;
+  const mayDiffer: Excuse = (part, name) => {
+    if (isOwn(part, name) || MEMBERS[name] === "unsure") return true;
+    if (name in part) return name === "trace" ? part.trace === "unavailable" : name === "pruned";
+    if (name === "value" || name === "owner") return part.pruned === true;
+    return name === "next" ? cut > 0 : MEMBERS[name] === "prunable";
+  };
+  if (isWithin(a, b, mayDiffer, cut)) return "part";
+  if (a.type || b.type) return cannotKnow(a, b) || cannotKnow(b, a) ? "apart" : "contrary";
+  return first === otherFirst ? "contrary" : "apart";
+}
+
+/** For numbers of which a greater one confirms a smaller one, and fully so within `margin`. */
+export function likenessOfCounts(a: number, b: number, margin = 0): Likeness {
+  if (b < a) return "apart";
+  return b - a <= margin ? "same" : "part";
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Asks nodes at the same time and in rounds, as the rule says (docs/spec/answers.md, Reads).
+import type { Likeness } from "./likeness.js";
+import type { Nodes, Peer } from "./nodes.js";
+import type { Reply } from "./reply.js";
+import { ruleEnd, ruleNext, NOWHERE, type Ruling, type Voice } from "./rule.js";
+import { pause, Tasks } from "./tasks.js";
+
+const LATE_MS = 1000;
+const PAUSE_MS = 50; // before a node that cannot wait for a commit is asked again
+
+/** `at` is 0 for the newest state. */
+export type Round = { number: number; at: number; timeMs: number };
+type Witness<T> = Voice & { node: Peer; reply: Reply<T>; failure?: Reply<T> };
+
+export interface Survey<T> {
+  /** Undefined: the node declines the commit of this round, so its earlier word stands. */
+  hear(nodes: Nodes, node: Peer, round: Round): Promise<Reply<T> | undefined>;
+  compare?(a: Reply<T>, b: Reply<T>): Likeness;
+  /** By default a node with any error is out of the call. */
+  wordOf?(reply: Reply<T>): Voice["word"];
+  heightOf?(reply: Reply<T>): Voice["height"];
+  hasTarget?: boolean;
+  /** The answer proves itself or is about the node, so one is enough. */
+  isSingle?: boolean;
+  /** Seconds for which a node may hold the request. */
+  wait?: number;
+  first?: Peer;
+}
+
+export const plainWordOf = ({ stale }: Reply): Voice["word"] => (stale ? "stale" : "answer");
+
+/** The rule's verdict on replies that are already there. */
+export function judge<R extends Reply>(nodes: Nodes, all: R[], compare: (a: R, b: R) => Likeness) {
+  const voices = all.map((reply): R & Voice => {
+    return { ...reply, state: "heard", word: plainWordOf(reply), weight: reply.node.weight };
+  });
+  return ruleEnd<R & Voice>({ rigour: "lenient", needed: nodes.needed, round: 1, voices, compare });
+}
+
+function tally<T>(nodes: Nodes, survey: Survey<T>, voices: Witness<T>[], round: number) {
+  for (const voice of voices) {
+    voice.weight = survey.isSingle ? 1n : voice.node.weight;
+    voice.isAvoided = voice.node.isAvoided();
+    if (voice.word && nodes.isAnotherChain(voice.node.chain))
+      Object.assign(voice, { state: "out", word: undefined });
+  }
+  const compare = (a: Witness<T>, b: Witness<T>) =>
+    a === b ? "same" : (survey.compare?.(a.reply, b.reply) ?? "same");
+  const { needed, rigour } = survey.isSingle ? ({ needed: 1n, rigour: "lenient" } as const) : nodes;
+  return { needed, rigour, round, voices, compare };
+}
+
+function note<T>(survey: Survey<T>, voice: Witness<T>, at: number, reply?: Reply<T>): void {
+  voice.state = "heard";
+  if (!reply) return;
+  const word = survey.wordOf ? survey.wordOf(reply) : !reply.error && plainWordOf(reply);
+  const height = survey.heightOf?.(reply) ?? NOWHERE;
+  Object.assign(voice, word ? { word, reply, height } : { state: "out", failure: reply });
+  if (word && at > 0 && at === height.commit) voice.pinned = at;
+}
+
+/** Of its result, `replies` are those with a word, and `agreed` those that confirm `chosen`. */
+export async function poll<T>(nodes: Nodes, survey: Survey<T>) {
+  if (!survey.isSingle) await nodes.stakes?.ready(nodes.signal);
+  const tasks = new Tasks(nodes.signal);
+  const asker = nodes.with({ signal: tasks.signal });
+  let floor = survey.hasTarget ? nodes.floor : undefined;
+  const voices = nodes.inTurn(survey.first).map((node): Witness<T> => {
+    const reply = { node, height: NOWHERE };
+    return { ...reply, reply, state: "unasked", weight: 0n };
+  });
+  let round: Round = { number: 1, at: 0, timeMs: 0 };
+  const expect = (voice: Witness<T>, asked: Round, ms: number) =>
+    tasks.after(ms, () => {
+      if (voice.state === "asked" && round === asked) voice.state = "late";
+    });
+  const ask = async (voice: Witness<T>, asked: Round) => {
+    voice.state = "asked";
+    expect(voice, asked, LATE_MS + 1000 * (asked.number > 1 ? 1 : (survey.wait ?? 0)));
+    if (voice.word && !voice.node.namesCommits) await pause(PAUSE_MS);
+    note(survey, voice, asked.at, await survey.hear(asker, voice.node, asked));
+    if (survey.wait && voice.word) for (const other of voices) expect(other, asked, LATE_MS);
+  };
+  const ruling = await tasks.run(async (): Promise<Ruling<Witness<T>>> => {
+    for (;;) {
+      if (floor && nodes.floor === NOWHERE) floor = NOWHERE; // The nodes have a new chain.
+      const next = ruleNext({ ...tally(nodes, survey, voices, round.number), floor });
+      if (next.step === "wait") await tasks.change();
+      else if (next.step === "add") tasks.start(ask(next.voices[0], round));
+      else if (next.step === "round") {
+        const at = next.height?.commit ?? 0;
+        const timeMs = at === round.at ? round.timeMs : Date.now();
+        round = { number: round.number + 1, at, timeMs };
+        for (const voice of next.voices) tasks.start(ask(voice, round));
+      } else return next;
+    }
+  });
+  for (const voice of ruling.step === "accept" ? voices : []) {
+    const isOutvoted = round.number > 2 && voice.word && !ruling.voices.includes(voice);
+    if (isOutvoted || voice.state === "late") voice.node.demote();
+  }
+  const replies = voices.flatMap(({ word, reply }) => (word ? [reply] : []));
+  const failed = voices.map(({ failure, reply }) => failure ?? reply).filter(({ error }) => error);
+  const [chosen, agreed] = [ruling.chosen?.reply, ruling.voices.map(({ reply }) => reply)];
+  const errors = failed.flatMap(({ error }) => error ?? []);
+  return { ...ruling, chosen, agreed, replies, failed, errors };
+}

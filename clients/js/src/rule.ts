@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which answer counts, and whom to ask next (docs/spec/answers.md). Pure. The clients in C and
+// Python have the same function, and tests/vectors/rule.json binds all three.
+import type { Likeness } from "./likeness.js";
+
+const ROUND_OF_ALL = 3;
+const ROUNDS_MIN = 4;
+const ROUNDS_MAX = 20; // for nodes that cannot answer for a given commit
+
+/** Commit 0: none was named. */
+export type Height = { era: number; commit: number };
+export type Rigour = "lenient" | "agree" | "strict";
+
+/** A node, and the last thing that it has said. */
+export interface Voice {
+  state: "unasked" | "asked" | "late" | "heard" | "out";
+  word?: "answer" | "stale" | "doubt";
+  weight: bigint;
+  height: Height;
+  /** The last commit that a round has asked for, and for which it has answered. */
+  pinned?: number;
+  isAvoided?: boolean;
+}
+
+export interface Poll<V> {
+  rigour: Rigour;
+  needed: bigint;
+  /** Absent if the question names its commit, or cannot name one. */
+  floor?: Height;
+  round: number;
+  voices: V[];
+  compare(a: V, b: V): Likeness;
+}
+
+export interface Ruling<V> {
+  step: "wait" | "add" | "round" | "accept" | "unconfirmed" | "doubt" | "too-few" | "differ";
+  /** Those to ask, or those that confirm `chosen`. */
+  voices: V[];
+  chosen?: V;
+  overruled?: V[];
+  /** To ask for, or to remember. */
+  height?: Height;
+}
+
+export const NOWHERE: Height = { era: 0, commit: 0 };
+export const isBelow = (a: Height, b: Height) => (a.era - b.era || a.commit - b.commit) < 0;
+export const weightOf = (some: { weight: bigint }[]) => some.reduce((n, v) => n + v.weight, 0n);
+const isPinned = ({ pinned, height }: Voice) => pinned === height.commit;
+const saying = <V extends Voice>({ voices }: Poll<V>, ...words: Voice["word"][]) =>
+  voices.filter(({ word }) => words.includes(word));
+const being = <V extends Voice>({ voices }: Poll<V>, state: Voice["state"]) =>
+  voices.filter((v) => v.state === state);
+const isOld = ({ floor = NOWHERE }: Poll<Voice>, { height }: Voice) =>
+  height.commit > 0 && isBelow(height, floor);
+const areEnough = ({ needed }: Poll<Voice>, some: Voice[]) => weightOf(some) >= needed;
+const sameAs = <V>(poll: Poll<V>, a: V, among: V[]) =>
+  among.filter((b) => poll.compare(a, b) === "same");
+export const contraryTo = <V>({ compare }: Pick<Poll<V>, "compare">, a: V, among: V[]) =>
+  among.filter((b) => compare(a, b) === "contrary" && compare(b, a) === "contrary");
+
+/** Of the voices that enough others confirm, the one that says most; then the lowest one. */
+function findConfirmed<V extends Voice>(poll: Poll<V>, all: V[], isExact = false) {
+  const among = all.filter((v) => !isOld(poll, v));
+  const isIn = (a: V, b: V) => ["same", "part"].includes(poll.compare(a, b));
+  const groupOf = (a: V) => (isExact ? sameAs(poll, a, among) : among.filter((b) => isIn(a, b)));
+  const isBetter = (a: V, b: V) => isIn(b, a) && (!isIn(a, b) || isBelow(a.height, b.height));
+  const confirmed = among.filter((v) => areEnough(poll, groupOf(v)));
+  if (confirmed.length === 0) return undefined;
+  const chosen = confirmed.reduce((best, v) => (isBetter(v, best) ? v : best));
+  const voices = groupOf(chosen);
+  const { height } = voices.reduce((a, b) => (isBelow(b.height, a.height) ? b : a));
+  const highest = Math.max(...voices.map((v) => v.height.commit));
+  // An honest node may differ at another commit, unless others have waited for that one in vain.
+  const isBeside = (v: V) => v.height.commit === highest && height.commit === highest;
+  const against = height.commit > 0 ? contraryTo(poll, chosen, saying(poll, "answer")) : [];
+  const overruled = against.filter((v) => isBeside(v) || (v.pinned ?? 0) > highest);
+  return { step: "accept", chosen, voices, height, overruled } satisfies Ruling<V>;
+}
+
+/** Whether another round could change anything. A voice without a word has declined a commit. */
+function isDisputed(poll: Poll<Voice>): boolean {
+  const [answers, doubts] = [saying(poll, "answer"), saying(poll, "doubt")];
+  const differs = (v: Voice) =>
+    sameAs(poll, v, answers).length < answers.length || contraryTo(poll, v, doubts).length > 0;
+  const hasDeclined = being(poll, "heard").some(({ word }) => !word);
+  return hasDeclined || answers.some((v) => isOld(poll, v) || differs(v));
+}
+
+/** The first of these voices whose word has the most weight. */
+function findHeaviest<V extends Voice>(poll: Poll<V>, among: V[], step: Ruling<V>["step"]) {
+  const all = among.map((chosen) => ({ step, chosen, voices: sameAs(poll, chosen, among) }));
+  return all.sort((a, b) => Number(weightOf(b.voices) - weightOf(a.voices))).at(0);
+}
+
+/** The ruling for a call that will hear no more. */
+export function ruleEnd<V extends Voice>(poll: Poll<V>): Ruling<V> {
+  const [answers, doubts] = [saying(poll, "answer"), saying(poll, "doubt")];
+  const found = findConfirmed(poll, answers, true) ?? findConfirmed(poll, answers);
+  if (found) return found;
+  const [all, fresh] = [saying(poll, "answer", "stale"), answers.filter((v) => !isOld(poll, v))];
+  const failure: Ruling<V> = { step: isDisputed(poll) ? "differ" : "too-few", voices: [] };
+  const doubt = findHeaviest(poll, doubts, "doubt") ?? failure;
+  const withStale = findConfirmed(poll, all);
+  if (poll.rigour === "strict") return areEnough(poll, doubts) ? doubt : (withStale ?? failure);
+  const best = findHeaviest(poll, fresh.length > 0 ? fresh : all, "unconfirmed");
+  if (!best) return doubt;
+  const against = contraryTo(poll, best.chosen, doubts);
+  // A stale node may have missed a recovery, so one doubt outweighs it.
+  if (fresh.length === 0) return against.length > 0 ? doubt : (withStale ?? best);
+  if (areEnough(poll, against)) return doubt;
+  if (withStale?.voices.some((v) => fresh.includes(v))) return withStale;
+  return poll.rigour === "agree" && isDisputed(poll) ? failure : best;
+}
+
+/** The highest commit that enough have reached (-1), or the lowest that enough have not passed. */
+function findBound(poll: Poll<Voice>, among: Voice[], direction: 1 | -1): number {
+  const commitOf = (v: Voice) =>
+    isOld(poll, v) && v.height.era === poll.floor?.era ? poll.floor.commit : v.height.commit;
+  const named = among.filter(commitOf).sort((a, b) => direction * (commitOf(a) - commitOf(b)));
+  const bound = named.find((_, i) => areEnough(poll, named.slice(0, i + 1)));
+  return bound ? commitOf(bound) : Math.max(0, ...named.map(commitOf));
+}
+
+/** Even rounds ask for one commit. Odd ones find out where the nodes are, unless that is known. */
+function planRound<V extends Voice>(poll: Poll<V>): Ruling<V> {
+  const [round, answers] = [poll.round + 1, saying(poll, "answer")];
+  const unpassed = findBound(poll, saying(poll, "answer", "doubt"), 1);
+  const height = { era: 0, commit: Math.max(findBound(poll, answers, -1), unpassed) };
+  const there = answers.filter((v) => isPinned(v) && v.pinned === height.commit);
+  const voices = being(poll, "heard").filter(({ word }) => word !== "stale");
+  if (round >= ROUND_OF_ALL) voices.push(...being(poll, "unasked"));
+  const hasTarget = round % 2 === 0 || (round === ROUND_OF_ALL && areEnough(poll, there));
+  if (!poll.floor || !hasTarget) return { step: "round", voices };
+  return { step: "round", voices: voices.filter((v) => !there.includes(v)), height };
+}
+
+function hasMoreRounds(poll: Poll<Voice>): boolean {
+  const [answers, doubts] = [saying(poll, "answer"), saying(poll, "doubt")];
+  if (poll.round < ROUNDS_MIN) return true;
+  if (poll.rigour === "lenient" || poll.round >= ROUNDS_MAX) return false;
+  return !areEnough(poll, doubts) && !findConfirmed(poll, answers) && !answers.every(isPinned);
+}
+
+export function ruleNext<V extends Voice>(poll: Poll<V>): Ruling<V> {
+  const [answers, asked] = [saying(poll, "answer"), being(poll, "asked")];
+  const found = findConfirmed(poll, answers, true);
+  if (found) return found;
+  // A node that has hung is asked only when no other one is left.
+  const avoids = asked.length > 0 || (poll.rigour !== "strict" && answers.length > 0);
+  const spare = being(poll, "unasked").filter(({ isAvoided }) => !(avoids && isAvoided));
+  const hopes = poll.voices.filter(({ word, state }) => word === "answer" || state === "asked");
+  if (spare.length > 0 && !areEnough(poll, hopes)) return { step: "add", voices: spare };
+  const wait: Ruling<V> = { step: "wait", voices: [] };
+  if (asked.length > 0) return wait;
+  const hasLate = being(poll, "late").length > 0;
+  // With this much weight, the honest ones among the voices suffice.
+  const needsLate = hasLate && weightOf(saying(poll, "answer", "doubt")) < 2n * poll.needed - 1n;
+  if (needsLate && (poll.round >= ROUND_OF_ALL || !isDisputed(poll))) return wait;
+  if (isDisputed(poll) && hasMoreRounds(poll)) return planRound(poll);
+  const end = ruleEnd(poll);
+  return end.step !== "accept" && hasLate ? wait : end;
+}

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // creto-evm attest: votes for events and signs messages, until it is ended or a history changes.
+
 import { setTimeout as pause } from "node:timers/promises";
 import type { Self } from "./attestor.js";
-import { Bridge, type Status } from "./bridge.js";
+import { Bridge } from "./bridge.js";
+import { chainOf } from "./creto.js";
 import { explain, Failure, HALTED, log } from "./errors.js";
-import { evmKeyOf, needed, type Options, readFile, senderOf } from "./options.js";
+import { contextOf, evmKeyOf, needed, type Options, readFile, senderOf } from "./options.js";
 import { type Entry, Progress } from "./progress.js";
 import { Signer } from "./signatures.js";
 import { Voter } from "./votes.js";
 
 const ROUND_MS = 500;
-const ERA_EPOCHS = 1_000_000_000;
 
 /** Prints the keys of the entries that the present history no longer has. */
 async function halt(
@@ -49,23 +50,24 @@ async function checkEvm(self: Self): Promise<number> {
   return final.number;
 }
 
-/** Returns the newest commit. */
+/** Returns a recent commit. */
 async function checkCreto(self: Self): Promise<number> {
   const { client } = self.bridge;
   const { saved } = self.progress;
-  const status = await client.read<Status>("/v1/node/status");
-  const era = status.epoch - (status.epoch % ERA_EPOCHS);
+  const { era, commit } = await chainOf(client);
   if (saved.era === undefined) {
     saved.era = era;
     self.progress.save();
   }
   if (era < saved.era) throw new Error("the node of Creto has missed a recovery");
   if (era > saved.era) {
-    const { commit_index: first } = await client.read<Status>(`/v1/epochs/${era}`);
+    const { commit_index: first } = await client.read<{ commit_index: number }>(
+      `/v1/epochs/${era}`,
+    );
     const isLost = async (entry: Entry) => "commit" in entry && entry.commit >= first;
     await halt(self, `Creto has recovered, and abandoned its commits from ${first} on`, isLost);
   }
-  return status.commit_index;
+  return commit;
 }
 
 /** Logs a failure once while it lasts. `work` returns whether there is more to do. */
@@ -88,7 +90,8 @@ function tolerant(part: string, work: () => Promise<boolean>): () => Promise<boo
 
 /** A service may start before its nodes. */
 async function awaitBridge(word: string, options: Options): Promise<Bridge> {
-  const trust = readFile(needed(options, "trust"));
+  const hasTrust = contextOf(options) && !options.trust;
+  const trust = hasTrust ? undefined : readFile(needed(options, "trust"));
   let bridge: Bridge | undefined;
   const open = tolerant("start", async () => {
     bridge = await Bridge.open(word, options, trust);

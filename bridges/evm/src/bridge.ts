@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The records of a bridge's contract in Creto (docs/spec/attestors.md).
 import { type Address, bytesToHex, concatHex, type Hex, zeroHash } from "viem";
-import { bytesOf, type Client, NodeError, type Text, verifyReceipt } from "./creto.js";
+import { bytesOf, type Client, chainOf, NodeError, type Text, verifyReceipt } from "./creto.js";
 import { Failure, NOT_FOUND, USAGE } from "./errors.js";
 import { type Chain, Evm } from "./evm.js";
 import { encodeSet, Inbox, type Message, OWN, ownMessage, partsOfId } from "./inbox.js";
@@ -10,12 +10,6 @@ import { clientOf, idOf, needed, type Options } from "./options.js";
 export interface Attestor {
   account: string;
   address: Address;
-}
-
-export interface Status {
-  genesis_id: string;
-  epoch: number;
-  commit_index: number;
 }
 
 /** CALLER/ID, the end of the keys of a message's records. */
@@ -50,7 +44,7 @@ export class Bridge {
     const chain = parse<Chain>(record.value);
     await evm.checkChain(chain);
     const inbox = await Inbox.open(evm, chain.inbox);
-    if (inbox.genesis !== `0x${(await client.read<Status>("/v1/node/status")).genesis_id}`)
+    if (inbox.genesis !== `0x${(await chainOf(client)).genesisId}`)
       throw new Failure(USAGE, `the inbox ${chain.inbox} is for another Creto network`);
     return new Bridge(client, evm, id, chain, inbox);
   }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The client library of Creto is compiled into this package, so that one tarball installs.
+import { type Client, PARTS, type Parts } from "../../../clients/js/src/client.js";
+import { findChain } from "../../../clients/js/src/status.js";
+
 export { toBytes as bytesOf } from "../../../clients/js/src/bytes.js";
 export { printable } from "../../../clients/js/src/errors.js";
 export {
@@ -12,3 +15,6 @@ export {
   type Text,
   verifyReceipt,
 } from "../../../clients/js/src/index.js";
+
+/** The genesis id, the era and a recent commit, as enough nodes confirm them. */
+export const chainOf = (client: Client) => findChain((PARTS.get(client) as Parts).nodes);

@@ -16,7 +16,7 @@ interface Command {
   run(words: string[], options: Options): Promise<unknown>;
 }
 
-const NODES = "--api URLS --rpc URL";
+const NODES = "(--context NAME | --api URLS) --rpc URL";
 const SENDER = "--key FILE [--account ID]";
 const FILTERS = "[--watch FILTER]... [--from BLOCK] [--caller ID]...";
 const GOVERNANCE = "[--depth BLOCKS] [--admin ID] [--as GROUP]";
@@ -34,7 +34,7 @@ const COMMANDS: Record<string, Command> = {
     run: newBridge,
   },
   attest: {
-    usage: `BRIDGE --evm-key FILE --state FOLDER --trust FILE [--resume] ${SENDER} ${NODES}`,
+    usage: `BRIDGE --evm-key FILE --state FOLDER [--trust FILE] [--resume] ${SENDER} ${NODES}`,
     meaning: "Vote for final events and sign messages, until it is ended",
     run: attest,
   },

@@ -11,6 +11,7 @@ const list = { type: "string", multiple: true } as const;
 
 export const OPTIONS = {
   api: text,
+  context: text,
   key: text,
   account: text,
   trust: text,
@@ -131,13 +132,22 @@ export async function senderOf(options: Options): Promise<Sender> {
   return { key, account: options.account ? idOf(options.account) : key.account };
 }
 
+/** An option goes before a variable, and CRETO_API before CRETO_CONTEXT. */
+export function contextOf({ api, context }: Options): string | undefined {
+  if (api && context) throw new Failure(USAGE, "--context takes the place of --api; give only one");
+  if (context) return context;
+  return api || process.env.CRETO_API ? undefined : process.env.CRETO_CONTEXT || undefined;
+}
+
 export function clientOf(options: Options, trust?: Uint8Array): Client {
-  const nodes = needed(options, "api").split(",");
+  const context = contextOf(options);
+  const nodes = context ? [] : needed(options, "api").split(",");
   const [ca, cert] = [process.env.CRETO_CA_FILE, process.env.CRETO_CERT_FILE].map((path) =>
     path ? readText(path) : undefined,
   );
   try {
     return new Client(nodes, {
+      context,
       trust,
       tls: ca || cert ? { ca, cert, key: cert } : undefined,
       tokenFile: process.env.CRETO_TOKEN_FILE || undefined,

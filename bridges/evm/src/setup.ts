@@ -4,8 +4,8 @@ import { existsSync, writeFileSync } from "node:fs";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { type Address, bytesToHex, zeroAddress } from "viem";
 import { generatePrivateKey } from "viem/accounts";
-import type { Attestor, Status } from "./bridge.js";
-import { type Client, ContractError, type Operation } from "./creto.js";
+import type { Attestor } from "./bridge.js";
+import { type Client, ContractError, chainOf, type Operation } from "./creto.js";
 import { CONFLICT, FAILED, Failure, NOT_FOUND, USAGE } from "./errors.js";
 import { Evm, packaged } from "./evm.js";
 import { type Filter, parseFilter } from "./filters.js";
@@ -109,9 +109,9 @@ export async function newBridge([path]: string[], options: Options): Promise<voi
   const trial = [{ op: "code", module } as const, { ...deploy, input: inputFor(zeroAddress) }];
   const { result, trace } = await client.dryRun(group ?? sender.account, trial);
   if (result !== "ok") throw new ContractError(result, trace[0]);
-  const { genesis_id } = await client.read<Status>("/v1/node/status");
+  const { genesisId } = await chainOf(client);
   const inbox = await evm.deploy(payer, "Inbox", [
-    `0x${genesis_id}`,
+    `0x${genesisId}`,
     attestors.map(({ address }) => address),
   ]);
   console.log(`inbox     ${inbox}`);

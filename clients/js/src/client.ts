@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of an application. They follow docs/reference/client-rules.md.
-import { makeParts } from "./options.js";
-import { eitherOf, unlessAborted } from "./tasks.js";
-import { type Text, toHex } from "./bytes.js";
+
+import { type Text, toBytes, toHex } from "./bytes.js";
 import {
   type CallOptions,
   type Code,
@@ -19,11 +18,12 @@ import {
   type UpgradeOptions,
 } from "./contracts.js";
 import { deliver } from "./delivery.js";
-import { type Gap, NodeError, demand, asFailure } from "./errors.js";
+import { asFailure, demand, type Gap, NodeError } from "./errors.js";
 import { Follower } from "./events.js";
 import type { Signer } from "./key.js";
 import type { Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
+import { makeParts } from "./options.js";
 import { type Outcome, orUnknown, questionOfOutcome } from "./outcomes.js";
 import { enrolment, keyChange } from "./possession.js";
 import { approvedBy, checkProposedHeads, findProposal, wrapProposal } from "./proposals.js";
@@ -32,6 +32,7 @@ import type { ReceiptSource } from "./receipt_source.js";
 import { SealGuard } from "./seal_guard.js";
 import { findChain } from "./status.js";
 import { pathOf, pathOfId, percent, questionOf } from "./subject.js";
+import { eitherOf, unlessAborted } from "./tasks.js";
 import {
   decodeTransaction,
   findOverwrittenKey,
@@ -90,7 +91,9 @@ export class Client {
    */
   constructor(nodes: Node | Node[] | ClientOptions, options: ClientOptions = {}) {
     const areOptions = typeof nodes === "object" && !Array.isArray(nodes) && !("url" in nodes);
-    const parts = areOptions ? makeParts([], { ...nodes, ...options }) : makeParts([nodes].flat(), options);
+    const parts = areOptions
+      ? makeParts([], { ...nodes, ...options })
+      : makeParts([nodes].flat(), options);
     PARTS.set(this, { ...parts, guard: new SealGuard(), beginners: new Set() });
   }
 
@@ -222,7 +225,7 @@ export class Client {
    */
   async outcome(id: string): Promise<Outcome | undefined> {
     const nodes = this.#nodes;
-    const ask = () => orUnknown(askNodes(nodes, questionOfOutcome(id)));
+    const ask = () => orUnknown(askNodes<Outcome>(nodes, questionOfOutcome(id)));
     if (!nodes.stakes?.narrow) return ask();
     const proven = await nodes.stakes.narrow.outcome(nodes, id.toLowerCase()).catch(asFailure);
     if (!(proven instanceof NodeError)) return proven;
@@ -286,7 +289,10 @@ export class Client {
       return page;
     };
     for (let query = `prefix=${start}`; ; ) {
-      const { records, next } = await askNodes(this.#nodes, questionOf(`/v1/state?${query}`, check));
+      const { records, next } = await askNodes(
+        this.#nodes,
+        questionOf(`/v1/state?${query}`, check),
+      );
       yield* records;
       if (!next) return;
       query = `cursor=${encodeURIComponent(next)}`;
@@ -440,8 +446,8 @@ export class Client {
    * @throws NodeError as `get` does, or with "no-such-contract"; RangeError for a wrong id or name.
    * @example const { output } = await client.query(contract, "show", "7");
    */
-  query(contract: string, name: string, input: Text | Uint8Array = ""): Promise<QueryResult> {
-    return query(this.#nodes, contract, name, input);
+  async query(contract: string, name: string, input: Text | Uint8Array = ""): Promise<QueryResult> {
+    return query(this.#nodes, contract, name, toBytes(input));
   }
 
   /**
@@ -597,7 +603,10 @@ export class Client {
    * @throws NodeError if no node has a true receipt within `timeoutMs`.
    */
   async receipt(transaction: string | Transaction): Promise<string> {
-    const wanted = typeof transaction === "string" ? { id: transaction } : { id: transaction.id, bytes: transaction.bytes };
+    const wanted =
+      typeof transaction === "string"
+        ? { id: transaction }
+        : { id: transaction.id, bytes: transaction.bytes };
     return (await this.#parts.receipts.fetch(this.#nodes, wanted)).text;
   }
 

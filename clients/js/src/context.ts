@@ -28,7 +28,8 @@ export interface Context {
 /** For each member: what it must be, and its test. */
 type Form = Record<string, [expected: string, fits: (value: unknown) => unknown]>;
 
-const matching = (form: RegExp) => (value: unknown) => typeof value === "string" && form.test(value);
+const matching = (form: RegExp) => (value: unknown) =>
+  typeof value === "string" && form.test(value);
 const optional = (fits: (value: unknown) => unknown) => (value: unknown) =>
   value === undefined || fits(value);
 const isId = matching(/^[0-9a-f]{64}$/i);
@@ -113,7 +114,9 @@ function readLocal(file: Uint8Array, nodes: Member[]): Partial<Context> {
   const { own: word, token_file, ca_file, cert_file } = json as Record<string, string | undefined>;
   const listed = nodes.find(({ name, url }) => name === word || baseOf(url) === baseOf(word ?? ""));
   if (word && !listed && !isUrl(word)) refuse("own", "is none of the nodes");
-  const [ca, cert] = [ca_file, cert_file].map((path) => (path ? readFile(path, toPlain) : undefined));
+  const [ca, cert] = [ca_file, cert_file].map((path) =>
+    path ? readFile(path, toPlain) : undefined,
+  );
   return {
     own: word ? (listed ?? { name: "", url: word }) : undefined,
     tokenFile: token_file,
@@ -143,7 +146,10 @@ function readStored(name: string): Context {
   const context = readFile(`${folder}/network.json`, readNetwork);
   context.trust = findNewest(`${folder}/trust.json`, context.trust);
   if (!existsSync(`${folder}/local.json`)) return context;
-  return { ...context, ...readFile(`${folder}/local.json`, (file) => readLocal(file, context.nodes)) };
+  return {
+    ...context,
+    ...readFile(`${folder}/local.json`, (file) => readLocal(file, context.nodes)),
+  };
 }
 
 /** Takes the name of a stored context, or the path or the contents of a network file. */

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns a deploy, call or upgrade into operations by a dry run, and their outcome into a result
 // (docs/reference/client-rules.md, Contracts).
-import { type Likeness, likenessOfCounts } from "./likeness.js";
+
 import { blake3 } from "@noble/hashes/blake3.js";
 import { type Text, toHex } from "./bytes.js";
+import { type Likeness, likenessOfCounts } from "./likeness.js";
 import type { Nodes } from "./nodes.js";
 import {
   type Action,

@@ -4,12 +4,12 @@ import { concat, fromHex, sized } from "./bytes.js";
 import { asFailure, demand, isDenial, mostTelling, NodeError } from "./errors.js";
 import type { Nodes, Peer } from "./nodes.js";
 import { runsCode } from "./operations.js";
-import { compareOutcomes, isRefusal, type Outcome, OutcomeOpen, orUnknown, outcomeOf, questionOfOutcome, Refused } from "./outcomes.js";
+import type { Outcome } from "./outcomes.js";
+import { complete, isRefusal, likeness, OutcomeOpen, outcomeOf, Refused } from "./outcomes.js";
 import { judge } from "./poll.js";
 import { type Reply, resultOf } from "./reply.js";
 import { contraryTo, weightOf } from "./rule.js";
 import type { Json } from "./shape.js";
-import { fitsOperations } from "./steps.js";
 import { Tasks } from "./tasks.js";
 import { isIndependent, type Transaction } from "./transaction.js";
 import { wasNotSent } from "./transport.js";
@@ -23,7 +23,10 @@ const PAUSE_MS_MAX = 800;
 /** The last thing that a node has said about a transaction. Its value is an outcome. */
 type Word = Reply<Outcome> & { result: string };
 
-const compare = (a: Word, b: Word) => compareOutcomes(a.value, b.value);
+const compare = (a: Word, b: Word) => likeness(a.value, b.value);
+const compareResults = (a: Word, b: Word) => (a.result === b.result ? "same" : "apart");
+const isSuccess = ({ value, stale }: Word) => value?.state === "final" && !value.failed && !stale;
+const isUndecided = ({ value, result }: Word) => !value && !isRefusal(result);
 const isLasting = ({ result }: Word) => isDenial(result) || result === "wrong-chain";
 
 /** One transaction, and what the nodes have said about it. */
@@ -56,12 +59,11 @@ class Parcel {
 
   /** An outcome counts with a warning if no other node can confirm it. */
   settleForLess(nodes: Nodes, isPatient: boolean): void {
-    const isMute = (word: Word) =>
-      word.error?.status === 0 || isLasting(word) || (!isPatient && /^(unavailable|pruned)$/.test(word.result));
+    const isAway = (word: Word) => word.stale || word.error?.status === 0 || isLasting(word);
+    const isMute = ({ result }: Word) => !isPatient && ["unavailable", "pruned"].includes(result);
+    if (this.filter((word) => !word.value && !isAway(word) && !isMute(word)).length > 0) return;
     const { chosen, voices } = judge(nodes, this.claims(), compare);
-    if (!chosen?.value || this.filter((w) => !w.value && !w.stale && !isMute(w)).length > 0) return;
     // After a failure the caller pays again, and a stale node may have missed a recovery.
-    const isSuccess = ({ value, stale }: Word) => value?.state === "final" && !value.failed && !stale;
     const best = voices.length > 1 ? chosen : this.claims().find(isSuccess);
     if (!best) return;
     const [rival, ...more] = contraryTo({ compare }, best, this.claims());
@@ -77,7 +79,7 @@ class Parcel {
   settleRefused(nodes: Nodes): void {
     const refusals = this.filter(({ result }) => isRefusal(result));
     const own = refusals.filter((word) => !isLasting(word));
-    const { step, chosen } = judge(nodes, own, (a, b) => (a.result === b.result ? "same" : "apart"));
+    const { step, chosen } = judge(nodes, own, compareResults);
     if (step === "accept" || nodes.rigour !== "strict") this.refusal = chosen?.result;
     if (refusals.length === this.words.size) this.refusal ??= refusals.find(isLasting)?.result;
   }
@@ -89,35 +91,16 @@ class Parcel {
   }
 }
 
-/** Looks up what the answer to a submission leaves out. Nodes of all versions then agree. */
-async function complete(nodes: Nodes, node: Peer, tx: Transaction, outcome: Outcome) {
-  const lookUp = () => nodes.ask(node, questionOfOutcome(tx.id));
-  const hasTrace = tx.operations.some(runsCode);
-  // Version 0.1.0 answers "expired" to a late copy of an executed transaction.
-  let known = (outcome.state === "expired" && node.isOld && (await orUnknown(lookUp()))) || outcome;
-  const hasResults = () =>
-    known.result === "check-failed" || (known.state === "final" && isIndependent(tx));
-  // The answer to a large batch has no room for all traces.
-  if ((hasTrace && known.commit_index && !known.trace) || (hasResults() && !known.operations))
-    known = await lookUp();
-  const { operations, trace, ...plain } = known;
-  if (hasResults() && operations?.length !== tx.operations.length)
-    throw new NodeError(`${node.url} does not name the result of each operation`);
-  const results = hasResults() ? { operations } : { failed: 0 };
-  if (hasTrace && known.state === "final" && !fitsOperations(trace ?? [], tx.operations, results.operations))
-    throw new NodeError(`${node.url} does not say what the contracts have done`);
-  return { ...plain, ...(hasTrace && trace && { trace }), ...results };
-}
-
 /** Sends the transactions to a node, or has a witness wait for their ids. */
 async function send(nodes: Nodes, node: Peer, batch: Parcel[], isWitness: boolean) {
   const rows = batch.map(({ transaction: tx }) => {
     const flags = Number(isIndependent(tx)) + 2 * Number(tx.operations.some(runsCode));
     return isWitness ? concat(fromHex(tx.id), Uint8Array.of(flags)) : sized(tx.bytes, 4);
   });
-  const read = (_: string, { results }: Json) => {
-    demand((results as Json[]).length === batch.length, "its answer is about something else");
-    return (results as Json[]).map((item, i) => outcomeOf(batch[i].transaction.id, item) ?? resultOf(item));
+  const read = (_: string, json: Json) => {
+    const items = json.results as Json[];
+    demand(items.length === batch.length, "its answer is about something else");
+    return items.map((item, i) => outcomeOf(batch[i].transaction.id, item) ?? resultOf(item));
   };
   const path = isWitness ? "/v1/transactions/outcomes" : "/v1/transactions?operations=1";
   const reply = await nodes.hear(node, { path, body: concat(...rows), wait: WAIT_SECONDS, read });
@@ -165,9 +148,11 @@ async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Prom
       if (node.isDemoted() && pauseMs === 50 && batch.every(isAnswered)) continue;
       tasks.start(start(node, batch, sending));
       await until(() => !sending.has(node), 1000 * WAIT_SECONDS);
-      if (open().every((parcel) => parcel.claims()[0]?.value?.commit_index))
+      node.hasFailed ||= sending.has(node) && open().length > 0;
+      if (open().every((parcel) => parcel.claims()[0]?.value?.commit_index)) {
         await until(() => watching.size === 0, 1000);
-      if (open()[0]) for (const late of [...sending, ...watching]) late.hasFailed = true;
+        if (open().length > 0) for (const late of watching) late.demote();
+      }
       watching.clear();
     }
     for (const parcel of open()) {
@@ -177,27 +162,18 @@ async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Prom
         parcel.settleForLess(nodes, pauseMs < PAUSE_MS_MAX);
       if (!parcel.mayBeSomewhere && sending.size === 0) parcel.settleRefused(nodes);
     }
-    const mayChange = (parcel: Parcel) =>
-      sending.size > 0 || parcel.words.size < nodes.all.length || parcel.filter((w) => !w.value && !isRefusal(w.result))[0];
-    if (!open().some(mayChange)) return;
+    const mayChange = (p: Parcel) => p.words.size < nodes.all.length || p.filter(isUndecided)[0];
+    if (!open().some((parcel) => sending.size > 0 || mayChange(parcel))) return;
     await until(() => false, pauseMs * (0.5 + Math.random() / 2));
   }
 }
 
-const bytesOf = ({ transaction }: Parcel) => 4 + transaction.bytes.length;
-
-function splitIntoBatches(parcels: Parcel[]): Parcel[][] {
-  const batches: Parcel[][] = [];
-  let bytes = Number.POSITIVE_INFINITY;
-  for (const parcel of parcels) {
-    if (bytes + bytesOf(parcel) > BATCH_BYTES_MAX || batches.at(-1)?.length === BATCH_MAX) {
-      batches.push([]);
-      bytes = 0;
-    }
-    batches[batches.length - 1].push(parcel);
-    bytes += bytesOf(parcel);
+function* splitIntoBatches(parcels: Parcel[]): Generator<Parcel[]> {
+  for (const rest = [...parcels]; rest.length > 0; ) {
+    let room = BATCH_BYTES_MAX;
+    const rooms = rest.slice(0, BATCH_MAX).map((p) => (room -= 4 + p.transaction.bytes.length));
+    yield rest.splice(0, Math.max(1, rooms.filter((left) => left >= 0).length));
   }
-  return batches;
 }
 
 /** Each batch has `timeoutMs`. A refusal does not hold up later batches; an open outcome does. */

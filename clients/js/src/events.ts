@@ -9,8 +9,8 @@ import { explainTooFew } from "./reads.js";
 import type { Reply } from "./reply.js";
 import { contraryTo } from "./rule.js";
 import type { Json } from "./shape.js";
-import { eitherOf, pause } from "./tasks.js";
 import { percent } from "./subject.js";
+import { eitherOf, pause } from "./tasks.js";
 import type { EventFilter, LedgerEvent } from "./types.js";
 
 const WAIT_SECONDS = 5;
@@ -28,7 +28,9 @@ function placeOf(id: string): Place {
 }
 
 const idOf = (place: Place) => `${place >> 32n}.${place & 0xffffffffn}`;
+const laterOf = (a: Place, b: Place) => (a > b ? a : b);
 const pageOf = (reply: Reply<Body>) => ({ ...reply, ...reply.value }) as Page;
+const compareReplies = (a: Reply<Body>, b: Reply<Body>) => compare(pageOf(a), pageOf(b));
 
 function queryOf(filter: Record<string, string | string[] | undefined>): string {
   const parameters = Object.entries(filter).flatMap(([name, values]) => {
@@ -119,18 +121,16 @@ export class Follower {
     const nodes = this.#nodes;
     const query = { path: this.#query, read: (_: string, json: Json) => readPage(json) };
     const hear = (asker: Nodes, node: Peer) => asker.hear(node, query);
-    const { replies, errors } = await poll(nodes.with({ needed: 2n * nodes.needed - 1n }), { hear });
+    const most = nodes.with({ needed: 2n * nodes.needed - 1n });
+    const { replies, errors } = await poll(most, { hear });
     const pages = bestOf(replies).sort((a, b) => b.era - a.era || Number(b.next - a.next));
-    const present = (nodes.rigour !== "strict" || nodes.areEnough(pages)) && nodes.findReached(pages);
-    if (!present) return this.#reportOutage(replies, errors);
+    const [present, isStrict] = [nodes.findReached(pages), nodes.rigour === "strict"];
+    if (!present || (isStrict && !nodes.areEnough(pages))) return this.#noteOutage(replies, errors);
     [this.#after, this.#era] = [present.next, present.era];
     nodes.warnAbout(pages);
   }
 
-  #searchedBy(node: Peer): Place {
-    const [after = 0n, searched = 0n] = [this.#after, this.#searched.get(node)];
-    return after > searched ? after : searched;
-  }
+  #searchedBy = (node: Peer) => laterOf(this.#after ?? 0n, this.#searched.get(node) ?? 0n);
 
   #hear = async (nodes: Nodes, node: Peer, round: Round): Promise<Reply<Body>> => {
     const [from, wait] = [this.#searchedBy(node), round.number > 1 ? 1 : WAIT_SECONDS];
@@ -140,7 +140,8 @@ export class Follower {
       if (page.era === era) return page;
       throw new NodeError("a recovery may have abandoned events", 409, "recovered");
     };
-    const reply = await nodes.hear(node, { path: `${this.#query}&after=${idOf(from)}`, wait, read });
+    const query = { path: `${this.#query}&after=${idOf(from)}`, wait, read };
+    const reply = await nodes.hear(node, query);
     // A stale node may be of an abandoned era.
     if (reply.value?.events.length === 0 && (this.#era !== undefined || !reply.stale))
       this.#searched.set(node, reply.value.next);
@@ -154,17 +155,14 @@ export class Follower {
   /** Undefined: there is nothing to do for now. */
   async #fetchEvents(): Promise<Body["events"] | undefined> {
     const nodes = this.#nodes;
-    const { step, agreed, replies, failed, errors } = await poll<Body>(nodes, {
-      hear: this.#hear,
-      compare: (a, b) => compare(pageOf(a), pageOf(b)),
-      wait: WAIT_SECONDS,
-      first: this.#first,
-    });
+    const survey = { hear: this.#hear, compare: compareReplies, wait: WAIT_SECONDS };
+    const { step, agreed, replies, failed, errors } = await poll(nodes, survey, this.#first);
     this.#checkRecovery(failed, replies);
-    if (agreed.length === 0) return this.#reportOutage(replies, errors);
+    if (agreed.length === 0) return this.#noteOutage(replies, errors);
     const pages = bestOf(replies);
     nodes.warnAbout(agreed);
-    const events = step === "accept" ? this.#takeAgreed(agreed.map(pageOf), pages) : this.#settleForLess(pages);
+    const events =
+      step === "accept" ? this.#takeAgreed(agreed.map(pageOf), pages) : this.#settleForLess(pages);
     this.#after = events.at(-1)?.place ?? this.#after;
     for (const page of events.length > 0 ? pages : [])
       if (page.events.at(-1)?.place === this.#after) this.#searched.set(page.node, page.next);
@@ -200,8 +198,8 @@ export class Follower {
     const [page] = telling.sort((a, b) => Number(a.events[0].place - b.events[0].place));
     const behind = page && pages.find((p) => !telling.includes(p) && p.next < page.events[0].place);
     if (!page || behind?.more) return [];
-    const what = behind ? "an event that no other node has yet" : "events that too few other nodes confirm";
-    this.#nodes.warnings.set("unconfirmed events", `${page.node.url} reports ${what}`);
+    const who = behind ? "no other node has yet" : "too few other nodes confirm";
+    this.#nodes.warnings.set("unconfirmed events", `${page.node.url} reports events that ${who}`);
     return behind ? [] : page.events.slice(0, pages.length > 1 ? 1 : undefined);
   }
 
@@ -210,17 +208,19 @@ export class Follower {
     const keptBy = ({ error }: Reply) => error?.keptCommit ?? 2 ** 53;
     const words = failed.filter(({ error }) => error?.result === "recovered");
     words.sort((a, b) => keptBy(a) - keptBy(b));
-    const { chosen } = judge(this.#nodes, words, (a, b) => (keptBy(a) === keptBy(b) ? "same" : "apart"));
+    const compareKept = (a: Reply, b: Reply) => (keptBy(a) === keptBy(b) ? "same" : "apart");
+    const { chosen } = judge(this.#nodes, words, compareKept);
     const isUnopposed = this.#nodes.rigour !== "strict" && replies.every(({ stale }) => stale);
     if (chosen && (isUnopposed || this.#nodes.areEnough(words))) throw chosen.error;
   }
 
   /** It throws if most nodes refuse the request. */
-  #reportOutage(replies: Reply[], errors: NodeError[]): undefined {
+  #noteOutage(replies: Reply[], errors: NodeError[]): undefined {
     const refusals = errors.filter(({ isTransient }) => !isTransient);
     if (2 * refusals.length > this.#nodes.all.length) throw mostTelling(refusals);
     const why = replies.length > 0 ? explainTooFew(this.#nodes, errors) : mostTelling(errors);
-    if (!this.#isInOutage) this.#nodes.warnings.give(`no node serves events; waiting (${why.message})`);
+    if (!this.#isInOutage)
+      this.#nodes.warnings.give(`no node serves events; waiting (${why.message})`);
     this.#isInOutage = true;
   }
 }

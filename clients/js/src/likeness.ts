@@ -4,6 +4,7 @@ import { MEMBERS } from "./routes.js";
 import { isObject, type Json } from "./shape.js";
 
 const DEPTH_MAX = 5; // below it, all members must be equal
+const NESTING_MAX = 64;
 
 /** "part": the other answer includes this one. "apart": they differ, but both may be true. */
 export type Likeness = "same" | "part" | "apart" | "contrary";
@@ -14,6 +15,7 @@ const commitOf = (item?: Json) => Math.max(numberOf(item?.commit_index), numberO
 
 /** Lists of `a` may end before the commit `cut`. */
 function isWithin(a: unknown, b: unknown, isExcused: Excuse, cut = 0, depth = 0): boolean {
+  if (depth > NESTING_MAX) return false;
   const fits = (x: unknown, y: unknown) => isWithin(x, y, isExcused, cut, depth + 1);
   if (Array.isArray(a) && Array.isArray(b)) {
     const isWhole = a.length === b.length || (depth === 1 && commitOf(b[a.length]) < cut);

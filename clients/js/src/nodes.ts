@@ -25,7 +25,7 @@ export class Peer {
   isStale = false;
   hasFailed = false;
   /** It is asked last until then. */
-  demotedUntil = 0;
+  lastUntil = 0;
   /** Without a context, no call waits for it until then only to confirm an answer. */
   avoidedUntil = 0;
 
@@ -35,13 +35,10 @@ export class Peer {
   ) {}
 
   isAvoided = () => performance.now() < this.avoidedUntil;
-  isDemoted = () => performance.now() < this.demotedUntil || this.isAvoided();
+  isDemoted = () => performance.now() < this.lastUntil || this.isAvoided();
   rank = () => (this.isDemoted() ? 4 : 0) + (this.hasFailed ? 2 : Number(this.isStale));
   avoid = () => (this.avoidedUntil = performance.now() + AVOID_MS);
-
-  demote(ms = AVOID_MS): void {
-    this.demotedUntil = Math.max(this.demotedUntil, performance.now() + ms);
-  }
+  demote = (ms = AVOID_MS) => (this.lastUntil = Math.max(this.lastUntil, performance.now() + ms));
 }
 
 export class Nodes {
@@ -111,7 +108,7 @@ export class Nodes {
     if (named.length === replies.length && isBelow(this.floor, { era, commit }))
       Object.assign(this.known, { floor: { era, commit }, floorChain: this.chain });
     for (const { node } of overruled) {
-      if (node.demotedUntil > performance.now() + AVOID_MS) continue;
+      if (node.lastUntil > performance.now() + AVOID_MS) continue;
       node.demote(named.length > 0 ? OVERRULED_MS : AVOID_MS);
       if (named.length > 0) this.warnings.tell(`${node.url} is overruled by other validators`);
     }
@@ -122,7 +119,7 @@ export class Nodes {
     const [{ node, stale, warning }] = replies;
     const text = `${node.url} is stale (${stale}) and no other node is current; its answer may be old`;
     if (replies.every((each) => each.stale)) this.warnings.set(`stale ${node.url}`, text);
-    const isShared = replies.every((each) => each.warning);
+    const isShared = this.areEnough(replies) && replies.every((each) => each.warning);
     this.warnings.set(`gateway ${node.url}`, isShared && `${node.url}: ${warning}`);
   }
 
@@ -145,7 +142,8 @@ export class Nodes {
       const isSuccess = status === 200 || (query.body && status === 202);
       if (!isSuccess) Object.assign(reply, readProblem(reply, exchange));
       this.stakes?.checkEpoch(reply);
-      if (isSuccess && checkShape(query.path, text, reply.height.commit)) reply.json = parseJson(text);
+      if (isSuccess && checkShape(query.path, text, reply.height.commit))
+        reply.json = parseJson(text);
       if (isSuccess) reply.value = query.read(text, reply.json ?? {});
     } catch (error) {
       reply.error = blame(node.url, error);

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // The outcome of a transaction, and the errors that say that it is not known.
+
 import { asFailure, demand, NodeError } from "./errors.js";
 import { likenessOf } from "./likeness.js";
-import { resultOf } from "./reply.js";
-import type { Json } from "./shape.js";
+import type { Nodes, Peer } from "./nodes.js";
+import { runsCode } from "./operations.js";
 import { NO_OUTCOME } from "./reads.js";
+import { resultOf } from "./reply.js";
 import { CLASSES } from "./routes.js";
-import { readTrace, type TraceStep } from "./steps.js";
+import type { Json } from "./shape.js";
+import { fitsOperations, readTrace, type TraceStep } from "./steps.js";
 import { pathOfId } from "./subject.js";
-import type { Transaction } from "./transaction.js";
+import { isIndependent, type Transaction } from "./transaction.js";
 
 export interface Outcome {
   id: string;
@@ -95,9 +98,7 @@ export function outcomeOf(id: string, answer: Json): Outcome | undefined {
   if (result === "malformed" && !commit_index) return { id, state: "rejected", result, failed: 0 };
   if (answer.id !== id) return undefined;
   if (result === "expired") return { id, state: "expired", result, failed: 0 };
-  const hasPlace =
-    Number.isInteger(commit_index) && commit_index !== 0 && Number.isInteger(position);
-  if (!hasPlace || (state !== "final" && state !== "rejected")) return undefined;
+  if (!commit_index || (state !== "final" && state !== "rejected")) return undefined;
   const trace = readTrace(answer.trace);
   const outcome = { id, state, result, commit_index, position, failed: 0, ...(trace && { trace }) };
   if (answer.operations === undefined) return outcome;
@@ -106,7 +107,7 @@ export function outcomeOf(id: string, answer: Json): Outcome | undefined {
   return { ...outcome, operations, failed };
 }
 
-export const compareOutcomes = (a?: Outcome, b?: Outcome) =>
+export const likeness = (a?: Outcome, b?: Outcome) =>
   likenessOf({ trace: "unavailable", ...a }, { trace: "unavailable", ...b });
 
 export function questionOfOutcome(id: string) {
@@ -116,7 +117,7 @@ export function questionOfOutcome(id: string) {
     if (!outcome) throw new NodeError(`${id} has no outcome yet`, 202, "received");
     return outcome;
   };
-  return { path: pathOfId("transactions", id), read, compare: compareOutcomes };
+  return { path: pathOfId("transactions", id), read, compare: likeness };
 }
 
 /** Undefined if the nodes know no outcome. */
@@ -124,4 +125,25 @@ export async function orUnknown(outcome: Promise<Outcome>): Promise<Outcome | un
   const found = await outcome.catch(asFailure);
   if (!(found instanceof NodeError)) return found;
   if (!NO_OUTCOME.includes(found.result)) throw found;
+}
+
+/** Looks up what the answer to a submission leaves out. Nodes of all versions then agree. */
+export async function complete(nodes: Nodes, node: Peer, tx: Transaction, outcome: Outcome) {
+  const lookUp = () => nodes.ask(node, questionOfOutcome(tx.id));
+  const hasTrace = tx.operations.some(runsCode);
+  // Version 0.1.0 answers "expired" to a late copy of an executed transaction.
+  let known = (outcome.state === "expired" && node.isOld && (await orUnknown(lookUp()))) || outcome;
+  const hasResults = () =>
+    known.result === "check-failed" || (known.state === "final" && isIndependent(tx));
+  // The answer to a large batch has no room for all traces.
+  if ((hasTrace && known.commit_index && !known.trace) || (hasResults() && !known.operations))
+    known = await lookUp();
+  const { operations, trace, ...plain } = known;
+  if (hasResults() && operations?.length !== tx.operations.length)
+    throw new NodeError(`${node.url} does not name the result of each operation`);
+  const results = hasResults() ? { operations } : { failed: 0 };
+  const isExplained = fitsOperations(trace ?? [], tx.operations, results.operations);
+  if (hasTrace && known.state === "final" && !isExplained)
+    throw new NodeError(`${node.url} does not say what the contracts have done`);
+  return { ...plain, ...(hasTrace && trace && { trace }), ...results };
 }

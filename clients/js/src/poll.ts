@@ -3,7 +3,7 @@
 import type { Likeness } from "./likeness.js";
 import type { Nodes, Peer } from "./nodes.js";
 import type { Reply } from "./reply.js";
-import { ruleEnd, ruleNext, NOWHERE, type Ruling, type Voice } from "./rule.js";
+import { NOWHERE, type Ruling, ruleEnd, ruleNext, type Voice } from "./rule.js";
 import { pause, Tasks } from "./tasks.js";
 
 const LATE_MS = 1000;
@@ -25,7 +25,6 @@ export interface Survey<T> {
   isSingle?: boolean;
   /** Seconds for which a node may hold the request. */
   wait?: number;
-  first?: Peer;
 }
 
 export const plainWordOf = ({ stale }: Reply): Voice["word"] => (stale ? "stale" : "answer");
@@ -61,12 +60,12 @@ function note<T>(survey: Survey<T>, voice: Witness<T>, at: number, reply?: Reply
 }
 
 /** Of its result, `replies` are those with a word, and `agreed` those that confirm `chosen`. */
-export async function poll<T>(nodes: Nodes, survey: Survey<T>) {
+export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
   if (!survey.isSingle) await nodes.stakes?.ready(nodes.signal);
   const tasks = new Tasks(nodes.signal);
   const asker = nodes.with({ signal: tasks.signal });
   let floor = survey.hasTarget ? nodes.floor : undefined;
-  const voices = nodes.inTurn(survey.first).map((node): Witness<T> => {
+  const voices = nodes.inTurn(first).map((node): Witness<T> => {
     const reply = { node, height: NOWHERE };
     return { ...reply, reply, state: "unasked", weight: 0n };
   });

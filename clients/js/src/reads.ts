@@ -93,7 +93,8 @@ export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<
     if (height) nodes.accept(agreed, height.commit, overruled);
     // Among nodes up to version 0.4.0, the only current one is believed.
     const others = replies.filter((each) => each !== chosen && each.stale && !each.height.commit);
-    const isLast = nodes.rigour === "lenient" && !nodes.stakes && others.length === nodes.all.length - 1;
+    const isLast =
+      nodes.rigour === "lenient" && !nodes.stakes && others.length === nodes.all.length - 1;
     const text = `too few other nodes confirm the answer of ${chosen.node.url}`;
     nodes.warnings.set("unconfirmed", step === "unconfirmed" && !isLast && text);
   }

@@ -8,9 +8,16 @@ import type { Nodes, Peer } from "./nodes.js";
 import { type Outcome, outcomeOf } from "./outcomes.js";
 import { poll, type Survey } from "./poll.js";
 import { NO_OUTCOME } from "./reads.js";
-import { type Proven, type ProvenBalance, parseReceipt, prove, RETIRED, ReceiptError } from "./receipt.js";
-import { pathOf, pathOfId, protectKey } from "./subject.js";
+import {
+  type Proven,
+  type ProvenBalance,
+  parseReceipt,
+  prove,
+  RETIRED,
+  ReceiptError,
+} from "./receipt.js";
 import type { Json } from "./shape.js";
+import { pathOf, pathOfId, protectKey } from "./subject.js";
 import { RESULTS } from "./tables.js";
 import { pause, unlessAborted } from "./tasks.js";
 import { checkContents, isIndependent, type Transaction } from "./transaction.js";
@@ -22,7 +29,8 @@ const HOUR_MS = 3_600_000;
 export const UPDATES_MAX = 3; // for one receipt
 
 /** The transaction, if the caller has it, is needed above 45,000 bytes. */
-export type Wanted = { id: string; bytes?: Uint8Array } | { key: Text | Uint8Array } | { account: string };
+export type Wanted =
+  { id: string; bytes?: Uint8Array } | { key: Text | Uint8Array } | { account: string };
 
 /** `proven` needs a trust file. */
 type Fetched = { text: string; extra: Uint8Array; proven?: Proven | ProvenBalance };
@@ -32,7 +40,10 @@ function locate(wanted: Wanted): [path: string, subject: ReturnType<typeof subje
     return [protectKey(pathOf("receipts", wanted.key)), { key: toHex(toBytes(wanted.key)) }];
   if ("id" in wanted)
     return [`${pathOfId("transactions", wanted.id)}/receipt`, { id: wanted.id.toLowerCase() }];
-  return [`${pathOfId("accounts", wanted.account)}/receipt`, { account: wanted.account.toLowerCase() }];
+  return [
+    `${pathOfId("accounts", wanted.account)}/receipt`,
+    { account: wanted.account.toLowerCase() },
+  ];
 }
 
 export function queryOfSignedPart(id: string) {
@@ -51,7 +62,8 @@ function judge<T>(node: Peer, check: () => T): T {
   }
 }
 
-const hasNoQuorum = ({ cause }: NodeError) => cause instanceof ReceiptError && cause.step === "quorum";
+const hasNoQuorum = ({ cause }: NodeError) =>
+  cause instanceof ReceiptError && cause.step === "quorum";
 
 export class ReceiptSource {
   #update?: { done: Promise<void>; withKeys: boolean };
@@ -106,7 +118,10 @@ export class ReceiptSource {
       } else {
         const failure = mostTelling(errors);
         const doubt = `only stale nodes (${failure.stale}) answer, so they may not know it yet`;
-        nodes.warnings.set("stale absence", NO_OUTCOME.includes(failure.result) && failure.stale && doubt);
+        nodes.warnings.set(
+          "stale absence",
+          NO_OUTCOME.includes(failure.result) && failure.stale && doubt,
+        );
         throw failure;
       }
     }
@@ -158,7 +173,10 @@ export class ReceiptSource {
 
   async outcome(nodes: Nodes, id: string, tx?: Transaction): Promise<Outcome> {
     const { proven, extra } = await this.fetch(nodes, { id, bytes: tx?.bytes });
-    const { state, result, commit_index, position, trace } = proven as Extract<Proven, { id: string }>;
+    const { state, result, commit_index, position, trace } = proven as Extract<
+      Proven,
+      { id: string }
+    >;
     const hasResults = !tx || result === "check-failed" || (state === "final" && isIndependent(tx));
     const operations = Array.from(resultsOf(extra), (code) => RESULTS[code] ?? "unknown");
     const json = { id, state, result, commit_index, position, ...(hasResults && { operations }) };

@@ -31,7 +31,9 @@ export function weighMembers(members: Member[], trust: Trust) {
   const weights = members.map((member) => stakeOf(member, trust));
   const needed = weigh([], newest)[1] / 3n + 1n;
   const hasUrl = (name: string) => members.some((each, i) => each.name === name && weights[i] > 0);
-  const missing = Object.keys(newest.stakes).map(nameOf).find((name) => !hasUrl(name));
+  const missing = Object.keys(newest.stakes)
+    .map(nameOf)
+    .find((name) => !hasUrl(name));
   return { weights, needed, missing, areEnough: weights.reduce((a, b) => a + b) >= needed };
 }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a signer must know of the chain: its genesis id, and the last commit for a new transaction.
-import type { Reply } from "./reply.js";
+
 import { demand, NodeError } from "./errors.js";
 import { likenessOfCounts } from "./likeness.js";
 import type { Nodes } from "./nodes.js";
 import { plainWordOf } from "./poll.js";
 import { askNodes } from "./reads.js";
+import type { Reply } from "./reply.js";
 import type { Json } from "./shape.js";
 import { eraOf } from "./trust.js";
 

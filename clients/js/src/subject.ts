@@ -3,9 +3,9 @@
 import { fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
 import { demand } from "./errors.js";
 import { likenessOf } from "./likeness.js";
-import { checkContents } from "./transaction.js";
 import type { Question } from "./reads.js";
 import { type Json, type Route, routeOf } from "./shape.js";
+import { checkContents } from "./transaction.js";
 
 export const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { demand } from "./errors.js";
+
 import { blake3 } from "@noble/hashes/blake3.js";
 import { randomBytes } from "@noble/hashes/utils.js";
 import {
@@ -14,6 +14,7 @@ import {
   toHex,
   toText,
 } from "./bytes.js";
+import { demand } from "./errors.js";
 import type { Key, Signer } from "./key.js";
 import {
   decodeOperation,
@@ -182,7 +183,10 @@ export function checkContents(id: string, answer: Record<string, unknown>): Uint
   const bytes = binary ? fromHex(binary) : encodeSignedPart(transaction);
   const [decoded, signature] = decodeSignedPart(bytes);
   const { account, operations, valid_until_commit } = decoded;
-  demand(decoded.id === id.toLowerCase() && account === answer.account, "it sends another transaction");
+  demand(
+    decoded.id === id.toLowerCase() && account === answer.account,
+    "it sends another transaction",
+  );
   const mode = isIndependent(decoded) ? "independent" : "atomic";
   if (binary) Object.assign(transaction, { account, mode, operations, valid_until_commit });
   return bytes.subarray(0, bytes.length - signature.rest.length);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // One HTTP exchange: its connection, and the bounds of its time and size.
 import { HostName, Lane } from "./connections.js";
-import { onAbort, unlessAborted } from "./tasks.js";
 import { NodeError } from "./errors.js";
 import { environment, importPackage, isNode } from "./platform.js";
 import { type HttpProxy, proxyFor } from "./proxy.js";
+import { onAbort, unlessAborted } from "./tasks.js";
 
 const GRACE_MS = 5000;
 const BYTES_PER_MS = 8;
@@ -106,7 +106,8 @@ export class Transport {
   ) {
     const { hostname } = new URL(url);
     this.#proxy = proxyFor(url, environment());
-    if (isNode && !this.#proxy && !/^\[|^[\d.]+$/.test(hostname)) this.#name = new HostName(hostname);
+    if (isNode && !this.#proxy && !/^\[|^[\d.]+$/.test(hostname))
+      this.#name = new HostName(hostname);
     this.setTls(tls);
   }
 

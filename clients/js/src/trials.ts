@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dry runs and queries: code that a node runs on its newest state, without keeping anything.
-import { type Text, toBytes } from "./bytes.js";
+import type { Text } from "./bytes.js";
 import { demand, printable } from "./errors.js";
 import type { Nodes } from "./nodes.js";
-import { resultOf } from "./reply.js";
-import type { Json } from "./shape.js";
 import { checkLabel, encodeId, FUEL_MAX, type Operation, runsCode } from "./operations.js";
 import { type Outcome, readLabels } from "./outcomes.js";
-import { askNodes, type Question } from "./reads.js";
-import {
-  type Ending,
-  fitsOperations,
-  isEnding,
-  readTrace,
-  type TraceStep,
-  type Trap,
-} from "./steps.js";
+import { askNodes } from "./reads.js";
+import { resultOf } from "./reply.js";
+import type { Json } from "./shape.js";
+import type { Ending, TraceStep, Trap } from "./steps.js";
+import { fitsOperations, isEnding, readTrace } from "./steps.js";
 import { pathOfId } from "./subject.js";
 import { decodeSignedPart, encodeUnsigned, type Terms } from "./transaction.js";
 
@@ -74,16 +68,6 @@ export class ContractError extends Error {
   }
 }
 
-function readDryRun(answer: Json, operations: Operation[]): DryRun {
-  const [result, results] = [resultOf(answer), readLabels(answer.operations)];
-  const trace = readTrace(answer.trace) ?? [];
-  const isWhole =
-    results.length === operations.length && fitsOperations(trace, operations, results);
-  demand(result && (result !== "ok" || isWhole), "its answer is about something else");
-  const { commit_index, logs = [] } = answer as Partial<DryRun>;
-  return { result, operations: results, commit_index, trace, logs };
-}
-
 /** Operations without `fuel` share what the others leave. */
 function addFuel(operations: Operation[]): Operation[] {
   const fuels = operations.filter(runsCode).map((each) => each.fuel);
@@ -93,28 +77,22 @@ function addFuel(operations: Operation[]): Operation[] {
   return operations.map((each) => (runsCode(each) ? { ...each, fuel: each.fuel ?? share } : each));
 }
 
-export function questionOfDryRun(
-  account: string,
-  given: Operation[],
-  terms: Terms,
-): Question<DryRun> {
+export function questionOfDryRun(account: string, given: Operation[], terms: Terms) {
   const body = encodeUnsigned(account, addFuel(given), terms);
   const [{ operations }] = decodeSignedPart(body);
-  const read = (_: string, json: Json) => {
-    const run = readDryRun(json, operations);
-    const isAtomicSuccess = run.result === "ok" && !terms.independent;
-    demand(!isAtomicSuccess || run.operations.every((each) => each === "ok"), "its results differ");
-    return run;
+  const read = (_: string, json: Json): DryRun => {
+    const [result, results] = [resultOf(json), readLabels(json.operations)];
+    const trace = readTrace(json.trace) ?? [];
+    const fits = results.length === operations.length && fitsOperations(trace, operations, results);
+    const isWhole = fits && (terms.independent || results.every((each) => each === "ok"));
+    demand(result && (result !== "ok" || isWhole), "its answer is about something else");
+    const { commit_index, logs = [] } = json as Partial<DryRun>;
+    return { result, operations: results, commit_index, trace, logs };
   };
   return { path: "/v1/trials", body, read };
 }
 
-export async function query(
-  nodes: Nodes,
-  contract: string,
-  name: string,
-  input: Text | Uint8Array,
-): Promise<QueryResult> {
+export async function query(nodes: Nodes, contract: string, name: string, body: Uint8Array) {
   encodeId(contract);
   checkLabel(name);
   if (/^\.\.?$/.test(name)) throw new RangeError(`a URL cannot name the function ${name}`);
@@ -124,7 +102,7 @@ export async function query(
     return answer;
   };
   const path = `${pathOfId("contracts", contract)}/query/${name}`;
-  const answer = await askNodes(nodes, { path, body: toBytes(input), read });
+  const answer = await askNodes(nodes, { path, body, read });
   const { result, output, fuel_used, commit_index, logs = [] } = answer;
   if (result !== "ok") throw new ContractError(result, answer, logs);
   return { output, fuel_used, commit_index, logs };

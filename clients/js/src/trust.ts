@@ -29,7 +29,8 @@ export const SEATS_MAX = 128;
 
 export const eraOf = (epoch: number) => epoch - (epoch % 1e9);
 
-export const isName = (name: unknown) => typeof name === "string" && /^[a-z\d][\w.-]{0,31}$/i.test(name);
+export const isName = (name: unknown) =>
+  typeof name === "string" && /^[a-z\d][\w.-]{0,31}$/i.test(name);
 const isObject = (value: unknown) => typeof value === "object" && !Array.isArray(value);
 const isStake = (stake: number | bigint) => littleEndian(stake, 8).some(Boolean);
 const isKey = (key: string) => typeof key === "string" && /^[0-9a-f]{2624}$/i.test(key);

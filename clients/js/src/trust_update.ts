@@ -171,7 +171,9 @@ async function listChanges(nodes: Nodes, after: number) {
     return { changes: changes.filter(isInPage), through: isInPage(through) ? through : after };
   };
   const replies = await askAll(nodes, { path: `/v1/committees?after=${after}`, read });
-  const pages = replies.flatMap(({ node, value }) => (value ? { node, ...value, unproven: 0 } : []));
+  const pages = replies.flatMap(({ node, value }) =>
+    value ? { node, ...value, unproven: 0 } : [],
+  );
   return pages.sort((a, b) => b.through - a.through);
 }
 
@@ -257,7 +259,12 @@ async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number)
 }
 
 /** Returns a copy with what the nodes can prove within this time. It enters no later era. */
-export async function updateTrust(nodes: Nodes, known: Trust, timeoutMs: number, withKeys: boolean) {
+export async function updateTrust(
+  nodes: Nodes,
+  known: Trust,
+  timeoutMs: number,
+  withKeys: boolean,
+) {
   const trust = { ...known, keys: { ...known.keys } };
   const halfMs = Math.min(Math.max(timeoutMs, STRAGGLER_MS), UPDATE_MS_MAX) / 2;
   await addCommittees(nodes, trust, performance.now() + halfMs);

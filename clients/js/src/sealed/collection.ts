@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls of an application on sealed records. They follow docs/spec/sealed.md.
-import { isFresh } from "../currency.js";
+
 import { type Text, toBytes, toHex } from "../bytes.js";
 import { type Client, PARTS } from "../client.js";
+import { isFresh } from "../currency.js";
 import type { Signer } from "../key.js";
 import { encodeId, type Operation } from "../operations.js";
 import type { Outcome } from "../outcomes.js";

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proves the head of a collection for a reader, a writer or the manager, and remembers the last one
 // (docs/spec/sealed.md, rules 2, 3, 5, 8 and 9).
-import { isFresh } from "../currency.js";
+
 import { decodeFile, equal, fromHex, toBytes, toHex } from "../bytes.js";
+import { isFresh } from "../currency.js";
 import { asFailure, demand } from "../errors.js";
 import { SealError } from "../seal_guard.js";
 import type { LedgerRecord } from "../types.js";

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proves records and their authors by receipts (docs/spec/sealed.md, rule 1).
-import { isFresh, makeCurrencyCheck } from "../currency.js";
+
 import { equal, type Text, toBytes } from "../bytes.js";
 import { lacksTransaction } from "../contents.js";
+import { isFresh, makeCurrencyCheck } from "../currency.js";
 import { asFailure, demand, NodeError } from "../errors.js";
 import { actorOf, type Effect } from "../operations.js";
 import { type Proven, parseReceipt, prove, RETIRED, ReceiptError } from "../receipt.js";

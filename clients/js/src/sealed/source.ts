@@ -5,12 +5,12 @@ import { type Text, toBytes, toHex } from "../bytes.js";
 import { asFailure, demand, mostTelling, NodeError } from "../errors.js";
 import type { Nodes, Peer, Query } from "../nodes.js";
 import { poll } from "../poll.js";
-import { NOWHERE } from "../rule.js";
-import { pause, unlessAborted } from "../tasks.js";
 import { askNodes, explainTooFew, orAbsent, type Question } from "../reads.js";
 import { type ReceiptSource, UPDATES_MAX } from "../receipt_source.js";
+import { NOWHERE } from "../rule.js";
 import { isText } from "../steps.js";
 import { pathOf, percent, questionOf } from "../subject.js";
+import { pause, unlessAborted } from "../tasks.js";
 import type { LedgerRecord, RecordVersion } from "../types.js";
 
 const SHORT_LIST_PAGES_MAX = 16;
@@ -102,7 +102,9 @@ export class Source {
   async gather<T>(count: "one" | "enough", attempt: (node: Contact) => Promise<T>): Promise<T[]> {
     const deadline = performance.now() + this.receipts.timeoutMs;
     const hear = async (asker: Nodes, node: Peer) => {
-      const found = await attempt({ url: node.url, ask: (query) => asker.ask(node, query) }).catch(asFailure);
+      const found = await attempt({ url: node.url, ask: (query) => asker.ask(node, query) }).catch(
+        asFailure,
+      );
       if (!(found instanceof NodeError)) return { node, height: NOWHERE, value: found };
       node.hasFailed = true;
       return { node, height: NOWHERE, error: found };

@@ -53,3 +53,18 @@ export const problem = (status, label, more = {}) => ({
 export const record = (value, headers) => () => ({ json: { key: "k", value }, headers });
 export const proxy404 = () => ({ status: 404, text: '{"result":"no-such-key"}', headers: {} });
 export const hung = () => undefined;
+
+/** The headers of a node that names its commit. */
+export const atCommit = (commit, epoch = 1) => ({
+  "Creto-Level": "0",
+  "Creto-Commit": commit,
+  "Creto-Epoch": epoch,
+});
+
+/** Only the answers decide then whom a client asks: no node is late, even on a busy machine. */
+export function stopLongTimers(context) {
+  const start = setTimeout;
+  context.mock.method(globalThis, "setTimeout", (action, ms, ...words) =>
+    ms >= 1000 ? start(() => {}, ms).unref() : start(action, ms, ...words),
+  );
+}

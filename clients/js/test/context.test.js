@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Network files and stored contexts (docs/reference/contexts.md).
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { test } from "node:test";
+import { Client } from "creto";
+import { PARTS } from "../dist/client.js";
+import { atCommit, proxy404, record, startNode } from "./mock.js";
+
+const path = new URL("../../../tests/vectors/contexts.json", import.meta.url);
+const { file, bad, weights } = JSON.parse(readFileSync(path, "utf8"));
+const value = (text, epoch) => record(text, atCommit(5, epoch));
+
+/** A network file with a node for each answer. All of them know no change of the validators. */
+async function startNetwork(t, answers, stakes = [1, 1, 1, 1]) {
+  const serve = (answer) => (request) =>
+    request.path === "/v1/committees" ? { json: { changes: [], through: 1 } } : answer(request);
+  const mocks = await Promise.all(answers.map((answer) => startNode(t, serve(answer))));
+  const copy = structuredClone(file);
+  const [committee] = copy.trust.committees;
+  for (const [i, signer] of Object.keys(committee.stakes).entries())
+    committee.stakes[signer] = stakes[i];
+  copy.nodes = mocks.map(({ url }, i) => ({ name: file.nodes[i].name, url }));
+  return JSON.stringify(copy);
+}
+
+test("a damaged file names its member", () => {
+  for (const { path, value, member } of bad) {
+    const copy = structuredClone(file);
+    path.slice(0, -1).reduce((at, step) => at[step], copy)[path.at(-1)] = value;
+    assert.throws(
+      () => new Client({ context: JSON.stringify(copy) }),
+      (error) => error instanceof TypeError && error.message.includes(`"${member}"`),
+      member,
+    );
+  }
+  const repeated = JSON.stringify(file).replace("{", '{"nodes":[],');
+  assert.throws(() => new Client({ context: repeated }), /"nodes" is repeated/);
+});
+
+test("a file works as editors and mail pass it on", () => {
+  const text = `\ufeff${JSON.stringify(file, null, "\u00a0").replaceAll("\n", "\r\n")}`;
+  for (const context of [text, Buffer.from(text), Buffer.from(text, "utf16le")])
+    assert.deepEqual(new Client({ context }).trust, file.trust);
+});
+
+test("nodes have the shared weights", () => {
+  for (const { name, nodes = file.nodes, later, ...expected } of weights) {
+    const trust = { ...file.trust, committees: [...file.trust.committees, ...later] };
+    const client = new Client({ context: JSON.stringify({ ...file, nodes }), trust });
+    const { all, needed, stakes } = PARTS.get(client).nodes;
+    const weights = all.map(({ weight }) => Number(weight));
+    assert.deepEqual({ weights, needed: Number(needed), narrow: !!stakes.narrow }, expected, name);
+  }
+});
+
+test("stakes count, and too few answers are a failure", async (t) => {
+  const get = async (...words) =>
+    new Client({ context: await startNetwork(t, ...words), onWarning() {} }).get("k");
+  const [lie, truth] = [value("lie"), value("true")];
+  assert.equal((await get([lie, lie, truth, truth], [1, 1, 3, 3])).value, "true");
+  await assert.rejects(get([truth, proxy404, proxy404, proxy404]), /too few validators/);
+  const recovered = value("later", 1_000_000_001);
+  assert.equal((await get([recovered, truth, truth])).value, "true");
+  await assert.rejects(get([recovered, recovered, truth]), /creto context update --trusted/);
+});
+
+test("a stored context has an own node and names", async (t) => {
+  process.env.XDG_DATA_HOME = mkdtempSync(`${tmpdir()}/creto-js-`);
+  t.after(() => rmSync(process.env.XDG_DATA_HOME, { recursive: true }));
+  const [folder, shop] = [`${process.env.XDG_DATA_HOME}/creto/contexts/trade`, "77".repeat(32)];
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(
+    `${folder}/network.json`,
+    await startNetwork(t, [value("x"), value("x"), value("own")]),
+  );
+  writeFileSync(`${folder}/local.json`, JSON.stringify({ own: "c", names: { shop } }));
+  writeFileSync(`${folder}/trust.json`, JSON.stringify({ ...file.trust, epoch: 77 }));
+  const client = new Client({ context: "trade", onWarning: assert.fail });
+  assert.equal((await client.get("k")).value, "own");
+  assert.deepEqual(
+    [client.idOf("shop"), client.nameOf(shop), client.trust.epoch],
+    [shop, "shop", 77],
+  );
+  assert.throws(() => client.idOf("constructor"), RangeError);
+  assert.equal((await new Client({ context: `${folder}/network.json` }).get("k")).value, "x");
+  assert.throws(() => new Client({ context: "other" }), /no context "other"/);
+  writeFileSync(`${folder}/local.json`, '{"own":"z"}');
+  assert.throws(() => new Client({ context: "trade" }), /local.json: "own"/);
+});

@@ -15,7 +15,9 @@ const value = (text, epoch) => record(text, atCommit(5, epoch));
 /** A network file with a node for each answer. All of them know no change of the validators. */
 async function startNetwork(t, answers, stakes = [1, 1, 1, 1]) {
   const serve = (answer) => (request) =>
-    request.path === "/v1/committees" ? { json: { changes: [], through: 1 } } : answer(request);
+    request.path === "/v1/committees"
+      ? { json: { changes: [], through: 1 }, headers: {} }
+      : answer(request);
   const mocks = await Promise.all(answers.map((answer) => startNode(t, serve(answer))));
   const copy = structuredClone(file);
   const [committee] = copy.trust.committees;

@@ -60,7 +60,7 @@ test("a removed validator loses its weight", async () => {
   const places = { node2: urls[2], node3: urls[3] };
   const running = open(places);
   assert.ok(await running.get("js/licence"));
-  await creto("validator", "remove", "node3", "--yes");
+  await creto("validator", "remove", "node3");
   const readOn = async () => {
     while (await running.get("js/licence")) await pause(200);
   };

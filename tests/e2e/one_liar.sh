@@ -68,6 +68,11 @@ lie 'transactions\?' '.results[0].position = 99'
 check 'a receipt decides the outcome' contains "$(alone put k v --trust trust.json --receipt k.r)" pos=0
 works alone put k v --id "$(printf %032d 1)"
 check 'also a stored one' contains "$(alone put k v --id "$(printf %032d 1)" --trust trust.json 2>&1)" pos=0
+works creto key new other.key
+works creto account register --key other.key
+group=$(creto group new --threshold 2 --member client.key --member other.key --json | jq -r .group)
+lie proposals/ '. + {state: "executed", commit_index: 1, position: 0}'
+check 'and whether a proposal is executed' fails_with 5 'no node says' alone put g v --as "$group" --trust trust.json
 touch swallow
 lie 'transactions\?' '.results[0] |= {id, state: "final", result: "ok", commit_index: 1, position: 0}'
 check 'an invented outcome has none' fails_with 5 'no receipt' alone put lost 1 --trust trust.json

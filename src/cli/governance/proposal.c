@@ -92,7 +92,7 @@ static int print_proposal(const json_t *proposal)
                cr_network_commit(approval, "commit_index").text);
     }
     struct cr_read results;
-    const bool is_known = cr_proposing_read_results(proposal, &results);
+    const bool is_known = cr_proposing_read_results(proposal, NULL, &results);
     cr_cli_print_operations(proposal, results.json);
     cr_read_free(&results);
     return is_known ? CR_EXIT_OK : cr_cli_unknown("what its operations have done", &results);

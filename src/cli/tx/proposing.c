@@ -351,18 +351,23 @@ static json_t *fetch_proposal(const struct cr_tx *tx, const struct cr_hash *id)
     return found == CR_FOUND ? proposal : bare_proposal(id, found == CR_ABSENT ? "gone" : NULL);
 }
 
-bool cr_proposing_read_results(const json_t *proposal, struct cr_read *out)
+bool cr_proposing_read_results(const json_t *proposal, const struct cr_trust *trust,
+                               struct cr_read *out)
 {
+    char path[PATH_BYTES];
     const struct cr_hash id = id_of(proposal, "id");
     const json_t *operations = json_object_get(proposal, "operations");
     const bool is_independent = strcmp(cr_client_text(proposal, "mode"), "independent") == 0;
     *out = (struct cr_read){0};
     if (strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
-        (!is_independent && !cr_cli_runs_code(operations)))
+        (trust == NULL && !is_independent && !cr_cli_runs_code(operations)))
         return true;
-    if (read_by_id("transactions", &id, out) != CR_FOUND) return false;
-    if (!is_independent ||
-        json_array_size(json_object_get(out->json, "operations")) == json_array_size(operations))
+    if (cr_read(cr_network_client(), CR_GET(path_of("transactions", &id, path), .trust = trust),
+                out) != CR_FOUND)
+        return false;
+    const size_t count = json_array_size(json_object_get(out->json, "operations"));
+    if (cr_delivery_judge(200, out->json) == CR_DELIVERY_FINAL &&
+        (!is_independent || count == json_array_size(operations)))
         return true;
     cr_read_free(out);
     out->err =
@@ -385,7 +390,7 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
         if (cr_hash_is_zero(&approved) ||
             strcmp(cr_client_text(proposal, "state"), "executed") != 0)
             break;
-        const bool is_known = cr_proposing_read_results(proposal, &results);
+        const bool is_known = cr_proposing_read_results(proposal, NULL, &results);
         const bool has_failed = cr_client_count_failed(results.json) > 0;
         cr_read_free(&results);
         if (has_failed) break; /* independent operations can fail in an executed proposal */

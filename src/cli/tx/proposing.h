@@ -40,8 +40,10 @@ struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step
 json_t *cr_proposing_follow(const struct cr_tx *tx);
 /* Of an executed proposal with independent operations, which may have failed, or with a trace: its
  * status as a transaction. Other proposals need none, and out->json is NULL. False: no node says
- * it. The caller releases *out. */
-CR_MUST_CHECK bool cr_proposing_read_results(const json_t *proposal, struct cr_read *out);
+ * it. The caller releases *out.
+ * With `trust`, a receipt must prove each execution. */
+CR_MUST_CHECK bool cr_proposing_read_results(const json_t *proposal, const struct cr_trust *trust,
+                                             struct cr_read *out);
 /* Whether it is open although it has enough approvals, because it has met `over-fuel`. Then the
  * next approval executes it, also one of a member that has approved it before. */
 bool cr_proposing_waits_for_fuel(const json_t *proposal);

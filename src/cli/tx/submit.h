@@ -55,6 +55,12 @@ static inline bool cr_submit_is_exact(const struct cr_submit *s)
     return s->client_id != NULL && s->valid_until > 0;
 }
 
+/* With which the outcome must be proven, or NULL. */
+static inline const struct cr_trust *cr_submit_trust(const struct cr_submit *s)
+{
+    return s->receipt.trust.chain != NULL ? &s->receipt.trust : NULL;
+}
+
 static inline uint64_t cr_submit_deadline_us(const struct cr_submit *s)
 {
     return s->begin_us + s->timeout_s * UINT64_C(1000000);

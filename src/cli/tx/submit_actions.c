@@ -144,7 +144,8 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
                                .is_strict = s->is_strict,
                                .kept = s->pending.fd >= 0,
                                .may_differ = depends_on_state(s) && !cr_submit_is_exact(s),
-                               .nodes = &s->nodes});
+                               .nodes = &s->nodes,
+                               .trust = cr_submit_trust(s)});
     if (outcome.is_executed && !is_new && s->pay.verdict == CR_PAY_AS_ANSWERED)
         outcome.resumed = tx;
     outcome.is_executed &= is_new;
@@ -200,7 +201,7 @@ static void prove_stored(struct cr_submit *s)
 static int report_verdict(struct cr_submit *s)
 {
     cr_pending_apply_verdict(&s->pending, s->pay.verdict, &s->end);
-    if (s->pay.verdict == CR_PAY_AS_STORED && s->receipt.trust.chain != NULL) prove_stored(s);
+    if (s->pay.verdict == CR_PAY_AS_STORED && cr_submit_trust(s) != NULL) prove_stored(s);
     const int code = print_outcome(s, &s->tx, &s->end);
     if (s->pay.verdict == CR_PAY_PAID_EARLIER) return fail_paid_earlier(&s->tx);
     if (cr_submit_is_unfinished(code, &s->end))

@@ -21,7 +21,7 @@ static void deliver(struct cr_submit *s, const struct cr_tx *tx, const uint8_t *
     const struct cr_parcel parcel = cr_parcel_of(tx, bytes, tx->bytes_count);
     order.parcels = &parcel;
     order.count = 1;
-    if (s->receipt.trust.chain != NULL) order.trust = &s->receipt.trust;
+    order.trust = cr_submit_trust(s);
     order.deadline_us = cr_max(cr_submit_deadline_us(s), cr_now_us() + SEND_MIN_US);
     cr_progress("waiting for the outcome of the transaction");
     cr_deliver(s->urls.client, &order, end);

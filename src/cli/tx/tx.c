@@ -204,6 +204,8 @@ static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *roo
     }
     if (!may_fail_in_part(&s->sender.file))
         cr_options_warn_unused("strict", "without independent operations");
+    if (!needs_receipt(s) && own->amend == NULL)
+        cr_options_warn_unused("trust", "unless the command waits until its outcome is final");
     int code = load_key(s);
     if (code == CR_EXIT_OK) code = set_client_id(s);
     if (code == CR_EXIT_OK && own->complete != NULL)

@@ -130,13 +130,14 @@ static const char *state_of(const struct cr_delivery_end *end)
 
 /* Copies a member that `holder` does not have from the status of a transaction. If no node says it,
  * it stays missing, which the caller reports. */
-static const json_t *complete_member(json_t *holder, const char *id, const char *name)
+static const json_t *complete_member(const struct cr_tx_report *r, json_t *holder, const char *id,
+                                     const char *name)
 {
     char path[32 + 2 * CR_HASH_BYTES];
     struct cr_read status;
     if (json_is_array(json_object_get(holder, name))) return json_object_get(holder, name);
     (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);
-    if (cr_read(cr_network_client(), CR_GET(path), &status) == CR_FOUND)
+    if (cr_read(cr_network_client(), CR_GET(path, .trust = r->trust), &status) == CR_FOUND)
         json_object_set(holder, name, json_object_get(status.json, name));
     cr_read_free(&status);
     return json_object_get(holder, name);
@@ -160,11 +161,12 @@ static struct runs find_runs(const struct cr_tx_report *r, const char *id, json_
     struct runs runs = {0};
     if (r->tx->has_trace && (is_final || r->end->delivery == CR_DELIVERY_REJECTED)) {
         operations = cr_json_operations(r->tx);
-        runs.trace = complete_member(r->end->item, id, "trace");
+        runs.trace = complete_member(r, r->end->item, id, "trace");
     } else if (strcmp(state, "executed") == 0 &&
                cr_cli_runs_code(json_object_get(proposal, "operations"))) {
         operations = json_incref(json_object_get(proposal, "operations"));
-        runs.trace = complete_member(proposal, cr_client_text(proposal, "id"), "trace");
+        json_object_del(proposal, "trace"); /* no honest node sends one */
+        runs.trace = complete_member(r, proposal, cr_client_text(proposal, "id"), "trace");
     }
     runs.description = cr_cli_describe_runs(operations, runs.trace);
     runs.is_missing = is_final && operations != NULL && !json_is_array(runs.trace);
@@ -300,7 +302,7 @@ static void add_operations(const struct cr_tx_report *r, const char *id)
         r->end->delivery == CR_DELIVERY_FINAL && (r->tx->flags & CR_TX_INDEPENDENT) != 0;
     const bool has_failed = r->end->delivery == CR_DELIVERY_REJECTED && r->tx->ops_count > 1;
     if (!may_have_failed && !has_failed) return;
-    if (complete_member(r->end->item, id, "operations") == NULL && has_failed)
+    if (complete_member(r, r->end->item, id, "operations") == NULL && has_failed)
         cr_network_warn("no node says which operation has failed");
 }
 
@@ -372,7 +374,7 @@ int cr_tx_report(const struct cr_tx_report *r)
     json_t *proposal = json_object_get(effect, "proposal");
     const struct runs runs = find_runs(r, id, proposal);
     struct cr_read results;
-    const bool has_results = cr_proposing_read_results(proposal, &results);
+    const bool has_results = cr_proposing_read_results(proposal, r->trust, &results);
     const bool is_executed =
         r->end->delivery == CR_DELIVERY_FINAL &&
         (proposal == NULL || strcmp(cr_client_text(proposal, "state"), "executed") == 0);

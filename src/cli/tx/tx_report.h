@@ -40,6 +40,7 @@ struct cr_tx_report {
     bool kept;                    /* it is in a file: the same command continues with it */
     bool may_differ;              /* signed again with the same id, it may be another one */
     const struct cr_nodes *nodes; /* as the user has named them */
+    const struct cr_trust *trust; /* proves what a proposal has done; may be NULL */
 };
 /* Returns the exit code. */
 int cr_tx_report(const struct cr_tx_report *report);

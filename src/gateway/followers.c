@@ -179,8 +179,8 @@ static void on_news_turn(void *context)
     cr_follow_again(all->news, NEWS_WAIT_S);
 }
 
-/* If it has failed, is unconfirmed or has fallen behind, all followers ask, and the first one that waits again begins a
- * new watch. */
+/* If it has failed, is unconfirmed or has fallen behind, all followers ask, and the first one that
+ * waits again begins a new watch. */
 void cr_followers_take_news(struct cr_followers *all)
 {
     struct cr_loop *loop = &all->client->pool.loop;

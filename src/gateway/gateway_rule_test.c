@@ -70,10 +70,10 @@ static const char *list_with_key(void)
     char client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
     const struct cr_hash name = cr_hash_of("used", 4);
     cr_hex_encode(name.bytes, CR_TX_CLIENT_ID_BYTES, client_id);
-    (void)snprintf(
-        list, sizeof list,
-        "{\"transactions\":[{%s,\"id\":%s,\"terms\":{\"client_id\":\"%s\",\"valid_until_commit\":99}}]}",
-        PLACE(2), SOME_HASH, client_id);
+    (void)snprintf(list, sizeof list,
+                   "{\"transactions\":[{%s,\"id\":%s,\"terms\":{"
+                   "\"client_id\":\"%s\",\"valid_until_commit\":99}}]}",
+                   PLACE(2), SOME_HASH, client_id);
     return list;
 }
 

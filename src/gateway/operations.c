@@ -59,9 +59,9 @@ bool cr_signing_read_operations(struct cr_forward *forward)
     is_valid = is_valid && cr_signing_add_operations(signer, s, NULL, &builder, &failure);
     struct cr_tx_builder longer = builder;
     if (is_valid && signer->once && !cr_signing_add_record(s, signer->once, &longer)) {
-        is_valid = cr_json_refuse(
-            failure.text,
-            "this gateway has --once, so it needs the mode atomic, and room for two more operations");
+        is_valid =
+            cr_json_refuse(failure.text, "this gateway has --once, so it needs the mode atomic, "
+                                         "and room for two more operations");
     }
     if (is_valid && (cr_tx_end(&builder, &s->request) != CR_OK ||
                      cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK))

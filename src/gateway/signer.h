@@ -45,7 +45,8 @@ struct cr_signing {
 };
 
 /* ---- signer.c ---- */
-/* The first request makes the journal that of its account and chain. Returns the failure, or NULL. */
+/* The first request makes the journal that of its account and chain. Returns the failure, or
+ * NULL. */
 const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
                                     const struct cr_hash *genesis_id);
 
@@ -66,7 +67,8 @@ bool cr_signing_add_operations(const struct cr_gateway_signer *signer, const str
 /* NULL: out of memory. */
 json_t *cr_signing_new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
                              json_t *fuel);
-/* The entry for which the request gives the transaction of a finding. CR_ERR_MISMATCH: that has other operations. CR_ERR_FULL: out of memory. */
+/* The entry for which the request gives the transaction of a finding. CR_ERR_MISMATCH: that has
+ * other operations. CR_ERR_FULL: out of memory. */
 CR_MUST_CHECK enum cr_err cr_signing_entry_of(struct cr_gateway_signer *signer,
                                               const struct cr_signing *s, const json_t *finding,
                                               json_t **out);

@@ -164,9 +164,9 @@ static void judge_record(struct cr_forward *forward, const json_t *version)
     const char *id = cr_client_text(version, "transaction");
     if (!id[0] || json_object_get(version, "given") ||
         !cr_journal_has_hash(version, "owner", &forward->gateway->signer->account)) {
-        answer_open(
-            forward, "key-taken",
-            "the record of --once was written, but its history does not show that this account has done so");
+        answer_open(forward, "key-taken",
+                    "the record of --once was written, but its history "
+                    "does not show that this account has done so");
     } else if (!s->is_lookup && !cr_journal_has_hash(version, "value", &s->request)) {
         refuse_reused_key(forward);
     } else {

@@ -1,37 +1,64 @@
 # SPDX-License-Identifier: Apache-2.0
 """The client for asyncio."""
+import asyncio
 import builtins
 import os
 import ssl
-from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from collections import deque
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from typing import Any, Literal, Self
 
 from ._bytes import Text
+from ._context import Context, Place
 from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
 from ._core import Core
 from ._events import Follower
-from ._http import Stop
+from ._http import Stop, T
 from ._key import Signer
 from ._nodes import Node
 from ._operations import Operation
 from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
+from ._transport import AsyncioTransport
 from ._trust import Trust
 
 
-async def items_of(pages: Pages) -> AsyncIterator[Any]:
-    while not pages.has_ended:
-        for item in await pages.fetch():
-            yield item
+class Items(AsyncIterator[T]):
+    """Unlike a generator, it goes on after a cancellation, such as that of a timeout. `fetch` gives None at the end."""
+
+    def __init__(self, fetch: Callable[[], Awaitable[list[T] | None]], is_stopped: Callable[[], bool] = bool) -> None:
+        self._fetch, self._is_stopped, self._has_ended = fetch, is_stopped, False
+        self._waiting: deque[T] = deque()
+        self._fetching = asyncio.Lock()
+
+    async def __anext__(self) -> T:
+        async with self._fetching:
+            while not self._has_ended and not self._is_stopped():
+                if self._waiting:
+                    return self._waiting.popleft()
+                try:
+                    items = await self._fetch()
+                except Exception:
+                    self._has_ended = True  # to go on could skip items
+                    raise
+                self._has_ended |= items is None
+                self._waiting += items or []
+        raise StopAsyncIteration
+
+    async def aclose(self) -> None:
+        self._has_ended = True
 
 
-async def events_of(follower: Follower) -> AsyncIterator[Event]:
-    while not follower.has_ended:
-        for event in await follower.fetch():
-            if follower.has_ended:
-                return
-            yield event
+def items_of(pages: Pages) -> AsyncIterator[Any]:
+    async def fetch() -> list[Any] | None:
+        return None if pages.has_ended else await pages.fetch()
+
+    return Items(fetch)
+
+
+def events_of(follower: Follower) -> AsyncIterator[Event]:
+    return Items(follower.fetch, lambda: follower.has_ended)
 
 
 class AsyncClient:
@@ -40,24 +67,27 @@ class AsyncClient:
     A `submit` that is cancelled has an open outcome: submit the same bytes again.
     """
 
-    def __init__(self, nodes: Node | str | Sequence[Node | str], *, genesis_id: str = "",
+    def __init__(self, nodes: Node | str | Sequence[Node | str] = (), *, genesis_id: str = "",
                  trust: Trust | bytes | str | None = None, agree: int = 1, timeout: float = 30,
                  tls: ssl.SSLContext | None = None, on_trust: Callable[[str], object] | None = None,
-                 token_file: str | os.PathLike[str] | None = None) -> None:
-        from ._transport import AsyncioTransport  # offline use needs no HTTP library
-
-        self._transport = AsyncioTransport(tls or ssl.create_default_context())
-        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file)
+                 token_file: str | os.PathLike[str] | None = None, context: Context | Place | None = None) -> None:
+        self._transport = AsyncioTransport(tls)
+        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file, context)
 
     async def aclose(self) -> None:
         """See Client.close."""
-        await self._transport.aclose()
+        self._transport.close()
 
     async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *exception: object) -> None:
         await self.aclose()
+
+    @property
+    def names(self) -> dict[str, str]:
+        """See Client.names."""
+        return dict(self._core.names)
 
     @property
     def trust(self) -> Trust | None:
@@ -185,7 +215,7 @@ class AsyncClient:
 
     async def balance_receipt(self, account: str) -> bytes:
         """See Client.balance_receipt."""
-        return await self._core.receipts.of_balance(account)
+        return await self._core.receipts.of_balance(self._core.id_of(account))
 
     async def events(self, *, after: str | None = None, prefix: str | Sequence[str] | None = None,
                      account: str | Sequence[str] | None = None, type: str | Sequence[str] | None = None,

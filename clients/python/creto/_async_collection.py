@@ -3,7 +3,7 @@
 import builtins
 from collections.abc import AsyncIterator
 
-from ._async_client import AsyncClient
+from ._async_client import AsyncClient, Items
 from ._bytes import Text, demand
 from ._key import Signer
 from ._operations import Operation
@@ -15,9 +15,11 @@ from ._seal_heads import OnHead
 from ._seal_values import SealedValue, Values
 
 
-async def values_of(values: Values) -> AsyncIterator[SealedValue]:
-    while value := await values.fetch():
-        yield value
+def values_of(values: Values) -> AsyncIterator[SealedValue]:
+    async def fetch() -> list[SealedValue] | None:
+        return [value] if (value := await values.fetch()) else None
+
+    return Items(fetch)
 
 
 class AsyncCollection:

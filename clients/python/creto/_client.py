@@ -7,6 +7,7 @@ from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 from typing import Any, Literal, Self, TypeVar, cast
 
 from ._bytes import Text
+from ._context import Context, Place
 from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
 from ._core import Core
 from ._events import Follower
@@ -17,6 +18,7 @@ from ._operations import Operation
 from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
+from ._transport import Transport
 from ._trust import Trust
 
 T = TypeVar("T")
@@ -47,28 +49,28 @@ def events_of(follower: Follower) -> Iterator[Event]:
 class Client:
     """A client that keeps its connections. Threads may share one, and a forked child may go on using it.
 
+    context: the name of a stored context, or the path or the contents of a network file. It takes the place of
+        `nodes`, `genesis_id`, `trust` and `agree`. An answer then needs more than a third of the stake.
     nodes: their URLs, which may have a path; or a Node with its token.
-    genesis_id: nodes of another chain are passed over. Default: that of `trust`; else the one that two of
-        three or more nodes name; else that of the first node.
+    genesis_id: nodes of another chain are passed over. Default: that of `trust`; else the one that enough nodes name.
     trust: a trust file. With it, a node that sends a false receipt is passed over.
     agree: how many nodes must give the same answer: one more than may lie. It needs 2 * agree - 1 nodes.
+        Answers that differ then fail. Default: more than a third of the nodes, or else a warning.
     timeout: seconds for an outcome or a receipt.
     tls: for an own authority or a client certificate.
     on_trust: gets the text of the trust file when the client has updated it. Store it for verify_receipt.
     token_file: has lines "URL TOKEN", for nodes without a token. It is read again when it changes.
 
-    Raises ValueError for a wrong argument or HTTPS_PROXY, and OSError if token_file cannot be read.
+    Raises ValueError for a wrong argument or HTTPS_PROXY, and OSError if a file cannot be read.
     A result that may be old or is not confirmed comes with a NodeWarning.
     """
 
-    def __init__(self, nodes: Node | str | Sequence[Node | str], *, genesis_id: str = "",
+    def __init__(self, nodes: Node | str | Sequence[Node | str] = (), *, genesis_id: str = "",
                  trust: Trust | bytes | str | None = None, agree: int = 1, timeout: float = 30,
                  tls: ssl.SSLContext | None = None, on_trust: Callable[[str], object] | None = None,
-                 token_file: str | os.PathLike[str] | None = None) -> None:
-        from ._transport import BlockingTransport  # offline use needs no HTTP library
-
-        self._transport = BlockingTransport(tls or ssl.create_default_context())
-        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file)
+                 token_file: str | os.PathLike[str] | None = None, context: Context | Place | None = None) -> None:
+        self._transport = Transport(tls)
+        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file, context)
 
     def close(self) -> None:
         """Closes the kept connections. A later call opens new ones."""
@@ -79,6 +81,11 @@ class Client:
 
     def __exit__(self, *exception: object) -> None:
         self.close()
+
+    @property
+    def names(self) -> dict[str, str]:
+        """The ids of the user's own names in the context. Calls and operations take a name in place of an id."""
+        return dict(self._core.names)
 
     @property
     def trust(self) -> Trust | None:
@@ -156,7 +163,7 @@ class Client:
     def read(self, path: str) -> Any:
         """Returns the JSON of any GET route, such as "/v1/validators".
 
-        `agree` applies to records, accounts, contracts, outcomes and proposals. Raises NodeError, and
+        What a node says about itself, and proofs, are the word of one node. Raises NodeError, and
         ValueError if `path` is not percent-encoded.
         """
         return run(self._core.read(path))
@@ -306,20 +313,20 @@ class Client:
         return run(self._core.receipts.of_transaction(transaction))
 
     def record_receipt(self, key: Text | bytes) -> bytes:
-        """Returns a receipt that proves the record `key`, or that there is none. Check its time: a node
-        can send an old one. Raises like `receipt`."""
+        """Returns a receipt that proves the record `key`, or that there is none. It is as current as
+        the result of `get`. Raises like `receipt`."""
         return run(self._core.receipts.of_record(key))
 
     def balance_receipt(self, account: str) -> bytes:
         """Returns a receipt that proves the balance of `account`. verify_receipt takes it if the account
         is expected. Raises like `receipt`."""
-        return run(self._core.receipts.of_balance(account))
+        return run(self._core.receipts.of_balance(self._core.id_of(account)))
 
     def events(self, *, after: str | None = None, prefix: str | Sequence[str] | None = None,
                account: str | Sequence[str] | None = None, type: str | Sequence[str] | None = None,
                result: Literal["ok", "all"] = "ok", stop: Stop | None = None,
                event: str | Sequence[str] | None = None) -> Iterator[Event]:
-        """Returns an iterator that yields each event once and in order, when two nodes report it.
+        """Returns an iterator that yields each event once and in order, when enough nodes report it.
 
         after: an earlier event_id; "0.0" replays all. By default, events begin at this call.
         prefix, account, type: one value, or several of which any counts.

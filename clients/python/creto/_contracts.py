@@ -2,10 +2,11 @@
 """Turns a deploy, call or upgrade into operations by a dry run, and their outcome into a result
 (docs/reference/client-rules.md, Contracts)."""
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from ._bytes import Text, demand, digest
-from ._nodes import Nodes, canonical
+from ._likeness import CONTRARY, PART, SAME
+from ._nodes import Nodes
 from ._operations import FUEL_MAX, Operation, changes_contract, effect_of_run, runs_code
 from ._results import DryRun, Execution, Outcome, TraceStep
 from ._transaction import Transaction
@@ -69,15 +70,15 @@ def fuel_for(step: TraceStep) -> int:
 class TrialForSigning(DryTrial):
     """Outputs may depend on the time, so nodes need only agree on what is signed."""
 
-    def needed_for(self, answer: Any) -> int:
-        return self._nodes.agree if answer["result"] == "ok" else self._nodes.agree_on_failure
-
-    def essence_of(self, answer: Any) -> str:
-        """Amounts of fuel with the same highest bit differ by less than the margin, so each of them is enough."""
-        if answer["result"] != "ok":
-            return super().essence_of(answer) if self._nodes.agree > 1 else str(answer["result"])
-        step = answer["trace"][0]
-        return canonical([[start["code"] for start in step["actions"][:1]], fuel_for(step).bit_length()])
+    def compare(self, a: Any, b: Any) -> int:
+        """An amount of fuel is enough for a run that has needed less than twice as much."""
+        if a["result"] != "ok" or b["result"] != "ok":
+            return max(super().compare(a, b), PART) if a["result"] == b["result"] else CONTRARY
+        ours, theirs = a["trace"][0], b["trace"][0]
+        if [start["code"] for start in ours["actions"][:1]] != [start["code"] for start in theirs["actions"][:1]]:
+            return CONTRARY
+        ratio = fuel_for(theirs) / fuel_for(ours)
+        return SAME if ratio == 1 else PART if 1 < ratio < 2 else CONTRARY
 
 
 async def prepare(nodes: Nodes, intent: Intent, sending: Sending,
@@ -89,7 +90,7 @@ async def prepare(nodes: Nodes, intent: Intent, sending: Sending,
 
     async def run_dry() -> DryRun:
         fuel = FUEL_MAX if sending.fuel is None else sending.fuel
-        return await TrialForSigning(nodes, encode([*before, {**operation, "fuel": fuel}])).fetch()
+        return cast(DryRun, await TrialForSigning(nodes, encode([*before, {**operation, "fuel": fuel}])).run())
 
     run = await run_dry()
     if run["result"] == "no-such-code" and intent.module is not None:

@@ -3,14 +3,17 @@
 import inspect
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Any, cast
 
 from ._bytes import Text, demand, digest, encode_id, to_bytes
+from ._context import Context, Place
 from ._contracts import Intent, Sending, execution_of, find_run, prepare
-from ._delivery import add_operations, add_trace, deliver, outcome_of
-from ._errors import NodeError, most_telling, warn
+from ._delivery import Parcel, deliver, outcome_of
+from ._errors import NodeError, warn
 from ._events import Follower, query_of
-from ._http import Stop, Transport
+from ._http import Stop
+from ._keeper import Keeper
 from ._key import Signer
 from ._nodes import Node, Nodes
 from ._operations import Operation
@@ -20,14 +23,17 @@ from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, Q
 from ._seal_guard import SealError, SealGuard, readers_of_heads
 from ._steps import read_trace
 from ._subject import path_of_key, percent, with_query
+from ._terms import TTL_MAX, Terms, confirm_chain
 from ._tokens import TokenFile
 from ._transaction import Transaction, build_signed_part, decode_signed_part
-from ._trials import DryTrial, Query, add_fuel
+from ._transport import Transport
+from ._trials import DryTrial, add_fuel, query
 from ._trust import Trust
 
-TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
 PROPOSAL_TTL_UNLIMITED = 1 << 40
 CHECKED_MAX = 1024  # proposals for one approval
+PROVEN_BY_ID = dict.fromkeys(("transaction", "group", "operations", "valid_until_commit", "mode"))
+NAMED = "to", "account", "contract", "owner", "group"  # members of an operation that take one of the user's names
 
 
 def take_proven_contents(proposal: dict[str, Any]) -> None:
@@ -39,6 +45,7 @@ def take_proven_contents(proposal: dict[str, Any]) -> None:
         proposal.update(group=contents.account, operations=contents.operations,
                         valid_until_commit=contents.valid_until_commit,
                         mode="independent" if contents.independent else "atomic")
+    demand("operations" in proposal, "it does not show what is proposed")
 
 
 def all_operations(operations: Sequence[Operation], makers: set[str]) -> Iterator[tuple[Operation, set[str]]]:
@@ -56,62 +63,51 @@ def approved_by(operations: Sequence[Operation]) -> list[str]:
             if op["op"] == "approve" and not op.get("withdraw")]
 
 
-class ProposedHeads(Reading):
-    """The proposer of a head knows its secret, so it must be a reader (docs/spec/sealed.md, rule 5). The id does not
-    prove the proposer, so one node's word is not enough for that."""
+class ProposalReading(Reading):
+    """What the id proves needs no confirmation. Version 0.3.0 does not send the bytes for that."""
 
     def __init__(self, nodes: Nodes, proposal_id: str) -> None:
-        super().__init__(nodes, "/v1/proposals/" + encode_id(proposal_id).hex(), check=self._add_verdict,
-                         agree=nodes.agree_on_failure)
+        super().__init__(nodes, "/v1/proposals/" + encode_id(proposal_id).hex(), check=take_proven_contents,
+                         is_weak=lambda answer: "transaction" not in answer)
 
-    @staticmethod
-    def _add_verdict(proposal: dict[str, Any]) -> None:
-        take_proven_contents(proposal)
-        first = {proposal.get("proposer", ""), proposal.get("group", "")}
-        verdicts = [bool(readers & makers) for op, makers in all_operations(proposal["operations"], first)
-                    for readers in readers_of_heads([op])]
-        proposal["is_proven"] = "transaction" in proposal and not verdicts
-        proposal["is_allowed"] = all(verdicts)
-        proposal["approved"] = approved_by(proposal["operations"])
-
-    def needed_for(self, answer: Any) -> int:
-        return 1 if answer["is_proven"] else self._agree
-
-    def essence_of(self, answer: Any) -> str:
-        return str((answer["is_allowed"], answer["approved"]))
+    def compare(self, a: Any, b: Any) -> int:
+        proven = PROVEN_BY_ID if "transaction" in a or "transaction" in b else {}
+        return super().compare(a | proven, b | proven)
 
 
 async def check_proposed_heads(nodes: Nodes, ids: list[str]) -> None:
-    """Checks these proposals, and all that they approve through nested groups."""
+    """Checks these proposals, and all that they approve through nested groups. The proposer of a head knows its
+    secret, so it must be a reader (docs/spec/sealed.md, rule 5)."""
     waiting, seen = set(ids), set(ids)
     while waiting:
-        proposal = await ProposedHeads(nodes, waiting.pop()).run()
-        if not proposal["is_allowed"]:
+        proposal = await ProposalReading(nodes, waiting.pop()).run()
+        first = {proposal.get("proposer", ""), proposal.get("group", "")}
+        if not all(readers & makers for op, makers in all_operations(proposal["operations"], first)
+                   for readers in readers_of_heads([op])):
             raise SealError("not-reader", f"the proposer of {proposal['id']} knows the secret of the new generation, "
                             "but is none of its readers")
-        waiting |= set(proposal["approved"]) - seen
+        waiting |= set(approved_by(proposal["operations"])) - seen
         seen |= waiting
         if len(seen) > CHECKED_MAX:
             raise SealError("too-many", "it approves too many proposals to check them")
 
 
-def usual_end_of(url: str, status: dict[str, Any]) -> int:
-    """The last commit for a transaction that is signed now."""
-    commit, most = status.get("commit_index"), status.get("tx_ttl_max", TTL_MAX)
-    if type(commit) is not int or type(most) is not int or not 0 <= commit < 1 << 62 or most <= 0:
-        raise NodeError(f"{url}: its status is malformed")
-    if not status.get("ready"):
-        raise NodeError(f"{url}: the node is not ready")
-    return commit + min(TTL_USUAL, most - most // 16)
-
-
 class Core:
     def __init__(self, transport: Transport, nodes: Node | str | Sequence[Node | str], genesis_id: str,
                  trust: Trust | bytes | str | None, agree: int, timeout: float,
-                 on_trust: Callable[[str], object] | None, token_file: str | os.PathLike[str] | None) -> None:
+                 on_trust: Callable[[str], object] | None, token_file: str | os.PathLike[str] | None,
+                 context: Context | Place | None) -> None:
         demand(not inspect.iscoroutinefunction(on_trust), "on_trust must be a plain function")
         nodes = [nodes] if isinstance(nodes, (Node, str)) else nodes
         trust = trust if trust is None or isinstance(trust, Trust) else Trust(trust)
+        context = context if context is None or isinstance(context, Context) else Context(context)
+        if context:
+            demand(not nodes and agree == 1, "a context takes the place of nodes and agree")
+            demand(genesis_id.lower() in ("", context.trust.genesis_id), "the context is of another chain")
+            context.take_trust(trust or context.trust)
+            nodes, trust = [node["url"] for node in context.nodes], context.trust
+            token_file = token_file or context.local.get("token_file")
+            transport.tls_by_url = context.make_tls(transport.tls is not None)
         genesis_id = genesis_id or (trust.genesis_id if trust else "")
         self._nodes = Nodes([Node(node) if isinstance(node, str) else node for node in nodes],
                             genesis_id and encode_id(genesis_id).hex(), agree, transport,
@@ -119,6 +115,18 @@ class Core:
         self._timeout = timeout
         self.receipts = Receipts(self._nodes, trust, on_trust, timeout)
         self.guard = SealGuard()
+        self.names: dict[str, str] = context.local.get("names", {}) if context else {}
+        if context and "own" not in context.local:
+            self._nodes.keep_current = Keeper(context, self._nodes, self.receipts).keep_current
+
+    def id_of(self, name: str) -> str:
+        return self.names.get(name, name)
+
+    def _with_ids(self, operations: Sequence[Operation]) -> Sequence[Operation]:
+        if not self.names:
+            return operations
+        return [{**op, **{member: self.id_of(op[member]) for member in NAMED if isinstance(op.get(member), str)}}
+                for op in operations]
 
     @property
     def nodes(self) -> Nodes:
@@ -130,39 +138,13 @@ class Core:
 
     # ---- signing ----
 
-    async def _find_terms(self) -> tuple[str, int]:
-        """The genesis id, and the latest valid_until that enough nodes allow. A liar who raised it could
-        submit the refused transaction later, when the caller has paid again."""
-        nodes = self._nodes
-        await nodes.confirm_chain()
-        terms: list[tuple[int, str]] = []
-        failures = []
-        needed, least = nodes.agree_on_failure, 0  # an earlier end loses half of the transaction's life
-        for peer in nodes.in_turn():
-            are_near = all(end >= least for end, _ in terms)
-            if len(terms) >= (needed if are_near else 2 * needed - 1):
-                break
-            if len(terms) >= nodes.agree and nodes.is_avoided(peer):
-                break
-            try:
-                status = (await nodes.ask_status(peer)).value()
-                terms.append((usual_end_of(peer.url, status), status["genesis_id"]))
-                least = max(least, (status["commit_index"] + terms[-1][0]) // 2)
-            except NodeError as error:
-                failures.append(error)
-        if len(terms) < nodes.agree:
-            raise most_telling(failures)
-        end, genesis_id = sorted(terms)[-min(needed, len(terms))]
-        if nodes.chain or len(nodes.all) < 3:  # else a second node has yet to confirm it
-            nodes.chain = genesis_id
-        return genesis_id, end
-
     async def genesis_id(self) -> str:
-        return self._nodes.chain if len(self._nodes.chain) == 64 else (await self._find_terms())[0]
+        return self._nodes.chain if len(self._nodes.chain) == 64 else (await Terms(self._nodes).find())[0]
 
     async def sign(self, key: Signer, operations: Sequence[Operation], valid_until: int | None = None,
                    account: str | None = None, client_id: str | None = None, independent: bool = False,
                    once: Text | bytes | None = None) -> Transaction:
+        operations, account = self._with_ids(operations), account and self.id_of(account)
         self.guard.check(operations, once)
         if valid_until is not None:
             genesis_id = await self.genesis_id()
@@ -170,17 +152,18 @@ class Core:
             if client_id is not None and once is None:
                 warn("client_id without valid_until does not prevent a second payment, because "
                      "each call signs another transaction; use once")
-            genesis_id, valid_until = await self._find_terms()
+            genesis_id, valid_until = await Terms(self._nodes).find()
         return Transaction.sign(key, operations, genesis_id=genesis_id, valid_until=valid_until,
                                 account=account, client_id=client_id, independent=independent, once=once)
 
     async def propose(self, key: Signer, group: str, operations: Sequence[Operation], account: str | None,
                       independent: bool, once: Text | bytes | None) -> Transaction:
+        operations, group, account = self._with_ids(operations), self.id_of(group), account and self.id_of(account)
         self.guard.check(operations, once)
         found = await self.account(encode_id(group).hex())
         if not found or "members" not in found:
             raise ValueError(f"{group} is not a group")
-        genesis_id, valid_until = await self._find_terms()
+        genesis_id, valid_until = await Terms(self._nodes).find()
         # Where a time ends a proposal, no number of commits shall end it earlier.
         ttl = PROPOSAL_TTL_UNLIMITED if "proposal_ttl_ms" in found else found.get("proposal_ttl_max", 0)
         proposal = build_signed_part(operations, genesis_id, valid_until + max(0, ttl - TTL_MAX), group,
@@ -197,31 +180,39 @@ class Core:
 
     # ---- writing ----
 
-    async def submit_all(self, transactions: Iterable[Transaction | bytes], agree: int = 0) -> list[Outcome]:
+    async def submit_all(self, transactions: Iterable[Transaction | bytes], needs_two: bool = False) -> list[Outcome]:
+        """With `needs_two`, not even a success is the unconfirmed word of one node."""
         decoded = [each if isinstance(each, Transaction) else Transaction.decode(each) for each in transactions]
         for transaction in decoded:
             self.guard.check(transaction.operations)
-        return await deliver(self._nodes, decoded, self._timeout, agree or self._nodes.agree)
+        if self._nodes.keep_current:
+            await self._nodes.keep_current()
+        prove = self.receipts.prove_outcome if self.receipts.trust else None
+        return await deliver(self._nodes, [Parcel(each, needs_two) for each in decoded], self._timeout, prove)
 
     async def outcome(self, tx_id: str) -> Outcome | None:
         tx_id = encode_id(tx_id).hex()
+        reading = Reading(self._nodes, "/v1/transactions/" + tx_id, check=read_trace)
         try:
-            answer = await Reading(self._nodes, "/v1/transactions/" + tx_id, check=read_trace).run()
+            if self._nodes.is_narrow:
+                with suppress(NodeError):
+                    return await self.receipts.prove_outcome(tx_id)
+            outcome = outcome_of(tx_id, await reading.run())
         except NodeError as error:
             if error.result == "unknown-transaction":
                 return None
             raise
-        if outcome := outcome_of(tx_id, answer):
-            add_operations(outcome, answer)
-            add_trace(outcome, answer)
+        if self._nodes.is_narrow and outcome and "commit_index" in outcome:
+            return await self.receipts.prove_outcome(tx_id)
         return outcome
 
     # ---- contracts ----
 
     async def run(self, key: Signer, intent: Intent, sending: Sending) -> Execution:
         demand(not inspect.iscoroutinefunction(sending.on_signed), "on_signed must be a plain function")
-        sender = key.account if sending.account is None else sending.account
-        genesis_id, valid_until = (await self._find_terms() if sending.valid_until is None
+        sender = key.account if sending.account is None else self.id_of(sending.account)
+        intent = intent._replace(operation=self._with_ids([intent.operation])[0])
+        genesis_id, valid_until = (await Terms(self._nodes).find() if sending.valid_until is None
                                    else (await self.genesis_id(), sending.valid_until))
 
         def encode(operations: Sequence[Operation]) -> bytes:
@@ -239,36 +230,44 @@ class Core:
         return execution_of(operation, (await self.submit_all([decoded]))[0])
 
     async def query(self, contract: str, function: str, input: Text | bytes) -> QueryResult:
-        return await Query(self._nodes, contract, function, input).fetch()
+        return await query(self._nodes, self.id_of(contract), function, input)
 
     async def dry_run(self, account: str, operations: Sequence[Operation], independent: bool,
                       once: Text | bytes | None) -> DryRun:
+        operations, account = self._with_ids(operations), self.id_of(account)
         self.guard.check(operations, once)
-        genesis_id, valid_until = await self._find_terms()
+        genesis_id, valid_until = await Terms(self._nodes).find()
         signed_part = build_signed_part(add_fuel(operations), genesis_id, valid_until, account, None, independent, once)
-        return await DryTrial(self._nodes, signed_part).fetch()
+        return cast(DryRun, await DryTrial(self._nodes, signed_part).run())
 
     async def contract(self, contract: str) -> Contract | None:
-        reading = Reading(self._nodes, "/v1/contracts/" + encode_id(contract).hex())
-        return cast(Contract | None, await reading.find("no-such-contract"))
+        reading = Reading(self._nodes, "/v1/contracts/" + encode_id(self.id_of(contract)).hex())
+        return cast(Contract | None, await reading.run("no-such-contract"))
 
     # ---- reading ----
 
     async def read(self, path: str) -> Any:
-        return await Reading(self._nodes, path).run()
+        reading = Reading(self._nodes, path)
+        if not reading.is_compared:
+            await confirm_chain(self._nodes)
+        return await reading.run()
 
     async def get(self, key: Text | bytes, at: int | None) -> Record | None:
+        if self._nodes.is_narrow and at is None:
+            proven = self.receipts.prove(await self.receipts.of_record(key))
+            record = {member: proven.get(member) for member in ("key", "value", "owner", "version")}
+            return cast(Record, record) if proven["state"] == "present" else None
         path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")
-        return cast(Record | None, await Reading(self._nodes, path, 0 if at is None else 2).find("no-such-key"))
+        return cast(Record | None, await Reading(self._nodes, path, 0 if at is None else 2).run("no-such-key"))
 
     async def account(self, account: str) -> Account | None:
-        reading = Reading(self._nodes, "/v1/accounts/" + percent(account))
-        return cast(Account | None, await reading.find("unknown-account"))
+        found = await Reading(self._nodes, "/v1/accounts/" + percent(self.id_of(account))).run("unknown-account")
+        if found and self._nodes.is_narrow:
+            found["balance"] = self.receipts.prove(await self.receipts.of_balance(found["id"]))["balance"]
+        return cast(Account | None, found)
 
     async def proposal(self, proposal_id: str) -> Proposal | None:
-        found = await Reading(self._nodes, "/v1/proposals/" + encode_id(proposal_id).hex(),
-                              check=take_proven_contents,
-                              is_weak=lambda answer: "transaction" not in answer).find("no-such-proposal")
+        found = await ProposalReading(self._nodes, proposal_id).run("no-such-proposal")
         if found and "transaction" not in found:
             warn("no node proves the contents of this proposal; ask a newer one before you approve")
         return cast(Proposal | None, found)
@@ -287,6 +286,9 @@ class Core:
 
     async def follow(self, after: str | None, filters: Mapping[str, str | Sequence[str] | None],
                      stop: Stop | None) -> Follower:
+        if accounts := filters.get("account"):
+            filters = {**filters, "account": [*map(self.id_of, [accounts] if isinstance(accounts, str) else accounts)]}
         follower = Follower(self._nodes, query_of(filters), after, stop)
-        await follower.begin()
+        while not follower.after and not follower.has_ended:
+            await follower.fetch()
         return follower

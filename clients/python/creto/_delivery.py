@@ -3,21 +3,28 @@
 import json
 import random
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
 from ._bytes import demand, sized
 from ._errors import Error, NodeError, warn
-from ._http import Request
-from ._nodes import Nodes, Peer, Reply, canonical, result_of
+from ._http import Request, Steps
+from ._likeness import CONTRARY, SAME, canonical, result_of
+from ._nodes import Nodes, Peer, Reply
 from ._operations import runs_code
 from ._results import Outcome
 from ._routes import CLASSES
+from ._rule import Ruling
 from ._steps import fits_operations, read_trace
 from ._transaction import Transaction
+from ._transport import Flights
 
 BATCH_MAX, BATCH_BYTES_MAX = 4096, 1 << 20
 WAIT_SECONDS = 2
+MUTE_PAUSE = 0.8  # a node that has given nothing until the pause has grown so long confirms nothing
+Prove = Callable[[Transaction], Awaitable[Outcome]]
 
 # These are not stored for the id, so the transaction can still execute later.
 REFUSALS = {label for label, kind in CLASSES.items() if kind in ("refused", "denied")} | {"wrong-chain", "certificate"}
@@ -65,196 +72,193 @@ class Refused(OutcomeOpen):
                      f"{transaction.valid_until_commit}, so sign no replacement before that, except with `once`",)
 
 
-def outcome_of(tx_id: str, answer: dict[str, Any]) -> Outcome | None:
-    result, commit, position = result_of(answer), answer.get("commit_index"), answer.get("position")
-    if result == "malformed" and not commit:
-        return Outcome(id=tx_id, state="rejected", result=result)
-    if answer.get("id") != tx_id:
+def outcome_of(tx_id: str, answer: dict[str, Any], has_results: bool = True) -> Outcome | None:
+    """Raises ValueError if its trace is malformed."""
+    result, commit = result_of(answer), answer.get("commit_index")
+    if result == "malformed" and not commit or result == "expired" and answer.get("id") == tx_id:
+        return Outcome(id=tx_id, state="expired" if result == "expired" else "rejected", result=result)
+    if answer.get("id") != tx_id or answer["state"] not in ("final", "rejected") or not commit:
         return None
-    if result == "expired":
-        return Outcome(id=tx_id, state="expired", result=result)
-    if (answer.get("state") in ("final", "rejected") and commit
-            and type(commit) is int and type(position) is int):
-        return Outcome(id=tx_id, state=answer["state"], result=result, commit_index=commit,
-                       position=position)
-    return None
-
-
-def add_operations(outcome: Outcome, answer: dict[str, Any]) -> bool:
-    """Returns whether the answer has the results of the operations."""
-    results = answer.get("operations")
-    if not isinstance(results, list) or not all(isinstance(result, str) for result in results):
-        return False
-    outcome["operations"] = results
-    if outcome["state"] == "final":
-        outcome["failed"] = len(results) - results.count("ok")
-    return True
-
-
-def add_trace(outcome: Outcome, answer: dict[str, Any]) -> None:
-    """Raises ValueError if the trace is malformed."""
-    if "commit_index" in outcome and (trace := read_trace(answer)):
+    outcome = Outcome(id=tx_id, state=answer["state"], result=result, commit_index=commit, position=answer["position"])
+    if "operations" in answer and (has_results or result == "check-failed"):
+        outcome["operations"] = results = answer["operations"]
+        if outcome["state"] == "final":
+            outcome["failed"] = len(results) - results.count("ok")
+    if trace := read_trace(answer):
         outcome["trace"] = trace
-
-
-def take_trace(peer: Peer, tx: Transaction, outcome: Outcome, answer: dict[str, Any]) -> None:
-    """The trace is part of the outcome on which nodes must agree, so one without it does not count."""
-    try:
-        add_trace(outcome, answer)
-        demand(outcome["state"] != "final"
-               or fits_operations(outcome.get("trace", []), tx.operations, outcome.get("operations")),
-               "it does not say what the contracts have done")
-    except ValueError as error:
-        raise NodeError(f"{peer.url}: {error}") from None
-
-
-def has_details(tx: Transaction) -> bool:
-    """Whether its outcome needs the result of each operation, or a trace."""
-    return tx.independent or any(map(runs_code, tx.operations))
+    return outcome
 
 
 class Parcel:
     """A transaction, and what the nodes have said about it."""
 
-    def __init__(self, transaction: Transaction) -> None:
-        self.transaction = transaction
+    def __init__(self, transaction: Transaction, needs_two: bool) -> None:
+        self.transaction, self.has_trace = transaction, any(map(runs_code, transaction.operations))
+        self.flags = transaction.independent | self.has_trace << 1
         self.outcome: Outcome | None = None
-        self.claims: dict[Peer, Outcome] = {}
-        self.reason = ""
-        self.is_given_up = False
-        # Of the current round:
-        self.refusals: dict[Peer, str] = {}
-        self.may_change = False
+        self.claims: dict[Peer, Reply[Outcome]] = {}
+        self.labels: dict[Peer, str] = {}  # of the other answers in this round; empty: it waits there
+        self.reason, self.is_open, self.needs_two = "", True, needs_two
 
-    def is_open(self) -> bool:
-        return not self.outcome and not self.is_given_up
+    def refusals(self) -> dict[Peer, str]:
+        return {peer: label for peer, label in self.labels.items() if label in REFUSALS}
 
-    def note_open(self, peer: Peer, result: str, reason: str) -> None:
-        self.reason = reason
-        if result in REFUSALS:
-            self.refusals[peer] = result
-        else:
-            self.may_change = True
+    def may_change(self) -> bool:
+        return len(self.refusals()) < len(self.labels)
 
-    def is_refused_by_most(self, nodes: Nodes) -> bool:
-        return not self.may_change and not self.claims and 2 * len(self.refusals) > len(nodes.all)
+    def is_refused(self, nodes: Nodes) -> bool:
+        return (2 * len(self.labels) > len(nodes.all) and not self.may_change() and not self.claims
+                and (nodes.rigour != "strict" or nodes.are_enough(self.labels)))
+
+    def rule(self, nodes: Nodes, is_over: bool) -> Ruling:
+        poll = nodes.poll_of(list(self.claims))
+        for voice, claim in zip(poll.voices, self.claims.values()):
+            poll.hear(voice, "stale" if claim.stale and nodes.needed > 1 else "answer", claim,
+                      lambda a, b: SAME if canonical(a.content) == canonical(b.content) else CONTRARY)
+        return poll.end() if is_over else poll.find_confirmed(SAME, "answer") or Ruling("wait")
+
+    def may_stay_unconfirmed(self, nodes: Nodes) -> bool:
+        """After a failure the caller pays again, and a stale node may have missed a recovery."""
+        voices = self.rule(nodes, True).voices if nodes.rigour == "lenient" and not nodes.is_narrow else []
+        is_denied = any(label == "" or CLASSES.get(label) == "refused" for label in self.labels.values())
+        is_success = any(not claim.stale and claim.value()["state"] == "final" and not claim.value().get("failed")
+                         for claim in self.claims.values())
+        return not is_denied and len(voices) == len(self.claims) >= (1 if is_success and not self.needs_two else 2)
 
     def error(self) -> OutcomeOpen:
         if self.claims:
             return OutcomeOpen(self.transaction, "too few nodes report the same one")
-        if self.is_given_up:
-            results = list(self.refusals.values())
-            return Refused(self.transaction, max(results, key=results.count))
+        if not self.is_open:
+            return Refused(self.transaction, max(labels := list(self.labels.values()), key=labels.count))
         return OutcomeOpen(self.transaction, self.reason or "it was not sent")
 
 
 class Delivery:
-    """Of as many transactions as fit into one request."""
+    """Of as many transactions as fit into one request. `prove` takes an outcome from its receipt."""
 
-    def __init__(self, nodes: Nodes, parcels: list[Parcel], timeout: float, agree: int) -> None:
+    def __init__(self, nodes: Nodes, parcels: list[Parcel], timeout: float, prove: Prove | None) -> None:
         self._nodes, self._parcels, self._deadline = nodes, parcels, time.monotonic() + timeout
-        self._agree, self._half_time = agree, self._deadline - timeout / 2
+        self._prove, self._half_time = prove, self._deadline - timeout / 2
         self._warnings: set[str] = set()
-        self._retry_at: dict[Peer, float] = {}  # of the nodes that have sent Retry-After
+        self._retry_at: dict[Peer, float] = {}  # by Retry-After
 
-    async def _look_up(self, peer: Peer, tx_id: str) -> dict[str, Any]:
-        request = Request("/v1/transactions/" + tx_id, deadline=self._deadline)
-        return (await self._nodes.ask(peer, request, lambda body: dict(json.loads(body)))).value()
+    def _open(self) -> list[Parcel]:
+        return [parcel for parcel in self._parcels if parcel.is_open]
 
-    async def _read_item(self, reply: Reply[Any], tx: Transaction, item: dict[str, Any]) -> Outcome | None:
-        outcome = outcome_of(tx.id, item)
-        if outcome and outcome["state"] == "expired" and not reply.has_level and not item.get("commit_index"):
-            try:  # version 0.1.0 says "expired" if it gets a late copy of an executed transaction
-                item = await self._look_up(reply.peer, tx.id)
-                outcome = outcome_of(tx.id, item)
-            except NodeError as error:
-                if error.result != "unknown-transaction":
-                    raise
-        if outcome and outcome["result"] == "check-failed":
-            add_operations(outcome, item)
-        elif outcome and outcome["state"] == "final" and tx.independent:
-            if not add_operations(outcome, item):  # version 0.3.0 does not send them at once
-                add_operations(outcome, await self._look_up(reply.peer, tx.id))
-            if len(outcome.get("operations", [])) != len(tx.operations):
-                raise NodeError(f"{reply.peer.url} does not say which operations have failed")
-        if outcome and "commit_index" in outcome and any(map(runs_code, tx.operations)):
-            if not isinstance(item.get("trace"), list):  # the answer to a large batch has no room for all traces
-                item = await self._look_up(reply.peer, tx.id)
-            take_trace(reply.peer, tx, outcome, item)
+    def _read_item(self, reply: Reply[Any], parcel: Parcel, item: dict[str, Any]) -> Steps[Outcome | None]:
+        """Version 0.1.0 calls a late copy of an executed transaction expired, and 0.3.0 does not send the results of
+        operations. The answer to a large batch has no room for all traces. These are looked up."""
+        tx = parcel.transaction
+        is_incomplete = (tx.independent and item["state"] == "final" and "operations" not in item
+                         or parcel.has_trace and not isinstance(item.get("trace"), list))
+        if is_incomplete if item.get("commit_index") else result_of(item) == "expired" and not reply.has_level:
+            request = Request("/v1/transactions/" + tx.id, deadline=self._deadline)
+            found = yield from self._nodes.ask(reply.peer, request, json.loads)
+            item = item if getattr(found.content, "result", "") == "unknown-transaction" else found.value()
+        outcome = outcome_of(tx.id, item, tx.independent and item["state"] == "final")
+        if outcome and outcome["state"] == "final":
+            results = outcome.get("operations", [])
+            demand(len(results) == tx.independent * len(tx.operations), "it does not say which operations have failed")
+            demand(fits_operations(outcome.get("trace", []), tx.operations, results),
+                   "it does not say what the contracts have done")
         return outcome
 
-    def _take_claim(self, parcel: Parcel, reply: Reply[Any], outcome: Outcome) -> None:
-        parcel.claims[reply.peer] = outcome
-        has_failed = outcome["state"] != "final" or outcome.get("failed")
-        # A stale node may have missed a recovery that has undone it.
-        needed = self._nodes.agree_on_failure if has_failed or reply.stale else self._agree
-        if list(map(canonical, parcel.claims.values())).count(canonical(outcome)) >= needed:
-            parcel.outcome = outcome
-            self._nodes.note_outcome(reply.peer, outcome.get("commit_index", 0))
-            self._warnings.add(reply.warning)
+    def _settle(self, parcel: Parcel, ruling: Ruling) -> None:
+        claim, commit = ruling.chosen.says, ruling.chosen.says.content.get("commit_index", 0)
+        parcel.outcome, parcel.is_open = claim.content, False
+        self._nodes.note_outcome(claim.peer, commit)
+        self._warnings.add(min(voice.says.warning for voice in ruling.voices))
+        if ruling.step == "accept":
+            self._nodes.remember(ruling.voices, commit)
+        else:
+            self._warnings.add(f"the outcome that {claim.peer.url} reports is not confirmed by enough other nodes")
+        for other in parcel.claims.values():
+            if other.content != claim.content and not other.stale:
+                other.peer.overrule()
 
-    def _build_request(self, parcels: list[Parcel]) -> Request:
-        """A node that hangs gets only half of the time that is left, so that another one can be asked."""
-        now, deadline = time.monotonic(), self._deadline
-        if len(self._nodes.all) > 1:
-            deadline = min(deadline, now + max((deadline - now) / 2, WAIT_SECONDS + 1.5))
-        query = "?operations=1" if any(has_details(parcel.transaction) for parcel in parcels) else ""
-        body = b"".join(sized(parcel.transaction.bytes, 4) for parcel in parcels)
-        return Request("/v1/transactions" + query, WAIT_SECONDS, body, deadline)
+    def _exchange(self, peer: Peer, parcels: list[Parcel], path: str, body: bytes) -> Steps[None]:
+        request = Request("/v1/transactions" + path, WAIT_SECONDS, body, self._deadline)
+        reply = yield from self._nodes.ask(peer, request, json.loads)
+        demand(len(reply.value()["results"]) == len(parcels), "its answer is about something else")
+        for parcel, item in zip(parcels, reply.value()["results"]):
+            if not parcel.is_open or path == "/outcomes" and not item.get("commit_index"):
+                continue
+            if outcome := (yield from self._read_item(reply, parcel, item)):
+                parcel.claims[peer] = replace(reply, content=outcome)
+                if self._nodes.are_enough(parcel.claims) and (ruling := parcel.rule(self._nodes, False)).voices:
+                    self._settle(parcel, ruling)
+            else:
+                label, parcel.reason = result_of(item), result_of(item) or "no result yet"
+                parcel.labels[peer] = label or ("unavailable" if reply.stale else "")
+                if label not in REFUSALS:
+                    peer.demote()
 
-    async def _send(self, peer: Peer, parcels: list[Parcel]) -> None:
-        def read(body: bytes) -> list[dict[str, Any]]:
-            items = [dict(item) for item in json.loads(body)["results"]]
-            demand(len(items) == len(parcels), "its answer is about something else")
-            return items
+    def _watch(self, peer: Peer, parcels: list[Parcel]) -> Steps[None]:
+        rows = b"".join(bytes.fromhex(parcel.transaction.id) + bytes([parcel.flags]) for parcel in parcels)
+        with suppress(NodeError, ValueError):
+            yield from self._exchange(peer, parcels, "/outcomes", rows)
 
+    def _send(self, peer: Peer, parcels: list[Parcel]) -> Steps[None]:
         try:
-            reply = await self._nodes.ask(peer, self._build_request(parcels), read)
-            for parcel, item in zip(parcels, reply.value()):
-                if outcome := await self._read_item(reply, parcel.transaction, item):
-                    self._take_claim(parcel, reply, outcome)
-                else:
-                    parcel.note_open(peer, result_of(item), result_of(item) or "no result yet")
-                    if result_of(item) not in REFUSALS:
-                        peer.demote()
-        except NodeError as error:
+            yield from self._exchange(peer, parcels, "?operations=1" if any(each.flags for each in parcels) else "",
+                                      b"".join(sized(parcel.transaction.bytes, 4) for parcel in parcels))
+        except (NodeError, ValueError) as failure:
+            error = failure if isinstance(failure, NodeError) else NodeError(f"{peer.url}: {failure}")
             peer.demote()
-            if error.retry_after and error.result not in REFUSALS:
-                self._retry_at[peer] = time.monotonic() + error.retry_after
+            self._retry_at[peer] = 0 if error.result in REFUSALS else time.monotonic() + error.retry_after
             for parcel in parcels:
                 if error.status or error.result in REFUSALS:
-                    parcel.note_open(peer, error.result, str(error))
+                    parcel.labels[peer], parcel.reason = error.result or "unavailable", str(error)
                 parcel.reason = parcel.reason or str(error)
 
     def _needs_answer(self, parcel: Parcel, peer: Peer) -> bool:
         """A node that was late is spared while another one works on the transaction, for half of the time."""
-        if not parcel.is_open() or peer in parcel.claims:
-            return False
-        if not self._nodes.is_avoided(peer):
-            return True
-        is_in_progress = parcel.may_change and time.monotonic() < self._half_time
-        return not is_in_progress and not parcel.is_refused_by_most(self._nodes)
+        return peer not in parcel.claims and not (self._nodes.is_avoided(peer) and (
+            parcel.may_change() and time.monotonic() < self._half_time
+            or parcel.is_refused(self._nodes) or parcel.may_stay_unconfirmed(self._nodes)))
 
-    async def _send_round(self, parcels: list[Parcel]) -> None:
-        nodes = self._nodes
-        for parcel in parcels:
-            parcel.refusals, parcel.may_change = {}, False
-        for peer in nodes.in_turn():
-            due = [parcel for parcel in parcels if self._needs_answer(parcel, peer)]
+    async def _send_round(self, flights: Flights) -> None:
+        """One node after the other gets the bytes. Meanwhile just enough of the next ones wait for the ids."""
+        nodes, peers = self._nodes, self._nodes.in_turn()
+        for number, peer in enumerate(peers, 1):
+            due = [parcel for parcel in self._open() if self._needs_answer(parcel, peer)]
             if time.monotonic() < self._retry_at.get(peer, 0):
                 for parcel in due:
-                    parcel.may_change = True
-            elif due:
-                await self._send(peer, due)
-        for parcel in parcels:
-            is_spent = len(parcel.claims.keys() | parcel.refusals.keys()) == len(nodes.all)
-            parcel.is_given_up = is_spent or parcel.is_refused_by_most(nodes)
+                    parcel.labels[peer] = "overloaded"
+            elif due and (peer not in flights.waits or flights.is_prompt(peer)):
+                flights.start(peer, self._send(peer, due))
+                for other in (each for each in peers[number:] if each.names_commits and not nodes.is_avoided(each)):
+                    counted = {*due[0].claims, *filter(flights.is_prompt, peers)}
+                    if other not in {*counted, *flights.waits} and not nodes.are_enough(counted):
+                        flights.start(other, self._watch(other, due))
+                while (due := self._open()) and (flights.is_prompt(peer) or any(map(flights.is_prompt, peers)) and all(
+                        any("commit_index" in claim.value() for claim in each.claims.values()) for each in due)):
+                    await flights.advance()
+        while self._open() and flights.waits:
+            await flights.advance()
+
+    async def _conclude(self, parcel: Parcel, has_waited: bool) -> None:
+        nodes, ruling = self._nodes, parcel.rule(self._nodes, True)
+        may_stay = parcel.may_stay_unconfirmed(nodes)
+        if ruling.step == "accept" or may_stay and (has_waited or not parcel.may_change()):
+            self._settle(parcel, ruling)
+        elif self._prove and parcel.claims and not may_stay and time.monotonic() < self._deadline:
+            with suppress(NodeError):
+                parcel.outcome = await self._prove(parcel.transaction)
+        is_spent = has_waited and len({*parcel.claims, *parcel.refusals()}) == len(nodes.all)
+        parcel.is_open = not (parcel.outcome or is_spent or parcel.is_refused(nodes))
 
     async def run(self) -> None:
         pause = 0.05
         while True:
-            await self._send_round([parcel for parcel in self._parcels if parcel.is_open()])
-            if not any(map(Parcel.is_open, self._parcels)) or time.monotonic() + pause > self._deadline:
+            for parcel in self._open():
+                parcel.labels = {}
+            async with Flights(self._nodes.transport, "waiting") as flights:
+                await self._send_round(flights)
+            is_last = time.monotonic() + pause > self._deadline
+            for parcel in self._open():
+                await self._conclude(parcel, is_last or pause >= MUTE_PAUSE)
+            if is_last or not self._open():
                 break
             await self._nodes.transport.sleep(pause * random.uniform(0.5, 1))
             pause = min(2 * pause, 1)
@@ -276,11 +280,10 @@ def split_into_batches(parcels: list[Parcel]) -> Iterator[list[Parcel]]:
         yield batch
 
 
-async def deliver(nodes: Nodes, transactions: Sequence[Transaction], timeout: float, agree: int) -> list[Outcome]:
-    parcels = [Parcel(transaction) for transaction in transactions]
+async def deliver(nodes: Nodes, parcels: list[Parcel], timeout: float, prove: Prove | None) -> list[Outcome]:
     for batch in split_into_batches(parcels):
-        await Delivery(nodes, batch, timeout, agree).run()
-        if any(map(Parcel.is_open, batch)):
+        await Delivery(nodes, batch, timeout, prove).run()
+        if any(parcel.is_open for parcel in batch):
             break
     if errors := [parcel.error() for parcel in parcels if not parcel.outcome]:
         error = min(errors, key=lambda each: isinstance(each, Refused))

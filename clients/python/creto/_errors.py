@@ -32,7 +32,7 @@ class NodeError(Error):
     retry_after: the seconds of Retry-After with 429 or 503, at most 60; otherwise 0.
     """
 
-    _gap: object = None  # the member of a node's problem, not checked
+    _problem: dict[str, Any] = {}  # as a node has sent it, not checked
 
     def __init__(self, message: str, status: int = 0, result: str = "unavailable",
                  is_definite: bool = False, kept_commit: int | None = None, retry_after: int = 0,
@@ -47,7 +47,7 @@ def most_telling(failures: list[NodeError]) -> NodeError:
     """A node's answer says more than silence, and a failure that may pass more than a refusal."""
     return max(failures, key=lambda error: (
         error.status > 0, error.is_transient, error.result not in (*DENIALS, "wrong-chain"),
-        error.result == "pruned", error._gap is not None))
+        error.result == "pruned", "gap" in error._problem))
 
 
 class NodeWarning(UserWarning):

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the library needs of HTTP, and how long an exchange may take."""
 import math
+import re
 import time
-from collections.abc import Mapping
-from typing import NamedTuple, Protocol
+from collections.abc import Generator, Mapping, Sequence
+from socket import socket
+from typing import NamedTuple, Protocol, TypeVar
 
-from ._proxy import Proxy
-
+T = TypeVar("T")
 PATIENCE = 5  # seconds beyond the wait that was asked for, and the longest pause within an answer
 BYTES_PER_SECOND = 8000
+ARRIVING_SECONDS = 20  # after so long, even an answer that keeps arriving is late
 
 
 class Stop(Protocol):
@@ -34,6 +36,23 @@ class Response(NamedTuple):
     headers: Mapping[str, str]  # the names are in lower case
     body: bytes
 
+    def number(self, header: str) -> int:
+        """0 if it is missing or malformed."""
+        text = self.headers.get(header, "")
+        return int(text) if re.fullmatch("[0-9]{1,19}", text) else 0
+
+
+class Wait(NamedTuple):
+    """An exchange goes on when one of its sockets is ready, or after `seconds`. It may be resumed earlier."""
+
+    seconds: float
+    sockets: Sequence[socket] = ()
+    writes: bool = False
+    is_late: bool = False
+
+
+Steps = Generator[Wait, None, T]
+
 
 class Clock:
     """The bound of one exchange, which grows with its progress."""
@@ -41,9 +60,13 @@ class Clock:
     def __init__(self, request: Request) -> None:
         now = time.monotonic()
         self._due = now + request.wait + len(request.body or b"") / BYTES_PER_SECOND
+        self._begun_at, self._late_by = now, self._due + ARRIVING_SECONDS
         self._deadline, self._stop = max(request.deadline, now + 0.1), request.stop
         self._progress_at = math.inf
-        self.has_connected = False  # it does not use a kept connection
+        self._connecting = 0.0  # seconds, which do not count against the node
+
+    def note_connection(self) -> None:
+        self._connecting = time.monotonic() - self._begun_at
 
     def note_progress(self, count: int) -> None:
         self._due += count / BYTES_PER_SECOND
@@ -53,32 +76,13 @@ class Clock:
         return self._progress_at < math.inf
 
     def is_late(self) -> bool:
-        return time.monotonic() > self._due + 1
+        return time.monotonic() > min(self._due + 1, self._late_by)
 
-    def seconds_left(self) -> float:
-        """Raises TimeoutError or Stopped if the exchange must end."""
+    def wait(self, sockets: Sequence[socket], writes: bool = False, until: float | None = None) -> Wait:
+        """Raises TimeoutError or Stopped if the exchange must end. The steps that connect name their own end."""
         if self._stop and self._stop.is_set():
             raise Stopped
-        end = min(self._deadline, min(self._due, self._progress_at) + PATIENCE)
-        if (seconds := end - time.monotonic()) <= 0:
+        end = until or min(self._due + self._connecting, self._progress_at) + PATIENCE
+        if (seconds := min(end, self._deadline) - time.monotonic()) <= 0:
             raise TimeoutError("no answer in time")
-        return seconds
-
-    def seconds_to_block(self) -> float:
-        """After so long, the bound and the caller's event are checked again."""
-        return min(self.seconds_left(), 0.1 if self._stop else 1)
-
-
-class Exchange(NamedTuple):
-    url: str
-    headers: Mapping[str, str]
-    body: bytes | None
-    proxy: Proxy | None
-    clock: Clock
-
-
-class Transport(Protocol):
-    async def request(self, exchange: Exchange) -> Response:
-        """Raises OSError or ValueError if there is no whole answer."""
-
-    async def sleep(self, seconds: float) -> None: ...
+        return Wait(min(seconds, 0.1), sockets, writes, self.is_late())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-from typing import Protocol
+from typing import NoReturn, Protocol
 
 from cryptography.hazmat.primitives.asymmetric import mldsa
 
@@ -40,6 +40,16 @@ class Key:
         self.algorithm = algorithm
         self.public_key = self._secret.public_key().public_bytes_raw()
         self.account = digest(tag + self.public_key).hex()  # the one that this key registers
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a Key is not pickled, because caches and queues would store its secret; "
+                        "pass key.to_pem(), and read that with Key.from_pem")
+
+    def __copy__(self) -> "Key":
+        return self
+
+    def __deepcopy__(self, memo: object) -> "Key":
+        return self
 
     @classmethod
     def from_pem(cls, pem: str | bytes, passphrase: str | None = None) -> "Key":

@@ -25,21 +25,22 @@ def is_in_network(host: str, network: str) -> bool:
 
 
 def is_in_domain(name: str, domain: str) -> bool:
-    domain = domain.lstrip("*.").lower()
+    domain = domain.lstrip("*.").rstrip(".").replace(".:", ":").lower()
     return bool(domain) and ("." + name.lower()).endswith("." + domain)
 
 
 def is_excepted(node: SplitResult, exceptions: str) -> bool:
-    host = node.hostname or ""
-    return any(entry == "*" or is_in_network(host, entry) or is_in_domain(host, entry)
-               or is_in_domain(node.netloc, entry) for entry in re.split("[, ]+", exceptions))
+    host = (node.hostname or "").rstrip(".")
+    with_port = (f"[{host}]" if ":" in host else host) + f":{node.port or 443}"
+    return any(entry == "*" or is_in_network(host, entry.strip("[]")) or is_in_domain(host, entry)
+               or is_in_domain(with_port, entry) for entry in re.split("[, ]+", exceptions))
 
 
 def choose_proxy(url: str, environment: Mapping[str, str]) -> Proxy | None:
     """Only HTTPS goes through a proxy, which could otherwise read tokens and change answers."""
     node = urlsplit(url)
-    address = environment.get("https_proxy", environment.get("HTTPS_PROXY"))
-    exceptions = environment.get("no_proxy", environment.get("NO_PROXY", ""))
+    address = environment.get("https_proxy") or environment.get("HTTPS_PROXY")
+    exceptions = environment.get("no_proxy") or environment.get("NO_PROXY", "")
     if node.scheme != "https" or not address or is_excepted(node, f"{LOOPBACK},{exceptions}"):
         return None
     user, _, host = re.sub("(?i)^http://", "", address).rpartition("@")

@@ -1,177 +1,178 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads from as many nodes as must agree, and from a stale one only if no other has an answer."""
+"""Asks nodes as the rule says, until an answer counts (docs/spec/answers.md, Reads)."""
 import json
 import math
-import re
+import time
 from collections.abc import Callable
 from typing import Any
 
 from ._bytes import demand
-from ._errors import NodeError, most_telling, warn
-from ._http import Request
-from ._nodes import Nodes, Reply
+from ._errors import DENIALS, NodeError, most_telling, warn
+from ._http import Request, Steps
+from ._likeness import APART, CONTRARY, PART, likeness_of, number_of
+from ._nodes import Nodes, Peer, Reply
+from ._rule import Poll, Ruling, Voice, Word
 from ._subject import Subject, percent, with_query
+from ._transport import Flights
 
-ROUNDS_MAX = 20  # nodes may differ because a record changes between their answers
-LAG_PAUSES_MAX = 4  # for a node that has yet to execute a commit
+ROUNDS_MAX, PAUSE_SECONDS = 20, 0.05  # for nodes that cannot answer for a given commit
 Check = Callable[[Any], object]
 
 
-def commit_of(reply: Reply[Any]) -> int:
-    """The one at which further pages would be read."""
-    answer = reply.content if isinstance(reply.content, dict) else {}
-    digits = re.match("[0-9]{1,20}", str(answer.get("next") or answer.get("commit_index")))
-    return int(digits[0]) if digits else 0
+def json_of(reply: Reply[Any]) -> Any:
+    return reply.content._problem if isinstance(reply.content, NodeError) else reply.content
 
 
 class Reading:
-    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last.
-    `agree` takes the place of the client's."""
+    """One question. `check` raises if an answer is false. An answer that `is_weak` comes last."""
 
     def __init__(self, nodes: Nodes, path: str, wait: int = 0, check: Check | None = None,
-                 is_weak: Check | None = None, body: bytes | None = None, agree: int = 0) -> None:
-        self._nodes, self._subject = nodes, Subject(path)
-        self._request, self._check, self._is_weak = Request(self._subject.path, wait, body), check, is_weak
-        self._ages, self._agree = not self._subject.is_of_node, agree or nodes.agree
-        # Of the current round:
-        self._current: list[Reply[Any]] = []
-        self._reserve: list[Reply[Any]] = []  # stale or weak
-        self._failures: list[NodeError] = []
-        self._commits_differ = False
+                 is_weak: Check | None = None, body: bytes | None = None) -> None:
+        self.nodes, self.subject, self._check, self._is_weak = nodes, Subject(path), check, is_weak
+        self.request, self.lane = Request(self.subject.path, wait, body), "waiting" if wait else "prompt"
+        self.peers, self.is_compared = nodes.in_turn(), self.subject.route.kind == "compared"
+        self.ages = self.subject.route.kind != "local"  # the answer of a stale node may be old
+        self.failures: dict[Peer, NodeError] = {}
+        self._at = self._time_ms = 0  # that this round asks for
+        self._without_at: set[Voice] = set()
 
-    def _parse(self, body: bytes) -> Any:
-        answer = json.loads(body)
-        self._subject.check(answer)
+    def parse(self, body: bytes) -> Any:
+        self.subject.check(answer := json.loads(body))
         if self._check:
             self._check(answer)
         return answer
 
-    def _is_open(self, reply: Reply[Any]) -> bool:
-        return (self._subject.is_final and isinstance(reply.content, dict)
-                and reply.content["state"] not in ("final", "rejected", "expired"))
+    def begin_poll(self) -> Poll:
+        poll = self.nodes.poll_of(self.peers)
+        poll.is_fixed, poll.rounds_max = self.subject.is_fixed or poll.needed == 1, ROUNDS_MAX
+        return poll if self.is_compared else Poll([Voice(1, voice.is_avoided) for voice in poll.voices], 1, "lenient")
 
-    def needed_for(self, answer: Any) -> int:
-        """How many nodes must give this answer."""
-        if self._subject.is_final:
-            results = answer.get("operations")
-            if answer["state"] != "final" or isinstance(results, list) and results.count("ok") < len(results):
-                return self._nodes.agree_on_failure
-        return self._agree if self._subject.is_compared else 1
+    def ask(self, peer: Peer, request: Request) -> Steps[Reply[Any]]:
+        return self.nodes.ask(peer, request, self.parse)
 
-    def essence_of(self, answer: Any) -> str:
-        """Equal for nodes that agree."""
-        return self._subject.essence_of(answer)
+    def word_of(self, reply: Reply[Any]) -> Word:
+        if isinstance(said := reply.content, NodeError):
+            if said.status >= 429 or said.result in ("no-such-resource", *DENIALS):
+                raise said
+            if not (said.is_definite and said.result != "not-indexed" or reply.stale and said.status == 404):
+                return "doubt"
+        elif self.subject.route.shape == "FoundOutcome" and said["state"] not in ("final", "rejected", "expired"):
+            return "doubt"
+        elif self._is_weak and self._is_weak(reply.content):
+            return "stale"
+        return "stale" if reply.stale and self.ages else "answer"
 
-    def _count_needed(self, reply: Reply[Any]) -> int:
-        if isinstance(reply.content, NodeError):
-            return self._agree if self._subject.is_compared or self._request.body is not None else 1
-        return self.needed_for(reply.content)
+    def compare(self, a: Any, b: Any) -> int:
+        return likeness_of(a, b, self.subject.route.own)
 
-    def _essence_of(self, reply: Reply[Any]) -> str:
-        answer = reply.content
-        return answer.result if isinstance(answer, NodeError) else self.essence_of(answer)
+    def relate(self, a: Reply[Any], b: Reply[Any]) -> int:
+        ours, theirs, statuses = json_of(a), json_of(b), {getattr(each.content, "status", 200) for each in (a, b)}
+        if not self.is_compared:  # a current node that does not have it says more than a stale one
+            return CONTRARY if statuses & {202, 404} and not (a.stale and b.stale) else APART
+        if statuses != {200}:
+            return likeness if (likeness := likeness_of(ours, theirs)) < PART or len(statuses) == 1 else CONTRARY
+        early, late = number_of(ours, "commit_index"), number_of(theirs, "commit_index")
+        if self.subject.is_list and not self.subject.is_fixed and not b.height[1] and early < late:
+            cursor = {"next": theirs["next"].replace(f"{late}.", f"{early}.", 1)} if "next" in theirs else {}
+            return min(PART, likeness_of(ours, {**theirs, "commit_index": early, **cursor}))  # 0.3.0 takes no `at`
+        return self.compare(ours, theirs)
 
-    async def _has_page_at(self, reply: Reply[Any], commit: int) -> bool:
-        request = Request(with_query(self._request.path.removesuffix("?"), f"at={commit}"))
-        for _ in range(LAG_PAUSES_MAX):
-            try:
-                again = await self._nodes.ask(reply.peer, request, self._parse)
-                if again.value() and commit_of(again) >= commit:
-                    return self._essence_of(again) == self._essence_of(reply)
-            except NodeError as error:
-                if error.status == 400:  # version 0.3.0 lists only as of its newest commit
-                    request = self._request
-                elif error.result != "no-such-commit":
-                    break
-            await self._nodes.transport.sleep(0.05)
-        return False
+    def patience(self) -> float:
+        """The seconds that a node has after another one has answered."""
+        return 1 + max(self.request.wait, self.poll.round > 1) if self.poll.having("answer") else math.inf
 
-    async def _agree_on_commit(self, same: list[Reply[Any]], needed: int) -> Reply[Any] | None:
-        """Further pages are read at the commit of the first. It is not too high if enough nodes have this page at
-        it, and not too low if as many name no later one."""
-        for candidate in reversed(sorted(same, key=commit_of)[needed - 1:]):
-            others = [reply for reply in same if commit_of(reply) != commit_of(candidate)]
-            count = len(same) - len(others)
-            for other in others:
-                if count < needed and await self._has_page_at(other, commit_of(candidate)):
-                    count += 1
-            if count >= needed:
-                return candidate
-        self._commits_differ = True
-        return None
-
-    async def _take(self, reply: Reply[Any]) -> Reply[Any] | None:
-        """Returns the answer if enough nodes have given it now."""
-        answer = reply.content
-        if isinstance(answer, NodeError) and not (answer.is_definite or reply.stale and answer.status == 404):
-            self._failures.append(answer)
-        elif (reply.stale and self._ages or self._is_open(reply)
-              or self._is_weak and isinstance(answer, dict) and self._is_weak(answer)):
-            self._reserve.append(reply)
-        else:
-            self._current.append(reply)
-            same = [other for other in self._current if self._essence_of(other) == self._essence_of(reply)]
-            if len(same) >= (needed := self._count_needed(reply)):
-                if self._subject.is_first_page:
-                    return await self._agree_on_commit(same, needed)
-                return max(same, key=commit_of)
-        return None
-
-    async def _ask_round(self) -> Reply[Any] | None:
-        self._current, self._reserve, self._failures = [], [], []
-        self._commits_differ = False
-        for peer in self._nodes.in_turn():
-            if self._nodes.is_avoided(peer) and (self._current or self._count_doubters()) and not self._commits_differ:
-                continue
-            try:
-                reply = await self._nodes.ask(peer, self._request, self._parse)
-            except NodeError as error:
-                self._failures.append(error)
-                continue
-            if agreed := await self._take(reply):
-                return agreed
-        return None
-
-    def _count_doubters(self) -> int:
-        """How many nodes have said that they know no outcome of the transaction."""
-        return (sum(self._is_open(reply) and not reply.stale for reply in self._reserve)
-                + sum(error.result == "unknown-transaction" for error in self._failures))
-
-    def _settle_for_less(self) -> Any:
-        reply = min(self._current or self._reserve, key=lambda each: bool(each.stale), default=None)
-        # A current node that does not know it says more than a failure, or than a stale node,
-        # which may have missed the transaction, or a recovery that has undone it.
-        unknown = [error for error in self._failures if error.status == 404]
-        if not reply or (not self._current and (reply.stale or isinstance(reply.content, NodeError)) and unknown):
-            raise most_telling(unknown if unknown and (reply or self._subject.is_final) else self._failures)
-        if self._current:
-            warn(f"the answer of {reply.peer.url} is not confirmed by enough other nodes")
-        return reply.accept(self._ages)
-
-    async def run(self) -> Any:
-        await self._nodes.confirm_chain()
-        for number in range(ROUNDS_MAX + 1):
-            agreed = await self._ask_round()
-            # The first node may have the caller's own write before the others do.
-            if agreed and (number > 0 or self._essence_of(agreed) == self._essence_of(self._current[0])):
-                return agreed.accept(self._ages)
-            if number > 0 and self._count_doubters() >= self._nodes.agree_on_failure:
-                self._current = []
-                return self._settle_for_less()
-            differ = len(set(map(self._essence_of, self._current))) > 1 or (self._current and self._count_doubters())
-            if not differ and not self._commits_differ and number == 0:
-                return self._settle_for_less()
-            await self._nodes.transport.sleep(0.05)
-        raise NodeError("the nodes give different answers; try again, or name further nodes")
-
-    async def find(self, absence: str) -> Any:
-        """None if the problem is `absence`."""
+    def _hear(self, voice: Voice) -> Steps[None]:
+        """Up to version 0.4.0 only a list of records takes `at`, and no route takes a time."""
+        peer, request = self.peers[self.poll.voices.index(voice)], self.request
+        if at := 0 if voice in self._without_at or voice.says and not voice.height[1] else self._at:
+            clock = f"&time={self._time_ms}" if peer.names_commits or not voice.says else ""
+            request = request._replace(path=with_query(request.path.removesuffix("?"), f"at={at}{clock}"))
         try:
-            return await self.run()
+            waits = at or voice.says and self.subject.is_fixed
+            reply = yield from self.ask(peer, request._replace(wait=1) if waits else request)
+            word, voice.state = self.word_of(reply), "heard"
         except NodeError as error:
-            if error.result == absence and error not in self._failures:
-                return None
-            raise
+            self.failures[peer], voice.state = error, "out"
+            return
+        if at and isinstance(reply.content, NodeError) and reply.height[1] != at:  # its earlier word stands
+            return self._without_at.add(voice) if reply.content.status == 400 else None
+        if at:
+            json_of(reply).pop("at", None)
+        is_listed = self.subject.is_list and not reply.height[1]
+        voice.height = (self.poll.floor[0], number_of(reply.content, "commit_index")) if is_listed else reply.height
+        voice.pinned = at if 0 < at == voice.height[1] else voice.pinned
+        self.poll.hear(voice, word, reply, self.relate)
+        if word == "doubt" and self.poll.rigour != "strict":  # as after an answer, a hung node is not waited for
+            for other in self.poll.having("unasked"):
+                other.state = "out" if other.is_avoided else "unasked"
+
+    async def _ask_until_ruled(self, flights: Flights) -> Ruling:
+        poll, late_at = self.poll, {}
+        while (ruling := poll.next()).step in ("wait", "add", "round"):
+            if ruling.step == "round":
+                poll.round += 1
+                if self._at != ruling.height[1]:
+                    self._at, self._time_ms = ruling.height[1], time.time_ns() // 10 ** 6
+                if any(voice.says and not voice.says.height[1] for voice in ruling.voices):
+                    await self.nodes.transport.sleep(PAUSE_SECONDS)
+            for voice in ruling.voices[:1] if ruling.step == "add" else ruling.voices:
+                voice.state, late_at[voice] = "asked", math.inf
+                flights.start(voice, self._hear(voice))
+            if ruling.step == "wait":
+                await flights.advance()
+                for voice in poll.having("asked"):
+                    late_at[voice] = min(late_at[voice], time.monotonic() + self.patience())
+                    voice.state = "asked" if flights.is_prompt(voice) and time.monotonic() < late_at[voice] else "late"
+        return ruling
+
+    async def decide(self) -> Ruling:
+        if self.nodes.keep_current and self.is_compared:
+            await self.nodes.keep_current()
+        async with Flights(self.nodes.transport, self.lane) as flights:
+            self.poll = self.begin_poll()
+            self.ruling = ruling = await self._ask_until_ruled(flights)
+        if ruling.step == "accept":
+            if not self.poll.is_fixed:
+                self.nodes.remember(ruling.voices, ruling.height[1])
+            for peer, voice in zip(self.peers, self.poll.voices):
+                if voice in ruling.overruled:
+                    peer.overrule()
+                elif voice.state == "late" or voice.says and self.poll.round > 2 and voice not in ruling.voices:
+                    peer.demote()
+        return ruling
+
+    def explain(self) -> NodeError:
+        """Why no answer counts."""
+        errors = [v.says.content for v in self.poll.having("doubt") if isinstance(v.says.content, NodeError)]
+        unknown = [error for error in errors if error.status == 202 or error.status == 404 and self.is_compared]
+        best = most_telling(unknown or [*errors, *self.failures.values()] or [NodeError("no further node is left")])
+        if self.nodes.are_divided():
+            return NodeError("the nodes that answer serve different chains; give genesis_id or trust")
+        if self.ruling.step == "differ":
+            return NodeError("the nodes give different answers; try again, or name further nodes")
+        if self.ruling.step == "too-few" and self.poll.having("heard") and best.result not in DENIALS:
+            return NodeError(f"too few validators answer{self.nodes.advice}; {best}")
+        return best
+
+    async def run(self, absence: str | None = None) -> Any:
+        """The answer, with the warnings that it needs. None if the problem is `absence`."""
+        ruling = await self.decide()
+        is_problem = ruling.step == "doubt" and isinstance(ruling.chosen.says.content, NodeError)
+        if not ruling.voices or is_problem and len(ruling.voices) == 1 or self.nodes.are_divided():
+            raise self.explain()
+        same = [voice for voice in ruling.voices if self.poll.likeness[voice, ruling.chosen] > PART]
+        reply: Reply[Any] = min([ruling.chosen, *same], key=lambda voice: voice.word == "stale").says
+        if all(voice.says.warning for voice in ruling.voices) and (self.is_compared or self.nodes.needed == 1):
+            warn(reply.warning)
+        if self.ages and reply.stale:
+            warn(reply.stale)
+        if ruling.step == "unconfirmed":
+            warn(f"the answer of {reply.peer.url} is not confirmed by enough other nodes")
+        if isinstance(reply.content, NodeError):
+            return None if reply.content.result == absence and ruling.step != "doubt" else reply.value()
+        if "commit_index" in self.subject.route.own and "commit_index" in reply.content and ruling.height[1]:
+            reply.content["commit_index"] = ruling.height[1]  # it is not compared, so a liar could choose it
+        return reply.content
 
 
 OnGap = Callable[[int, int], object]
@@ -212,11 +213,11 @@ class Pages:
             return []
         reading = Reading(self._nodes, with_query(self._route, self._query), check=self._check)
         try:
-            page = await (reading.find(self._absence) if self._absence else reading.run())
+            page = await reading.run(self._absence or None)
         except NodeError as error:
-            if not (self._on_gap and error._gap):
+            if not (self._on_gap and error._problem.get("gap")):
                 raise
-            page = {self._member: [], "gap": error._gap}
+            page = {self._member: [], "gap": error._problem["gap"]}
         self._absence = ""
         if page and "next" in page:
             self._query = "cursor=" + percent(page["next"])

@@ -11,9 +11,10 @@ from ._bytes import decode_file, to_bytes
 from ._contents import Proven
 from ._errors import NodeError
 from ._nodes import MALFORMED
+from ._receipt_fetch import is_fresh
 from ._seal_formats import Head, Pins, decode_head, write_file
 from ._seal_guard import SealError
-from ._seal_proofs import Proofs, is_fresh
+from ._seal_proofs import Proofs
 from ._steps import is_count
 
 FORMAT = "creto-seal-head-1"

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """Proves records and their authors by receipts (docs/spec/sealed.md, rule 1)."""
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple, cast
@@ -10,15 +9,14 @@ from ._contents import Proven, lacks_transaction
 from ._errors import NodeError
 from ._nodes import MALFORMED, Peer
 from ._operations import actor_of
+from ._present import find_present
 from ._receipt import RETIRED, Receipt, ReceiptError, prove
-from ._receipt_fetch import read_signed_part
+from ._receipt_fetch import is_fresh, read_signed_part
 from ._results import Event
 from ._seal_source import Source, Versions
 from ._subject import path_of_key
-from ._trust import Trust
-from ._trust_update import era_of
+from ._trust import Trust, era_of
 
-FRESH_SECONDS = 120
 GIVES_MAX = 64
 
 
@@ -26,10 +24,6 @@ class Put(NamedTuple):
     key: bytes
     value: bytes
     author: str
-
-
-def is_fresh(timestamp_ms: int) -> bool:
-    return time.time() - timestamp_ms / 1000 <= FRESH_SECONDS
 
 
 def last_puts(transaction: Proven | Event) -> list[Put]:
@@ -90,18 +84,21 @@ class Proofs:
         return proven
 
     async def record(self, key: bytes, since: int = 0, fresh: bool = False) -> Proven:
-        """The newer of the receipts of two nodes, so that one cannot pass off an old record.
+        """The newest of the receipts of some nodes. It is as current as an agreed read.
 
         since: the receipt is of this commit or a later one.
         fresh: it is at most 2 minutes old.
         """
+        path = path_of_key("/v1/state/", key)
+        present = await self.source.receipts.retry(lambda: find_present(self.source.nodes, path), self.source.timeout)
+
         async def attempt(peer: Peer) -> Proven:
             receipt = await self.source.ask(peer, path_of_key("/v1/receipts/", key), bytes)
             with judging(peer):
                 record = self._prove(receipt)
                 demand("key" in record and to_bytes(record["key"]) == key, "it is about something else")
-            if record["commit_index"] < since:
-                raise NodeError(f"{peer.url} has not reached commit {since}", 202, "behind")
+            if record["commit_index"] < since or not present.admits(record):
+                raise NodeError(f"{peer.url} has not reached commit {max(since, present.commit)}", 202, "behind")
             if fresh and not is_fresh(record["timestamp_ms"]):
                 raise NodeError(f"the receipt of {peer.url} is over 2 minutes old", 200, "too-old")
             return record

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads records so that one hostile node can neither invent nor hide one. What proves itself is taken from two
-nodes, and everything else needs two nodes that agree."""
+"""Reads records so that one hostile node can neither invent nor hide one. What proves itself is taken from several
+nodes, and everything else needs nodes that agree."""
 import json
 import re
 import time
@@ -118,9 +118,13 @@ class Versions(Cursor):
 
 class Source:
     def __init__(self, core: Core) -> None:
-        self.nodes, self.receipts, self._timeout = core.nodes, core.receipts, core.timeout
-        # How many nodes are enough to have an honest one among them.
-        self.witnesses = min(max(2, self.nodes.agree), len(self.nodes.all))
+        self.nodes, self.receipts, self.timeout = core.nodes, core.receipts, core.timeout
+
+    @property
+    def witnesses(self) -> int:
+        """How many nodes are enough to have an honest one among them, whichever they are."""
+        lightest = sorted(self.nodes.all, key=lambda peer: peer.weight)
+        return next((n for n in range(2, len(lightest)) if self.nodes.are_enough(lightest[:n])), len(lightest))
 
     # ---- what proves itself ----
 
@@ -139,7 +143,7 @@ class Source:
 
     async def gather(self, count: int, attempt: Callable[[Peer], Awaitable[T]]) -> list[T]:
         """The results of `count` nodes, or of fewer if the others fail. There is at least one."""
-        deadline, updates = time.monotonic() + self._timeout, 0
+        deadline, updates = time.monotonic() + self.timeout, 0
         await self.receipts.update_old_trust()
         while True:
             results, failures = await self._ask_round(count, attempt)
@@ -159,7 +163,7 @@ class Source:
                 raise most_telling(failures)
 
     async def ask(self, peer: Peer, path: str, read: Callable[[bytes], T]) -> T:
-        return (await self.nodes.ask(peer, Request(path, 2), read)).value()
+        return (await self.nodes.transport.complete(self.nodes.ask(peer, Request(path, 2), read))).value()
 
     async def ask_page(self, peer: Peer, cursor: Cursor) -> list[Any]:
         def read(body: bytes) -> Any:
@@ -186,12 +190,13 @@ class Source:
 
         found = await self._short_lists(prefix, query)
         short = [read_short(records) for records in found if records is not None]
-        return [*short, read_long(Records(prefix.encode(), query))] if None in found else short
+        needs_agreement = None in found or len(found) < self.witnesses and self.nodes.rigour == "strict"
+        return [*short, read_long(Records(prefix.encode(), query))] if needs_agreement else short
 
     async def _short_lists(self, prefix: str, query: str) -> list[list[Record] | None]:
         """None: the list of that node is long."""
         async def attempt(peer: Peer) -> list[Record] | None:
-            cursor, records, deadline = Records(prefix.encode(), query, 1000), [], time.monotonic() + self._timeout
+            cursor, records, deadline = Records(prefix.encode(), query, 1000), [], time.monotonic() + self.timeout
             for _ in range(SHORT_LIST_PAGES_MAX):
                 records += [record for record in await self.ask_page(peer, cursor) if "value" in record]
                 if cursor.has_ended:
@@ -206,7 +211,7 @@ class Source:
     # ---- what nodes agree on ----
 
     async def _find_agreed(self, path: str, check: Callable[[Any], object]) -> Any:
-        return await Reading(self.nodes, path, 2, check, agree=self.nodes.agree_on_failure).find("no-such-key")
+        return await Reading(self.nodes, path, 2, check).run("no-such-key")
 
     async def get(self, key: bytes, at: int | None = None) -> Record | None:
         path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")

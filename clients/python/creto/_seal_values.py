@@ -8,12 +8,13 @@ from typing import Any, Literal, NotRequired, TypedDict
 from ._age import decrypt
 from ._bytes import Text, demand, to_bytes, to_text
 from ._errors import NodeError, warn
+from ._receipt_fetch import is_fresh
 from ._results import Event
 from ._seal_formats import binding_of, unbind
 from ._seal_generations import Generation, Generations
 from ._seal_guard import AGE_HEADER
 from ._seal_heads import Heads
-from ._seal_proofs import Evidence, Put, is_fresh, last_puts
+from ._seal_proofs import Evidence, Put, last_puts
 from ._seal_source import Cursor
 
 Unreadable = Literal[
@@ -138,8 +139,10 @@ class Values:
             if not self._waiting:
                 self._waiting += await self._opener.source.fetch_page(self._cursor)
                 continue
-            entry = self._waiting.popleft()
+            entry = self._waiting[0]
             key = self._key or to_bytes(entry["key"])
-            if self._opener.pins.is_key_of_value(key):
-                return (await self._opener.open_version(key, entry)).result
+            opened = await self._opener.open_version(key, entry) if self._opener.pins.is_key_of_value(key) else None
+            self._waiting.popleft()  # only now, so that a cancelled call loses nothing
+            if opened:
+                return opened.result
         return None

@@ -44,7 +44,7 @@ class Writes:
 
     async def _submit(self, transaction: Transaction) -> Outcome:
         """One node's word is not enough: it could pretend that a reader was removed."""
-        return (await self._core.submit_all([transaction], self._core.nodes.agree_on_failure))[0]
+        return (await self._core.submit_all([transaction], needs_two=True))[0]
 
     async def _send(self, sender: Sender, operations: Sequence[Operation]) -> Outcome:
         return await self._submit(await self._core.sign(sender.key, operations, account=sender.account))

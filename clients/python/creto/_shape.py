@@ -26,7 +26,7 @@ ADVICE = "is it a creto node, or a proxy?"
 
 def route_of(path: str) -> Route:
     bare = path.partition("?")[0]
-    unknown = Route(bare, "single" if bare.startswith("/v1/") else "local", "", "")
+    unknown = Route(bare, "single" if bare.startswith("/v1/") else "local", "", "", "")
     return next((route for form, route in FORMS if form.fullmatch(bare)), unknown)
 
 

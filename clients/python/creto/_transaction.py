@@ -122,3 +122,15 @@ def decode_signed_part(data: bytes) -> tuple[Transaction, Reader]:
     operations = [decode_operation(reader) for _ in range(reader.number(2))]
     signed = data[:len(data) - len(reader.rest)]
     return Transaction(digest(signed).hex(), account.hex(), valid_until, operations, data), reader
+
+
+def signed_part_of(tx_id: str, contents: Mapping[str, Any]) -> bytes:
+    """Reads the answer of GET /v1/transactions/{id}/contents, and checks it against the id."""
+    shown = contents["transaction"]
+    data = bytes.fromhex(contents["binary"]) if "binary" in contents else encode_signed_part(shown)
+    decoded, signature = decode_signed_part(data)
+    demand((decoded.id, decoded.account) == (tx_id.lower(), contents["account"]), "it sends another transaction")
+    if "binary" in contents:  # then the id does not prove what is shown
+        shown.update(account=decoded.account, operations=decoded.operations,
+                     mode="independent" if decoded.independent else "atomic")
+    return data[:len(data) - len(signature.rest)]

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Dry runs and queries: code that a node runs on its newest state, without keeping anything."""
 from collections.abc import Mapping, Sequence
-from typing import Any, cast
+from typing import Any
 
 from ._bytes import Text, demand, encode_id, to_bytes
 from ._errors import Error
-from ._nodes import Nodes, canonical, result_of
+from ._likeness import result_of
+from ._nodes import Nodes
 from ._operations import FUEL_MAX, Operation, check_label, runs_code
 from ._reading import Reading
-from ._results import DryRun, Outcome, QueryResult, Trap
-from ._steps import fits_operations, is_count, is_ending, is_text, read_trace
+from ._results import Outcome, QueryResult, Trap
+from ._steps import fits_operations, is_ending, is_text, read_trace
 from ._transaction import decode_signed_part
 
 
@@ -50,61 +51,36 @@ def add_fuel(operations: Sequence[Operation]) -> list[Operation]:
     return [{"fuel": share, **op} if runs_code(op) else op for op in operations]
 
 
-class Trial(Reading):
-    """What dry runs and queries share."""
-
-    def __init__(self, nodes: Nodes, path: str, body: bytes) -> None:
-        super().__init__(nodes, path, check=self.complete, body=body)
-
-    def complete(self, answer: dict[str, Any]) -> None:
-        """Raises if the answer is malformed, and adds the members that a node may leave out."""
-        logs = answer.setdefault("logs", [])
-        demand(answer["result"] == result_of(answer) != "" and isinstance(logs, list) and all(map(is_text, logs)),
-               "its answer is malformed")
-
-    def needed_for(self, answer: Any) -> int:
-        return self._nodes.agree
-
-    def essence_of(self, answer: Any) -> str:
-        """Nodes that agree may be at different commits."""
-        return canonical({**answer, "commit_index": 0})
+def complete_trial(answer: dict[str, Any]) -> None:
+    """Raises if the answer is malformed, and adds the member that a node may leave out."""
+    demand(answer["result"] == result_of(answer) != "" and all(map(is_text, answer.setdefault("logs", []))),
+           "its answer is malformed")
 
 
-class DryTrial(Trial):
+class DryTrial(Reading):
     """Asks what this signed part would do."""
 
     def __init__(self, nodes: Nodes, signed_part: bytes) -> None:
-        super().__init__(nodes, "/v1/trials", signed_part)
+        super().__init__(nodes, "/v1/trials", check=self._complete, body=signed_part)
         self._transaction = decode_signed_part(signed_part)[0]
 
-    def complete(self, answer: dict[str, Any]) -> None:
-        super().complete(answer)
-        tx, results = self._transaction, answer["operations"]
-        answer["trace"] = read_trace(answer)
-        demand(isinstance(results, list) and all(isinstance(each, str) for each in results), "its answer is malformed")
+    def _complete(self, answer: dict[str, Any]) -> None:
+        complete_trial(answer)
+        tx, results, answer["trace"] = self._transaction, answer["operations"], read_trace(answer)
         demand(answer["result"] != "ok"
                or len(results) == len(tx.operations) and (tx.independent or set(results) == {"ok"})
-               and fits_operations(answer["trace"], tx.operations, results),
-               "its answer is about something else")
-
-    async def fetch(self) -> DryRun:
-        return cast(DryRun, await self.run())
+               and fits_operations(answer["trace"], tx.operations, results), "its answer is about something else")
 
 
-class Query(Trial):
-    def __init__(self, nodes: Nodes, contract: str, function: str, input: Text | bytes) -> None:
-        demand(check_label(function) not in (".", ".."), f"a URL cannot name the function {function}")
-        path = f"/v1/contracts/{encode_id(contract).hex()}/query/{function}"
-        super().__init__(nodes, path, to_bytes(input))
+async def query(nodes: Nodes, contract: str, function: str, input: Text | bytes) -> QueryResult:
+    def complete(answer: dict[str, Any]) -> None:
+        complete_trial(answer)
+        demand(is_ending(answer), "its answer is not that of a query")
 
-    def complete(self, answer: dict[str, Any]) -> None:
-        super().complete(answer)
-        demand(is_ending(answer) and is_count(answer["commit_index"])
-               and (answer["result"] != "ok" or "output" in answer), "its answer is not that of a query")
-
-    async def fetch(self) -> QueryResult:
-        answer = await self.run()
-        if answer["result"] != "ok":
-            raise ContractError(answer["result"], answer, answer["logs"])
-        return QueryResult(output=answer["output"], fuel_used=answer["fuel_used"],
-                           commit_index=answer["commit_index"], logs=answer["logs"])
+    demand(check_label(function) not in (".", ".."), f"a URL cannot name the function {function}")
+    path = f"/v1/contracts/{encode_id(contract).hex()}/query/{function}"
+    answer = await Reading(nodes, path, check=complete, body=to_bytes(input)).run()
+    if answer["result"] != "ok":
+        raise ContractError(answer["result"], answer, answer["logs"])
+    return QueryResult(output=answer["output"], fuel_used=answer["fuel_used"],
+                       commit_index=answer["commit_index"], logs=answer["logs"])

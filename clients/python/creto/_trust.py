@@ -9,12 +9,20 @@ from ._bytes import demand, little_endian, to_plain
 
 Committee = dict[str, Any]  # epoch, stakes, and perhaps last_commit, last_ms and kept_commit
 SEATS_MAX = 128
+ERA_EPOCHS = 10 ** 9
 NAME = re.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,31}")
 
 
+def era_of(epoch: int) -> int:
+    return epoch - epoch % ERA_EPOCHS
+
+
 def without_repeats(members: list[tuple[str, Any]]) -> dict[str, Any]:
-    demand(len(dict(members)) == len(members), "a member is repeated")
-    return dict(members)
+    found: dict[str, Any] = {}
+    for name, value in members:
+        demand(name not in found, f'"{name}" is repeated')
+        found[name] = value
+    return found
 
 
 def parse_integer(text: str) -> int:

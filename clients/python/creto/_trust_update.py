@@ -14,18 +14,15 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PublicKey
 
 from ._bytes import Reader, demand, digest, encode_id, little_endian, sized, to_bytes
 from ._errors import NodeError
-from ._http import Request
+from ._http import Request, Steps
 from ._nodes import Nodes, Peer
-from ._trust import SEATS_MAX, Trust, is_quorum
+from ._search import Search, ask_all
+from ._trust import ERA_EPOCHS, SEATS_MAX, Trust, era_of, is_quorum
 
 Json = dict[str, Any]
 PAGE_EPOCHS = 8192
 GAP_TRIES_MAX = 64
-ERA_EPOCHS = 10 ** 9
-
-
-def era_of(epoch: int) -> int:
-    return epoch - epoch % ERA_EPOCHS
+MISSES_MAX = 4  # changes in a row that a node lists, and nobody proves
 
 
 def key_of(text: str) -> bytes:
@@ -95,34 +92,29 @@ def add_certificate(file: Json, epoch: int, needs_summary: bool, body: bytes) ->
         file["keys"].setdefault(signer, [])
 
 
-def list_prompt_nodes(nodes: Nodes) -> list[Peer]:
-    return [peer for peer in nodes.in_turn() if not nodes.is_avoided(peer)]
-
-
-async def list_changes(nodes: Nodes, after: int) -> tuple[list[int], int]:
-    """The changes that any node lists after this epoch, and how far the lists reach."""
+async def list_changes(nodes: Nodes, after: int) -> tuple[dict[int, set[Peer]], dict[Peer, int]]:
+    """The nodes that list each change after this epoch, and how far the list of each node reaches."""
     page = range(after + 1, min(after + PAGE_EPOCHS + 1, era_of(after) + ERA_EPOCHS))
-    changes: set[int] = set()
-    ends = [after]
+    changes: dict[int, set[Peer]] = {}
+    ends: dict[Peer, int] = {}
 
-    def read(body: bytes) -> None:
-        answer = json.loads(body)
-        changes.update(epoch for epoch in answer["changes"] if type(epoch) is int and epoch in page)
-        if type(answer["through"]) is int and answer["through"] in page:
-            ends.append(answer["through"])
+    def ask(peer: Peer) -> Steps[None]:
+        answer = (yield from nodes.ask(peer, Request(f"/v1/committees?after={after}"), json.loads)).value()
+        ends[peer] = answer["through"] if answer["through"] in page else after
+        for epoch in answer["changes"]:
+            if epoch in page:
+                changes.setdefault(epoch, set()).add(peer)
 
-    for peer in list_prompt_nodes(nodes):
-        with suppress(NodeError):
-            await nodes.ask(peer, Request(f"/v1/committees?after={after}"), read)
-    return sorted(changes), max(ends)
+    await ask_all(nodes, ask)
+    return changes, ends
 
 
 async def add_epoch(nodes: Nodes, file: Json, epoch: int) -> bool:
     """Returns whether a node has proven it."""
     for needs_summary in True, False:  # a node may have pruned it, or hide it
         with suppress(NodeError):
-            await nodes.ask_any(Request(f"/v1/epochs/{epoch}?full=1"),
-                                partial(add_certificate, file, epoch, needs_summary))
+            read = partial(add_certificate, file, epoch, needs_summary)
+            await Search(nodes, f"/v1/epochs/{epoch}?full=1", read).run()
             return True
     return False
 
@@ -130,12 +122,13 @@ async def add_epoch(nodes: Nodes, file: Json, epoch: int) -> bool:
 async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float) -> bool:
     """The first of these epochs has no certificate. Adds one of the first after its gap, if a node names one."""
     later: set[int] = set()
-    for peer in list_prompt_nodes(nodes):
-        try:
-            (await nodes.ask(peer, Request(f"/v1/epochs/{epochs.start}"), len)).value()
-        except NodeError as error:
-            if error.next_epoch in epochs:
-                later.update(range(error.next_epoch, epochs.stop)[:GAP_TRIES_MAX])
+
+    def ask(peer: Peer) -> Steps[None]:
+        said = (yield from nodes.ask(peer, Request(f"/v1/epochs/{epochs.start}"), len)).content
+        if isinstance(said, NodeError) and said.next_epoch in epochs:
+            later.update(range(said.next_epoch, epochs.stop)[:GAP_TRIES_MAX])
+
+    await ask_all(nodes, ask)
     for epoch in sorted(later):
         if time.monotonic() < deadline and await add_epoch(nodes, file, epoch):
             return True
@@ -143,17 +136,29 @@ async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float) ->
 
 
 async def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
-    """It passes over a change that no node proves: a node may have invented it."""
+    """It passes over a change that no node proves. A node may have invented it, and must not use up the time."""
     after, is_proven = file.get("epoch", 1), True
+    misses: Counter[Peer] = Counter()
     while time.monotonic() < deadline:
-        changes, through = await list_changes(nodes, after)
+        listed, ends = await list_changes(nodes, after)
         if not is_proven:  # a gap may reach into this page
-            changes = sorted({after + 1, *changes})
+            listed[after + 1] = set(ends)
+        changes, through = sorted(listed), max([after, *ends.values()])
+        needed = min(nodes.needed, sum(peer.weight for peer in ends))
         for epoch, end in zip(changes, [*changes[1:], through + 1]):
+            listers = listed[epoch]
+            if sum(peer.weight for peer in listers) < needed and all(misses[peer] >= MISSES_MAX for peer in listers):
+                continue
             is_proven = await add_epoch(nodes, file, epoch) or await cross_gap(nodes, file, range(epoch, end), deadline)
+            for peer in listers:
+                misses[peer] = 0 if is_proven else misses[peer] + 1
             if time.monotonic() > deadline:
                 return
-        if through < after + PAGE_EPOCHS:
+        further = [peer for peer in ends if ends[peer] == after + PAGE_EPOCHS]
+        if sum(peer.weight for peer in further) < needed:
+            misses.update(further)
+            further = [peer for peer in further if misses[peer] < MISSES_MAX]
+        if not further:
             return
         after = through
 
@@ -177,14 +182,16 @@ async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> str:
     """Returns the file with what the nodes can prove within this time. It enters no later era."""
     file = copy.deepcopy(known.file)
     await add_committees(nodes, file, time.monotonic() + timeout / 2)
-    for peer in list_prompt_nodes(nodes):
-        deadline = time.monotonic() + timeout / 2 / len(nodes.all)
+    deadline = time.monotonic() + timeout / 2 / len(nodes.all)
+
+    def ask_keys(peer: Peer) -> Steps[None]:
         read, start = partial(add_keys, file, Counter()), 0
-        with suppress(NodeError):
-            while True:
-                start = (await nodes.ask(peer, Request(f"/v1/cosigners?from={start}"), read)).value()
-                if start <= 0 or time.monotonic() > deadline:
-                    break
+        while True:
+            start = (yield from nodes.ask(peer, Request(f"/v1/cosigners?from={start}"), read)).value()
+            if start <= 0 or time.monotonic() > deadline:
+                return
+
+    await ask_all(nodes, ask_keys)
     return json.dumps(file, indent=1) + "\n"
 
 

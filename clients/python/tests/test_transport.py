@@ -114,7 +114,7 @@ class Connections(NodeTest):
         self.assertEqual(other.seen, [])
 
     def test_offline_use_needs_no_http_library(self):
-        program = ("import sys; sys.modules['httpx2'] = sys.modules['httpcore2'] = None\n"
+        program = ("import sys; sys.modules['h11'] = None\n"
                    "import creto; print(len(creto.Key().account))")
         self.assertEqual(subprocess.check_output([sys.executable, "-c", program]).strip(), b"64")
 

@@ -10,12 +10,13 @@ import sys
 import threading
 import warnings
 from collections import Counter
-from collections.abc import Sequence
-from contextlib import closing
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
 from itertools import takewhile
 from typing import NoReturn
 
 from .._client import Client
+from .._context import Context
 from ._database import Database
 from ._errors import USAGE, Failure, report
 from ._genesis import read_genesis
@@ -44,7 +45,7 @@ def warn_of_options(arguments: Sequence[str], given: argparse.Namespace) -> None
     if counts["--timeout"] and not given.once:
         report("warning: --timeout has no effect without --once")
     for option in "--ca-file", "--cert-file":
-        if counts[option] and "https://" not in given.api.lower():
+        if counts[option] and not given.context and "https://" not in given.api.lower():
             report(f"warning: {option} has no effect without a node that has an https URL")
 
 
@@ -59,10 +60,10 @@ def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
         help="with --once, fail after so long without progress; default 30")
     add("--genesis", metavar="FILE", help="the genesis.json of the chain, for the opening balances")
     add("--from-now", action="store_true", help="begin an empty mirror with the current records, without history")
-    add("--api", metavar="URL[,URL]", default=environment("CRETO_API") or LOCAL_NODE,
-        help=f"nodes to ask; default: $CRETO_API, or {LOCAL_NODE}")
+    add("--context", metavar="NAME|FILE", help="the network, in place of --api and --genesis; default: $CRETO_CONTEXT")
+    add("--api", metavar="URL[,URL]", help=f"nodes to ask; default: $CRETO_API, or {LOCAL_NODE}")
     add("--agree", metavar="N", type=int, default=1,
-        help="how many nodes must agree; an event needs two anyway if several are named")
+        help="how many nodes must agree; default: more than a third of them")
     add("--token-file", metavar="FILE", default=environment("CRETO_TOKEN_FILE"),
         help="lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE")
     add("--ca-file", metavar="FILE", default=environment("CRETO_CA_FILE"),
@@ -70,6 +71,11 @@ def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     add("--cert-file", metavar="FILE", default=environment("CRETO_CERT_FILE"),
         help="a client certificate with its key; default: $CRETO_CERT_FILE")
     given = parser.parse_args(arguments)
+    if given.context is not None and (given.api is not None or not given.context):
+        parser.error("--context needs a name or a file, and takes the place of --api")
+    if given.api is None:
+        given.context = given.context or (None if environment("CRETO_API") else environment("CRETO_CONTEXT"))
+        given.api = environment("CRETO_API") or LOCAL_NODE
     warn_of_options(sys.argv[1:] if arguments is None else arguments, given)
     return given
 
@@ -92,7 +98,7 @@ def open_database(name: str) -> Database:
             from ._postgresql import Postgresql
         except ImportError:
             raise Failure("PostgreSQL needs psycopg and libpq: pip install 'psycopg[binary]'", USAGE) from None
-        logging.getLogger("psycopg").addHandler(logging.NullHandler())  # it would repeat the errors that are reported
+        logging.getLogger("psycopg").setLevel(logging.CRITICAL)  # it would repeat the errors that are reported
         return Postgresql(name)
     # A mistyped URL or a string like "host=... password=..." must not become the name of a file.
     if not name or re.match(r"[\w+]{2,}:|\s*\w+\s*=|.*://", name):
@@ -101,17 +107,40 @@ def open_database(name: str) -> Database:
     return Sqlite(name)
 
 
+def open_client(given: argparse.Namespace, context: Context | None, genesis_id: str) -> Client:
+    """What a mirror stores stays for ever. So it waits where another client would go on with a warning."""
+    urls = [] if context else [url.strip() for url in given.api.split(",")]
+    tls = None if context else make_tls(given.ca_file, given.cert_file)
+    client = Client(urls, genesis_id=genesis_id, agree=given.agree, tls=tls, token_file=given.token_file or None,
+                    context=context)
+    nodes = client._core.nodes
+    if nodes.is_narrow:
+        raise Failure("the context has too few URLs to confirm events; to believe one node, name it with --api", USAGE)
+    if nodes.needed > 1:
+        nodes.rigour = "strict"
+    return client
+
+
+@contextmanager
+def checking_usage() -> Iterator[None]:
+    try:
+        yield
+    except (ValueError, OSError) as error:
+        raise Failure(str(error), USAGE) from None
+
+
 def run_command(given: argparse.Namespace) -> None:
-    nodes, tls = [url.strip() for url in given.api.split(",")], make_tls(given.ca_file, given.cert_file)
+    with checking_usage():
+        context = Context(given.context) if given.context else None
+    if context:
+        context.local |= {name: path for name in ("ca_file", "cert_file") if (path := vars(given)[name])}
 
     def make_client(genesis_id: str) -> Client:
-        try:
-            return Client(nodes, genesis_id=genesis_id, agree=given.agree, tls=tls, token_file=given.token_file or None)
-        except (ValueError, OSError) as error:
-            raise Failure(str(error), USAGE) from None
+        with checking_usage():
+            return open_client(given, context, genesis_id)
 
     make_client("").close()  # checks the options before a file is created
-    genesis = read_genesis(given.genesis) if given.genesis else None
+    genesis = read_genesis(given.genesis) if given.genesis else read_genesis(context.genesis) if context else None
     options = Options(genesis, given.from_now, given.once, given.timeout)
     with closing(open_database(given.database)) as database:
         commit = Mirror(Store(database), make_client, options).run()
@@ -134,6 +163,7 @@ def stop_on_signals(code: int) -> None:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Returns the exit code."""
     warnings.showwarning = lambda message, *rest, **named: report(f"warning: {message}")
+    logging.basicConfig(format="creto-mirror: warning: %(message)s")  # for overruled nodes
     try:
         given = parse_arguments(arguments)
         stop_on_signals(INTERRUPTED if given.once else 0)

@@ -19,9 +19,10 @@ def id_of(account: dict[str, Any]) -> str:
     return digest(b"CRACCT1\0" + encode_algorithm(account["algorithm"]) + bytes.fromhex(account["key"])).hex()
 
 
-def read_genesis(path: str) -> Genesis:
+def read_genesis(file: str | bytes) -> Genesis:
+    """`file` is a path, or the contents."""
     try:
-        data = Path(path).read_bytes()
+        data = file if isinstance(file, bytes) else Path(file).read_bytes()
         genesis = json.loads(data)
         balances = {id_of(account): account["balance"] for account in genesis["accounts"]}
         return Genesis(digest(data).hex(), genesis["timestamp_ms"], balances)

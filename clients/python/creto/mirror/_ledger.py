@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 from .._client import Client, run
 from .._errors import NodeError
-from .._events import LAST_POSITION, parse_id
+from .._events import LAST_POSITION, Follower, Round
 from .._results import Event
 
 FILTERS = {"type": ["transaction", "movement", "commit"], "result": "all"}
@@ -18,9 +18,8 @@ class Head(NamedTuple):
 
 def read_head(client: Client) -> Head:
     """The status of a node may be half a second old, so it could miss a write that the user has just made."""
-    page = client.read("/v1/events?limit=1")
-    (commit, _), _ = parse_id(page["next"])
-    return Head(page["era"], commit)
+    page = run(Round(Follower(client._core.nodes, "limit=1", None, None)).run())
+    return Head(page.era, page.next[0])
 
 
 def read_commit(client: Client, index: int) -> dict[str, Any]:

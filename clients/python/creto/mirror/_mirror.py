@@ -6,10 +6,11 @@ from typing import NamedTuple
 
 from .._client import Client
 from .._errors import DENIALS, NodeError
+from .._trust import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
 from ._ledger import Head, follow_commits, read_commit, read_head
-from ._recovery import ERA_EPOCHS, find_last_kept
+from ._recovery import find_last_kept
 from ._rows import time_of
 from ._snapshot import copy_state
 from ._store import Position, Store
@@ -138,8 +139,8 @@ class Mirror:
     def _explain(self, error: NodeError) -> Failure:
         if error.result == "pruned":
             database = "mirror into a new database with" if self._position.commit else "add"
-            return Failure(f"the nodes have pruned commits that the mirror needs ({error}). Name an archive node in "
-                           f"--api, or {database} --from-now to begin with the current records", PRUNED)
+            return Failure(f"the nodes have pruned commits that the mirror needs ({error}). Name an archive node "
+                           f"alone in --api, or {database} --from-now to begin with the current records", PRUNED)
         if error.result == "wrong-chain":
             source = "of --genesis" if self._options.genesis else "that the database mirrors"
             return Failure(f"{error} than the one {source}", CONFLICT)

@@ -6,8 +6,6 @@ from collections.abc import Callable
 from ._errors import CONFLICT, Failure
 from ._store import Position
 
-ERA_EPOCHS = 1_000_000_000
-
 
 def find_last_kept(position: Position, kept_commit: int | None, is_on_chain: Callable[[int], bool]) -> int:
     """`is_on_chain` compares the digest of a mirrored commit with that of the nodes.

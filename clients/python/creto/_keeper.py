@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Keeps the weights of a context's nodes current (docs/reference/contexts.md)."""
+import threading
+import time
+from typing import cast
+
+from ._context import Context, needed_by, weigh
+from ._nodes import Nodes
+from ._receipt_fetch import HOUR, Receipts
+from ._trust import Trust, era_of
+from ._trust_update import PAGE_EPOCHS, list_changes
+
+PAUSE_SECONDS_MAX = 600
+
+
+class Keeper:
+    def __init__(self, context: Context, nodes: Nodes, receipts: Receipts) -> None:
+        self._context, self._nodes, self._receipts = context, nodes, receipts
+        self._checked, self._checked_at = 0, 0.0  # an epoch, and the time of the last check
+        self._pauses = dict.fromkeys(nodes.all, 0)  # of nodes whose epoch the last check has not reached
+        self._checking = threading.Lock()
+        self._weigh()
+
+    def _weigh(self) -> None:
+        context, nodes, trust = self._context, self._nodes, cast(Trust, self._receipts.trust)
+        self._weighed, self._checked = trust, max(self._checked, trust.file["epoch"])
+        weights = [weigh(node, trust) for node in context.nodes]
+        nodes.needed = max(nodes.needed, needed_by(trust))  # for other threads, while the weights change
+        for peer, weight in zip(nodes.all, weights):
+            peer.weight = weight
+        nodes.needed, nodes.era = needed_by(trust), era_of(trust.file["epoch"])
+        nodes.is_narrow = context.was_narrow and context.has_too_few(trust)
+        nodes.rigour = "lenient" if nodes.is_narrow else "strict"
+        names = {signer.split("/")[0] for signer in trust.newest_first[0]["stakes"]}
+        missing = names - {node["name"] for node, weight in zip(context.nodes, weights) if weight}
+        nodes.advice = f", and the context has no URL of {min(missing)}" if missing else ""
+
+    def _is_due(self) -> bool:
+        passed = time.monotonic() - self._checked_at
+        return not self._checked_at or passed > HOUR or any(
+            peer.epoch > self._checked and passed >= pause for peer, pause in self._pauses.items())
+
+    async def _check(self) -> None:
+        nodes = self._nodes
+        changes, ends = await list_changes(nodes, self._checked)
+        is_far = self._checked + PAGE_EPOCHS in ends.values()
+        for epoch, listers in changes.items():
+            ends |= {peer: min(ends[peer], epoch - 1) for peer in listers}
+        quiet = [end for end in ends.values() if nodes.are_enough(peer for peer in ends if ends[peer] >= end)]
+        if changes or is_far:
+            await self._receipts.update_trust()
+        self._checked, self._checked_at = max([self._checked, *quiet]), time.monotonic()
+        self._weigh()
+        self._pauses = {peer: min(2 * pause or 1, PAUSE_SECONDS_MAX) if peer.epoch > self._checked else 0
+                        for peer, pause in self._pauses.items()}
+
+    async def keep_current(self) -> None:
+        """One call makes the check. The others wait only for the first one."""
+        if self._weighed is not self._receipts.trust:
+            self._weigh()
+        while self._is_due():
+            if self._checking.acquire(blocking=False):
+                try:
+                    return await self._check()
+                finally:
+                    self._checking.release()
+            if self._checked_at:
+                return
+            await self._nodes.transport.sleep(0.02)

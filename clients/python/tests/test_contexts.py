@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Network files, stored contexts, and a mirror that keeps no unconfirmed word."""
+import copy
+import io
+import json
+import os
+import sqlite3
+import tempfile
+from contextlib import closing, redirect_stderr, redirect_stdout
+from pathlib import Path
+from typing import Any
+from unittest.mock import patch
+
+from creto import Client, NodeError, OutcomeOpen, Trust
+from creto._context import Context
+from creto.mirror import main
+from mock_node import KEY, NodeTest, problem, record, sign
+from test_reads import down, status
+from test_shapes import spoil
+from test_writes import item, results
+
+VECTORS = json.loads((Path(__file__).parents[3] / "tests/vectors/contexts.json").read_text())
+FILE = VECTORS["file"]
+CHAIN, SHOP = FILE["trust"]["genesis_id"], "77" * 32
+
+
+def member(answer: Any, epoch: int = 1, changes: Any = ()) -> Any:
+    """A node of the chain of the vectors, which proves nothing."""
+    def serve(request: Any) -> Any:
+        if request.path.startswith("/v1/committees"):
+            said = 200, {"changes": list(changes), "through": epoch}
+        elif any(word in request.path for word in ("epochs", "cosigners", "receipt")):
+            said = problem(410, "pruned")(request)
+        else:
+            said = answer(request)
+        return said and (*said[:2], {"Creto-Chain": CHAIN[:16], "Creto-Commit": 5, "Creto-Epoch": epoch})
+    return serve
+
+
+@patch("creto._http.Clock.is_late", lambda self: False)
+class Contexts(NodeTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(patch.dict(os.environ, XDG_DATA_HOME=str(self.home)))
+        self.folder = self.home / "creto/contexts/trade"
+        self.folder.mkdir(parents=True)
+
+    def open(self, *answers: Any, stakes: Any = (1, 1, 1, 1), **local: Any) -> Client:
+        file, self.nodes = copy.deepcopy(FILE), [self.serve(answer) for answer in answers]
+        file["nodes"] = [{"name": name, "url": node.url} for name, node in zip("abcd", self.nodes)]
+        committee = file["trust"]["committees"][-1]
+        committee["stakes"] = dict(zip(committee["stakes"], stakes))
+        (self.folder / "network.json").write_text(json.dumps(file))
+        (self.folder / "local.json").write_text(json.dumps(local))
+        return self.enterContext(Client(context="trade", timeout=1))
+
+    def test_a_damaged_file_names_its_member(self) -> None:
+        for bad in VECTORS["bad"]:
+            file = spoil(FILE, ".".join(map(str, bad["path"])), *([bad["value"]] if "value" in bad else []))
+            with self.subTest(bad), self.assertRaises(ValueError) as caught:
+                Context(json.dumps(file))
+            self.assertIn(f'"{bad["member"]}"', str(caught.exception))
+
+    def test_a_file_survives_mail_and_editors(self) -> None:
+        path = self.home / "network.json"
+        path.write_bytes(json.dumps(FILE, indent="\u00a0").replace("\n", "\r\n").encode("utf-16"))
+        for place in path, str(path), path.read_bytes():
+            self.assertEqual(Client(context=place).genesis_id(), CHAIN)
+
+    def test_the_shared_weights(self) -> None:
+        for vector in VECTORS["weights"]:
+            trust = Trust(json.dumps({**FILE["trust"], "committees": FILE["trust"]["committees"] + vector["later"]}))
+            file = {**FILE, "nodes": vector.get("nodes", FILE["nodes"])}
+            nodes = Client(context=json.dumps(file), trust=trust)._core.nodes
+            self.assertEqual(([peer.weight for peer in nodes.all], nodes.needed, nodes.is_narrow),
+                             (vector["weights"], vector["needed"], vector["narrow"]), vector["name"])
+
+    def test_stakes_count_and_too_few_answers_fail(self) -> None:
+        lie, truth, tx = member(record("lie")), member(record("x")), sign()
+        self.assertEqual(self.open(lie, lie, truth, truth, stakes=(1, 1, 4, 4)).get("a")["value"], "x")
+        self.assertRaisesRegex(NodeError, "too few.*no URL of d", self.open(truth, down, down).get, "a")
+        self.assertRaises(OutcomeOpen, self.open(member(results(item(tx))), down, down).submit, tx)
+        self.assertRaisesRegex(NodeError, "--trusted", self.open(*[member(record("x"), 10 ** 9 + 1)] * 4).get, "a")
+
+    def test_invented_changes_cost_few_requests(self) -> None:
+        self.open(member(record("x"), 5000, range(2, 5000)), *[member(record("x"))] * 3)
+        self.assertEqual(self.enterContext(Client(context="trade")).get("a")["value"], "x")
+        self.assertLess(len(self.nodes[1].seen), 20)
+
+    def test_the_own_node_is_believed_and_names_stand_for_ids(self) -> None:
+        client = self.open(down, member(record("x")), down, own="b", names={"shop": SHOP})
+        self.assertEqual((client.get("a")["value"], self.nodes[0].seen), ("x", []))
+        tx = client.sign(KEY, [{"op": "transfer", "to": "shop", "amount": 1}], valid_until=9)
+        self.assertEqual(tx.operations[0]["to"], SHOP)
+
+    def test_one_foreign_node_needs_receipts(self) -> None:
+        tx = sign()
+        client = self.open(member(results(item(tx), get=record("x"))))
+        self.assertRaises(NodeError, client.get, "a")
+        self.assertRaises(OutcomeOpen, client.submit, tx)
+        client.read("/v1/state/a")
+        self.assert_warned("not confirmed")
+
+    def test_a_mirror_stores_only_what_enough_nodes_report(self) -> None:
+        def reports(digest: str | None) -> Any:
+            def answer(request: Any) -> Any:
+                data = {"commit_index": 1, "timestamp_ms": 7, "digest": digest, "transactions": 0}
+                events = [{"id": "1.5", "event": "commit", "data": data}] if "after" in request.query else []
+                return 200, {"events": events, "next": "1.5", "era": 0}
+            return status(1, other=answer)
+
+        path = str(self.home / "ledger.db")
+        for digests, code, rows in ((SHOP, None, None), 1, []), ((SHOP, CHAIN, CHAIN), 0, [(CHAIN,)]):
+            urls = ",".join(self.serve(reports(digest)).url for digest in digests)
+            with patch("signal.signal"), redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
+                self.assertEqual(main([path, "--once", "--timeout=0", "--api", urls]), code)
+            with closing(sqlite3.connect(path)) as database:
+                self.assertEqual(database.execute("SELECT digest FROM creto_commits").fetchall(), rows)
+            self.warnings()

@@ -9,6 +9,7 @@ cr_layer(cli
         audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
         audit/replay.c audit/tlog.c audit/trust.c audit/renew.c audit/companions.c audit/reconcile.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
+        context/chosen.c context/make.c context/network_file.c context/stored.c
         contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
         contract/templates.c
@@ -19,7 +20,7 @@ cr_layer(cli
         help/completion.c help/help.c help/manual.c
         link/commands.c link/condition.c link/new.c link/relay_commands.c link/words.c
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
-        localnet/process.c
+        localnet/localnet_network.c localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
         query/may_stop.c query/status.c query/transaction.c query/watch.c
         recover/recover.c

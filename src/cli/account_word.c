@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/context/chosen.h"
 #include "ledger/governance/groups.h"
 #include "json/group.h"
 #include "json/members.h"
@@ -74,10 +75,12 @@ int cr_cli_account_of(const char *word, struct cr_hash *out)
         *out = cr_validators_group();
         return code;
     }
+    if (cr_cli_find_own_name(word, out, &code)) return code;
     if (access(word, F_OK) != 0 && errno == ENOENT) {
         return cr_cli_fail(CR_EXIT_NOT_FOUND,
                            "%s: no such file; name an account by its id of 64 hexadecimal digits, "
-                           "a key file, the file of a group, or '%s'",
+                           "a key file, the file of a group, or '%s'; 'creto context show' "
+                           "lists your own names",
                            word, CR_VALIDATORS_GROUP_NAME);
     }
     json_t *json = cr_cli_json_or_key(word, &is_key, &code);

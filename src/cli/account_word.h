@@ -6,7 +6,7 @@
 
 #include "cli/cli.h"
 
-/* An id, the text `validators`, a key file, the file of a contract, or what `creto key show --json`
+/* An id, the text `validators`, a name of the context, a key file, the file of a contract, or what `creto key show --json`
  * or `creto group id --json` has printed. */
 int cr_cli_account_of(const char *word, struct cr_hash *out);
 /* The same as the id in hexadecimal. */

@@ -23,7 +23,8 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
 extern const struct cr_command cr_contract_new_commands[], cr_contract_test_commands[],
     cr_contract_check_commands[], cr_contract_send_commands[], cr_contract_read_commands[],
     cr_link_new_commands[], cr_link_relay_commands[], cr_link_commands[], cr_import_commands[],
-    cr_seal_readers_commands[], cr_seal_show_commands[];
+    cr_seal_readers_commands[], cr_seal_show_commands[], cr_context_stored_commands[],
+    cr_context_make_commands[];
 
 /* In the order of the help. Each ends with a row of zeros. */
 static const struct cr_command *const tables[] = {cr_record_commands,
@@ -46,6 +47,8 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_link_new_commands,
                                                   cr_link_relay_commands,
                                                   cr_link_commands,
+                                                  cr_context_stored_commands,
+                                                  cr_context_make_commands,
                                                   cr_status_commands,
                                                   cr_may_stop_commands,
                                                   cr_protocol_commands,
@@ -103,6 +106,7 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "file", "Files that stay outside: prove them, and erase them"},
     {NULL, "contract", "Contracts: shared rules in WebAssembly"},
     {NULL, "link", "Proven records of another Creto network"},
+    {NULL, "context", "The network that commands ask, and your names for its accounts"},
     {"Accounts", "key", "Key files"},
     {NULL, "account", "Balances, new keys, locks and recovery"},
     {NULL, "group", "Accounts that several members control together"},
@@ -194,6 +198,7 @@ bool cr_command_is_noun(const char *word)
 int cr_command_run(const struct cr_command *command, int words, char **word)
 {
     const int code = command->run(command, words, word);
+    cr_cli_stop_trackers();
     if (code != CR_EXIT_OK) return code; /* it may have ended before it needed these options */
     cr_passphrase_warn_if_unused();
     cr_cli_warn_of_unused_certificates();

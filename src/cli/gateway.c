@@ -155,7 +155,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
         code = serve(urls.client, &options, address);
     }
     cr_secret_key_free(key);
-    cr_client_close(urls.client);
+    cr_cli_urls_close(&urls);
     return code;
 }
 

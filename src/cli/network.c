@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/context/chosen.h"
 #include "config/quantity.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
@@ -272,8 +273,24 @@ struct cr_phrase cr_network_validator(const char *id)
     return named(id, "", name_by("validator", id).text);
 }
 
+/* Only an id stands where the user's name would, so that no node can pass a text off as one. */
+struct cr_phrase cr_network_id(const char *id)
+{
+    struct cr_phrase phrase;
+    struct cr_hash hash;
+    const char *own = cr_cli_own_name_of(id);
+    const bool is_id = cr_hex_decode(id, strlen(id), hash.bytes, CR_HASH_BYTES) == CR_OK;
+    if (own != NULL)
+        (void)snprintf(phrase.text, sizeof phrase.text, "%s (%.64s)", own, id);
+    else
+        (void)snprintf(phrase.text, sizeof phrase.text, "%s", is_id || id[0] == 0 ? id : "?");
+    return phrase;
+}
+
 struct cr_phrase cr_network_account(const char *id)
 {
+    const struct cr_phrase plain = cr_network_id(id);
+    if (strcmp(plain.text, id) != 0) return plain;
     const struct cr_phrase owned = name_by("owner", id);
     if (cr_network_account_word(id) != id) return named(id, "", CR_VALIDATORS_GROUP_NAME);
     if (owned.text[0] != 0) return named(id, "owner of ", owned.text);

@@ -58,7 +58,9 @@ struct cr_phrase cr_network_money(const json_t *json, const char *name);
  * none. Prints a failure and returns the exit code. */
 int cr_network_read_amount(const char *word, bool or_units, uint64_t *units);
 
-/* "ID (owner of bank-a)", or the id of an account that has no role. */
+/* "shop (ID)" if the user has named this account or contract, else the id. It asks no node. */
+struct cr_phrase cr_network_id(const char *id);
+/* The same, but "ID (owner of bank-a)" for an account without such a name that has a role. */
 struct cr_phrase cr_network_account(const char *id);
 /* "ID (bank-a)" */
 struct cr_phrase cr_network_validator(const char *id);

@@ -7,13 +7,17 @@
 
 #include "api/tokens.h"
 #include "cli/localnet/localnet.h"
+#include "client/context/tracker.h"
+#include "os/report.h"
 
 /* What the folder that names the nodes has for access. Empty: nothing. */
 struct local_access {
     char token_file[CR_PATH_BYTES_MAX], ca_file[CR_PATH_BYTES_MAX], token[CR_TOKEN_TEXT_BYTES];
 };
 
-static bool uses_tls; /* some client of this command does */
+static bool uses_tls;                 /* some client of this command does */
+static struct cr_client *tracking[8]; /* the clients that have a context, or NULL */
+static uint32_t tracking_count;
 
 static int add_url(struct cr_urls *urls, const char *text, size_t count)
 {
@@ -101,6 +105,7 @@ static int choose_options(const struct cr_nodes *nodes, const struct local_acces
     struct cr_client_options preset;
     cr_client_defaults(&preset);
     *out = nodes->client;
+    out->context = NULL;
     out->token_file = choose_file(out->token_file, local->token_file, "CRETO_TOKEN_FILE");
     out->ca_file = choose_file(out->ca_file, local->ca_file, "CRETO_CA_FILE");
     out->cert_file = choose_file(out->cert_file, "", "CRETO_CERT_FILE");
@@ -156,6 +161,61 @@ static int open_client(const struct cr_nodes *nodes, const struct local_access *
     return CR_EXIT_OK;
 }
 
+static void warn_of_outdated(const char *text)
+{
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", text);
+}
+
+static void report_outdated(const char *text)
+{
+    char quoted[900];
+    cr_report(CR_LOG_LEVEL_WARN, "client", "context-outdated", "text=%s",
+              cr_report_quote(text, quoted, sizeof quoted));
+}
+
+int cr_cli_urls_of_context(const struct cr_nodes *nodes, const struct cr_user_context *context,
+                           struct cr_urls *out)
+{
+    struct cr_nodes named = *nodes;
+    struct cr_client_options options;
+    char why[CR_WHY_BYTES], cache[CR_CONTEXT_PATH_BYTES];
+    cr_context_add_defaults(context, &named.client); /* they go before the variables */
+    const int code = choose_options(&named, &(struct local_access){0}, &options);
+    if (code != CR_EXIT_OK) return code;
+    *out = (struct cr_urls){.count = 0};
+    if (cr_client_open_context(&options, context, &out->client, why) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    CR_ASSERT(tracking_count < CR_COUNT_OF(tracking));
+    tracking[tracking_count++] = out->client;
+    /* Without this folder, each command checks the epochs again. */
+    if (cr_context_path(CR_CONTEXT_CACHE, NULL, cache)) (void)!cr_cli_make_folder(cache);
+    struct cr_pool *pool = &out->client->pool;
+    pool->on_overruled = warn_of_overruled;
+    pool->on_outdated = options.keeps_warm ? report_outdated : warn_of_outdated;
+    for (; out->count < pool->nodes_end; out->count++) {
+        const struct cr_url *url = &pool->nodes[out->count]->url;
+        memcpy(out->list[out->count], url->origin, sizeof url->origin);
+        uses_tls |= url->is_https;
+    }
+    warn_of_unused_tokens(options.token_file, pool);
+    if (!pool->options.agree) cr_options_warn_unused("agree", "with a context's own node");
+    return CR_EXIT_OK;
+}
+
+void cr_cli_urls_close(struct cr_urls *urls)
+{
+    for (uint32_t i = 0; i < tracking_count; i++)
+        if (tracking[i] == urls->client) tracking[i] = NULL;
+    cr_client_close(urls->client);
+    urls->client = NULL;
+}
+
+void cr_cli_stop_trackers(void)
+{
+    for (uint32_t i = 0; i < tracking_count; i++)
+        if (tracking[i] != NULL) cr_tracker_close(&tracking[i]->pool);
+}
+
 void cr_cli_warn_of_unused_certificates(void)
 {
     if (!uses_tls)
@@ -167,7 +227,14 @@ int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)
     struct local_access local = {0};
     *out = (struct cr_urls){.count = 0};
     cr_network_use(out);
-    const int code = add_urls(nodes, out, &local);
+    if (nodes->client.context != NULL && nodes->api != NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "--context and --api both name the nodes; give only one");
+    int code = CR_EXIT_OK;
+    if (nodes->client.context != NULL || (nodes->api == NULL && nodes->home == NULL)) {
+        const struct cr_user_context *context = cr_cli_context(&code);
+        if (context != NULL) return cr_cli_urls_of_context(nodes, context, out);
+    }
+    if (code == CR_EXIT_OK) code = add_urls(nodes, out, &local);
     return code == CR_EXIT_OK ? open_client(nodes, &local, out) : code;
 }
 
@@ -175,7 +242,7 @@ void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct c
 {
     static struct cr_urls own;
     struct local_access local = {0};
-    if (home == NULL || nodes->api != NULL) return;
+    if (home == NULL || nodes->api != NULL || nodes->client.context != NULL) return;
     add_localnet(home, &own, &local);
     if (own.count > 0) { /* it names all nodes of a network, so no other one may stand in */
         if (open_client(nodes, &local, &own) == CR_EXIT_OK) *urls = own;

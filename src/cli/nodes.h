@@ -4,6 +4,7 @@
 #define CR_CLI_NODES_H
 
 #include "cli/cli.h"
+#include "cli/context/chosen.h"
 #include "cli/network.h"
 
 /* The options that name nodes; NULL: not given. */
@@ -12,23 +13,27 @@ struct cr_nodes {
     struct cr_client_options client; /* limits that are 0 get their defaults */
 };
 #define CR_OPT_OF_NODES(...) CR_OPT_TEXT(__VA_ARGS__, .group = CR_OPTIONS_NODES)
+#define CR_OPT_ACCESS(nodes)                                                                \
+    CR_OPT_OF_NODES("token-file", "FILE", &(nodes)->client.token_file,                      \
+                    "lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE"),                       \
+        CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                        \
+                        "authorities for https; default: $CRETO_CA_FILE, or the system's"), \
+        CR_OPT_OF_NODES("cert-file", "FILE", &(nodes)->client.cert_file,                    \
+                        "a client certificate with its key; default: $CRETO_CERT_FILE")
 /* Beside --api, the folder of --home still supplies the defaults of --key and --genesis. */
 #define CR_HOME_OVERRIDDEN_BY "api+key+genesis"
 #define CR_OPT_NODES(nodes)   CR_OPT_NODES_WITH(nodes, CR_HOME_OVERRIDDEN_BY)
-#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                              \
-    CR_OPT_OF_NODES("api", "URL[,URL]", &(nodes)->api,                                            \
-                    "nodes to ask; default: $CRETO_API, the local network, or this user's node"), \
-        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                            \
-                        "ask the node, or the local network, of this folder",                     \
-                        .overridden_by = (home_overridden_by)),                                   \
-        CR_OPT_OF_NODES("token-file", "FILE", &(nodes)->client.token_file,                        \
-                        "lines 'URL TOKEN'; default: $CRETO_TOKEN_FILE"),                         \
-        CR_OPT_OF_NODES("ca-file", "FILE", &(nodes)->client.ca_file,                              \
-                        "authorities for https; default: $CRETO_CA_FILE, or the system's"),       \
-        CR_OPT_OF_NODES("cert-file", "FILE", &(nodes)->client.cert_file,                          \
-                        "a client certificate with its key; default: $CRETO_CERT_FILE"),          \
-        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                            \
-                      "believe only what more than a third of the validators say",                \
+#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                      \
+    CR_OPT_CONTEXT(&(nodes)->client.context),                                             \
+        CR_OPT_OF_NODES(                                                                  \
+            "api", "URL[,URL]", &(nodes)->api,                                            \
+            "nodes to ask; default: $CRETO_API, the local network, or this user's node"), \
+        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                    \
+                        "ask the node, or the local network, of this folder",             \
+                        .overridden_by = (home_overridden_by)),                           \
+        CR_OPT_ACCESS(nodes),                                                             \
+        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                    \
+                      "believe only what more than a third of the validators say",        \
                       .group = CR_OPTIONS_NODES)
 /* For commands that run for long. */
 #define CR_OPT_HTTP3(nodes)                                                           \
@@ -41,10 +46,17 @@ struct cr_nodes {
                     .repeat = CR_REPEAT_SAME),                                        \
         CR_OPT_TEXT("transport", "NAME", &(nodes)->transport, "auto (default), tcp or http3")
 
-/* The first that there is of: --api, --home, $CRETO_API, $CRETO_NODE_HOME, this user's local
- * network, this user's node. `out` must last until the command ends. Prints a
- * failure and returns the exit code. */
+/* The first that there is of: --context or --api, --home, $CRETO_CONTEXT, $CRETO_API,
+ * $CRETO_NODE_HOME, the current context, this user's local network, this user's node. `out` must
+ * last until the command ends. Prints a failure and returns the exit code. */
 int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out);
+/* The same for this context, whatever the options choose. */
+int cr_cli_urls_of_context(const struct cr_nodes *nodes, const struct cr_user_context *context,
+                           struct cr_urls *out);
+/* Closes the client. Otherwise it lasts until the program ends. */
+void cr_cli_urls_close(struct cr_urls *urls);
+/* Call it at the end of a command: no update of a context may run while the program exits. */
+void cr_cli_stop_trackers(void);
 
 /* For commands whose --home has the keys of a newcomer, whose node may not run yet: if no option
  * or variable names nodes, and that node runs and is in sync, it replaces *urls. */

@@ -38,6 +38,12 @@ int cr_cli_genesis_load(const char *flag, const struct cr_nodes *nodes, struct c
 {
     struct cr_config_failure failure;
     char path[CR_PATH_BYTES_MAX];
+    char why[CR_WHY_BYTES];
+    int code = CR_EXIT_OK;
+    const struct cr_user_context *context = flag == NULL ? cr_cli_context(&code) : NULL;
+    if (context != NULL && cr_context_genesis(context, out, why) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    if (context != NULL || code != CR_EXIT_OK) return code;
     if (flag == NULL && !find_in(nodes->home, "genesis.json", path)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,

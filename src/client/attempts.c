@@ -161,13 +161,19 @@ void cr_attempt_complete(struct cr_attempt *attempt)
                                           : "it serves another chain than most nodes");
         return;
     }
+    const uint64_t epoch = number_in(&attempt->reply, "Creto-Epoch");
+    const char *refusal = node->pool->on_epoch ? node->pool->on_epoch(node, epoch) : NULL;
+    if (refusal) {
+        cr_attempt_fail(attempt, CR_ERR_IO, refusal);
+        return;
+    }
     if (node->is_impostor) attempt->reply.seat = CR_NO_SEAT;
     node->is_stale = cr_pool_reply_staleness(&attempt->reply) != NULL;
     if (attempt != &node->probe)
         node->is_denying = status == 403 || (scheme && strncmp(scheme, "Bearer", 6) == 0);
     if (attempt != &node->probe) node->late_until_us = 0;
     node->level = (uint32_t)number_in(&attempt->reply, "Creto-Level");
-    attempt->reply.height.era = cr_era_start(number_in(&attempt->reply, "Creto-Epoch"));
+    attempt->reply.height.era = cr_era_start(epoch);
     attempt->reply.height.commit = number_in(&attempt->reply, "Creto-Commit");
     node->names_commits = attempt->reply.height.commit > 0;
     node->heard_us = node->pool->loop.now_us;

@@ -6,6 +6,7 @@
 
 enum {
     VALUES_MAX = 1 << 20, /* far more than any answer of a node has */
+    HELD_LOOK_US = 2000,
     ARRIVAL_LOOK_US = 250 * 1000,
 };
 
@@ -36,6 +37,33 @@ void cr_call_cancel(struct cr_call_attempt *attempt, bool is_late)
     free(attempt);
 }
 
+bool cr_call_is_awaiting(const struct cr_call *call)
+{
+    return !LIST_EMPTY(&call->attempts) || call->held;
+}
+
+/* A call that is done drops them. */
+static void take_held(struct cr_call *call)
+{
+    for (struct cr_call_attempt *a; (a = call->held) != NULL;) {
+        call->held = a->next_held;
+        if (!call->is_done && call->client->pool.nodes[a->attempt.reply.node])
+            call->kind->take(call, a);
+        cr_pool_reply_free(&a->attempt.reply);
+        free(a);
+    }
+}
+
+static void add_advice(struct cr_call *call)
+{
+    const char *advice = call->client->pool.advice;
+    char *text = call->reply.text;
+    const size_t count = strlen(text);
+    if (call->err == CR_ERR_UNAVAILABLE && call->reply.status == 0 && advice[0] && count > 0 &&
+        !strstr(text, "creto context"))
+        (void)snprintf(text + count, sizeof call->reply.text - count, "; %s", advice);
+}
+
 void cr_call_end(struct cr_call *call)
 {
     if (call->is_done) return;
@@ -49,6 +77,8 @@ void cr_call_end(struct cr_call *call)
     }
     cr_timer_stop(loop, &call->timer);
     call->is_done = true;
+    take_held(call);
+    add_advice(call);
     move_to(call, call->whole ? NULL : &call->client->done);
     if (call->whole) cr_call_wake(call->whole);
 }
@@ -62,10 +92,11 @@ static void on_ended(struct cr_attempt *attempt)
 {
     struct cr_call_attempt *a = (struct cr_call_attempt *)attempt;
     LIST_REMOVE(a, entry);
-    a->call->kind->take(a->call, a);
-    cr_call_wake(a->call);
-    cr_pool_reply_free(&attempt->reply);
-    free(a);
+    struct cr_call *call = a->call;
+    a->next_held = call->held;
+    call->held = a;
+    if (!call->client->pool.is_holding) take_held(call);
+    cr_call_wake(call);
 }
 
 void cr_call_try(struct cr_call *call, uint32_t node)
@@ -116,7 +147,9 @@ static void advance(void *context)
     struct cr_loop *loop = &call->client->pool.loop;
     const bool is_late = loop->now_us >= call->deadline_us;
     uint64_t wake_us = 0;
-    while (!is_late && wake_us <= loop->now_us)
+    if (!call->client->pool.is_holding) take_held(call);
+    if (call->held) wake_us = loop->now_us + HELD_LOOK_US;
+    while (!is_late && !call->is_done && wake_us <= loop->now_us)
         wake_us = call->kind->plan ? call->kind->plan(call) : cr_call_try_in_turn(call);
     if (call->is_done) return;
     if (is_late || (wake_us == UINT64_MAX && LIST_EMPTY(&call->attempts)))

@@ -38,6 +38,7 @@ struct cr_call_attempt {
     struct cr_attempt attempt; /* first */
     struct cr_call *call;
     LIST_ENTRY(cr_call_attempt) entry;
+    struct cr_call_attempt *next_held;
 };
 
 struct cr_call_kind {
@@ -72,6 +73,7 @@ struct cr_call {
     struct cr_calls *list; /* NULL: it is done, and the client has forgotten it */
     TAILQ_ENTRY(cr_call) entry;
     LIST_HEAD(, cr_call_attempt) attempts;
+    struct cr_call_attempt *held; /* have ended while the pool `is_holding` */
     struct cr_timer timer;
     bool is_done, has_tried;
     void *user;
@@ -86,6 +88,8 @@ void cr_call_wake(struct cr_call *call);
 void cr_call_try(struct cr_call *call, uint32_t node);
 /* Tries the next node unless an attempt is still in time. Returns when to look again. */
 uint64_t cr_call_try_in_turn(struct cr_call *call);
+/* Whether `take` has yet to get some attempt. */
+bool cr_call_is_awaiting(const struct cr_call *call);
 /* Ends an attempt without `take`. */
 void cr_call_cancel(struct cr_call_attempt *attempt, bool is_late);
 void cr_call_overrule(struct cr_call *call, const struct cr_authors *nodes);

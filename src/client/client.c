@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/ask.h"
+#include "client/context/tracker.h"
 #include "client/deliver.h"
 #include "client/follow.h"
 #include "client/seal/plain.h"
@@ -61,8 +62,8 @@ enum cr_err cr_client_remove_node(struct cr_client *client, const char *url)
     return err;
 }
 
-enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_client **out,
-                           char why[CR_WHY_BYTES])
+static enum cr_err open_with_urls(const struct cr_client_options *options, struct cr_client **out,
+                                  char why[CR_WHY_BYTES])
 {
     struct cr_client *client = *out = calloc(1, sizeof *client);
     if (!client) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
@@ -81,6 +82,40 @@ enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_cl
     return err;
 }
 
+enum cr_err cr_client_open(const struct cr_client_options *options, struct cr_client **out,
+                           char why[CR_WHY_BYTES])
+{
+    struct cr_user_context context = {0};
+    if (!options->context) return open_with_urls(options, out, why);
+    *out = NULL;
+    enum cr_err err = cr_context_open(options->context, &context, why);
+    if (err == CR_OK) err = cr_client_open_context(options, &context, out, why);
+    cr_context_free(&context);
+    return err;
+}
+
+enum cr_err cr_client_open_context(const struct cr_client_options *options,
+                                   const struct cr_user_context *context, struct cr_client **out,
+                                   char why[CR_WHY_BYTES])
+{
+    struct cr_client_options rest = *options;
+    if (options->nodes || options->genesis || options->epochs || options->trusted_epoch) {
+        return cr_client_fail(
+            why, CR_ERR_CONFIG,
+            "a context has the nodes, the genesis and the epochs; give no others");
+    }
+    cr_context_add_defaults(context, &rest);
+    rest.transport = CR_TRANSPORT_TCP; /* until the pool has the keys */
+    enum cr_err err = open_with_urls(&rest, out, why);
+    if (!*out) return err;
+    (*out)->pool.options.transport = options->transport;
+    err = cr_tracker_open(&(*out)->pool, context, why);
+    if (err == CR_OK) return CR_OK;
+    cr_client_close(*out);
+    *out = NULL;
+    return err;
+}
+
 void cr_client_close(struct cr_client *client)
 {
     if (!client) return;
@@ -88,6 +123,7 @@ void cr_client_close(struct cr_client *client)
         cr_call_end(TAILQ_FIRST(&client->open));
     while (cr_client_next_done(client))
         continue;
+    cr_tracker_close(&client->pool);
     cr_pool_close(&client->pool);
     free(client->sealed);
     free(client);

@@ -528,7 +528,7 @@ static void settle_refused(struct sending *s)
 {
     const struct cr_pool *pool = &s->call.client->pool;
     struct cr_authors absent = cr_authors_or(s->away, &s->denying);
-    if (!LIST_EMPTY(&s->call.attempts)) return;
+    if (cr_call_is_awaiting(&s->call)) return;
     for (uint32_t i = 0; i < pool->nodes_end; i++) /* a node that hangs need not get them at all */
         if (pool->nodes[i] && pool->nodes[i]->is_suspected && s->call.retry_at_us[i] == 0)
             cr_authors_add(&absent, i);
@@ -569,7 +569,7 @@ static bool is_taken_by_none(const struct sending *s)
     if (until_us == 0 || s->call.client->pool.loop.now_us < until_us) return false;
     for (const struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++)
         if (tx->may_be_somewhere) return false;
-    return LIST_EMPTY(&s->call.attempts);
+    return !cr_call_is_awaiting(&s->call);
 }
 
 static void set_result(struct sending *s)

@@ -159,6 +159,15 @@ bool cr_links_need_name(const struct cr_pool_node *node)
     return node->url.is_https && node->token[0] && node->named_seat == CR_NO_SEAT;
 }
 
+static SSL *new_session(const struct cr_pool_node *node)
+{
+    SSL *tls = cr_http_tls_dial(node->pool->credentials.tls, node->url.host);
+    if (!tls || !node->authority || SSL_set1_verify_cert_store(tls, node->authority) == 1)
+        return tls;
+    SSL_free(tls);
+    return NULL;
+}
+
 static bool judge_key(struct cr_http_conn *conn, const uint8_t *key)
 {
     struct cr_pool_link *link = conn->user;
@@ -310,8 +319,7 @@ static void enter_tunnel(struct cr_http_stream *stream)
     struct cr_pool_node *node = link->node;
     const char *status = conn->end ? NULL : cr_http_head_find(&stream->head, ":status");
     if (!status) return;
-    SSL *tls =
-        status[0] == '2' ? cr_http_tls_dial(node->pool->credentials.tls, node->url.host) : NULL;
+    SSL *tls = status[0] == '2' ? new_session(node) : NULL;
     if (!tls) {
         (void)snprintf(link->refusal, sizeof link->refusal, "it answers %s to CONNECT", status);
         conn->ops->close(conn);
@@ -369,7 +377,7 @@ static struct cr_http_conn *new_connection(struct cr_pool_node *node, struct cr_
         return cr_http_quic_dial(&pool->loop, to, &pool->credentials.quic, &links->ticket,
                                  judge_key);
     if (uses_proxy(node)) return cr_http_tcp_dial(&pool->loop, to, NULL, NULL);
-    SSL *tls = node->url.is_https ? cr_http_tls_dial(pool->credentials.tls, node->url.host) : NULL;
+    SSL *tls = node->url.is_https ? new_session(node) : NULL;
     return node->url.is_https && !tls ? NULL
                                       : cr_http_tcp_dial(&pool->loop, to, tls, &links->ticket);
 }

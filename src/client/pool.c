@@ -89,6 +89,7 @@ static uint32_t rank_of(const struct cr_pool_node *node)
     const enum cr_breaker_state state = node->breaker.state;
     if (node->is_down || node->is_suspected || cr_pool_is_avoided(node)) return 3;
     if (state == CR_BREAKER_OPEN || (state == CR_BREAKER_HALF_OPEN && node->open > 0)) return 2;
+    if (node->pool->context != CR_CONTEXT_NONE && cr_pool_guess_weight(node) == 0) return 2;
     if (node->pool->loop.now_us < node->demoted_until_us) return 2;
     return node->is_stale || (node->pool->options.keeps_warm && !cr_pool_is_ready(node));
 }
@@ -209,6 +210,7 @@ static enum cr_err check_node(struct cr_pool_node *node, char why[CR_WHY_BYTES])
 static void free_node(struct cr_pool_node *node)
 {
     cr_lookup_end(node->lookup);
+    X509_STORE_free(node->authority);
     SSL_SESSION_free(node->quic.ticket.session);
     SSL_SESSION_free(node->tcp.ticket.session);
     explicit_bzero(node->token, sizeof node->token);

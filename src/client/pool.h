@@ -23,6 +23,7 @@ enum {
     CR_CLIENT_TIMEOUT_MS = 5000,      /* of an attempt, beyond the time that the node may wait */
     CR_CLIENT_BYTE_US = 125,          /* and beyond that, bodies move with 8,000 bytes a second */
     CR_STATUS_BYTES_MAX = 128 * 1024, /* of an answer with the status, or with a problem */
+    CR_ADVICE_BYTES = 256,
     CR_NO_NODE = CR_VALIDATORS_MAX,
     CR_LEVEL_READ_ONLY = 3, /* of the header Creto-Level */
 };
@@ -126,6 +127,7 @@ struct cr_pool_node {
     struct cr_addresses addresses;
     struct cr_attempt probe;
     struct cr_url url;
+    X509_STORE *authority; /* owned; NULL: those of the credentials count */
     struct cr_proxy proxy;
     char token[CR_TOKEN_BYTES_MAX]; /* may be empty */
 };
@@ -136,6 +138,14 @@ struct cr_pool {
     struct cr_credentials credentials;
     /* A context sets `agree`. With NARROW, its URLs do not have enough stake. */
     enum { CR_CONTEXT_NONE, CR_CONTEXT_WIDE, CR_CONTEXT_NARROW } context;
+    /* The next members serve context/tracker.h, and are zero without a context. */
+    struct cr_tracker *tracker;
+    /* Gets the epoch of each answer, or 0. Returns NULL, or why the answer does not count. */
+    const char *(*on_epoch)(struct cr_pool_node *node, uint64_t epoch);
+    /* Is told when the context needs a person. May be NULL. */
+    void (*on_outdated)(const char *text);
+    bool is_holding;              /* the stakes may be old, so calls judge no answer yet */
+    char advice[CR_ADVICE_BYTES]; /* for a call that fails because too few nodes answer */
     struct cr_prng prng;
     struct cr_timer work;
     uint64_t worked_us, renewed_us;

@@ -96,6 +96,7 @@ bool cr_pool_suffices(const struct cr_pool *pool, bool for_now)
         const struct cr_pool_node *node = pool->nodes[i];
         if (!node || (for_now && !cr_pool_is_ready(node))) continue;
         if (!pool->options.agree || pool->context == CR_CONTEXT_NARROW) return true;
+        if (pool->tracker && !for_now) return true; /* the stakes may change */
         const uint32_t seat = for_now ? node->probed_seat : node->named_seat;
         if (seat != CR_NO_SEAT)
             cr_authors_add(&seats, seat);

@@ -9,6 +9,7 @@
 #include "crypto/mldsa/verify.h"
 #include "os/clock.h"
 #include "os/exit.h"
+#include "receipt/context.h"
 #include "receipt/expect.h"
 #include "receipt/sealed.h"
 #include "json/parse.h"
@@ -21,6 +22,7 @@ static const char usage[] =
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
     "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--json]\n\n"
     "  --trust FILE         made by 'creto trust new'\n"
+    "  --context NAME|FILE  in its place; default: $CRETO_CONTEXT, or the current context\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, owner, receiver, amount\n"
     "                       (in units), account (of a balance), age (at most, in seconds), state\n"
     "                       (default: final or present)\n"
@@ -34,7 +36,7 @@ static const char usage[] =
     "5: the trust file does not show that its signers are a quorum. 2: wrong usage.\n";
 
 static struct {
-    const char *receipt, *trust, *transaction, *secret, *also[ALSO_MAX];
+    const char *receipt, *trust, *context, *transaction, *secret, *also[ALSO_MAX];
     uint32_t also_count;
     bool json, expects, is_strict, is_transaction_used;
     struct cr_expectation expected;
@@ -109,14 +111,36 @@ static struct file read_text(const char *path, size_t mib_max)
     return text;
 }
 
-static json_t *read_trust(struct cr_trust *out)
+static json_t *parse_file(const char *path, char why[CR_JSON_WHY_BYTES])
 {
-    const struct file text = read_text(given.trust, TRUST_MIB_MAX);
-    char why[CR_JSON_WHY_BYTES];
+    const struct file text = read_text(path, TRUST_MIB_MAX);
     json_t *json = cr_json_parse((const char *)text.bytes, text.count, 0, why);
     free(text.bytes);
+    return json;
+}
+
+static json_t *read_trust(struct cr_trust *out)
+{
+    static struct cr_user_context context;
+    char why[CR_CONTEXT_WHY_BYTES];
+    if (given.context) {
+        if (cr_context_load(given.context, parse_file, &context, why) != CR_OK)
+            fail(CR_EXIT_USAGE, "context", why);
+        *out = context.trust;
+        return json_incref(context.proven);
+    }
+    json_t *json = parse_file(given.trust, why);
     if (!json || !cr_trust_read(json, out, why)) fail(CR_EXIT_USAGE, given.trust, why);
     return json;
+}
+
+static void choose_context(void)
+{
+    static char current[CR_OWN_NAME_BYTES_MAX + 1];
+    if (given.trust && given.context) fail(CR_EXIT_USAGE, "usage", "give --trust or --context");
+    if (given.trust || given.context) return;
+    given.context = cr_context_of_environment();
+    if (!given.context && cr_context_current(current)) given.context = current;
 }
 
 static void warn_if_repeated(bool is_repeated, const char *option)
@@ -140,16 +164,22 @@ static void set_switch(bool *out, const char *option)
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {
-        {"trust", required_argument, NULL, 't'}, {"transaction", required_argument, NULL, 'x'},
-        {"json", no_argument, NULL, 'j'},        {"version", no_argument, NULL, 'v'},
-        {"help", no_argument, NULL, 'h'},        {"expect", required_argument, NULL, 'e'},
-        {"strict", no_argument, NULL, 's'},      {"also", required_argument, NULL, 'a'},
-        {"open", required_argument, NULL, 'o'},  {0}};
+    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
+                                            {"transaction", required_argument, NULL, 'x'},
+                                            {"json", no_argument, NULL, 'j'},
+                                            {"version", no_argument, NULL, 'v'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {"expect", required_argument, NULL, 'e'},
+                                            {"strict", no_argument, NULL, 's'},
+                                            {"also", required_argument, NULL, 'a'},
+                                            {"open", required_argument, NULL, 'o'},
+                                            {"context", required_argument, NULL, 'c'},
+                                            {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
         case 't': set_path(&given.trust, "--trust"); break;
+        case 'c': set_path(&given.context, "--context"); break;
         case 'x': set_path(&given.transaction, "--transaction"); break;
         case 'o': set_path(&given.secret, "--open"); break;
         case 'e':
@@ -172,7 +202,8 @@ static void read_options(int count, char **word)
         default: fail(CR_EXIT_USAGE, "usage", "see --help");
         }
     }
-    if (optind + 1 != count || !given.trust)
+    choose_context();
+    if (optind + 1 != count || (!given.trust && !given.context))
         fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
     if (!cr_expectation_end(&given.expected, why)) fail(CR_EXIT_USAGE, "--expect", why);
     given.is_strict |= given.expected.texts[CR_EXPECTED_AGE] != NULL; /* a thief writes any time */

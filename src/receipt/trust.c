@@ -11,7 +11,7 @@
 
 uint64_t cr_trust_era(const struct cr_trust *trust)
 {
-    const json_t *newest = cr_trust_committee(trust, cr_trust_count(trust) - 1);
+    const json_t *newest = cr_trust_newest(trust);
     const char *signer = json_object_iter_key(json_object_iter(json_object_get(newest, "stakes")));
     const char *slash = signer != NULL ? strrchr(signer, '/') : NULL;
     return slash != NULL ? strtoull(slash + 1, NULL, 10) : 0;
@@ -34,6 +34,23 @@ json_t *cr_trust_committee(const struct cr_trust *trust, size_t i)
     const size_t earlier = json_array_size(trust->earlier);
     return i < earlier ? json_array_get(trust->earlier, i)
                        : json_array_get(trust->committees, i - earlier);
+}
+
+json_t *cr_trust_newest(const struct cr_trust *trust)
+{
+    return cr_trust_committee(trust, cr_trust_count(trust) - 1);
+}
+
+const char *cr_trust_find_signer(json_t *stakes, const char *name)
+{
+    const size_t count = strlen(name);
+    const char *signer;
+    json_t *stake;
+    json_object_foreach(stakes, signer, stake)
+    {
+        if (strncmp(signer, name, count) == 0 && signer[count] == '/') return signer;
+    }
+    return NULL;
 }
 
 /* UINT64_MAX: the committee has no such limit. */

@@ -25,6 +25,9 @@ bool cr_trust_read(const json_t *json, struct cr_trust *out, char why[CR_JSON_WH
 /* The committees of all eras, oldest first. */
 size_t cr_trust_count(const struct cr_trust *trust);
 json_t *cr_trust_committee(const struct cr_trust *trust, size_t i);
+json_t *cr_trust_newest(const struct cr_trust *trust);
+/* The signer with this validator's name in the "stakes" of a committee, or NULL. */
+const char *cr_trust_find_signer(json_t *stakes, const char *name);
 /* The epoch of the last recovery that it knows, or 0. */
 uint64_t cr_trust_era(const struct cr_trust *trust);
 /* The validator's name in a signer of a trust file. */

@@ -17,6 +17,12 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
     const char *path = flag != NULL ? flag : getenv("CRETO_TRUST");
     char why[CR_JSON_WHY_BYTES];
     *code = CR_EXIT_OK;
+    if (flag == NULL && (path == NULL || cr_options_last("context") != NULL)) {
+        const struct cr_user_context *context = cr_cli_context(code);
+        if (context != NULL) *out = context->trust;
+        if (context != NULL) return json_incref(context->proven);
+        if (*code != CR_EXIT_OK) return NULL;
+    }
     if (path == NULL && is_needed)
         *code = cr_cli_fail(CR_EXIT_USAGE, "--trust FILE is missing; 'creto trust new' makes it");
     json = path != NULL ? cr_cli_load_long_json(path, code) : NULL;

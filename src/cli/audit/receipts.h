@@ -9,12 +9,11 @@
 #include "receipt/receipt.h"
 
 #define CR_OPT_TRUST(path) CR_OPT_TRUST_FOR(path, NULL)
-#define CR_OPT_TRUST_FOR(path, needed)                                            \
-    CR_OPT_TEXT("trust", "FILE", path,                                            \
-                "of 'creto trust new', to check receipts; default: $CRETO_TRUST", \
-                .needs = (needed))
+#define CR_OPT_TRUST_FOR(path, needed) \
+    CR_OPT_TEXT("trust", "FILE", path, \
+                "of 'creto trust new'; default: $CRETO_TRUST, or the context", .needs = (needed))
 
-/* `flag` or $CRETO_TRUST. Returns the JSON of the file, which lasts until the program ends. NULL:
+/* `flag`, $CRETO_TRUST or the context. Returns the JSON of the file, which lasts until the program ends. NULL:
  * there is none, which sets *code only if it `is_needed`; or it is wrong. */
 json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out, int *code);
 

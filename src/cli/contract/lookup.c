@@ -33,7 +33,8 @@ int cr_cli_contract_id(const char *word, char out[CR_ID_TEXT_BYTES])
 {
     struct cr_hash id = {{0}};
     int code = CR_EXIT_OK;
-    if (cr_hex_decode(word, strlen(word), id.bytes, sizeof id.bytes) != CR_OK) {
+    if (cr_hex_decode(word, strlen(word), id.bytes, sizeof id.bytes) != CR_OK &&
+        !cr_cli_find_own_name(word, &id, &code)) {
         bool is_key = true;
         const bool exists = access(word, F_OK) == 0;
         json_t *json = exists ? cr_cli_json_or_key(word, &is_key, &code) : NULL;

@@ -87,8 +87,9 @@ static void print_upgrade(const json_t *upgrade)
 
 static void print_contract(const json_t *contract, bool is_paused)
 {
-    printf("contract    %s\ncode        %s, %" PRIu64 " bytes\n", cr_client_text(contract, "id"),
-           cr_client_text(contract, "code"), cr_client_number(contract, "code_bytes"));
+    printf("contract    %s\ncode        %s, %" PRIu64 " bytes\n",
+           cr_network_id(cr_client_text(contract, "id")).text, cr_client_text(contract, "code"),
+           cr_client_number(contract, "code_bytes"));
     if (json_object_get(contract, "owner") != NULL)
         printf("owner       %s\n", cr_network_account(cr_client_text(contract, "owner")).text);
     if (json_is_true(json_object_get(contract, "frozen")))
@@ -130,7 +131,7 @@ static int run_show(const struct cr_command *command, int words, char **word)
 
 static void print_line(const json_t *contract)
 {
-    printf("%s  code=%s  balance=%s%s%s\n", cr_client_text(contract, "id"),
+    printf("%s  code=%s  balance=%s%s%s\n", cr_network_id(cr_client_text(contract, "id")).text,
            cr_client_text(contract, "code"), cr_network_money(contract, "balance").text,
            json_is_true(json_object_get(contract, "frozen")) ? "  frozen" : "",
            json_object_get(contract, "upgrade") != NULL ? "  upgrade-announced" : "");

@@ -45,7 +45,8 @@ static void print_action(int indent, const json_t *action)
     printf("%*s%-8s  ", indent, "", cr_client_text(action, "op"));
     if (is_op(action, "transfer")) {
         printf("%s  from=%s  to=%s", cr_network_money(action, "amount").text,
-               cr_client_text(action, "account"), cr_client_text(action, "to"));
+               cr_network_id(cr_client_text(action, "account")).text,
+               cr_network_id(cr_client_text(action, "to")).text);
     }
     for (size_t i = 0; i < CR_COUNT_OF(texts); i++) {
         const json_t *text = json_object_get(action, texts[i]);
@@ -55,7 +56,8 @@ static void print_action(int indent, const json_t *action)
         gap = "  ";
     }
     if (is_op(action, "start")) {
-        printf("%scontract=%s  code=%s", gap, cr_client_text(action, "contract"),
+        printf("%scontract=%s  code=%s", gap,
+               cr_network_id(cr_client_text(action, "contract")).text,
                cr_client_text(action, "code"));
     }
     putchar('\n');

@@ -68,7 +68,8 @@ static void print_organisation(const json_t *answer)
 {
     const json_t *window = json_object_get(answer, "window");
     char when[CR_UTC_TIME_BYTES];
-    printf("organisation  %s\nwindow        from commit %" PRIu64, cr_client_text(answer, "id"),
+    printf("organisation  %s\nwindow        from commit %" PRIu64,
+           cr_network_id(cr_client_text(answer, "id")).text,
            cr_client_number(window, "first_commit"));
     if (cr_utc_time(cr_client_number(window, "ends_ms"), when)[0] != 0)
         printf(" until %s\n", when);

@@ -11,18 +11,20 @@ struct page {
 };
 
 static const char *const environment[][2] = {
+    {"CRETO_CONTEXT", "the context or network file, without --context, --api and --home"},
     {"CRETO_API", "the nodes to ask, without --api and --home"},
     {"CRETO_TOKEN_FILE", "the tokens for these nodes, without --token-file"},
     {"CRETO_CA_FILE", "the authorities of their certificates, without --ca-file"},
     {"CRETO_CERT_FILE", "the client certificate with its key, without --cert-file"},
     {"CRETO_KEY", "the file of the key that signs, without --key"},
     {"CRETO_NODE_HOME", "the folder of the validator, without --home"},
-    {"XDG_DATA_HOME", "holds creto/node, creto/localnet and creto/pending; default ~/.local/share"},
+    {"XDG_DATA_HOME", "holds creto/node, localnet, contexts and pending; default ~/.local/share"},
     {0},
 };
 
 static const char *const forms[][2] = {
     {"ACCOUNT", "an id, a key file, the --json of 'key show' or 'group id', or 'validators'"},
+    {"CONTEXT", "a stored context or a network file; its names are taken as ACCOUNT, too"},
     {"AMOUNT", "with exactly as many decimals as token_decimals says: 10.50 is 1050 units"},
     {"TIME", "such as 500ms, 45s, 10m, 1h30m or 7d; also for settings that end in _ms or _us"},
     {0},

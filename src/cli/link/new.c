@@ -323,18 +323,30 @@ static int find_module(char out[CR_PATH_BYTES_MAX])
                        "a checkout, 'make -C contracts bridges' builds it");
 }
 
+static int load_genesis(void)
+{
+    struct cr_config_failure failure;
+    char why[CR_WHY_BYTES];
+    int code;
+    const struct cr_user_context *context = cr_source_context(&given.source, &code);
+    if (code != CR_EXIT_OK) return code;
+    if ((given.genesis == NULL && context == NULL) || given.prefix == NULL ||
+        given.source.api == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "name the source by --genesis, --prefix and --from");
+    if (given.genesis == NULL && cr_context_genesis(context, &the.genesis, why) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+    if (given.genesis != NULL && cr_genesis_load(given.genesis, &the.genesis, &failure) != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);
+    return CR_EXIT_OK;
+}
+
 static json_t *make_link(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     static char module[CR_PATH_BYTES_MAX];
-    struct cr_config_failure failure;
     json_t *watchers = NULL;
     (void)urls;
-    if (given.genesis == NULL || given.prefix == NULL || given.source.api == NULL)
-        *code = cr_cli_fail(CR_EXIT_USAGE, "name the source by --genesis, --prefix and --from");
-    else if (cr_genesis_load(given.genesis, &the.genesis, &failure) != CR_OK)
-        *code = cr_cli_fail(CR_EXIT_USAGE, "%s", failure.text);
-    else
-        *code = given.module == NULL ? find_module(module) : CR_EXIT_OK;
+    *code = load_genesis();
+    if (*code == CR_EXIT_OK && given.module == NULL) *code = find_module(module);
     if (*code == CR_EXIT_OK) watchers = cr_link_watchers(&given.watchers, code);
     if (*code != CR_EXIT_OK) return NULL;
     the.input = json_pack("{s:o, s:s, s:s, s:o}", "genesis_id", cr_json_id(&the.genesis.id),
@@ -352,7 +364,8 @@ static json_t *make_link(const struct cr_words *words, struct cr_urls *urls, int
 static int run_new(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        CR_OPT_TEXT("genesis", "FILE", &given.genesis, "the genesis of the source"),
+        CR_OPT_TEXT("genesis", "FILE", &given.genesis,
+                    "the genesis of the source; default: that of its context"),
         CR_OPT_TEXT("prefix", "PREFIX", &given.prefix,
                     "its keys that the link takes; reserved, or of a contract"),
         CR_OPT_SOURCE(&given.source),

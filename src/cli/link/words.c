@@ -2,6 +2,7 @@
 #include "cli/link/words.h"
 
 #include "cli/account_word.h"
+#include "client/context/nodes.h"
 
 int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *nodes,
                  struct cr_urls *home)
@@ -53,12 +54,26 @@ json_t *cr_link_watchers(const struct cr_words *words, int *code)
     return NULL;
 }
 
+const struct cr_user_context *cr_source_context(const struct cr_nodes *nodes, int *code)
+{
+    static struct cr_user_context context;
+    *code = CR_EXIT_OK;
+    if (nodes->api == NULL || strchr(nodes->api, ':') != NULL) return NULL;
+    if (context.network == NULL) *code = cr_cli_context_open(nodes->api, &context);
+    return *code == CR_EXIT_OK ? &context : NULL;
+}
+
 int cr_source_open(struct cr_nodes *nodes, const struct cr_nodes *home, struct cr_urls *out)
 {
     if (nodes->api == NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "--from is missing: the URLs of nodes of the source");
-    nodes->client.token_file = home->client.token_file;
-    nodes->client.ca_file = home->client.ca_file;
-    nodes->client.cert_file = home->client.cert_file;
-    return cr_cli_urls(nodes, out);
+    int code;
+    struct cr_client_options *files = &nodes->client;
+    const struct cr_user_context *context = cr_source_context(nodes, &code);
+    if (code != CR_EXIT_OK) return code;
+    if (context != NULL) cr_context_add_defaults(context, files);
+    if (files->token_file == NULL) files->token_file = home->client.token_file;
+    if (files->ca_file == NULL) files->ca_file = home->client.ca_file;
+    if (files->cert_file == NULL) files->cert_file = home->client.cert_file;
+    return context != NULL ? cr_cli_urls_of_context(nodes, context, out) : cr_cli_urls(nodes, out);
 }

@@ -21,7 +21,9 @@ bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_re
 json_t *cr_link_watchers(const struct cr_words *words, int *code);
 
 #define CR_OPT_SOURCE(nodes) \
-    CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source; one must be honest")
+    CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source, or its context")
+/* The context that --from names. NULL: it has URLs, or *code is set. */
+const struct cr_user_context *cr_source_context(const struct cr_nodes *nodes, int *code);
 /* Opens a second client, with the files for access that `home` names. Returns the exit code. */
 int cr_source_open(struct cr_nodes *nodes, const struct cr_nodes *home, struct cr_urls *out);
 

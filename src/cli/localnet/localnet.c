@@ -2,6 +2,7 @@
 /* creto localnet up|down|status|kill|pause|resume|restart */
 #include "cli/localnet/localnet.h"
 #include "cli/assignments.h"
+#include "cli/context/chosen.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -232,8 +233,9 @@ static void print_next(const struct cr_localnet *net)
     char home[CR_SHELL_WORD_BYTES + 8] = "", word[CR_SHELL_WORD_BYTES];
     char command[CR_LOCALNET_COMMAND_BYTES], kill[32];
     const char *creto = cr_shell_program();
-    /* These variables would send a command without --home to other nodes. */
-    if (!net->standard_home || getenv("CRETO_API") != NULL || getenv("CRETO_NODE_HOME") != NULL)
+    /* A context or these variables would send a command without --home to other nodes. */
+    if (!net->standard_home || cr_cli_context_word() != NULL || getenv("CRETO_API") != NULL ||
+        getenv("CRETO_NODE_HOME") != NULL)
         (void)snprintf(home, sizeof home, " --home %s", cr_shell_word(net->home, word));
     (void)snprintf(kill, sizeof kill, "kill node%u", net->nodes - net->standbys - 1);
     char url[CR_URL_BYTES_MAX];
@@ -387,6 +389,9 @@ static int bring_up(const struct up_flags *flags, struct cr_localnet *net)
     if (code == CR_EXIT_OK) code = await_ready(net, 0, net->nodes, flags->timeout_s);
     if (code != CR_EXIT_OK) return code;
     const uint64_t took_ms = (cr_now_us() - begin_us) / 1000;
+    const int lock = cr_cli_lock(net->home);
+    cr_localnet_write_network(net);
+    (void)close(lock);
     if (!flags->json) {
         printf("%u validator%s ready in %u.%u s\n\n", net->nodes, net->nodes == 1 ? "" : "s",
                (unsigned)(took_ms / 1000), (unsigned)(took_ms % 1000 / 100));

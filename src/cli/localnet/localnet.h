@@ -42,6 +42,8 @@ const char *cr_localnet_command(const struct cr_localnet *net, const char *words
 /* Makes the certificate and the tokens, once the folders of the nodes are there. Prints a failure
  * and returns the exit code. */
 int cr_localnet_make_access(const struct cr_localnet *net);
+/* Makes network.json unless it exists. Prints a failure; the network runs without that file. */
+void cr_localnet_write_network(const struct cr_localnet *net);
 /* With https if the network has TLS. */
 void cr_localnet_url(const struct cr_localnet *net, uint32_t node, char out[CR_URL_BYTES_MAX]);
 void cr_localnet_folder(const struct cr_localnet *net, uint32_t node, char *out);

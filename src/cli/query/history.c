@@ -29,7 +29,7 @@ static void print_version(const json_t *version)
     if (json_is_true(json_object_get(version, "deleted")))
         width = printf("deleted");
     else if (json_is_true(json_object_get(version, "given")))
-        width = printf("given to %s", cr_client_text(version, "owner"));
+        width = printf("given to %s", cr_network_id(cr_client_text(version, "owner")).text);
     else
         width = print_value(version);
     printf("%*s  %s\n", width < VALUE_COLUMNS ? VALUE_COLUMNS - width : 0, "",

@@ -206,9 +206,9 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     code = cr_cli_config_load(nodes.home, &config);
-    if (code == CR_EXIT_OK && nodes.api == NULL) nodes.home = config.home;
-    if (code == CR_EXIT_OK && (nodes.api != NULL || is_running(&config)))
-        code = cr_cli_urls(&nodes, &urls);
+    const bool is_named = nodes.api != NULL || nodes.client.context != NULL;
+    if (code == CR_EXIT_OK && !is_named) nodes.home = config.home;
+    if (code == CR_EXIT_OK && (is_named || is_running(&config))) code = cr_cli_urls(&nodes, &urls);
     if (code != CR_EXIT_OK) return code;
     findings = json_array();
     check_disk(access(config.data, F_OK) == 0 ? config.data : dirname(config.data));
@@ -218,7 +218,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     check_key(&config, "transport.key");
     check_signer(&config);
     for (uint32_t node = 0; node < urls.count; node++) {
-        if (nodes.api != NULL) check_version(&urls, node);
+        if (is_named) check_version(&urls, node);
         check_capacity(&urls, node);
     }
     cr_progress_end();

@@ -117,7 +117,8 @@ static int confirm(void)
     json_t *json = cr_tx_json(&the.tx);
     cr_hex_encode(the.tx.id.bytes, CR_HASH_BYTES, id);
     printf("transaction %s\nchain       %s\nsender      %s\nvalid until commit %" PRIu64 "\n", id,
-           the.genesis.chain, cr_client_text(json, "account"), the.tx.valid_until_commit);
+           the.genesis.chain, cr_network_id(cr_client_text(json, "account")).text,
+           the.tx.valid_until_commit);
     cr_cli_print_operations(json, NULL);
     json_decref(json);
     if (!cr_cli_printed()) return CR_EXIT_FAILED;

@@ -58,7 +58,8 @@ const char *cr_tx_ask(const struct cr_hash *id, const struct cr_nodes *nodes,
                       char out[CR_TX_ASK_BYTES])
 {
     char hex[2 * CR_HASH_BYTES + 1], word[CR_SHELL_WORD_BYTES];
-    const char *const options[][2] = {{"api", nodes->api},
+    const char *const options[][2] = {{"context", nodes->client.context},
+                                      {"api", nodes->api},
                                       {"home", nodes->api == NULL ? nodes->home : NULL},
                                       {"token-file", nodes->client.token_file},
                                       {"ca-file", nodes->client.ca_file},

@@ -157,7 +157,8 @@ static void print_money(const json_t *item)
     if (commission == NULL) return;
     printf("commission  %.2f %% for %s, %s to claim\n",
            (double)cr_client_number(commission, "share_bps") / 100,
-           cr_client_text(commission, "account"), cr_network_money(commission, "pending").text);
+           cr_network_id(cr_client_text(commission, "account")).text,
+           cr_network_money(commission, "pending").text);
 }
 
 static void print_changes(const json_t *item)
@@ -181,7 +182,7 @@ static void print_validator(const json_t *item, uint64_t epoch)
            cr_client_number(item, "seat"), cr_client_text(item, "address"),
            cr_client_number(item, "stake"), epoch, cr_client_number(item, "next_stake"));
     if (json_object_get(item, "state") == NULL) return;
-    printf("owner       %s\nstate       %s", cr_client_text(item, "owner"),
+    printf("owner       %s\nstate       %s", cr_network_id(cr_client_text(item, "owner")).text,
            cr_client_text(item, "state"));
     if (json_object_get(item, "jailed_for") != NULL) {
         printf(" (%s), can be unjailed %s", cr_client_text(item, "jailed_for"),

@@ -93,7 +93,7 @@ static bool has_changed(struct cr_trust_job *job, const struct cr_epoch_chain *c
 }
 
 /* All earlier ones have ended by then. A file of version 0.3.0 does not say when. */
-static void add_committee(struct cr_trust_job *job)
+void cr_trust_add_committee(struct cr_trust_job *job)
 {
     const struct cr_epoch_chain *chain = &job->chain;
     json_t *committees = job->committees;
@@ -145,6 +145,7 @@ static bool have_lists(struct cr_trust_job *job)
     memset(job->listers, 0, sizeof job->listers);
     for (uint32_t node = 0; node < job->nodes_count; node++)
         fetch_list(job, node);
+    job->has_few_lists = !cr_trust_enough_answer(job);
     return epoch < job->through;
 }
 
@@ -152,7 +153,9 @@ static bool have_lists(struct cr_trust_job *job)
 static uint64_t find_stop(struct cr_trust_job *job)
 {
     const uint64_t next = job->chain.epoch + 1;
-    if (!have_lists(job)) return next - 1 + UNLISTED_STRIDE_MAX;
+    const bool has_lists = have_lists(job);
+    if (job->has_few_lists) return next; /* a later certificate shows no change that was undone */
+    if (!has_lists) return next - 1 + UNLISTED_STRIDE_MAX;
     for (uint64_t epoch = next; epoch <= job->through; epoch++)
         if (!cr_authors_is_empty(&job->listers[epoch - job->after - 1]))
             return cr_max(epoch - 1, next);
@@ -217,11 +220,14 @@ static enum cr_err check_gap(struct cr_trust_job *job)
     bool all_fetch = true;
     for (uint64_t epoch = cr_max(job->chain.epoch, job->after); epoch < last; epoch++)
         has_change |= !cr_authors_is_empty(&job->listers[epoch - job->after]);
+    has_change |= job->has_few_lists && job->is_of_context;
+    if (!has_change && job->has_few_lists) report_left_out(job, job->chain.epoch, job->trial.epoch);
     if (!has_change) return CR_OK;
     for (uint32_t node = 0; node < job->nodes_count; node++) {
         if (job->nodes[node].failure != CR_OK) job->missed_prover = &job->nodes[node];
         all_fetch &= job->nodes[node].is_fetching;
     }
+    if (job->is_of_context && cr_trust_enough_answer(job)) job->missed_prover = NULL;
     if (is_long && all_fetch) return fail_at_gap(job);
     report_left_out(job, job->chain.epoch, job->trial.epoch);
     return CR_OK;
@@ -258,7 +264,7 @@ static enum cr_err walk(struct cr_trust_job *job, uint32_t node, uint64_t last)
         if (err != CR_OK) return err;
         if (job->trial.epoch == chain->epoch + 1) check_lists(job);
         *chain = job->trial;
-        add_committee(job);
+        cr_trust_add_committee(job);
         stride = cr_min(2 * stride, CR_TRUST_WINDOW_EPOCHS);
     }
     return CR_OK;
@@ -387,7 +393,7 @@ static enum cr_err enter_era(struct cr_trust_job *job, uint32_t node,
 {
     for (uint32_t each = 0; each < job->nodes_count; each++) {
         if (jump_to(job, each, before) != CR_OK) continue;
-        add_committee(job);
+        cr_trust_add_committee(job);
         walk_to_end_of_era(job, each);
     }
     const struct cr_trust_node *asked = &job->nodes[node];
@@ -467,7 +473,7 @@ static enum cr_err pass_trusted(struct cr_trust_job *job, uint32_t node)
     for (uint32_t i = job->trusted_count > 1; i < job->trusted_count; i++) {
         const enum cr_err err = reach_trusted(job, node, i);
         if (err != CR_OK) return err;
-        add_committee(job);
+        cr_trust_add_committee(job);
     }
     return CR_OK;
 }

@@ -15,7 +15,8 @@ enum {
 
 struct cr_trust_node {
     uint32_t index; /* in the pool */
-    const char *url;
+    const char *url, *name;
+    uint64_t spent_ms;        /* on its requests */
     enum cr_err failure;      /* of a request; the node gets no further one */
     char fault[CR_WHY_BYTES]; /* that failure, or another reason for a warning; or empty */
     bool is_fetching;         /* it may get further certificates from its peers */
@@ -25,6 +26,8 @@ struct cr_trust_node {
 struct cr_trust_job {
     struct cr_client *client;
     const struct cr_trust_order *order;
+    bool is_of_context;
+    uint32_t patience_ms; /* with each node of a context, for all its requests */
     struct cr_trust_node nodes[CR_VALIDATORS_MAX];
     uint32_t nodes_count;
     struct cr_epoch_chain chain; /* ends with the last proven epoch */
@@ -49,6 +52,7 @@ struct cr_trust_job {
     struct cr_epoch_chain after_gap; /* the earliest trial so far that has crossed a gap */
     /* What the nodes say about the epochs after `after`. */
     uint64_t after, through, through_of[CR_VALIDATORS_MAX];
+    bool has_few_lists; /* so many nodes have failed that the others may all lie */
     struct cr_authors listers[CR_TRUST_WINDOW_EPOCHS];
 };
 
@@ -59,6 +63,10 @@ CR_MUST_CHECK enum cr_err cr_trust_get(struct cr_trust_job *job, uint32_t node, 
                                        json_t **out);
 /* Skips a node whose answer is unusable. Sets job->why, and returns CR_ERR_UNAVAILABLE. */
 enum cr_err cr_trust_skip_malformed(struct cr_trust_job *job, uint32_t node, const char *path);
+/* Whether these are all nodes, or so many that one of them is honest. */
+bool cr_trust_are_enough(const struct cr_trust_job *job, const struct cr_authors *nodes);
+/* The same for the nodes that have not been skipped. */
+bool cr_trust_enough_answer(const struct cr_trust_job *job);
 /* Keeps job->why for the warning about this node. */
 void cr_trust_blame(struct cr_trust_job *job, uint32_t node);
 void cr_trust_report(const struct cr_trust_job *job, enum cr_trust_event event, const char *format,
@@ -75,5 +83,7 @@ void cr_trust_name_signer(const char *name, const struct cr_public_key *key, uin
  * has a certificate on the way. job->why explains them. */
 CR_MUST_CHECK enum cr_err cr_trust_add_epochs(struct cr_trust_job *job, uint32_t node);
 CR_MUST_CHECK enum cr_err cr_trust_add_keys(struct cr_trust_job *job, uint32_t node);
+/* Adds the committee of job->chain, unless it is the newest. */
+void cr_trust_add_committee(struct cr_trust_job *job);
 
 #endif

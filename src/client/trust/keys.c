@@ -67,7 +67,9 @@ static void request_tree_head(struct cr_trust_job *job, const struct cr_trust_no
     struct cr_read read;
     if (node->failure != CR_OK) return;
     cr_trust_report(job, CR_TRUST_REQUEST, "%s", path);
-    (void)!cr_read(job->client, CR_GET_FROM(node->index, path, .is_raw = true), &read);
+    (void)!cr_read(
+        job->client,
+        CR_GET_FROM(node->index, path, .is_raw = true, .timeout_ms = job->patience_ms / 2), &read);
     cr_read_free(&read);
 }
 
@@ -87,5 +89,6 @@ enum cr_err cr_trust_add_keys(struct cr_trust_job *job, uint32_t node)
         cr_trust_report(job, CR_TRUST_WARNING, "%s lists too many keys; the rest is left out",
                         job->nodes[node].url);
     }
-    return err;
+    /* A chain without receipts has a context, too. */
+    return job->is_of_context && err == CR_ERR_NOT_FOUND ? CR_OK : err;
 }

@@ -7,6 +7,9 @@
 #include "client/trust/job.h"
 #include "config/config_text.h"
 
+/* With each node of a context. It grows only if too few nodes have finished in time. */
+enum { PATIENCE_MS_FIRST = 2000, PATIENCE_GROWTH = 8, PATIENCE_MS_MAX = 128 * 1000 };
+
 /* ---- the order ---- */
 
 static bool read_trusted(struct cr_trust_job *job, const char *text)
@@ -78,8 +81,8 @@ static struct cr_authors list_nodes(struct cr_trust_job *job)
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         if (!pool->nodes[i]) continue;
         cr_authors_add(&all, job->nodes_count);
-        job->nodes[job->nodes_count++] =
-            (struct cr_trust_node){.index = i, .url = pool->nodes[i]->url.origin};
+        job->nodes[job->nodes_count++] = (struct cr_trust_node){
+            .index = i, .url = pool->nodes[i]->url.origin, .name = pool->nodes[i]->url.name};
     }
     return all;
 }
@@ -106,7 +109,7 @@ static bool contradicts(enum cr_err err)
 }
 
 /* Leaves in *nodes those that succeed. One is enough, unless over a third contradict, or know of
- * epochs that cannot be proven. */
+ * epochs that cannot be proven. In a context, their stake must be enough instead. */
 static enum cr_err ask_each(struct cr_trust_job *job, struct cr_authors *nodes,
                             enum cr_err (*ask)(struct cr_trust_job *job, uint32_t node))
 {
@@ -123,6 +126,11 @@ static enum cr_err ask_each(struct cr_trust_job *job, struct cr_authors *nodes,
         memcpy(told, job->why, sizeof told);
         failure = err == CR_ERR_TRUNCATED ? CR_ERR_UNAVAILABLE : err;
     }
+    if (job->is_of_context)
+        return cr_trust_are_enough(job, nodes)
+                   ? CR_OK
+                   : cr_client_fail(job->why, failure, "%s",
+                                    told[0] ? told : "too few validators answer");
     if (!cr_authors_is_empty(nodes) && 3 * objecting <= job->nodes_count) return CR_OK;
     return cr_client_fail(job->why, failure, "%s", told[0] ? told : "the client has no node");
 }
@@ -163,12 +171,21 @@ static void store_committees(struct cr_trust_job *job)
     if (!has_earlier) json_object_del(job->file, "earlier");
 }
 
-static enum cr_err extend_file(struct cr_trust_job *job)
+/* A validator that has left may have the name of a member. */
+static void store_transport_keys(struct cr_trust_job *job)
 {
-    struct cr_authors nodes = list_nodes(job);
-    enum cr_err err = ask_each(job, &nodes, check_chain);
-    if (err == CR_OK) err = ask_each(job, &nodes, cr_trust_add_epochs);
-    if (err != CR_OK) return err;
+    json_t *keys = json_object();
+    for (uint32_t seat = 0; seat < job->chain.committee.validators_count; seat++) {
+        const struct cr_genesis_validator *v = &job->chain.validators[seat];
+        if (v->stake == 0 && json_object_get(keys, v->name)) continue;
+        cr_trust_set(job, keys, v->name, cr_json_hex(v->transport_key.bytes, CR_MLDSA65_KEY_BYTES));
+    }
+    cr_trust_set(job, job->file, "transport_keys", keys);
+}
+
+/* Puts the proven epochs into the file. */
+static enum cr_err store_epochs(struct cr_trust_job *job)
+{
     if (job->missed_witness) {
         return cr_client_fail(job->why, CR_ERR_UNAVAILABLE,
                               "it is unknown which receipts the recovery has kept: %s; "
@@ -189,6 +206,17 @@ static enum cr_err extend_file(struct cr_trust_job *job)
     cr_trust_set(job, job->file, "origin", cr_json_id(&job->chain.committee.origin));
     list_signers(job);
     store_committees(job);
+    if (job->is_of_context) store_transport_keys(job);
+    return CR_OK;
+}
+
+static enum cr_err extend_file(struct cr_trust_job *job)
+{
+    struct cr_authors nodes = list_nodes(job);
+    enum cr_err err = ask_each(job, &nodes, check_chain);
+    if (err == CR_OK) err = ask_each(job, &nodes, cr_trust_add_epochs);
+    if (err == CR_OK) err = store_epochs(job);
+    if (err != CR_OK) return err;
     /* This step also fails each node that was skipped on the way. */
     err = ask_each(job, &nodes, cr_trust_add_keys);
     return job->is_out_of_memory ? cr_client_fail(job->why, CR_ERR_FULL, "out of memory") : err;
@@ -226,24 +254,109 @@ static void report_shortcomings(const struct cr_trust_job *job)
     }
 }
 
-enum cr_err cr_trust_update(struct cr_client *client, const struct cr_trust_order *order,
-                            json_t **out, char why[CR_WHY_BYTES])
+static struct cr_trust_job *new_job(struct cr_client *client, const struct cr_trust_order *order)
 {
     struct cr_trust_job *job = calloc(1, sizeof *job);
-    if (!job) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    if (!job) return NULL;
     job->client = client;
     job->order = order;
     cr_credentials_start_crypto();
-    enum cr_err err = read_order(job);
-    if (err == CR_OK) err = extend_file(job);
-    if (err == CR_OK) {
-        report_shortcomings(job);
-        *out = json_incref(job->file);
-    } else {
-        memcpy(why, job->why, CR_WHY_BYTES);
-    }
+    return job;
+}
+
+static void free_job(struct cr_trust_job *job)
+{
     json_decref(job->file);
     json_decref(job->committees);
     free(job);
+}
+
+static enum cr_err end_job(struct cr_trust_job *job, enum cr_err err, char why[CR_WHY_BYTES])
+{
+    if (err == CR_OK)
+        report_shortcomings(job);
+    else
+        memcpy(why, job->why, CR_WHY_BYTES);
+    free_job(job);
     return err;
+}
+
+enum cr_err cr_trust_update(struct cr_client *client, const struct cr_trust_order *order,
+                            json_t **out, char why[CR_WHY_BYTES])
+{
+    struct cr_trust_job *job = new_job(client, order);
+    if (!job) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    enum cr_err err = read_order(job);
+    if (err == CR_OK) err = extend_file(job);
+    if (err == CR_OK) *out = json_incref(job->file);
+    return end_job(job, err, why);
+}
+
+/* ---- contexts ---- */
+
+static enum cr_err add_epochs_of_chain(struct cr_trust_job *job, uint32_t node)
+{
+    const enum cr_err err = check_chain(job, node);
+    return err == CR_OK ? cr_trust_add_epochs(job, node) : err;
+}
+
+/* Replaces *out if the file is usable, also after an error. */
+static enum cr_err extend_context(struct cr_trust_job *job, json_t **out)
+{
+    char first_failure[CR_WHY_BYTES];
+    struct cr_authors nodes = list_nodes(job);
+    const enum cr_err walked = ask_each(job, &nodes, add_epochs_of_chain);
+    memcpy(first_failure, job->why, CR_WHY_BYTES);
+    const bool has_advanced = job->trusted_count == 1 && job->chain.epoch > job->trusted[0].number;
+    if (walked != CR_OK && !has_advanced) return walked;
+    enum cr_err err = store_epochs(job);
+    if (err != CR_OK) return err;
+    err = ask_each(job, &nodes, cr_trust_add_keys);
+    if (job->is_out_of_memory) return cr_client_fail(job->why, CR_ERR_FULL, "out of memory");
+    json_decref(*out);
+    *out = json_incref(job->file);
+    return walked != CR_OK ? cr_client_fail(job->why, walked, "%s", first_failure) : err;
+}
+
+static bool has_run_out_of_time(const struct cr_trust_job *job)
+{
+    for (uint32_t node = 0; node < job->nodes_count; node++)
+        if (job->nodes[node].spent_ms >= job->patience_ms) return true;
+    return false;
+}
+
+enum cr_err cr_trust_update_context(struct cr_client *client, const struct cr_trust_order *order,
+                                    json_t **out, char why[CR_WHY_BYTES])
+{
+    struct cr_trust_order rest = *order;
+    *out = NULL;
+    for (uint32_t patience_ms = PATIENCE_MS_FIRST;; patience_ms *= PATIENCE_GROWTH) {
+        struct cr_trust_job *job = new_job(client, &rest);
+        if (!job) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
+        job->is_of_context = true;
+        job->patience_ms = patience_ms;
+        enum cr_err err = read_order(job);
+        if (err == CR_OK) err = extend_context(job, out);
+        if (err == CR_OK || patience_ms >= PATIENCE_MS_MAX || !has_run_out_of_time(job))
+            return end_job(job, err, why);
+        free_job(job);
+        if (!*out) continue;
+        rest.file = *out;
+        rest.trusted = NULL; /* the file has passed these epochs */
+    }
+}
+
+json_t *cr_trust_of_genesis(const struct cr_genesis *genesis)
+{
+    const struct cr_trust_order order = {.genesis = genesis};
+    struct cr_trust_job *job = new_job(NULL, &order);
+    json_t *file = NULL;
+    if (!job) return NULL;
+    job->is_of_context = true;
+    if (read_order(job) == CR_OK) {
+        cr_trust_add_committee(job);
+        if (store_epochs(job) == CR_OK && !job->is_out_of_memory) file = json_incref(job->file);
+    }
+    free_job(job);
+    return file;
 }

@@ -25,7 +25,7 @@ struct cr_trust_order {
     const char *name;    /* of that file, for messages */
     const char *trusted; /* NUMBER:ORIGIN, or several with commas; may be NULL */
     uint64_t since;      /* drops the validators of earlier epochs; 0: none */
-    void (*on_event)(void *context, enum cr_trust_event event, const char *text);
+    void (*on_event)(void *context, enum cr_trust_event event, const char *text); /* or NULL */
     void *context;
 };
 
@@ -40,5 +40,14 @@ struct cr_trust_order {
 CR_MUST_CHECK enum cr_err cr_trust_update(struct cr_client *client,
                                           const struct cr_trust_order *order, json_t **out,
                                           char why[CR_WHY_BYTES]);
+
+/* The same for a client with the nodes of a context; the file also gets the transport keys. Each
+ * node has a limited time, and none can object. It succeeds if nodes with enough stake in the
+ * newest committee answer all requests. After an error, *out has what was proven, or is NULL. */
+CR_MUST_CHECK enum cr_err cr_trust_update_context(struct cr_client *client,
+                                                  const struct cr_trust_order *order, json_t **out,
+                                                  char why[CR_WHY_BYTES]);
+/* Such a file for the first epoch, without cosigner keys. NULL: out of memory. */
+json_t *cr_trust_of_genesis(const struct cr_genesis *genesis);
 
 #endif

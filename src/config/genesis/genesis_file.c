@@ -464,6 +464,17 @@ static enum cr_err load(const struct cr_text_file *file, struct cr_genesis *out,
     return err;
 }
 
+enum cr_err cr_genesis_parse(const char *text, struct cr_genesis *out,
+                             struct cr_config_failure *failure)
+{
+    const struct cr_text_file file = {.text = strdup(text), .count = strlen(text)};
+    if (file.text == NULL) return cr_genesis_fail(failure, CR_ERR_IO, "out of memory");
+    memset(out, 0, sizeof *out);
+    const enum cr_err err = load(&file, out, failure);
+    free(file.text);
+    return err;
+}
+
 /* Puts the path in front of the message. */
 static enum cr_err with_path(enum cr_err err, const char *path, struct cr_config_failure *failure)
 {

@@ -20,6 +20,9 @@ enum { CR_GENESIS_FILE_BYTES_MAX = 8 * 1024 * 1024 };
  * for the stack. */
 CR_MUST_CHECK enum cr_err cr_genesis_load(const char *path, struct cr_genesis *out,
                                           struct cr_config_failure *failure);
+/* The same for the text of such a file. A failure leaves *out undefined. */
+CR_MUST_CHECK enum cr_err cr_genesis_parse(const char *text, struct cr_genesis *out,
+                                           struct cr_config_failure *failure);
 /* Sorts validators and accounts, checks everything, writes and syncs the canonical file, and sets
  * genesis->id. After a failure there is no partial file. CR_ERR_EXISTS: never overwrites a file. */
 CR_MUST_CHECK enum cr_err cr_genesis_save(struct cr_genesis *genesis, const char *path,

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* creto context new|update|check: the commands that ask the nodes of a network file. */
+#include <errno.h>
+
+#include "cli/context/network_file.h"
+#include "cli/nodes.h"
+#include "client/context/tracker.h"
+#include "client/trust/update.h"
+
+static struct {
+    struct cr_words words, urls, authorities;
+    struct cr_nodes nodes;
+    const char *trusted;
+    bool is_offline, json;
+} given;
+
+static struct {
+    struct cr_genesis genesis;
+    struct cr_user_context before, context;
+    struct cr_urls urls;
+} the;
+
+#define OPT_NODE(meaning) CR_OPT_LIST("node", "NAME=URL", &given.urls, meaning)
+#define OPT_AUTHORITY                                         \
+    CR_OPT_LIST("authority", "NAME=FILE", &given.authorities, \
+                "the authority of that node's certificate, unless it is a public one")
+#define OPT_SHARED                                                          \
+    CR_OPT_TEXT("trusted", "NUMBER:ORIGIN", &given.trusted,                 \
+                "a recovery, or an epoch after a gap; several with commas", \
+                .repeat = CR_REPEAT_SAME, .overridden_by = "offline"),      \
+        CR_OPT_JSON(&given.json), CR_OPT_ACCESS(&given.nodes)
+
+/* ---- the list of nodes ---- */
+
+/* The place of the node that NAME=VALUE is about, or the length of the list. */
+static size_t find_node(const json_t *nodes, const char *assignment)
+{
+    const size_t count = strcspn(assignment, "=");
+    size_t i = 0;
+    for (; i < json_array_size(nodes); i++) {
+        const char *name = cr_client_text(json_array_get(nodes, i), "name");
+        if (strlen(name) == count && strncmp(name, assignment, count) == 0) break;
+    }
+    return i;
+}
+
+static int set_url(json_t *nodes, const char *word)
+{
+    const char *equals = strchr(word, '=');
+    const size_t i = find_node(nodes, word);
+    if (equals != NULL && strcmp(equals, "=none") == 0 && json_array_remove(nodes, i) == 0)
+        return CR_EXIT_OK;
+    if (equals == NULL || !cr_client_is_word(word) ||
+        !cr_url_parse(equals + 1, strlen(equals + 1), &(struct cr_url){0}))
+        return cr_cli_fail(CR_EXIT_USAGE, "--node %s: write it like a=https://a.example:7443",
+                           word);
+    if (i == json_array_size(nodes))
+        json_array_append_new(nodes, json_pack("{s:s#}", "name", word, (int)(equals - word)));
+    json_object_set_new(json_array_get(nodes, i), "url", json_string(equals + 1));
+    return CR_EXIT_OK;
+}
+
+static int set_authority(json_t *nodes, const char *word)
+{
+    const char *equals = strchr(word, '=');
+    json_t *node = json_array_get(nodes, find_node(nodes, word));
+    if (equals == NULL || node == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--authority %s: write NAME=FILE, with the name of a node", word);
+    json_object_del(node, "authority");
+    if (strcmp(equals, "=none") == 0) return CR_EXIT_OK;
+    if (strncmp(cr_client_text(node, "url"), "https:", 6) != 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--authority %s: that node has no https URL", word);
+    return cr_network_file_set_authority(node, equals + 1);
+}
+
+static int apply_each(const struct cr_words *words, json_t *nodes,
+                      int (*set)(json_t *, const char *))
+{
+    int code = CR_EXIT_OK;
+    for (uint32_t i = 0; i < words->count && code == CR_EXIT_OK; i++) {
+        const char *word = words->list[i];
+        for (uint32_t k = 0; k < i; k++) {
+            if (strncmp(word, words->list[k], strcspn(word, "=") + 1) == 0)
+                return cr_cli_fail(CR_EXIT_USAGE, "%s: this name is given twice", word);
+        }
+        code = set(nodes, word);
+    }
+    return code;
+}
+
+/* Notes since when each URL of --node holds. */
+static int date_nodes(json_t *nodes, const json_t *trust)
+{
+    for (uint32_t i = 0; i < given.urls.count; i++) {
+        json_t *node = json_array_get(nodes, find_node(nodes, given.urls.list[i]));
+        const char *name = cr_client_text(node, "name");
+        if (node != NULL &&
+            json_object_get(json_object_get(trust, "transport_keys"), name) == NULL) {
+            return cr_cli_fail(
+                CR_EXIT_USAGE,
+                "--node: no validator is named '%s'; a new one is known from its first epoch",
+                name);
+        }
+        if (cr_client_number(trust, "epoch") > CR_GENESIS_EPOCH)
+            json_object_set(node, "since", json_object_get(trust, "epoch"));
+    }
+    return CR_EXIT_OK;
+}
+
+/* ---- proving ---- */
+
+static void print_event(void *context, enum cr_trust_event event, const char *text)
+{
+    (void)context;
+    if (event == CR_TRUST_REQUEST)
+        cr_progress("asking for %s", text);
+    else
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", text);
+}
+
+/* Asks the nodes of the.context. With NULL for `trust` it begins at the genesis. */
+static int prove(const json_t *trust, const char *trusted, json_t **out)
+{
+    const struct cr_trust_order order = {.genesis = &the.genesis,
+                                         .file = trust,
+                                         .name = "the context",
+                                         .trusted = trusted,
+                                         .on_event = print_event};
+    char why[CR_WHY_BYTES];
+    const int code = cr_cli_urls_of_context(&given.nodes, &the.context, &the.urls);
+    if (code != CR_EXIT_OK) return code;
+    cr_tracker_close(&the.urls.client->pool);
+    const enum cr_err err = cr_trust_update_context(the.urls.client, &order, out, why);
+    cr_cli_urls_close(&the.urls);
+    json_object_del(*out, "checked");
+    return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", why);
+}
+
+/* Checks the file, and makes it the.context. */
+static int use_file(json_t *file)
+{
+    char why[CR_JSON_WHY_BYTES];
+    cr_context_free(&the.context);
+    the.context.local = json_incref(the.before.local);
+    if (cr_context_read(json_incref(file), &the.context, why) &&
+        cr_context_check_urls(&the.context, why))
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+}
+
+/* Applies the options to the file, and adds what the nodes prove after `trust`. */
+static int complete_file(json_t *file, const json_t *trust)
+{
+    json_t *nodes = json_object_get(file, "nodes"), *proven = NULL;
+    int code = apply_each(&given.urls, nodes, set_url);
+    if (code == CR_EXIT_OK) code = apply_each(&given.authorities, nodes, set_authority);
+    if (code == CR_EXIT_OK) code = use_file(file);
+    if (code == CR_EXIT_OK && !given.is_offline) code = prove(trust, given.trusted, &proven);
+    if (proven != NULL) json_object_set_new(file, "trust", proven);
+    if (code == CR_EXIT_OK) code = date_nodes(nodes, json_object_get(file, "trust"));
+    return code == CR_EXIT_OK ? use_file(file) : code;
+}
+
+/* ---- the commands ---- */
+
+static int run_new(const struct cr_command *command, int words, char **word)
+{
+    const char *genesis = "genesis.json", *path = "network.json";
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("genesis", "FILE", &genesis, "the genesis of the chain; default: genesis.json"),
+        OPT_NODE("a validator, and where clients reach it"),
+        OPT_AUTHORITY,
+        CR_OPT_TEXT("out", "FILE", &path, "a new file; default: network.json"),
+        CR_OPT_SWITCH("offline", &given.is_offline,
+                      "ask no node; clients then fetch the keys for receipts"),
+        OPT_SHARED,
+    };
+    json_t *file = NULL;
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
+    if (code >= 0) return code;
+    if (given.urls.count == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--node NAME=URL is missing; give it for each validator");
+    if (given.is_offline) cr_options_warn_unused("token-file", "with --offline");
+    code = cr_cli_check_free(path, "");
+    if (code == CR_EXIT_OK) code = cr_network_file_begin(genesis, &the.genesis, &file);
+    if (code == CR_EXIT_OK) code = complete_file(file, NULL);
+    if (code == CR_EXIT_OK) code = cr_cli_save_json(path, file, cr_cli_write_new);
+    if (code == CR_EXIT_OK) cr_network_file_print(path, &the.context, given.json);
+    json_decref(file);
+    return code;
+}
+
+static int open_named(const char **word)
+{
+    char why[CR_WHY_BYTES];
+    const int code = cr_cli_context_named(&given.words, word, &the.before);
+    if (code != CR_EXIT_OK || cr_context_genesis(&the.before, &the.genesis, why) == CR_OK)
+        return code;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+}
+
+/* A stored network file keeps its fingerprint, unless a person has added something to it. */
+static int save_update(const char *word)
+{
+    if (!cr_context_is_stored(word) || given.trusted != NULL ||
+        given.urls.count + given.authorities.count > 0)
+        return cr_network_file_replace(word, &the.before, &the.context);
+    the.context.fingerprint = the.before.fingerprint;
+    if (cr_context_save_proven(&the.before, the.context.proven)) return CR_EXIT_OK;
+    return cr_cli_check_written(the.before.proven_path, cr_path_error(errno));
+}
+
+static int run_update(const struct cr_command *command, int words, char **word)
+{
+    const struct cr_option list[] = {
+        OPT_NODE("a new validator or address; NAME=none removes the node"), OPT_AUTHORITY,
+        OPT_SHARED};
+    const char *name;
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
+    if (code >= 0) return code;
+    code = open_named(&name);
+    json_t *file = json_deep_copy(the.before.network);
+    if (code == CR_EXIT_OK) code = complete_file(file, the.before.proven);
+    if (code == CR_EXIT_OK) code = save_update(name);
+    if (code == CR_EXIT_OK) cr_network_file_print(name, &the.context, given.json);
+    json_decref(file);
+    return code;
+}
+
+static int compare(const json_t *claimed, const json_t *proven, const char *member)
+{
+    const json_t *a = json_object_get(claimed, member), *b = json_object_get(proven, member);
+    if (a == NULL || json_equal(a, b)) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION,
+                       "trust.%s is not what the nodes prove now; ask for a new file", member);
+}
+
+/* An update only adds, so anything invented is still there afterwards. */
+static int run_check(const struct cr_command *command, int words, char **word)
+{
+    static const char *const members[] = {"chain", "committees", "earlier", "keys"};
+    const struct cr_option list[] = {OPT_SHARED};
+    json_t *updated = NULL, *fresh = NULL;
+    const char *name;
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
+    if (code >= 0) return code;
+    code = open_named(&name);
+    if (code == CR_EXIT_OK) code = use_file(the.before.network);
+    if (code == CR_EXIT_OK) code = prove(NULL, given.trusted, &fresh);
+    if (code == CR_EXIT_OK) code = prove(the.context.proven, NULL, &updated);
+    for (size_t i = 0; i < CR_COUNT_OF(members) && code == CR_EXIT_OK; i++)
+        code = compare(updated, fresh, members[i]);
+    if (code == CR_EXIT_OK) code = compare(the.context.proven, fresh, "transport_keys");
+    if (code == CR_EXIT_OK) cr_network_file_print(name, &the.context, given.json);
+    json_decref(updated);
+    json_decref(fresh);
+    return code;
+}
+
+const struct cr_command cr_context_make_commands[] = {
+    {"context new", "", run_new, "Make the file that names a network",
+     "  $ creto context new --node a=https://a.example:7443 --node b=https://b.example:7443\n\n"
+     "Name every validator and standby. The file has no secret.\n",
+     NULL},
+    {"context check", "[CONTEXT]", run_check, "Prove the stakes and keys of a network file",
+     "  $ creto context check network.json\n\n"
+     "Each member does this with a new file, and reads the genesis id and its own URL, before it\n"
+     "confirms the fingerprint to anybody.\n",
+     NULL},
+    {"context update", "[CONTEXT]", run_update, "Enter a new address or a recovery",
+     "  $ creto context update --node e=https://e.example:7443\n\n"
+     "It also adds later stakes and keys, as every client does by itself. Afterwards, restart the\n"
+     "services that use the context.\n",
+     NULL},
+    {0},
+};

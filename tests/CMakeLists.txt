@@ -40,9 +40,10 @@ cr_e2e(SCRIPTS access alone amnesia backup backup_history bad_input books commit
     contracts crash debug_mldsa disk_full epoch_counts epochs everyday gateway gateway_recovery gateway_signing greedy
     groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition
     pay_once preview proofs protocol_1 pruned receipts replace resources retry rows saved_files second_attempt
-    full_keys gap one_liar second_validator service settings staking stored validators)
+    contexts full_keys gap one_liar second_validator service settings staking stored validators)
 
 # Each of these takes about 30 s or more.
+cr_e2e(LONG SCRIPTS contexts_current)
 cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage draft economy flood
     kept_history kill_all last_copy lying_server manual metrics old_age operations operator protocol protocol_3 recover
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)

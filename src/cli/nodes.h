@@ -23,17 +23,18 @@ struct cr_nodes {
 /* Beside --api, the folder of --home still supplies the defaults of --key and --genesis. */
 #define CR_HOME_OVERRIDDEN_BY "api+key+genesis"
 #define CR_OPT_NODES(nodes)   CR_OPT_NODES_WITH(nodes, CR_HOME_OVERRIDDEN_BY)
-#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                      \
-    CR_OPT_CONTEXT(&(nodes)->client.context),                                             \
-        CR_OPT_OF_NODES(                                                                  \
-            "api", "URL[,URL]", &(nodes)->api,                                            \
-            "nodes to ask; default: $CRETO_API, the local network, or this user's node"), \
-        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                    \
-                        "ask the node, or the local network, of this folder",             \
-                        .overridden_by = (home_overridden_by)),                           \
-        CR_OPT_ACCESS(nodes),                                                             \
-        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                    \
-                      "believe only what more than a third of the validators say",        \
+#define CR_OPT_NODES_WITH(nodes, home_overridden_by)                                         \
+    CR_OPT_OF_NODES("context", "NAME|FILE", &(nodes)->client.context,                        \
+                    "the network; default: $CRETO_CONTEXT, or that of 'creto context use'"), \
+        CR_OPT_OF_NODES(                                                                     \
+            "api", "URL[,URL]", &(nodes)->api,                                               \
+            "nodes to ask; default: $CRETO_API, the local network, or this user's node"),    \
+        CR_OPT_OF_NODES("home", "DIR", &(nodes)->home,                                       \
+                        "ask the node, or the local network, of this folder",                \
+                        .overridden_by = (home_overridden_by)),                              \
+        CR_OPT_ACCESS(nodes),                                                                \
+        CR_OPT_SWITCH("agree", &(nodes)->client.agree,                                       \
+                      "believe only what more than a third of the validators say",           \
                       .group = CR_OPTIONS_NODES)
 /* For commands that run for long. */
 #define CR_OPT_HTTP3(nodes)                                                           \

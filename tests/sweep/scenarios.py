@@ -4,7 +4,9 @@
 A scenario prepares one run, in an empty folder, and returns the words after the command. All its runs must have the
 same result, so it makes anew whatever the command uses up.
 """
+import json
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Callable
 
 import services
@@ -249,6 +251,16 @@ def commit_of_payment(w):
     return w.net.get(f"/v1/transactions/{w.payment}")["commit_index"]
 
 
+def network_file(w):
+    file = json.loads((w.net.home / "network.json").read_text())
+    file["nodes"][0]["url"] = w.net.proxy
+    Path("network.json").write_text(json.dumps(file))
+    return "network.json"
+
+
+scenario("context new", lambda w: f"--genesis {w.net.genesis} --node node0={w.net.proxy}")
+scenario("context check", network_file)
+scenario("context update", network_file)
 scenario("trust new", lambda w: f"--genesis {w.net.genesis}")
 scenario("trust update", lambda w: f"{w.file(w.net.trust.read_text())} --genesis {w.net.genesis}")
 scenario("receipt renew", lambda w: f"{w.file(w.do(f'tx receipt {w.payment}'))} --out renewed")

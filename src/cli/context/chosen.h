@@ -6,10 +6,6 @@
 #include "cli/options.h"
 #include "client/context/files.h"
 
-#define CR_OPT_CONTEXT(out)                                                             \
-    CR_OPT_TEXT("context", "NAME|FILE", out,                                            \
-                "the network; default: $CRETO_CONTEXT, or that of 'creto context use'", \
-                .group = CR_OPTIONS_NODES)
 #define CR_NO_CONTEXT_TEXT "no context is chosen; name one, or see 'creto context use'"
 
 /* --context; else, without --api and --home, $CRETO_CONTEXT; else, without $CRETO_API and

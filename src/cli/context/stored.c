@@ -333,7 +333,9 @@ static int set_name(const char *name, const char *id)
 
 static int run_name(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option list[] = {CR_OPT_JSON(&given.json), CR_OPT_CONTEXT(&given.context)};
+    const struct cr_option list[] = {CR_OPT_JSON(&given.json),
+                                     CR_OPT_TEXT("context", "NAME", &given.context,
+                                                 "default: $CRETO_CONTEXT, or the current one")};
     char hex[2 * CR_HASH_BYTES + 1];
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given.words);
     if (code >= 0) return code;

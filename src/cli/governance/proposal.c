@@ -28,9 +28,10 @@ static void print_line(const json_t *proposal)
 {
     const json_t *operations = json_object_get(proposal, "operations");
     const char *failure = cr_client_text(proposal, "last_result");
+    const char *group = cr_client_text(proposal, "group"), *word = cr_network_account_word(group);
     printf("%s  group=%s  weight=%" PRIu64 "/%" PRIu64 "  %s", cr_client_text(proposal, "id"),
-           cr_network_account_word(cr_client_text(proposal, "group")),
-           cr_client_number(proposal, "weight"), cr_client_number(proposal, "threshold"),
+           word != group ? word : cr_network_id(group).text, cr_client_number(proposal, "weight"),
+           cr_client_number(proposal, "threshold"),
            cr_client_text(json_array_get(operations, 0), "op"));
     if (json_array_size(operations) > 1) printf(" and %zu more", json_array_size(operations) - 1);
     if (strcmp(cr_client_text(proposal, "state"), "expired") == 0) printf("  expired");

@@ -17,9 +17,7 @@ void cr_help_overview(FILE *out)
         if (subject->job != NULL && subject != cr_subjects) fprintf(out, "%s\n", subject->job);
         fprintf(out, "  %-13s %s\n", subject->word, cr_subject_meaning(subject));
     }
-    fprintf(out,
-            "  help COMMAND  Explain it; 'help options' has CRETO_API, CRETO_KEY, exit codes\n"
-            "To begin: %s localnet up. For bash, zsh or fish: creto completion\n",
+    fprintf(out, "To begin: %s localnet up. More: help COMMAND, help options, completion\n",
             cr_shell_program());
 }
 

@@ -17,7 +17,7 @@ static int print_value(const json_t *item)
         return printf("(%s)", cr_cli_unreadable(item).text);
     const int width = (int)cr_print_quoted(json_object_get(item, "value"));
     const char *sender = cr_client_text(item, "sender");
-    return width + (sender[0] != 0 ? printf("  sent by %s", sender) : 0);
+    return width + (sender[0] != 0 ? printf("  sent by %s", cr_network_id(sender).text) : 0);
 }
 
 static void print_version(const json_t *version)

@@ -231,15 +231,15 @@ static void print_keys(const json_t *account)
     const uint64_t epoch = cr_client_number(change, "from_epoch");
     const char *by = json_is_true(json_object_get(change, "by_guardian")) ? ", by a guardian" : "";
     char when[CR_UTC_TIME_BYTES];
-    if (organisation[0] != 0) printf("enrolled by %s\n", organisation);
-    if (recovery[0] != 0) printf("recovery    %s\n", recovery);
+    if (organisation[0] != 0) printf("enrolled by %s\n", cr_network_id(organisation).text);
+    if (recovery[0] != 0) printf("recovery    %s\n", cr_network_id(recovery).text);
     if (json_is_true(json_object_get(account, "locked")))
         printf("locked      until it has a new key\n");
     if (json_object_get(change, "key") != NULL)
         printf("change      a new key from %s%s\n", cr_network_future_epoch(epoch).text, by);
     if (next[0] != 0) {
         printf("change      recovery %s %s%s\n",
-               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : next,
+               strcmp(next, cr_client_text(account, "id")) == 0 ? "none" : cr_network_id(next).text,
                cr_network_from(change, "from_epoch", "recovery_from_ms").text, by);
     }
     if (cr_utc_time(cr_client_number(account, "may_leave_from_ms"), when)[0] != 0)

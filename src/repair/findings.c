@@ -45,7 +45,8 @@ static bool has_in_data(const struct cr_repair *r, const char *name)
 static void leave_to_node(struct cr_repair *r, const char *name)
 {
     if (strcmp(name, "log/floor") == 0) {
-        add(r, name, "has a wrong byte", "the node corrects it when it starts");
+        add(r, name, has_in_data(r, name) ? "is damaged" : "is missing",
+            "the node corrects it when it starts");
         return;
     }
     add(r, name, "has damaged records",

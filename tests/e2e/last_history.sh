@@ -30,7 +30,7 @@ for part in log state; do
     check 'which changes neither log nor state' eval 'repair --undo 1 && is_unchanged'
 done
 check 'the piece is intact' fails_with 0 'nothing to repair' at copy repair
-fresh_copy && spoil copy second-value && echo damaged >copy/data/log/floor
+fresh_copy && spoil copy second-value && echo damaged | tee copy/data/log/floor.copy >copy/data/log/floor
 check 'a damaged log gives what can be proven' eval 'repair --set-aside log && has first-value && ! has third-value'
 fresh_copy && echo '{}' >copy/data/halted.json
 check 'a halted node gives nothing' eval 'repair --clear-halt --set-aside state && ! has first-value'

@@ -7,9 +7,13 @@
 #include "store/log/log_internal.h"
 #include "wire/cursor.h"
 
+/* No other node has this file, so it is kept twice. */
+#define COPY_NAME "floor.copy"
+
 /* Both versions have the same fields. */
 enum { VERSION = 1, VERSION_FENCED = 2, FLOOR_BYTES = CR_LOG_FLOOR_BYTES };
 static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'L', 'F', 'L'};
+static const struct cr_log_floor whole_log = {.position.sequence = 1};
 
 static void encode(const struct cr_log_floor *floor, uint32_t version,
                    const struct cr_hash *genesis_id, uint8_t out[FLOOR_BYTES])
@@ -56,22 +60,19 @@ static enum cr_err decode(const uint8_t bytes[FLOOR_BYTES], const struct cr_hash
     return CR_OK;
 }
 
-/* Without a file the log is whole. False: errno says why. */
-static bool read_file(const struct cr_files *io, int folder, const struct cr_hash *genesis_id,
+/* False: errno says why. */
+static bool read_file(const struct cr_files *io, int folder, const char *name,
                       uint8_t bytes[FLOOR_BYTES])
 {
-    const int fd = cr_files_open(io, folder, CR_LOG_FLOOR_NAME, O_RDONLY);
-    if (fd < 0) {
-        encode(&(struct cr_log_floor){.position.sequence = 1}, VERSION, genesis_id, bytes);
-        return errno == ENOENT;
-    }
     memset(bytes, 0, FLOOR_BYTES);
+    const int fd = cr_files_open(io, folder, name, O_RDONLY);
+    if (fd < 0) return false;
     const ssize_t got = cr_files_read(io, fd, bytes, FLOOR_BYTES, 0);
     cr_files_close(io, fd);
     return got >= 0;
 }
 
-/* No other node has this file. But it is so short that each value of each byte can be tried. */
+/* The file is so short that each value of each byte can be tried. */
 static bool correct(uint8_t bytes[FLOOR_BYTES])
 {
     enum { CHECK_AT = FLOOR_BYTES - CR_HASH_BYTES };
@@ -88,16 +89,27 @@ enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
                               const struct cr_hash *genesis_id, struct cr_log_floor *out)
 {
     uint8_t bytes[FLOOR_BYTES];
-    if (!read_file(io, folder, genesis_id, bytes)) return CR_ERR_IO;
-    return decode(bytes, genesis_id, out, &(bool){false});
+    if (read_file(io, folder, CR_LOG_FLOOR_NAME, bytes))
+        return decode(bytes, genesis_id, out, &(bool){false});
+    if (errno != ENOENT) return CR_ERR_IO;
+    *out = whole_log;
+    return read_file(io, folder, COPY_NAME, bytes) ? CR_ERR_CORRUPT : CR_OK;
 }
 
 enum cr_err cr_log_floor_load(struct cr_log *log)
 {
-    uint8_t bytes[FLOOR_BYTES];
-    if (!read_file(log->options.io, log->folder, &log->genesis_id, bytes)) return CR_ERR_IO;
-    log->was_floor_corrected = correct(bytes);
-    return decode(bytes, &log->genesis_id, &log->floor, &log->is_fenced);
+    uint8_t bytes[FLOOR_BYTES], copy[FLOOR_BYTES];
+    const bool has_file = read_file(log->options.io, log->folder, CR_LOG_FLOOR_NAME, bytes);
+    if (!has_file && errno != ENOENT) return CR_ERR_IO;
+    const bool has_copy = read_file(log->options.io, log->folder, COPY_NAME, copy);
+    log->floor = whole_log;
+    if (!has_file && !has_copy) return errno == ENOENT ? CR_OK : CR_ERR_IO;
+    log->is_floor_single = memcmp(bytes, copy, FLOOR_BYTES) != 0;
+    log->was_floor_corrected = has_file && correct(bytes);
+    const enum cr_err err = decode(bytes, &log->genesis_id, &log->floor, &log->is_fenced);
+    if (err != CR_ERR_CORRUPT) return err;
+    log->was_floor_corrected = true;
+    return decode(copy, &log->genesis_id, &log->floor, &log->is_fenced);
 }
 
 struct cr_log_floor cr_log_floor(struct cr_log *log)
@@ -116,18 +128,24 @@ void cr_log_delete_pruned(struct cr_log *log)
         if (!cr_segment_files_remove(&log->files, log->first_file)) return; /* until next time */
 }
 
+static bool replace_file(const struct cr_log *log, const char *name,
+                         const uint8_t bytes[FLOOR_BYTES])
+{
+    const struct cr_files *io = log->options.io;
+    const int fd = cr_files_open(io, log->folder, "floor.new", O_WRONLY | O_CREAT | O_TRUNC);
+    const bool written =
+        fd >= 0 && cr_files_write(io, fd, bytes, FLOOR_BYTES, 0) && cr_files_sync(io, fd);
+    if (fd >= 0) cr_files_close(io, fd);
+    return written && io->rename(io->context, log->folder, "floor.new", name) == 0 &&
+           cr_files_sync_folder(io, log->folder);
+}
+
 static enum cr_err write_file(const struct cr_log *log, const struct cr_log_floor *floor,
                               bool is_fenced, struct cr_store_failure *failure)
 {
-    const struct cr_files *io = log->options.io;
     uint8_t bytes[FLOOR_BYTES];
     encode(floor, is_fenced ? VERSION_FENCED : VERSION, &log->genesis_id, bytes);
-    const int fd = cr_files_open(io, log->folder, "floor.new", O_WRONLY | O_CREAT | O_TRUNC);
-    const bool written =
-        fd >= 0 && cr_files_write(io, fd, bytes, sizeof bytes, 0) && cr_files_sync(io, fd);
-    if (fd >= 0) cr_files_close(io, fd);
-    if (!written || io->rename(io->context, log->folder, "floor.new", CR_LOG_FLOOR_NAME) != 0 ||
-        !cr_files_sync_folder(io, log->folder))
+    if (!replace_file(log, CR_LOG_FLOOR_NAME, bytes) || !replace_file(log, COPY_NAME, bytes))
         return cr_store_fail_errno(failure, "write the floor of the log", log->path);
     return CR_OK;
 }

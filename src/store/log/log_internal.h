@@ -73,6 +73,7 @@ struct cr_log {
     pthread_mutex_t floor_file_lock; /* held while `is_fenced`, `floor` or their file changes */
     bool is_fenced;
     bool was_floor_corrected; /* when it was read */
+    bool is_floor_single;     /* its copy was missing or different then */
     pthread_mutex_t floor_lock;
     struct cr_log_floor floor;
     uint32_t first_file; /* older segments are deleted; owned by the pruning thread */

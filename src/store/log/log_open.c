@@ -503,7 +503,10 @@ static enum cr_err recover(struct recovery *recovery)
     if (err != CR_OK) return err;
     cr_log_delete_pruned(log);
     const struct cr_log_floor floor = log->floor;
-    return log->was_floor_corrected ? cr_log_prune(log, &floor, recovery->failure) : CR_OK;
+    if (log->was_floor_corrected) return cr_log_prune(log, &floor, recovery->failure);
+    if (log->is_floor_single)
+        (void)!cr_log_prune(log, &floor, recovery->failure); /* or next time */
+    return CR_OK;
 }
 
 static struct cr_log *new_log(const char *path, const struct cr_hash *genesis_id,

@@ -765,6 +765,15 @@ static void a_damaged_floor_is_corrected_or_refused(void **state)
         cr_log_close(log);
         end_copy(original);
     }
+    for (uint32_t i = 0; i < 4; i++) { /* each file restores the other */
+        const char *name = i % 2 ? "log/floor" : "log/floor.copy";
+        file_write(name, 12, (const uint8_t *)"no", 2);
+        if (i >= 2) assert_true(cr_files_remove(test_files, CR_NO_FOLDER, name));
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        assert_int_equal(cr_log_floor(log).commit, floor.commit);
+        cr_log_close(log);
+    }
+    assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "log/floor.copy"));
     file_write("log/floor", 12, (const uint8_t *)"no", 2);
     assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
     assert_true(cr_files_remove(test_files, CR_NO_FOLDER, "log/floor"));

@@ -33,7 +33,7 @@ static const struct place {
     const char *pattern;
     bool (*owns)(const char *name);
 } places[] = {
-    {CR_PART_LOG, "log/", "@(+([0-9]).seg?(.suspect)|floor|floor.new|length|unrepaired)", NULL},
+    {CR_PART_LOG, "log/", "@(+([0-9]).seg?(.suspect)|floor?(.new|.copy)|length|unrepaired)", NULL},
     {CR_PART_STATE, "state/", "", is_of_state},
     {CR_PART_STATE, "state/history/", "", is_run},
     {CR_PART_STATE, "state/aside/", "@(complete|recalled)", is_of_state},

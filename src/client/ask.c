@@ -332,7 +332,8 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
     if (likeness < CR_PART && (ours.commit == 0 || theirs.commit == 0) &&
         cr_subject_is(&a->subject, "/v1/trials", "") && cr_dry_runs_are_alike(w->json, other->json))
         return CR_PART;
-    if (likeness < CR_PART) return likeness;
+    /* Among binary outcomes, only one node may know of an expiry. */
+    if (likeness < CR_PART) return json_is_string(w->json) ? CR_APART : likeness;
     if (w->reply.status != other->reply.status) return CR_CONTRARY;
     const bool is_together = ours.commit == theirs.commit && ours.era == theirs.era;
     return a->question.is_dated && !is_together ? CR_APART : likeness;

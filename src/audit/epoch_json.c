@@ -109,6 +109,11 @@ static bool take_table(const struct parse *parse, const json_t *json)
     return true;
 }
 
+bool cr_epoch_table_from_json(const json_t *json, struct cr_epoch_proof *out)
+{
+    return take_table(&(struct parse){.out = out}, json);
+}
+
 /* Encodes the votes so that the wire decoder checks them and its rules are not repeated here. */
 static bool take_votes(const struct parse *parse, const json_t *json, struct cr_writer *writer)
 {

@@ -12,5 +12,7 @@
  * the genesis and need no keys here. False: out->text explains it. */
 bool cr_epoch_proof_from_json(const json_t *json, uint32_t genesis_seats,
                               struct cr_epoch_proof *out);
+/* Reads only its validators, all of which must have their keys. */
+bool cr_epoch_table_from_json(const json_t *json, struct cr_epoch_proof *out);
 
 #endif

@@ -12,13 +12,15 @@ lie() { printf '%s\n' "$1" "$2" >lie.new && mv lie.new lie; } # lie PATTERN PROG
 alone() { creto "$@" --api "$(url 9)"; }
 first() { creto "$@" --api "$(urls 9 1 2 3)"; }
 cut_off() { creto "$@" --api "$(urls 9 7 8)"; }
+narrow() { creto "$@" --context ./narrow.json; }
 write() { # write KEY VALUE: and waits until all nodes have it
     local n
     creto put "$@" --json >put.json || return
     for n in 1 2 3; do wait_until 20 reached $n "$(jq .commit_index put.json)" || return; done
 }
 
-must 'the nodes come up' up 4
+idle_ms=100
+must 'the nodes come up' up 4 --epoch-rounds 20
 must 'with a trust file' wait_until 20 eval 'creto trust new --genesis genesis.json &>/dev/null'
 lie nothing .
 python3 "$tests/one_liar.py" "$(url 0)" $((api_port + 9)) 2>proxy.log &
@@ -62,6 +64,26 @@ lie /state/ "$(get 0 /v1/state/licence | jq -c '.key = "none"')"
 check 'and so is an absence' fails_with 3 'no record' alone get none --trust trust.json
 lie /receipts/ @old.json
 check 'without a receipt it fails' fails_with 5 'no receipt' alone get licence --trust trust.json
+
+# ---- a narrow context ----
+jq --arg url "$(url 9)" '.nodes = [.nodes[0] + {$url}]' network.json >narrow.json
+lie /state/ '.value = "granted"'
+check 'it proves a record, without a warning' equal "$(narrow get licence 2>&1)" revoked
+lie 'accounts/[^/]*$' '.balance = 7'
+check 'a balance' equal "$(narrow account show --json 2>&1)" "$(creto account show --json)"
+lie "$id\$" '.position = 99'
+check 'an earlier outcome' equal "$(narrow tx status "$id" 2>&1)" "$(creto tx status "$id")"
+lie 'transactions\?' '.results[0].position = 99'
+check 'and a new one' equal "$(narrow put k v --json 2>&1 | jq .position)" 0
+check 'a list has a warning' fails_with 0 'not confirmed' narrow list licence
+
+# ---- certificates ----
+for n in 0 1 2 3; do wait_until 30 get $n /v1/epochs/3 >/dev/null; done
+lie /epochs/ '.origin = .genesis_id'
+check 'an origin is compared' equal "$(first epoch show 3 --json | jq .origin)" "$(get 0 /v1/epochs/3 | jq .origin)"
+lie /epochs/ '.votes[0].signature = .votes[1].signature'
+works first epoch show 3 --proof --out epochs.json
+check 'false votes are replaced' works creto epoch verify epochs.json --genesis genesis.json
 
 # ---- outcomes ----
 lie 'transactions\?' '.results[0].position = 99'

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "audit/epoch_json.h"
+#include "cli/audit/certificate.h"
 #include "cli/audit/epoch.h"
 #include "cli/requests.h"
 #include "cli/shell.h"
@@ -31,13 +32,12 @@ struct show {
     int code;           /* of the chain */
 };
 
-/* Users take trusted epochs from this answer. Honest nodes may have kept different votes. */
 static int fetch(struct show *show, const char *which, json_t **out)
 {
     char path[64];
     struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/epochs/%.40s", which);
-    if (cr_cli_read(&show->urls, CR_GET(path, .compares_all_but = "votes"), &read) != CR_FOUND)
+    if (cr_cli_certificate_read(&show->urls, path, &read) != CR_FOUND)
         return cr_cli_read_failure(&read);
     *out = cr_read_take(&read);
     return CR_EXIT_OK;
@@ -49,7 +49,12 @@ static int fetch_number(struct show *show, uint64_t epoch, json_t **out, uint64_
     char path[64];
     struct cr_read read;
     (void)snprintf(path, sizeof path, "/v1/epochs/%" PRIu64, epoch);
-    const enum cr_found found = cr_cli_read(&show->urls, CR_GET(path), &read);
+    enum cr_found found = cr_cli_certificate_read(&show->urls, path, &read);
+    if (found != CR_FOUND && cr_client_compares(show->urls.client)) {
+        cr_read_free(&read); /* a single node may have kept it */
+        found = cr_cli_read(&show->urls, CR_GET(path), &read);
+        if (found == CR_FOUND) cr_network_warn("too few nodes confirm one of the certificates");
+    }
     const bool is_needed = epoch == cr_era_start(epoch) || (epoch == show->via && !show->chain);
     const bool is_gap = found == CR_ABSENT && json_object_get(read.problem, "next_epoch");
     const int code =

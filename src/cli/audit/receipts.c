@@ -210,11 +210,17 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
     const uint32_t first = urls->client->favourite;
     int failure = CR_EXIT_UNKNOWN, told_status = 0;
     write_path(order, "receipt", path, sizeof path);
-    for (uint32_t i = 0; i < urls->count * (told_status == 202 ? PASSES : 1); i++) {
+    uint32_t turns = urls->count; /* a stale node gets a second one, after all others */
+    for (uint32_t i = 0; i < (told_status == 202 ? urls->count * PASSES : turns); i++) {
         const uint32_t node = (first + i) % urls->count;
         struct cr_read read;
         const enum cr_found found =
             cr_cli_read(urls, CR_GET_FROM(node, path, .is_raw = true), &read);
+        if (found == CR_FOUND && i + 1 < urls->count && urls->client->pool.nodes[node]->is_stale) {
+            turns = urls->count + i + 1;
+            cr_read_free(&read);
+            continue;
+        }
         const int status = read.status;
         int code = CR_EXIT_UNKNOWN; /* also for a server that is no node */
         if (found == CR_FOUND) {

@@ -190,6 +190,7 @@ int cr_cli_urls_of_context(const struct cr_nodes *nodes, const struct cr_user_co
     /* Without this folder, each command checks the epochs again. */
     if (cr_context_path(CR_CONTEXT_CACHE, NULL, cache)) (void)!cr_cli_make_folder(cache);
     struct cr_pool *pool = &out->client->pool;
+    out->client->on_warning = cr_network_warn;
     pool->on_overruled = warn_of_overruled;
     pool->on_outdated = options.keeps_warm ? report_outdated : warn_of_outdated;
     for (; out->count < pool->nodes_end; out->count++) {

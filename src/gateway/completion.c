@@ -13,7 +13,8 @@ enum {
     PAGE_ITEMS = 500,
     PAGE_BYTES_MAX = 4 << 20,
     MARKING_US = 10 * 1000 * 1000,
-    RETRY_US = 10 * 1000 * 1000,
+    PAUSE_US_MIN = 10 * 1000 * 1000,
+    PAUSE_US_MAX = 1800 * 1000 * 1000,
 };
 
 static const struct cr_hash mark_key = {.bytes[CR_HASH_BYTES - 1] = 1};
@@ -124,6 +125,7 @@ static void report_incomplete(const char *why)
 
 static void end_pass(struct cr_completion *c, enum cr_completeness state)
 {
+    c->pause_us = cr_min(2 * cr_max(c->pause_us, PAUSE_US_MIN), PAUSE_US_MAX);
     if (state == c->state) return;
     c->state = state;
     if (state == CR_JOURNAL_UNLISTED)
@@ -184,7 +186,7 @@ void cr_completion_take_page(struct cr_completion *c)
     json_t *page = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
     const char *problem = cr_client_result(page);
     c->call = NULL;
-    c->retry_at_us = c->client->pool.loop.now_us + RETRY_US;
+    c->retry_at_us = c->client->pool.loop.now_us + cr_max(c->pause_us, PAUSE_US_MIN);
     c->is_unconfirmed |= cr_call_warning(call)[0] != 0;
     if (page && cr_call_status(call) == 200)
         take_list(c, page);

@@ -29,7 +29,7 @@ struct cr_completion {
     char why[CR_WHY_BYTES]; /* the last pass has failed */
     struct cr_height present;
     struct cr_timer marking;
-    uint64_t retry_at_us;
+    uint64_t retry_at_us, pause_us; /* the pause between passes grows */
     /* of a pass through the list */
     struct cr_call *call; /* it has no user. NULL: no pass is under way */
     struct cr_height mark;

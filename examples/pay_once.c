@@ -6,6 +6,7 @@
 #include <creto/client.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 int main(int argc, char **argv)
 {
@@ -15,13 +16,16 @@ int main(int argc, char **argv)
     struct cr_client_key *key = NULL;
     struct cr_keyed_result result;
     if (argc != 6) {
-        fputs("usage: pay_once URLS KEY FOLDER IDEMPOTENCY_KEY OPERATIONS\n", stderr);
+        fputs("usage: pay_once CONTEXT|URLS KEY FOLDER IDEMPOTENCY_KEY OPERATIONS\n", stderr);
         return 2;
     }
     const struct cr_keyed_request request = {
         .folder = argv[3], .idempotency_key = argv[4], .operations = argv[5], .timeout_ms = 30000};
     cr_client_defaults(&options);
-    options.nodes = argv[1];
+    if (strstr(argv[1], "://"))
+        options.nodes = argv[1];
+    else
+        options.context = argv[1];
     enum cr_err err = cr_client_open(&options, &client, why);
     if (err == CR_OK) err = cr_client_key_load(argv[2], &key, why);
     if (err == CR_OK) err = cr_client_submit_once(client, key, &request, &result, why);

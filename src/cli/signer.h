@@ -14,6 +14,10 @@ bool cr_cli_is_local_chain(const struct cr_nodes *nodes, const struct cr_hash *g
 /* The key of a local network is not meant for other chains. A person is stopped; a script, which
  * may rely on it, gets a warning. Returns the exit code. */
 int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash *genesis_id);
+/* For a command that asks no node. */
+#define CR_OPT_OFFLINE_CONTEXT(nodes)                             \
+    CR_OPT_TEXT("context", "NAME|FILE", &(nodes)->client.context, \
+                "has the genesis, the trust file and your names; default: the current one")
 #define CR_OPT_GENESIS(path)             \
     CR_OPT_TEXT("genesis", "FILE", path, \
                 "the genesis of the chain; default: that of the context or the local network")

@@ -12,7 +12,7 @@ cr_layer(client
     TESTS ask_test.c credentials_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/plain_test.c seal/prover_test.c
         event_loop_test.c patience_test.c pay_once_test.c rule_test.c submit_once_test.c
-        vetted_test.c trust/trust_update_test.c
+        vetted_test.c context/context_files_test.c context/tracker_test.c trust/trust_update_test.c
     USES base crypto wire ledger peer os json age receipt http config audit
     LIBS cr_dep_jansson Threads::Threads)
 cr_test(unit.routes_golden COMMAND ${CMAKE_SOURCE_DIR}/tools/write_routes.py)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: one file names a network for the command and creto-verify (docs/reference/contexts.md).
+# Goal: one file names a network for the command, the library and creto-verify (docs/reference/contexts.md).
 # Method: four nodes with TLS and tokens, in one epoch. contexts_current.sh changes the validators.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
@@ -34,6 +34,7 @@ must 'an editor does not' works creto context add trade mailed.json --fingerprin
 check 'the first context is current' equal "$(cd / && creto get a)" 1
 check 'it supplies the genesis' works creto trust new
 check 'and the trust file' works creto tlog check --state head
+check 'the library takes it' works pay_once trade client.key user order-1 '{"op":"put","key":"c","value":"3"}'
 before=$(<$stored/trade/trust.json)
 check 'within an epoch there is no further check' equal "$(creto get a; cat $stored/trade/trust.json)" "1"$'\n'"$before"
 echo '{' >$stored/trade/trust.json

@@ -8,7 +8,7 @@
 # - Eight hexadecimal digits and "..." stand for an id: the same one on the whole page, also in later commands.
 . "$(dirname "$0")/lib.sh"
 cd "${CRETO_ROOT:?set it to the folder of the sources}" || exit 1
-unset XDG_DATA_HOME CRETO_API CRETO_KEY CRETO_TRUST CRETO_NODE_HOME MAKEFLAGS MAKELEVEL
+unset XDG_DATA_HOME CRETO_CONTEXT CRETO_API CRETO_KEY CRETO_TRUST CRETO_NODE_HOME MAKEFLAGS MAKELEVEL
 export PATH=$PWD/.deps/rust/bin:$PATH RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup} # for the contracts
 
 steady() { # takes out what differs from run to run: times, numbers of commits and rounds, process ids

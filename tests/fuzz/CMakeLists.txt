@@ -70,6 +70,7 @@ cr_fuzz(event_filter_fuzz api)
 cr_fuzz(prefer_fuzz api)
 cr_fuzz(request_fuzz api RUNS 4000) # each opens a connection
 cr_fuzz(genesis_fuzz config RUNS 4000) # each clears three megabytes
+cr_fuzz(context_fuzz client RUNS 4000)
 cr_fuzz(epoch_json_fuzz audit)
 cr_fuzz(recovery_manifest_fuzz audit RUNS 1000) # each may clear two megabytes
 cr_fuzz(config_fuzz config)

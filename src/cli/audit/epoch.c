@@ -12,6 +12,7 @@
 #include "cli/audit/epoch.h"
 #include "cli/requests.h"
 #include "cli/shell.h"
+#include "cli/signer.h"
 #include "client/trust/gap.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
@@ -350,6 +351,7 @@ int cr_cli_roster_read(struct cr_roster *roster, const struct cr_words *files)
 
 struct check {
     struct cr_words words, trusted;
+    struct cr_nodes nodes; /* only their context */
     const char *genesis_path;
     bool json;
     struct cr_genesis genesis;
@@ -386,7 +388,6 @@ static void print_proved(const struct check *check)
 static int prove(struct check *check, const char *checkpoint)
 {
     struct cr_epoch_chain *chain = &check->roster.chain;
-    struct cr_config_failure failure;
     struct cr_trusted_epoch trusted = {0};
     if (checkpoint && !cr_config_parse_epoch(checkpoint, &trusted)) {
         return cr_cli_fail(CR_EXIT_USAGE,
@@ -394,12 +395,12 @@ static int prove(struct check *check, const char *checkpoint)
                            "somebody you trust prints both",
                            checkpoint);
     }
-    const enum cr_err err = cr_genesis_load(check->genesis_path, &check->genesis, &failure);
-    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    int code = cr_cli_genesis_load(check->genesis_path, &check->nodes, &check->genesis);
+    if (code != CR_EXIT_OK) return code;
     if (!cr_roster_init(&check->roster, &check->genesis))
         return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     chain->trusted = trusted;
-    const int code = cr_cli_roster_read(&check->roster, &check->words);
+    code = cr_cli_roster_read(&check->roster, &check->words);
     if (code != CR_EXIT_OK) return code;
     if (chain->epoch == CR_GENESIS_EPOCH)
         return cr_cli_fail(CR_EXIT_VERIFICATION, "there is no certificate in these files");
@@ -415,6 +416,7 @@ static int run_epoch_verify(const struct cr_command *command, int words, char **
     static struct check check;
     const struct cr_option list[] = {
         CR_OPT_TEXT("genesis", "FILE", &check.genesis_path, "the genesis of the chain"),
+        CR_OPT_OFFLINE_CONTEXT(&check.nodes),
         CR_OPT_LIST("trusted", "NUMBER:ORIGIN", &check.trusted,
                     "an epoch that somebody you trust has named; another history is refused",
                     .repeat = CR_REPEAT_EACH),
@@ -422,7 +424,7 @@ static int run_epoch_verify(const struct cr_command *command, int words, char **
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &check.words);
     if (code >= 0) return code;
-    if (!check.genesis_path)
+    if (!check.genesis_path && cr_cli_context_word() == NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "certificates are checked against a genesis: "
                                           "--genesis FILE");
     code = prove(&check, check.trusted.count > 0 ? check.trusted.list[0] : NULL);

@@ -201,7 +201,7 @@ static int run_reconcile(const struct cr_command *command, int words, char **wor
     struct cr_nodes nodes = {0};
     bool json = false;
     const struct cr_option list[] = {
-        CR_OPT_TRUST(&trust_path), CR_OPT_GENESIS(&genesis_path),
+        CR_OPT_TRUST(&trust_path), CR_OPT_GENESIS(&genesis_path), CR_OPT_OFFLINE_CONTEXT(&nodes),
         CR_OPT_SWITCH("opening", &the.opens,
                       "begin each account with its earliest receipt, not with the genesis"),
         CR_OPT_JSON(&json)};

@@ -78,6 +78,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
             is_newest_known = false;
             continue;
         }
+        cr_network_warn(pages.page.warning);
         code = visit_page(query, &pages, visit, context);
         left -= json_array_size(json_object_get(pages.page.json, list)); /* opening drops some */
         if (pages.is_done) (void)cross_gap(&pages, pages.page.json, &crossed);

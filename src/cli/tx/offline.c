@@ -57,11 +57,11 @@ static int build(const json_t *root)
 
 static int run_tx_build(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option list[] = {CR_OPT_GENESIS(&the.genesis_path),
-                                     CR_OPT_TEXT("account", "ACCOUNT", &the.account, "the sender"),
-                                     CR_OPT_NUMBER("valid-until", "N", &the.tx.valid_until_commit,
-                                                   1, INT64_MAX,
-                                                   "the last commit that may execute it")};
+    const struct cr_option list[] = {
+        CR_OPT_GENESIS(&the.genesis_path), CR_OPT_OFFLINE_CONTEXT(&the.nodes),
+        CR_OPT_TEXT("account", "ACCOUNT", &the.account, "the sender"),
+        CR_OPT_NUMBER("valid-until", "N", &the.tx.valid_until_commit, 1, INT64_MAX,
+                      "the last commit that may execute it")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
     if (the.account == NULL || the.tx.valid_until_commit == 0) {
@@ -154,7 +154,7 @@ static int run_tx_sign(const struct cr_command *command, int words, char **word)
 {
     struct cr_secret_key *key = NULL;
     const struct cr_option list[] = {
-        CR_OPT_GENESIS(&the.genesis_path),
+        CR_OPT_GENESIS(&the.genesis_path), CR_OPT_OFFLINE_CONTEXT(&the.nodes),
         CR_OPT_TEXT("key", "FILE", &the.key_path, "the key that signs; default: $CRETO_KEY"),
         CR_OPT_PASSPHRASE, CR_OPT_SWITCH("yes", &the.yes, "do not ask")};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);

@@ -24,7 +24,7 @@ static struct mock {
     bool is_unready;
     unsigned status;                              /* of the answer; 0: as usual */
     const char *stale;                            /* the header; NULL: none */
-    unsigned commit;                              /* of the header; 0: none */
+    unsigned commit, epoch;                       /* of the headers; 0: none */
     uint32_t requests, cuts;                      /* so many requests lose their connection */
     char url[64], chain[4], token[64], path[256]; /* the last two: of the last request */
     const char *(*answer_to)(const char *path);   /* may be NULL. It sets `answer` */
@@ -84,11 +84,13 @@ static inline void on_end(void *context)
     mock->body = ((struct request *)context)->body;
     mock->body_bytes = ((struct request *)context)->body_bytes;
     if (mock->prepare) mock->prepare(mock, cr_http_head_find(&stream->head, ":path"));
-    char commit[16];
+    char commit[16], epoch[16];
+    (void)snprintf(epoch, sizeof epoch, "%u", mock->epoch);
     (void)snprintf(commit, sizeof commit, "%u", mock->commit);
     const struct cr_http_field fields[] = {{"Creto-Level", "0"},
                                            {"Creto-Chain", mock->chain},
                                            {"Creto-Commit", commit},
+                                           {"Creto-Epoch", epoch},
                                            {"Creto-Stale", mock->stale}};
     const bool is_probe = strcmp(cr_http_head_find(&stream->head, ":path"), "/readyz") == 0;
     if (mock->answer_to) mock->answer = mock->answer_to(cr_http_head_find(&stream->head, ":path"));
@@ -113,8 +115,8 @@ static inline void on_end(void *context)
         cr_http_answer(stream, &(struct cr_http_message){.status = status,
                                                          .fields = fields,
                                                          .fields_count = is_foreign    ? 0
-                                                                         : mock->stale ? 4
-                                                                                       : 3,
+                                                                         : mock->stale ? 5
+                                                                                       : 4,
                                                          .body = body,
                                                          .body_count = strlen(body)});
     }

@@ -20,7 +20,7 @@ static json_t *far_certificate;
 
 static struct scene {
     uint64_t latest;
-    bool has_second, second_has_pruned;
+    bool has_second, second_has_pruned, second_is_down;
     uint32_t second_lacks; /* a bit for the certificate of each epoch */
     uint64_t gap_from;     /* no node has a certificate from this epoch on, until FAR_EPOCH */
     /* The first node changes its answers to the paths with this text, or its n-th answer. */
@@ -105,6 +105,7 @@ static const char *answer_as_second(const char *path)
 {
     const bool is_pruned = the.second_has_pruned && strstr(path, "/commits");
     uint64_t epoch;
+    if (the.second_is_down) return "{}";
     if (read_path(path, "/v1/epochs/", &epoch) && epoch <= LAST_EPOCH &&
         (the.second_lacks >> epoch & 1))
         return serve(&mocks[1], NULL);
@@ -273,6 +274,16 @@ static void one_honest_node_shows_what_another_hides(void **state)
                           .has_second = true),
                      CR_OK);
     expect(ALL_COMMITTEES, NULL);
+}
+
+/* The stakes of epochs 5 and 6 are undone in epoch 7, so no later certificate shows them. */
+static void the_last_node_left_cannot_hide_an_undone_change(void **state)
+{
+    (void)state;
+    assert_int_equal(MAKE(.path = "committees", .members = "{\"changes\":[]}", .has_second = true,
+                          .second_is_down = true),
+                     CR_OK);
+    expect(ALL_COMMITTEES, "leaves out");
 }
 
 /* The first gap hides a whole committee, the second one the end of one, and the third nothing. */
@@ -499,6 +510,7 @@ int main(void)
         cmocka_unit_test(a_missing_summary_comes_from_another_node_or_is_named),
         cmocka_unit_test(a_summary_of_another_commit_is_ignored),
         cmocka_unit_test(one_honest_node_shows_what_another_hides),
+        cmocka_unit_test(the_last_node_left_cannot_hide_an_undone_change),
         cmocka_unit_test(no_change_is_skipped_that_a_failed_node_may_prove),
         cmocka_unit_test(a_long_gap_is_crossed_and_named_if_it_hides_a_change),
         cmocka_unit_test(no_node_can_widen_a_gap),

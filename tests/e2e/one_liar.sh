@@ -13,6 +13,7 @@ alone() { creto "$@" --api "$(url 9)"; }
 first() { creto "$@" --api "$(urls 9 1 2 3)"; }
 cut_off() { creto "$@" --api "$(urls 9 7 8)"; }
 narrow() { creto "$@" --context ./narrow.json; }
+is_placed() { equal "$("$@" --json 2>messages | jq '.position < 99 and .state == "final"')" true; }
 write() { # write KEY VALUE: and waits until all nodes have it
     local n
     creto put "$@" --json >put.json || return
@@ -74,7 +75,8 @@ check 'a balance' equal "$(narrow account show --json 2>&1)" "$(creto account sh
 lie "$id\$" '.position = 99'
 check 'an earlier outcome' equal "$(narrow tx status "$id" 2>&1)" "$(creto tx status "$id")"
 lie 'transactions\?' '.results[0].position = 99'
-check 'and a new one' equal "$(narrow put k v --json 2>&1 | jq .position)" 0
+check 'and a new one' is_placed narrow put k v
+check 'which has no warning' equal "$(cat messages)" ''
 check 'a list has a warning' fails_with 0 'not confirmed' narrow list licence
 
 # ---- certificates ----
@@ -87,9 +89,9 @@ check 'false votes are replaced' works creto epoch verify epochs.json --genesis 
 
 # ---- outcomes ----
 lie 'transactions\?' '.results[0].position = 99'
-check 'a receipt decides the outcome' contains "$(alone put k v --trust trust.json --receipt k.r)" pos=0
+check 'a receipt decides the outcome' is_placed alone put k v --trust trust.json --receipt k.r
 works alone put k v --id "$(printf %032d 1)"
-check 'also a stored one' contains "$(alone put k v --id "$(printf %032d 1)" --trust trust.json 2>&1)" pos=0
+check 'also a stored one' is_placed alone put k v --id "$(printf %032d 1)" --trust trust.json
 works creto key new other.key
 works creto account register --key other.key
 group=$(creto group new --threshold 2 --member client.key --member other.key --json | jq -r .group)

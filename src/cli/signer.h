@@ -21,7 +21,8 @@ int cr_cli_check_local_signer(const struct cr_nodes *nodes, const struct cr_hash
 #define CR_OPT_GENESIS(path)             \
     CR_OPT_TEXT("genesis", "FILE", path, \
                 "the genesis of the chain; default: that of the context or the local network")
-/* `flag`, or that of the context, --home or the local network. Prints a failure and returns the exit code. */
+/* `flag`, or that of the context, --home or the local network. Prints a failure and returns the
+ * exit code. */
 int cr_cli_genesis_load(const char *flag, const struct cr_nodes *nodes, struct cr_genesis *out);
 /* Whether somebody types this command and reads its messages. */
 bool cr_cli_is_person(void);

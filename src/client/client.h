@@ -55,9 +55,9 @@ struct cr_client_options {
     uint32_t http3_per_node, tcp_per_node, connections_max; /* 4, 64 and 256 */
     const char
         *trust_file; /* of `creto trust new`: a node that sends a false receipt is passed over */
-    /* The name of a context, or the path of a network file (docs/reference/contexts.md). It replaces
-     * `nodes`, `genesis`, `epochs`, `agree` and `trust_file`, and stays current. For that the client
-     * may run a thread, so close the client before the program ends. */
+    /* The name of a context, or the path of a network file (docs/reference/contexts.md). It
+     * replaces `nodes`, `genesis`, `epochs`, `agree` and `trust_file`, and stays current. For that
+     * the client may run a thread, so close the client before the program ends. */
     const char *context;
 };
 

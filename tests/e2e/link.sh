@@ -98,7 +98,7 @@ check 'also if a true condition follows' fails_with 7 'another value' \
     if_linked cargo/7=arrived --if-linked port.json:cargo/7=cleared
 check 'nor for an unknown key' fails_with 7 'not imported' if_linked cargo/8
 check 'nor for an old import' fails_with 7 'too old' if_linked cargo/7=cleared --linked-age 1ms
-check 'an absence is imported on request' works signs link import cargo/8 --from "$from"
+check 'an absence is imported on request' works signs link import cargo/8 --from port/network.json
 check 'and then holds' works if_linked cargo/8
 works if_linked cargo/8 --linked-age 2h --id "$(printf %032d 1)" # all that 0.4.0 made of the next command
 check 'a command with repeated conditions finds what 0.4.0 has signed for it' says 'nothing new was sent' \

@@ -13,8 +13,8 @@
     CR_OPT_TEXT("trust", "FILE", path, \
                 "of 'creto trust new'; default: $CRETO_TRUST, or the context", .needs = (needed))
 
-/* `flag`, $CRETO_TRUST or the context. Returns the JSON of the file, which lasts until the program ends. NULL:
- * there is none, which sets *code only if it `is_needed`; or it is wrong. */
+/* `flag`, $CRETO_TRUST or the context. Returns the JSON of the file, which lasts until the program
+ * ends. NULL: there is none, which sets *code only if it `is_needed`; or it is wrong. */
 json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out, int *code);
 
 struct cr_receipt_order {

@@ -90,9 +90,8 @@ static int make_current(const char *name)
         return cr_cli_check_written(current.text, cr_path_error(errno));
     if (cr_cli_context_word() != NULL && strcmp(cr_cli_context_word(), name) == 0)
         return CR_EXIT_OK;
-    return cr_cli_fail(
-        CR_EXIT_OK,
-        "warning: CRETO_CONTEXT, CRETO_API or CRETO_NODE_HOME is set, and goes before the current context");
+    return cr_cli_fail(CR_EXIT_OK, "warning: CRETO_CONTEXT, CRETO_API or CRETO_NODE_HOME is set, "
+                                   "and goes before the current context");
 }
 
 /* ---- the user's own part ---- */

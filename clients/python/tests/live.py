@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs in the folder of the network of tests/interop/libraries.sh."""
 import asyncio
+import json
 import os
 import struct
+import subprocess
+import sys
 import threading
 import unittest
 from pathlib import Path
@@ -10,6 +13,7 @@ from pathlib import Path
 from blake3 import blake3
 
 from creto import AsyncClient, Client, Key, NodeWarning, Refused, enrolment, key_change, verify_receipt
+from sealed_network import settle, start_liar
 
 URLS = os.environ["NODES"].split(",")
 TRUST = Path("trust.json").read_bytes()
@@ -159,6 +163,30 @@ class Live(unittest.TestCase):
                 await client.update_trust()
 
         asyncio.run(main())
+
+    def test_an_old_receipt_is_passed_over(self) -> None:
+        client = Client(URLS, trust=TRUST)
+        old = client.record_receipt("python/licence").decode()
+        settle(put(client, "python/licence"))
+        client = Client([start_liar(self, lambda request: "/receipts/" in request.url and old), *URLS[1:]])
+        self.assertEqual(verify_receipt(client.record_receipt("python/licence"), TRUST)["state"], "present")
+
+    def test_one_foreign_node_proves_what_all_agree_on(self) -> None:
+        file = json.loads(Path("network.json").read_bytes())
+        wide, narrow = Client(context=json.dumps(file)), Client(context=json.dumps(file | {"nodes": file["nodes"][:1]}))
+        operations = [{"op": "put", "key": "python/narrow", "value": "x"}, {"op": "delete", "key": "python/absent"}]
+        for independent in False, True:
+            tx = wide.sign(KEY, operations, independent=independent)
+            self.assertEqual(narrow.submit(tx), wide.submit(tx))
+            self.assertEqual(narrow.outcome(tx.id), wide.outcome(tx.id))
+        self.assertLess(narrow.get("python/narrow").items(), wide.get("python/narrow").items())
+        self.assertIsNone(narrow.get("python/absent"))
+        with self.assertWarns(NodeWarning):
+            self.assertEqual(narrow.account(KEY.account), wide.account(KEY.account))
+
+    def test_a_mirror_takes_a_context(self) -> None:
+        command = [sys.executable, "-m", "creto.mirror", "python.db", "--once", "--from-now", "--context=network.json"]
+        self.assertIn(b"mirrored up to", subprocess.check_output(command))
 
     def test_key_files_of_others_are_read(self):
         for name in "creto.locked", "openssl.locked", "openssl.plain", "js.locked", "js.plain":

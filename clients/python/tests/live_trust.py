@@ -31,5 +31,10 @@ class LiveTrust(unittest.TestCase):
         self.assertEqual(verify_receipt(client.record_receipt("python/none"), client.trust)["state"], "absent")
         self.assertEqual(client.trust.file["committees"], newest["committees"])
 
+    def test_a_context_follows_the_validators_before_its_first_read(self) -> None:
+        client = Client(context="network.json")
+        self.assertIsNone(client.get("python/none"))
+        self.assertEqual(client.trust.file["committees"], json.loads(Path("new.json").read_bytes())["committees"])
+
 
 unittest.main()

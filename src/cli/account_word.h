@@ -6,8 +6,8 @@
 
 #include "cli/cli.h"
 
-/* An id, the text `validators`, a name of the context, a key file, the file of a contract, or what `creto key show --json`
- * or `creto group id --json` has printed. */
+/* An id, the text `validators`, a name of the context, a key file, the file of a contract, or what
+ * `creto key show --json` or `creto group id --json` has printed. */
 int cr_cli_account_of(const char *word, struct cr_hash *out);
 /* The same as the id in hexadecimal. */
 int cr_cli_account_hex(const char *word, char out[2 * CR_HASH_BYTES + 1]);

@@ -51,8 +51,8 @@ static void start_with_context(void)
 {
     struct cr_user_context context = {0};
     start(false, CR_TRANSPORT_TCP);
-    for (uint8_t i = 0; i < NODES; i++) {
-        add(i, NULL)->prepare = prepare_answer;
+    for (uint32_t i = 0; i < NODES; i++) {
+        add((uint8_t)i, NULL)->prepare = prepare_answer;
         cr_pool_remove(pool, 0);
     }
     free(pool->credentials.seats);
@@ -88,7 +88,7 @@ static void each_epoch_is_checked_once(void **state)
         set_epochs(0, epoch);
         for (int i = 0; i < 10; i++)
             assert_int_equal(read_record(), CR_FOUND);
-        UNTIL(checked_epoch() == epoch);
+        UNTIL(checked_epoch() == epoch) continue;
         assert_true(lists <= NODES * epoch);
     }
     stop();
@@ -119,7 +119,7 @@ static void a_liar_causes_few_checks_and_puts_off_none(void **state)
     assert_int_equal(checked_epoch(), 1);
     assert_true(lists <= NODES * (2 + (cr_now_us() - begun_us) / 1000000));
     set_epochs(1, 2);
-    UNTIL(read_record() == CR_FOUND && checked_epoch() == 2);
+    UNTIL(read_record() == CR_FOUND && checked_epoch() == 2) continue;
     stop();
 }
 

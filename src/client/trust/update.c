@@ -126,11 +126,10 @@ static enum cr_err ask_each(struct cr_trust_job *job, struct cr_authors *nodes,
         memcpy(told, job->why, sizeof told);
         failure = err == CR_ERR_TRUNCATED ? CR_ERR_UNAVAILABLE : err;
     }
-    if (job->is_of_context)
-        return cr_trust_are_enough(job, nodes)
-                   ? CR_OK
-                   : cr_client_fail(job->why, failure, "%s",
-                                    told[0] ? told : "too few validators answer");
+    if (job->is_of_context) {
+        if (cr_trust_are_enough(job, nodes)) return CR_OK;
+        return cr_client_fail(job->why, failure, "%s", told[0] ? told : "too few nodes answer");
+    }
     if (!cr_authors_is_empty(nodes) && 3 * objecting <= job->nodes_count) return CR_OK;
     return cr_client_fail(job->why, failure, "%s", told[0] ? told : "the client has no node");
 }

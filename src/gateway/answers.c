@@ -88,16 +88,22 @@ static void send_answer(struct cr_forward *forward, unsigned status, const char 
                                                               .body_count = count});
 }
 
-void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json)
+/* NULL: it is no problem, or its label is not fit for a header. */
+static const char *label_of(const json_t *json)
 {
     static const char start[] = "urn:creto:problem:";
     const char *type = cr_client_text(json, "type");
-    const bool is_problem = status >= 400 && strncmp(type, start, sizeof start - 1) == 0;
+    const bool is_problem = strncmp(type, start, sizeof start - 1) == 0;
+    return is_problem && cr_client_is_word(type) ? type + sizeof start - 1 : NULL;
+}
+
+void cr_gateway_send(struct cr_forward *forward, unsigned status, json_t *json)
+{
     char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
     if (text) {
         const size_t count = strlen(text);
         text[count] = '\n';
-        send_answer(forward, status, is_problem ? type + sizeof start - 1 : NULL,
+        send_answer(forward, status, status >= 400 ? label_of(json) : NULL,
                     status >= 400 ? "application/problem+json" : "application/json", text,
                     count + 1);
     } else {
@@ -177,10 +183,12 @@ void cr_gateway_answer_read(struct cr_forward *forward)
     if (forward->call->err != CR_OK || (reply->status > 202 && reply->status < 400)) {
         cr_gateway_refuse_call(forward);
     } else {
+        /* Nodes have agreed on the body, and not on the header that repeats its label. */
+        json_t *problem = reply->status >= 400 ? cr_call_parse(reply) : NULL;
         note_height(forward);
-        send_answer(forward, (unsigned)reply->status,
-                    cr_http_head_find(&reply->head, "Creto-Problem"), type, reply->body,
+        send_answer(forward, (unsigned)reply->status, label_of(problem), type, reply->body,
                     reply->body_bytes);
+        json_decref(problem);
     }
     cr_call_free(forward->call); /* a slow client must not hold the answer twice */
     forward->call = NULL;

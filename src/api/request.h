@@ -256,6 +256,7 @@ cr_serve cr_serve_events, cr_serve_dag, cr_serve_page, cr_serve_tx_receipt, cr_s
 /* A record as it was after a commit. */
 enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                   uint32_t key_bytes, uint64_t commit);
+enum cr_served cr_answer_no_record(struct cr_request *request);
 void cr_request_leave(struct cr_request *request);
 
 /* ---- reading the state ---- */

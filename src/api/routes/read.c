@@ -46,12 +46,7 @@ enum cr_served cr_serve_state(struct cr_request *request)
         json_decref(json);
         return CR_NOT_SERVED;
     }
-    if (!found) {
-        return cr_answer_missing(request, "no-such-key",
-                                 moment->has_at
-                                     ? "there was no record under this key after that commit"
-                                     : "there is no record under this key");
-    }
+    if (!found) return cr_answer_no_record(request);
     if (moment->has_at) json_object_set_new(json, "at", cr_json_number(moment->at));
     return cr_answer_json(request, CR_HTTP_OK, json);
 }

@@ -199,9 +199,7 @@ static enum cr_served answer_record(struct cr_search *search, const struct cr_in
         return cr_search_pruned(search, search->floor); /* a gap may have replaced it */
     if (err == CR_ERR_NOT_FOUND && commit < search->complete_from)
         return cr_search_pruned(search, search->complete_from);
-    if (err == CR_ERR_NOT_FOUND || version.deleted)
-        return cr_answer_missing(search->request, "no-such-key",
-                                 "there was no record under this key after that commit");
+    if (err == CR_ERR_NOT_FOUND || version.deleted) return cr_answer_no_record(search->request);
     json_t *json = record_json(search, key, &version);
     if (!json && version.value_commit <= search->floor)
         return cr_search_pruned(search, search->floor);
@@ -221,4 +219,14 @@ enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key
     result = answer_record(search, &copy, commit);
     cr_search_close(search);
     return result;
+}
+
+/* With `time` a client compares nodes, and its user has asked about the present. */
+enum cr_served cr_answer_no_record(struct cr_request *request)
+{
+    const bool is_past =
+        request->moment.has_at && !cr_request_find(request, CR_PARAMETERS, "time").value;
+    return cr_answer_missing(request, "no-such-key",
+                             is_past ? "there was no record under this key after that commit"
+                                     : "there is no record under this key");
 }

@@ -26,6 +26,7 @@ class Request:
     headers: dict[str, str]
     body: bytes = b""
     answer: Answer | None = None  # of the node
+    front: str = ""  # the URL at which the proxy has received it
 
     def forward(self):
         node = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
@@ -50,6 +51,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = Request(self.server.node_port, self.command, self.path, dict(self.headers), body)
+        request.front = self.server.url
         answer = self.run.answer(request)
         if answer is None:
             self.close_connection = True
@@ -66,7 +68,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def handle(self):
         try:
             super().handle()
-        except ConnectionError:
+        except (ConnectionError, http.client.IncompleteRead):
             pass  # the command or the node has ended
 
 
@@ -96,5 +98,6 @@ class Proxy:
         """Returns the URL at which the proxy stands for that node."""
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         server.proxy, server.node_port = self, node_port
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        return f"http://127.0.0.1:{server.server_port}"
+        server.url = f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
+        return server.url

@@ -13,6 +13,7 @@ from pathlib import Path
 from proxy import Proxy, Request
 
 CRETO = str(Path(os.environ["CRETO_BIN_DIR"], "creto").absolute())
+NODES = os.environ.get("SWEEP_NODES", CRETO)  # the program of the nodes, which may be another release
 ID = re.compile(r"\b[0-9a-f]{32,}\b")
 PATIENCE_S = 120
 
@@ -26,15 +27,20 @@ def wait_until(condition):
 
 
 class Network:
-    """One validator. After its first epochs no further one ends, so that runs of a command can be compared."""
+    """After its first epochs no further one ends, so that runs of a command can be compared."""
 
-    def __init__(self, world, name, port, settings):
+    def __init__(self, world, name, port, settings, stakes=(1,)):
         self.world, self.home, self.port = world, world.folder / name, port
-        self.url, self.proxy = f"http://127.0.0.1:{port}", world.proxy.add_node(port)
+        self.ports = range(port, port + len(stakes))
+        self.url, self.proxy = f"http://127.0.0.1:{port}", world.proxy.add_node(*self.ports)
         self.key, self.genesis = self.home / "client.key", self.home / "genesis.json"
         self.trust = self.home / "trust.json"
-        self.do(f"localnet up -n 1 --home {self.home} --api-port {port} --p2p-port {port + 20} "
+        self.do(f"localnet up -n {len(stakes)} --home {self.home} --api-port {port} --p2p-port {port + 20} "
                 f"--set epoch_rounds=8,idle_delay_us=20000,unbonding_ms=21d{settings}")
+        for number, stake in enumerate(stakes):
+            if stake != 1:
+                self.do(f"validator stake node{number} {stake}")
+                wait_until(lambda: self.validator(f"node{number}")["stake"] == stake)
         wait_until(lambda: self.get("/v1/settings")["epoch"] > 2)
         self.do("settings set epoch_rounds=0 epoch_ms=6h idle_delay_us=400ms")
         wait_until(lambda: self.get("/v1/settings")["settings"]["epoch_rounds"] == 0)
@@ -45,13 +51,17 @@ class Network:
     def get(self, path):
         return Request(self.port, "GET", path, {}).forward().json()
 
+    def validator(self, name):
+        return next(each for each in self.get("/v1/validators")["validators"] if each["name"] == name)
+
     def environment(self, url):
         user = Path.cwd() / ".user"
         return {**os.environ, "CRETO_API": url, "CRETO_KEY": str(self.key), "CRETO_TRUST": str(self.trust),
                 "XDG_DATA_HOME": str(user), "XDG_STATE_HOME": str(user)}
 
     def run(self, line):
-        return subprocess.run([CRETO, *shlex.split(line)], env=self.environment(self.url), capture_output=True,
+        program = NODES if line.startswith(("localnet", "recover")) else CRETO
+        return subprocess.run([program, *shlex.split(line)], env=self.environment(self.url), capture_output=True,
                               text=True, stdin=subprocess.DEVNULL, timeout=PATIENCE_S)
 
     def do(self, line, code=0):
@@ -66,14 +76,18 @@ class Network:
     def position(self):
         return self.get("/v1/events?limit=1")["next"]
 
-    def transactions_after(self, position):
-        """The results and operations of all transactions since then; also rejected ones, which cost a fee."""
+    def events_after(self, position):
+        """All transactions since then; also rejected ones, which cost a fee."""
         transactions, more = [], True
         while more:
             page = self.get(f"/v1/events?result=all&limit=1000&after={position}")
             transactions += [event["data"] for event in page["events"]]
             position, more = page["next"], page["more"]
-        return [(each["result"], [(op["op"], op.get("amount")) for op in each["operations"]]) for each in transactions]
+        return transactions
+
+    def transactions_after(self, position):
+        return [(each["result"], [(op["op"], op.get("amount")) for op in each["operations"]])
+                for each in self.events_after(position)]
 
 
 def shared(make):
@@ -107,6 +121,9 @@ class World:
     def keep(self, text):
         self.ids.update(ID.findall(text))
         return text
+
+    def before_change(self, network, key):
+        """Lets a liar keep what the nodes say about a record."""
 
     # ---- new things, for one run ----
 
@@ -190,6 +207,8 @@ class World:
     def source(self):
         source = Network(self, "source", self.port + 2, "")
         source.do(f"prefix set cargo/ {source.key}")
+        source.do("put cargo/7 shipped")
+        self.before_change(source, "cargo/7")
         source.do("put cargo/7 arrived")
         return source
 
@@ -236,7 +255,9 @@ class World:
 
     @shared
     def invoices(self):
-        for line in ("invoice/1 open", "invoice/1 paid", "invoice/2 open"):
+        self.keep(self.do("put invoice/1 open"))
+        self.before_change(self.net, "invoice/1")
+        for line in ("invoice/1 paid", "invoice/2 open"):
             self.keep(self.do(f"put {line}"))
         return "invoice/"
 

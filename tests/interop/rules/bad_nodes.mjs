@@ -30,7 +30,7 @@ async function setUp(bad, isAlone, reach = (node) => node) {
   const mocked = async (node) =>
     bad.others ? (await startMock(bad.others, node)).url : reach(node);
   const urls = [mock.url, ...(isAlone ? [] : await Promise.all(GOOD.map(mocked)))];
-  return { mock, urls, agree: bad.agree, trust: bad.lacksTrust ? undefined : MAIN.trust };
+  return { mock, urls, trust: bad.lacksTrust ? undefined : MAIN.trust };
 }
 
 // One write comes when all followers have caught up.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Goal: every kind of bad node, and what clients must make of it.
+// Goal: every kind of bad node, and what clients must make of it. tests/sweep/lies has more lies.
 // Method: a mock on a port of its own passes a request to a real node, and changes the answer.
 import { once } from "node:events";
 import http from "node:http";
@@ -98,7 +98,6 @@ const FOREIGN = /proxy|creto node|not a node|no node's/i;
 /**
  * serve, url: the mock, or the URL of a real node.
  * calls: those that it disturbs; default: all.
- * agree: beside it, results are right only with `agree`.
  * others, after, lacksTrust: a mock for the good nodes; where followers begin; no trust file.
  * why: what a client must say if it has no other node. Without it, that situation is left out.
  * serves: alone, it may also give the right result.
@@ -169,21 +168,6 @@ export const BAD = {
   "a proxy's page 404": { serve: page(404, "text/html", "<h1>404 Not Found</h1>"), why: FOREIGN },
   "a proxy's page 502": { serve: page(502, "text/html", "<h1>Bad Gateway</h1>"), why: /502/ },
   "a proxy's JSON": { serve: page(200, "application/json", '{"login":"/sso"}'), why: /./ },
-  "lying about a value": {
-    serve: editing(/^\/v1\/state/, (json) => {
-      (json.records?.[0] ?? json).value = "false";
-    }),
-    calls: ["read", "list"],
-    agree: true,
-  },
-  "leaving a record out": {
-    serve: async (request) =>
-      request.url.startsWith("/v1/state/")
-        ? problem(request, 404, "no-such-key", "there is no record", { outcome: "definite" })
-        : editing(/^\/v1\/state/, (json) => json.records.pop())(request),
-    calls: ["read", "list"],
-    agree: true,
-  },
   "answering about something else": {
     serve: (request) => {
       const url = request.url.replace(/^\/v1\/state\/.*/, "/v1/state/item/2");
@@ -203,14 +187,6 @@ export const BAD = {
     calls: ["follow"],
   },
   "inventing an event": { serve: editing(/^\/v1\/events/, invent), calls: ["follow"] },
-  "calling a write expired": {
-    serve: editing(/^\/v1\/transactions(\/\w+)?$/, (json) => {
-      const outcome = json.results?.[0] ?? json;
-      for (const name of Object.keys(outcome)) if (name !== "id") delete outcome[name];
-      Object.assign(outcome, { state: "expired", result: "expired", outcome: "definite" });
-    }),
-    calls: ["write"],
-  },
   "spoiling a receipt": {
     serve: async (request) => {
       const answer = await pass(request);

@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Lets a minority of the nodes lie to each command, library call and route of the gateway.
+
+What the client prints, stores and signs must equal an undisturbed run. tests/interop/lies.sh runs this, and
+docs/internals/testing.md describes it.
+"""
+import argparse
+import os
+import random
+import re
+import signal
+import sys
+import textwrap
+import traceback
+from concurrent.futures import ProcessPoolExecutor
+from dataclasses import replace
+from pathlib import Path
+
+from .calls import CALLS, find_uncovered
+from .clients import Call
+from .fronts import Fronts, Lie
+from .kinds import lies_about
+from .setups import PORTS, SETUPS, Recovered, Setup, Seven, Stage
+from .trial import Trial
+
+IS_EXHAUSTIVE = os.environ.get("CR_EXHAUSTIVE") == "1"
+STAGES = (Stage, Stage, Stage, Seven, Recovered)  # they run side by side
+TRIES = 6  # timing decides what a client asks, and whether it hears a liar before it has its result
+BATCH = 30  # lies on one stage, which is then replaced if it is worn
+
+# The scenarios that a sample also runs on the further setups.
+CENTRAL = re.compile(r"command: (transfer, with a receipt|get|validator stake|put, sealed)$|"
+                     r"(JavaScript|Python): (submit|get)$|gateway: POST /v1/operations$")
+
+
+def choose(lies: list[Lie], count: int, seed: str) -> list[str]:
+    """Each kind has the same chance, however many lies it has."""
+    chance = random.Random(seed)
+    kinds: dict[str, list[str]] = {}
+    for lie in lies:
+        kinds.setdefault(lie.kind, []).append(str(lie))
+    ranked = [(rank, kind != "branch", chance.random(), title) for kind, titles in kinds.items()
+              for rank, title in enumerate(chance.sample(titles, len(titles)))]
+    return [title for *_, title in sorted(ranked)[:count]]
+
+
+def find_fault(stage: Stage, setup: Setup, call: Call, lie: Lie, expected: Trial) -> str | None:
+    fault = "the lie was never delivered"
+    for _ in range(TRIES):
+        got = Trial(stage, setup, call, lie)
+        # Other runs have changed the ledger since the first undisturbed one.
+        if got.differences(expected) and (differences := got.differences(Trial(stage, setup, call))):
+            return "\n  ".join(["the result differs", *differences, *got.accusations[:2]])
+        if not got.hearing.has_lied:
+            lie = replace(lie, question=replace(lie.question, number=lie.question.number // 2))
+        elif lie.is_plain and not setup.are_old and not got.accusations:
+            fault = "the liar is not named"
+        else:
+            return None
+    return fault
+
+
+class Sweeper:
+    def __init__(self, number: int, options: argparse.Namespace) -> None:
+        self.number, self.options, self.fronts, self.stages = number, options, Fronts(), 0
+        self.stage = self.new_stage()
+
+    def new_stage(self) -> Stage:
+        self.stages += 1
+        return STAGES[self.number](self.options.folder / f"world{self.number}-{self.stages}",
+                                   self.options.port + PORTS * self.number, self.fronts)
+
+    def run_undisturbed(self, setup: Setup, call: Call) -> tuple[Trial, list[Lie]]:
+        if self.stage.is_worn():
+            self.stage.close()
+            self.stage = self.new_stage()
+        for _ in range(TRIES):
+            trial = Trial(self.stage, setup, call)
+            if setup.first_liar > 0 or not trial.missed_routes():
+                break
+        else:
+            raise AssertionError(f"no liar is asked {trial.missed_routes()}")
+        lies = lies_about(self.stage, dict(trial.hearing.questions))
+        assert trial.code == call.code, f"the scenario does not work: {trial.lines()} {trial.accusations}"
+        assert lies or setup.first_liar > 0, "it asks nothing"
+        assert "overruled" not in str(trial.accusations) + trial.parts["said"], "an honest node is overruled"
+        return trial, [lie for lie in lies if re.search(self.options.lie, str(lie))]
+
+    def sweep(self, setup: Setup, call: Call) -> tuple[int, list[str]]:
+        """Returns the number of lies, and the faults."""
+        expected, lies = self.run_undisturbed(setup, call)
+        faults = [f"only liars are asked for {path}" for path in expected.unchecked_paths()]
+        count = self.options.lies or (1 if not IS_EXHAUSTIVE else len(lies) if setup is SETUPS[0] else 10)
+        titles, told = choose(lies, count, f"{self.options.seed} {setup.name} {call}"), 0
+        for first in range(0, len(titles), BATCH):
+            if first > 0:
+                expected, lies = self.run_undisturbed(setup, call)
+            for lie in (each for each in lies if str(each) in titles[first:first + BATCH]):
+                told += 1
+                if fault := find_fault(self.stage, setup, call, lie, expected):
+                    faults.append(f"{lie}: {fault}")
+        return told, faults
+
+
+def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
+    if re.search(setup.left_out, str(call)) or (setup.stage is not Stage and call.network != "net"):
+        return False
+    if only is not None:
+        return bool(re.search(only, f"{setup.name}, {call}"))
+    return IS_EXHAUSTIVE or setup is SETUPS[0] or bool(CENTRAL.match(str(call)))
+
+
+def sweep_share(number: int, options: argparse.Namespace) -> list[tuple[int, bool]]:
+    """Stages of one kind share its scenarios. Returns for each the number of lies, and whether it has passed."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    kind, sweeper, verdicts = STAGES[number], Sweeper(number, options), []
+    chosen = [(setup, call) for setup in SETUPS for call in CALLS
+              if setup.stage is kind and is_chosen(setup, call, options.only)]
+    try:
+        for setup, call in chosen[number - STAGES.index(kind)::STAGES.count(kind)]:
+            try:
+                told, faults = sweeper.sweep(setup, call)
+            except AssertionError as failure:
+                told, faults = 0, [str(failure)]
+            except Exception:
+                told, faults = 0, [traceback.format_exc(limit=-1)]
+            details = "".join(textwrap.indent(fault.rstrip(), "      ") + "\n" for fault in faults)
+            print(f"{'FAIL' if faults else 'ok':5} {setup.name}, {call}: {told} lies\n{details}", end="", flush=True)
+            verdicts.append((told, not faults))
+    finally:
+        sweeper.stage.close()
+    return verdicts
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folder", type=Path, help="has the contracts and the bundles, and gets the networks")
+    parser.add_argument("port", type=int, help=f"the first of {PORTS * len(STAGES)}")
+    parser.add_argument("--only", metavar="PATTERN", help="of titles such as 'seven, Python: submit'")
+    parser.add_argument("--lie", default="", metavar="PATTERN", help="of titles such as '/v1/state #0 items'")
+    parser.add_argument("--lies", type=int, metavar="N", help="the most for each scenario")
+    parser.add_argument("--seed", default="1", help="of the choice among them")
+    options = parser.parse_args()
+    if options.only is None and (uncovered := find_uncovered(options.folder)):
+        sys.exit(f"these need a scenario in calls.py, or a reason in exemptions.py: {sorted(uncovered)}")
+    with ProcessPoolExecutor(len(STAGES)) as pool:
+        verdicts = sum(pool.map(sweep_share, range(len(STAGES)), [options] * len(STAGES)), [])
+    told = sum(count for count, _ in verdicts)
+    print(f"{told} lies in {len(verdicts)} scenarios")
+    sys.exit(told == 0 or not all(has_passed for _, has_passed in verdicts))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Goal: the C library as a client of the sweep of lies.
+ * Method: `lies_client FUNCTION WORD...` calls one function, prints its result, and exits. It takes
+ * the variables of the command. A collection is named by its file and an identity file. */
+#include <creto/client.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TIMEOUT_MS = 60 * 1000 };
+
+static struct cr_client *client;
+static struct cr_client_key *key;
+static struct cr_call *call;
+static char why[CR_WHY_BYTES], *text;
+
+static void must(enum cr_err err)
+{
+    if (err == CR_OK) return;
+    printf("error %d: %s\n", (int)err, call ? cr_call_error(call) : why);
+    exit(1);
+}
+
+static void await_call(void)
+{
+    must(cr_call_wait(call));
+    (void)fprintf(stderr, "%s\n%s\n", cr_call_warning(call), cr_call_overruled(call));
+}
+
+static struct cr_terms ask_terms(void)
+{
+    struct cr_terms terms;
+    must(cr_client_terms(client, &terms, why));
+    return terms;
+}
+
+static void print_result(enum cr_outcome outcome, const struct cr_call_result *r)
+{
+    printf("outcome %d %s %s commit %" PRIu64 " position %u failed %u\n", (int)outcome, r->id,
+           r->result, r->commit_index, r->position, r->operations_failed);
+}
+
+static void print_run(void)
+{
+    struct cr_run run;
+    if (cr_call_run(call, 0, 0, &run)) printf("%s %s %s\n", run.result, run.contract, run.json);
+}
+
+static void submit(const char *operations)
+{
+    const struct cr_terms terms = ask_terms();
+    struct cr_bytes tx;
+    struct cr_call_result result;
+    must(cr_client_sign(key, &terms, operations, &tx, why));
+    must(cr_client_submit(client, &tx, 1, TIMEOUT_MS, &call));
+    free(tx.bytes);
+    await_call();
+    print_result(cr_call_outcome(call, 0, &result), &result);
+    printf("%s %s\n", cr_call_operation(call, 0, 0), cr_call_operation(call, 0, 1));
+    print_run();
+}
+
+static void submit_once(const char *name, const char *operations)
+{
+    const struct cr_keyed_request request = {
+        .folder = ".", .idempotency_key = name, .operations = operations, .timeout_ms = TIMEOUT_MS};
+    struct cr_keyed_result result;
+    must(cr_client_submit_once(client, key, &request, &result, why));
+    print_result(result.outcome, &result.transaction);
+    text = result.json;
+}
+
+static void follow_to_an_event(const char *filter, const char *after)
+{
+    struct cr_event event;
+    must(cr_client_follow(client, filter, after, &call));
+    for (await_call(); !cr_call_event(call, 0, &event); await_call())
+        cr_call_follow_on(call);
+    printf("\"%s\" %s %s\n", event.id, event.type, event.json);
+}
+
+static void call_client(const char *name, char **word)
+{
+    if (strcmp(name, "terms") == 0) {
+        const struct cr_terms terms = ask_terms();
+        printf("chain %d until %" PRIu64 "\n", terms.genesis_id[0], terms.valid_until_commit);
+    } else if (strcmp(name, "submit") == 0) {
+        submit(word[0]);
+    } else if (strcmp(name, "submit_once") == 0) {
+        submit_once(word[0], word[1]);
+    } else if (strcmp(name, "get") == 0) {
+        must(cr_client_get(client, word[0], TIMEOUT_MS, &call));
+        await_call();
+        printf("%s", (const char *)cr_call_body(call, NULL));
+    } else if (strcmp(name, "follow") == 0) {
+        follow_to_an_event(word[0], word[1]);
+    } else if (strcmp(name, "add_fuel") == 0) {
+        const struct cr_terms terms = ask_terms();
+        must(cr_client_add_fuel(client, key, &terms, word[0], &text, why));
+        submit(text);
+    } else if (strcmp(name, "query") == 0) {
+        must(cr_client_query(client, word[0], word[1], "", 0, TIMEOUT_MS, &call));
+        await_call();
+        print_run();
+    } else if (strcmp(name, "update_trust") == 0) {
+        must(cr_client_update_trust(client, word[0], &text, why));
+        (void)fprintf(stderr, "%s\n", why);
+    }
+}
+
+static void call_collection(const char *name, const char *file, const char *identity, char **word)
+{
+    static struct cr_collection *collection;
+    static struct cr_opened opened;
+    static struct cr_change_operations operations;
+    const struct cr_collection_options options = {
+        .file = file, .identity_file = identity, .memory_file = "remembered"};
+    must(cr_collection_open(client, &options, &collection, why));
+    if (strcmp(name, "seal") == 0) {
+        const struct cr_plain_record record = {word[1], "x", strlen(word[1]), 1};
+        must(cr_collection_seal(collection, word[0], &record, &text, why));
+        submit(text);
+    } else if (strcmp(name, "get") == 0) {
+        must(cr_collection_get(collection, word[0], strlen(word[0]), &opened, why));
+        printf("%s %s %s\n", (const char *)opened.value, opened.sender, opened.transaction);
+    } else if (strcmp(name, "open_answer") == 0) {
+        must(cr_collection_open_answer(collection, word[0], &text, why));
+    } else if (strcmp(name, "change") == 0) {
+        const struct cr_readers_change change = {.maker = word[0]};
+        must(cr_collection_change(collection, &change, &operations, why));
+        printf("%s\n%s\n", operations.grants, operations.head);
+    } else if (strcmp(name, "grant") == 0) {
+        must(cr_collection_grant(collection, word[0], 0, &text, why));
+    }
+}
+
+int main(int count, char **word)
+{
+    struct cr_client_options options;
+    if (count < 2) return 2;
+    cr_client_defaults(&options);
+    options.keeps_warm = false; /* so it asks the liars first */
+    options.nodes = getenv("CRETO_API");
+    options.context = getenv("CRETO_CONTEXT");
+    options.trust_file = getenv("CRETO_TRUST");
+    must(cr_client_open(&options, &client, why));
+    must(cr_client_key_load(getenv("CRETO_KEY"), &key, why));
+    if (strstr(word[1], "cr_client_"))
+        call_client(word[1] + strlen("cr_client_"), word + 2);
+    else
+        call_collection(word[1] + strlen("cr_collection_"), word[2], word[3], word + 4);
+    if (text) puts(text);
+    return 0;
+}

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""All that a liar may change, and all that needs no scenario."""
+import re
+from urllib.parse import unquote
+
+from members import OPENAPI
+
+COMMANDS = {
+    "status": "it shows what each node says about itself",
+    "may-stop": "a node says whether it may stop",
+    "doctor": "it examines the user's own node",
+    "bench": "it measures each node by that node's answers",
+}
+
+# Kinds of routes in docs/openapi.json that the gateway passes on from one node. Lies in them still must not change
+# the result of a command or a library that uses them.
+ROUTE_KINDS = {
+    "local": "a node or the gateway speaks about itself",
+    "single": "certificates and proofs differ among honest nodes, and the caller verifies them",
+}
+
+# A client may ask one node alone for these, and then names no liar. Lies in them still must change nothing.
+HINTS = {
+    r"/v1/history/.*\?limit=1\b": "it names a transaction, whose receipt decides",
+    r"/v1/state\?prefix=(readers|.*/\.grant)/": "keys have receipts, and grants must fit the proven head",
+    r"/contents$": "they must have the hash of their id",
+}
+
+# The length of an epoch depends on the pace of rounds, which each node measures for itself.
+ESTIMATES = r", about DATE|(?<=^the next epoch begins after ).*?(?=\(epoch|$)"
+
+# Public calls that ask no node.
+CALLS = {"close", "aclose", "set_tls", "trust", "file", "id_of", "name_of", "with_signal"}
+C_CALLS = {"cr_client_close", "cr_client_add_node", "cr_client_remove_node", "cr_client_run", "cr_client_next_done",
+           "cr_client_verify", "cr_client_verify_disclosure", "cr_collection_make_file", "cr_collection_open",
+           "cr_collection_close"}
+
+
+def is_hint(path: str) -> bool:
+    return any(re.search(pattern, unquote(path)) for pattern in HINTS)
+
+
+def is_own_header(name: str, value: str, height: dict[str, int]) -> bool:
+    """The level of a gateway is about itself. Its commit and epoch are lower bounds, which a liar can lower."""
+    return name == "Creto-Level" or (name in height and int(value) <= height[name])
+
+
+def rules_of(route: str) -> dict[str, str]:
+    return next(iter(OPENAPI["paths"][route].values()))["x-answer"]
+
+
+def is_own(route: str, member: str) -> bool:
+    """Such a member names a node's version, or the commit at which it has run a query. It may be printed as one node
+    gives it, but must change nothing that is signed or stored."""
+    return member in rules_of(route).get("own", "").split()

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The networks on which nodes lie, and how clients name them."""
+import json
+import shutil
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+from proxy import Answer, Request
+from world import NODES, Network, World, shared, wait_until
+
+from .fronts import Fronts
+
+PORTS = 40  # of a stage
+
+
+class Stage(World):
+    """One validator behind four fronts."""
+    stakes: tuple[int, ...] = (1,)
+    abandoned_port = 0
+
+    # Of the present run:
+    network: Network
+    commit_before = 0
+    are_old = False
+    context = ""
+
+    def __init__(self, folder: Path, port: int, fronts: Fronts) -> None:
+        super().__init__(folder, port)
+        self.proxy = fronts
+        self.past: dict[tuple[int, str], Answer] = {}
+
+    def close(self) -> None:
+        for each in self.folder.glob("*/localnet.json"):
+            subprocess.run([NODES, "localnet", "down", "--home", each.parent], capture_output=True)
+
+    def is_worn(self) -> bool:
+        """Scenarios add validators, of which a chain takes 128."""
+        networks = [each for each in vars(self).values() if isinstance(each, Network)]
+        return any(len(each.get("/v1/validators")["validators"]) > 40 or commit_of(each.port) > 20_000
+                   for each in networks)
+
+    def remember(self, network: Network, *paths: str) -> None:
+        for path in paths:
+            self.past[network.port, path] = Request(network.port, "GET", path, {"Prefer": "wait=60"}).forward()
+
+    def before_change(self, network: Network, key: str) -> None:
+        self.remember(network, *(f"/v1/{route}/{key}" for route in ("state", "history", "receipts", "proofs")),
+                      f"/v1/state?prefix={key.rpartition('/')[0]}/", f"/v1/proofs?keys={key.encode().hex()}")
+
+    def settle(self) -> int:
+        """Returns a commit that all nodes have. A liar may side with an honest node that lags."""
+        commit = max(map(commit_of, self.network.ports))
+        wait_until(lambda: len(self.network.ports) == 1 or min(map(commit_of, self.network.ports)) >= commit)
+        return commit
+
+    def found(self) -> Network:
+        network = Network(self, "net", self.port + 4, ",token_decimals=2", self.stakes)
+        self.remember(network, "/v1/node/status", "/tlog/checkpoint")
+        self.past[network.port, "/v1/epochs/latest"] = Request(network.port, "GET", "/v1/epochs/2", {}).forward()
+        self.keep(network.trust.read_text() + json.dumps(network.get("/v1/validators")))
+        return network
+
+    @shared
+    def net(self) -> Network:
+        return self.found()
+
+    @shared
+    def network_file(self) -> Path:
+        nodes = [{"name": f"node{number}", "url": url} for number, url in enumerate(self.net.proxy.split(","))]
+        return self.file({"format": "creto-network-1", "nodes": nodes, "genesis": self.net.genesis.read_text(),
+                          "trust": json.loads(self.net.trust.read_text())})
+
+    @shared
+    def own_id(self) -> str:
+        return self.keep(self.json(f"key show {self.net.key}")["account"])
+
+    @shared
+    def saver(self) -> Path:
+        key = self.account()
+        account = self.keep(self.json(f"key show {key}")["account"])
+        self.remember(self.net, *(f"/v1/accounts/{account}{end}" for end in ("", "/receipt", "/transactions")))
+        self.keep(self.do(f"transfer {key} 10.50"))
+        return key
+
+    @shared
+    def saver_id(self) -> str:
+        return self.json(f"key show {self.saver}")["account"]
+
+    @shared
+    def collection(self) -> Path:
+        """The liars know an older value, and a head that has a reader who was removed since."""
+        path = self.new_collection(self.shop)
+        self.do(f"put {path.name}/1 former --seal {path}")
+        for record in self.net.get(f"/v1/state?prefix={path.name}/")["records"]:
+            self.before_change(self.net, record["key"])
+        self.do(f"seal remove {path} {self.shop}")
+        self.do(f"put {path.name}/1 secret --seal {path}")
+        return path
+
+
+class Seven(Stage):
+    """The two liars have 3 of 10, which is all that the chain tolerates."""
+    stakes = (2, 1, 1, 1, 1, 2, 2)
+
+
+class Recovered(Stage):
+    """A copy of the validator has recovered the chain, and the original goes on with the abandoned branch."""
+
+    def found(self) -> Network:
+        network = super().found()
+        home, original = network.home, self.folder / "abandoned"
+        self.abandoned_port = network.port + 1
+        network.do(f"localnet down --home {home}")
+        shutil.copytree(home.rename(original), home)
+        for verb in ("new", "sign", "apply"):
+            network.do(f"recover {verb} manifest.json --home {home}/node0")
+        trusted = "{epoch}:{origin}".format(**network.json(f"recover show manifest.json --home {home}/node0"))
+        network.do(f"localnet up --home {home}")
+        network.do(f"trust update {network.trust} --genesis {network.genesis} --trusted {trusted}")
+        self.abandoned = subprocess.Popen(
+            [NODES, "start", "--home", original / "node0", "--set", f"api.listen=127.0.0.1:{self.abandoned_port}",
+             "--set", f"p2p.listen=127.0.0.1:{self.abandoned_port + 20}"], stderr=subprocess.DEVNULL)
+        write = f"put invoice/1 abandoned --api http://127.0.0.1:{self.abandoned_port}"
+        wait_until(lambda: network.run(write).returncode == 0)
+        return network
+
+    def close(self) -> None:
+        super().close()
+        if "abandoned" in vars(self):
+            self.abandoned.kill()
+            self.abandoned.wait()
+
+
+def commit_of(port: int) -> int:
+    """The status can name an older one."""
+    return Request(port, "GET", "/v1/contracts?limit=1", {}).forward().json()["commit_index"]
+
+
+@dataclass(frozen=True)
+class Setup:
+    name: str
+    stage: type[Stage]
+    are_old: bool = False
+    has_context: bool = False
+    first_liar: int = 0
+    left_out: str = "^$"  # a pattern of the scenarios that are written for another network
+
+
+SETUPS = (
+    Setup("four", Stage),
+    Setup("second", Stage, first_liar=1),
+    Setup("old", Stage, are_old=True),
+    Setup("seven", Seven),
+    Setup("context", Seven, has_context=True),
+    Setup("recovered", Recovered),
+)

@@ -253,12 +253,18 @@ def commit_of_payment(w):
 
 def network_file(w):
     file = json.loads((w.net.home / "network.json").read_text())
-    file["nodes"][0]["url"] = w.net.proxy
+    for node, url in zip(file["nodes"], w.net.proxy.split(",")):
+        node["url"] = url
     Path("network.json").write_text(json.dumps(file))
     return "network.json"
 
 
-scenario("context new", lambda w: f"--genesis {w.net.genesis} --node node0={w.net.proxy}")
+@scenario("context new")
+def new_context(w):
+    nodes = "".join(f" --node node{number}={url}" for number, url in enumerate(w.net.proxy.split(",")))
+    return f"--genesis {w.net.genesis}{nodes}"
+
+
 scenario("context check", network_file)
 scenario("context update", network_file)
 scenario("trust new", lambda w: f"--genesis {w.net.genesis}")

@@ -5,8 +5,8 @@ What the client prints, stores and signs must equal an undisturbed run. tests/in
 docs/internals/testing.md describes it.
 """
 import argparse
+import hashlib
 import os
-import random
 import re
 import signal
 import sys
@@ -29,18 +29,20 @@ TRIES = 6  # timing decides what a client asks, and whether it hears a liar befo
 BATCH = 30  # lies on one stage, which is then replaced if it is worn
 
 # The scenarios that a sample also runs on the further setups.
-CENTRAL = re.compile(r"command: (transfer, with a receipt|get|validator stake|put, sealed)$|"
+CENTRAL = re.compile(r"command: (transfer, with a receipt|get|validator stake|put, sealed|context .*)$|"
                      r"(JavaScript|Python): (submit|get)$|gateway: POST /v1/operations$")
 
 
 def choose(lies: list[Lie], count: int, seed: str) -> list[str]:
-    """Each kind has the same chance, however many lies it has."""
-    chance = random.Random(seed)
+    """Each kind has the same chance, however many lies it has. A further lie does not reorder the others."""
+    def lot(text: str) -> bytes:
+        return hashlib.sha256(f"{seed} {text}".encode()).digest()
+
     kinds: dict[str, list[str]] = {}
     for lie in lies:
         kinds.setdefault(lie.kind, []).append(str(lie))
-    ranked = [(rank, kind != "branch", chance.random(), title) for kind, titles in kinds.items()
-              for rank, title in enumerate(chance.sample(titles, len(titles)))]
+    ranked = [(rank, kind != "branch", lot(kind), title) for kind, titles in kinds.items()
+              for rank, title in enumerate(sorted(titles, key=lot))]
     return [title for *_, title in sorted(ranked)[:count]]
 
 
@@ -80,7 +82,7 @@ class Sweeper:
                 break
         else:
             raise AssertionError(f"no liar is asked {trial.missed_routes()}")
-        lies = lies_about(self.stage, dict(trial.hearing.questions))
+        lies = lies_about(self.stage, trial.questions)
         assert trial.code == call.code, f"the scenario does not work: {trial.lines()} {trial.accusations}"
         assert lies or setup.first_liar > 0, "it asks nothing"
         assert "overruled" not in str(trial.accusations) + trial.parts["said"], "an honest node is overruled"
@@ -91,6 +93,8 @@ class Sweeper:
         expected, lies = self.run_undisturbed(setup, call)
         faults = [f"only liars are asked for {path}" for path in expected.unchecked_paths()]
         count = self.options.lies or (1 if not IS_EXHAUSTIVE else len(lies) if setup is SETUPS[0] else 10)
+        if count == 1:  # the sample must be the same in each run, but timing decides how often a client asks again
+            lies = [lie for lie in lies if lie.question.number == 0]
         titles, told = choose(lies, count, f"{self.options.seed} {setup.name} {call}"), 0
         for first in range(0, len(titles), BATCH):
             if first > 0:
@@ -103,10 +107,12 @@ class Sweeper:
 
 
 def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
-    if re.search(setup.left_out, str(call)) or (setup.stage is not Stage and call.network != "net"):
+    if re.search(setup.stage.left_out, str(call)) or (setup.stage is not Stage and call.network != "net"):
         return False
     if only is not None:
         return bool(re.search(only, f"{setup.name}, {call}"))
+    if call.client == "asyncio" and not IS_EXHAUSTIVE:  # it shares all but its transport with the blocking client
+        return setup is SETUPS[0] and call.title in ("get", "submit", "events", "sealed list")
     return IS_EXHAUSTIVE or setup is SETUPS[0] or bool(CENTRAL.match(str(call)))
 
 

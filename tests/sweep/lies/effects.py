@@ -37,7 +37,7 @@ BLURS = [(re.compile(pattern), replacement) for pattern, replacement in [
     (r"head: ([1-9]\d{0,4}\n)head: \S{43}=", "head: SIZE ROOT"),
     (r"\b(\d{1,3}(ms|[dhms]))+\b", "TIME"),
     (r" and \d+ more\)", ")"),
-    (r'signed by node.*: stake \d+|"signers": ?\[.*?\]', "SIGNERS"),
+    (r'signed by +(node\d(, )?)+(: stake \d+)?|"signers": ?\[.*?\]', "SIGNERS"),
     ("(?m)" + ESTIMATES, ""),
     (r" +", " "),
 ]]
@@ -72,8 +72,10 @@ def describe_database(path: Path) -> Iterator[str]:
     with closing(sqlite3.connect(path)) as database:
         database.row_factory = sqlite3.Row
         for table, in database.execute("SELECT name FROM sqlite_master WHERE type = 'table'").fetchall():
-            for row in database.execute(f"SELECT * FROM {table}"):
-                yield f"{table} {json.dumps(dict(row), default=bytes.hex)}"
+            rows = [f"{table} {json.dumps(dict(row), default=bytes.hex)}"
+                    for row in database.execute(f"SELECT * FROM {table}")]
+            # An idle chain goes on making empty commits.
+            yield from sorted({blur(row, set()) for row in rows}) if table == "creto_commits" else rows
 
 
 def describe_file(stage: Stage, path: Path) -> str:

@@ -9,6 +9,7 @@ COMMANDS = {
     "status": "it shows what each node says about itself",
     "may-stop": "a node says whether it may stop",
     "doctor": "it examines the user's own node",
+    "tlog check": "it audits each node, so it fails and names a liar",
     "bench": "it measures each node by that node's answers",
 }
 
@@ -26,11 +27,14 @@ HINTS = {
     r"/contents$": "they must have the hash of their id",
 }
 
+# A relay takes these from another node in each turn, so no lie is sure to arrive. "link import" has the same code.
+ROUTES_IN_TURN = {"link relay": {"/v1/epochs/{epoch}", "/v1/cosigners", "/v1/proofs", "/v1/tlog/state", "/v1/state"}}
+
 # The length of an epoch depends on the pace of rounds, which each node measures for itself.
-ESTIMATES = r", about DATE|(?<=^the next epoch begins after ).*?(?=\(epoch|$)"
+ESTIMATES = r", about DATE|^the next epoch begins after .*"
 
 # Public calls that ask no node.
-CALLS = {"close", "aclose", "set_tls", "trust", "file", "id_of", "name_of", "with_signal"}
+CALLS = {"close", "aclose", "set_tls", "trust", "file", "id_of", "name_of", "names", "with_signal"}
 C_CALLS = {"cr_client_close", "cr_client_add_node", "cr_client_remove_node", "cr_client_run", "cr_client_next_done",
            "cr_client_verify", "cr_client_verify_disclosure", "cr_collection_make_file", "cr_collection_open",
            "cr_collection_close"}

@@ -201,7 +201,10 @@ def about_the_past(stage: Stage, question: Question, asked: Request) -> Iterator
 def about_the_branch(stage: Stage) -> Iterator[Lie]:
     """The liar still runs the branch that a recovery has abandoned."""
     def tell(request: Request) -> Answer:
-        return replace(request, port=stage.abandoned_port if request.port == stage.net.port else request.port).forward()
+        if request.port != stage.net.port:
+            raise LookupError("it is about another chain")
+        headers = request.headers if request.method == "POST" else {}  # so it does not wait for the other's commits
+        return replace(request, port=stage.abandoned_port, headers=headers).forward()
 
     question = Question(stage.net.port, "*", 0)
     yield Lie(question, "branch", "with its era", "", tell)
@@ -240,7 +243,7 @@ def about_writes(stage: Stage, question: Question, asked: Request) -> Iterator[L
     for state, outcome in outcomes.items():
         for kind in ("swallowed", "executed"):
             yield Lie(question, kind, f"and called {state}", "", partial(report, outcome, kind == "executed"),
-                      is_plain=state in ("final", "rejected"))
+                      is_plain=state in ("final", "rejected") and "trace" not in usual)  # which would not fit
 
 
 KINDS = (about_members, about_bytes, about_headers, about_existence, about_the_past, about_writes)

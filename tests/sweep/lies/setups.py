@@ -17,6 +17,7 @@ PORTS = 40  # of a stage
 class Stage(World):
     """One validator behind four fronts."""
     stakes: tuple[int, ...] = (1,)
+    left_out = "command: context "  # a pattern of scenarios; a context has only one URL for a validator
     abandoned_port = 0
 
     # Of the present run:
@@ -102,10 +103,12 @@ class Stage(World):
 class Seven(Stage):
     """The two liars have 3 of 10, which is all that the chain tolerates."""
     stakes = (2, 1, 1, 1, 1, 2, 2)
+    left_out = "command: epoch show, a proof"  # honest nodes have different votes
 
 
 class Recovered(Stage):
     """A copy of the validator has recovered the chain, and the original goes on with the abandoned branch."""
+    left_out = f"{Stage.left_out}|command: trust new"  # which needs --trusted here
 
     def found(self) -> Network:
         network = super().found()
@@ -133,8 +136,9 @@ class Recovered(Stage):
 
 
 def commit_of(port: int) -> int:
-    """The status can name an older one."""
-    return Request(port, "GET", "/v1/contracts?limit=1", {}).forward().json()["commit_index"]
+    """The body of the status can name an older one than its header."""
+    status = Request(port, "GET", "/v1/node/status", {}).forward()
+    return int(dict(status.headers).get("Creto-Commit") or status.json()["commit_index"])
 
 
 @dataclass(frozen=True)
@@ -144,7 +148,6 @@ class Setup:
     are_old: bool = False
     has_context: bool = False
     first_liar: int = 0
-    left_out: str = "^$"  # a pattern of the scenarios that are written for another network
 
 
 SETUPS = (

@@ -10,11 +10,10 @@ from members import route_of
 
 from . import effects
 from .clients import Call
-from .exemptions import is_hint, rules_of
+from .exemptions import ROUTES_IN_TURN, is_hint, rules_of
 from .fronts import OUTCOMES, Hearing, Lie, without_moment
 from .setups import Setup, Stage, commit_of
 
-BEGIN_WITH_THE_SECOND = ("link import", "link relay")
 DOUBTS = re.compile("not confirmed|unconfirmed|may be (old|ahead)")
 
 
@@ -26,7 +25,7 @@ class Trial:
         network = stage.network = getattr(stage, call.network)
         stage.are_old, stage.context = setup.are_old, str(stage.network_file) if setup.has_context else ""
         stage.commit_before = commit_of(network.port)
-        stage.proxy.first_liar = 1 if call.title in BEGIN_WITH_THE_SECOND else setup.first_liar
+        stage.proxy.first_liar = 1 if call.title == "link import" else setup.first_liar  # it begins at the second
         stage.proxy.run = Hearing(stage.proxy, None, False)
         prepared = call.prepare(stage)
         commit, position, files = stage.settle(), network.position(), effects.list_files()
@@ -35,6 +34,9 @@ class Trial:
         self.code, output, messages = call.run(stage, prepared)
         stage.settle()
 
+        self.skipped = {OUTCOMES, *ROUTES_IN_TURN.get(call.title, ())}
+        self.questions = {question: request for question, request in list(self.hearing.questions.items())
+                          if question.route not in self.skipped}
         self.liars = stage.proxy.liars
         self.accusations = [line for line in messages.splitlines()
                             if any(url in line for url in self.liars) and not DOUBTS.search(line)]
@@ -64,8 +66,8 @@ class Trial:
 
     def missed_routes(self) -> set[str]:
         """Those that no liar was asked, so that they would get no lie."""
-        routes = {route_of(request) for request in self.hearing.requests} - {OUTCOMES}
-        return routes - {question.route for question in list(self.hearing.questions)}
+        routes = {route_of(request) for request in self.hearing.requests} - self.skipped
+        return routes - {question.route for question in self.questions}
 
     def unchecked_paths(self) -> set[str]:
         """What only liars were asked, although nothing but other nodes can confirm it."""

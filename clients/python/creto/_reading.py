@@ -117,10 +117,13 @@ class Reading:
                     await self.nodes.transport.sleep(PAUSE_SECONDS)
             for voice in ruling.voices[:1] if ruling.step == "add" else ruling.voices:
                 voice.state, late_at[voice] = "asked", math.inf
-                flights.start(voice, self._hear(voice))
             if ruling.step == "wait":
+                # A node that has shown the target comes last: dropping a needless request costs its connection.
+                due = [v for v in poll.having("asked") if not 0 < v.height[1] == self._at] or poll.having("asked")
+                for voice in (v for v in due if v not in flights.waits):
+                    flights.start(voice, self._hear(voice))
                 await flights.advance()
-                for voice in poll.having("asked"):
+                for voice in (v for v in due if v.state == "asked"):
                     late_at[voice] = min(late_at[voice], time.monotonic() + self.patience())
                     voice.state = "asked" if flights.is_prompt(voice) and time.monotonic() < late_at[voice] else "late"
         return ruling

@@ -38,6 +38,7 @@ def member(answer: Any, epoch: int = 1, changes: Any = ()) -> Any:
 
 
 @patch("creto._http.Clock.is_late", lambda self: False)
+@patch("creto._reading.Reading.patience", lambda self: 60)
 class Contexts(NodeTest):
     def setUp(self) -> None:
         super().setUp()

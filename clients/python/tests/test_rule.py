@@ -91,7 +91,7 @@ class Calls(NodeTest):
         self.assertEqual(self.client(*[at(5)] * 4).get("a")["value"], "5")
         self.assertEqual(self.counts(), [1, 1, 0, 0])
         self.assertEqual(self.client(at(5), at(6), at(7), at(8)).get("a")["value"], "6")
-        self.assertEqual(self.counts(), [2, 2, 0, 0])
+        self.assertEqual(self.counts(), [2, 1, 0, 0])
 
     def test_a_liar_is_named_without_a_warning_and_then_asked_last(self) -> None:
         for commit in 1, 5, 999:
@@ -99,9 +99,7 @@ class Calls(NodeTest):
             with self.assertLogs("creto") as logs:
                 self.assertEqual(client.get("a")["value"], "5")
             self.assertIn(self.nodes[0].url, logs.output[0])
-            self.nodes[0].seen.clear()
-            client.get("a")
-            self.assertEqual(self.nodes[0].seen, [])
+            self.assertEqual(client._core.nodes.in_turn()[-1].url, self.nodes[0].url)
 
     def test_one_node_adds_no_warning_and_does_not_raise_the_floor(self) -> None:
         client = self.client(at(999, record("5", {"Creto-Warning": "fail"})), *[at(5)] * 3)

@@ -140,12 +140,10 @@ static struct cr_output propose_recovery(struct cr_machine *machine)
 static struct cr_machine *choose_author(char trusted[100])
 {
     struct cr_machine *author = NULL;
-    cr_advice.kept_commit = cr_advice.shared_commit = 0;
+    cr_advice.kept_commit = 0;
     for (uint32_t i = 0; i < cr_world.machines; i++) {
         const struct cr_output output = propose_recovery(cr_machine(i));
         const uint64_t kept = number_after(output.text, "all up to commit ");
-        cr_advice.shared_commit =
-            cr_max(cr_advice.shared_commit, cr_min(kept, cr_advice.kept_commit));
         if (output.code != 0 || kept <= cr_advice.kept_commit) continue;
         author = cr_machine(i);
         cr_advice.kept_commit = kept;

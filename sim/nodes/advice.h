@@ -22,10 +22,9 @@ struct cr_advice {
     /* Results. */
     enum cr_effort effort;
     bool peers_keep_history;
-    bool has_needed_space;  /* beyond `free_bytes` */
-    uint64_t kept_commit;   /* by a recovery */
-    uint64_t shared_commit; /* the newest that a second node had at that recovery */
-    uint32_t lost_txs;      /* likewise */
+    bool has_needed_space; /* beyond `free_bytes` */
+    uint64_t kept_commit;  /* by a recovery */
+    uint32_t lost_txs;     /* likewise */
 };
 extern struct cr_advice cr_advice;
 

@@ -188,6 +188,7 @@ static enum cr_err watch_guard(struct cr_guard *guard, const struct cr_guard_rec
     static struct cr_guard_record newest[CR_MACHINES];
     const struct cr_process *process = cr_threads_process();
     struct cr_guard_record *last = &newest[process->machine];
+    const struct cr_guard_record before = *last;
     if (cr_world.is_sweep && !process->is_killed && cr_guard_names_vertex(record)) {
         if (record->epoch > last->epoch ||
             (record->epoch == last->epoch && record->round > last->round))
@@ -196,7 +197,13 @@ static enum cr_err watch_guard(struct cr_guard *guard, const struct cr_guard_rec
             cr_world_fail("SIGNED TWICE: node%u returns to round %u", process->machine,
                           record->round);
     }
-    return cr_original_guard_write(guard, record, failure);
+    if (cr_world.machines > 1) return cr_original_guard_write(guard, record, failure);
+    /* A lone validator sends its vertex nowhere, and executes with it only after this write. */
+    const struct cr_guard_record written = *last;
+    *last = before;
+    const enum cr_err err = cr_original_guard_write(guard, record, failure);
+    if (!process->is_killed) *last = written;
+    return err;
 }
 CR_REPLACE(cr_guard_write, watch_guard);
 

@@ -25,7 +25,15 @@ struct stream {
     bool is_paused; /* until cr_net_resume */
 };
 
+/* Of a frame whose sender waits for it. */
+struct acknowledgement {
+    struct acknowledgement *next;
+    struct cr_net_block *block;
+    uint64_t due_us;
+};
+
 struct cr_net {
+    struct acknowledgement *acknowledgements;
     struct cr_net_config config;
     struct cr_process *process;
     int fd;
@@ -116,12 +124,38 @@ static bool falsify_answer(enum cr_provider provider, struct frame *frame)
     return provider != CR_PROVIDER_STALLS;
 }
 
+static void expect_acknowledgement(struct cr_net *net, struct cr_net_block *block)
+{
+    struct acknowledgement *ack = cr_world_take(sizeof *ack);
+    const uint64_t path_us = delay_us[net->config.self] + DELAY_US_MAX + CR_MS;
+    *ack = (struct acknowledgement){net->acknowledgements, block, cr_world.now_us + 2 * path_us};
+    net->acknowledgements = ack;
+    block->references++;
+    cr_kernel_notify(net->fd, ack->due_us);
+}
+
+static void take_acknowledgements(struct cr_net *net, uint64_t now_us)
+{
+    for (struct acknowledgement **link = &net->acknowledgements, *ack; (ack = *link) != NULL;) {
+        if (ack->due_us > now_us) {
+            cr_kernel_notify(net->fd, ack->due_us);
+            link = &ack->next;
+            continue;
+        }
+        *link = ack->next;
+        ack->block->is_on_its_way = false;
+        cr_net_block_give(ack->block);
+        free(ack);
+    }
+}
+
 enum cr_err cr_net_send(struct cr_net *net, uint32_t peer, enum cr_net_class class,
                         struct cr_net_block *block)
 {
     const uint32_t self = net->config.self;
     if (block->bytes_count > CR_FRAME_BYTES_MAX) return CR_ERR_TOO_BIG;
     if (net->known[peer] == 0) return CR_ERR_UNAVAILABLE;
+    if (block->is_on_its_way) expect_acknowledgement(net, block);
     if (net->process->is_killed || net->known[peer] != connections[self][peer]) return CR_OK;
     struct frame *frame = cr_world_take(sizeof *frame + block->bytes_count);
     frame->connection = net->known[peer];
@@ -179,6 +213,7 @@ void cr_net_run(struct cr_net *net, uint64_t now_us)
     uint64_t ignored;
     (void)!read(net->fd, &ignored, sizeof ignored);
     net->ran_us = now_us;
+    take_acknowledgements(net, cr_world.now_us);
     for (uint32_t peer = 0; peer < CR_MACHINES; peer++) {
         if (peer == net->config.self) continue;
         update_connection(net, peer);
@@ -217,6 +252,7 @@ void cr_net_close(struct cr_net *net)
                 drop_frame(&net->incoming[peer][i]);
         }
     }
+    take_acknowledgements(net, UINT64_MAX);
     nets[net->config.self] = NULL;
     close(net->fd);
     free(net);

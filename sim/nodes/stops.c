@@ -14,6 +14,8 @@ void cr_stops_run(void)
     for (uint32_t i = 1 + cr_draw(3); i > 0; i--)
         (void)cr_payers_pay_at(0);
     if (cr_draw(2) == 0) cr_threads_sleep(cr_draw(300 * CR_MS));
+    const bool crashes = cr_draw(2) == 0;
+    if (crashes) cr_machine_crash(machine, false);
     cr_machine_stop(machine);
     cr_network_delay(0, 0);
     machine->may_be_damaged = true;
@@ -25,8 +27,8 @@ void cr_stops_run(void)
         if (cr_world.now_us > end_us) cr_world_fail("STUCK: %s", cr_advice_complaint());
         cr_threads_sleep(500 * CR_MS);
     }
-    if (cr_advice.effort > CR_EFFORT_COMMAND) {
-        cr_world_fail("LOST: a clean stop has led to a recovery, which gives up %u transactions",
-                      cr_advice.lost_txs);
-    }
+    if (cr_advice.lost_txs > 0)
+        cr_world_fail("LOST: a recovery gives up %u transactions", cr_advice.lost_txs);
+    if (!crashes && cr_advice.effort > CR_EFFORT_COMMAND)
+        cr_world_fail("ADVICE: a clean stop has led to a recovery");
 }

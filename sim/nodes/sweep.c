@@ -242,24 +242,11 @@ static struct cr_commit_range find_lost(const struct victim *victim)
     return lost;
 }
 
-/* The commits that only a node has made which then lost them from its log. A recovery must keep
- * their effects, but no log has their records. */
-static struct cr_commit_range find_unshared(void)
-{
-    const struct cr_commit_range range = {cr_advice.shared_commit + 1, cr_advice.kept_commit};
-    const bool is_lost = cr_world.machines > 1 && is_in(victims, "data/log") &&
-                         range.first <= range.last && range.last <= victims->injury.commits.last &&
-                         range.first >= victims->injury.commits.first &&
-                         range.first > cr_advice.backup_commit;
-    return is_lost ? range : (struct cr_commit_range){0};
-}
-
 /* The commits whose history a node need not have. Peers that keep nothing also delete what it has
  * missed while it was down. */
 static struct cr_commit_range find_gap(const struct victim *victim)
 {
     const struct cr_commit_range lost = find_lost(victim);
-    if (lost.last == 0 && network.retention != ONE_HISTORY) return find_unshared();
     if (network.retention != ONE_HISTORY || cr_world.machines == 1) return lost;
     if (victim != victims) return (struct cr_commit_range){1, UINT64_MAX};
     if (!victim->machine->has_skipped || floor_of_peers() < victim->commit) return lost;

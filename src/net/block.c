@@ -14,6 +14,7 @@ struct cr_net_block *cr_net_block_new(size_t bytes_count)
     struct cr_net_block *block = malloc(sizeof *block + bytes_count);
     if (!block) return NULL;
     block->references = 1;
+    block->is_on_its_way = false;
     block->bytes_count = (uint32_t)bytes_count;
     cr_store_le(block->prefix, bytes_count, CR_NET_PREFIX_BYTES);
     return block;

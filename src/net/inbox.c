@@ -19,6 +19,7 @@ static enum cr_err reserve(struct cr_inbox *inbox, size_t bytes_max)
     struct cr_net_block *block = realloc(inbox->block, PREFIX_AT + bytes_max);
     if (!block) return CR_ERR_UNAVAILABLE;
     block->references = 1;
+    block->is_on_its_way = false;
     inbox->block = block;
     inbox->bytes = (uint8_t *)block + PREFIX_AT;
     inbox->bytes_max = bytes_max;

@@ -50,7 +50,10 @@ enum { CR_NET_QUEUE_BYTES_MAX = 16 * 1024 * 1024, CR_NET_PREFIX_BYTES = 4 };
 struct cr_net_block {
     uint32_t references;
     uint32_t bytes_count;
-    uint8_t prefix[CR_NET_PREFIX_BYTES]; /* written by the net */
+    /* The sender may set it. The net clears it when one peer has acknowledged the frame, or has
+     * lost its connection. */
+    bool is_on_its_way;
+    _Alignas(4) uint8_t prefix[CR_NET_PREFIX_BYTES]; /* written by the net */
     uint8_t bytes[];
 };
 

@@ -17,10 +17,16 @@ static size_t frame_bytes(const struct cr_net_block *block)
     return CR_NET_PREFIX_BYTES + (size_t)block->bytes_count;
 }
 
+static void release(struct cr_net_block *block)
+{
+    block->is_on_its_way = false;
+    cr_net_block_give(block);
+}
+
 void cr_outbox_deinit(struct cr_outbox *outbox)
 {
     for (uint32_t i = 0; i < outbox->count; i++)
-        cr_net_block_give(block_at(outbox, i));
+        release(block_at(outbox, i));
     free(outbox->ring);
     memset(outbox, 0, sizeof *outbox);
 }
@@ -99,6 +105,6 @@ void cr_outbox_acked(struct cr_outbox *outbox, uint64_t offset)
         outbox->first = (outbox->first + 1) & (outbox->slots - 1);
         outbox->count--;
         outbox->next--;
-        cr_net_block_give(block);
+        release(block);
     }
 }

@@ -357,16 +357,22 @@ static void broadcast(void *context, uint32_t body)
     struct cr_node *node = context;
     const struct cr_host_view *view = node->view;
     struct cr_net_block *block = cr_body_read(&node->bodies, body);
-    for (uint32_t peer = 0; block && peer < view->committee.validators_count; peer++) {
+    bool is_sent = false;
+    if (!block) return;
+    /* If it were lost with our disk, the others could make no commit that rests on it. */
+    block->is_on_its_way = is_needed(node);
+    for (uint32_t peer = 0; peer < view->committee.validators_count; peer++) {
         struct cr_net_peer_stats link;
         if (peer == view->self || !cr_authors_has(&view->up, peer)) continue;
-        (void)!cr_net_send(node->net, peer, CR_NET_CONSENSUS, block);
+        is_sent |= cr_net_send(node->net, peer, CR_NET_CONSENSUS, block) == CR_OK;
         /* A lost packet holds up its stream for a round trip. A copy on another one arrives. */
         cr_net_peer_stats(node->net, peer, &link);
         if (link.is_lossy && block->bytes_count <= CR_NET_SMALL_BYTES)
             (void)!cr_net_send(node->net, peer, CR_NET_FETCH, block);
     }
-    if (block) cr_net_block_give(block);
+    block->is_on_its_way &= is_sent;
+    cr_executor_await(node->executor, block);
+    cr_net_block_give(block);
 }
 
 static uint32_t send_vertex(void *context, uint32_t peer, uint32_t handle)

@@ -36,8 +36,9 @@ struct pending {
     struct cr_log_position position; /* sequence 0: not in the log yet */
     uint8_t *record;                 /* owned; the disk thread writes it */
     uint32_t bodies_count;
-    uint32_t *bodies;     /* owned, with a reference to each */
-    struct cr_body *lent; /* owned; their copies during a run */
+    uint32_t *bodies;           /* owned, with a reference to each */
+    struct cr_body *lent;       /* owned; their copies during a run */
+    struct cr_net_block *frame; /* that it waits for: a reference, or NULL */
 };
 
 /* The commit that is being executed. Payloads are read one by one, because a commit after a long
@@ -71,6 +72,7 @@ struct cr_executor {
     struct cr_prepared prepared[CR_TEAM_PARTS_MAX];
     struct cr_executor_config config;
     struct running running;
+    struct cr_net_block *frame; /* that the next commit waits for */
     struct cr_api *api;
     struct cr_meter *meter;
     uint32_t seat;
@@ -350,12 +352,26 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
     return NULL;
 }
 
+/* Only a frame that is on its way is kept. */
+static void keep_frame(struct cr_net_block **place, struct cr_net_block *frame)
+{
+    if (*place) cr_net_block_give(*place);
+    *place = frame && frame->is_on_its_way ? frame : NULL;
+    if (*place) (*place)->references++;
+}
+
+void cr_executor_await(struct cr_executor *e, struct cr_net_block *frame)
+{
+    keep_frame(&e->frame, frame);
+}
+
 static void forget(struct cr_executor *e, struct pending *p)
 {
     for (uint32_t i = 0; i < p->bodies_count; i++) {
         cr_body_executed(e->config.bodies, p->bodies[i]);
         cr_body_give(e->config.bodies, p->bodies[i]);
     }
+    keep_frame(&p->frame, NULL);
     free(p->bodies);
     free(p->lent);
     free(p->record);
@@ -379,6 +395,7 @@ void cr_executor_free(struct cr_executor *e)
     return_bodies(e);
     for (; e->first < e->end; e->first++)
         forget(e, &e->pending[e->first % CR_EXECUTOR_COMMITS_MAX]);
+    keep_frame(&e->frame, NULL);
     end_reading(e);
     cr_checkpoint_free(e->checkpoint);
     free(e->results);
@@ -452,6 +469,7 @@ bool cr_executor_put(struct cr_executor *e, const struct cr_effect *effect,
         forget(e, p);
         return false;
     }
+    keep_frame(&p->frame, e->frame);
     const bool awaited = is_awaited(e, p);
     const struct cr_disk_item item = {.kind = CR_LOG_COMMIT,
                                       .tag = tag,
@@ -637,7 +655,7 @@ static bool is_ready(const struct cr_executor *e, const struct pending *p)
     for (uint32_t i = 0; i < p->bodies_count; i++) {
         if (cr_body_get(e->config.bodies, p->bodies[i])->verifying) return false;
     }
-    return p->position.sequence > 0;
+    return p->position.sequence > 0 && !(p->frame && p->frame->is_on_its_way);
 }
 
 /* Whether commits wait for the checkpoint that is being hashed: its snapshot must not take all

@@ -61,6 +61,8 @@ void cr_executor_set_seat(struct cr_executor *executor, uint32_t seat);
 /* Sets the meter that counts operations and ends of epochs. NULL: none. */
 void cr_executor_set_meter(struct cr_executor *executor, struct cr_meter *meter);
 
+/* Commits that are queued from now on wait while this frame is on its way. */
+void cr_executor_await(struct cr_executor *executor, struct cr_net_block *frame);
 /* Queues a commit of the core and passes its record to the disk thread. False: this queue or the
  * disk's is full, or memory is out; then nothing was queued. */
 bool cr_executor_put(struct cr_executor *executor, const struct cr_effect *commit,

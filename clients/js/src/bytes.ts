@@ -113,7 +113,8 @@ export function exact(name: string, value: bigint): number | bigint {
 
 /** JSON.parse would round integers above 2^53. */
 export function parseJson<T>(text: string): T {
-  JSON.parse(text); // the pattern is quick only on valid JSON
+  const plain = JSON.parse(text); // the patterns are quick only on valid JSON
+  if (!/(?<![\w"])\d{16}|"amount"|"balance"|\\u/.test(text)) return plain;
   const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[-+.\deE]+/g, (token) =>
     /^-?\d{16,20}$/.test(token) ? `{"$integer":"${token}"}` : token,
   );

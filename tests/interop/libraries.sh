@@ -96,3 +96,4 @@ has_rotated() {
 must 'in which two validators get new keys' wait_until 60 has_rotated
 check 'JavaScript follows them' live trust
 check 'and Python' works timeout 200 "$python" "$py/tests/live_trust.py"
+check 'JavaScript with a context' live context

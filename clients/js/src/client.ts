@@ -165,13 +165,14 @@ export class Client {
   }
 
   async #completeTerms(terms: Partial<Terms>): Promise<Terms> {
+    this.#nodes.signal?.throwIfAborted();
     const { genesisId = this.#nodes.known.genesisId, validUntil } = terms;
     if (genesisId && validUntil) return { ...terms, genesisId, validUntil };
     const chain = await findChain(this.#nodes);
     return {
       ...terms,
       genesisId: genesisId ?? chain.genesisId,
-      validUntil: validUntil ?? chain.validUntil,
+      validUntil: validUntil ?? chain.commit + chain.life,
     };
   }
 

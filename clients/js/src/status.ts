@@ -11,6 +11,12 @@ import type { Json } from "./shape.js";
 import { eraOf } from "./trust.js";
 
 const TTL_COMMITS = 20_000;
+const KEPT_MS = 1000;
+
+type Chain = { genesisId: string; era: number; commit: number; life: number; rules: string };
+
+/** What several nodes have just confirmed to a client, so that a series of writes asks once. */
+const recent = new WeakMap<object, Chain & { until: number }>();
 
 function wordOf(reply: Reply) {
   if (!reply.json?.ready) reply.stale ??= "not ready";
@@ -21,7 +27,9 @@ function wordOf(reply: Reply) {
  * A height that is too low lets the transaction expire. With one that is too high the nodes refuse
  * it, and a liar can submit it later, when the caller has paid again.
  */
-export async function findChain(nodes: Nodes) {
+export async function findChain(nodes: Nodes): Promise<Chain> {
+  const kept = recent.get(nodes.known);
+  if (kept?.life === TTL_COMMITS && performance.now() < kept.until) return kept;
   const read = (_: string, json: Json) => {
     const { commit_index: commit, tx_ttl_max: most, epoch = 0 } = json as Record<string, number>;
     const [genesisId, era] = [String(json.genesis_id), eraOf(epoch)];
@@ -32,13 +40,16 @@ export async function findChain(nodes: Nodes) {
     return { genesisId, era, commit, life, rules: [genesisId, era, most].join() };
   };
   const asked = nodes.rigour === "agree" ? nodes.with({ rigour: "strict" }) : nodes;
-  const chain = await askNodes<ReturnType<typeof read>>(asked, {
+  return askNodes<Chain>(asked, {
     path: "/v1/node/status",
     read,
     compare: (a, b) =>
       a.rules === b.rules ? likenessOfCounts(a.commit, b.commit, a.life / 2) : "contrary",
     survey: { wordOf, heightOf: undefined },
-    onConfirmed: ({ genesisId }) => (nodes.known.genesisId ??= genesisId),
+    onConfirmed: (chain) => {
+      nodes.known.genesisId ??= chain.genesisId;
+      const until = performance.now() + KEPT_MS;
+      if (nodes.needed > 1) recent.set(nodes.known, { ...chain, until });
+    },
   });
-  return { ...chain, validUntil: chain.commit + chain.life };
 }

@@ -92,6 +92,18 @@ test("a witness waits for the id, and later reads see the outcome", async (t) =>
   assert.equal((await client.get("k")).value, "7");
 });
 
+test("a confirmed height serves for one second", async (t) => {
+  let now = performance.now();
+  t.mock.method(performance, "now", () => now);
+  const status = { genesis_id: GENESIS, ready: true, tx_ttl_max: 65536, commit_index: 7 };
+  const { client } = await startClient(t, Array(3).fill(says(status)));
+  for (const expected of [20_007, 20_007, 20_009]) {
+    assert.equal((await client.sign(key, [{ op: "register" }])).valid_until_commit, expected);
+    status.commit_index++;
+    now += 600;
+  }
+});
+
 test("two of seven report neither a failure nor a success", async (t) => {
   for (const [lie, truth] of [
     [REJECTED, FINAL],

@@ -2,7 +2,8 @@
 // Measures what a checked read and write cost the client, against those of one node.
 //   node test/cost.js CLIENT.KEY URL URL URL URL
 // The clients take turns. A write is `sign` and `submit`. The time of ML-DSA varies by chance, so
-// it is measured apart, and its mean is added to both.
+// it is measured apart, and its mean is added to both. A series of checked writes asks for the
+// status once a second; the row "submit" has no status on either side.
 import { readFileSync } from "node:fs";
 import { Client, Key } from "creto";
 
@@ -44,4 +45,8 @@ async function measure(name, count, call) {
 
 const put = { op: "put", key: `${key.account}/cost`, value: "x".repeat(100) };
 await measure("write", 10, async (client) => client.submit(await client.sign(signer, [put])));
+const { valid_until_commit: validUntil } = await clients[0].sign(key, [put]);
+await measure("submit", 10, async (client) =>
+  client.submit(await client.sign(signer, [put], { validUntil })),
+);
 await measure("read", 50, (client) => client.get(put.key));

@@ -137,7 +137,7 @@ export async function complete(nodes: Nodes, node: Peer, tx: Transaction, outcom
     known.result === "check-failed" || (known.state === "final" && isIndependent(tx));
   // The answer to a large batch has no room for all traces.
   if ((hasTrace && known.commit_index && !known.trace) || (hasResults() && !known.operations))
-    known = await lookUp();
+    known = await lookUp().then((fuller) => (fuller.result === known.result ? fuller : known));
   const { operations, trace, ...plain } = known;
   if (hasResults() && operations?.length !== tx.operations.length)
     throw new NodeError(`${node.url} does not name the result of each operation`);

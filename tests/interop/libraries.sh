@@ -96,4 +96,9 @@ has_rotated() {
 must 'in which two validators get new keys' wait_until 60 has_rotated
 check 'JavaScript follows them' live trust
 check 'and Python' works timeout 200 "$python" "$py/tests/live_trust.py"
+
+localnet down
+home=$PWD/five
+mkdir "$home" && cd "$home" || exit 1
+must 'a network that can lose a validator' eval 'up 5 --epoch-rounds 20 && works at trust new'
 check 'JavaScript with a context' live context

@@ -61,6 +61,7 @@ function attest(
     "--rpc",
     rpc,
   ];
+  if (name === "b") words.push("--context", "network.json");
   const child = start("creto-evm", [...words, "--state", `${bridge}.${name}`, ...more], {
     stdio: "pipe",
   });

@@ -66,6 +66,24 @@ test("tls applies to one client", async (t) => {
   assert.throws(() => new Client(url, { tls: { ca: "ca.pem" } }), /not its path/);
 });
 
+test("the authority in a context counts only at its own URL", async (t) => {
+  const { file } = JSON.parse(
+    readFileSync(new URL("../../../tests/vectors/contexts.json", import.meta.url)),
+  );
+  const [a, b] = [await startTlsNode(t), await startTlsNode(t)].map(
+    (port) => `https://127.0.0.1:${port}`,
+  );
+  const get = (authority) => {
+    const nodes = [
+      { name: "a", url: a, authority: `${cert}` },
+      { name: "b", url: b, authority },
+    ];
+    return new Client({ context: JSON.stringify({ ...file, nodes }), tls: { cert, key } }).get("k");
+  };
+  assert.equal((await get(`${cert}`)).value, "secret");
+  await assert.rejects(get(undefined), { result: "certificate" });
+});
+
 test("a client takes another certificate", async (t) => {
   const client = new Client(`https://127.0.0.1:${await startTlsNode(t)}`, { tls: { ca: cert } });
   await assert.rejects(client.get("k"), { status: 0 });

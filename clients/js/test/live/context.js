@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Contexts and current receipts, on a network with short epochs. It changes the stake of node0.
+// Contexts and current receipts, on five nodes with short epochs. In the end node3 is removed.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -56,12 +56,11 @@ test("one foreign node is believed only with receipts", async (t) => {
   await assert.rejects(open({ node0: swallows }, { timeoutMs: 1000 }).submit(lost), OutcomeOpen);
 });
 
-test("a running and a new client follow a change of the stakes", async () => {
+test("a removed validator loses its weight", async () => {
   const places = { node2: urls[2], node3: urls[3] };
   const running = open(places);
   assert.ok(await running.get("js/licence"));
-  const [stake] = Object.values(file.trust.committees[0].stakes);
-  await creto("validator", "stake", "node0", `${3 * stake}`);
+  await creto("validator", "remove", "node3");
   const readOn = async () => {
     while (await running.get("js/licence")) await pause(200);
   };

@@ -4,7 +4,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Self } from "./attestor.js";
 import { Bridge } from "./bridge.js";
-import { chainOf } from "./creto.js";
+import { acrossEras, chainOf } from "./creto.js";
 import { explain, Failure, HALTED, log } from "./errors.js";
 import { contextOf, evmKeyOf, needed, type Options, readFile, senderOf } from "./options.js";
 import { type Entry, Progress } from "./progress.js";
@@ -52,7 +52,7 @@ async function checkEvm(self: Self): Promise<number> {
 
 /** Returns a recent commit. */
 async function checkCreto(self: Self): Promise<number> {
-  const { client } = self.bridge;
+  const client = acrossEras(self.bridge.client);
   const { saved } = self.progress;
   const { era, commit } = await chainOf(client);
   if (saved.era === undefined) {

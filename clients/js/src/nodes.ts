@@ -57,7 +57,7 @@ export class Nodes {
   ) {}
 
   /** The same nodes for some calls. All other members stay shared. */
-  with(changes: Partial<Pick<Nodes, "signal" | "needed" | "rigour">>): Nodes {
+  with(changes: Partial<Pick<Nodes, "signal" | "needed" | "rigour" | "stakes">>): Nodes {
     return Object.assign(Object.create(this), changes);
   }
 

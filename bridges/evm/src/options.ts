@@ -132,11 +132,11 @@ export async function senderOf(options: Options): Promise<Sender> {
   return { key, account: options.account ? idOf(options.account) : key.account };
 }
 
-/** An option goes before a variable, and CRETO_API before CRETO_CONTEXT. */
+/** An option goes before a variable, and CRETO_CONTEXT before CRETO_API. */
 export function contextOf({ api, context }: Options): string | undefined {
   if (api && context) throw new Failure(USAGE, "--context takes the place of --api; give only one");
   if (context) return context;
-  return api || process.env.CRETO_API ? undefined : process.env.CRETO_CONTEXT || undefined;
+  return api ? undefined : process.env.CRETO_CONTEXT || undefined;
 }
 
 export function clientOf(options: Options, trust?: Uint8Array): Client {

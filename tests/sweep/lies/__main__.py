@@ -32,6 +32,20 @@ BATCH = 30  # lies on one stage, which is then replaced if it is worn
 CENTRAL = re.compile(r"command: (transfer, with a receipt|get|validator stake|put, sealed|context .*)$|"
                      r"(JavaScript|Python): (submit|get)$|gateway: POST /v1/operations$")
 
+# Lies that have found a fault stay in the sample.
+KEPT = {
+    "command: get, absent": "invention",
+    "command: delete, a prefix": "items records with one more",
+    "command: transfer, with an id": "swallowed and called final",
+    "command: transfer, for a group": "/v1/proposals/{id} #0 member state forged",
+    "command: contract call": "/v1/trials #0 member trace.0.fuel_used far higher",
+    "command: validator remove": "#0 items validators with exchanged names",
+    "command: proof get, a receipt": "/v1/receipts/{key} #0 past as the present",
+    "command: file add": "receipt #0 header Creto-Level three",
+    "command: epoch show, a proof": "#0 items votes empty",
+    "gateway: GET /v1/state/{key}, absent": "header Creto-Problem forged",
+}
+
 
 def choose(lies: list[Lie], count: int, seed: str) -> list[str]:
     """Each kind has the same chance, however many lies it has. A further lie does not reorder the others."""
@@ -88,19 +102,20 @@ class Sweeper:
         assert "overruled" not in str(trial.accusations) + trial.parts["said"], "an honest node is overruled"
         return trial, [lie for lie in lies if re.search(self.options.lie, str(lie))]
 
-    def sweep(self, setup: Setup, call: Call) -> tuple[int, list[str]]:
-        """Returns the number of lies, and the faults."""
+    def sweep(self, setup: Setup, call: Call) -> tuple[list[Lie], list[str]]:
+        """Returns the lies that it has told, and the faults."""
         expected, lies = self.run_undisturbed(setup, call)
         faults = [f"only liars are asked for {path}" for path in expected.unchecked_paths()]
         count = self.options.lies or (1 if not IS_EXHAUSTIVE else len(lies) if setup is SETUPS[0] else 10)
         if count == 1:  # the sample must be the same in each run, but timing decides how often a client asks again
             lies = [lie for lie in lies if lie.question.number == 0]
-        titles, told = choose(lies, count, f"{self.options.seed} {setup.name} {call}"), 0
+            lies = [lie for lie in lies if KEPT.get(str(call), "") in str(lie)] or lies
+        titles, told = choose(lies, count, f"{self.options.seed} {setup.name} {call}"), []
         for first in range(0, len(titles), BATCH):
             if first > 0:
                 expected, lies = self.run_undisturbed(setup, call)
             for lie in (each for each in lies if str(each) in titles[first:first + BATCH]):
-                told += 1
+                told.append(lie)
                 if fault := find_fault(self.stage, setup, call, lie, expected):
                     faults.append(f"{lie}: {fault}")
         return told, faults
@@ -111,6 +126,8 @@ def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
         return False
     if only is not None:
         return bool(re.search(only, f"{setup.name}, {call}"))
+    if call.title == "link relay":  # which nodes it asks depends on the speed of the machine
+        return IS_EXHAUSTIVE
     if call.client == "asyncio" and not IS_EXHAUSTIVE:  # it shares all but its transport with the blocking client
         return setup is SETUPS[0] and call.title in ("get", "submit", "events", "sealed list")
     return IS_EXHAUSTIVE or setup is SETUPS[0] or bool(CENTRAL.match(str(call)))
@@ -127,12 +144,13 @@ def sweep_share(number: int, options: argparse.Namespace) -> list[tuple[int, boo
             try:
                 told, faults = sweeper.sweep(setup, call)
             except AssertionError as failure:
-                told, faults = 0, [str(failure)]
+                told, faults = [], [str(failure)]
             except Exception:
-                told, faults = 0, [traceback.format_exc(limit=-1)]
+                told, faults = [], [traceback.format_exc(limit=-1)]
             details = "".join(textwrap.indent(fault.rstrip(), "      ") + "\n" for fault in faults)
-            print(f"{'FAIL' if faults else 'ok':5} {setup.name}, {call}: {told} lies\n{details}", end="", flush=True)
-            verdicts.append((told, not faults))
+            summary = told[0] if len(told) == 1 else f"{len(told)} lies"
+            print(f"{'FAIL' if faults else 'ok':5} {setup.name}, {call}: {summary}\n{details}", end="", flush=True)
+            verdicts.append((len(told), not faults))
     finally:
         sweeper.stage.close()
     return verdicts

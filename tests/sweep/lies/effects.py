@@ -30,6 +30,8 @@ BLURS = [(re.compile(pattern), replacement) for pattern, replacement in [
     (r"(\d{4})-\d\d-\d\d[T ][\d:.]+Z?", lambda date: "DATE" if abs(int(date[1]) - time.gmtime()[0]) < 3 else date[0]),
     (r"\b\d{13}\b", lambda ms: "DATE" if abs(int(ms[0]) - 1000 * time.time()) < DECADES_MS / 10 else ms[0]),
     (r'"signed_at": ?\d+', "signed_at"),
+    (r'(?m)^.*"transport_keys": {\n(.*"node\d": "\w{1,64}",?\n)*.*},?$',  # any update of a context adds them
+     lambda keys: keys[0] if MARK in keys[0] else ""),
     (r'latency(=|_ms": ?)[\d.e]+(ms)?', "latency"),
     (rf"{COUNTED}[1-9]\d{{0,4}}\b", r"\1\2N"),
     (r'(?<![^"\n])[1-9]\d{0,4}(\.\d+)+(?![^"\n])', "EVENT"),
@@ -37,7 +39,7 @@ BLURS = [(re.compile(pattern), replacement) for pattern, replacement in [
     (r"head: ([1-9]\d{0,4}\n)head: \S{43}=", "head: SIZE ROOT"),
     (r"\b(\d{1,3}(ms|[dhms]))+\b", "TIME"),
     (r" and \d+ more\)", ")"),
-    (r'signed by +(node\d(, )?)+(: stake \d+)?|"signers": ?\[.*?\]', "SIGNERS"),
+    (r'signed by +(node\d,? ?)+(: stake \d+)?|"signers": ?\[.*?\]', "SIGNERS"),
     ("(?m)" + ESTIMATES, ""),
     (r" +", " "),
 ]]

@@ -27,8 +27,14 @@ HINTS = {
     r"/contents$": "they must have the hash of their id",
 }
 
-# A relay takes these from another node in each turn, so no lie is sure to arrive. "link import" has the same code.
-ROUTES_IN_TURN = {"link relay": {"/v1/epochs/{epoch}", "/v1/cosigners", "/v1/proofs", "/v1/tlog/state", "/v1/state"}}
+# The routes on which a command gets no lies.
+SKIPPED_ROUTES = {
+    # It takes these from another node in each turn, so no lie is sure to arrive. "link import" has the same code.
+    "link relay": {"/v1/epochs/{epoch}", "/v1/cosigners", "/v1/proofs", "/v1/tlog/state", "/v1/state",
+                   "/v1/contracts/{id}"},
+    # It is stricter than the rule: unless all nodes of the source agree, it names them and signs nothing.
+    "link new": {"/v1/settings", "/v1/prefixes/{key}", "/v1/state"},
+}
 
 # The length of an epoch depends on the pace of rounds, which each node measures for itself.
 ESTIMATES = r", about DATE|^the next epoch begins after .*"

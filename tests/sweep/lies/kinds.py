@@ -203,7 +203,8 @@ def about_the_branch(stage: Stage) -> Iterator[Lie]:
     def tell(request: Request) -> Answer:
         if request.port != stage.net.port:
             raise LookupError("it is about another chain")
-        headers = request.headers if request.method == "POST" else {}  # so it does not wait for the other's commits
+        # It must not wait for what happens only on the other branch.
+        headers = request.headers if members.route_of(request) == WRITE else {**request.headers, "Prefer": "wait=0"}
         return replace(request, port=stage.abandoned_port, headers=headers).forward()
 
     question = Question(stage.net.port, "*", 0)

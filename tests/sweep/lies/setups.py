@@ -108,7 +108,7 @@ class Seven(Stage):
 
 class Recovered(Stage):
     """A copy of the validator has recovered the chain, and the original goes on with the abandoned branch."""
-    left_out = f"{Stage.left_out}|command: trust new"  # which needs --trusted here
+    left_out = f"{Stage.left_out}|trust new|service"  # they need --trusted, or an epoch that has ended since
 
     def found(self) -> Network:
         network = super().found()

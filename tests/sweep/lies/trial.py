@@ -10,7 +10,7 @@ from members import route_of
 
 from . import effects
 from .clients import Call
-from .exemptions import ROUTES_IN_TURN, is_hint, rules_of
+from .exemptions import SKIPPED_ROUTES, is_hint, rules_of
 from .fronts import OUTCOMES, Hearing, Lie, without_moment
 from .setups import Setup, Stage, commit_of
 
@@ -34,7 +34,7 @@ class Trial:
         self.code, output, messages = call.run(stage, prepared)
         stage.settle()
 
-        self.skipped = {OUTCOMES, *ROUTES_IN_TURN.get(call.title, ())}
+        self.skipped = {OUTCOMES, *SKIPPED_ROUTES.get(call.title, ())}
         self.questions = {question: request for question, request in list(self.hearing.questions.items())
                           if question.route not in self.skipped}
         self.liars = stage.proxy.liars

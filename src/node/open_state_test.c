@@ -51,7 +51,7 @@ static void goes_back_to_the_log(void **state)
         execute_without_log(index);
     cr_state_db_close(db);
     for (uint32_t start = 0; start < 2; start++) {
-        assert_int_equal(cr_node_open_state(&node, &rebuilt, &failure), CR_OK);
+        assert_int_equal(cr_node_open_state(&node, &cr_files_system, &rebuilt, &failure), CR_OK);
         assert_true(!rebuilt && node.recovered_head.index == 2);
         assert_int_equal(cr_state_reader_open(node.db, &reader), CR_OK);
         assert_int_equal(cr_state_reader_begin(reader), CR_OK);
@@ -80,7 +80,7 @@ static void the_state_returns_with_the_log(void **state)
     for (uint32_t start = 0; start < 4; start++) {
         cr_state_db_close(db);
         node.log = start < 2 ? empty : chain_log;
-        assert_int_equal(cr_node_open_state(&node, &rebuilt, &failure), CR_OK);
+        assert_int_equal(cr_node_open_state(&node, &cr_files_system, &rebuilt, &failure), CR_OK);
         db = node.db;
         assert_int_equal(node.recovered_head.index, start < 2 ? 0 : 2);
         cr_state_db_release_aside(db);
@@ -100,7 +100,7 @@ static uint64_t open_again(void)
 {
     bool rebuilt;
     cr_state_db_close(db);
-    assert_int_equal(cr_node_open_state(&node, &rebuilt, &failure), CR_OK);
+    assert_int_equal(cr_node_open_state(&node, &cr_files_system, &rebuilt, &failure), CR_OK);
     db = node.db;
     return node.recovered_head.index;
 }

@@ -131,6 +131,7 @@ class Round(Reading):
 class Follower:
     after: Place | None
     era: int | None
+    is_unconfirmed = False  # too few nodes report the events of the last round
 
     def __init__(self, nodes: Nodes, query: str, after: str | None, stop: Stop | None) -> None:
         self.nodes, self.query, self.stop, self.first = nodes, query, stop, nodes.first
@@ -151,6 +152,7 @@ class Follower:
         except Stopped:
             return []
         events = self._conclude(round_, warnings)
+        self.is_unconfirmed = ruling.step != "accept" and self.nodes.needed > 1
         for kind in sorted(warnings.keys() - self._warned):
             warn(warnings[kind])
         self._warned = {*warnings, *(() if ruling.step == "accept" else self._warned & {"unconfirmed", "ahead"})}

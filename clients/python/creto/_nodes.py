@@ -119,6 +119,7 @@ class Nodes:
         self.needed = agree if agree > 1 else len(nodes) // 3 + 1  # weight
         self.rigour: Rigour = "agree" if agree > 1 else "lenient"
         self.floor: Height = (0, 0)
+        self.unconfirmed_reads = 0
         self.chain = genesis_id  # or its beginning, or empty
         self.first = self.all[0]  # it has reported the last outcome, so it has the caller's own writes
         self._first_commit, self._first_at = 0, -math.inf

@@ -170,6 +170,7 @@ class Reading:
         if self.ages and reply.stale:
             warn(reply.stale)
         if ruling.step == "unconfirmed":
+            self.nodes.unconfirmed_reads += 1
             warn(f"the answer of {reply.peer.url} is not confirmed by enough other nodes")
         if isinstance(reply.content, NodeError):
             return None if reply.content.result == absence and ruling.step != "doubt" else reply.value()

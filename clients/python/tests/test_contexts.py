@@ -1,21 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Network files, stored contexts, and a mirror that keeps no unconfirmed word."""
+"""Network files and stored contexts."""
 import copy
-import io
 import json
 import os
-import sqlite3
 import tempfile
-from contextlib import closing, redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 from creto import Client, NodeError, OutcomeOpen, Trust
 from creto._context import Context
-from creto.mirror import main
 from mock_node import KEY, NodeTest, problem, record, sign
-from test_reads import down, status
+from test_reads import down
 from test_shapes import spoil
 from test_writes import item, results
 
@@ -102,20 +98,3 @@ class Contexts(NodeTest):
         self.assertRaises(OutcomeOpen, client.submit, tx)
         client.read("/v1/state/a")
         self.assert_warned("not confirmed")
-
-    def test_a_mirror_stores_only_what_enough_nodes_report(self) -> None:
-        def reports(digest: str | None) -> Any:
-            def answer(request: Any) -> Any:
-                data = {"commit_index": 1, "timestamp_ms": 7, "digest": digest, "transactions": 0}
-                events = [{"id": "1.5", "event": "commit", "data": data}] if "after" in request.query else []
-                return 200, {"events": events, "next": "1.5", "era": 0}
-            return status(1, other=answer)
-
-        path = str(self.home / "ledger.db")
-        for digests, code, rows in ((SHOP, None, None), 1, []), ((SHOP, CHAIN, CHAIN), 0, [(CHAIN,)]):
-            urls = ",".join(self.serve(reports(digest)).url for digest in digests)
-            with patch("signal.signal"), redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
-                self.assertEqual(main([path, "--once", "--timeout=0", "--api", urls]), code)
-            with closing(sqlite3.connect(path)) as database:
-                self.assertEqual(database.execute("SELECT digest FROM creto_commits").fetchall(), rows)
-            self.warnings()

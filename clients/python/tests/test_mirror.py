@@ -21,7 +21,7 @@ from creto.mirror._recovery import find_last_kept
 from creto.mirror._rows import Version
 from creto.mirror._schema import TABLES
 from creto.mirror._snapshot import version_of
-from creto.mirror._store import Position, Store
+from creto.mirror._store import Position, Store, Unconfirmed
 from mock_node import GENESIS, NodeTest, lists
 
 CHAIN, ALICE, BOB = "c" * 64, "a" * 64, "b" * 64
@@ -122,6 +122,16 @@ class Tables(unittest.TestCase):
                                    {"op": "give", "key": "c", "account": BOB}, pay(BOB, 1)))
         self.store.roll_back(position, 2)
         self.assertEqual(self.dump(), before)
+
+    def test_a_mark_goes_with_its_confirmation_or_its_commit(self):
+        position, marks = self.store.open(CHAIN), [Unconfirmed(index, "d", 0, 0) for index in (1, 3, 4)]
+        self.assertIsNone(self.store.find_first_unconfirmed())
+        position = self.store.add_commits(position, sum(map(commit, range(1, 5)), []), 0, marks)
+        self.assertEqual(self.store.list_unconfirmed(9, 9), marks[1:])
+        self.assertIsNone(self.store.find_unconfirmed_recovery(0))
+        self.store.confirm([marks[0], marks[1]._replace(digest="other")])
+        self.store.roll_back(position, 3)
+        self.assertEqual(self.sql("SELECT commit_index FROM creto_unconfirmed"), [(3,)])
 
     def test_a_rollback_to_a_pruned_value_is_refused(self):
         self.store.add_snapshot(self.store.open(CHAIN), (5, None, "d"), 0, [[Version(b"a", None, None, 1, None, None)]])

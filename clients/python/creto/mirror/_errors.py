@@ -19,7 +19,7 @@ class Unavailable(Exception):
 
 
 class Overtaken(Exception):
-    """Another mirror has changed the position since this one read it."""
+    """Another mirror, or a correction, has changed the position since it was read."""
 
 
 def report(text: object) -> None:

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the mirror asks the nodes."""
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
+from .._bytes import digest
 from .._client import Client, run
 from .._errors import NodeError
 from .._events import LAST_POSITION, Follower, Round
+from .._likeness import canonical
 from .._results import Event
 
 FILTERS = {"type": ["transaction", "movement", "commit"], "result": "all"}
@@ -16,9 +18,22 @@ class Head(NamedTuple):
     commit: int
 
 
+def ask_for_head(client: Client) -> Round:
+    return Round(Follower(client._core.nodes, "limit=1", None, None))
+
+
 def read_head(client: Client) -> Head:
     """The status of a node may be half a second old, so it could miss a write that the user has just made."""
-    page = run(Round(Follower(client._core.nodes, "limit=1", None, None)).run())
+    page = run(ask_for_head(client).run())
+    return Head(page.era, page.next[0])
+
+
+def read_confirmed_head(client: Client) -> Head:
+    """Stale nodes do not count, because they may have missed a recovery."""
+    ruling = run(ask_for_head(client).decide())
+    if ruling.step != "accept" or any(voice.word == "stale" for voice in ruling.voices):
+        raise NodeError("too few current nodes answer")
+    page = ruling.chosen.says.content
     return Head(page.era, page.next[0])
 
 
@@ -29,16 +44,36 @@ def read_commit(client: Client, index: int) -> dict[str, Any]:
     return dict(commits[0])
 
 
-def follow_commits(client: Client, after: Head) -> Iterator[list[Event]]:
+def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = None) -> Iterator[list[Event]]:
     """Yields the events of whole commits, as many as have arrived; an empty list while it waits.
-    Client.events would not tell when the next event has to be waited for."""
+    Client.events would not tell when the next event has to be waited for.
+    `unconfirmed` gets the commits with an event that too few nodes report."""
     follower = run(client._core.follow(f"{after.commit}.{LAST_POSITION}.{after.era}", FILTERS, None))
     pending: list[Event] = []
+    commit = after.commit + 1  # it is counted here, because a liar can name any
     while True:
         complete: list[Event] = []
         for event in run(follower.fetch()):
+            if unconfirmed is not None and follower.is_unconfirmed:
+                unconfirmed.add(commit)
             pending.append(event)
             if event["event"] == "commit":
                 complete += pending
-                pending = []
+                pending, commit = [], commit + 1
         yield complete
+
+
+def extend_digest(previous: str, item: object) -> str:
+    return digest((previous + canonical(item)).encode(errors="surrogatepass")).hex()
+
+
+def digest_commits(events: Sequence[Event], after: int) -> dict[int, str]:
+    """The digest of the events of each commit. One that names another commit could not be undone with its own."""
+    digests: dict[int, str] = {}
+    commit = after + 1
+    for event in events:
+        if event["commit_index"] != commit or not event["event_id"].startswith(f"{commit}."):
+            raise NodeError(f"a node reports another commit in place of {commit}")
+        digests[commit] = extend_digest(digests.get(commit, ""), {**event, "event_id": ""})  # the id has the era
+        commit += event["event"] == "commit"
+    return digests

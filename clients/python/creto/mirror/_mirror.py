@@ -6,16 +6,19 @@ from typing import NamedTuple
 
 from .._client import Client
 from .._errors import DENIALS, NodeError
+from .._results import Event
 from .._trust import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
-from ._ledger import Head, follow_commits, read_commit, read_head
+from ._ledger import Head, digest_commits, follow_commits, read_commit, read_head
 from ._recovery import find_last_kept
+from ._review import Review
 from ._rows import time_of
 from ._snapshot import copy_state
-from ._store import Position, Store
+from ._store import Position, Store, Unconfirmed
 
 RETRY_SECONDS = 0.5
+REVIEW_SECONDS = 30
 
 
 class Options(NamedTuple):
@@ -36,6 +39,8 @@ class Mirror:
         self._progress_at = time.monotonic()
         self._obstacle = ""  # the last one that was reported
         self._has_begun = False
+        self._review_at = 0.0
+        self._has_warned = False  # of unconfirmed commits
 
     def run(self) -> int:
         """Returns only with `once`: the last commit that is mirrored."""
@@ -103,13 +108,45 @@ class Mirror:
         if self._options.once and (self._target is None or self._target.era < era):
             self._target = read_head(client)
         target = self._target
-        commits = follow_commits(client, Head(era, self._position.commit))
+        unconfirmed: set[int] = set()
+        commits = follow_commits(client, Head(era, self._position.commit), unconfirmed)
+        self._review_if_due(client)
         while not (target and target.era == era and self._position.commit >= target.commit):
             if events := next(commits):
-                self._position = self._store.add_commits(self._position, events, era)
-                self._note_progress()
+                self._add_commits(events, era, unconfirmed)
             else:
                 self._check_timeout("the nodes do not deliver the next commit")
+            self._review_if_due(client)
+
+    def _add_commits(self, events: list[Event], era: int, unconfirmed: set[int]) -> None:
+        before = self._position
+        digests = digest_commits(events, before.commit) if unconfirmed else {}
+        marks = [Unconfirmed(commit, digest, era, before.era if commit == before.commit + 1 else era)
+                 for commit, digest in digests.items() if commit in unconfirmed]
+        self._position = self._store.add_commits(before, events, era, marks)
+        unconfirmed.difference_update(digests)
+        self._note_progress()
+        if marks:
+            self._warn_of(marks[0])
+        if era != before.era:  # nothing could be compared in the old era
+            self._review_at = 0
+
+    def _review_if_due(self, client: Client) -> None:
+        if (begun := time.monotonic()) < self._review_at:
+            return
+        if self._store.find_first_unconfirmed() and (kept := Review(client, self._store, self._position).run()):
+            report(f"the nodes contradict what was unconfirmed: mirroring again after commit {kept.commit}")
+            self._target = None
+            raise Overtaken
+        self._warn_of(self._store.find_first_unconfirmed())
+        self._progress_at += time.monotonic() - begun
+        self._review_at = time.monotonic() + REVIEW_SECONDS
+
+    def _warn_of(self, first: Unconfirmed | None) -> None:
+        if first and not self._has_warned:
+            report(f"warning: the tables are unconfirmed from commit {first.commit} on; the mirror checks them when "
+                   "enough nodes serve the commits in creto_unconfirmed")
+        self._has_warned = first is not None
 
     def _roll_back(self, client: Client, kept_commit: int | None) -> None:
         def is_on_chain(commit: int) -> bool:
@@ -139,8 +176,8 @@ class Mirror:
     def _explain(self, error: NodeError) -> Failure:
         if error.result == "pruned":
             database = "mirror into a new database with" if self._position.commit else "add"
-            return Failure(f"the nodes have pruned commits that the mirror needs ({error}). Name an archive node "
-                           f"alone in --api, or {database} --from-now to begin with the current records", PRUNED)
+            return Failure(f"the nodes have pruned commits that the mirror needs ({error}). Name an archive node in "
+                           f"--api, or {database} --from-now to begin with the current records", PRUNED)
         if error.result == "wrong-chain":
             source = "of --genesis" if self._options.genesis else "that the database mirrors"
             return Failure(f"{error} than the one {source}", CONFLICT)

@@ -60,6 +60,13 @@ TABLES = {
         PRIMARY KEY (commit_index, position, number)""",
 }
 
+# This table is created with its first row, because a database of version 0.4.0 does not have it.
+UNCONFIRMED_COLUMNS = """
+    commit_index {integer} PRIMARY KEY,
+    contents_digest TEXT NOT NULL,
+    era {integer} NOT NULL,
+    previous_era {integer} NOT NULL"""
+
 INDEXES = {
     "creto_records_key": "creto_records (key)",
     "creto_records_owner": "creto_records (owner)",
@@ -86,6 +93,16 @@ def has_mirror(database: Database) -> bool:
     if missing := TABLES.keys() - taken:
         raise Failure(f"the table {min(missing)} is missing; mirror into a new database or schema", CONFLICT)
     return True
+
+
+def has_unconfirmed(database: Database) -> bool:
+    return {"contents_digest", "previous_era"} <= database.list_columns("creto_unconfirmed")
+
+
+def create_unconfirmed(database: Database) -> None:
+    if "creto_unconfirmed" in database.list_names():
+        raise Failure("the database has creto_unconfirmed, which creto-mirror did not create; rename it", CONFLICT)
+    database.execute(f"CREATE TABLE creto_unconfirmed ({UNCONFIRMED_COLUMNS.format_map(database.types)})")
 
 
 def create_mirror(database: Database, genesis_id: str) -> None:

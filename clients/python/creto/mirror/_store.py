@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads and changes the tables. Each change is one database transaction, which also moves the position."""
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple
 
@@ -8,7 +8,7 @@ from .._results import Event
 from ._database import Database, Row
 from ._errors import CONFLICT, Failure, Overtaken
 from ._rows import Rows, Version
-from ._schema import create_mirror, has_mirror
+from ._schema import create_mirror, create_unconfirmed, has_mirror, has_unconfirmed
 
 RECORD = "key, value, owner, version, time, transaction_id, key_bytes, value_bytes"
 COLUMNS = {  # by name, so that users can add columns of their own
@@ -18,6 +18,7 @@ COLUMNS = {  # by name, so that users can add columns of their own
     "creto_transactions": "commit_index, position, time, id, account, result",
     "creto_operations": "commit_index, position, number, op, actor, details",
     "creto_payments": "commit_index, position, number, time, transaction_id, kind, account, amount, counterparty",
+    "creto_unconfirmed": "commit_index, contents_digest, era, previous_era",
 }
 OR_UPDATE_RECORD = ("ON CONFLICT (key_bytes) DO UPDATE SET "
                     + ", ".join(f"{column} = excluded.{column}" for column in RECORD.split(", ")))
@@ -28,6 +29,15 @@ class Position(NamedTuple):
     start: int  # the tables have the history after this commit; above 0 only with --from-now
     commit: int  # the tables show the ledger after this commit
     era: int
+
+
+class Unconfirmed(NamedTuple):
+    """Marks a commit that too few nodes have reported. At the start of a mirror it stands for the copied records."""
+
+    commit: int
+    digest: str  # of what was reported
+    era: int
+    previous_era: int  # of the position before it
 
 
 class Store:
@@ -63,17 +73,37 @@ class Store:
                                             for number, (account, amount) in enumerate(balances.items())],
                          "ON CONFLICT DO NOTHING")
 
-    def add_snapshot(self, position: Position, commit: Row, era: int, pages: Iterable[list[Version]]) -> Position:
-        """Fills an empty mirror with the records after `commit`, which is a row of creto_commits."""
+    def find_first_unconfirmed(self) -> Unconfirmed | None:
+        return min(self._select_unconfirmed("ORDER BY commit_index LIMIT 1"), default=None)
+
+    def find_unconfirmed_recovery(self, era: int) -> Unconfirmed | None:
+        """The commit with which the mirror has gone beyond this era."""
+        return min(self._select_unconfirmed("AND previous_era <= ? AND era > ?", era, era), default=None)
+
+    def list_unconfirmed(self, last: int, count: int) -> list[Unconfirmed]:
+        """The newest ones up to `last` that follow each other without a gap, in ascending order."""
+        marks = self._select_unconfirmed("AND commit_index <= ? ORDER BY commit_index DESC LIMIT ?", last, count)
+        return sorted(mark for distance, mark in enumerate(marks) if mark.commit == marks[0].commit - distance)
+
+    def confirm(self, marks: Sequence[Unconfirmed]) -> None:
+        with self._database.transaction():
+            self._database.execute_many("DELETE FROM creto_unconfirmed WHERE commit_index = ? AND contents_digest = ?",
+                                        [(mark.commit, mark.digest) for mark in marks])
+
+    def add_snapshot(self, position: Position, commit: Row, era: int, pages: Iterable[list[Version]],
+                     get_marks: Callable[[], Sequence[Unconfirmed]] = list) -> Position:
+        """Replaces all rows by the records after `commit`, which is a row of creto_commits."""
         with self._transaction_at(position):
-            # Opening balances would make the sums look complete.
-            self._database.execute("DELETE FROM creto_payments WHERE commit_index = 0")
+            self._database.execute("DELETE FROM creto_records")
+            self._delete_history_after(-1)  # opening balances would make the sums look complete
             self._insert("creto_commits", [commit])
             for page in pages:
                 self._write_versions(page, page)
+            self._mark(get_marks())
             return self._write_position(Position(commit[0], commit[0], era))
 
-    def add_commits(self, position: Position, events: Sequence[Event], era: int) -> Position:
+    def add_commits(self, position: Position, events: Sequence[Event], era: int,
+                    marks: Sequence[Unconfirmed] = ()) -> Position:
         """`events` are those of the whole commits that follow the position."""
         with self._transaction_at(position):
             rows = Rows(self._find_value)
@@ -84,10 +114,11 @@ class Store:
             self._insert("creto_operations", rows.operations)
             self._insert("creto_payments", rows.payments)
             self._write_versions(list(rows.versions.values()), list(rows.newest.values()))
+            self._mark(marks)
             return self._write_position(Position(position.start, events[-1]["commit_index"], era))
 
-    def roll_back(self, position: Position, kept: int) -> Position:
-        """Undoes all commits after `kept`."""
+    def roll_back(self, position: Position, kept: int, era: int | None = None) -> Position:
+        """Undoes all commits after `kept`, and returns to `era` if that is given."""
         execute = self._database.execute
         with self._transaction_at(position):
             execute(f"DELETE FROM creto_records WHERE key_bytes IN ({KEYS_WRITTEN_AFTER})", (kept,))
@@ -98,10 +129,30 @@ class Store:
             if position.start > 0 and execute("SELECT 1 FROM creto_records WHERE value_bytes IS NULL LIMIT 1"):
                 raise Failure("a recovery has brought back a value that was pruned before the mirror began; "
                               "mirror into a new database", CONFLICT)
-            execute("DELETE FROM creto_versions WHERE version > ?", (kept,))
-            for table in ("creto_commits", "creto_transactions", "creto_operations", "creto_payments"):
-                execute(f"DELETE FROM {table} WHERE commit_index > ?", (kept,))
-            return self._write_position(position._replace(commit=kept))
+            self._delete_history_after(kept)
+            return self._write_position(Position(position.start, kept, position.era if era is None else era))
+
+    def _delete_history_after(self, kept: int) -> None:
+        self._database.execute("DELETE FROM creto_versions WHERE version > ?", (kept,))
+        optional = ["creto_unconfirmed"] if has_unconfirmed(self._database) else []
+        for table in ("creto_commits", "creto_transactions", "creto_operations", "creto_payments", *optional):
+            self._database.execute(f"DELETE FROM {table} WHERE commit_index > ?", (kept,))
+
+    def _mark(self, marks: Sequence[Unconfirmed]) -> None:
+        if marks:
+            if not has_unconfirmed(self._database):
+                create_unconfirmed(self._database)
+            self._database.execute("DELETE FROM creto_unconfirmed WHERE commit_index >= ?", (marks[0].commit,))
+            self._insert("creto_unconfirmed", marks)
+
+    def _select_unconfirmed(self, clauses: str, *parameters: int) -> list[Unconfirmed]:
+        """A rollback by version 0.4.0 leaves marks beyond the position."""
+        with self._database.transaction():
+            if not has_unconfirmed(self._database):
+                return []
+            query = f"SELECT {COLUMNS['creto_unconfirmed']} FROM creto_unconfirmed WHERE commit_index <= ? {clauses}"
+            rows = self._database.execute(query, (self._read_position().commit, *parameters))
+            return [Unconfirmed(*row) for row in rows]
 
     @contextmanager
     def _transaction_at(self, position: Position) -> Iterator[None]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""HTTP with kept connections to one node. Nothing here blocks. Only this module imports h11."""
+"""HTTP with kept connections to one node. Nothing here blocks. Only this module imports h11 and idna."""
 import socket
 import ssl
 import time
@@ -18,12 +18,23 @@ from ._http import PATIENCE, Clock, Request, Response, Steps, T
 from ._proxy import Proxy
 
 ANSWER_BYTES_MAX = 8 << 20  # nothing is decompressed, so this also bounds the memory
+HEAD_BYTES_MAX = 100 << 10
 IDLE_SECONDS = 30
+PORTS = {"http": 80, "https": 443}
+
+
+def to_ascii(name: str) -> str:
+    """Python's own codec has the rules of 2003, by which a name with a sharp s leads to another host."""
+    if name.isascii():
+        return name
+    import idna
+
+    return idna.encode(name).decode()
 
 
 class Connection:
     def __init__(self, connected: socket.socket) -> None:
-        self.socket, self._http, self.used_at = connected, h11.Connection(h11.CLIENT), 0.0
+        self.socket, self._http, self.used_at = connected, h11.Connection(h11.CLIENT, HEAD_BYTES_MAX), 0.0
         self._until: float | None = None  # the end of the time for a tunnel and a handshake
 
     def _retry(self, clock: Clock, writes: bool, call: Callable[..., T], *arguments: Any) -> Steps[T]:
@@ -53,7 +64,7 @@ class Connection:
                 if not data and not status:
                     raise ConnectionError("the connection was closed without an answer")
                 count += len(data)
-                demand(count <= ANSWER_BYTES_MAX, "the answer is too long")
+                demand(count <= 2 * ANSWER_BYTES_MAX, "the answer is too long")  # with heads and chunk sizes
                 if not self._until:
                     clock.note_progress(len(data))
                 self._http.receive_data(data)
@@ -62,6 +73,7 @@ class Connection:
                 headers = {name.decode(): value.decode("latin-1") for name, value in event.headers}
             elif isinstance(event, h11.Data):
                 body += event.data
+                demand(len(body) <= ANSWER_BYTES_MAX, "the answer is too long")
             elif not isinstance(event, h11.InformationalResponse):
                 return Response(status, headers, bytes(body))
 
@@ -80,7 +92,8 @@ class Connection:
             headers = {"Proxy-Authorization": proxy.authorization} if proxy.authorization else {}
             response = yield from self.exchange(clock, "CONNECT", target, {"Host": target, **headers})
             demand(200 <= response.status < 300, f"the proxy refuses the tunnel: {response.status}")
-            self._http = h11.Connection(h11.CLIENT)
+            self._http = h11.Connection(h11.CLIENT, HEAD_BYTES_MAX)
+        tls.set_alpn_protocols(["http/1.1"])  # another library may have offered HTTP/2 with this context
         self.socket = tls.wrap_socket(self.socket, server_hostname=name.rstrip("."), do_handshake_on_connect=False)
         yield from self._retry(clock, False, self.socket.do_handshake)
         self._until = None
@@ -114,10 +127,12 @@ class Connections:
 
     def __init__(self, url: str, proxy: Proxy | None, tls: ssl.SSLContext | None) -> None:
         node, near = urlsplit(url), urlsplit(proxy.url if proxy else url)
-        self._name, self._path = (node.hostname or "").encode("idna").decode(), quote(node.path, "/%:@!$&'()*+,;=")
+        self._name, self._path = to_ascii(node.hostname or ""), node.path
         host = f"[{self._name}]" if ":" in self._name else self._name
-        self._authority, self._target = f"{host}:{node.port}" if node.port else host, f"{host}:{node.port or 443}"
-        self._host = Host(near.hostname or "", near.port or (443 if near.scheme == "https" else 80))
+        self._target = f"{host}:{node.port or PORTS[node.scheme]}"
+        self._authority = self._target.removesuffix(f":{PORTS[node.scheme]}")
+        self._host = Host(to_ascii(near.hostname or ""), near.port or PORTS[near.scheme])
+        assert tls or node.scheme == "http"
         self._proxy, self._tls = proxy, tls if node.scheme == "https" else None
         self._kept: deque[Connection] = deque()
         weakref.finalize(self, close_all, self._kept)
@@ -139,6 +154,7 @@ class Connections:
             headers |= {"Content-Type": "application/octet-stream", "Content-Length": str(len(request.body))}
         if token:
             headers["Authorization"] = "Bearer " + token
+        path = quote(self._path + request.path.partition("#")[0], "/?%:@!$&'()*+,;=[]")
         kept = self._take_kept()
         while True:
             connection = kept or Connection((yield from self._host.connect(clock)))
@@ -147,7 +163,7 @@ class Connections:
                     yield from connection.secure(clock, self._tls, self._name, self._target, self._proxy)
                 clock.note_connection()
                 return (yield from connection.exchange(clock, "GET" if request.body is None else "POST",
-                                                       self._path + request.path, headers, request.body or b""))
+                                                       path, headers, request.body or b""))
             except (ConnectionError, ssl.SSLError):
                 # A server may close an idle connection just as it is used. Every request can be repeated.
                 if not kept or clock.has_answer():

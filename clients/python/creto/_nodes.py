@@ -116,6 +116,7 @@ class Nodes:
                "name at least one node, and each once")
         demand(1 <= 2 * agree - 1 <= len(nodes), "agree=N needs 2 N - 1 nodes")
         self.transport, self._tokens = transport, tokens
+        transport.load_authorities([peer.url for peer in self.all])
         self.needed = agree if agree > 1 else len(nodes) // 3 + 1  # weight
         self.rigour: Rigour = "agree" if agree > 1 else "lenient"
         self.floor: Height = (0, 0)

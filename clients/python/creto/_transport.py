@@ -30,15 +30,17 @@ class Transport:
         self._connections: dict[tuple[int, str], Connections] = {}
         self._turns: dict[tuple[Any, str], Any] = {}
 
+    def load_authorities(self, urls: Sequence[str]) -> None:
+        """So SSL_CERT_FILE counts as it is when the client is made, and no call blocks on these files."""
+        if not self.tls and any(url.startswith("https:") and url not in self.tls_by_url for url in urls):
+            self.tls = ssl.create_default_context()
+
     def connections_to(self, url: str, proxy: Proxy | None) -> "Connections":
         key = os.getpid(), url
         if key not in self._connections:
             from ._connections import Connections  # offline use needs no HTTP library
 
-            tls = self.tls_by_url.get(url)
-            if not tls and url.startswith("https:"):
-                tls = self.tls = self.tls or ssl.create_default_context()
-            self._connections.setdefault(key, Connections(url, proxy, tls))
+            self._connections.setdefault(key, Connections(url, proxy, self.tls_by_url.get(url, self.tls)))
         return self._connections[key]
 
     def close(self) -> None:

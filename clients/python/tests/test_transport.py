@@ -3,6 +3,7 @@
 import asyncio
 import datetime
 import gzip
+import json
 import os
 import select
 import socket
@@ -12,6 +13,7 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from ipaddress import ip_address
 from pathlib import Path
 from unittest.mock import patch
 
@@ -22,6 +24,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from creto import AsyncClient, Client, NodeError
 from creto._proxy import choose_proxy
 from mock_node import NodeTest, problem, record
+from test_contexts import FILE, member
 
 
 def get_blocking(url, count=1, **options):
@@ -113,6 +116,11 @@ class Connections(NodeTest):
                 self.assertRaises(NodeError, get, self.serve(lambda request: answer).url)
         self.assertEqual(other.seen, [])
 
+    def test_a_path_is_encoded_and_the_limit_is_that_of_the_body(self):
+        client = self.client(lambda request: (200, b"{}".ljust(8 << 20), {"X": "x" * 90_000}))
+        self.assertEqual(client.read("/v1/other?prefix=<b%2F#c"), {})
+        self.assertEqual(self.nodes[0].seen[0][0], "/v1/other?prefix=%3Cb%2F")
+
     def test_offline_use_needs_no_http_library(self):
         program = ("import sys; sys.modules['h11'] = None\n"
                    "import creto; print(len(creto.Key().account))")
@@ -128,8 +136,9 @@ class Credentials(NodeTest):
         """The contexts of a server named node.test, and of a client that trusts it."""
         key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name.from_rfc4514_string("CN=node.test")
         now, day = datetime.datetime.now(datetime.UTC), datetime.timedelta(1)
+        names = [x509.DNSName("node.test"), x509.IPAddress(ip_address("127.0.0.1"))]
         certificate = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day).add_extension(
-            x509.SubjectAlternativeName([x509.DNSName("node.test")]), False).sign(key, hashes.SHA256())
+            x509.SubjectAlternativeName(names), False).sign(key, hashes.SHA256())
         pem, path = serialization.Encoding.PEM, self.folder / "tls.pem"
         path.write_bytes(certificate.public_bytes(pem)
                          + key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()))
@@ -158,6 +167,38 @@ class Credentials(NodeTest):
                 self.assertEqual(caught.exception.result, "certificate")
                 proxy.answer = lambda request: (407, b"", {})
                 self.assertRaisesRegex(NodeError, "proxy.*407", get, "https://node.test:7443")
+
+    def serve_https(self, answer):
+        """The URL of a node that prefers HTTP/2, and its own authority."""
+        tls, _ = self.make_tls()
+        tls.set_alpn_protocols(["h2", "http/1.1"])
+        authority = (self.folder / "tls.pem").read_text().partition("-----BEGIN PRIVATE")[0]
+        return self.serve(answer, tls).url.replace("http:", "https:"), authority
+
+    def test_an_authority_of_a_context_counts_only_for_its_node(self):
+        def context_with(*authorities):
+            nodes = [{"name": name, "url": url, **({"authority": authority} if authority else {})}
+                     for name, url, authority in zip("abcd", urls, authorities)]
+            return json.dumps({**FILE, "nodes": nodes})
+
+        urls, (a, b, c, d) = zip(*(self.serve_https(member(record("x"))) for _ in range(4)))
+        trusts_all = ssl.create_default_context(cadata=a + b + c + d)
+        for get in BOTH:
+            self.assertEqual(get((), context=context_with(a, b, c, d)), ["x"])
+            self.assertRaisesRegex(NodeError, "certificate", get, (), context=context_with(b, a, d, c), tls=trusts_all)
+            self.assertRaisesRegex(NodeError, "certificate", get, (), context=context_with(b + c + d, "", "", ""))
+
+    def test_ssl_cert_file_counts_when_the_client_is_made(self):
+        url, _ = self.serve_https(lambda request: record(request.connection.selected_alpn_protocol())(request))
+        with patch.dict(os.environ, SSL_CERT_FILE=str(self.folder / "tls.pem")):
+            client = self.enterContext(Client(url))
+        self.assertEqual(client.get("a")["value"], "http/1.1")
+
+    def test_an_international_name_keeps_its_letters(self):
+        proxy = self.serve(lambda request: (407, b"", {}))
+        with patch.dict(os.environ, {"HTTPS_PROXY": proxy.url}, clear=True):
+            self.assertRaises(NodeError, get_blocking, "https://fa\u00df.test")
+        self.assertEqual(proxy.seen[0][0], "xn--fa-hia.test:443")
 
     def test_no_proxy(self):
         def is_used(url, exceptions=""):

@@ -377,9 +377,9 @@ static enum cr_word word_of(const struct asking *a, const struct cr_pool_reply *
     if (worth == CR_WORTH_MAY_BE_BETTER && reply->status != 429 && reply->status < 500)
         return a->question.needs_ready ? CR_WORD_NONE : CR_WORD_DOUBT;
     if (worth != CR_WORTH_USEFUL) return CR_WORD_NONE;
-    const bool is_stale = a->question.needs_ready
-                              ? !json_is_true(json_object_get(json, "ready"))
-                              : !a->subject.is_of_node && cr_pool_reply_staleness(reply);
+    const bool is_stale =
+        (a->question.needs_ready && !json_is_true(json_object_get(json, "ready"))) ||
+        ((a->is_compared || !a->subject.is_of_node) && cr_pool_reply_staleness(reply));
     return is_stale ? CR_WORD_STALE : CR_WORD_ANSWER;
 }
 

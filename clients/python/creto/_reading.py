@@ -106,9 +106,18 @@ class Reading:
             for other in self.poll.having("unasked"):
                 other.state = "out" if other.is_avoided else "unasked"
 
+    def _next(self) -> Ruling:
+        """If equal answers name different chains, further nodes must say which one is meant."""
+        ruling = self.poll.next()
+        if ruling.step != "accept" or not self.nodes.are_divided():
+            return ruling
+        if self.poll.having("unasked") and not self.poll.having("asked"):
+            return ruling._replace(step="add", voices=self.poll.having("unasked"))
+        return ruling._replace(step="wait", voices=[]) if self.poll.having("asked", "late") else ruling
+
     async def _ask_until_ruled(self, flights: Flights) -> Ruling:
         poll, late_at = self.poll, {}
-        while (ruling := poll.next()).step in ("wait", "add", "round"):
+        while (ruling := self._next()).step in ("wait", "add", "round"):
             if ruling.step == "round":
                 poll.round += 1
                 if self._at != ruling.height[1]:

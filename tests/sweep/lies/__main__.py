@@ -43,6 +43,8 @@ KEPT = {
     "command: proof get, a receipt": "/v1/receipts/{key} #0 past as the present",
     "command: file add": "receipt #0 header Creto-Level three",
     "command: epoch show, a proof": "#0 items votes empty",
+    "Python: get, absent": "header Creto-Chain forged",
+    "gateway: POST /v1/operations, again": "status #0 header Creto-Level three",
     "gateway: GET /v1/state/{key}, absent": "header Creto-Problem forged",
 }
 

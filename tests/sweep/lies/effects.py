@@ -14,7 +14,7 @@ from members import route_of
 from proxy import Request
 from world import CRETO
 
-from .exemptions import ESTIMATES
+from .exemptions import CONTEXT_CACHE, ESTIMATES
 from .fronts import WRITE
 from .kinds import DECADES_MS, MARK, transactions_of
 from .setups import Stage
@@ -30,8 +30,6 @@ BLURS = [(re.compile(pattern), replacement) for pattern, replacement in [
     (r"(\d{4})-\d\d-\d\d[T ][\d:.]+Z?", lambda date: "DATE" if abs(int(date[1]) - time.gmtime()[0]) < 3 else date[0]),
     (r"\b\d{13}\b", lambda ms: "DATE" if abs(int(ms[0]) - 1000 * time.time()) < DECADES_MS / 10 else ms[0]),
     (r'"signed_at": ?\d+', "signed_at"),
-    (r'(?m)^.*"transport_keys": {\n(.*"node\d": "\w{1,64}",?\n)*.*},?$',  # any update of a context adds them
-     lambda keys: keys[0] if MARK in keys[0] else ""),
     (r'latency(=|_ms": ?)[\d.e]+(ms)?', "latency"),
     (rf"{COUNTED}[1-9]\d{{0,4}}\b", r"\1\2N"),
     (r'(?<![^"\n])[1-9]\d{0,4}(\.\d+)+(?![^"\n])', "EVENT"),
@@ -39,10 +37,11 @@ BLURS = [(re.compile(pattern), replacement) for pattern, replacement in [
     (r"head: ([1-9]\d{0,4}\n)head: \S{43}=", "head: SIZE ROOT"),
     (r"\b(\d{1,3}(ms|[dhms]))+\b", "TIME"),
     (r" and \d+ more\)", ")"),
-    (r'signed by +(node\d,? ?)+(: stake \d+)?|"signers": ?\[.*?\]', "SIGNERS"),
+    (r'signed by +(node\d,? ?)+(: stake \d+)?|"signers\\?": ?\[.*?\]', "SIGNERS"),
     ("(?m)" + ESTIMATES, ""),
     (r" +", " "),
 ]]
+INVENTED = re.compile(rf"{MARK}|forged|: \d{{6,}}")
 RANDOM = re.compile(r"AGE-SECRET-KEY[\w-]+|[A-Za-z0-9+/]{200,}=*|\b[0-9a-f]{16,}\b")
 
 
@@ -94,7 +93,8 @@ def describe_file(stage: Stage, path: Path) -> str:
 def describe_files(stage: Stage, before: dict[Path, int]) -> list[str]:
     """Those that are new or have changed."""
     return [f"{path}: {line}" for path, changed in list_files().items() if before.get(path) != changed and path.exists()
-            for line in describe_file(stage, path).splitlines()]
+            for line in describe_file(stage, path).splitlines()
+            if not path.match(CONTEXT_CACHE) or INVENTED.search(line)]
 
 
 def list_files() -> dict[Path, int]:

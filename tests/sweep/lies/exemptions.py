@@ -36,6 +36,9 @@ SKIPPED_ROUTES = {
     "link new": {"/v1/settings", "/v1/prefixes/{key}", "/v1/state"},
 }
 
+# A liar can make a client update its context earlier than it would. So only invented values count in these files.
+CONTEXT_CACHE = "contexts/.files/*"
+
 # The length of an epoch depends on the pace of rounds, which each node measures for itself.
 ESTIMATES = r", about DATE|^the next epoch begins after .*"
 

@@ -62,7 +62,7 @@ class Trial:
         with_output = not (self.hearing.lie and self.hearing.lie.is_own)
         wanted, got = ("\n".join(each.lines(with_output)).replace(',"', ', "').replace(', "', ',\n "').splitlines()
                        for each in (expected, self))
-        return [line[:240] for line in difflib.unified_diff(wanted, got, n=0) if line[0] != "@"][2:14]
+        return [line[:240] for line in difflib.unified_diff(wanted, got, n=0) if line[0] != "@"][2:40]
 
     def missed_routes(self) -> set[str]:
         """Those that no liar was asked, so that they would get no lie."""

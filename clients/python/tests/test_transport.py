@@ -134,7 +134,7 @@ class Credentials(NodeTest):
 
     def make_tls(self):
         """The contexts of a server named node.test, and of a client that trusts it."""
-        key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name.from_rfc4514_string("CN=node.test")
+        key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name.from_rfc4514_string(f"CN={os.urandom(8).hex()}")
         now, day = datetime.datetime.now(datetime.UTC), datetime.timedelta(1)
         names = [x509.DNSName("node.test"), x509.IPAddress(ip_address("127.0.0.1"))]
         certificate = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day).add_extension(
@@ -185,6 +185,7 @@ class Credentials(NodeTest):
         trusts_all = ssl.create_default_context(cadata=a + b + c + d)
         for get in BOTH:
             self.assertEqual(get((), context=context_with(a, b, c, d)), ["x"])
+            self.assertEqual(get((), context=context_with("", "", "", ""), tls=trusts_all), ["x"])
             self.assertRaisesRegex(NodeError, "certificate", get, (), context=context_with(b, a, d, c), tls=trusts_all)
             self.assertRaisesRegex(NodeError, "certificate", get, (), context=context_with(b + c + d, "", "", ""))
 

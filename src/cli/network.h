@@ -18,8 +18,8 @@ struct cr_urls {
 /* For commands that ask node by node: sets the favourite to one that is ready, if there is one: a
  * node that is cut off or catches up has an old state. Only the first call asks. */
 void cr_network_prefer_ready(struct cr_urls *urls);
-/* The other nodes confirm the height of a status only roughly. This replaces it by one on which they
- * agree. Prints a failure and returns the exit code. */
+/* The other nodes confirm the height of a status only roughly. This replaces it by one on which
+ * they agree. Prints a failure and returns the exit code. */
 CR_MUST_CHECK int cr_network_confirm_height(struct cr_client *client,
                                             struct cr_client_chain *chain);
 /* cr_read_chain with such a height, and with a `first_commit` that no single node has chosen. */

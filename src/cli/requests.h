@@ -5,7 +5,8 @@
 
 #include "cli/nodes.h"
 
-/* cr_read, which shows progress. It waits only once for a single node that is silent. It prints no failure. */
+/* cr_read, which shows progress. It waits only once for a single node that is silent. It prints no
+ * failure. */
 CR_MUST_CHECK enum cr_found cr_cli_read(struct cr_urls *urls, const struct cr_question *question,
                                         struct cr_read *out);
 

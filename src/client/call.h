@@ -21,7 +21,8 @@ struct cr_client {
     char floor_chain[2 * CR_TX_CHAIN_BYTES + 1];
     struct cr_seal_pin *sealed; /* owned: the collections that the program has opened */
     size_t sealed_count;
-    /* Is told the warning of each read or outcome for which cr_call_wait has waited. May be NULL. */
+    /* Is told the warning of each read or outcome for which cr_call_wait has waited. May be
+     * NULL. */
     void (*on_warning)(const char *warning);
     char why[CR_WHY_BYTES];
 };

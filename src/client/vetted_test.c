@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a client checks beside the rule, with mock nodes. tests/e2e/one_liar.sh has real receipts. */
+/* What a client checks beside the rule, with mock nodes. tests/e2e/one_liar.sh has real
+ * receipts. */
 #include "client/testing/mock_nodes.h"
 
 #include "client/read.h"

@@ -21,7 +21,8 @@ static void begin_order(const struct cr_receipt_order *first, const char *ending
     the.order.trust = first->trust;
 }
 
-/* The newest version that is not a GIVE. If the nodes agree on none, a single archive may have it. */
+/* The newest version that is not a GIVE. If the nodes agree on none, a single archive may have
+ * it. */
 static bool find_put(struct cr_urls *urls, const struct cr_receipt_order *order, struct cr_hash *id)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";

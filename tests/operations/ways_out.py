@@ -12,7 +12,7 @@ from node import URL, creto, expect, expect_shown, javascript, request, run, way
 WAYS = []
 
 
-@way(WAYS, "src/cli/query/transaction.c", "src/cli/query/operations.c")
+@way(WAYS, "src/cli/query/transaction.c", "src/cli/query/operations.c", "src/client/contents.c")
 def tx_show(tx):
     expect_shown(creto("tx", "show", tx.id, codes=[0 if tx.is_final else 1]), tx.op)
 

@@ -162,7 +162,8 @@ void cr_attempt_complete(struct cr_attempt *attempt)
         return;
     }
     const uint64_t epoch = number_in(&attempt->reply, "Creto-Epoch");
-    const char *refusal = node->pool->on_epoch ? node->pool->on_epoch(node, epoch) : NULL;
+    const char *refusal =
+        node->pool->on_epoch ? node->pool->on_epoch(node, epoch, &attempt->reply) : NULL;
     if (refusal) {
         cr_attempt_fail(attempt, CR_ERR_IO, refusal);
         return;

@@ -387,6 +387,10 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
 static enum cr_worth take_refusal(struct following *f, const struct cr_pool_reply *reply,
                                   const json_t *problem, enum cr_worth worth)
 {
+    if (reply->is_of_later_era) {
+        cr_authors_add(&f->recovered, reply->node);
+        return CR_WORTH_RECOVERED;
+    }
     if (worth < CR_WORTH_DENIED || reply->status == 429 || reply->status >= 500) return worth;
     if (strcmp(cr_client_result(problem), "recovered") != 0 || !f->page.after.has_era) {
         cr_authors_add(&f->refusing, reply->node);
@@ -417,7 +421,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     struct cr_pool_reply *reply = &attempt->attempt.reply;
     const uint32_t node = reply->node;
     json_t *json = NULL;
-    if (reply->status != 0) f->sources[node].seat = reply->seat;
+    if (reply->status != 0 || reply->is_of_later_era) f->sources[node].seat = reply->seat;
     enum cr_worth worth = cr_call_weigh(call, reply, true, &json);
     const bool is_page = worth == CR_WORTH_USEFUL && reply->status == 200;
     worth = is_page ? take_page(f, reply, json) : take_refusal(f, reply, json, worth);

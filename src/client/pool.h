@@ -49,6 +49,7 @@ struct cr_pool_reply {
     int status;    /* 0 with an error */
     bool was_cut;  /* the node may have got the request without answering it */
     bool is_unfit; /* we refuse its chain, key or version of TLS, so no credentials can help */
+    bool is_of_later_era;    /* than the context, so it was discarded */
     uint32_t node, seat;     /* its seat is proven by its key or named by the user, or CR_NO_SEAT */
     struct cr_height height; /* by its headers */
     struct cr_http_head head;
@@ -140,8 +141,9 @@ struct cr_pool {
     enum { CR_CONTEXT_NONE, CR_CONTEXT_WIDE, CR_CONTEXT_NARROW } context;
     /* The next members serve context/tracker.h, and are zero without a context. */
     struct cr_tracker *tracker;
+    bool takes_later_eras; /* its owner has recoveries proven in another way */
     /* Gets the epoch of each answer, or 0. Returns NULL, or why the answer does not count. */
-    const char *(*on_epoch)(struct cr_pool_node *node, uint64_t epoch);
+    const char *(*on_epoch)(struct cr_pool_node *node, uint64_t epoch, struct cr_pool_reply *reply);
     /* Is told when the context needs a person. May be NULL. */
     void (*on_outdated)(const char *text);
     bool is_holding;              /* the stakes may be old, so calls judge no answer yet */

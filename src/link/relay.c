@@ -164,6 +164,7 @@ struct cr_relay *cr_relay_open(const struct cr_relay_config *config)
     if (relay == NULL) return NULL;
     relay->link = config->link;
     relay->source = config->source;
+    relay->source->pool.takes_later_eras = true; /* it must see a recovery to freeze the link */
     relay->key = config->key;
     relay->account = config->account;
     relay->scratch = config->scratch;

@@ -191,7 +191,7 @@ check 'the forged record is gone' eval 'wait_until 30 shows .state \"open\" && e
 
 # ---- the source recovers ----
 kill_relayer
-relay --key relayer.key
+from=port/network.json relay --key relayer.key # a context, which does not know the new era
 at() { works env -u CRETO_API "$creto" "${@:2}" --home "port/node$1"; }
 there localnet down
 recover() { at 0 recover new manifest.json && for n in 0 1 2 3; do at $n recover sign manifest.json || return; done; }

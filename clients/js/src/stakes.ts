@@ -93,7 +93,7 @@ export class Stakes {
     if (!epoch || error?.result === "recovered") return;
     if (eraOf(epoch) < this.#era) throw new Error("it has not applied the last recovery");
     if (eraOf(epoch) > this.#era) {
-      const remedy = "run 'creto context update --trusted NUMBER:ORIGIN'";
+      const remedy = "run 'creto context update --trusted NUMBER:ORIGIN', and restart";
       throw new NodeError(`${node.url} reports a recovery; if so, ${remedy}`, 409, "recovered");
     }
     const { ms = 500, until = 0 } = this.#pauses.get(node) ?? {};

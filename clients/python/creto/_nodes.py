@@ -185,8 +185,10 @@ class Nodes:
             response = yield from self._fetch(peer, request)
             self.note_chain(peer, response.headers.get("creto-chain") or peer.chain)
             peer.epoch, commit = response.number("creto-epoch"), response.number("creto-commit")
-            demand(not peer.epoch or self.era in (None, era_of(peer.epoch)), "it is of another era than the context; "
-                   "after a recovery, run 'creto context update --trusted NUMBER:ORIGIN'")
+            if self.era is not None and era_of(peer.epoch) > self.era:
+                raise NodeError(f"{peer.url} reports a recovery; if so, run 'creto context update --trusted "
+                                "NUMBER:ORIGIN', and restart", result="recovered")
+            demand(not peer.epoch or self.era in (None, era_of(peer.epoch)), "it has not applied the last recovery")
             if is_success := response.status == 200 or response.status == 202 and request.body:
                 check_shape(request.path, response.body)
             content: T | NodeError = read(response.body) if is_success else problem_of(peer.url, response)

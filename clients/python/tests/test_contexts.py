@@ -80,6 +80,12 @@ class Contexts(NodeTest):
         self.assertRaises(OutcomeOpen, self.open(member(results(item(tx))), down, down).submit, tx)
         self.assertRaisesRegex(NodeError, "--trusted", self.open(*[member(record("x"), 10 ** 9 + 1)] * 4).get, "a")
 
+    def test_a_recovery_ends_a_follower(self) -> None:
+        client = self.open(*[member(record("x"), 10 ** 9 + 1)] * 4)
+        with self.assertRaisesRegex(NodeError, "--trusted") as caught:
+            next(client.events(after="1.0.0"))
+        self.assertEqual(caught.exception.result, "recovered")
+
     def test_invented_changes_cost_few_requests(self) -> None:
         self.open(member(record("x"), 5000, range(2, 5000)), *[member(record("x"))] * 3)
         self.assertEqual(self.enterContext(Client(context="trade")).get("a")["value"], "x")

@@ -156,6 +156,8 @@ static void warn(const char *warning)
 static int explain_recovery(const struct cr_call *call)
 {
     char kept[48] = "the last commit that was kept";
+    if (call->reply.is_of_later_era)
+        return cr_cli_fail(CR_EXIT_CONFLICT, "%s", cr_call_error(call));
     json_t *problem = cr_call_parse(&call->reply);
     if (json_object_get(problem, "kept_commit") != NULL)
         (void)snprintf(kept, sizeof kept, "the last kept commit, %" PRIu64 ",",
@@ -283,6 +285,7 @@ static int find_newest(uint64_t *out)
     struct cr_call *call = cr_follow_start(the.query.urls.client, &order);
     if (call == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const enum cr_err err = cr_call_wait(call);
+    if (call->reply.is_of_later_era) call->err = CR_ERR_UNAVAILABLE; /* as for any read */
     const int code = err == CR_OK ? CR_EXIT_OK : cr_cli_call_failure(call);
     cr_network_warn(cr_call_warning(call));
     *out = cr_follow_page_of(call).after.place.commit;

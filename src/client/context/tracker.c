@@ -264,16 +264,18 @@ static void on_tick(void *context)
     cr_timer_set(loop, &t->tick, loop->now_us + (t->begun_us > 0 ? BUSY_TICK_US : SECOND_US));
 }
 
-static const char *on_epoch(struct cr_pool_node *node, uint64_t epoch)
+static const char *on_epoch(struct cr_pool_node *node, uint64_t epoch, struct cr_pool_reply *reply)
 {
     struct cr_tracker *t = node->pool->tracker;
     const uint64_t now_us = t->pool->loop.now_us;
     const uint64_t era = cr_era_start(epoch), known = cr_era_start(proven_epoch(t));
-    if (epoch > 0 && era != known && t->pool->context != CR_CONTEXT_NONE) {
+    const bool is_foreign = era > known ? !t->pool->takes_later_eras : epoch > 0 && era < known;
+    if (is_foreign && t->pool->context != CR_CONTEXT_NONE) {
+        reply->is_of_later_era = era > known;
         (void)snprintf(t->refusal, sizeof t->refusal,
-                       "it reports a recovery; ask the members for its origin, and run 'creto "
-                       "context update --trusted %" PRIu64 ":ORIGIN'",
-                       era);
+                       "it reports a recovery; run 'creto context update --trusted %" PRIu64
+                       ":ORIGIN' with the members' origin%s",
+                       era, t->pool->options.keeps_warm ? ", and restart" : "");
         return era > known ? t->refusal : "it has missed a recovery";
     }
     if (t->heard_us == 0 || now_us > t->heard_us + ABSENT_US) t->holds_until_us = now_us + START_US;

@@ -28,6 +28,10 @@ class Options(NamedTuple):
     timeout: float  # seconds without progress; only with `once`
 
 
+def is_of_outdated_context(error: NodeError) -> bool:
+    return (error.result, error.status) == ("recovered", 0)
+
+
 class Mirror:
     """`make_client` takes the genesis id, or "" if it is not known yet."""
 
@@ -60,6 +64,8 @@ class Mirror:
         except Unavailable as error:
             self._wait_for(str(error))
         except NodeError as error:
+            if is_of_outdated_context(error):
+                raise Failure(str(error), CONFLICT) from None
             if not error.is_transient:
                 raise self._explain(error) from None
             self._wait_for(str(error))
@@ -95,7 +101,7 @@ class Mirror:
             try:
                 return self._follow(client, era)
             except NodeError as error:
-                if error.result != "recovered":
+                if error.result != "recovered" or is_of_outdated_context(error):
                     raise
                 last = self._position.commit
                 self._roll_back(client, error.kept_commit)

@@ -190,7 +190,10 @@ static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
     CR_FOR_EACH_VOICE (i, &ruling->voices)
         if (a->witnesses[i]->reply.height.commit == 0) height = (struct cr_height){0};
     adopt(a, ruling->chosen);
-    if (!client->pool.options.keeps_warm && !cr_authors_has(&ruling->voices, client->favourite))
+    /* An archive keeps its turn. */
+    const struct cr_authors right =
+        cr_authors_or(cr_rule_fuller(&a->poll, ruling->chosen), &ruling->voices);
+    if (!client->pool.options.keeps_warm && !cr_authors_has(&right, client->favourite))
         client->favourite = cr_authors_next(&ruling->voices, 0);
     if (!a->is_compared) return;
     const struct cr_authors inexact =
@@ -203,7 +206,7 @@ static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
     cr_call_remember(&a->call, ruling->chosen, height);
     cr_call_overrule(&a->call, &ruling->overruled);
     for (uint32_t i = 0; i < a->poll.count && a->poll.round > 2; i++) {
-        if (a->poll.voices[i].word != CR_WORD_NONE && !cr_authors_has(&ruling->voices, i))
+        if (a->poll.voices[i].word != CR_WORD_NONE && !cr_authors_has(&right, i))
             cr_pool_demote(client->pool.nodes[i], false);
     }
 }
@@ -229,11 +232,31 @@ static uint32_t most_telling_doubt(const struct asking *a, uint32_t chosen)
     return chosen;
 }
 
+static size_t count_history(const struct asking *a, uint32_t node)
+{
+    return json_array_size(json_object_get(a->witnesses[node]->json, a->question.history));
+}
+
+/* A list that the agreeing nodes have pruned is like any other answer that only one archive has. */
+static struct cr_ruling prefer_archive(const struct asking *a, struct cr_ruling ruling)
+{
+    if (ruling.step != CR_RULE_ACCEPT || !a->question.history ||
+        a->poll.rigour != CR_RIGOUR_LENIENT ||
+        cr_client_number(a->witnesses[ruling.chosen]->json, "first_commit") <= 1)
+        return ruling;
+    const struct cr_authors fuller = cr_rule_fuller(&a->poll, ruling.chosen);
+    CR_FOR_EACH_VOICE (i, &fuller) {
+        if (count_history(a, i) > count_history(a, ruling.chosen))
+            ruling = (struct cr_ruling){.step = CR_RULE_UNCONFIRMED, .chosen = i};
+    }
+    return ruling;
+}
+
 static void conclude(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
     update_voices(a);
-    const struct cr_ruling ruling = cr_rule_end(&a->poll);
+    const struct cr_ruling ruling = prefer_archive(a, cr_rule_end(&a->poll));
     const struct witness *w = a->witnesses[ruling.chosen];
     if (ruling.step == CR_RULE_ACCEPT) {
         /* The absence at a stale node says less than the false receipt of another. */
@@ -336,7 +359,9 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
     if (likeness < CR_PART) return json_is_string(w->json) ? CR_APART : likeness;
     if (w->reply.status != other->reply.status) return CR_CONTRARY;
     const bool is_together = ours.commit == theirs.commit && ours.era == theirs.era;
-    return a->question.is_dated && !is_together ? CR_APART : likeness;
+    if (!a->question.is_dated || is_together) return likeness;
+    /* A node of version 0.4.0 names no commit. Then the result has none. */
+    return ours.commit == 0 || theirs.commit == 0 ? CR_PART : CR_APART;
 }
 
 static void free_witness(struct witness *w)

@@ -256,6 +256,37 @@ static void no_liar_chooses_what_is_signed(void **state)
     }
 }
 
+#define VERSION(n) "{\"version\":" n ",\"deleted\":true}"
+
+static void one_archive_extends_a_pruned_history(void **state)
+{
+    const char *whole = "{\"key\":\"k\",\"versions\":[" VERSION("7") "," VERSION("1") "]}";
+    const char *cut = "{\"key\":\"k\",\"versions\":[" VERSION("7") "],\"first_commit\":5}";
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    for (uint8_t seat = 0; seat < 3; seat++)
+        add(seat, seat == 0 ? whole : cut);
+    expect_body(get("/v1/history/k"), cut, false);
+    struct cr_call *call = cr_ask(client, CR_GET("/v1/history/k", .history = "versions"));
+    UNTIL(call->is_done) continue;
+    expect_body(call, whole, true);
+    stop();
+}
+
+static void a_node_that_names_no_commit_confirms_an_answer_without_it(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_HTTP3);
+    pool->options.agree = true;
+    add(0, RECORD("k", "v"))->commit = 9;
+    add(1, RECORD("k", "v"));
+    struct cr_call *call = cr_ask(client, CR_GET("/v1/state/k", .is_dated = true));
+    UNTIL(call->is_done) continue;
+    expect_body(call, RECORD("k", "v"), false);
+    assert_int_equal(call->reply.height.commit, 0);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +304,8 @@ int main(void)
         cmocka_unit_test(a_stale_node_may_have_missed_a_recovery),
         cmocka_unit_test(with_agree_a_liar_invents_no_outcome),
         cmocka_unit_test(no_liar_chooses_what_is_signed),
+        cmocka_unit_test(one_archive_extends_a_pruned_history),
+        cmocka_unit_test(a_node_that_names_no_commit_confirms_an_answer_without_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

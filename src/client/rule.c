@@ -217,12 +217,31 @@ static bool has_more_rounds(const struct tally *t)
     return false;
 }
 
+struct cr_authors cr_rule_fuller(const struct cr_poll *poll, uint32_t voice)
+{
+    struct cr_authors fuller = {0};
+    CR_FOR_EACH_VOICE (i, &poll->voices[voice].including) {
+        const struct cr_voice *v = &poll->voices[i];
+        if (v->word == CR_WORD_ANSWER && !cr_authors_has(&v->including, voice))
+            cr_authors_add(&fuller, i);
+    }
+    return fuller;
+}
+
+/* Nodes that have pruned something must not outrun those that have it. */
+static bool awaits_fuller(const struct tally *t, uint32_t chosen)
+{
+    return t->poll->round >= ROUND_OF_ALL && has_any(t->in[CR_VOICE_ASKED]) &&
+           has_any(cr_rule_fuller(t->poll, chosen));
+}
+
 struct cr_ruling cr_rule_next(const struct cr_poll *poll)
 {
     const struct tally t = tally_of(poll);
     const struct cr_ruling wait = {.step = CR_RULE_WAIT};
     struct cr_ruling ruling;
-    if (find_confirmed(&t, t.answers, true, &ruling)) return ruling;
+    if (find_confirmed(&t, t.answers, true, &ruling))
+        return awaits_fuller(&t, ruling.chosen) ? wait : ruling;
 
     struct cr_authors spare = t.in[CR_VOICE_UNASKED];
     if (poll->rigour != CR_RIGOUR_STRICT && has_any(t.answers))

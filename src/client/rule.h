@@ -69,6 +69,8 @@ struct cr_ruling {
 struct cr_ruling cr_rule_next(const struct cr_poll *poll);
 /* One of the ends, for a call that will hear no more. */
 struct cr_ruling cr_rule_end(const struct cr_poll *poll);
+/* The answers that include the word of this voice, and say more. */
+struct cr_authors cr_rule_fuller(const struct cr_poll *poll, uint32_t voice);
 
 static inline bool cr_height_is_below(struct cr_height a, struct cr_height b)
 {

@@ -11,6 +11,7 @@ stakes() { creto context show "$1" --json 2>/dev/null | jq -c '[.nodes[].stake]'
 idle_ms=100
 must 'five nodes come up' up 5 --epoch-rounds 16
 must 'with a record' works creto put a 1 --home .
+check 'one node proves it, with a warning' fails_with 0 'not confirmed' creto proof get a --agree --api "$(urls 0 8 9)"
 
 creto context add service network.json &>/dev/null
 creto gateway --listen 127.0.0.1:$((api_port + 9)) --transport http3 2>gateway.log &
@@ -61,6 +62,8 @@ recover() {
 }
 must 'the network recovers' recover
 check 'which a command asks about' fails_with 5 'context update --trusted 1000000000:ORIGIN' creto get a
+check 'also for an export' fails_with 5 'context update --trusted' creto export
+check 'a follower ends' fails_with 7 'context update --trusted' timeout 60 creto watch --after 1.0.0
 check 'a false origin is refused' fails_with 4 'another history' \
     creto context update --trusted "1000000000:$(printf %064d 1)"
 check 'the true one is entered' works creto context update \

@@ -245,7 +245,7 @@ export class Client {
    */
   read<T = Record<string, unknown>>(path: string): Promise<T> {
     if (!path.startsWith("/")) throw new TypeError("a path begins with /");
-    return askNodes(this.#nodes, questionOf<T>(path));
+    return askNodes(this.#nodes, { ...questionOf<T>(path), takesArchive: true });
   }
 
   /**

@@ -3,7 +3,7 @@
 import type { Likeness } from "./likeness.js";
 import type { Nodes, Peer } from "./nodes.js";
 import type { Reply } from "./reply.js";
-import { NOWHERE, type Ruling, ruleEnd, ruleNext, type Voice } from "./rule.js";
+import { fullerThan, NOWHERE, type Ruling, ruleEnd, ruleNext, type Voice } from "./rule.js";
 import { pause, Tasks } from "./tasks.js";
 
 const LATE_MS = 1000;
@@ -95,13 +95,17 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
       } else return next;
     }
   });
+  const accepted = ruling.step === "accept" && round.number > 2 && ruling.chosen;
+  const archives = accepted ? fullerThan(tally(nodes, survey, voices, round.number), accepted) : [];
   for (const voice of ruling.step === "accept" ? voices : []) {
-    const isOutvoted = round.number > 2 && voice.word && !ruling.voices.includes(voice);
+    const isRight = ruling.voices.includes(voice) || archives.includes(voice);
+    const isOutvoted = round.number > 2 && voice.word && !isRight;
     if (isOutvoted || voice.state === "late") voice.node.demote();
   }
   const replies = voices.flatMap(({ word, reply }) => (word ? [reply] : []));
   const failed = voices.map(({ failure, reply }) => failure ?? reply).filter(({ error }) => error);
   const [chosen, agreed] = [ruling.chosen?.reply, ruling.voices.map(({ reply }) => reply)];
   const errors = failed.flatMap(({ error }) => error ?? []);
-  return { ...ruling, chosen, agreed, replies, failed, errors };
+  const fuller = archives.map(({ reply }) => reply);
+  return { ...ruling, chosen, agreed, fuller, replies, failed, errors };
 }

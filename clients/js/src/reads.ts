@@ -13,6 +13,8 @@ export interface Question<T> extends Query<T> {
   /** Compares two successes in place of their JSON, unless it returns undefined. */
   compare?(a: T, b: T): Likeness | undefined;
   survey?: Partial<Survey<T>>;
+  /** One archive may extend a history that the agreeing nodes have pruned, with a warning. */
+  takesArchive?: boolean;
   onConfirmed?(value: T): unknown;
 }
 
@@ -72,10 +74,19 @@ function surveyOf<T>(nodes: Nodes, question: Question<T>): Survey<T> {
   return { ...survey, hear: (...words) => hear(question, ...words) };
 }
 
+function findArchive<T>({ chosen, fuller }: { chosen?: Reply<T>; fuller: Reply<T>[] }) {
+  const count = ({ json }: Reply) => (Array.isArray(json?.versions) ? json.versions.length : 0);
+  if (!chosen || Number(chosen.json?.first_commit ?? 0) <= 1) return undefined;
+  return fuller.sort((a, b) => count(b) - count(a)).find((reply) => count(reply) > count(chosen));
+}
+
 /** The answer that counts, perhaps after a warning. Otherwise it throws the failure that says most. */
 export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<T> {
   const survey = surveyOf(nodes, question);
-  const { step, chosen, agreed, replies, errors, height, overruled } = await poll(nodes, survey);
+  const polled = await poll(nodes, survey);
+  const archive = question.takesArchive && nodes.rigour === "lenient" && findArchive(polled);
+  if (archive) Object.assign(polled, { step: "unconfirmed", chosen: archive });
+  const { step, chosen, agreed, replies, errors, height, overruled } = polled;
   if (step !== "accept" && new Set(replies.flatMap(({ node }) => node.chain ?? [])).size > 1)
     throw new NodeError("the nodes name different chains; give genesisId", 421, "wrong-chain");
   if (step === "differ")

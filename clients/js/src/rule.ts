@@ -55,13 +55,16 @@ const isOld = ({ floor = NOWHERE }: Poll<Voice>, { height }: Voice) =>
 const areEnough = ({ needed }: Poll<Voice>, some: Voice[]) => weightOf(some) >= needed;
 const sameAs = <V>(poll: Poll<V>, a: V, among: V[]) =>
   among.filter((b) => poll.compare(a, b) === "same");
+const isWithin = <V>({ compare }: Poll<V>, a: V, b: V) => ["same", "part"].includes(compare(a, b));
+export const fullerThan = <V extends Voice>(poll: Poll<V>, a: V) =>
+  saying(poll, "answer").filter((b) => isWithin(poll, a, b) && !isWithin(poll, b, a));
 export const contraryTo = <V>({ compare }: Pick<Poll<V>, "compare">, a: V, among: V[]) =>
   among.filter((b) => compare(a, b) === "contrary" && compare(b, a) === "contrary");
 
 /** Of the voices that enough others confirm, the one that says most; then the lowest one. */
 function findConfirmed<V extends Voice>(poll: Poll<V>, all: V[], isExact = false) {
   const among = all.filter((v) => !isOld(poll, v));
-  const isIn = (a: V, b: V) => ["same", "part"].includes(poll.compare(a, b));
+  const isIn = (a: V, b: V) => isWithin(poll, a, b);
   const groupOf = (a: V) => (isExact ? sameAs(poll, a, among) : among.filter((b) => isIn(a, b)));
   const isBetter = (a: V, b: V) => isIn(b, a) && (!isIn(a, b) || isBelow(a.height, b.height));
   const confirmed = among.filter((v) => areEnough(poll, groupOf(v)));
@@ -143,14 +146,16 @@ function hasMoreRounds(poll: Poll<Voice>): boolean {
 
 export function ruleNext<V extends Voice>(poll: Poll<V>): Ruling<V> {
   const [answers, asked] = [saying(poll, "answer"), being(poll, "asked")];
+  const wait: Ruling<V> = { step: "wait", voices: [] };
   const found = findConfirmed(poll, answers, true);
-  if (found) return found;
+  // Nodes that have pruned something must not outrun those that have it.
+  const hearsAll = asked.length > 0 && poll.round >= ROUND_OF_ALL;
+  if (found) return hearsAll && fullerThan(poll, found.chosen).length > 0 ? wait : found;
   // A node that has hung is asked only when no other one is left.
   const avoids = asked.length > 0 || (poll.rigour !== "strict" && answers.length > 0);
   const spare = being(poll, "unasked").filter(({ isAvoided }) => !(avoids && isAvoided));
   const hopes = poll.voices.filter(({ word, state }) => word === "answer" || state === "asked");
   if (spare.length > 0 && !areEnough(poll, hopes)) return { step: "add", voices: spare };
-  const wait: Ruling<V> = { step: "wait", voices: [] };
   if (asked.length > 0) return wait;
   const hasLate = being(poll, "late").length > 0;
   // With this much weight, the honest ones among the voices suffice.

@@ -167,3 +167,13 @@ test("a large debit is exact", async (t) => {
   const { client } = await startClient(t, [() => ({ text: '{"amount":-10000000000000001}' })]);
   assert.deepEqual(await client.read("/v1/later"), { amount: -10_000_000_000_000_001n });
 });
+
+test("one archive extends a pruned history, with a warning", async (t) => {
+  const versions = [7, 1].map((version) => ({ version, deleted: true, transaction: GENESIS }));
+  const pruned = says({ key: "k", versions: [versions[0]], first_commit: 5 });
+  const { client, warnings } = await startClient(t, [says({ key: "k", versions }), pruned, pruned]);
+  const seen = [];
+  for (const _ of [1, 2]) for await (const { version } of client.history("k")) seen.push(version);
+  assert.deepEqual(seen, [7, 1, 7, 1]);
+  assert.match(warnings[0], /too few other nodes confirm/);
+});

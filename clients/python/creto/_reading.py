@@ -146,10 +146,11 @@ class Reading:
         if ruling.step == "accept":
             if not self.poll.is_fixed:
                 self.nodes.remember(ruling.voices, ruling.height[1])
+            right = [*ruling.voices, *self.poll.fuller_than(ruling.chosen)]  # an archive keeps its turn
             for peer, voice in zip(self.peers, self.poll.voices):
                 if voice in ruling.overruled:
                     peer.overrule()
-                elif voice.state == "late" or voice.says and self.poll.round > 2 and voice not in ruling.voices:
+                elif voice.state == "late" or voice.says and self.poll.round > 2 and voice not in right:
                     peer.demote()
         return ruling
 
@@ -188,6 +189,20 @@ class Reading:
         return reply.content
 
 
+class PageReading(Reading):
+    """Versions that the agreeing nodes have pruned are like any other answer that only one archive has."""
+
+    async def decide(self) -> Ruling:
+        ruling = await super().decide()
+        is_pruned = ruling.step == "accept" and number_of(json_of(ruling.chosen.says), "first_commit") > 1
+        if is_pruned and self.poll.rigour == "lenient":
+            longest = max([ruling.chosen, *self.poll.fuller_than(ruling.chosen)],
+                          key=lambda voice: len(json_of(voice.says).get("versions", ())))
+            if longest is not ruling.chosen:
+                return Ruling("unconfirmed", [longest], longest)
+        return ruling
+
+
 OnGap = Callable[[int, int], object]
 
 
@@ -224,7 +239,7 @@ class Pages:
         if self._gap:
             self._cross_gap()
             return []
-        reading = Reading(self._nodes, with_query(self._route, self._query), check=self._check)
+        reading = PageReading(self._nodes, with_query(self._route, self._query), check=self._check)
         try:
             page = await reading.run(self._absence or None)
         except NodeError as error:

@@ -60,6 +60,9 @@ class Poll:
     def against(self, voice: Voice, *marks: str) -> list[Voice]:
         return [v for v in self.having(*marks) if self.likeness[v, voice] == self.likeness[voice, v] == CONTRARY]
 
+    def fuller_than(self, voice: Voice) -> list[Voice]:
+        return [v for v in self.having("answer") if self.likeness[voice, v] >= PART > self.likeness[v, voice]]
+
     def _backing(self, voice: Voice, among: list[Voice], least: int = SAME) -> list[Voice]:
         return [other for other in among if self.likeness[voice, other] >= least]
 
@@ -138,7 +141,8 @@ class Poll:
     def next(self) -> Ruling:
         answers, asked, late = self.having("answer"), self.having("asked"), self.having("late")
         if self._are_enough(answers) and (found := self.find_confirmed(SAME, "answer")):
-            return found
+            # Nodes that have pruned something must not outrun those that have it.
+            return Ruling("wait") if asked and self.round >= ROUND_OF_ALL and self.fuller_than(found.chosen) else found
         spares_avoided = asked or answers and self.rigour != "strict"
         spare = [v for v in self.having("unasked") if not (v.is_avoided and spares_avoided)]
         if spare and not self._are_enough({*answers, *asked}):

@@ -28,6 +28,16 @@ class Reads(NodeTest):
             self.assertEqual(self.client(lambda request: (404, page, {}), record("new")).get("a")["value"], "new")
         self.assertIsNone(self.client(problem(404, "no-such-key"), record("new")).get("a"))
 
+    def test_one_archive_extends_a_pruned_history(self):
+        def node(*versions, **more):
+            items = [{"version": version, "deleted": True, "transaction": GENESIS} for version in versions]
+            return lambda request: (200, {"key": "a", "versions": items, **more}, {})
+
+        with patch("creto._reading.Reading.patience", lambda self: 60), self.assertWarns(NodeWarning):
+            client = self.client(node(7, 1), node(7, first_commit=5), node(7, first_commit=5))
+            for _ in range(2):
+                self.assertEqual([each["version"] for each in client.history("a")], [7, 1])
+
     def test_a_history_passes_a_gap_only_on_request(self):
         gap = {"first_commit": 5, "last_commit": 6, "cursor": "5"}
         pruned = {"type": "urn:creto:problem:pruned", "status": 410, "gap": gap}

@@ -191,7 +191,7 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
         CR_OPT_HEX(&query.hex),
         CR_OPT_CONTRACT(&query)};
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/proofs/";
-    json_t *json = NULL;
+    struct cr_read read;
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     if (!cr_cli_read_key(&query, &claim.key)) return CR_EXIT_USAGE;
@@ -200,13 +200,15 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
     order.owner = query.contract != NULL ? query.contract_id : NULL;
     if (order.path || order.is_dated) return get_receipt(&query, &order);
     cr_record_key_add(&claim.key, path, sizeof path);
-    code = cr_cli_get_json(&query.urls, path, &json);
-    if (code != CR_EXIT_OK) return code;
+    if (cr_cli_read(&query.urls, CR_GET(path), &read) != CR_FOUND)
+        return cr_cli_read_failure(&read);
+    const bool is_confirmed = !read.is_unconfirmed;
+    json_t *json = cr_read_take(&read);
     /* The proof must be for the key that was asked for, whichever the node names. */
     json_object_set_new(json, "key", cr_record_json(claim.key.bytes, claim.key.count));
     code = check_claim(json, "the node's answer", &claim);
     if (code == CR_EXIT_OK) code = check_owner(&query, &claim);
-    if (code == CR_EXIT_OK) code = name_chain(&query.urls, json);
+    if (code == CR_EXIT_OK && is_confirmed) code = name_chain(&query.urls, json);
     if (code == CR_EXIT_OK && out)
         code = cr_cli_save_proof(out, json, "proof verify", "--effects DIGEST");
     if (code == CR_EXIT_OK && query.json)

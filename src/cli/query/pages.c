@@ -66,6 +66,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
                        cr_item_visit *visit, void *context)
 {
     struct cr_pages pages = {.client = query->urls.client, .question = *CR_GET(path), .list = list};
+    pages.question.history = list;
     int code = CR_EXIT_OK;
     uint64_t crossed = UINT64_MAX;
     bool is_newest_known = true;

@@ -69,3 +69,4 @@ check 'a false origin is refused' fails_with 4 'another history' \
 check 'the true one is entered' works creto context update \
     --trusted "1000000000:$(get 0 /v1/epochs/1000000000 | jq -r .origin)"
 check 'and all goes on' eval 'works creto put b 2 --receipt b.proof && works creto-verify b.proof'
+check 'a skipped epoch is explained' fails_with 3 'before the recovery' creto epoch service 999999999

@@ -127,6 +127,11 @@ static enum cr_served serve(struct cr_request *request, const struct view *view)
                       since == 0 ? "this chain pays no rewards; the setting economy starts them"
                                  : "the economy began after that epoch");
     }
+    if (epoch < cr_era_start(head.epoch.number)) {
+        return refuse(request, "no-such-epoch",
+                      "that epoch has left no record before the recovery; name an earlier one, "
+                      "or one that has ended since");
+    }
     return refuse(request, "no-such-epoch",
                   epoch > 0 && epoch < head.epoch.number
                       ? "that epoch had protocol 1, which keeps no such record"

@@ -371,7 +371,7 @@ static void broadcast(void *context, uint32_t body)
             (void)!cr_net_send(node->net, peer, CR_NET_FETCH, block);
     }
     block->is_on_its_way &= is_sent;
-    cr_executor_await(node->executor, block);
+    if (block->is_on_its_way) cr_executor_await(node->executor, block);
     cr_net_block_give(block);
 }
 

@@ -173,7 +173,8 @@ send() { # send GATEWAY KEY OPERATIONS: prints the status and the label
     through "$1" /v1/operations -H "Idempotency-Key: $2" --json "$3" -o answer \
         -w '%{http_code} %header{creto-problem}' | xargs
 }
-through 9 "/v1/events?event=added&limit=1&after=$(commit_of 0).9999" -H 'Prefer: wait=50' >event &
+before=$(get 0 '/v1/events?limit=1' | jq -r .next)
+through 9 "/v1/events?event=added&limit=1&after=$before" -H 'Prefer: wait=50' >event &
 follower=$!
 check 'a gateway calls, and finds the fuel' \
     equal "$(send 8 1 "$(calling counter.json add)") $(jq -r '.trace[0].output' answer)" '200 7'

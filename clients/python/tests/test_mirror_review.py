@@ -63,7 +63,7 @@ class Unconfirmed(NodeTest):
 
     def test_an_honest_word_is_confirmed_later(self) -> None:
         self.assertEqual(self.mirror([ledger("X"), ledger("a"), ledger("a")]), ("a", []))
-        self.assertEqual(self.mirror([ledger("abc"), down, down], "--agree=2", code=1), ("a", []))
+        self.assertEqual(self.mirror([ledger("abc"), down, down], "--agree=2"), ("abc", [2, 3]))
         for _ in range(2):
             self.assertEqual(self.mirror([ledger("abc"), down, down]), ("abc", [2, 3]))
         self.assertEqual(self.mirror([ledger("abcd")] * 3), ("abcd", []))

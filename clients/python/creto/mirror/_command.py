@@ -108,16 +108,12 @@ def open_database(name: str) -> Database:
 
 
 def open_client(given: argparse.Namespace, context: Context | None, genesis_id: str) -> Client:
-    """With --agree a mirror waits, where another client would go on with a warning."""
     urls = [] if context else [url.strip() for url in given.api.split(",")]
     tls = None if context else make_tls(given.ca_file, given.cert_file)
     client = Client(urls, genesis_id=genesis_id, agree=given.agree, tls=tls, token_file=given.token_file or None,
                     context=context)
-    nodes = client._core.nodes
-    if nodes.is_narrow:
+    if client._core.nodes.is_narrow:
         raise Failure("the context has too few URLs to confirm events; to believe one node, name it with --api", USAGE)
-    if given.agree > 1:
-        nodes.rigour = "strict"
     return client
 
 

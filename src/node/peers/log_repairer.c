@@ -41,8 +41,8 @@ static void report(struct cr_log_repairer *r)
     if (r->err != CR_OK) {
         cr_report(CR_LOG_LEVEL_ERROR, "store", "log-not-repaired", "text=%s",
                   cr_report_quote(job->failure.text, quoted, sizeof quoted));
-    } else if (job->lost > 0 && job->lost != r->told_lost && job->repaired == 0) {
-        /* Otherwise the records that were repaired may help the next attempt. */
+    } else if (job->lost > 0 && job->lost != r->told_lost && job->repaired + job->postponed == 0) {
+        /* Otherwise the records that were repaired or will be may help the next attempt. */
         cr_report(CR_LOG_LEVEL_ERROR, "store", "log-not-repaired",
                   "records=%" PRIu64 " text=\"no peer has supplied these damaged records; a backup "
                   "of this node may have them (docs/guides/damage.md)\"",

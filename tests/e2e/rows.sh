@@ -10,6 +10,12 @@ send() { at "${@:2}" --key "$1.key" --pending pending; }
 other=$("$creto" key new other.key --json | jq -r .account)
 works send other account register
 
+jq -n '[range(200) | {op: "put", key: "row/\(.)", value: ""}]' >many.json
+row=$(send client tx submit many.json --json | jq -r '.id + "01" | gsub("(?<byte>..)"; "\\x\(.byte)")')
+for _ in {1..4096}; do printf %b "$row"; done >ids
+check 'a reader gets only so many results' equal "$(curl -s --data-binary @ids "$(url 0)/v1/transactions/outcomes" |
+    jq -c '[.results[0, -1].state]')" '["final","unknown"]'
+
 bills() { jq -n --arg to "$other" "{mode: \"independent\", operations: [{op: \"transfer\", \$to, amount: ($1)}]}"; }
 bills '4000000000, 5000000000' >none.json && bills '1, 5000000000' >half.json
 check 'payments that all fail' fails_with 1 'none of its operations' send client tx submit none.json

@@ -180,6 +180,9 @@ static enum cr_served answer_results(struct cr_request *request)
     if (!request->single) (void)fputs("{\"results\":[", out);
     for (uint32_t i = 0; i < request->waiter.entries_count; i++) {
         const struct cr_submitted *submitted = &request->submitted[i];
+        /* A reader pays 33 bytes for the results of a thousand operations. */
+        if (request->waiter.is_reader && ftell(out) > 2L * CR_BODY_BYTES_MAX)
+            submitted->wait->done = false;
         (void)fputs(i == 0 ? "{" : ",{", out);
         describe(request, submitted, out);
         if (i == 0 && submitted->answer == CR_SUBMIT_UNAVAILABLE)

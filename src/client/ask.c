@@ -118,11 +118,12 @@ static void update_voices(struct asking *a)
     }
 }
 
-/* A long answer may take its time, unless another node has shown that it need not. */
+/* A long answer may take its time if those of enough nodes do, and none has shown that it need
+ * not. */
 static bool is_late(const struct asking *a, const struct cr_attempt *attempt)
 {
     const uint64_t now_us = a->call.client->pool.loop.now_us;
-    if (cr_attempt_is_arriving(attempt))
+    if (cr_attempt_is_arriving(attempt) && (a->is_compared || cr_call_has_slow_link(&a->call)))
         return a->answered_us > 0 &&
                now_us >= cr_max(a->answered_us, attempt->begun_us) + a->call.slow_us;
     return attempt->node->is_suspected || now_us >= attempt->begun_us + a->call.slow_us;
@@ -221,13 +222,30 @@ static void fail(struct asking *a, enum cr_err err, const char *text)
     a->call.err = err;
 }
 
+/* Honest doubts differ in their details, so only their kinds are weighed. */
+static uint64_t weigh_doubts_like(const struct asking *a, const struct witness *w)
+{
+    uint64_t weight = 0;
+    for (uint32_t i = 0; i < a->poll.count; i++) {
+        const struct witness *other = a->witnesses[i];
+        if (a->poll.voices[i].word == CR_WORD_DOUBT && other->reply.status == w->reply.status &&
+            strcmp(cr_client_result(other->json), cr_client_result(w->json)) == 0)
+            weight += a->poll.voices[i].weight;
+    }
+    return weight;
+}
+
 /* Only the node that has received a transaction knows that it waits. */
 static uint32_t most_telling_doubt(const struct asking *a, uint32_t chosen)
 {
+    const bool is_of_tx =
+        a->subject.route && strcmp(a->subject.route->start, "/v1/transactions/") == 0;
     for (uint32_t i = 0; i < a->poll.count; i++) {
-        if (a->poll.voices[i].word == CR_WORD_DOUBT &&
-            strcmp(cr_client_text(a->witnesses[i]->json, "state"), "received") == 0)
-            return i;
+        const struct witness *w = a->witnesses[i];
+        if (a->poll.voices[i].word != CR_WORD_DOUBT) continue;
+        if (is_of_tx && strcmp(cr_client_text(w->json, "state"), "received") == 0) return i;
+        if (a->is_compared && weigh_doubts_like(a, w) > weigh_doubts_like(a, a->witnesses[chosen]))
+            chosen = i;
     }
     return chosen;
 }
@@ -290,6 +308,16 @@ static bool note_chain(struct cr_pool_node *node, const json_t *status)
     return strcmp(node->chain, hex) == 0 && !cr_pool_is_of_another_chain(node);
 }
 
+/* Its transaction or receipt is not there yet. One node's doubt can be the result of a call, so a
+ * success that says more is an answer, and needs confirmation. */
+static bool is_pending(const struct asking *a, const struct cr_pool_reply *reply,
+                       const json_t *json)
+{
+    if (!cr_subject_is_comparable(&a->subject)) return reply->status == 202;
+    return cr_subject_is(&a->subject, "/v1/transactions/", "") && reply->status < 300 &&
+           strcmp(cr_client_text(json, "state"), "received") == 0 && !cr_client_result(json)[0];
+}
+
 static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *reply, json_t **json)
 {
     char why[CR_JSON_WHY_BYTES];
@@ -298,6 +326,11 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
     /* The caller of a pinned question judges what the answer says. */
     const bool is_checked = cr_subject_is_checked(&a->subject) && !a->question.is_pinned;
     const enum cr_worth worth = cr_call_weigh(&a->call, reply, shape || is_checked, json);
+    if (worth == CR_WORTH_MAY_BE_BETTER &&
+        cr_delivery_judge(reply->status, *json) >= CR_DELIVERY_FINAL) {
+        cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, "it names an outcome that it doubts");
+        return CR_WORTH_FALSE;
+    }
     if (worth != CR_WORTH_USEFUL) return worth;
     if (reply->status < 300 && shape && !cr_shape_check(shape, *json, why)) {
         cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, why);
@@ -316,10 +349,7 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
         cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, "it serves another chain");
         return CR_WORTH_FALSE;
     }
-    /* Its own transaction or receipt is not there yet. */
-    const bool is_open =
-        reply->status == 200 && strcmp(cr_client_text(*json, "outcome"), "unknown") == 0;
-    return is_checked && (reply->status == 202 || is_open) ? CR_WORTH_MAY_BE_BETTER : worth;
+    return is_checked && is_pending(a, reply, *json) ? CR_WORTH_MAY_BE_BETTER : worth;
 }
 
 /* The binary outcomes of transactions, without the mark of those that wait at this node. */
@@ -378,6 +408,7 @@ static void add_witness(struct asking *a, struct witness *w, uint64_t at)
     struct cr_voice *voice = &a->poll.voices[node];
     free_witness(a->witnesses[node]);
     a->witnesses[node] = w;
+    cr_authors_add(&a->call.heard, node);
     if (at > 0) remove_at(w);
     if (a->is_compared && !w->json) w->json = rows_json(&w->reply);
     if (a->answered_us == 0) a->answered_us = a->call.client->pool.loop.now_us;

@@ -287,6 +287,38 @@ static void a_node_that_names_no_commit_confirms_an_answer_without_it(void **sta
     stop();
 }
 
+#define DOUBT(label, more) \
+    "{\"type\":\"urn:creto:problem:" label "\",\"outcome\":\"unknown\"" more "}"
+#define OPEN(state) ",\"outcome\":\"unknown\",\"state\":\"" state "\""
+
+/* The honest nodes have different histories, so no two doubts are equal. */
+static void a_doubt_carries_no_value_and_no_outcome(void **state)
+{
+    static const struct {
+        const char *path, *lie;
+        unsigned status;
+    } rows[] = {{"/v1/state/k?at=3",
+                 "{\"key\":\"k\",\"value\":\"v\"" REST_OF_RECORD OPEN("received") "}", 200},
+                {"/v1/state/k?at=3", DOUBT("no-such-key", ",\"state\":\"received\""), 404},
+                {"/v1/transactions/" ID,
+                 "{\"id\":\"" ID "\",\"result\":\"expired\"" OPEN("received") "}", 200},
+                {"/v1/transactions/" ID,
+                 "{\"id\":\"" ID
+                 "\",\"result\":\"\",\"commit_index\":9,\"position\":0" OPEN("final") "}",
+                 200},
+                {"/v1/transactions/" ID, DOUBT("pruned", ",\"state\":\"final\""), 410}};
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(rows); i++) {
+        start(false, CR_TRANSPORT_TCP);
+        add(0, rows[i].lie)->status = rows[i].status;
+        add(1, DOUBT("pruned", ",\"first_commit\":5"))->status = 410;
+        add(2, DOUBT("pruned", ",\"first_commit\":6"))->status = 410;
+        const struct cr_call *call = get(rows[i].path);
+        assert_true(call->reply.node != 0 || call->is_unconfirmed);
+        stop();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -306,6 +338,7 @@ int main(void)
         cmocka_unit_test(no_liar_chooses_what_is_signed),
         cmocka_unit_test(one_archive_extends_a_pruned_history),
         cmocka_unit_test(a_node_that_names_no_commit_confirms_an_answer_without_it),
+        cmocka_unit_test(a_doubt_carries_no_value_and_no_outcome),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

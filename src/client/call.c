@@ -115,21 +115,26 @@ void cr_call_try(struct cr_call *call, uint32_t node)
     cr_attempt_begin(pool->nodes[node], &a->attempt);
 }
 
+bool cr_call_has_slow_link(const struct cr_call *call)
+{
+    uint64_t weight = 0;
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry))
+        if (cr_attempt_is_arriving(&a->attempt)) weight += cr_pool_guess_weight(a->attempt.node);
+    return weight >= cr_pool_poll(&call->client->pool).needed;
+}
+
 uint64_t cr_call_try_in_turn(struct cr_call *call)
 {
     struct cr_pool *pool = &call->client->pool;
     const uint64_t now_us = pool->loop.now_us;
     struct cr_authors excluded = {0};
-    uint64_t wake_us = UINT64_MAX, arriving = 0;
+    uint64_t wake_us = UINT64_MAX;
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a && !call->asks_all;
          a = LIST_NEXT(a, entry)) {
         const uint64_t late_us = a->attempt.begun_us + call->slow_us;
         if (now_us < late_us && !a->attempt.node->is_suspected) return late_us;
-        if (!cr_attempt_is_arriving(&a->attempt)) continue;
-        /* If enough nodes are slow, it is the link. */
-        arriving += cr_pool_guess_weight(a->attempt.node);
-        if (arriving >= cr_pool_poll(pool).needed) return now_us + ARRIVAL_LOOK_US;
     }
+    if (!call->asks_all && cr_call_has_slow_link(call)) return now_us + ARRIVAL_LOOK_US;
     for (uint32_t i = 0; i < pool->nodes_end; i++) {
         if (!pool->nodes[i] || call->retry_at_us[i] <= now_us) continue;
         cr_authors_add(&excluded, i);

@@ -63,6 +63,7 @@ struct cr_call {
     uint32_t preferred; /* as for cr_pool_choose */
     enum cr_err err;
     struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */
+    struct cr_authors heard;                 /* the nodes with a word, if it is a question */
     uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */
     char warning[400];
     char overruled[CR_URL_BYTES_MAX]; /* may be empty */
@@ -89,6 +90,8 @@ void cr_call_wake(struct cr_call *call);
 void cr_call_try(struct cr_call *call, uint32_t node);
 /* Tries the next node unless an attempt is still in time. Returns when to look again. */
 uint64_t cr_call_try_in_turn(struct cr_call *call);
+/* Whether long answers are arriving from enough nodes, so that none of them is to blame. */
+bool cr_call_has_slow_link(const struct cr_call *call);
 /* Whether `take` has yet to get some attempt. */
 bool cr_call_is_awaiting(const struct cr_call *call);
 /* Ends an attempt without `take`. */

@@ -316,13 +316,13 @@ static void remember(struct sending *s, const struct tx *tx, const struct cr_rul
     struct cr_client *client = s->call.client;
     const uint64_t now_us = client->pool.loop.now_us;
     struct cr_height height = {UINT64_MAX, cr_client_number(tx->item, "commit_index")};
-    bool is_named = !tx->is_unconfirmed;
+    bool is_named = false;
     if (tx->delivery != CR_DELIVERY_FINAL && tx->delivery != CR_DELIVERY_REJECTED) return;
     CR_FOR_EACH_VOICE (i, &ruling->voices) {
         height.era = cr_min(height.era, cr_max(tx->words[i].height.era, client->floor.era));
-        is_named &= tx->words[i].height.commit > 0;
+        is_named |= tx->words[i].height.commit > 0;
     }
-    if (is_named) cr_call_remember(&s->call, ruling->chosen, height);
+    if (is_named && !tx->is_unconfirmed) cr_call_remember(&s->call, ruling->chosen, height);
     if (height.commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
     client->favourite = ruling->chosen;
     client->favourite_commit = height.commit;

@@ -22,6 +22,7 @@ struct source {
     struct cr_event_id next;
     const char *stale;
     bool more;
+    json_t *problem; /* with which it has refused, or NULL */
 };
 
 struct following {
@@ -198,6 +199,7 @@ static void take_events(struct following *f, uint32_t node, size_t count)
 {
     const struct source *from = &f->sources[node];
     struct cr_authors liars = {0};
+    bool is_named = false;
     f->page.events = json_array();
     for (size_t i = 0; i < count; i++) {
         if (json_array_append(f->page.events, json_array_get(from->events, i)) != 0) return;
@@ -210,6 +212,8 @@ static void take_events(struct following *f, uint32_t node, size_t count)
         const bool differs =
             has_events(source) && !source->stale &&
             !json_equal(json_array_get(source->events, 0), json_array_get(from->events, 0));
+        const struct cr_pool_node *known = f->call.client->pool.nodes[i];
+        is_named |= known && known->names_commits;
         if (has_hidden || differs) cr_authors_add(&liars, i);
         if (has_hidden) source->searched = (struct cr_place){0};
         if (json_equal(source->events, f->page.events)) source->searched = source->next.place;
@@ -217,7 +221,7 @@ static void take_events(struct following *f, uint32_t node, size_t count)
     if (f->call.is_unconfirmed) return;
     cr_call_overrule(&f->call, &liars);
     /* A read after an event sees its effects. */
-    if (f->call.client->pool.nodes[node]->names_commits)
+    if (is_named)
         cr_call_remember(&f->call, node,
                          (struct cr_height){from->next.era, f->page.after.place.commit});
 }
@@ -286,7 +290,7 @@ static bool is_recovered(const struct following *f)
 {
     return are_enough(f, &f->recovered, 1) ||
            (!is_strict(f) && !cr_authors_is_empty(&f->recovered) &&
-            cr_authors_is_empty(&f->current));
+            !are_enough(f, &f->refusing, 1) && cr_authors_is_empty(&f->current));
 }
 
 static enum cr_err error_of(const struct following *f)
@@ -384,14 +388,47 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
     return CR_WORTH_USEFUL;
 }
 
+static uint64_t kept_by(const struct source *source)
+{
+    return cr_client_number(source->problem, "kept_commit");
+}
+
+static bool is_problem_shared(const struct following *f, const struct source *of)
+{
+    struct cr_authors same = {0};
+    for (uint32_t i = 0; i < f->call.client->pool.nodes_end && of->problem; i++) {
+        const struct source *other = &f->sources[i];
+        if (other->problem && kept_by(other) == kept_by(of) &&
+            strcmp(cr_client_result(other->problem), cr_client_result(of->problem)) == 0)
+            cr_authors_add(&same, i);
+    }
+    return are_enough(f, &same, 1);
+}
+
+/* The caller undoes what follows the kept commit. So a problem that enough nodes share goes first,
+ * and else the earlier commit. */
+static void keep_failure(struct following *f, struct cr_pool_reply *reply, const json_t *json,
+                         enum cr_worth worth)
+{
+    const struct source *source = &f->sources[reply->node], *kept = &f->sources[f->call.reply.node];
+    const bool is_shared = is_problem_shared(f, source);
+    const bool was_shared = f->worth > CR_WORTH_NOTHING && is_problem_shared(f, kept);
+    const bool is_earlier = worth == CR_WORTH_USEFUL && kept_by(source) < kept_by(kept);
+    if (!was_shared && (is_shared || is_earlier)) f->worth = CR_WORTH_NOTHING;
+    if (!was_shared || is_shared || worth <= f->worth)
+        cr_call_keep_failure(&f->call, reply, json, worth, &f->worth);
+}
+
 static enum cr_worth take_refusal(struct following *f, const struct cr_pool_reply *reply,
-                                  const json_t *problem, enum cr_worth worth)
+                                  json_t *problem, enum cr_worth worth)
 {
     if (reply->is_of_later_era) {
         cr_authors_add(&f->recovered, reply->node);
         return CR_WORTH_RECOVERED;
     }
     if (worth < CR_WORTH_DENIED || reply->status == 429 || reply->status >= 500) return worth;
+    json_decref(f->sources[reply->node].problem);
+    f->sources[reply->node].problem = reply->status >= 400 ? json_incref(problem) : NULL;
     if (strcmp(cr_client_result(problem), "recovered") != 0 || !f->page.after.has_era) {
         cr_authors_add(&f->refusing, reply->node);
         return worth == CR_WORTH_DENIED ? worth : CR_WORTH_REFUSAL;
@@ -428,7 +465,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     if (cr_authors_has(&f->answered, node))
         judge(f, node);
     else
-        cr_call_keep_failure(call, reply, json, worth, &f->worth);
+        keep_failure(f, reply, json, worth);
     json_decref(json);
     if (f->is_decided) cr_call_end(call);
 }
@@ -438,9 +475,10 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
 static void release(struct cr_call *call)
 {
     struct following *f = (struct following *)call;
-    CR_FOR_EACH_VOICE (i, &f->answered) {
+    for (uint32_t i = 0; i < CR_VALIDATORS_MAX; i++) {
         json_decref(f->sources[i].events);
-        f->sources[i].events = NULL;
+        json_decref(f->sources[i].problem);
+        f->sources[i].events = f->sources[i].problem = NULL;
     }
     json_decref(f->page.events);
     free(f->event_text);

@@ -146,6 +146,22 @@ static void a_hung_node_is_waited_for_once(void **state)
     stop();
 }
 
+#define RECOVERED(kept) "{\"type\":\"urn:creto:problem:recovered\",\"kept_commit\":" kept "}"
+
+static void one_node_names_neither_a_recovery_nor_its_commit(void **state)
+{
+    static const char *const truths[] = {RECOVERED("4"), RECOVERED("6"),
+                                         "{\"type\":\"urn:creto:problem:pruned\"}"};
+    (void)state;
+    for (size_t i = 0; i < CR_COUNT_OF(truths); i++) {
+        start_with(RECOVERED("5"), truths[i], truths[i]);
+        mocks[0].status = mocks[1].status = mocks[2].status = 409;
+        assert_int_equal(follow("9.0.0"), i < 2 ? CR_ERR_MISMATCH : CR_ERR_NOT_FOUND);
+        assert_string_equal(call->reply.body, truths[i]);
+        stop();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +173,7 @@ int main(void)
         cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),
+        cmocka_unit_test(one_node_names_neither_a_recovery_nor_its_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -104,7 +104,7 @@ static void trickle(struct cr_call *call)
     attempt->begun_us -= call->slow_us;
     attempt->arrival_us = attempt->progress_us = pool->loop.now_us;
     attempt->reply.body_bytes = 100000;
-    (void)cr_call_try_in_turn(call);
+    (void)(call->kind->plan ? call->kind->plan(call) : cr_call_try_in_turn(call));
 }
 
 static void one_node_that_trickles_holds_no_follower(void **state)
@@ -123,6 +123,20 @@ static void one_node_that_trickles_holds_no_follower(void **state)
     stop();
 }
 
+static void one_node_that_trickles_holds_no_single_answer(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    for (uint8_t i = 0; i < NODES; i++)
+        add(i, NULL);
+    struct cr_call *call = ask(0);
+    for (int i = 0; i < 2; i++) {
+        trickle(call);
+        assert_int_equal(pool->stats.resent, 1);
+    }
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +144,7 @@ int main(void)
         cmocka_unit_test(a_request_waits_for_a_connection_until_the_node_is_silent),
         cmocka_unit_test(requests_that_wait_at_the_node_leave_room),
         cmocka_unit_test(one_node_that_trickles_holds_no_follower),
+        cmocka_unit_test(one_node_that_trickles_holds_no_single_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

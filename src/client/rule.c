@@ -54,7 +54,7 @@ static bool has_any(struct cr_authors set)
 /* ---- accepting ---- */
 
 /* Adds the height and the overruled. An honest node may differ at another commit, so a node is
- * overruled only at the commit of the whole group, or if others have waited for its own in vain. */
+ * overruled only at the commit of the whole group. */
 static void complete(const struct tally *t, struct cr_ruling *ruling)
 {
     const struct cr_voice *voices = t->poll->voices;
@@ -67,9 +67,8 @@ static void complete(const struct tally *t, struct cr_ruling *ruling)
     }
     if (ruling->height.commit == 0) return;
     CR_FOR_EACH_VOICE (i, &against) {
-        const bool is_beside =
-            voices[i].height.commit == highest && ruling->height.commit == highest;
-        if (is_beside || voices[i].pinned > highest) cr_authors_add(&ruling->overruled, i);
+        if (voices[i].height.commit == highest && ruling->height.commit == highest)
+            cr_authors_add(&ruling->overruled, i);
     }
 }
 
@@ -260,5 +259,8 @@ struct cr_ruling cr_rule_next(const struct cr_poll *poll)
     if (needs_late && (poll->round >= ROUND_OF_ALL || !is_disputed(&t))) return wait;
     if (is_disputed(&t) && has_more_rounds(&t)) return next_round(&t);
     ruling = cr_rule_end(poll);
+    if (ruling.step == CR_RULE_DOUBT && poll->rigour == CR_RIGOUR_STRICT &&
+        !are_enough(&t, cr_authors_or(t.answers, &t.in[CR_VOICE_LATE])))
+        return ruling;
     return ruling.step != CR_RULE_ACCEPT && has_any(t.in[CR_VOICE_LATE]) ? wait : ruling;
 }

@@ -104,8 +104,10 @@ export class Nodes {
   /** Raises the floor to a commit that these replies confirm, and names the overruled nodes. */
   accept(replies: Reply[], commit: number, overruled: OfNode[] = []): void {
     const named = replies.filter(({ height }) => height.commit > 0);
-    const era = Math.min(...named.map(({ height }) => height.era));
-    if (named.length === replies.length && isBelow(this.floor, { era, commit }))
+    const era = Math.min(
+      ...replies.map(({ height }) => (height.commit > 0 ? height : this.floor).era),
+    );
+    if (named.length > 0 && isBelow(this.floor, { era, commit }))
       Object.assign(this.known, { floor: { era, commit }, floorChain: this.chain });
     for (const { node } of overruled) {
       if (node.lastUntil > performance.now() + AVOID_MS) continue;

@@ -4,7 +4,7 @@ import { mostTelling, NodeError } from "./errors.js";
 import { type Likeness, likenessOf } from "./likeness.js";
 import type { Nodes, Peer, Query } from "./nodes.js";
 import { plainWordOf, poll, type Round, type Survey } from "./poll.js";
-import type { Reply } from "./reply.js";
+import { type Reply, resultOf } from "./reply.js";
 import { type Json, routeOf } from "./shape.js";
 
 export const NO_OUTCOME = ["received", "unknown-transaction"];
@@ -35,6 +35,10 @@ async function hear<T>(question: Question<T>, nodes: Nodes, node: Peer, round: R
 
 const isList = (path: string) => /^\/v1\/state(\?|$)/.test(path);
 
+/** One node's doubt can be the result of a call, so a success that says more is an answer. */
+const isPending = (path: string, json?: Json) =>
+  /^\/v1\/transactions\/\w{64}(\?|$)/.test(path) && json?.state === "received" && !resultOf(json);
+
 /** Version 0.3.0 lists only as of its newest commit, so it also confirms an earlier equal page. */
 function isEarlierPage(a: Json, b: Json): boolean {
   const next = (b.next as string | undefined)?.replace(/^\d+/, `${a.commit_index}`);
@@ -59,7 +63,7 @@ function surveyOf<T>(nodes: Nodes, question: Question<T>): Survey<T> {
     return likeness === "apart" || a.error?.status === b.error?.status ? likeness : "contrary";
   };
   const wordOf = (reply: Reply<T>) => {
-    if (reply.error?.isDoubt || (!reply.error && reply.json?.outcome === "unknown")) return "doubt";
+    if (reply.error?.isDoubt || (!reply.error && isPending(path, reply.json))) return "doubt";
     if (reply.error && !reply.error.isDefinite) return undefined;
     // Further nodes must name their chain before a single answer counts.
     if (isSingle && reply.node.chain && !nodes.chain && nodes.all.length >= 3) return "stale";

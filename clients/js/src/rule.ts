@@ -73,10 +73,10 @@ function findConfirmed<V extends Voice>(poll: Poll<V>, all: V[], isExact = false
   const voices = groupOf(chosen);
   const { height } = voices.reduce((a, b) => (isBelow(b.height, a.height) ? b : a));
   const highest = Math.max(...voices.map((v) => v.height.commit));
-  // An honest node may differ at another commit, unless others have waited for that one in vain.
+  // An honest node may differ at another commit.
   const isBeside = (v: V) => v.height.commit === highest && height.commit === highest;
   const against = height.commit > 0 ? contraryTo(poll, chosen, saying(poll, "answer")) : [];
-  const overruled = against.filter((v) => isBeside(v) || (v.pinned ?? 0) > highest);
+  const overruled = against.filter(isBeside);
   return { step: "accept", chosen, voices, height, overruled } satisfies Ruling<V>;
 }
 
@@ -163,5 +163,7 @@ export function ruleNext<V extends Voice>(poll: Poll<V>): Ruling<V> {
   if (needsLate && (poll.round >= ROUND_OF_ALL || !isDisputed(poll))) return wait;
   if (isDisputed(poll) && hasMoreRounds(poll)) return planRound(poll);
   const end = ruleEnd(poll);
+  const rest = poll.voices.filter(({ word, state }) => word === "answer" || state === "late");
+  if (end.step === "doubt" && poll.rigour === "strict" && !areEnough(poll, rest)) return end;
   return end.step !== "accept" && hasLate ? wait : end;
 }

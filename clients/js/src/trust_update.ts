@@ -56,6 +56,8 @@ const PAGE_EPOCHS = 8192;
 const GAP_TRIES_MAX = 64;
 /** After so many of its changes without a proof, the list of a node is ignored. */
 const UNPROVEN_MAX = 4;
+/** The time that a context loses to a node whose changes few others list, and nobody proves. */
+const DOUBT_MS = 3000;
 const STRAGGLER_MS = 1000;
 const UPDATE_MS_MAX = 600_000;
 
@@ -172,7 +174,7 @@ async function listChanges(nodes: Nodes, after: number) {
   };
   const replies = await askAll(nodes, { path: `/v1/committees?after=${after}`, read });
   const pages = replies.flatMap(({ node, value }) =>
-    value ? { node, ...value, unproven: 0 } : [],
+    value ? { node, ...value, unproven: 0, leftMs: DOUBT_MS } : [],
   );
   return pages.sort((a, b) => b.through - a.through);
 }
@@ -201,6 +203,26 @@ async function* proofsOf(nodes: Nodes, epoch: number, last: number): AsyncGenera
   yield* [...later].sort((a, b) => a - b);
 }
 
+/** Undefined if no node proves it within `ms`. After `deadline` it asks for no further epoch. */
+async function proveChange(
+  nodes: Nodes,
+  trust: Trust,
+  [first, last]: number[],
+  ms: number,
+  deadline: number,
+) {
+  const signal = AbortSignal.timeout(Math.ceil(ms));
+  const end = Math.min(deadline, performance.now() + ms);
+  try {
+    for await (const epoch of proofsOf(nodes, first, last)) {
+      const change = await fetchChange(nodes.with({ signal }), epoch, trust);
+      if (change || performance.now() > end) return change;
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
 /** It passes over a change that no node proves: a node may have invented it. */
 async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Promise<void> {
   let isProven = true;
@@ -213,15 +235,23 @@ async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Prom
     for (const [i, listed] of changes.entries()) {
       const listers = pages.filter((page) => page.changes.includes(listed));
       if (listers.length > 0 && listers.every((page) => page.unproven >= UNPROVEN_MAX)) continue;
-      for await (const epoch of proofsOf(nodes, listed, (changes[i + 1] ?? through + 1) - 1)) {
-        const change = await fetchChange(nodes, epoch, trust);
-        isProven = change !== undefined;
-        if (change) addChange(trust, change);
-        if (change) nodes.stakes?.adopt(trust);
-        if (performance.now() > deadline) return;
-        if (isProven) break;
+      const isDoubted =
+        nodes.stakes &&
+        listers.length > 0 &&
+        listers.length < pages.length &&
+        !nodes.areEnough(listers);
+      const leftMs = isDoubted ? Math.max(...listers.map((page) => page.leftMs)) : UPDATE_MS_MAX;
+      if (leftMs <= 0) continue;
+      const [begunAt, last] = [performance.now(), (changes[i + 1] ?? through + 1) - 1];
+      const change = await proveChange(nodes, trust, [listed, last], leftMs, deadline);
+      isProven = change !== undefined;
+      if (change) addChange(trust, change);
+      if (change) nodes.stakes?.adopt(trust);
+      if (performance.now() > deadline) return;
+      for (const page of isProven ? [] : listers) {
+        page.unproven++;
+        page.leftMs -= performance.now() - begunAt;
       }
-      for (const page of isProven ? [] : listers) page.unproven++;
     }
     const settled = pages.filter((page) => page.changes.every((at) => at <= (trust.epoch ?? 1)));
     const checked = nodes.areEnough(settled) ? nodes.findReached(settled)?.through : after;

@@ -66,7 +66,8 @@ test("a liar is named and asked last, and fails no call through onWarning", asyn
     const answers = [record("lie", atCommit(commit)), ...[5, 5, 5].map(counting)];
     const { client, nodes } = await startClient(t, answers, { onWarning });
     assert.equal((await client.get("k")).value, "5");
-    assert.deepEqual(named, [`${nodes[0].url} is overruled by other validators`]);
+    const text = `${nodes[0].url} is overruled by other validators`;
+    assert.deepEqual(named, commit === 5 ? [text] : []);
     const [before] = counts(nodes);
     await client.get("k");
     assert.equal(counts(nodes)[0], before);
@@ -90,6 +91,23 @@ test("a witness waits for the id, and later reads see the outcome", async (t) =>
   const sent = nodes.map(({ requests }) => requests.slice(1).map(({ path }) => path));
   assert.deepEqual(sent, [["/v1/transactions"], ["/v1/transactions/outcomes"], [], []]);
   assert.equal((await client.get("k")).value, "7");
+});
+
+test("a missing header does not keep the floor down", async (t) => {
+  const liar = (request) => ({ ...reports(FINAL)(request), headers: undefined });
+  const { client } = await startClient(t, [liar, reports(FINAL), reports(FINAL)]);
+  await client.submit(tx);
+  assert.equal((await client.get("k")).value, "7");
+});
+
+test("a doubt carries no outcome", async (t) => {
+  const doubts = (first_commit) => () =>
+    problem(404, "unknown-transaction", { outcome: "unknown", first_commit });
+  for (const lie of [FINAL, { id: tx.id, state: "received", result: "expired" }]) {
+    const liar = says({ commit_index: 7, ...lie, outcome: "unknown" });
+    const { client } = await startClient(t, [liar, doubts(2), doubts(3)]);
+    assert.equal(await client.outcome(tx.id), undefined);
+  }
 });
 
 test("a confirmed height serves for one second", async (t) => {

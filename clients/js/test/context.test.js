@@ -6,17 +6,17 @@ import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { Client } from "creto";
 import { PARTS } from "../dist/client.js";
-import { atCommit, proxy404, record, startNode } from "./mock.js";
+import { atCommit, problem, proxy404, record, startNode } from "./mock.js";
 
 const path = new URL("../../../tests/vectors/contexts.json", import.meta.url);
 const { file, bad, weights } = JSON.parse(readFileSync(path, "utf8"));
 const value = (text, epoch) => record(text, atCommit(5, epoch));
 
-/** A network file with a node for each answer. All of them know no change of the validators. */
+/** A network file with a node for each answer. Only its `list` names changes of the validators. */
 async function startNetwork(t, answers, stakes = [1, 1, 1, 1]) {
   const serve = (answer) => (request) =>
     request.path === "/v1/committees"
-      ? { json: { changes: [], through: 1 }, headers: {} }
+      ? { json: answer.list ?? { changes: [], through: 1 }, headers: {} }
       : answer(request);
   const mocks = await Promise.all(answers.map((answer) => startNode(t, serve(answer))));
   const copy = structuredClone(file);
@@ -66,6 +66,19 @@ test("stakes count, and too few answers are a failure", async (t) => {
   const recovered = value("later", 1_000_000_001);
   assert.equal((await get([recovered, truth, truth])).value, "true");
   await assert.rejects(get([recovered, recovered, truth]), /creto context update --trusted/);
+});
+
+test("an invented gap has little time", async (t) => {
+  let [requests, now] = [0, performance.now()];
+  t.mock.method(performance, "now", () => now);
+  const liar = () => {
+    [requests, now] = [requests + 1, now + 1000];
+    return { ...problem(404, "no-such-epoch", { next_epoch: 801 }), headers: {} };
+  };
+  liar.list = { changes: [800, 850], through: 900 };
+  const context = await startNetwork(t, [liar, ...Array(3).fill(value("x"))]);
+  assert.equal((await new Client({ context }).get("k")).value, "x");
+  assert.ok(requests < 12, `${requests} requests`);
 });
 
 test("a stored context has an own node and names", async (t) => {

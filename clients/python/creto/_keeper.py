@@ -42,6 +42,7 @@ class Keeper:
 
     async def _check(self) -> None:
         nodes = self._nodes
+        claims = {peer: peer.epoch for peer in nodes.all if peer.epoch > self._checked}  # a liar takes them back
         changes, ends = await list_changes(nodes, self._checked)
         is_far = self._checked + PAGE_EPOCHS in ends.values()
         for epoch, listers in changes.items():
@@ -51,8 +52,11 @@ class Keeper:
             await self._receipts.update_trust()
         self._checked, self._checked_at = max([self._checked, *quiet]), time.monotonic()
         self._weigh()
-        self._pauses = {peer: min(2 * pause or 1, PAUSE_SECONDS_MAX) if peer.epoch > self._checked else 0
-                        for peer, pause in self._pauses.items()}
+        for peer, pause in self._pauses.items():
+            if max(claims.get(peer, 0), peer.epoch) > self._checked:
+                self._pauses[peer] = min(2 * pause or 1, PAUSE_SECONDS_MAX)
+            elif peer in claims:
+                self._pauses[peer] = 0
 
     async def keep_current(self) -> None:
         """One call makes the check. The others wait only for the first one."""

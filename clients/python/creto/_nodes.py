@@ -142,8 +142,9 @@ class Nodes:
 
     def remember(self, voices: Sequence[Voice], commit: int) -> None:
         """Later reads see this commit. A liar among those who confirm it cannot raise its era."""
-        if all(voice.says.height[1] for voice in voices):
-            self.floor = max(self.floor, (min(voice.says.height[0] for voice in voices), commit))
+        heights = [voice.says.height for voice in voices]
+        if any(named for _, named in heights):
+            self.floor = max(self.floor, (min(era if named else self.floor[0] for era, named in heights), commit))
 
     def note_outcome(self, peer: Peer, commit: int) -> None:
         """Outcomes of concurrent writes arrive in any order; the node with the latest has them all."""

@@ -9,7 +9,7 @@ from typing import Any
 from ._bytes import demand
 from ._errors import DENIALS, NodeError, most_telling, warn
 from ._http import Request, Steps
-from ._likeness import APART, CONTRARY, PART, likeness_of, number_of
+from ._likeness import APART, CONTRARY, PART, likeness_of, number_of, result_of
 from ._nodes import Nodes, Peer, Reply
 from ._rule import Poll, Ruling, Voice, Word
 from ._subject import Subject, percent, with_query
@@ -57,6 +57,8 @@ class Reading:
             if not (said.is_definite and said.result != "not-indexed" or reply.stale and said.status == 404):
                 return "doubt"
         elif self.subject.route.shape == "FoundOutcome" and said["state"] not in ("final", "rejected", "expired"):
+            if result_of(said):  # one node's doubt can be the result of a call
+                raise NodeError(f"{reply.peer.url} names an outcome that it doubts")
             return "doubt"
         elif self._is_weak and self._is_weak(reply.content):
             return "stale"
@@ -79,7 +81,7 @@ class Reading:
 
     def patience(self) -> float:
         """The seconds that a node has after another one has answered."""
-        return 1 + max(self.request.wait, self.poll.round > 1) if self.poll.having("answer") else math.inf
+        return 1 + max(self.request.wait, self.poll.round > 1) if self.poll.having("answer", "doubt") else math.inf
 
     def _hear(self, voice: Voice) -> Steps[None]:
         """Up to version 0.4.0 only a list of records takes `at`, and no route takes a time."""

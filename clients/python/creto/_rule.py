@@ -88,8 +88,8 @@ class Poll:
             return None
         group = self._backing(best, among, least)
         height, highest = min(v.height for v in group), max(v.height[1] for v in group)
-        # An honest node may differ at another commit, but not at one for which the others have waited in vain.
-        liars = [v for v in self.against(best, "answer") if v.height[1] == highest == height[1] or v.pinned > highest]
+        # An honest node may differ at another commit.
+        liars = [v for v in self.against(best, "answer") if v.height[1] == highest == height[1]]
         return Ruling("accept", group, best, height, liars if height[1] else [])
 
     def _heaviest(self, step: Literal["doubt", "unconfirmed"], among: list[Voice]) -> Ruling:
@@ -153,4 +153,7 @@ class Poll:
             return Ruling("wait")
         if self._is_disputed() and self._has_more_rounds():
             return self._next_round()
-        return Ruling("wait") if late and self.end().step != "accept" else self.end()
+        end = self.end()
+        if end.step == "doubt" and self.rigour == "strict" and not self._are_enough({*answers, *late}):
+            return end
+        return Ruling("wait") if late and end.step != "accept" else end

@@ -2,6 +2,7 @@
 """Adds later committees and keys to a trust file. Certificates prove them, so no node is trusted."""
 import copy
 import json
+import math
 import time
 from collections import Counter
 from collections.abc import Iterable
@@ -23,6 +24,7 @@ Json = dict[str, Any]
 PAGE_EPOCHS = 8192
 GAP_TRIES_MAX = 64
 MISSES_MAX = 4  # changes in a row that a node lists, and nobody proves
+DOUBT_SECONDS = 3.0  # that a context loses to a node whose changes few others list, and nobody proves
 
 
 def key_of(text: str) -> bytes:
@@ -109,28 +111,30 @@ async def list_changes(nodes: Nodes, after: int) -> tuple[dict[int, set[Peer]], 
     return changes, ends
 
 
-async def add_epoch(nodes: Nodes, file: Json, epoch: int) -> bool:
-    """Returns whether a node has proven it."""
+async def add_epoch(nodes: Nodes, file: Json, epoch: int, cutoff: float) -> bool:
+    """Returns whether a node has proven it by this time."""
     for needs_summary in True, False:  # a node may have pruned it, or hide it
         with suppress(NodeError):
             read = partial(add_certificate, file, epoch, needs_summary)
-            await Search(nodes, f"/v1/epochs/{epoch}?full=1", read).run()
+            search = Search(nodes, f"/v1/epochs/{epoch}?full=1", read)
+            search.request = search.request._replace(deadline=cutoff)
+            await search.run()
             return True
     return False
 
 
-async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float) -> bool:
+async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float, cutoff: float) -> bool:
     """The first of these epochs has no certificate. Adds one of the first after its gap, if a node names one."""
     later: set[int] = set()
 
     def ask(peer: Peer) -> Steps[None]:
-        said = (yield from nodes.ask(peer, Request(f"/v1/epochs/{epochs.start}"), len)).content
+        said = (yield from nodes.ask(peer, Request(f"/v1/epochs/{epochs.start}", deadline=cutoff), len)).content
         if isinstance(said, NodeError) and said.next_epoch in epochs:
             later.update(range(said.next_epoch, epochs.stop)[:GAP_TRIES_MAX])
 
     await ask_all(nodes, ask)
     for epoch in sorted(later):
-        if time.monotonic() < deadline and await add_epoch(nodes, file, epoch):
+        if time.monotonic() < min(deadline, cutoff) and await add_epoch(nodes, file, epoch, cutoff):
             return True
     return False
 
@@ -139,19 +143,24 @@ async def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
     """It passes over a change that no node proves. A node may have invented it, and must not use up the time."""
     after, is_proven = file.get("epoch", 1), True
     misses: Counter[Peer] = Counter()
+    seconds_left, further = dict.fromkeys(nodes.all, DOUBT_SECONDS if nodes.keep_current else math.inf), nodes.all
     while time.monotonic() < deadline:
         listed, ends = await list_changes(nodes, after)
         if not is_proven:  # a gap may reach into this page
-            listed[after + 1] = set(ends)
+            listed.setdefault(after + 1, set()).update(further)
         changes, through = sorted(listed), max([after, *ends.values()])
         needed = min(nodes.needed, sum(peer.weight for peer in ends))
         for epoch, end in zip(changes, [*changes[1:], through + 1]):
-            listers = listed[epoch]
-            if sum(peer.weight for peer in listers) < needed and all(misses[peer] >= MISSES_MAX for peer in listers):
+            listers, begun_at, cutoff = listed[epoch], time.monotonic(), math.inf
+            if sum(peer.weight for peer in listers) < needed:
+                cutoff = begun_at + max(seconds_left[peer] if misses[peer] < MISSES_MAX else 0 for peer in listers)
+            if cutoff <= begun_at:
                 continue
-            is_proven = await add_epoch(nodes, file, epoch) or await cross_gap(nodes, file, range(epoch, end), deadline)
+            is_proven = (await add_epoch(nodes, file, epoch, cutoff)
+                         or await cross_gap(nodes, file, range(epoch, end), deadline, cutoff))
             for peer in listers:
                 misses[peer] = 0 if is_proven else misses[peer] + 1
+                seconds_left[peer] -= 0 if is_proven else time.monotonic() - begun_at
             if time.monotonic() > deadline:
                 return
         further = [peer for peer in ends if ends[peer] == after + PAGE_EPOCHS]

@@ -91,6 +91,20 @@ class Contexts(NodeTest):
         self.assertEqual(self.enterContext(Client(context="trade")).get("a")["value"], "x")
         self.assertLess(len(self.nodes[1].seen), 20)
 
+    @patch("creto._trust_update.DOUBT_SECONDS", 0)
+    def test_an_invented_gap_has_little_time_and_causes_a_pause(self) -> None:
+        def liar(request: Any) -> Any:
+            status, body, headers = member(record("x"), 900, [800])(request)
+            if "state" in request.path:
+                return status, body, headers
+            return status, {**body, "next_epoch": 801}, {**headers, "Creto-Epoch": 1}
+        self.open(liar, *[member(record("x"))] * 3)
+        client = self.enterContext(Client(context="trade"))
+        with patch("creto._keeper.time") as clock:
+            clock.monotonic.return_value = 1
+            self.assertEqual([client.get("a")["value"] for _ in range(8)], ["x"] * 8)
+        self.assertLess(len(self.nodes[1].seen), 20)
+
     def test_the_own_node_is_believed_and_names_stand_for_ids(self) -> None:
         client = self.open(down, member(record("x")), down, own="b", names={"shop": SHOP})
         self.assertEqual((client.get("a")["value"], self.nodes[0].seen), ("x", []))

@@ -94,7 +94,7 @@ class Calls(NodeTest):
         self.assertEqual(self.counts(), [2, 1, 0, 0])
 
     def test_a_liar_is_named_without_a_warning_and_then_asked_last(self) -> None:
-        for commit in 1, 5, 999:
+        for commit in 1, 5:
             client = self.client(at(commit, record("lie")), *[at(5)] * 3)
             with self.assertLogs("creto") as logs:
                 self.assertEqual(client.get("a")["value"], "5")
@@ -104,6 +104,23 @@ class Calls(NodeTest):
     def test_one_node_adds_no_warning_and_does_not_raise_the_floor(self) -> None:
         client = self.client(at(999, record("5", {"Creto-Warning": "fail"})), *[at(5)] * 3)
         self.assertEqual([client.get("a")["value"] for _ in range(2)], ["5", "5"])
+
+    def test_a_missing_header_does_not_keep_the_floor_down(self) -> None:
+        tx = sign()
+        honest = [lambda request: at(2, results(item(tx)) if request.body else None)(request)] * 2
+        client = self.client(results(item(tx), get=record("2")), *honest)
+        client.submit(tx)
+        self.assertEqual(client.get("a")["value"], "4")
+
+    def test_a_doubt_carries_no_outcome(self) -> None:
+        tx = sign()
+        lie = item(tx, state="received", result="expired", outcome="unknown")
+        doubts = [problem(404, "unknown-transaction", "unknown", first_commit=commit) for commit in (2, 3)]
+        self.assertIsNone(self.client(lambda request: (200, lie, {}), *doubts).outcome(tx.id))
+
+    def test_a_true_answer_that_names_another_chain_fails_no_call(self) -> None:
+        client = self.client(at(5, record("5", {"Creto-Chain": "00" * 8})), *[at(5)] * 3, genesis_id=None)
+        self.assertEqual(client.get("a")["value"], "5")
 
     def test_a_client_does_not_go_back(self) -> None:
         client = self.client(*[at(8)] * 4)

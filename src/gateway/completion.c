@@ -12,6 +12,7 @@
 enum {
     PAGE_ITEMS = 500,
     PAGE_BYTES_MAX = 4 << 20,
+    SEARCH_MS = 5000, /* the last node that is asked may be the liar */
     MARKING_US = 10 * 1000 * 1000,
     PAUSE_US_MIN = 10 * 1000 * 1000,
     PAUSE_US_MAX = 1800 * 1000 * 1000,
@@ -142,6 +143,11 @@ static void fail_pass(struct cr_completion *c, const char *why)
     (void)snprintf(c->why, sizeof c->why, "the journal cannot be completed: %.300s", why);
 }
 
+static bool is_searching(const struct cr_completion *c)
+{
+    return !cr_authors_is_empty(&c->search.skipped);
+}
+
 static void ask_for_page(struct cr_completion *c)
 {
     char account[2 * CR_HASH_BYTES + 1], cursor[48] = "", path[192];
@@ -151,14 +157,44 @@ static void ask_for_page(struct cr_completion *c)
                        c->cursor.position);
     (void)snprintf(path, sizeof path, "/v1/accounts/%s/transactions?terms=1&limit=%d%s", account,
                    PAGE_ITEMS, cursor);
-    const struct cr_question question = {
-        .request = {
-            .method = "GET", .path = path, .wait_seconds = 1, .reply_bytes_max = PAGE_BYTES_MAX}};
+    const struct cr_question question = {.request = {.method = "GET",
+                                                     .path = path,
+                                                     .wait_seconds = 1,
+                                                     .reply_bytes_max = PAGE_BYTES_MAX},
+                                         .timeout_ms = is_searching(c) ? SEARCH_MS : 0,
+                                         .skipped = c->search.skipped};
     c->call = cr_ask(c->client, &question);
     if (!c->call) fail_pass(c, "out of memory");
 }
 
-static void take_list(struct cr_completion *c, const json_t *page)
+/* A liar can side with a node that does not have the whole list. */
+static void ask_other_nodes(struct cr_completion *c, uint32_t node)
+{
+    cr_authors_add(&c->search.skipped, node);
+    ask_for_page(c);
+}
+
+/* Any list confirms a pruned one, so only two thirds of the nodes rule out a longer one. */
+static void end_search(struct cr_completion *c)
+{
+    const struct cr_pool *pool = &c->client->pool;
+    uint64_t total = 0, heard = 0;
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const uint64_t weight = pool->nodes[i] ? cr_pool_guess_weight(pool->nodes[i]) : 0;
+        total += weight;
+        if (cr_authors_has(&c->search.heard, i)) heard += weight;
+    }
+    if (!c->search.is_pruned) {
+        end_pass(c, CR_JOURNAL_UNLISTED);
+    } else if (cr_client_compares(c->client) && total - heard > total / 3) {
+        fail_pass(c, "a node has pruned older transactions, and too few others answer");
+    } else {
+        report_incomplete("the nodes have pruned older transactions");
+        end_pass(c, CR_JOURNAL_COMPLETE);
+    }
+}
+
+static void take_list(struct cr_completion *c, uint32_t node, const json_t *page)
 {
     const json_t *items = json_object_get(page, "transactions");
     const char *text = cr_client_text(page, "next");
@@ -172,10 +208,12 @@ static void take_list(struct cr_completion *c, const json_t *page)
         fail_pass(c, fault);
     } else if (next.place.commit > c->mark.commit) {
         c->cursor = next.place;
+        c->search = (struct cr_page_search){0};
         ask_for_page(c);
+    } else if (!c->is_unconfirmed && cr_client_number(page, "first_commit") > c->mark.commit + 1) {
+        c->search.is_pruned = true;
+        ask_other_nodes(c, node);
     } else {
-        if (!c->is_unconfirmed && cr_client_number(page, "first_commit") > c->mark.commit + 1)
-            report_incomplete("the nodes have pruned older transactions");
         end_pass(c, c->is_unconfirmed ? CR_JOURNAL_UNCONFIRMED : CR_JOURNAL_COMPLETE);
     }
 }
@@ -188,10 +226,13 @@ void cr_completion_take_page(struct cr_completion *c)
     c->call = NULL;
     c->retry_at_us = c->client->pool.loop.now_us + cr_max(c->pause_us, PAUSE_US_MIN);
     c->is_unconfirmed |= cr_call_warning(call)[0] != 0;
-    if (page && cr_call_status(call) == 200)
-        take_list(c, page);
-    else if (strcmp(problem, "malformed") == 0 || strcmp(problem, "not-indexed") == 0)
-        end_pass(c, CR_JOURNAL_UNLISTED);
+    c->search.heard = cr_authors_or(c->search.heard, &call->heard);
+    if (page && cr_call_status(call) == 200 && !(is_searching(c) && c->is_unconfirmed))
+        take_list(c, call->reply.node, page);
+    else if (strcmp(problem, "malformed") == 0)
+        ask_other_nodes(c, call->reply.node);
+    else if (strcmp(problem, "not-indexed") == 0 || is_searching(c))
+        end_search(c);
     else
         fail_pass(c, cr_call_error(call));
     json_decref(page);
@@ -211,6 +252,7 @@ void cr_completion_note(struct cr_completion *c, struct cr_height present, bool 
         c->mark = read_mark(c, present.era);
         c->cursor = (struct cr_place){.commit = UINT64_MAX};
         c->is_unconfirmed = false;
+        c->search = (struct cr_page_search){0};
         ask_for_page(c);
     }
 }

@@ -35,6 +35,11 @@ struct cr_completion {
     struct cr_height mark;
     struct cr_place cursor;
     bool is_unconfirmed;
+    struct cr_page_search {
+        struct cr_authors skipped; /* these nodes do not have the whole page */
+        struct cr_authors heard;
+        bool is_pruned; /* else they are too old for the list */
+    } search;
 };
 
 /* Tells it the height of a current status. It begins a pass if one is due. */

@@ -17,7 +17,7 @@
 
 static struct script {
     const char *list, *older_list, *trial, *outcome;
-    bool is_down;
+    bool is_down, names_no_commit;
 } scripts[3];
 static uint32_t lists, submissions;
 
@@ -28,7 +28,7 @@ static void follow_script(struct mock *mock, const char *path)
     lists += is_list;
     submissions += strstr(path, "/v1/transactions?") != NULL;
     mock->cuts = script->is_down;
-    mock->commit = 9;
+    mock->commit = script->names_no_commit ? 0 : 9;
     mock->answer = STATUS;
     if (is_list) mock->answer = strstr(path, "cursor=") ? script->older_list : script->list;
     if (strstr(path, "/v1/trials")) mock->answer = script->trial;
@@ -39,7 +39,7 @@ static void follow_script(struct mock *mock, const char *path)
 static void all_list(const char *list, const char *older_list)
 {
     for (size_t i = 0; i < CR_COUNT_OF(scripts); i++)
-        scripts[i] = (struct script){list, older_list, TRIAL("ok"), FINAL(7), false};
+        scripts[i] = (struct script){list, older_list, TRIAL("ok"), FINAL(7), false, false};
 }
 
 /* The nodes are honest, and the journal stays. */
@@ -154,6 +154,47 @@ static void outcomes_of_ids_are_compared(void **state)
     assert_true(reply_has("\"state\":\"unknown\""));
 }
 
+#define PRUNED_LIST LIST(",\"first_commit\":4")
+
+static void list_used_key(struct mock *mock, const char *path)
+{
+    mock->commit = 9;
+    mock->answer = strstr(path, "/v1/accounts/") ? list_with_key() : STATUS;
+}
+
+static void a_liar_that_copies_a_pruned_node_hides_no_key(void **state)
+{
+    (void)state;
+    restart();
+    add(3, "")->prepare = list_used_key;
+    all_list(PRUNED_LIST, NULL);
+    scripts[2].list = list_with_key();
+    pool->nodes[2]->demoted_until_us = pool->nodes[3]->demoted_until_us = UINT64_MAX;
+    assert_int_equal(request("used", PUT), 422);
+}
+
+static void a_list_is_pruned_only_if_most_nodes_say_so(void **state)
+{
+    (void)state;
+    restart();
+    add(3, "<html>");
+    scripts[0].list = PRUNED_LIST;
+    scripts[1].list = list_with_key();
+    scripts[2].list = "<html>";
+    assert_int_equal(request("used", PUT), 503);
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("new", PUT), 200);
+}
+
+static void a_missing_header_does_not_keep_the_floor_down(void **state)
+{
+    (void)state;
+    restart();
+    scripts[0].names_no_commit = scripts[2].is_down = true;
+    assert_int_equal(request("put", PUT), 200);
+    assert_int_equal(client->floor.commit, 7);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +203,9 @@ int main(void)
         GATEWAY_TEST(without_the_list_it_signs_only_if_the_nodes_have_none),
         GATEWAY_TEST(a_key_that_one_node_invents_is_free_again),
         GATEWAY_TEST(outcomes_of_ids_are_compared),
+        GATEWAY_TEST(a_liar_that_copies_a_pruned_node_hides_no_key),
+        GATEWAY_TEST(a_list_is_pruned_only_if_most_nodes_say_so),
+        GATEWAY_TEST(a_missing_header_does_not_keep_the_floor_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,12 +30,14 @@ must 'and runs out' wait_until 60 reached 0 $(($(commit_of 1) + 110))
 must 'then comes the backup' on 0 backup new saved
 must 'and a success and a rejection' equal "$(send_put lost) $(send_check)" '200 422'
 must 'and a write of the library' works by_library lost-library
+abandoned=$(commit_of 1)
 localnet down
 rm -r node{0,1}/data
 must 'the nodes recover from the backup' eval 'on 0 backup restore saved && on 0 recover new m.json &&
     on 0 recover sign m.json && on 1 recover sign m.json && on 0 recover apply m.json && on 1 recover apply m.json'
 export CRETO_STORAGE_KEEP_BYTES=0 # else it would fetch the old commits
 must 'and go on' start_network 2
+must 'so far that the lost writes are not voided' wait_until 60 reached 1 "$abandoned"
 
 check 'the rejection stands' equal "$(send_check)" 422
 check 'the lost write is made again' eval '[ "$(send_put lost)" = 200 ] && works get 1 /v1/state/lost'

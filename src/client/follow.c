@@ -423,6 +423,8 @@ static enum cr_worth take_refusal(struct following *f, const struct cr_pool_repl
                                   json_t *problem, enum cr_worth worth)
 {
     if (reply->is_of_later_era) {
+        json_decref(f->sources[reply->node].problem);
+        f->sources[reply->node].problem = json_null(); /* all of these are alike */
         cr_authors_add(&f->recovered, reply->node);
         return CR_WORTH_RECOVERED;
     }

@@ -162,6 +162,25 @@ static void one_node_names_neither_a_recovery_nor_its_commit(void **state)
     }
 }
 
+static const char *refuse_later_era(struct cr_pool_node *node, uint64_t epoch,
+                                    struct cr_pool_reply *reply)
+{
+    (void)epoch;
+    reply->is_of_later_era = node->index > 0;
+    return reply->is_of_later_era ? "it reports a recovery" : NULL;
+}
+
+static void nor_if_an_outdated_context_discards_the_other_answers(void **state)
+{
+    (void)state;
+    start_with(RECOVERED("5"), BOTH, BOTH);
+    mocks[0].status = 409;
+    pool->on_epoch = refuse_later_era;
+    assert_int_equal(follow("9.0.0"), CR_ERR_MISMATCH);
+    assert_null(call->reply.body);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +193,7 @@ int main(void)
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),
         cmocka_unit_test(one_node_names_neither_a_recovery_nor_its_commit),
+        cmocka_unit_test(nor_if_an_outdated_context_discards_the_other_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -119,6 +119,8 @@ class Round(Reading):
         """A node that has missed a recovery still answers, as a stale one."""
         is_strict = self.poll.rigour == "strict"
         recovered = {peer: error for peer, error in self.failures.items() if error.result == "recovered"}
+        if self.nodes.are_enough(later := [peer for peer in recovered if recovered[peer].status == 0]):
+            raise recovered[later[0]]  # the context is outdated, so only a liar can have named a kept commit
         if sum(peer.weight for peer in recovered) >= (self.poll.needed if is_strict or self.pages("answer") else 1):
             raise min(recovered.values(), key=lambda error: (error.kept_commit is None, -sum(
                 p.weight for p in recovered if recovered[p].kept_commit == error.kept_commit), error.kept_commit or 0))

@@ -105,6 +105,10 @@ class Contexts(NodeTest):
             self.assertEqual([client.get("a")["value"] for _ in range(8)], ["x"] * 8)
         self.assertLess(len(self.nodes[1].seen), 20)
 
+    def test_one_node_names_no_kept_commit_to_an_outdated_context(self) -> None:
+        client = self.open(member(problem(409, "recovered", kept_commit=5)), *[member(record("x"), 10 ** 9 + 1)] * 3)
+        self.assertRaisesRegex(NodeError, "--trusted", next, client.events(after="9.0.0"))
+
     def test_the_own_node_is_believed_and_names_stand_for_ids(self) -> None:
         client = self.open(down, member(record("x")), down, own="b", names={"shop": SHOP})
         self.assertEqual((client.get("a")["value"], self.nodes[0].seen), ("x", []))

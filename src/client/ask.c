@@ -417,7 +417,7 @@ static void add_witness(struct asking *a, struct witness *w, uint64_t at)
     if (voice->height.commit == 0 && cr_subject_is_list(&a->subject))
         voice->height =
             (struct cr_height){a->poll.floor.era, cr_client_number(w->json, "commit_index")};
-    if (at > 0 && at == voice->height.commit) voice->pinned = at;
+    voice->pinned = at;
     for (uint32_t i = 0; i < a->poll.count; i++) {
         const struct witness *other = a->witnesses[i];
         if (!other) continue;

@@ -53,8 +53,13 @@ static bool has_any(struct cr_authors set)
 
 /* ---- accepting ---- */
 
+static bool is_pinned(const struct cr_voice *voice)
+{
+    return voice->pinned > 0 && voice->pinned == voice->height.commit;
+}
+
 /* Adds the height and the overruled. An honest node may differ at another commit, so a node is
- * overruled only at the commit of the whole group. */
+ * overruled only at the commit of the whole group. After a plain round, clocks may differ, too. */
 static void complete(const struct tally *t, struct cr_ruling *ruling)
 {
     const struct cr_voice *voices = t->poll->voices;
@@ -67,7 +72,9 @@ static void complete(const struct tally *t, struct cr_ruling *ruling)
     }
     if (ruling->height.commit == 0) return;
     CR_FOR_EACH_VOICE (i, &against) {
-        if (voices[i].height.commit == highest && ruling->height.commit == highest)
+        const bool has_one_clock = t->poll->is_fixed || t->poll->round < ROUND_OF_ALL ||
+                                   (is_pinned(&voices[i]) && is_pinned(&voices[ruling->chosen]));
+        if (has_one_clock && voices[i].height.commit == highest && ruling->height.commit == highest)
             cr_authors_add(&ruling->overruled, i);
     }
 }
@@ -151,11 +158,6 @@ struct cr_ruling cr_rule_end(const struct cr_poll *poll)
 }
 
 /* ---- asking ---- */
-
-static bool is_pinned(const struct cr_voice *voice)
-{
-    return voice->pinned > 0 && voice->pinned == voice->height.commit;
-}
 
 static uint64_t commit_of(const struct tally *t, uint32_t i)
 {

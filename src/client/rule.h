@@ -29,7 +29,7 @@ struct cr_voice {
     enum cr_word word;
     uint64_t weight;
     struct cr_height height;
-    uint64_t pinned; /* the last commit that a round has asked for, and for which it has answered */
+    uint64_t pinned; /* the commit for which that word was asked; 0: none */
     bool is_avoided; /* it has hung in an earlier call */
     /* The voices whose word equals this one, includes it, and contradicts it. */
     struct cr_authors same, including, contrary;

@@ -56,7 +56,7 @@ function note<T>(survey: Survey<T>, voice: Witness<T>, at: number, reply?: Reply
   const word = survey.wordOf ? survey.wordOf(reply) : !reply.error && plainWordOf(reply);
   const height = survey.heightOf?.(reply) ?? NOWHERE;
   Object.assign(voice, word ? { word, reply, height } : { state: "out", failure: reply });
-  if (word && at > 0 && at === height.commit) voice.pinned = at;
+  if (word) voice.pinned = at || undefined;
 }
 
 /** Of its result, `replies` are those with a word, and `agreed` those that confirm `chosen`. */

@@ -102,7 +102,7 @@ class Reading:
             json_of(reply).pop("at", None)
         is_listed = self.subject.is_list and not reply.height[1]
         voice.height = (self.poll.floor[0], number_of(reply.content, "commit_index")) if is_listed else reply.height
-        voice.pinned = at if 0 < at == voice.height[1] else voice.pinned
+        voice.pinned = at
         self.poll.hear(voice, word, reply, self.relate)
         if word == "doubt" and self.poll.rigour != "strict":  # as after an answer, a hung node is not waited for
             for other in self.poll.having("unasked"):

@@ -52,6 +52,7 @@ static json_t *tx_json(struct cr_search *search, struct listing *l, const struct
     if (json && l->replay)
         (void)!cr_replay_commit(l->replay, (struct cr_place){tx->commit, tx->position}, add_details,
                                 l);
+    l->id = NULL;
     return json;
 }
 

@@ -17,7 +17,7 @@ export interface Voice {
   word?: "answer" | "stale" | "doubt";
   weight: bigint;
   height: Height;
-  /** The last commit that a round has asked for, and for which it has answered. */
+  /** The commit for which that word was asked. */
   pinned?: number;
   isAvoided?: boolean;
 }

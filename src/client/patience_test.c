@@ -111,7 +111,7 @@ static void one_node_that_trickles_holds_no_follower(void **state)
 {
     (void)state;
     start(false, CR_TRANSPORT_TCP);
-    for (uint8_t i = 0; i < (uint8_t)(NODES); i++)
+    for (uint8_t i = 0; i < (uint8_t)NODES; i++)
         add(i, NULL);
     struct cr_call *call =
         cr_follow_start(client, &(struct cr_follow_order){.query = "limit=1", .has_after = true});

@@ -61,7 +61,7 @@ static void an_old_or_invented_state_is_skipped(void **state)
     for (size_t i = 0; i < CR_COUNT_OF(lies); i++) {
         struct cr_read read;
         start(false, CR_TRANSPORT_TCP);
-        for (uint8_t node = 0; node < NODES; node++) {
+        for (uint8_t node = 0; node < (uint8_t)NODES; node++) {
             add(node, NULL)->prepare = serve_chain;
             proven[node] = node < NODES - 1 ? lies[i] : (struct cr_summary){.index = PRESENT};
         }
@@ -78,7 +78,7 @@ static void a_call_ends_with_its_parts(void **state)
     struct cr_call *call;
     (void)state;
     start(false, CR_TRANSPORT_TCP);
-    for (uint8_t node = 0; node < NODES; node++)
+    for (uint8_t node = 0; node < (uint8_t)NODES; node++)
         add(node, NULL);
     assert_int_equal(cr_client_get(client, "/v1/receipts/k", 0, &call), CR_OK);
     UNTIL(mocks[0].requests > 0) continue;

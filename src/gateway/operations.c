@@ -48,7 +48,7 @@ bool cr_signing_read_operations(struct cr_forward *forward)
     struct cr_signing *s = forward->signing;
     struct cr_tx_file_failure failure;
     struct cr_tx_builder builder;
-    struct cr_tx tx;
+    struct cr_tx tx = {0};
     struct cr_op op;
     s->root = cr_tx_file_parse(forward->body ? (const char *)forward->body : "",
                                forward->body_count, find_no_account, &failure);

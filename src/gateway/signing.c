@@ -200,11 +200,12 @@ static void ask_for_record(struct cr_forward *forward, void (*if_unpaid)(struct 
     char key[CR_STATE_KEY_BYTES_MAX];
     if (!prefix) prefix = forward->gateway->signer->once;
     s->if_unpaid = if_unpaid;
-    if (prefix)
+    if (prefix) {
         ask_about(forward, "/v1/history/", cr_signing_record_key(s, prefix, key), "?limit=1",
                   take_record);
-    else
+    } else {
         if_unpaid(forward);
+    }
 }
 
 /* ---- signing, after a dry run if need be ---- */

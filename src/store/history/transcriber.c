@@ -199,6 +199,7 @@ static enum cr_err add_some(struct cr_transcriber *t, const struct cr_gap *gap)
 static enum cr_err end_piece(struct cr_transcriber *t, struct cr_store_failure *failure)
 {
     enum cr_err err = CR_OK;
+    CR_ASSERT(t->writer != NULL);
     if (t->needs_proof && t->writer->chain.is_broken)
         leave_to_peers(t->history, t->writer->chain.last.index);
     else

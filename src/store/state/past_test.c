@@ -134,7 +134,7 @@ static void run_backwards(struct cr_team *team, cr_team_job *work, void *job, ui
 
 static void execute_randomly(void)
 {
-    const uint64_t writes = one_in(25) ? 3 * KEYS : cr_prng_below(&prng, 30);
+    const uint64_t writes = one_in(25) ? UINT64_C(3) * KEYS : cr_prng_below(&prng, 30);
     const uint64_t last = begin(cr_prng_below(&prng, 5), writes);
     if (one_in(10))
         cr_state_db_cancel(db);

@@ -127,7 +127,7 @@ static void one_node_that_trickles_holds_no_single_answer(void **state)
 {
     (void)state;
     start(false, CR_TRANSPORT_TCP);
-    for (uint8_t i = 0; i < NODES; i++)
+    for (uint8_t i = 0; i < (uint8_t)NODES; i++)
         add(i, NULL);
     struct cr_call *call = ask(0);
     for (int i = 0; i < 2; i++) {

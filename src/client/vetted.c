@@ -256,7 +256,8 @@ static struct cr_call *begin_step(const struct fetching *f)
     case FETCH: return cr_ask_nodes(client, &f->question);
     case DIGEST:
         (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=1", f->summary.index);
-        return cr_ask_nodes(client, &(struct cr_question){.request = {"GET", path}});
+        return cr_ask_nodes(client,
+                            &(struct cr_question){.request = {.method = "GET", .path = path}});
     }
     CR_UNREACHABLE();
 }

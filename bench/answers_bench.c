@@ -76,10 +76,10 @@ int main(int count, char **word)
     for (unsigned turn = 0; turn < 2 * TURNS; turn++)
         take_turn(&sides[turn % 2], word[4], calls / TURNS);
     for (struct side *side = sides; side < sides + 2; side++) {
-        printf("{\"cpu_ms\":%.4f,\"p50_us\":%u,\"p90_us\":%u}\n",
+        printf("{\"cpu_ms\":%.4f,\"p50_us\":%u,\"p99_us\":%u}\n",
                1000.0 * (double)side->cpu / CLOCKS_PER_SEC / (double)calls,
                (unsigned)cr_histogram_quantile(&side->us, 50000),
-               (unsigned)cr_histogram_quantile(&side->us, 90000));
+               (unsigned)cr_histogram_quantile(&side->us, 99000));
         cr_client_close(side->client);
     }
     cr_client_key_free(key);

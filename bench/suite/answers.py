@@ -34,7 +34,7 @@ def answers() -> Rows:
             said = run(f"{program} {net.home}/client.key {' '.join(node.url for node in net.nodes)}",
                        PYTHONPATH=str(ROOT / "clients/python"))
             rows = re.findall(r"^(\w+): (\S+) ms.*, (\S+) ms", said, re.MULTILINE)
-            require(len(rows) == 2, f"{program} says {said}")
+            require(len(rows) >= 2, f"{program} says {said}")
             for name, plain, checked in rows:
                 yield f"{language}, {name}", cpu_figures(float(plain), float(checked))
 
@@ -49,7 +49,7 @@ def round_trips() -> Rows:
         def measure(path: str) -> dict[str, float]:
             plain, checked = compare_in_c(net, link.HOST, 100, path)
             return {"one node: p50, ms": plain["p50_us"] / 1000, "checked: p50, ms": checked["p50_us"] / 1000,
-                    "checked: p90, ms": checked["p90_us"] / 1000}
+                    "checked: p99, ms": checked["p99_us"] / 1000}
 
         for node in net.nodes:
             node.kill()

@@ -5,420 +5,15 @@
 #include <string.h>
 
 #include "base/backoff.h"
-#include "client/likeness.h"
-#include "client/proven.h"
+#include "client/deliver_internal.h"
 #include "client/routes.h"
-#include "client/trace.h"
 
-#define SECOND_US    UINT64_C(1000000)
-#define SLOW_US      (2 * SECOND_US) /* after this long, the next node is tried too */
-#define FAVOURITE_US (2 * SECOND_US)
-/* Witnesses wait so long for an id; then they get the bytes. */
-enum { WATCH_SECONDS = 2, WATCH_BYTES = CR_HASH_BYTES + 1 };
+#define SLOW_US (2 * SECOND_US) /* after this long, the next node is tried too */
 /* A node that has given nothing until its pause has grown so long confirms nothing. */
 enum { MUTE_PAUSE_US = 800 * 1000 };
-/* The limits that nodes apply (docs/reference/limits.md). */
-enum { WAIT_SECONDS_MAX = 60, BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
-
-/* Bounds of the answer about one transaction, and of the results of its operations. */
-enum { ITEM_BYTES = 512, ITEM_MEMBERS = 13, RESULTS_BYTES = 32 * CR_OPS_MAX };
-/* Of the transactions with a trace in a batch, so that its answer stays below 64 MiB. */
-enum { TRACES_MAX = 128 };
-enum { FETCHES_MAX = 16 }; /* of receipts at one time */
-
-/* The last thing that a node has said about a transaction. */
-struct word {
-    json_t *item; /* NULL: nothing */
-    enum cr_delivery delivery;
-    uint32_t seat;
-    bool is_stale;
-    struct cr_height height;
-};
-
-struct tx {
-    struct cr_parcel parcel;
-    enum cr_delivery delivery; /* OPEN until it is settled */
-    json_t *item;
-    bool may_be_somewhere, is_unconfirmed;
-    bool has_refusal;   /* one that we believe */
-    struct word *words; /* by node */
-    uint32_t words_count;
-    struct cr_call *fetch;  /* of its receipt, or NULL */
-    uint32_t spent_fetched; /* how many nodes were `spent` when the last one began */
-    /* nodes */
-    struct cr_authors asked, refusing;
-    struct cr_authors spent;     /* have reported an outcome, or have pruned it */
-    struct cr_authors doubtful;  /* their "expired" must be confirmed */
-    struct cr_authors strangers; /* say that it is of another chain */
-};
-
-struct sending {
-    struct cr_call call;
-    struct cr_delivery_order order;
-    uint32_t open, fetches;
-    uint32_t cursor;             /* where the next batch begins */
-    const struct batch *watched; /* while its witnesses are being asked */
-    struct cr_authors away;    /* nodes that could not be reached, so they have received nothing */
-    struct cr_authors denying; /* our token, or a certificate */
-    struct cr_authors mute;    /* nodes that cannot confirm an outcome now */
-    uint32_t pause_us[CR_VALIDATORS_MAX];
-    struct tx txs[]; /* their bytes follow */
-};
-
-struct batch {
-    struct cr_call_attempt attempt;
-    bool is_watch;                       /* it has only the ids, and waits for their outcomes */
-    char lookup[32 + 2 * CR_HASH_BYTES]; /* the path that confirms an expiry; empty: it submits */
-    uint32_t count;
-    uint32_t txs[]; /* its body follows */
-};
-
-/* ---- sending ---- */
-
-static uint32_t wait_seconds(const struct sending *s)
-{
-    const uint64_t now_us = s->call.client->pool.loop.now_us;
-    const uint64_t until_us = cr_min(s->order.deadline_us, s->order.received_ok_us);
-    return until_us > now_us
-               ? (uint32_t)cr_min((until_us - now_us - 1) / SECOND_US + 1, WAIT_SECONDS_MAX)
-               : 0;
-}
-
-static uint32_t trace_bytes_of(const struct cr_parcel *parcel)
-{
-    return parcel->has_trace ? CR_TRACE_JSON_BYTES_MAX : 0;
-}
-
-static uint32_t item_bytes_of(const struct cr_parcel *parcel)
-{
-    const size_t results = parcel->count > 0 ? 6 * parcel->count : RESULTS_BYTES;
-    return ITEM_BYTES + (uint32_t)cr_min(results, RESULTS_BYTES) + trace_bytes_of(parcel);
-}
-
-static void write_request(const struct sending *s, struct batch *batch, uint32_t node)
-{
-    struct cr_http_request *request = &batch->attempt.attempt.request;
-    const struct tx *first = &s->txs[batch->txs[0]];
-    uint8_t *body = (uint8_t *)(batch->txs + batch->count), *at = body;
-    uint32_t reply_bytes = RESULTS_BYTES;
-    if (cr_authors_has(&first->doubtful, node)) {
-        const int count = snprintf(batch->lookup, sizeof batch->lookup, "/v1/transactions/");
-        cr_hex_encode(first->parcel.id.bytes, CR_HASH_BYTES, batch->lookup + count);
-        batch->count = 1;
-        *request = (struct cr_http_request){.method = "GET",
-                                            .path = batch->lookup,
-                                            .reply_bytes_max = ITEM_BYTES + RESULTS_BYTES +
-                                                               trace_bytes_of(&first->parcel)};
-        return;
-    }
-    for (uint32_t i = 0; i < batch->count; i++) {
-        const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
-        reply_bytes += item_bytes_of(parcel);
-        cr_store_le(at, parcel->count, 4);
-        at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
-    }
-    *request = (struct cr_http_request){
-        .method = "POST",
-        .path = "/v1/transactions?operations=1",
-        .content_type = s->order.is_json ? "application/json" : "application/octet-stream",
-        .body = body,
-        .body_bytes = (size_t)(at - body),
-        .wait_seconds = wait_seconds(s),
-        .reply_bytes_max = reply_bytes};
-}
-
-static struct cr_call_attempt *prepare_watch(const struct sending *s, const uint32_t *txs,
-                                             uint32_t count)
-{
-    uint32_t reply_bytes = RESULTS_BYTES;
-    struct batch *batch = malloc(sizeof *batch + count * (sizeof *batch->txs + WATCH_BYTES));
-    if (!batch) return NULL;
-    *batch = (struct batch){.is_watch = true, .count = count};
-    uint8_t *body = mempcpy(batch->txs, txs, count * sizeof *batch->txs), *at = body;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
-        at = mempcpy(at, parcel->id.bytes, CR_HASH_BYTES);
-        *at++ = (uint8_t)(parcel->is_independent | parcel->has_trace << 1);
-        reply_bytes += item_bytes_of(parcel);
-    }
-    batch->attempt.attempt.request = (struct cr_http_request){
-        .method = "POST",
-        .path = "/v1/transactions/outcomes",
-        .content_type = "application/octet-stream",
-        .body = body,
-        .body_bytes = (size_t)(at - body),
-        .wait_seconds = s->order.has_only_ids ? wait_seconds(s) : WATCH_SECONDS,
-        .reply_bytes_max = reply_bytes};
-    return &batch->attempt;
-}
-
-static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
-{
-    struct sending *s = (struct sending *)call;
-    uint32_t chosen[BATCH_MAX], count = 0, traces = 0;
-    size_t bytes = 0;
-    if (s->watched) return prepare_watch(s, s->watched->txs, s->watched->count);
-    for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX && traces < TRACES_MAX; i++) {
-        const struct tx *tx = &s->txs[s->cursor];
-        if (tx->delivery == CR_DELIVERY_OPEN && !cr_authors_has(&tx->spent, node)) {
-            if (count > 0 && bytes + 4 + tx->parcel.count > BATCH_BYTES_MAX) break;
-            bytes += 4 + tx->parcel.count;
-            traces += tx->parcel.has_trace;
-            chosen[count++] = s->cursor;
-        }
-        s->cursor = (s->cursor + 1) % s->order.count;
-    }
-    if (count > 0 && s->order.has_only_ids) return prepare_watch(s, chosen, count);
-    struct batch *batch = count > 0 ? malloc(sizeof *batch + count * sizeof *chosen + bytes) : NULL;
-    if (!batch) return NULL;
-    *batch = (struct batch){.count = count};
-    memcpy(batch->txs, chosen, count * sizeof *chosen);
-    write_request(s, batch, node);
-    return &batch->attempt;
-}
-
-/* Has as many further nodes wait for these transactions as their outcomes need. */
-static void add_witnesses(struct sending *s, const struct batch *batch)
-{
-    struct cr_pool *pool = &s->call.client->pool;
-    const uint32_t preferred = s->call.preferred;
-    struct cr_authors excluded = {0};
-    uint64_t weight = cr_pool_guess_weight(batch->attempt.attempt.node);
-    for (uint32_t i = 0; i < pool->nodes_end; i++) {
-        if (pool->nodes[i] &&
-            (!pool->nodes[i]->names_commits || s->call.retry_at_us[i] > pool->loop.now_us))
-            cr_authors_add(&excluded, i);
-    }
-    s->watched = batch;
-    while (weight < cr_pool_poll(pool).needed) {
-        const uint32_t node = cr_pool_choose(pool, &excluded, s->call.preferred);
-        if (node == CR_NO_NODE) break;
-        cr_authors_add(&excluded, node);
-        weight += cr_pool_guess_weight(pool->nodes[node]);
-        cr_call_try(&s->call, node);
-    }
-    s->watched = NULL;
-    s->call.preferred = preferred;
-}
-
-/* Witnesses wait in vain unless a healthy node has the bytes, or all have a commit. */
-static bool is_worth_watching(const struct sending *s, const struct batch *watch)
-{
-    for (struct cr_call_attempt *a = LIST_FIRST(&s->call.attempts); a; a = LIST_NEXT(a, entry))
-        if (!((struct batch *)a)->is_watch && !a->attempt.node->is_suspected) return true;
-    for (uint32_t i = 0; i < watch->count; i++) {
-        const struct tx *tx = &s->txs[watch->txs[i]];
-        bool is_ordered = false;
-        CR_FOR_EACH_VOICE (node, &tx->spent)
-            is_ordered |= cr_client_number(tx->words[node].item, "commit_index") > 0;
-        if (!is_ordered) return false;
-    }
-    return true;
-}
-
-static uint64_t plan_attempts(struct cr_call *call)
-{
-    struct sending *s = (struct sending *)call;
-    if (s->order.has_only_ids) return cr_call_try_in_turn(call);
-    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
-        next = LIST_NEXT(a, entry);
-        if (!((struct batch *)a)->is_watch || is_worth_watching(s, (struct batch *)a)) continue;
-        call->retry_at_us[a->attempt.reply.node] = 0;
-        cr_call_cancel(a, false);
-    }
-    const bool was_idle = LIST_EMPTY(&call->attempts);
-    const uint64_t wake_us = cr_call_try_in_turn(call);
-    const struct batch *batch = was_idle ? (struct batch *)LIST_FIRST(&call->attempts) : NULL;
-    if (batch && wait_seconds(s) > 0 && cr_authors_is_empty(&s->txs[batch->txs[0]].asked))
-        add_witnesses(s, batch);
-    return wake_us;
-}
-
-/* ---- which word counts ---- */
-
-static void settle(struct sending *s, struct tx *tx, enum cr_delivery delivery)
-{
-    tx->delivery = delivery;
-    s->open--;
-}
-
-static bool has_all_nodes(const struct sending *s, struct cr_authors nodes)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    for (uint32_t i = 0; i < pool->nodes_end; i++)
-        if (pool->nodes[i] && !cr_authors_has(&nodes, i)) return false;
-    return true;
-}
-
-static void keep_item(struct tx *tx, json_t *item)
-{
-    json_decref(tx->item);
-    tx->item = json_incref(item);
-}
-
-/* Only some nodes have seen an expired transaction in a commit. */
-static enum cr_likeness likeness_of(const struct word *a, const struct word *b)
-{
-    if (a == b) return CR_SAME;
-    if (a->delivery != b->delivery ||
-        strcmp(cr_client_result(a->item), cr_client_result(b->item)) != 0)
-        return CR_CONTRARY;
-    const bool has_place = a->delivery == CR_DELIVERY_FINAL || a->delivery == CR_DELIVERY_REJECTED;
-    return has_place ? cr_likeness_of(a->item, b->item, "") : CR_SAME;
-}
-
-/* Among the outcomes, or else among the other words. Nodes that are not `absent` may say more. */
-static struct cr_ruling rule_on(const struct sending *s, const struct tx *tx, bool of_outcomes,
-                                const struct cr_authors *absent)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    struct cr_voice voices[CR_VALIDATORS_MAX] __attribute__((uninitialized));
-    struct cr_poll poll = cr_pool_poll(pool);
-    struct cr_authors counted = {0};
-    poll.voices = voices;
-    poll.count = tx->words_count;
-    for (uint32_t i = 0; i < poll.count; i++) {
-        const struct word *word = &tx->words[i];
-        voices[i] = (struct cr_voice){.state = CR_VOICE_ASKED};
-        if (!word->item || (word->delivery >= CR_DELIVERY_FINAL) != of_outcomes) continue;
-        voices[i].word = word->is_stale && poll.needed > 1 ? CR_WORD_STALE : CR_WORD_ANSWER;
-        voices[i].weight = cr_pool_weigh(pool, word->seat, &counted);
-        for (uint32_t k = 0; k <= i; k++) {
-            if (voices[k].word == CR_WORD_NONE) continue;
-            const enum cr_likeness forth = likeness_of(word, &tx->words[k]);
-            cr_likeness_note(&poll, i, k, forth,
-                             forth == CR_SAME ? forth : likeness_of(&tx->words[k], word));
-        }
-    }
-    const bool is_over = !absent || has_all_nodes(s, cr_authors_or(*absent, &tx->asked));
-    struct cr_ruling ruling = is_over ? cr_rule_end(&poll) : cr_rule_next(&poll);
-    if (!cr_authors_is_empty(&ruling.voices)) ruling.overruled = voices[ruling.chosen].contrary;
-    return ruling;
-}
-
-/* After a failure the caller pays again, and a stale node may have missed a recovery. */
-static bool may_stay_unconfirmed(const struct sending *s, const struct tx *tx,
-                                 const struct cr_ruling *ruling, const struct cr_authors *absent)
-{
-    const struct word *word = &tx->words[ruling->chosen];
-    if (!has_all_nodes(s, cr_authors_or(cr_authors_or(*absent, &tx->spent), &tx->strangers)))
-        return false;
-    const bool is_success = word->delivery == CR_DELIVERY_FINAL && !word->is_stale &&
-                            cr_client_count_failed(word->item) == 0;
-    return cr_pool_poll(&s->call.client->pool).rigour == CR_RIGOUR_LENIENT &&
-           cr_authors_is_empty(&ruling->overruled) &&
-           (is_success || cr_authors_count(&ruling->voices) >= 2);
-}
-
-/* Later reads shall see this outcome. */
-static void remember(struct sending *s, const struct tx *tx, const struct cr_ruling *ruling)
-{
-    struct cr_client *client = s->call.client;
-    const uint64_t now_us = client->pool.loop.now_us;
-    struct cr_height height = {UINT64_MAX, cr_client_number(tx->item, "commit_index")};
-    bool is_named = false;
-    if (tx->delivery != CR_DELIVERY_FINAL && tx->delivery != CR_DELIVERY_REJECTED) return;
-    CR_FOR_EACH_VOICE (i, &ruling->voices) {
-        height.era = cr_min(height.era, cr_max(tx->words[i].height.era, client->floor.era));
-        is_named |= tx->words[i].height.commit > 0;
-    }
-    if (is_named && !tx->is_unconfirmed) cr_call_remember(&s->call, ruling->chosen, height);
-    if (height.commit <= client->favourite_commit && now_us < client->favourite_until_us) return;
-    client->favourite = ruling->chosen;
-    client->favourite_commit = height.commit;
-    client->favourite_until_us = now_us + FAVOURITE_US;
-}
-
-static bool is_executed(enum cr_delivery delivery)
-{
-    return delivery == CR_DELIVERY_FINAL || delivery == CR_DELIVERY_REJECTED;
-}
-
-/* Once for each node that reports an outcome. If it fails, the next node gets the bytes. */
-static void fetch_receipt(struct sending *s, struct tx *tx)
-{
-    const uint32_t spent = cr_authors_count(&tx->spent);
-    if (tx->fetch || s->fetches == FETCHES_MAX || tx->spent_fetched == spent) return;
-    tx->spent_fetched = spent;
-    tx->fetch = cr_call_add_part(
-        &s->call, cr_proven_fetch_outcome(s->call.client, &tx->parcel.id, s->order.trust));
-    s->fetches += tx->fetch != NULL;
-}
-
-/* A client that can compare does that first, because its trust file may not know of a recovery. */
-static bool needs_receipt(const struct sending *s, const struct tx *tx,
-                          const struct cr_ruling *ruling)
-{
-    if (!s->order.trust) return false;
-    if (cr_client_compares(s->call.client))
-        return ruling && is_executed(tx->words[ruling->chosen].delivery);
-    CR_FOR_EACH_VOICE (i, &tx->spent)
-        if (is_executed(tx->words[i].delivery)) return true;
-    return false;
-}
-
-/* `absent` is NULL if the call ends. */
-static void count_outcomes(struct sending *s, struct tx *tx, const struct cr_authors *absent)
-{
-    if (tx->delivery != CR_DELIVERY_OPEN || cr_authors_is_empty(&tx->spent)) return;
-    const struct cr_ruling ruling = rule_on(s, tx, true, absent);
-    const bool is_unconfirmed = absent && ruling.step == CR_RULE_UNCONFIRMED &&
-                                may_stay_unconfirmed(s, tx, &ruling, absent);
-    const bool has_ruling = ruling.step == CR_RULE_ACCEPT || is_unconfirmed;
-    if (needs_receipt(s, tx, has_ruling ? &ruling : NULL)) {
-        if (has_ruling && cr_client_compares(s->call.client))
-            cr_call_overrule(&s->call, &ruling.overruled);
-        if (absent) fetch_receipt(s, tx);
-        return;
-    }
-    if (!has_ruling) return;
-    tx->is_unconfirmed = is_unconfirmed;
-    if (tx->is_unconfirmed) cr_call_warn_unconfirmed(&s->call, ruling.chosen);
-    cr_call_overrule(&s->call, &ruling.overruled);
-    keep_item(tx, tx->words[ruling.chosen].item);
-    settle(s, tx, tx->words[ruling.chosen].delivery);
-    remember(s, tx, &ruling);
-}
+enum { ITEM_MEMBERS = 13 };
 
 /* ---- answers ---- */
-
-static void take_word(struct sending *s, struct tx *tx, const struct cr_pool_reply *reply,
-                      enum cr_delivery delivery, json_t *item)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    const bool is_spent =
-        delivery >= CR_DELIVERY_FINAL || strcmp(cr_client_result(item), "pruned") == 0;
-    tx->may_be_somewhere |= is_spent || delivery == CR_DELIVERY_RECEIVED;
-    if (reply->node >= tx->words_count) {
-        struct word *words = realloc(tx->words, pool->nodes_end * sizeof *words);
-        if (!words) return;
-        tx->words = words;
-        while (tx->words_count < pool->nodes_end)
-            words[tx->words_count++] = (struct word){0};
-    }
-    json_decref(tx->words[reply->node].item);
-    tx->words[reply->node] = (struct word){json_incref(item), delivery, reply->seat,
-                                           cr_pool_reply_staleness(reply) != NULL, reply->height};
-    if (is_spent) cr_authors_add(&tx->spent, reply->node);
-    if (delivery == CR_DELIVERY_REFUSED) cr_authors_add(&tx->refusing, reply->node);
-    if (delivery != CR_DELIVERY_OPEN) cr_authors_remove(&s->mute, reply->node);
-    if (delivery >= CR_DELIVERY_FINAL) {
-        (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
-                       "it may have executed, but too few validators report the same outcome");
-        return;
-    }
-    /* These words are no outcomes. So without `agree`, one node's counts until others agree. */
-    const struct cr_ruling ruling = rule_on(s, tx, false, NULL);
-    const bool is_lenient = cr_pool_poll(pool).rigour == CR_RIGOUR_LENIENT;
-    const bool is_own = is_lenient && (ruling.step != CR_RULE_ACCEPT || cr_pool_count(pool) < 3 ||
-                                       delivery == CR_DELIVERY_RECEIVED);
-    if (!is_own && ruling.step != CR_RULE_ACCEPT) return;
-    const struct word *word = &tx->words[is_own ? reply->node : ruling.chosen];
-    keep_item(tx, word->item);
-    tx->has_refusal = word->delivery == CR_DELIVERY_REFUSED;
-    if (word->delivery == CR_DELIVERY_RECEIVED && pool->loop.now_us >= s->order.received_ok_us)
-        settle(s, tx, CR_DELIVERY_RECEIVED);
-}
 
 /* Items are kept, so they must be small. Only a trace is nested. */
 static bool is_flat(json_t *item, const struct tx *tx)
@@ -471,7 +66,8 @@ static void take_wrong_chain(struct sending *s, struct tx *tx, const struct cr_p
 {
     cr_authors_add(&tx->strangers, reply->node);
     const bool is_counted = s->call.client->pool.options.agree;
-    take_word(s, tx, reply, is_counted ? CR_DELIVERY_INVALID : CR_DELIVERY_REFUSED, item);
+    cr_sending_take_word(s, tx, reply, is_counted ? CR_DELIVERY_INVALID : CR_DELIVERY_REFUSED,
+                         item);
     if (!is_counted && has_all_nodes(s, tx->strangers)) settle(s, tx, CR_DELIVERY_INVALID);
 }
 
@@ -495,12 +91,12 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     } else if (batch->lookup[0] && strcmp(cr_client_result(item), "unknown-transaction") == 0) {
         json_t *expired = json_pack("{s:O*,s:s,s:s,s:s}", "id", json_object_get(item, "id"),
                                     "state", "expired", "result", "expired", "outcome", "definite");
-        take_word(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
+        cr_sending_take_word(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
         json_decref(expired);
     } else if (strcmp(cr_client_result(item), "wrong-chain") == 0) {
         take_wrong_chain(s, tx, reply, item);
     } else {
-        take_word(s, tx, reply, delivery, item);
+        cr_sending_take_word(s, tx, reply, delivery, item);
     }
 }
 
@@ -521,35 +117,6 @@ static void explain(struct sending *s, const struct cr_pool_reply *reply, const 
         (void)snprintf(text, sizeof reply->text, "%s is %s%s%s", url, result,
                        detail[0] != 0 ? ": " : "", detail);
     }
-}
-
-/* Settles the transactions that every reachable node refuses, and that no node can have. */
-static void settle_refused(struct sending *s)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    struct cr_authors absent = cr_authors_or(s->away, &s->denying);
-    if (cr_call_is_awaiting(&s->call)) return;
-    for (uint32_t i = 0; i < pool->nodes_end; i++) /* a node that hangs need not get them at all */
-        if (pool->nodes[i] && pool->nodes[i]->is_suspected && s->call.retry_at_us[i] == 0)
-            cr_authors_add(&absent, i);
-    for (struct tx *tx = s->txs; tx < s->txs + s->order.count; tx++) {
-        if (tx->delivery == CR_DELIVERY_OPEN && !tx->may_be_somewhere && tx->has_refusal &&
-            !cr_authors_is_empty(&tx->refusing) &&
-            has_all_nodes(s, cr_authors_or(absent, &tx->refusing)))
-            settle(s, tx, CR_DELIVERY_REFUSED);
-    }
-}
-
-static void settle_reported(struct sending *s)
-{
-    const struct cr_pool *pool = &s->call.client->pool;
-    struct cr_authors absent = cr_authors_or(s->mute, &s->denying);
-    for (uint32_t i = 0; i < pool->nodes_end; i++) {
-        const struct cr_pool_node *node = pool->nodes[i];
-        if (node && (cr_pool_is_avoided(node) || node->is_stale)) cr_authors_add(&absent, i);
-    }
-    for (uint32_t i = 0; i < s->order.count; i++)
-        count_outcomes(s, &s->txs[i], &absent);
 }
 
 /* Whether only nodes that deny access could say more. */
@@ -592,53 +159,23 @@ static void end_if_known(struct sending *s)
     if (is_known || is_taken_by_none(s)) cr_call_end(&s->call);
 }
 
-static void take_receipt(struct sending *s, struct tx *tx)
-{
-    json_t *item = cr_proven_outcome(tx->fetch);
-    if (!item) {
-        (void)snprintf(s->call.reply.text, sizeof s->call.reply.text,
-                       "there is no receipt for this outcome yet: %.350s",
-                       cr_proven_error(tx->fetch));
-        return;
-    }
-    /* Like a node, it names the results of operations only if they can tell something. */
-    const bool is_final = strcmp(cr_client_result(item), "ok") == 0;
-    const struct cr_height height = {cr_trust_era(s->order.trust),
-                                     cr_client_number(item, "commit_index")};
-    if (is_final && !tx->parcel.is_independent && !tx->parcel.has_trace)
-        json_object_del(item, "operations");
-    keep_item(tx, item);
-    json_decref(item);
-    settle(s, tx, is_final ? CR_DELIVERY_FINAL : CR_DELIVERY_REJECTED);
-    cr_call_remember(&s->call, tx->fetch->reply.node, height);
-}
-
 static uint64_t plan(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
-    const uint32_t fetches = s->fetches;
-    for (struct tx *tx = s->txs; tx < s->txs + s->order.count && s->fetches > 0; tx++) {
-        if (!tx->fetch || !tx->fetch->is_done) continue;
-        if (tx->delivery == CR_DELIVERY_OPEN) take_receipt(s, tx);
-        cr_call_free(tx->fetch);
-        tx->fetch = NULL;
-        s->fetches--;
-    }
-    if (s->fetches < fetches) {
-        settle_reported(s);
+    if (cr_sending_take_receipts(s)) {
+        cr_sending_settle_reported(s, false);
         end_if_known(s);
     }
     if (call->is_done) return UINT64_MAX;
-    return s->fetches > 0 ? CR_AFTER_PART : plan_attempts(call);
+    return s->fetches > 0 ? CR_AFTER_PART : cr_sending_plan(call);
 }
 
 static void conclude(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
-    for (uint32_t i = 0; i < s->order.count; i++) {
+    for (uint32_t i = 0; i < s->order.count; i++)
         cr_call_free(s->txs[i].fetch);
-        count_outcomes(s, &s->txs[i], NULL);
-    }
+    cr_sending_settle_reported(s, true);
     if (s->open == 0) set_result(s);
 }
 
@@ -684,8 +221,8 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
         call->preferred = reply->node;
         s->cursor = batch->txs[0];
     }
-    settle_reported(s);
-    settle_refused(s);
+    cr_sending_settle_reported(s, false);
+    cr_sending_settle_refused(s);
     end_if_known(s);
 }
 
@@ -700,7 +237,7 @@ static void release(struct cr_call *call)
     }
 }
 
-static const struct cr_call_kind kind = {prepare, take, conclude, release, plan};
+static const struct cr_call_kind kind = {cr_sending_prepare, take, conclude, release, plan};
 
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order)
 {

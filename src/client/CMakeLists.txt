@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(Threads REQUIRED)
 cr_layer(client
-    SOURCES answers.c ask.c attempts.c call.c client.c credentials.c deliver.c deliver_outcomes.c deliver_requests.c follow.c fuel.c links.c
+    SOURCES answers.c ask.c attempts.c call.c client.c credentials.c deliver.c deliver_outcomes.c deliver_requests.c
+            follow.c fuel.c links.c
         pending.c pool.c proxy.c read.c record_key.c runs.c sign.c standing.c subject.c terms.c trace.c url.c verify.c
         fate.c likeness.c rule.c pay_once.c pending_ids.c routes.c shape.c submit_once.c
         contents.c proven.c vetted.c

@@ -117,10 +117,13 @@ void cr_call_try(struct cr_call *call, uint32_t node)
 
 bool cr_call_has_slow_link(const struct cr_call *call)
 {
-    uint64_t weight = 0;
-    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry))
-        if (cr_attempt_is_arriving(&a->attempt)) weight += cr_pool_guess_weight(a->attempt.node);
-    return weight >= cr_pool_poll(&call->client->pool).needed;
+    uint64_t weight = 0, count = 0;
+    for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts); a; a = LIST_NEXT(a, entry)) {
+        if (!cr_attempt_is_arriving(&a->attempt)) continue;
+        weight += cr_pool_guess_weight(a->attempt.node);
+        count++;
+    }
+    return count >= 2 && weight >= cr_pool_poll(&call->client->pool).needed;
 }
 
 uint64_t cr_call_try_in_turn(struct cr_call *call)

@@ -137,6 +137,17 @@ static void one_node_that_trickles_holds_no_single_answer(void **state)
     stop();
 }
 
+static void the_second_of_two_nodes_overtakes_one_that_trickles(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, NULL);
+    add(1, NULL);
+    trickle(ask(0));
+    assert_int_equal(pool->stats.resent, 1);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +156,7 @@ int main(void)
         cmocka_unit_test(requests_that_wait_at_the_node_leave_room),
         cmocka_unit_test(one_node_that_trickles_holds_no_follower),
         cmocka_unit_test(one_node_that_trickles_holds_no_single_answer),
+        cmocka_unit_test(the_second_of_two_nodes_overtakes_one_that_trickles),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

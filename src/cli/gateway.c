@@ -98,6 +98,8 @@ static int check_signing_options(const struct cr_gateway_options *options)
     }
     if (!given.key && (options->journal_file || given.account))
         return cr_cli_fail(CR_EXIT_USAGE, "--journal and --account need --key");
+    if (!given.key && options->accepted_gap > 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--accept-gap needs --key");
     if (!options->once) return CR_EXIT_OK;
     if (!given.key) return cr_cli_fail(CR_EXIT_USAGE, "--once needs --key");
     if (!options->once[0] || strlen(options->once) > CR_GATEWAY_ONCE_BYTES_MAX ||
@@ -130,6 +132,8 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
                     "its account, if the key of that has changed"),
         CR_OPT_TEXT("journal", "FILE", &options.journal_file,
                     "keeps what it has signed; is made if need be"),
+        CR_OPT_NUMBER("accept-gap", "COMMIT", &options.accepted_gap, 1, INT64_MAX,
+                      "sign although pruned commits up to this one may have lost keys"),
         CR_OPT_TEXT("once", "PREFIX", &options.once,
                     "write a record for each key, so that several gateways pay once"),
         CR_OPT_LIST("contract", "CONTRACT", &given.contracts,

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(gateway
-    SOURCES answers.c completion.c feeds.c followers.c forward.c gateway.c journal.c operations.c
-        signer.c signing.c transaction.c
+    SOURCES answers.c completion.c feeds.c followers.c forward.c gateway.c journal.c mark.c
+        operations.c signer.c signing.c transaction.c
     TESTS callers_test.c feeds_test.c followers_test.c forward_test.c gateway_journal_test.c
         gateway_rule_test.c
     USES base crypto crypto_ossl wire ledger os json store http config api client

@@ -2,23 +2,25 @@
 #include "gateway/completion.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/ask.h"
+#include "client/fate.h"
+#include "os/clock.h"
 #include "os/report.h"
 #include "json/event_id.h"
 #include "json/op.h"
+#include "json/terms.h"
 
 enum {
     PAGE_ITEMS = 500,
-    PAGE_BYTES_MAX = 4 << 20,
-    SEARCH_MS = 5000, /* the last node that is asked may be the liar */
+    PAGE_BYTES_MAX = 16 << 20,
+    IDLING_US = 600 * 1000 * 1000,
     MARKING_US = 10 * 1000 * 1000,
     PAUSE_US_MIN = 10 * 1000 * 1000,
     PAUSE_US_MAX = 1800 * 1000 * 1000,
 };
-
-static const struct cr_hash mark_key = {.bytes[CR_HASH_BYTES - 1] = 1};
 
 /* ---- findings ---- */
 
@@ -56,8 +58,8 @@ static json_t *finding_of(const struct cr_completion *c, const json_t *item)
     return json_pack("{s:O, s:O, s:O, s:O*, s:I, s:o*}", "id", json_object_get(item, "id"), "state",
                      json_object_get(item, "state"), "valid_until",
                      json_object_get(terms, "valid_until_commit"), "fuel",
-                     json_object_get(terms, "fuel"), "era", (json_int_t)c->mark.era, "unconfirmed",
-                     c->is_unconfirmed ? json_true() : NULL);
+                     json_object_get(terms, "fuel"), "era", (json_int_t)c->chain.era, "unconfirmed",
+                     c->pass.is_unconfirmed ? json_true() : NULL);
 }
 
 /* row->entry stays NULL if the account has only received it, or the journal has its entry. */
@@ -79,10 +81,10 @@ static const char *make_row(const struct cr_completion *c, const json_t *item,
 
 static const char *store_findings(const struct cr_completion *c, const json_t *items)
 {
-    struct cr_journal_row rows[PAGE_ITEMS] = {0};
+    struct cr_journal_row *rows = calloc(json_array_size(items) + 1, sizeof *rows);
+    if (!rows) return "out of memory";
     const char *fault = NULL;
     size_t count = 0;
-    CR_ASSERT(json_array_size(items) <= PAGE_ITEMS);
     for (size_t i = 0; i < json_array_size(items) && !fault; i++) {
         fault = make_row(c, json_array_get(items, i), &rows[count]);
         count += rows[count].entry != NULL;
@@ -90,176 +92,343 @@ static const char *store_findings(const struct cr_completion *c, const json_t *i
     if (!fault && count > 0) fault = cr_journal_merge(c->journal, rows, count, says_more);
     while (count > 0)
         json_decref(rows[--count].entry);
+    free(rows);
     return fault;
 }
 
-/* ---- the mark. Without it, the next start only reads further back ---- */
-
-static void write_mark(void *context)
+/* A transaction of the log, as the list would have it. NULL: it cannot be decoded. */
+static json_t *item_of_logged(const json_t *logged)
 {
-    const struct cr_completion *c = context;
-    const struct cr_journal_row row = {mark_key,
-                                       json_pack("{s:I, s:I}", "era", (json_int_t)c->present.era,
-                                                 "commit_index", (json_int_t)c->present.commit)};
-    if (row.entry) (void)cr_journal_merge(c->journal, &row, 1, NULL);
-    json_decref(row.entry);
+    const json_t *hex = json_object_get(logged, "binary");
+    const char *state = strcmp(cr_client_result(logged), "ok") == 0 ? "final" : "rejected";
+    const size_t count = json_string_length(hex) / 2;
+    uint8_t *bytes = malloc(count + 1);
+    struct cr_tx tx;
+    json_t *item = NULL;
+    if (bytes && cr_json_read_hex(hex, bytes, count) && cr_tx_decode(bytes, count, &tx) == CR_OK)
+        item = json_pack("{s:o, s:s, s:o}", "id", cr_json_id(&tx.id), "state", state, "terms",
+                         cr_json_terms(&tx));
+    free(bytes);
+    return item;
 }
 
-/* A recovery uses the numbers of commits again. */
-static struct cr_height read_mark(const struct cr_completion *c, uint64_t era)
+static const char *store_logged_findings(const struct cr_completion *c, const json_t *commits)
 {
-    json_t *entry;
-    (void)cr_journal_find(c->journal, &mark_key, &entry);
-    const uint64_t commit =
-        cr_client_number(entry, "era") == era ? cr_client_number(entry, "commit_index") : 0;
-    json_decref(entry);
-    return (struct cr_height){era, commit};
+    json_t *items = json_array();
+    bool is_read = true;
+    for (size_t i = 0; i < json_array_size(commits) && is_read; i++) {
+        const json_t *list = json_object_get(json_array_get(commits, i), "transaction_list");
+        is_read = list != NULL;
+        for (size_t k = 0; k < json_array_size(list) && is_read; k++) {
+            const json_t *logged = json_array_get(list, k);
+            if (cr_journal_has_hash(logged, "account", &c->account))
+                is_read = json_array_append_new(items, item_of_logged(logged)) == 0;
+        }
+    }
+    const char *fault =
+        is_read ? store_findings(c, items)
+                : "a transaction of the log cannot be read; upgrade the nodes and the gateway";
+    json_decref(items);
+    return fault;
 }
 
 /* ---- a pass ---- */
-
-static void report_incomplete(const char *why)
-{
-    cr_report(CR_LOG_LEVEL_WARN, "gateway", "journal-incomplete",
-              "text=\"%s; a key that the journal has lost may pay again\"", why);
-}
-
-static void end_pass(struct cr_completion *c, enum cr_completeness state)
-{
-    c->pause_us = cr_min(2 * cr_max(c->pause_us, PAUSE_US_MIN), PAUSE_US_MAX);
-    if (state == c->state) return;
-    c->state = state;
-    if (state == CR_JOURNAL_UNLISTED)
-        report_incomplete("the nodes need an index, and a version after 0.4.0");
-    else if (state == CR_JOURNAL_UNCONFIRMED)
-        report_incomplete("too few nodes confirm the transactions of the account");
-    else
-        cr_report(CR_LOG_LEVEL_INFO, "gateway", "journal-completed", "after_commit=%" PRIu64,
-                  c->mark.commit);
-}
 
 static void fail_pass(struct cr_completion *c, const char *why)
 {
     (void)snprintf(c->why, sizeof c->why, "the journal cannot be completed: %.300s", why);
 }
 
-static bool is_searching(const struct cr_completion *c)
+static void ask(struct cr_completion *c, const char *path,
+                void (*on_answer)(struct cr_completion *, const struct cr_call *, const json_t *))
 {
-    return !cr_authors_is_empty(&c->search.skipped);
-}
-
-static void ask_for_page(struct cr_completion *c)
-{
-    char account[2 * CR_HASH_BYTES + 1], cursor[48] = "", path[192];
-    cr_hex_encode(c->account.bytes, CR_HASH_BYTES, account);
-    if (c->cursor.commit < UINT64_MAX)
-        (void)snprintf(cursor, sizeof cursor, "&cursor=%" PRIu64 ".%" PRIu32, c->cursor.commit,
-                       c->cursor.position);
-    (void)snprintf(path, sizeof path, "/v1/accounts/%s/transactions?terms=1&limit=%d%s", account,
-                   PAGE_ITEMS, cursor);
-    const struct cr_question question = {.request = {.method = "GET",
-                                                     .path = path,
-                                                     .wait_seconds = 1,
-                                                     .reply_bytes_max = PAGE_BYTES_MAX},
-                                         .timeout_ms = is_searching(c) ? SEARCH_MS : 0,
-                                         .skipped = c->search.skipped};
+    const struct cr_question question = {
+        .request = {
+            .method = "GET", .path = path, .wait_seconds = 1, .reply_bytes_max = PAGE_BYTES_MAX}};
+    c->on_answer = on_answer;
     c->call = cr_ask(c->client, &question);
     if (!c->call) fail_pass(c, "out of memory");
 }
 
-/* A liar can side with a node that does not have the whole list. */
-static void ask_other_nodes(struct cr_completion *c, uint32_t node)
+static enum cr_completeness judge_pass(const struct cr_completion *c)
 {
-    cr_authors_add(&c->search.skipped, node);
-    ask_for_page(c);
+    if (c->pass.gap_last > c->accepted_gap) return CR_JOURNAL_HAS_GAP;
+    return c->pass.is_unconfirmed ? CR_JOURNAL_UNCONFIRMED : CR_JOURNAL_COMPLETE;
 }
 
-/* Any list confirms a pruned one, so only two thirds of the nodes rule out a longer one. */
-static void end_search(struct cr_completion *c)
+/* The advice names the present, because the nodes go on pruning until it is followed. */
+static void explain_gap(struct cr_completion *c)
 {
-    const struct cr_pool *pool = &c->client->pool;
-    uint64_t total = 0, heard = 0;
-    for (uint32_t i = 0; i < pool->nodes_end; i++) {
-        const uint64_t weight = pool->nodes[i] ? cr_pool_guess_weight(pool->nodes[i]) : 0;
-        total += weight;
-        if (cr_authors_has(&c->search.heard, i)) heard += weight;
-    }
-    if (!c->search.is_pruned) {
-        end_pass(c, CR_JOURNAL_UNLISTED);
-    } else if (cr_client_compares(c->client) && total - heard > total / 3) {
-        fail_pass(c, "a node has pruned older transactions, and too few others answer");
+    (void)snprintf(c->why, sizeof c->why,
+                   "the nodes have pruned commits %" PRIu64 " to %" PRIu64
+                   ", which may have keys that are missing in the journal. "
+                   "Start the gateway with its newest journal, or once with an archive node as "
+                   "its only --api. If no caller can repeat such a key, as at a first start, "
+                   "add --accept-gap %" PRIu64,
+                   c->pass.gap_first, c->pass.gap_last, c->chain.commit_index);
+}
+
+static void end_pass(struct cr_completion *c)
+{
+    const enum cr_completeness state = judge_pass(c);
+    c->pause_us = cr_min(2 * cr_max(c->pause_us, PAUSE_US_MIN), PAUSE_US_MAX);
+    if (state == CR_JOURNAL_HAS_GAP) explain_gap(c);
+    if (state == c->state) return;
+    c->state = state;
+    if (state == CR_JOURNAL_COMPLETE) {
+        cr_report(CR_LOG_LEVEL_INFO, "gateway", "journal-completed", "after_commit=%" PRIu64,
+                  c->mark.commit);
     } else {
-        report_incomplete("the nodes have pruned older transactions");
-        end_pass(c, CR_JOURNAL_COMPLETE);
+        cr_report(CR_LOG_LEVEL_WARN, "gateway", "journal-incomplete", "text=\"%s\"",
+                  state == CR_JOURNAL_HAS_GAP
+                      ? c->why
+                      : "too few nodes confirm the transactions of the account");
     }
 }
 
-static void take_list(struct cr_completion *c, uint32_t node, const json_t *page)
+/* ---- the log, for what the nodes do not list ---- */
+
+static void read_log_from(struct cr_completion *c, struct cr_place from);
+
+static void skip_gap(struct cr_completion *c, uint64_t first_kept)
 {
-    const json_t *items = json_object_get(page, "transactions");
-    const char *text = cr_client_text(page, "next");
-    struct cr_event_id next = {0};
-    const bool is_in_order = !text[0] || (cr_event_id_read(text, strlen(text), &next) &&
-                                          cr_place_is_before(next.place, c->cursor));
-    const char *fault = is_in_order && json_array_size(items) <= PAGE_ITEMS
-                            ? store_findings(c, items)
-                            : "a node has sent another page than the next";
+    const uint64_t commit = c->pass.cursor.commit;
+    if (first_kept <= commit || commit > c->chain.commit_index) {
+        fail_pass(c, "a node does not say where its log begins");
+        return;
+    }
+    if (c->pass.gap_first == 0) c->pass.gap_first = commit;
+    c->pass.gap_last = cr_min(cr_min(first_kept, c->pass.listed_from) - 1, c->chain.commit_index);
+    read_log_from(c, (struct cr_place){c->pass.gap_last + 1, 0});
+}
+
+/* A log can be long, so the next pass goes on from here. */
+static void mark_progress(struct cr_completion *c, uint64_t commit)
+{
+    if (judge_pass(c) != CR_JOURNAL_COMPLETE) return;
+    c->mark.in_use = commit;
+    (void)cr_mark_write(c->journal, &c->mark);
+}
+
+static void take_log(struct cr_completion *c, const struct cr_call *call, const json_t *page)
+{
+    if (strcmp(cr_client_result(page), "pruned") == 0) {
+        skip_gap(c, cr_client_number(page, "first_commit"));
+        return;
+    }
+    /* One node must not fill what the others have pruned. */
+    if (c->pass.listed_from < UINT64_MAX && call->is_unconfirmed) {
+        skip_gap(c, c->pass.listed_from);
+        return;
+    }
+    const json_t *commits = json_object_get(page, "commits");
+    const json_t *last = json_array_get(commits, json_array_size(commits) - 1);
+    const struct cr_place next = {cr_client_number(page, "next"),
+                                  (uint32_t)cr_client_number(page, "next_position")};
+    const uint64_t reached = last ? cr_client_number(last, "index") : c->pass.cursor.commit - 1;
+    /* A liar can make a status somewhat old, so its commit alone is not the end. */
+    const bool is_recent =
+        next.commit == 0 ||
+        (next.position == 0 && cr_client_number(last, "timestamp_ms") >= c->pass.begun_ms);
+    const char *fault =
+        cr_call_status(call) == 200 ? store_logged_findings(c, commits) : cr_call_error(call);
     if (fault) {
         fail_pass(c, fault);
-    } else if (next.place.commit > c->mark.commit) {
-        c->cursor = next.place;
-        c->search = (struct cr_page_search){0};
-        ask_for_page(c);
-    } else if (!c->is_unconfirmed && cr_client_number(page, "first_commit") > c->mark.commit + 1) {
-        c->search.is_pruned = true;
-        ask_other_nodes(c, node);
+    } else if (reached >= c->chain.commit_index && is_recent) {
+        end_pass(c);
+    } else if (!cr_place_is_before(c->pass.cursor, next)) {
+        fail_pass(c, "the log of the nodes ends before the present");
     } else {
-        end_pass(c, c->is_unconfirmed ? CR_JOURNAL_UNCONFIRMED : CR_JOURNAL_COMPLETE);
+        mark_progress(c, next.commit - 1);
+        read_log_from(c, next);
     }
 }
 
-void cr_completion_take_page(struct cr_completion *c)
+/* Nodes of version 0.4.0 agree only on a page that ends at a commit which they all have. */
+static void read_log_from(struct cr_completion *c, struct cr_place from)
+{
+    if (from.commit >= c->pass.listed_from) {
+        end_pass(c);
+        return;
+    }
+    char path[128];
+    const uint64_t last =
+        cr_max(from.commit, cr_min(c->chain.commit_index, c->pass.listed_from - 1));
+    (void)snprintf(path, sizeof path,
+                   "/v1/commits?transactions=1&from=%" PRIu64 "&position=%" PRIu32
+                   "&limit=%" PRIu64,
+                   from.commit, from.position, cr_min(last - from.commit + 1, PAGE_ITEMS));
+    c->pass.cursor = from;
+    ask(c, path, take_log);
+}
+
+/* An account has done nothing before it was registered. Without that word, more is read. */
+static void take_account(struct cr_completion *c, const struct cr_call *call, const json_t *account)
+{
+    uint64_t from = c->mark.in_use + 1;
+    if (cr_call_status(call) == 200)
+        from = cr_max(from, cr_client_number(account, "registered_at"));
+    if (strcmp(cr_client_result(account), "unknown-account") == 0 &&
+        strcmp(cr_client_text(account, "outcome"), "definite") == 0)
+        from = cr_max(from, c->chain.commit_index);
+    read_log_from(c, (struct cr_place){from, 0});
+}
+
+static void ask_for_account(struct cr_completion *c)
+{
+    char account[2 * CR_HASH_BYTES + 1], path[96];
+    cr_hex_encode(c->account.bytes, CR_HASH_BYTES, account);
+    (void)snprintf(path, sizeof path, "/v1/accounts/%s", account);
+    ask(c, path, take_account);
+}
+
+static void take_kept_commit(struct cr_completion *c, const struct cr_call *call,
+                             const json_t *problem)
+{
+    (void)call;
+    const uint64_t kept = cr_client_number(problem, "kept_commit");
+    c->mark.era = c->chain.era;
+    /* The next commit is the recovery itself, which has no transactions. */
+    if (c->mark.in_use >= kept) c->mark.in_use = kept > 0 ? kept + 1 : 0;
+    ask_for_account(c);
+}
+
+static void turn_to_log(struct cr_completion *c, uint64_t listed_from)
+{
+    char path[CR_KEPT_PATH_BYTES];
+    c->pass.listed_from = listed_from;
+    if (c->mark.era == c->chain.era)
+        ask_for_account(c);
+    else
+        ask(c, cr_fate_kept_path(c->mark.era, path), take_kept_commit);
+}
+
+/* ---- the list ---- */
+
+static void read_list_before(struct cr_completion *c, struct cr_place before);
+
+static void take_list(struct cr_completion *c, const struct cr_call *call, const json_t *page)
+{
+    const char *problem = cr_client_result(page), *text = cr_client_text(page, "next");
+    const uint64_t first_commit = cr_client_number(page, "first_commit");
+    if (strcmp(problem, "not-indexed") == 0 || strcmp(problem, "malformed") == 0) { /* of 0.4.0 */
+        turn_to_log(c, UINT64_MAX);
+        return;
+    }
+    struct cr_event_id next = {0};
+    const bool is_in_order = !text[0] || (cr_event_id_read(text, strlen(text), &next) &&
+                                          cr_place_is_before(next.place, c->pass.cursor));
+    const char *fault = cr_call_status(call) == 200 ? NULL : cr_call_error(call);
+    if (!fault && !is_in_order) fault = "a node has sent another page than the next";
+    if (!fault) fault = store_findings(c, json_object_get(page, "transactions"));
+    if (fault)
+        fail_pass(c, fault);
+    else if (next.place.commit > c->mark.commit)
+        read_list_before(c, next.place);
+    else if (first_commit > 0 && first_commit - 1 > cr_max(c->mark.commit, c->accepted_gap))
+        turn_to_log(c, first_commit);
+    else
+        end_pass(c);
+}
+
+static void read_list_before(struct cr_completion *c, struct cr_place before)
+{
+    char account[2 * CR_HASH_BYTES + 1], cursor[48] = "", path[192];
+    cr_hex_encode(c->account.bytes, CR_HASH_BYTES, account);
+    if (before.commit < UINT64_MAX)
+        (void)snprintf(cursor, sizeof cursor, "&cursor=%" PRIu64 ".%" PRIu32, before.commit,
+                       before.position);
+    (void)snprintf(path, sizeof path, "/v1/accounts/%s/transactions?terms=1&limit=%d%s", account,
+                   PAGE_ITEMS, cursor);
+    c->pass.cursor = before;
+    ask(c, path, take_list);
+}
+
+static void begin_pass(struct cr_completion *c, const struct cr_client_chain *chain)
+{
+    const char *fault = cr_mark_read(c->journal, &c->mark);
+    c->chain = *chain;
+    c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms()};
+    if (c->mark.era != chain->era) c->mark.commit = 0; /* a recovery uses the numbers again */
+    if (fault)
+        fail_pass(c, fault);
+    else
+        read_list_before(c, (struct cr_place){.commit = UINT64_MAX});
+}
+
+/* ---- the mark of a complete journal. If it is not written, the next start reads more ---- */
+
+static void write_mark(void *context)
+{
+    const struct cr_completion *c = context;
+    (void)cr_mark_write(c->journal, &c->mark);
+}
+
+static void take_idle_status(struct cr_completion *c, const struct cr_call *call,
+                             const json_t *status)
+{
+    struct cr_client_chain chain;
+    if (call->is_unconfirmed || !cr_client_chain_read(status, &chain)) return;
+    if (!cr_hash_equal(&chain.genesis_id, &c->chain.genesis_id) || chain.era != c->mark.era) return;
+    c->mark.in_use = cr_max(c->mark.in_use, chain.commit_index);
+    write_mark(c);
+}
+
+/* Otherwise the nodes would prune past the mark of a gateway that gets no requests. */
+static void on_idle(void *context)
+{
+    struct cr_completion *c = context;
+    struct cr_loop *loop = &c->client->pool.loop;
+    cr_timer_set(loop, &c->idling, loop->now_us + IDLING_US);
+    if (c->call) return;
+    c->on_answer = take_idle_status;
+    c->call = cr_ask(c->client, &cr_status_question);
+}
+
+static void move_mark(struct cr_completion *c, const struct cr_client_chain *chain)
+{
+    struct cr_loop *loop = &c->client->pool.loop;
+    c->mark = (struct cr_mark){chain->era, chain->commit_index, chain->commit_index};
+    if (c->marking.at_us == 0) {
+        c->marking = (struct cr_timer){.fire = write_mark, .context = c};
+        cr_timer_set(loop, &c->marking, loop->now_us + MARKING_US);
+    }
+    if (c->idling.at_us == 0) {
+        c->idling = (struct cr_timer){.fire = on_idle, .context = c};
+        cr_timer_set(loop, &c->idling, loop->now_us + IDLING_US);
+    }
+}
+
+/* ---- what its owner calls ---- */
+
+void cr_completion_take_answer(struct cr_completion *c)
 {
     struct cr_call *call = c->call;
-    json_t *page = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
-    const char *problem = cr_client_result(page);
+    json_t *answer = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
     c->call = NULL;
     c->retry_at_us = c->client->pool.loop.now_us + cr_max(c->pause_us, PAUSE_US_MIN);
-    c->is_unconfirmed |= cr_call_warning(call)[0] != 0;
-    c->search.heard = cr_authors_or(c->search.heard, &call->heard);
-    if (page && cr_call_status(call) == 200 && !(is_searching(c) && c->is_unconfirmed))
-        take_list(c, call->reply.node, page);
-    else if (strcmp(problem, "malformed") == 0)
-        ask_other_nodes(c, call->reply.node);
-    else if (strcmp(problem, "not-indexed") == 0 || is_searching(c))
-        end_search(c);
-    else
-        fail_pass(c, cr_call_error(call));
-    json_decref(page);
+    c->pass.is_unconfirmed |= cr_call_warning(call)[0] != 0;
+    c->on_answer(c, call, answer);
+    json_decref(answer);
     cr_call_free(call);
 }
 
-void cr_completion_note(struct cr_completion *c, struct cr_height present, bool is_confirmed)
+void cr_completion_note(struct cr_completion *c, const struct cr_client_chain *chain,
+                        bool is_confirmed)
 {
-    struct cr_loop *loop = &c->client->pool.loop;
+    const bool is_due =
+        c->state == CR_JOURNAL_UNCHECKED || c->client->pool.loop.now_us >= c->retry_at_us;
     if (c->state == CR_JOURNAL_COMPLETE) {
-        if (!is_confirmed) return;
-        c->present = present;
-        if (c->marking.at_us != 0) return;
-        c->marking = (struct cr_timer){.fire = write_mark, .context = c};
-        cr_timer_set(loop, &c->marking, loop->now_us + MARKING_US);
-    } else if (!c->call && (c->state == CR_JOURNAL_UNCHECKED || loop->now_us >= c->retry_at_us)) {
-        c->mark = read_mark(c, present.era);
-        c->cursor = (struct cr_place){.commit = UINT64_MAX};
-        c->is_unconfirmed = false;
-        c->search = (struct cr_page_search){0};
-        ask_for_page(c);
+        if (is_confirmed) move_mark(c, chain);
+    } else if (!c->call && is_due) {
+        begin_pass(c, chain);
     }
 }
 
 void cr_completion_close(struct cr_completion *c)
 {
     cr_call_free(c->call);
+    cr_timer_stop(&c->client->pool.loop, &c->idling);
     if (c->marking.at_us == 0) return;
     cr_timer_stop(&c->client->pool.loop, &c->marking);
     write_mark(c);

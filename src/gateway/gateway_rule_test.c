@@ -12,28 +12,48 @@
 #define TRIAL(result) \
     "{\"result\":\"" result "\",\"commit_index\":9,\"operations\":[\"" result "\"]}"
 #define LIST(more) "{\"transactions\":[]" more "}"
-#define PUT        "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\"}"
-#define CALL       "{\"op\":\"call\",\"function\":\"f\",\"contract\":" SOME_HASH "}"
+#define LOG(commit, more)                                                                         \
+    "{\"commits\":[{\"index\":" #commit ",\"digest\":" SOME_HASH ",\"effects_digest\":" SOME_HASH \
+    ",\"timestamp_ms\":1,\"transactions\":0,\"transaction_list\":[]}]" more "}"
+#define PRUNED_LIST LIST(",\"first_commit\":4")
+#define PRUNED_LOG \
+    "{\"type\":\"urn:creto:problem:pruned\",\"outcome\":\"unknown\",\"first_commit\":4}"
+#define NO_LIST "{\"type\":\"urn:creto:problem:malformed\"}"
+#define PUT     "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\"}"
+#define CALL    "{\"op\":\"call\",\"function\":\"f\",\"contract\":" SOME_HASH "}"
 
 static struct script {
     const char *list, *older_list, *trial, *outcome;
     bool is_down, names_no_commit;
 } scripts[3];
 static uint32_t lists, submissions;
+static const char *first_log, *later_log; /* the same at all nodes */
+static int registered_at;
+
+static const char *describe_account(const char *id)
+{
+    static char text[200];
+    (void)snprintf(text, sizeof text, "{\"id\":\"%.64s\",\"balance\":0,\"registered_at\":%d}", id,
+                   registered_at);
+    return text;
+}
 
 static void follow_script(struct mock *mock, const char *path)
 {
     const struct script *script = &scripts[mock - mocks];
-    const bool is_list = strstr(path, "/v1/accounts/") != NULL;
+    const bool is_list = strstr(path, "terms=1") != NULL;
     lists += is_list;
     submissions += strstr(path, "/v1/transactions?") != NULL;
     mock->cuts = script->is_down;
     mock->commit = script->names_no_commit ? 0 : 9;
     mock->answer = STATUS;
+    if (strstr(path, "/v1/accounts/")) mock->answer = describe_account(strrchr(path, '/') + 1);
+    if (strstr(path, "/v1/commits")) mock->answer = strstr(path, "from=1&") ? first_log : later_log;
     if (is_list) mock->answer = strstr(path, "cursor=") ? script->older_list : script->list;
     if (strstr(path, "/v1/trials")) mock->answer = script->trial;
     if (strstr(path, "/v1/transactions")) mock->answer = script->outcome;
     mock->status = strstr(mock->answer, "problem:") ? 400 : 200;
+    if (strstr(mock->answer, "problem:pruned")) mock->status = 410;
 }
 
 static void all_list(const char *list, const char *older_list)
@@ -51,6 +71,8 @@ static void restart(void)
     while (mocks_count < CR_COUNT_OF(scripts))
         add((uint8_t)mocks_count, "")->prepare = follow_script;
     all_list(LIST(""), NULL);
+    registered_at = 0;
+    first_log = later_log = PRUNED_LOG;
     OPEN_GATEWAY(.callers_file = callers_file, .key = key, .journal_file = journal_file,
                  .calls_any = true);
 }
@@ -112,15 +134,21 @@ static void the_list_is_read_once_and_back_to_the_mark(void **state)
     assert_int_equal(request("used", PUT), 422);
 }
 
-static void without_the_list_it_signs_only_if_the_nodes_have_none(void **state)
+static void without_the_list_it_signs_only_after_the_whole_log(void **state)
 {
     (void)state;
     restart();
     all_list(LIST(",\"next\":\"4.0\""), LIST(",\"next\":\"4.0\""));
     assert_int_equal(request("new", PUT), 503);
     assert_int_equal(submissions, 0);
-    all_list("{\"type\":\"urn:creto:problem:malformed\"}", NULL);
-    assert_int_equal(request("new", NULL), 503);
+    all_list(NO_LIST, NULL);
+    first_log = LOG(1, "");
+    assert_int_equal(request("new", PUT), 503);
+    first_log = LOG(5, ",\"next\":6"); /* the status is old */
+    later_log = "{}";
+    assert_int_equal(request("new", PUT), 503);
+    first_log = "{}"; /* it is not read again */
+    later_log = LOG(6, "");
     assert_int_equal(request("new", PUT), 200);
 }
 
@@ -154,8 +182,6 @@ static void outcomes_of_ids_are_compared(void **state)
     assert_true(reply_has("\"state\":\"unknown\""));
 }
 
-#define PRUNED_LIST LIST(",\"first_commit\":4")
-
 static void list_used_key(struct mock *mock, const char *path)
 {
     mock->commit = 9;
@@ -170,18 +196,96 @@ static void a_liar_that_copies_a_pruned_node_hides_no_key(void **state)
     all_list(PRUNED_LIST, NULL);
     scripts[2].list = list_with_key();
     pool->nodes[2]->demoted_until_us = pool->nodes[3]->demoted_until_us = UINT64_MAX;
-    assert_int_equal(request("used", PUT), 422);
+    assert_int_not_equal(request("used", PUT), 200);
+    assert_int_equal(submissions, 0);
 }
 
-static void a_list_is_pruned_only_if_most_nodes_say_so(void **state)
+static void invent_log(struct mock *mock, const char *path)
+{
+    follow_script(mock, path);
+    if (!strstr(path, "/v1/commits")) return;
+    mock->status = 200;
+    mock->answer = LOG(3, ",\"next\":4");
+}
+
+static void one_node_closes_no_gap(void **state)
 {
     (void)state;
     restart();
-    add(3, "<html>");
-    scripts[0].list = PRUNED_LIST;
-    scripts[1].list = list_with_key();
-    scripts[2].list = "<html>";
-    assert_int_equal(request("used", PUT), 503);
+    all_list(PRUNED_LIST, NULL);
+    node->prepare = invent_log;
+    assert_int_equal(request("new", PUT), 503);
+    assert_true(reply_has("commits 1 to 3"));
+}
+
+static void store_outcome_of_commit(int commit)
+{
+    json_t *entry = json_pack("{s:{s:i}}", "outcome", "commit_index", commit);
+    assert_null(cr_journal_replace(gateway->signer->journal, &(struct cr_hash){{7}}, NULL, entry));
+    json_decref(entry);
+}
+
+static void a_gap_stops_it_until_that_is_accepted(void **state)
+{
+    (void)state;
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    gateway->signer->completion.accepted_gap = 2;
+    assert_int_equal(request("new", PUT), 503);
+    assert_true(reply_has("commits 1 to 3") && reply_has("--accept-gap 5"));
+    assert_int_equal(submissions, 0);
+    assert_int_equal(request("new", NULL), 503);
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    gateway->signer->completion.accepted_gap = 3;
+    assert_int_equal(request("new", PUT), 200);
+}
+
+static void commits_before_the_account_are_no_gap(void **state)
+{
+    (void)state;
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    registered_at = 3;
+    assert_int_equal(request("new", PUT), 503);
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    registered_at = 4;
+    assert_int_equal(request("new", PUT), 200);
+}
+
+static void a_journal_without_a_mark_counts_up_to_its_newest_outcome(void **state)
+{
+    (void)state;
+    restart();
+    store_outcome_of_commit(3);
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("new", PUT), 200);
+}
+
+static void a_later_outcome_closes_no_gap(void **state)
+{
+    (void)state;
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("new", PUT), 503);
+    store_outcome_of_commit(4);
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("new", PUT), 503);
+}
+
+static void an_idle_gateway_gets_no_gap(void **state)
+{
+    (void)state;
+    restart();
+    struct cr_completion *completion = &gateway->signer->completion;
+    assert_int_equal(request("new", NULL), 404);
+    completion->mark = (struct cr_mark){0}; /* that request was long ago */
+    assert_true(completion->idling.at_us > 0);
+    cr_timer_set(&pool->loop, &completion->idling, CR_TIMER_SOON);
+    SERVE_UNTIL(completion->mark.in_use == 5);
+    restart();
     all_list(PRUNED_LIST, NULL);
     assert_int_equal(request("new", PUT), 200);
 }
@@ -200,11 +304,16 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GATEWAY_TEST(the_word_of_one_node_is_reported_but_not_stored),
         GATEWAY_TEST(the_list_is_read_once_and_back_to_the_mark),
-        GATEWAY_TEST(without_the_list_it_signs_only_if_the_nodes_have_none),
+        GATEWAY_TEST(without_the_list_it_signs_only_after_the_whole_log),
         GATEWAY_TEST(a_key_that_one_node_invents_is_free_again),
         GATEWAY_TEST(outcomes_of_ids_are_compared),
         GATEWAY_TEST(a_liar_that_copies_a_pruned_node_hides_no_key),
-        GATEWAY_TEST(a_list_is_pruned_only_if_most_nodes_say_so),
+        GATEWAY_TEST(one_node_closes_no_gap),
+        GATEWAY_TEST(a_gap_stops_it_until_that_is_accepted),
+        GATEWAY_TEST(commits_before_the_account_are_no_gap),
+        GATEWAY_TEST(a_journal_without_a_mark_counts_up_to_its_newest_outcome),
+        GATEWAY_TEST(a_later_outcome_closes_no_gap),
+        GATEWAY_TEST(an_idle_gateway_gets_no_gap),
         GATEWAY_TEST(a_missing_header_does_not_keep_the_floor_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -139,6 +139,29 @@ const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_has
     return error == MDB_NOTFOUND ? NULL : text_of(error);
 }
 
+const char *cr_journal_walk(struct cr_journal *journal,
+                            void (*visit)(void *context, const json_t *entry), void *context)
+{
+    MDB_val found, value;
+    MDB_cursor *cursor = NULL;
+    MDB_txn *txn;
+    int error = begin(journal, MDB_RDONLY, &txn);
+    if (error != 0) return text_of(error);
+    error = mdb_cursor_open(txn, journal->table, &cursor);
+    while (error == 0) {
+        struct cr_hash key;
+        json_t *entry;
+        error = mdb_cursor_get(cursor, &found, &value, MDB_NEXT);
+        if (error != 0 || found.mv_size != CR_HASH_BYTES) continue;
+        memcpy(key.bytes, found.mv_data, CR_HASH_BYTES);
+        if (read_entry(journal, txn, key, &entry) == 0) visit(context, entry);
+        json_decref(entry);
+    }
+    mdb_cursor_close(cursor);
+    mdb_txn_abort(txn);
+    return error == MDB_NOTFOUND ? NULL : text_of(error);
+}
+
 static int write_entry(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
                        const json_t *entry)
 {

@@ -18,6 +18,9 @@ const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *ke
 /* The same for the least key that is not below this one. */
 const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
                                  json_t **entry);
+/* Shows each entry that is not damaged. */
+const char *cr_journal_walk(struct cr_journal *journal,
+                            void (*visit)(void *context, const json_t *entry), void *context);
 /* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it
  * returns cr_journal_race, and changes nothing. */
 extern const char cr_journal_race[];

@@ -37,8 +37,11 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     signer->once = options->once;
     TAILQ_INIT(&signer->waiting);
     const enum cr_err err = open_journal(signer, why);
-    signer->completion = (struct cr_completion){
-        .client = client, .journal = signer->journal, .account = signer->account};
+    signer->completion =
+        (struct cr_completion){.client = client,
+                               .journal = signer->journal,
+                               .account = signer->account,
+                               .accepted_gap = options->once ? UINT64_MAX : options->accepted_gap};
     return err;
 }
 

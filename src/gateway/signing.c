@@ -297,7 +297,10 @@ static void ask_for_dry_run(struct cr_forward *forward)
 static void sign_request(struct cr_forward *forward)
 {
     const struct cr_signing *s = forward->signing;
-    if (!s->entry && cr_fuel_is_missing(&s->file))
+    const struct cr_completion *completion = &forward->gateway->signer->completion;
+    if (completion->state == CR_JOURNAL_HAS_GAP)
+        answer_open(forward, "unavailable", completion->why);
+    else if (!s->entry && cr_fuel_is_missing(&s->file))
         ask_for_dry_run(forward);
     else
         sign_anew(forward, json_object_get(s->entry, "fuel"));
@@ -526,15 +529,16 @@ static void take_status(struct cr_forward *forward)
     const char *fault = cr_signer_claim_journal(signer, &s->chain.genesis_id);
     if (fault) refuse_for_journal(forward, fault);
     if (fault || !read_entry(forward)) return;
-    cr_completion_note(&signer->completion, (struct cr_height){s->chain.era, s->chain.commit_index},
-                       !call->is_unconfirmed);
+    cr_completion_note(&signer->completion, &s->chain, !call->is_unconfirmed);
     begin_pay(s);
     if (s->pay.entry.outcome >= CR_FATE_REJECTED && !cr_pay_is_reopened(&s->pay))
         advance(forward);
-    else if (signer->completion.state == CR_JOURNAL_UNCHECKED)
+    else if (signer->completion.state != CR_JOURNAL_UNCHECKED)
+        begin_unsettled(forward);
+    else if (signer->completion.call)
         wait_for_completion(forward);
     else
-        begin_unsettled(forward);
+        answer_open(forward, "unavailable", signer->completion.why);
 }
 
 static void ask_for_status(struct cr_forward *forward)
@@ -545,7 +549,7 @@ static void ask_for_status(struct cr_forward *forward)
 bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_call *call)
 {
     if (!signer || call != signer->completion.call) return false;
-    cr_completion_take_page(&signer->completion);
+    cr_completion_take_answer(&signer->completion);
     while (!signer->completion.call && !TAILQ_EMPTY(&signer->waiting)) {
         struct cr_signing *s = TAILQ_FIRST(&signer->waiting);
         stop_waiting(s);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/search.h"
+#include "json/terms.h"
 
 struct listing {
     struct cr_hash account;
@@ -16,25 +17,13 @@ struct listing {
     bool is_read;
 };
 
-/* With its operations, these give the same transaction again. */
-static json_t *terms_json(const struct cr_tx *tx)
-{
-    json_t *fuel = tx->has_trace ? json_array() : NULL;
-    struct cr_op op;
-    for (size_t position = 0; fuel && cr_tx_op_next(tx, &position, &op);)
-        json_array_append_new(fuel, cr_json_number(op.fuel));
-    return json_pack("{s:o, s:o, s:o*}", "client_id",
-                     cr_json_hex(tx->client_id, sizeof tx->client_id), "valid_until_commit",
-                     cr_json_number(tx->valid_until_commit), "fuel", fuel);
-}
-
 static bool add_details(void *context, const struct cr_history_item *item)
 {
     struct listing *l = context;
     l->is_read = item->is_tx && cr_hash_equal(&item->tx.id, l->id);
     if (l->is_read && l->with_details) json_object_update_new(l->json, cr_executed_json(item));
     if (l->is_read && l->with_terms && cr_hash_equal(&item->tx.account, &l->account))
-        json_object_set_new(l->json, "terms", terms_json(&item->tx));
+        json_object_set_new(l->json, "terms", cr_json_terms(&item->tx));
     return false;
 }
 

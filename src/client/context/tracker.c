@@ -9,7 +9,7 @@
 #include "os/clock.h"
 
 #define SECOND_US    UINT64_C(1000000)
-#define PAUSE_US_MAX (600 * SECOND_US)
+#define PAUSE_US_MAX (AGE_MS_MAX * UINT64_C(1000))
 #define ABSENT_US    (60 * SECOND_US) /* after so long without an answer, a client starts anew */
 #define START_US     (10 * SECOND_US) /* a first check that begins within it holds the calls */
 #define HOLD_US_MAX  (30 * SECOND_US)
@@ -17,8 +17,7 @@
 
 enum {
     BUSY_TICK_US = 5000,
-    AGE_MS_MAX = 3600 * 1000,
-    KEYLESS_AGE_MS_MAX = 30 * 1000,
+    AGE_MS_MAX = 30 * 1000,     /* for so long, former validators can hide that they have left */
     UNPROVEN_EPOCHS_MAX = 4096, /* half of what one list of changes spans */
 };
 
@@ -27,12 +26,16 @@ struct pause {
     uint64_t length_us, until_us;
 };
 
+/* What the list of a node says about a change. A stale node cannot deny one. */
+enum stance { SILENT, DENIES, SUGGESTS };
+
 struct source {
     struct cr_attempt attempt; /* first */
     struct cr_tracker *tracker;
     uint64_t epoch;     /* of the node's last answer */
     uint64_t claimed;   /* that epoch, if the node is a reason for the running check; else 0 */
     uint64_t unchanged; /* it lists no change up to this epoch; 0: it has sent no list */
+    enum stance stance;
     struct pause pause;
 };
 
@@ -70,14 +73,9 @@ static bool is_missing_keys(const struct cr_tracker *t)
     return false;
 }
 
-/* A new member publishes its cosigner key a moment after its first epoch has begun. */
 static bool is_aged(const struct cr_tracker *t)
 {
-    const uint64_t age_ms = cr_wall_ms() - t->checked_ms; /* huge if the clock was set back */
-    if (age_ms <= KEYLESS_AGE_MS_MAX) return false;
-    return age_ms > AGE_MS_MAX ||
-           (t->checked_epoch == cr_client_number(cr_trust_newest(&t->context.trust), "epoch") &&
-            is_missing_keys(t));
+    return cr_wall_ms() - t->checked_ms > AGE_MS_MAX; /* also if the clock was set back */
 }
 
 static bool has_wrong_key(const struct cr_tracker *t, uint32_t i)
@@ -109,8 +107,11 @@ static void take_list(struct cr_attempt *attempt)
     if (json_is_array(changes)) source->unchanged = cr_client_number(json, "through");
     if (json_array_size(changes) > 0) source->unchanged = proven_epoch(t);
     /* Only the certificates show a recovery at a node that names no epoch. */
-    t->needs_proof |= json_array_size(changes) > 0 ||
-                      (source->epoch == 0 && (json || attempt->reply.status == 404));
+    if (json_array_size(changes) > 0 ||
+        (source->epoch == 0 && (json || attempt->reply.status == 404)))
+        source->stance = SUGGESTS;
+    else if (source->unchanged > 0 && !cr_pool_reply_staleness(&attempt->reply))
+        source->stance = DENIES;
     json_decref(json);
     cr_pool_reply_free(&attempt->reply);
     cr_timer_set(&t->pool->loop, &t->tick, CR_TIMER_SOON);
@@ -122,12 +123,13 @@ static void begin_check(struct cr_tracker *t)
     t->begun_us = pool->loop.now_us;
     pool->is_holding = t->begun_us < t->holds_until_us;
     t->holds_until_us = 0;
-    t->needs_proof = is_missing_keys(t);
+    t->needs_proof = false;
     (void)snprintf(t->path, sizeof t->path, "/v1/committees?after=%" PRIu64, proven_epoch(t));
     for (uint32_t i = 0; i < t->count; i++) {
         struct source *source = &t->sources[i];
         source->claimed = gives_reason(t, i) ? cr_max(source->epoch, 1) : 0;
         source->unchanged = 0;
+        source->stance = SILENT;
         t->needs_proof |= source->claimed > 0 && has_wrong_key(t, i);
         source->attempt = (struct cr_attempt){
             .request = {.method = "GET", .path = t->path, .reply_bytes_max = CR_STATUS_BYTES_MAX},
@@ -154,14 +156,32 @@ static uint64_t needed_weight(const struct cr_tracker *t)
     return cr_max(cr_min(cr_pool_poll(t->pool).needed, weigh_lists(t, 0)), 1);
 }
 
+static uint64_t weigh_stance(const struct cr_tracker *t, enum stance stance)
+{
+    uint64_t weight = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (t->pool->nodes[i] && t->sources[i].stance == stance)
+            weight += cr_pool_guess_weight(t->pool->nodes[i]);
+    }
+    return weight;
+}
+
+/* Certificates are no better than the word of a quorum, which could sign any. */
+static bool is_change_denied(const struct cr_tracker *t)
+{
+    const uint64_t total = t->pool->credentials.stake_total;
+    return weigh_stance(t, DENIES) >= total - (total - 1) / 3;
+}
+
 static bool has_enough_lists(const struct cr_tracker *t)
 {
     const uint64_t took_us = t->pool->loop.now_us - t->begun_us, needed = needed_weight(t);
     bool is_awaiting = false;
     for (uint32_t i = 0; i < t->count; i++)
         is_awaiting |= t->sources[i].attempt.node != NULL;
-    return !is_awaiting || took_us >= ASKING_US ||
-           weigh_lists(t, 1) >= (took_us < SECOND_US ? 2 * needed - 1 : needed);
+    return !is_awaiting || took_us >= ASKING_US || is_change_denied(t) ||
+           weigh_stance(t, SUGGESTS) >= needed ||
+           (took_us >= SECOND_US && weigh_lists(t, 1) >= needed);
 }
 
 /* The last epoch up to which enough nodes list no change; 0: too few have answered. */
@@ -173,6 +193,19 @@ static uint64_t agreed_epoch(const struct cr_tracker *t)
         if (epoch > agreed && weigh_lists(t, epoch) >= needed_weight(t)) agreed = epoch;
     }
     return agreed;
+}
+
+static bool do_lists_need_proof(const struct cr_tracker *t)
+{
+    const uint64_t agreed = agreed_epoch(t);
+    if (agreed > proven_epoch(t) + UNPROVEN_EPOCHS_MAX) return true;
+    for (uint32_t i = 0; i < t->count; i++)
+        if (t->sources[i].stance == SUGGESTS && !is_change_denied(t)) return true;
+    /* A new member publishes its cosigner key a moment after its first epoch has begun. Later, one
+     * search in each epoch is enough. */
+    return is_missing_keys(t) &&
+           (t->checked_ms == 0 || agreed > t->checked_epoch ||
+            t->checked_epoch == cr_client_number(cr_trust_newest(&t->context.trust), "epoch"));
 }
 
 static void cancel_lists(struct cr_tracker *t)
@@ -219,6 +252,31 @@ static bool end_update(struct cr_tracker *t)
     return !why[0];
 }
 
+/* The nodes that give the next client no reason for a check. They are too few for an answer, so it
+ * always hears the epoch of another one. */
+static json_t *list_paused(const struct cr_tracker *t)
+{
+    json_t *paused = json_array();
+    uint64_t weight = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct source *source = &t->sources[i];
+        const bool is_paused = t->pool->loop.now_us < source->pause.until_us;
+        if (!t->pool->nodes[i] || (!is_paused && source->epoch <= t->checked_epoch)) continue;
+        weight += cr_pool_guess_weight(t->pool->nodes[i]);
+        json_array_append_new(paused, json_integer(i));
+    }
+    if (weight >= needed_weight(t)) json_array_clear(paused);
+    return paused;
+}
+
+static void restore_pauses(struct cr_tracker *t, const json_t *paused)
+{
+    for (size_t i = 0; i < json_array_size(paused) && !is_aged(t); i++) {
+        const uint64_t node = (uint64_t)json_integer_value(json_array_get(paused, i));
+        if (node < t->count) t->sources[node].pause.until_us = cr_now_us() + PAUSE_US_MAX;
+    }
+}
+
 static void end_check(struct cr_tracker *t)
 {
     const uint64_t now_us = t->pool->loop.now_us;
@@ -235,8 +293,8 @@ static void end_check(struct cr_tracker *t)
     t->pool->is_holding = false;
     if (!is_complete || t->pool->options.keeps_warm) return; /* a service waits for no disk */
     json_object_set_new(t->context.proven, "checked",
-                        json_pack("{s:o, s:o}", "epoch", cr_json_number(t->checked_epoch), "ms",
-                                  cr_json_number(t->checked_ms)));
+                        json_pack("{s:o, s:o, s:o}", "epoch", cr_json_number(t->checked_epoch),
+                                  "ms", cr_json_number(t->checked_ms), "paused", list_paused(t)));
     (void)cr_context_save_proven(&t->context, t->context.proven); /* else the next client checks */
 }
 
@@ -248,7 +306,7 @@ static void advance_check(struct cr_tracker *t)
     if (!t->updater) {
         if (!has_enough_lists(t)) return;
         cancel_lists(t);
-        t->needs_proof |= agreed_epoch(t) > proven_epoch(t) + UNPROVEN_EPOCHS_MAX;
+        t->needs_proof |= do_lists_need_proof(t);
         if (t->needs_proof) t->updater = cr_updater_start(&t->context, t->pool);
     }
     if (!t->updater || cr_updater_is_done(t->updater)) end_check(t);
@@ -308,6 +366,7 @@ enum cr_err cr_tracker_open(struct cr_pool *pool, const struct cr_user_context *
     json_incref(context->proven);
     for (uint32_t i = 0; i < t->count; i++)
         t->sources[i] = (struct source){.tracker = t};
+    restore_pauses(t, json_object_get(checked, "paused"));
     pool->tracker = t;
     pool->on_epoch = on_epoch;
     cr_timer_set(&pool->loop, &t->tick, CR_TIMER_SOON);

@@ -2,8 +2,8 @@
 /* tracker.h: keeps the stakes and keys of a pool current (docs/reference/contexts.md).
  *
  * A check asks all nodes for changes of the committee, on the pool's own connections. Only if one
- * lists a change does updater.h fetch certificates. The trust file of the context is changed in
- * place, so each struct cr_trust of it stays valid and current. */
+ * lists a change that no quorum denies does updater.h fetch certificates. The trust file of the
+ * context is changed in place, so each struct cr_trust of it stays valid and current. */
 #ifndef CR_CLIENT_CONTEXT_TRACKER_H
 #define CR_CLIENT_CONTEXT_TRACKER_H
 

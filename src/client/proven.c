@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "client/vetted.h"
+#include "os/clock.h"
 #include "receipt/receipt.h"
 #include "json/members.h"
 #include "json/trace.h"
@@ -14,6 +15,7 @@ struct proving {
     struct cr_call call;
     struct cr_subject subject;
     const struct cr_trust *trust;
+    uint64_t started_us;
     struct cr_call *read, *fetch; /* in this order */
 };
 
@@ -90,13 +92,13 @@ json_t *cr_proven_outcome(const struct cr_call *fetch)
 /* ---- fetching ---- */
 
 static struct cr_call *fetch_path(struct cr_client *client, const char *path,
-                                  const struct cr_trust *trust)
+                                  const struct cr_trust *trust, struct cr_authors hung)
 {
     const struct cr_question question = {
         .request = {.method = "GET", .path = path, .reply_bytes_max = CR_RECEIPT_BYTES_MAX},
         .trust = trust};
     CR_ASSERT(trust->chain != NULL);
-    return cr_vetted_fetch(client, &question);
+    return cr_vetted_fetch(client, &question, hung);
 }
 
 static const char *path_by_id(const char *start, const uint8_t *id, char out[PATH_BYTES])
@@ -111,7 +113,8 @@ struct cr_call *cr_proven_fetch_outcome(struct cr_client *client, const struct c
                                         const struct cr_trust *trust)
 {
     char path[PATH_BYTES];
-    return fetch_path(client, path_by_id("/v1/transactions/", id->bytes, path), trust);
+    return fetch_path(client, path_by_id("/v1/transactions/", id->bytes, path), trust,
+                      (struct cr_authors){0});
 }
 
 static struct cr_call *fetch_receipt(const struct proving *p)
@@ -125,7 +128,7 @@ static struct cr_call *fetch_receipt(const struct proving *p)
         CR_ASSERT(cr_http_escape((const char *)subject->name, subject->count, path + end,
                                  sizeof path - end));
     }
-    return fetch_path(p->call.client, path, p->trust);
+    return fetch_path(p->call.client, path, p->trust, cr_vetted_find_hung(p->read, p->started_us));
 }
 
 /* ---- a proven read ---- */
@@ -214,7 +217,8 @@ static struct cr_call *start_proving(struct cr_client *client, const struct cr_q
     if (!p) return NULL;
     *p = (struct proving){.call = {.kind = &kind, .deadline_us = cr_question_deadline_us(question)},
                           .subject = *subject,
-                          .trust = trust};
+                          .trust = trust,
+                          .started_us = cr_now_us()};
     cr_call_start(client, &p->call);
     p->read = cr_call_add_part(&p->call, cr_ask_nodes(client, question));
     if (p->read) return &p->call;
@@ -238,7 +242,7 @@ struct cr_call *cr_ask(struct cr_client *client, const struct cr_question *quest
     if (trust && !question->is_pinned && is_provable(&subject))
         call = start_proving(client, question, &subject, trust);
     else if (cr_vetted_is_needed(client, question, &subject))
-        call = cr_vetted_fetch(client, question);
+        call = cr_vetted_fetch(client, question, (struct cr_authors){0});
     else
         call = cr_ask_nodes(client, question);
     /* A narrow context knows its chain, and proves the outcome of what it signs. */

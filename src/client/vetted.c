@@ -21,6 +21,8 @@ struct fetching {
     enum step { PRESENT, PRESENT_BY_EVENTS, FETCH, DIGEST } step;
     struct cr_call *part; /* of that step; NULL: it begins at `begin_us` */
     uint64_t begin_us;
+    uint64_t started_us;
+    struct cr_authors hung; /* no further step waits for these nodes */
     uint32_t fetches, digests;
     uint64_t present;        /* commit */
     struct cr_call *fetched; /* during DIGEST, with this summary: */
@@ -47,6 +49,37 @@ bool cr_vetted_is_needed(const struct cr_client *client, const struct cr_questio
     if (question->is_pinned) return kind == CR_ROUTE_RECEIPT && is_of_state(subject);
     return kind == CR_ROUTE_RECEIPT || kind == CR_ROUTE_MODULE ||
            (kind == CR_ROUTE_SINGLE && !question->compares_all_but);
+}
+
+struct cr_authors cr_vetted_find_hung(const struct cr_call *part, uint64_t since_us)
+{
+    const struct cr_pool *pool = &part->client->pool;
+    struct cr_authors hung = {0};
+    if (!part->warning[0]) return hung; /* it has not waited for late nodes */
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        if (pool->nodes[i] && pool->nodes[i]->late_until_us >= since_us + CR_AVOID_US &&
+            !cr_authors_has(&part->heard, i))
+            cr_authors_add(&hung, i);
+    }
+    return hung;
+}
+
+/* A caller that goes from node to node makes a fetch for each. If the rest is stale, each would
+ * wait anew for the nodes that have just hung. */
+static struct cr_authors find_hung_before(const struct cr_pool *pool)
+{
+    struct cr_authors hung = {0};
+    bool has_rest = false;
+    if (cr_pool_poll(pool).rigour == CR_RIGOUR_STRICT) return hung;
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        const struct cr_pool_node *node = pool->nodes[i];
+        if (!node || node->is_down) continue;
+        if (cr_pool_is_avoided(node))
+            cr_authors_add(&hung, i);
+        else
+            has_rest |= node->heard_us > 0;
+    }
+    return has_rest ? hung : (struct cr_authors){0};
 }
 
 /* ---- which state an answer shows ---- */
@@ -147,7 +180,8 @@ static void take_present(struct fetching *f, struct cr_call *part)
         f->present = cr_follow_page_of(part).after.place.commit;
     else if (part->reply.status == 200)
         f->present = part->reply.height.commit;
-    f->step = f->step == PRESENT && f->present == 0 ? PRESENT_BY_EVENTS : FETCH;
+    const bool are_too_few = part->is_unconfirmed && !cr_authors_is_empty(&f->hung);
+    f->step = f->step == PRESENT && f->present == 0 && !are_too_few ? PRESENT_BY_EVENTS : FETCH;
 }
 
 static bool is_refusal_shared(const struct fetching *f, int status)
@@ -245,19 +279,24 @@ static void take_digest(struct fetching *f, struct cr_call *part)
     json_decref(page);
 }
 
+static struct cr_call *ask(const struct fetching *f, struct cr_question question)
+{
+    if (!question.is_pinned) question.skipped = cr_authors_or(question.skipped, &f->hung);
+    return cr_ask_nodes(f->call.client, &question);
+}
+
 static struct cr_call *begin_step(const struct fetching *f)
 {
     struct cr_client *client = f->call.client;
     char path[64];
     switch (f->step) {
-    case PRESENT: return cr_ask_nodes(client, &cr_present_question);
+    case PRESENT: return ask(f, cr_present_question);
     case PRESENT_BY_EVENTS:
         return cr_follow_start(client, &(struct cr_follow_order){.query = "limit=1"});
-    case FETCH: return cr_ask_nodes(client, &f->question);
+    case FETCH: return ask(f, f->question);
     case DIGEST:
         (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=1", f->summary.index);
-        return cr_ask_nodes(client,
-                            &(struct cr_question){.request = {.method = "GET", .path = path}});
+        return ask(f, (struct cr_question){.request = {.method = "GET", .path = path}});
     }
     CR_UNREACHABLE();
 }
@@ -273,6 +312,7 @@ static uint64_t plan(struct cr_call *call)
     }
     if (!part->is_done) return CR_AFTER_PART;
     f->part = NULL;
+    f->hung = cr_authors_or(cr_vetted_find_hung(part, f->started_us), &f->hung);
     if (f->step == DIGEST)
         take_digest(f, part);
     else if (f->step != FETCH)
@@ -297,7 +337,8 @@ static void conclude(struct cr_call *call)
     cr_call_discard(call, &call->reply, call->err, "too few validators confirm its refusal");
 }
 
-struct cr_call *cr_vetted_fetch(struct cr_client *client, const struct cr_question *question)
+struct cr_call *cr_vetted_fetch(struct cr_client *client, const struct cr_question *question,
+                                struct cr_authors hung)
 {
     static const struct cr_call_kind kind = {.conclude = conclude, .plan = plan};
     const size_t bytes = strlen(question->request.path) + 1;
@@ -306,6 +347,8 @@ struct cr_call *cr_vetted_fetch(struct cr_client *client, const struct cr_questi
         free(f);
         return NULL;
     }
+    f->started_us = cr_now_us();
+    f->hung = question->is_pinned ? find_hung_before(&client->pool) : hung;
     f->question = *question;
     f->question.request.method = "GET";
     f->question.request.content_type = NULL;

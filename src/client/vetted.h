@@ -14,6 +14,9 @@
 bool cr_vetted_is_needed(const struct cr_client *client, const struct cr_question *question,
                          const struct cr_subject *subject);
 /* The question has no body. NULL: out of memory. */
-struct cr_call *cr_vetted_fetch(struct cr_client *client, const struct cr_question *question);
+struct cr_call *cr_vetted_fetch(struct cr_client *client, const struct cr_question *question,
+                                struct cr_authors hung);
+/* The nodes for which a finished part has waited in vain since then. A fetch does not ask them. */
+struct cr_authors cr_vetted_find_hung(const struct cr_call *part, uint64_t since_us);
 
 #endif

@@ -73,6 +73,39 @@ static void an_old_or_invented_state_is_skipped(void **state)
     }
 }
 
+/* Lets the request time out at once. */
+static void hang(struct mock *mock, const char *path)
+{
+    (void)path;
+    struct cr_attempt *attempt = TAILQ_FIRST(&pool->nodes[mock - mocks]->sent);
+    if (attempt) cr_timer_set(&pool->loop, &attempt->timeout, CR_TIMER_SOON);
+}
+
+/* The last node is cut off from the others, so each step would look for a better answer. */
+static void a_proof_waits_once_for_nodes_that_hang(void **state)
+{
+    (void)state;
+    for (unsigned commit = 0; commit <= PRESENT; commit += PRESENT) {
+        struct cr_read read;
+        start(false, CR_TRANSPORT_TCP);
+        for (uint8_t node = 0; node < (uint8_t)NODES; node++)
+            add(node, NULL)->prepare = node < NODES - 1 ? hang : serve_chain;
+        mocks[NODES - 1].stale = "cut-off";
+        mocks[NODES - 1].commit = commit;
+        proven[NODES - 1] = (struct cr_summary){.index = PRESENT};
+        assert_int_equal(cr_read(client, CR_GET("/v1/proofs?keys=00"), &read), CR_FOUND);
+        assert_true(read.is_unconfirmed);
+        cr_read_free(&read);
+        assert_int_not_equal(cr_read(client, CR_GET_FROM(NODES - 1, "/v1/receipts/k"), &read),
+                             CR_FOUND);
+        assert_string_equal(mocks[NODES - 1].path, "/v1/receipts/k");
+        for (uint32_t node = 0; node < NODES - 1; node++)
+            assert_int_equal(mocks[node].requests, 1);
+        cr_read_free(&read);
+        stop();
+    }
+}
+
 static void a_call_ends_with_its_parts(void **state)
 {
     struct cr_call *call;
@@ -113,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_old_or_invented_state_is_skipped),
+        cmocka_unit_test(a_proof_waits_once_for_nodes_that_hang),
         cmocka_unit_test(a_call_ends_with_its_parts),
         cmocka_unit_test(dry_runs_of_older_nodes_may_differ_by_their_clocks),
     };

@@ -199,6 +199,21 @@ static int weight_of(int status)
                                                            : 0;
 }
 
+/* Whether the node is stale, and some other one has not just hung. */
+static bool may_have_fresher(const struct cr_urls *urls, uint32_t node)
+{
+    const struct cr_pool *pool = &urls->client->pool;
+    for (uint32_t other = 0; other < urls->count && pool->nodes[node]->is_stale; other++)
+        if (other != node && !cr_pool_is_avoided(pool->nodes[other])) return true;
+    return false;
+}
+
+static uint32_t choose_first(struct cr_client *client)
+{
+    if (!cr_pool_is_avoided(client->pool.nodes[client->favourite])) return client->favourite;
+    return cr_pool_choose(&client->pool, &(struct cr_authors){0}, client->favourite);
+}
+
 int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
 {
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32], told[CR_WHY_BYTES] = "";
@@ -207,7 +222,7 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
         cr_hex_encode(order->trust.genesis_id.bytes, CR_TX_CHAIN_BYTES,
                       urls->client->pool.credentials.chain);
     cr_network_prefer_ready(urls);
-    const uint32_t first = urls->client->favourite;
+    const uint32_t first = choose_first(urls->client);
     int failure = CR_EXIT_UNKNOWN, told_status = 0;
     write_path(order, "receipt", path, sizeof path);
     uint32_t turns = urls->count; /* a stale node gets a second one, after all others */
@@ -216,7 +231,7 @@ int cr_cli_receipt_fetch(struct cr_urls *urls, struct cr_receipt_order *order)
         struct cr_read read;
         const enum cr_found found =
             cr_cli_read(urls, CR_GET_FROM(node, path, .is_raw = true), &read);
-        if (found == CR_FOUND && i + 1 < urls->count && urls->client->pool.nodes[node]->is_stale) {
+        if (found == CR_FOUND && i + 1 < urls->count && may_have_fresher(urls, node)) {
             turns = urls->count + i + 1;
             cr_read_free(&read);
             continue;

@@ -190,19 +190,24 @@ must 'the admin does' works signs link trust "$(newest_epoch)"
 check 'the forged record is gone' eval 'wait_until 30 shows .state \"open\" && end_equal && ! has cargo/7 forged'
 
 # ---- the source recovers ----
-kill_relayer
-from=port/network.json relay --key relayer.key # a context, which does not know the new era
 at() { works env -u CRETO_API "$creto" "${@:2}" --home "port/node$1"; }
-there localnet down
-recover() { at 0 recover new manifest.json && for n in 0 1 2 3; do at $n recover sign manifest.json || return; done; }
-must 'the members sign a recovery' recover
-for n in 0 1 2 3; do at $n recover apply manifest.json; done
-must 'the source goes on in a new era' start_source port
-check 'any relayer freezes the link' wait_until 30 shows .state '"frozen"'
-works port put cargo/7 'after the recovery'
-must 'the admin trusts the new era' works signs link trust "$(newest_epoch)"
-check 'both prefixes end equal again' eval 'wait_until 30 has cargo/7 "after the recovery" && end_equal'
-check 'in the third generation' shows .generation 3
+recover() { at 0 recover new "$1" && for n in 0 1 2 3; do at $n recover sign "$1" || return; done; }
+meet_recovery() { # meet_recovery SOURCE GENERATION
+    local manifest=manifest-$2.json value="in generation $2"
+    kill_relayer
+    from=$1 relay --key relayer.key
+    there localnet down
+    must 'the members sign a recovery' recover "$manifest"
+    for n in 0 1 2 3; do at $n recover apply "$manifest"; done
+    must 'the source goes on in a new era' start_source port
+    check 'any relayer freezes the link' wait_until 30 shows .state '"frozen"'
+    works port put cargo/7 "$value"
+    must 'the admin trusts the new era' works signs link trust "$(newest_epoch)"
+    check 'both prefixes end equal again' eval 'wait_until 30 has cargo/7 "$value" && end_equal'
+    check "$value" shows .generation "$2"
+}
+meet_recovery port/network.json 3 # a context, which does not know the new era
+meet_recovery "$from" 4
 
 # ---- the home chain recovers, and loses an import ----
 node() { works env -u CRETO_API "$creto" "$@" --home node0; }

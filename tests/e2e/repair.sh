@@ -39,14 +39,19 @@ must 'nor is a stop' wait_until 20 eval '"$creto" repair --home "$node" 2>&1 | g
 for n in 0 1 2; do localnet pause $n; done
 
 # ---- what it finds ----
+later_pieces() { # than the node has
+    local last
+    last=$(cd "$node/data" && printf '%s\n' ./history/*.piece | tail -n 1)
+    files | awk -v last="$last" '/\.piece$/ && $3 > last'
+}
 mends() { # mends FILE OFFSET STEP
     local before
     fresh_copy && flip "$copy/data/$1" "$2" && before=$(files) || return
     fails_with 4 "plan     $3" repair && equal "$(files)" "$before" || return
     works repair --apply && [ "$(files)" != "$before" ] || return
-    works repair --undo 1 --apply || return
-    # Only the index may differ, and there may be new pieces, whose lines begin with a tab.
-    equal "$(comm -3 <(echo "$before") <(files) | grep -vP '/index/|^\t.*\.piece$')" ''
+    # Before the log goes, its newest commits become pieces, which an undo leaves.
+    [[ $1 != log/* ]] || before=$({ echo "$before" && later_pieces; } | sort)
+    works repair --undo 1 --apply && equal "$(files | grep -v /index/)" "$(grep -v /index/ <<<"$before")"
 }
 fresh_copy && flip "$copy/data/log/00000000.seg" 100
 check 'a damaged record is left to the node' fails_with 4 'plan     tell the node to repair' repair

@@ -18,7 +18,7 @@ import {
   type UpgradeOptions,
 } from "./contracts.js";
 import { deliver } from "./delivery.js";
-import { asFailure, demand, type Gap, NodeError } from "./errors.js";
+import { asFailure, type Gap, NodeError } from "./errors.js";
 import { Follower } from "./events.js";
 import type { Signer } from "./key.js";
 import type { Nodes } from "./nodes.js";
@@ -31,7 +31,7 @@ import { askNodes, orAbsent } from "./reads.js";
 import type { ReceiptSource } from "./receipt_source.js";
 import { SealGuard } from "./seal_guard.js";
 import { findChain } from "./status.js";
-import { pathOf, pathOfId, percent, questionOf } from "./subject.js";
+import { checkPrefix, pathOf, pathOfId, percent, questionOf } from "./subject.js";
 import { eitherOf, unlessAborted } from "./tasks.js";
 import {
   decodeTransaction,
@@ -214,8 +214,7 @@ export class Client {
     );
     for (const { operations } of decoded) this.#parts.guard.check(operations);
     const begun = Promise.all([...this.#parts.beginners].map((follower) => this.#begin(follower)));
-    await unlessAborted(begun, this.#nodes.signal).catch(() => {}); // The delivery reports it.
-    return deliver(this.#nodes, decoded, this.#parts.receipts.timeoutMs);
+    return deliver(this.#nodes, decoded, this.#parts.receipts.timeoutMs, begun);
   }
 
   /**
@@ -283,13 +282,9 @@ export class Client {
    * @throws NodeError as `get` does.
    */
   async *list(prefix: Text = ""): AsyncGenerator<LedgerRecord> {
-    const start = percent(prefix);
-    const check = (page: Page<"records", LedgerRecord>) => {
-      const fits = page.records.every(({ key }) => percent(key).startsWith(start));
-      demand(fits, "it lists a key outside the prefix");
-      return page;
-    };
-    for (let query = `prefix=${start}`; ; ) {
+    // A node could put another prefix into its cursor.
+    const check = (page: Page<"records", LedgerRecord>) => checkPrefix(page, prefix);
+    for (let query = `prefix=${percent(prefix)}`; ; ) {
       const { records, next } = await askNodes(
         this.#nodes,
         questionOf(`/v1/state?${query}`, check),

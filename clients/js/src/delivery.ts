@@ -10,7 +10,7 @@ import { judge } from "./poll.js";
 import { type Reply, resultOf } from "./reply.js";
 import { contraryTo, weightOf } from "./rule.js";
 import type { Json } from "./shape.js";
-import { Tasks } from "./tasks.js";
+import { Tasks, unlessAborted } from "./tasks.js";
 import { isIndependent, type Transaction } from "./transaction.js";
 import { wasNotSent } from "./transport.js";
 
@@ -22,11 +22,14 @@ const PAUSE_MS_MAX = 800;
 
 /** The last thing that a node has said about a transaction. Its value is an outcome. */
 type Word = Reply<Outcome> & { result: string };
+/** What must have ended before anything is sent. */
+type Gate = Promise<unknown>;
 
 const compare = (a: Word, b: Word) => likeness(a.value, b.value);
 const compareResults = (a: Word, b: Word) => (a.result === b.result ? "same" : "apart");
 const isSuccess = ({ value, stale }: Word) => value?.state === "final" && !value.failed && !stale;
 const isUndecided = ({ value, result }: Word) => !value && !isRefusal(result);
+const isForged = ({ error }: Word) => error?.result === "wrong-trace";
 const isLasting = ({ result }: Word) => isDenial(result) || result === "wrong-chain";
 
 /** One transaction, and what the nodes have said about it. */
@@ -53,7 +56,8 @@ class Parcel {
     if (!isOver && voices.some((each) => compare(chosen, each) !== "same")) return;
     this.outcome = chosen.value;
     nodes.known.first = nodes.inTurn().find((first) => voices.some(({ node }) => node === first));
-    nodes.accept(voices, chosen.value?.commit_index ?? 0, contraryTo({ compare }, chosen, claims));
+    const liars = [...contraryTo({ compare }, chosen, claims), ...this.filter(isForged)];
+    nodes.accept(voices, chosen.value?.commit_index ?? 0, liars);
     nodes.warnAbout(voices.map((each) => ({ ...each, stale: undefined })));
   }
 
@@ -114,7 +118,8 @@ async function send(nodes: Nodes, node: Peer, batch: Parcel[], isWitness: boolea
       Object.assign(word, found instanceof NodeError ? { error: found } : { value: found });
       if (proof) parcel.outcome ??= word.value;
     }
-    if (!parcel.needs(node) || (isWitness && !word.value?.commit_index)) continue;
+    const isTestimony = word.value?.commit_index || isForged(word);
+    if (!parcel.needs(node) || (isWitness && !isTestimony)) continue;
     parcel.mayBeSomewhere ||= !isRefusal(result) && !(reply.error && wasNotSent(reply.error));
     parcel.words.set(node, word);
     parcel.settle(nodes, nodes.needed === 1n);
@@ -124,16 +129,15 @@ async function send(nodes: Nodes, node: Peer, batch: Parcel[], isWitness: boolea
 
 /** Delivers the transactions that fit into one request, until no outcome can change any more. */
 async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Promise<void> {
-  const [sending, watching, resting] = [new Set<Peer>(), new Set<Peer>(), new Set<Peer>()];
+  const [sending, watching] = [new Set<Peer>(), new Set<Peer>()];
+  const restsUntil = new Map<Peer, number>();
   const open = () => parcels.filter((parcel) => parcel.isOpen());
   const until = (holds: () => boolean, ms: number) => tasks.until(() => holds() || !open()[0], ms);
   const start = async (node: Peer, batch: Parcel[], busy: Set<Peer>) => {
     busy.add(node);
     const retrySeconds = await send(nodes, node, batch, busy === watching);
     busy.delete(node);
-    if (retrySeconds === 0) return;
-    resting.add(node);
-    tasks.after(1000 * retrySeconds, () => resting.delete(node));
+    restsUntil.set(node, performance.now() + 1000 * retrySeconds);
   };
   const [first, ...others] = nodes.inTurn();
   for (const node of others.filter((each) => each.namesCommits && each.weight > 0))
@@ -144,7 +148,8 @@ async function deliverBatch(nodes: Nodes, parcels: Parcel[], tasks: Tasks): Prom
   for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     for (const node of nodes.inTurn()) {
       const batch = parcels.filter((parcel) => parcel.needs(node));
-      if (batch.length === 0 || sending.has(node) || resting.has(node)) continue;
+      const isResting = performance.now() < (restsUntil.get(node) ?? 0);
+      if (batch.length === 0 || sending.has(node) || isResting) continue;
       if (node.isDemoted() && pauseMs === 50 && batch.every(isAnswered)) continue;
       tasks.start(start(node, batch, sending));
       await until(() => !sending.has(node), 1000 * WAIT_SECONDS);
@@ -177,13 +182,14 @@ function* splitIntoBatches(parcels: Parcel[]): Generator<Parcel[]> {
 }
 
 /** Each batch has `timeoutMs`. A refusal does not hold up later batches; an open outcome does. */
-export async function deliver(nodes: Nodes, transactions: Transaction[], timeoutMs: number) {
-  const parcels = transactions.map((transaction) => new Parcel(transaction));
+export async function deliver(nodes: Nodes, txs: Transaction[], timeoutMs: number, gate: Gate) {
+  const parcels = txs.map((transaction) => new Parcel(transaction));
   const timeout = Symbol();
   for (const batch of splitIntoBatches(parcels)) {
     const tasks = new Tasks(nodes.signal);
     const run = async () => {
       if (timeoutMs < 2 ** 31) tasks.after(timeoutMs, () => tasks.fail(timeout));
+      await unlessAborted(gate, tasks.signal);
       await nodes.stakes?.ready(tasks.signal);
       await deliverBatch(nodes.with({ signal: tasks.signal }), batch, tasks);
     };

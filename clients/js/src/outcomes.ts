@@ -143,7 +143,8 @@ export async function complete(nodes: Nodes, node: Peer, tx: Transaction, outcom
     throw new NodeError(`${node.url} does not name the result of each operation`);
   const results = hasResults() ? { operations } : { failed: 0 };
   const isExplained = fitsOperations(trace ?? [], tx.operations, results.operations);
+  const result = trace ? "wrong-trace" : "unavailable";
   if (hasTrace && known.state === "final" && !isExplained)
-    throw new NodeError(`${node.url} does not say what the contracts have done`);
+    throw new NodeError(`${node.url} does not say what the contracts have done`, 0, result);
   return { ...plain, ...(hasTrace && trace && { trace }), ...results };
 }

@@ -4,8 +4,11 @@ import { fromHex, parseJson, type Text, toBytes, toHex } from "./bytes.js";
 import { demand } from "./errors.js";
 import { likenessOf } from "./likeness.js";
 import type { Question } from "./reads.js";
-import { type Json, type Route, routeOf } from "./shape.js";
+import { type Json, routeOf } from "./shape.js";
 import { checkContents } from "./transaction.js";
+
+const FOREIGN = "its answer is about something else";
+const PREFIX_IN_CURSOR = /(?:^|&)cursor=\d+\.\w*\.(\w*)\./;
 
 export const percent = (text: Text | Uint8Array) => toHex(toBytes(text)).replace(/../g, "%$&");
 
@@ -14,8 +17,17 @@ function fromPercent(text: string): Uint8Array {
   return fromHex(parts.map((part, i) => (i % 2 ? part : toHex(toBytes(part)))).join(""));
 }
 
-/** The parts before and after the question mark. */
-const splitPath = (path: string) => /^([^?]*)\??(.*)$/s.exec(path)?.slice(1) ?? [];
+/** `name` is the key or the id in the path. */
+function parsePath(path: string) {
+  const [, place, query] = /^([^?]*)\??(.*)$/s.exec(path) ?? [];
+  const route = routeOf(place);
+  return { route, name: route?.form.exec(place)?.[1] ?? "", query };
+}
+
+function parameterOf(query: string, name: string): Uint8Array | undefined {
+  const value = new RegExp(`(?:^|&)${name}=([^&]*)`).exec(query)?.[1];
+  return value === undefined ? undefined : fromPercent(value.replaceAll("+", " "));
+}
 
 /** The path of a key, before `protectKey`. */
 export const pathOf = (route: string, key: Text | Uint8Array) => `/v1/${route}/${percent(key)}`;
@@ -30,31 +42,32 @@ export function pathOfId(route: string, id: string): string {
  * that is harmless, because version 0.3.0 knows no such parameter.
  */
 export function protectKey(path: string): string {
-  const start = routeOf(path)?.path.match(/^(.*){key}$/)?.[1];
-  if (!start) return path;
-  const [name, query] = splitPath(path.slice(start.length));
-  if (!name || /(^|&)key=/.test(query)) return path;
+  const { route, name, query } = parsePath(path);
+  if (!route?.path.endsWith("{key}") || !name || parameterOf(query, "key")) return path;
   const key = fromPercent(name);
   const text = new TextDecoder("latin1").decode(key);
   const breaksPath = key.some((byte) => byte < 32) || /\\|(^|\/)\.\.?(\/|$)/.test(text);
   if (!breaksPath && !/^\/|\/\/|;/.test(text)) return path;
-  return `${start}${breaksPath ? "" : percent(key)}?key=${percent(key)}${query && `&${query}`}`;
+  const place = route.path.replace("{key}", breaksPath ? "" : percent(key));
+  return `${place}?key=${percent(key)}${query && `&${query}`}`;
 }
 
-function isNamed(answer: Json, { names }: Route, name: string, query: string): boolean {
-  if (names === "id") return answer.id === name.toLowerCase();
-  if (names !== "key") return true;
-  const given = /(?:^|&)key=([^&]*)/.exec(query)?.[1].replaceAll("+", " ");
-  return percent(answer.key as Text) === percent(fromPercent(given ?? name));
+export function checkPrefix<Page extends Json>(page: Page, prefix: Text | Uint8Array): Page {
+  const start = percent(prefix);
+  for (const { key } of page.records as { key: Text }[])
+    demand(percent(key).startsWith(start), "it lists a key outside the prefix");
+  return page;
 }
 
 /** How the JSON of any GET route is asked for and checked. `check` throws if it is wrong. */
 export function questionOf<T>(path: string, check = (answer: T) => answer): Question<T> {
-  const [place, query] = splitPath(path);
-  const route = routeOf(place);
-  const name = route?.form.exec(place)?.[1] ?? "";
+  const { route, name, query } = parsePath(path);
   const read = (text: string, json: Json) => {
-    demand(!route || isNamed(json, route, name, query), "its answer is about something else");
+    const key = parameterOf(query, "key") ?? fromPercent(name);
+    const hex = PREFIX_IN_CURSOR.exec(query)?.[1] ?? "";
+    if (route?.names === "id") demand(json.id === name.toLowerCase(), FOREIGN);
+    if (route?.names === "key") demand(percent(json.key as Text) === percent(key), FOREIGN);
+    if (route?.shape === "Records") checkPrefix(json, parameterOf(query, "prefix") ?? { hex });
     if (route?.shape === "Contents") checkContents(name, json);
     return check(route?.shape ? (json as T) : parseJson(text));
   };

@@ -181,6 +181,15 @@ test("even a single node cannot change contents, or list a foreign key", async (
   await assert.rejects(client.list("tmp/").next(), /outside the prefix/);
 });
 
+test("a raw list has only keys with the prefix of its query or cursor", async (t) => {
+  const records = [{ key: "a b/1" }, { key: { hex: "612062ff" } }];
+  const { client } = await startClient(t, [says({ records })]);
+  for (const query of ["", "prefix=", "prefix=a+b", "limit=2&prefix=a%20", "cursor=7.00.6120."])
+    assert.deepEqual(await client.read(`/v1/state?${query}`), { records });
+  for (const query of ["prefix=a+b/", "limit=2&prefix=a+b%FF", "prefix=a%2Bb", "cursor=7.00.62."])
+    await assert.rejects(client.read(`/v1/state?${query}`), /outside the prefix/);
+});
+
 test("a large debit is exact", async (t) => {
   const { client } = await startClient(t, [() => ({ text: '{"amount":-10000000000000001}' })]);
   assert.deepEqual(await client.read("/v1/later"), { amount: -10_000_000_000_000_001n });

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Contracts beside nodes that lie, lag or wait (docs/reference/client-rules.md, Contracts).
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { beforeEach, test } from "node:test";
 import { actorOf, decodeTransaction, Key, OutcomeOpen, signTransaction } from "creto";
-import { GENESIS, startClient } from "./mock.js";
+import { atCommit, GENESIS, record, startClient, stopLongTimers } from "./mock.js";
 
 const key = new Key();
 const [CONTRACT, CODE, OTHER] = ["c0", "de", "07"].map((byte) => byte.repeat(32));
@@ -34,6 +34,8 @@ async function call(context, nodes, options, more = {}) {
   const { client } = await startClient(context, nodes, options);
   return client.call(key, CONTRACT, "f", { ...TERMS, ...more });
 }
+
+beforeEach(stopLongTimers);
 
 test("over-fuel is no outcome, and a retry has the same bytes and no dry run", async (t) => {
   const [sent, stored] = [[], []];
@@ -116,6 +118,25 @@ test("with agree a liar's trace does not count, and without it no unfit one", as
     traceOf({ output: "false", contract: OTHER }),
   ])
     assert.equal((await call(t, [says(unfit), node()])).output, "true");
+});
+
+test("a wrong trace names its node, and a missing one does not", async (t) => {
+  const operation = { op: "call", contract: CONTRACT, code: CODE, function: "f", fuel: 9 };
+  const tx = signTransaction(key, [operation], { genesisId: GENESIS, ...TERMS });
+  const reports = (trace) => (request) => {
+    const item = { id: tx.id, ...FINAL, trace };
+    if (request.path.startsWith("/v1/state")) return record("v", atCommit(3))();
+    return { json: request.body.length > 0 ? { results: [item] } : item, headers: atCommit(3) };
+  };
+  for (const trace of [traceOf({ output: "false" }), traceOf({ code: OTHER }), [], "unavailable"])
+    for (const place of [0, 1]) {
+      const answers = Array(4).fill(traceOf()).with(place, trace).map(reports);
+      const { client, nodes, warnings } = await startClient(t, answers);
+      await client.get("k"); // The second node is a witness from now on.
+      assert.equal((await client.execute(tx)).output, "true");
+      const text = `${nodes[place].url} is overruled by other validators`;
+      assert.deepEqual(warnings, trace === "unavailable" ? [] : [text]);
+    }
 });
 
 test("with agree only the commit of a query, dry run or contract may differ", async (t) => {

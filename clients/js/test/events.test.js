@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client, Key, signTransaction } from "creto";
-import { GENESIS, hung, problem, proxy404, STALE, startClient } from "./mock.js";
+import { GENESIS, hung, problem, proxy404, STALE, startClient, stopLongTimers } from "./mock.js";
 
 /** A node that has searched up to `height`, and has one event in each of these commits. */
 const has =
@@ -25,7 +25,7 @@ const has =
 
 async function take(client, count, after = "0.0") {
   const commits = [];
-  for await (const { commit } of client.events({ after, signal: AbortSignal.timeout(20_000) }))
+  for await (const { commit } of client.events({ after }))
     if (commits.push(commit) === count) break;
   return commits;
 }
@@ -69,10 +69,9 @@ describe("events", () => {
   test("the present is the middle height, and a node that hangs does not delay it", async (t) => {
     const nodes = [1, 4, 1e9].map((height) => has([3, 5], { height }));
     const { client, nodes: mocks } = await startClient(t, [nodes[1], nodes[0], nodes[2], hung]);
-    const started = performance.now();
+    stopLongTimers(t);
     assert.deepEqual(await take(client, 1, null), [5]);
     assert.equal(mocks[0].requests[1].query.get("after"), "4.999999999");
-    assert.ok(performance.now() < started + 4000);
   });
 
   test("submit waits until the position is taken", async (t) => {

@@ -40,12 +40,6 @@ export async function startClient(context, answers, options = {}) {
   return { client, nodes, warnings };
 }
 
-/** No node counts as late then, even on a busy machine. */
-export function stopClock(context) {
-  const now = performance.now();
-  context.mock.method(performance, "now", () => now);
-}
-
 export const problem = (status, label, more = {}) => ({
   status,
   json: { type: `urn:creto:problem:${label}`, detail: label, outcome: "definite", ...more },
@@ -61,10 +55,18 @@ export const atCommit = (commit, epoch = 1) => ({
   "Creto-Epoch": epoch,
 });
 
-/** Only the answers decide then whom a client asks: no node is late, even on a busy machine. */
+/**
+ * Only the answers decide then whom a client asks: no node is late, even on a busy machine.
+ * Returns a function that ends the timers of one length.
+ */
 export function stopLongTimers(context) {
-  const start = setTimeout;
-  context.mock.method(globalThis, "setTimeout", (action, ms, ...words) =>
-    ms >= 1000 ? start(() => {}, ms).unref() : start(action, ms, ...words),
-  );
+  const [start, stopped] = [setTimeout, new Set()];
+  context.mock.method(globalThis, "setTimeout", (action, ms, ...words) => {
+    if (!(ms >= 1000)) return start(action, ms, ...words);
+    stopped.add({ action: () => action(...words), ms });
+    return start(() => {}, ms).unref();
+  });
+  return (ms) => {
+    for (const timer of [...stopped]) if (timer.ms === ms && stopped.delete(timer)) timer.action();
+  };
 }

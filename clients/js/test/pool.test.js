@@ -2,11 +2,22 @@
 // The policy for connections (docs/reference/client-pool.md).
 import assert from "node:assert/strict";
 import dns from "node:dns";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client, Key, OutcomeOpen, signTransaction } from "creto";
 import { proxyFor } from "../dist/proxy.js";
-import { GENESIS, hung, record, startClient, startNode, stopLongTimers } from "./mock.js";
+import {
+  GENESIS,
+  HEADERS,
+  hung,
+  listen,
+  record,
+  startClient,
+  startNode,
+  stopLongTimers,
+} from "./mock.js";
 
 const key = new Key();
 const tx = signTransaction(key, [{ op: "register" }], { genesisId: GENESIS, validUntil: 9 });
@@ -46,6 +57,40 @@ test("every kind of call ends at its signal", async (t) => {
     assert.ok((await events).done);
   }
 });
+
+test("of two nodes, one that trickles holds one read for a second", async (t) => {
+  const endTimers = stopLongTimers(t);
+  const [trickler, other] = [createServer(), await startNode(t, record("v"))];
+  const client = new Client([`http://127.0.0.1:${await listen(t, trickler)}`, other.url]);
+  const read = client.get("k");
+  const [, response] = await once(trickler, "request");
+  const closed = once(response, "close");
+  response.writeHead(200, HEADERS).write(" ".repeat(200_000));
+  await pause(50);
+  assert.equal(other.requests.length, 0);
+  endTimers(1000);
+  assert.equal((await read).value, "v");
+  await closed;
+  assert.equal((await client.get("k")).value, "v");
+});
+
+for (const isFollowing of [false, true]) {
+  const write = isFollowing ? "a write behind a new follower" : "a write";
+  test(`${write} keeps its timeout if one node hangs and one is down`, async (t) => {
+    const endTimers = stopLongTimers(t);
+    const down = createServer(({ socket }) => socket.destroy());
+    const { url, requests } = await startNode(t, hung);
+    const urls = [`http://127.0.0.1:${await listen(t, down)}`, url];
+    const client = new Client(urls, { timeoutMs: 3500, onWarning: () => {} });
+    if (isFollowing) client.events();
+    const ended = client.submit(tx).catch((error) => error);
+    while (requests.length === 0) await pause(10);
+    endTimers(2000);
+    assert.equal(await Promise.race([ended, pause(50, "waits")]), "waits");
+    endTimers(3500);
+    assert.equal((await ended).name, "OutcomeOpen");
+  });
+}
 
 test("timeoutMs is any number from 0", async (t) => {
   const results = [{ id: tx.id, state: "final", result: "ok", commit_index: 3, position: 0 }];

@@ -11,7 +11,7 @@ import {
   record,
   STALE,
   startClient,
-  stopClock,
+  stopLongTimers,
 } from "./mock.js";
 
 describe("reads", () => {
@@ -148,7 +148,7 @@ describe("a list with agree", () => {
       return { json };
     };
   async function expectCommit(t, commit, ...answers) {
-    stopClock(t);
+    stopLongTimers(t);
     const { client } = await startClient(t, answers, { agree: 2 });
     const records = [];
     for await (const each of client.list()) records.push(each);
@@ -167,7 +167,7 @@ describe("a list with agree", () => {
     test(`overrules ${name}`, (t) => expectCommit(t, 5, liar, lists(5), lists(5)));
 
   test("keeps the commit of its cursor", async (t) => {
-    stopClock(t);
+    stopLongTimers(t);
     const liar = lists(5, (page) => Object.assign(page, { commit_index: 6 }));
     const { client } = await startClient(t, [liar, lists(6), lists(6)], { agree: 2 });
     assert.equal((await client.read("/v1/state?cursor=5.62..")).commit_index, 5);

@@ -13,7 +13,7 @@ import { decrypt, encrypt, readRecipient } from "../dist/sealed/age.js";
 import { decodeHead, encodeHead, prefixOfGrants } from "../dist/sealed/formats.js";
 import { Generations } from "../dist/sealed/generations.js";
 import { Source } from "../dist/sealed/source.js";
-import { GENESIS, problem, startClient, startNode, stopClock } from "./mock.js";
+import { GENESIS, problem, startClient, startNode, stopLongTimers } from "./mock.js";
 
 const seeded = (label, outputLength) =>
   new Uint8Array(createHash("shake256", { outputLength }).update(label).digest());
@@ -163,7 +163,7 @@ test("a malformed head is refused", () => {
 const firstHead = { era: 0, generation: 1, previous: "00".repeat(32), recipient };
 
 test("a head is approved only if its proposer or group reads, whatever one node says", async (t) => {
-  stopClock(t);
+  stopLongTimers(t);
   const [ann, bob, eve] = ["1a", "bb", "ee"].map((byte) => byte.repeat(32));
   const [key, terms] = [new Key(), { genesisId: GENESIS, validUntil: 9 }];
   async function approve(reader, proposer, lie) {
@@ -183,7 +183,7 @@ test("a head is approved only if its proposer or group reads, whatever one node 
 });
 
 test("a head is checked through nested groups", async (t) => {
-  stopClock(t);
+  stopLongTimers(t);
   const [ann, eve] = ["aa", "ee"].map((byte) => byte.repeat(32));
   const [key, terms] = [new Key(), { genesisId: GENESIS, validUntil: 9 }];
   const known = new Map([[manager, { id: manager, balance: 0, members: [] }]]);
@@ -223,7 +223,7 @@ test("a head is checked through nested groups", async (t) => {
 });
 
 test("a grant is found behind 70 pages of false ones, also beside a liar", async (t) => {
-  stopClock(t);
+  stopLongTimers(t);
   const prefix = prefixOfGrants({ name: "d" }, identity.keyHash);
   const hex = Buffer.from(await encrypt(recipient, Buffer.from(identity.toFile()))).toString("hex");
   const grantsAt =

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { beforeEach, test } from "node:test";
 import { decodeTransaction, Key, OutcomeOpen, Refused, signTransaction } from "creto";
-import { GENESIS, problem, proxy404, record, STALE, startClient } from "./mock.js";
+import { GENESIS, problem, proxy404, record, STALE, startClient, stopLongTimers } from "./mock.js";
 
 const key = new Key();
 const terms = { genesisId: GENESIS, validUntil: 9 };
@@ -23,6 +23,8 @@ const says =
 const status = (commit_index) => () => ({
   json: { genesis_id: GENESIS, ready: true, tx_ttl_max: 65536, commit_index },
 });
+
+beforeEach(stopLongTimers);
 
 test("one node cannot report a failed operation, and reads begin at the true one", async (t) => {
   const honest = (request) =>
@@ -54,12 +56,21 @@ test("an 'expired' of version 0.1.0 is checked", async (t) => {
 
 test("Refused needs all nodes; a node that may have the transaction leaves it open", async (t) => {
   const refuses = says({ state: "unknown", result: "unknown-account" });
-  const fail = async (...answers) =>
-    (await startClient(t, answers, { timeoutMs: 500 })).client.submit(tx).catch((error) => error);
+  const ending = new AbortController();
+  const fail = async (...answers) => {
+    const { client } = await startClient(t, answers);
+    return client
+      .withSignal(ending.signal)
+      .submit(tx)
+      .catch((error) => error);
+  };
   const refused = await fail(refuses, refuses);
   assert.ok(refused instanceof Refused && refused instanceof OutcomeOpen);
   assert.match(refused.message, /register/);
-  assert.equal((await fail(refuses, says({ state: "received" }))).name, "OutcomeOpen");
+  let turns = 0;
+  const holds = (request) => (++turns > 1 ? ending.abort() : says({ state: "received" })(request));
+  assert.equal((await fail(refuses, holds)).name, "OutcomeOpen");
+  assert.equal(turns, 2);
 });
 
 test("submitAll splits at 1 MiB, and keeps the order", async (t) => {

@@ -133,8 +133,8 @@ export class Nodes {
       if (exchange instanceof NodeError) throw exchange;
       const { status, headers, text } = exchange;
       Object.assign(reply, readHeaders(headers));
-      node.chain = headers.get("Creto-Chain") ?? node.chain;
-      node.isOld = !headers.has("Creto-Level");
+      node.chain = headers.get("creto-chain") ?? node.chain;
+      node.isOld = !headers.has("creto-level");
       node.namesCommits = reply.height.commit > 0;
       node.isStale = Boolean(reply.stale);
       node.avoidedUntil = 0;

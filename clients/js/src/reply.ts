@@ -31,16 +31,16 @@ export function resultOf(answer: Json): string {
   return label !== "undefined" && /^[a-z-]{1,40}$/.test(label) ? label : "";
 }
 
-const countOf = (headers: Headers, name: string) =>
+const countOf = (headers: Exchange["headers"], name: string) =>
   Number(/^\d{1,15}\b/.exec(headers.get(name) ?? "") ?? 0);
 
-export function readHeaders(headers: Headers) {
-  const word = headers.get("Creto-Stale");
+export function readHeaders(headers: Exchange["headers"]) {
+  const word = headers.get("creto-stale");
   const known = ["starting", "cut-off", "halted"].find((each) => each === word) ?? "behind";
-  const stale = word !== null || countOf(headers, "Creto-Level") >= 3 ? known : undefined;
-  const [epoch, commit] = [countOf(headers, "Creto-Epoch"), countOf(headers, "Creto-Commit")];
+  const stale = word !== undefined || countOf(headers, "creto-level") >= 3 ? known : undefined;
+  const [epoch, commit] = [countOf(headers, "creto-epoch"), countOf(headers, "creto-commit")];
   const height = commit > 0 ? { era: eraOf(epoch), commit } : NOWHERE;
-  return { stale, epoch, height, warning: headers.get("Creto-Warning") ?? undefined };
+  return { stale, epoch, height, warning: headers.get("creto-warning") };
 }
 
 export function readProblem({ node, stale }: Reply, { status, headers, text }: Exchange) {
@@ -51,7 +51,7 @@ export function readProblem({ node, stale }: Reply, { status, headers, text }: E
     // A page of a proxy is not JSON.
   }
   const start = `${node.url} answers ${status}`;
-  const isOfNode = headers.has("Creto-Level") && (json.state ?? json.because) !== undefined;
+  const isOfNode = headers.has("creto-level") && (json.state ?? json.because) !== undefined;
   if (!String(json.type).startsWith(PROBLEM) && !isOfNode)
     throw new NodeError(`${start}, but not as a Creto node does; is it a proxy?`);
   const result = resultOf(json);
@@ -59,8 +59,8 @@ export function readProblem({ node, stale }: Reply, { status, headers, text }: E
   const message = `${start}: ${JSON.stringify(String(json.detail ?? json.state ?? json.because))}`;
   const error = new NodeError(message, status, result, json.outcome === "definite" && !isOwn);
   if (stale) error.stale = stale;
-  if ([429, 503].includes(status) && /^\d+$/.test(headers.get("Retry-After") ?? ""))
-    error.retryAfter = Math.min(countOf(headers, "Retry-After"), RETRY_SECONDS_MAX);
+  if ([429, 503].includes(status) && /^\d+$/.test(headers.get("retry-after") ?? ""))
+    error.retryAfter = Math.min(countOf(headers, "retry-after"), RETRY_SECONDS_MAX);
   if (Number.isSafeInteger(json.kept_commit)) error.keptCommit = Number(json.kept_commit);
   if (Number.isSafeInteger(json.next_epoch)) error.nextEpoch = Number(json.next_epoch);
   const { first_commit, last_commit, cursor } = Object(json.gap);

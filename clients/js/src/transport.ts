@@ -2,6 +2,7 @@
 // One HTTP exchange: its connection, and the bounds of its time and size.
 import { HostName, Lane } from "./connections.js";
 import { NodeError } from "./errors.js";
+import { type Dispatcher, type Head, send } from "./http.js";
 import { environment, importPackage, isNode } from "./platform.js";
 import { type HttpProxy, proxyFor } from "./proxy.js";
 import { onAbort, unlessAborted } from "./tasks.js";
@@ -32,19 +33,8 @@ export interface Request {
   wait?: number;
 }
 
-export interface Exchange {
-  status: number;
-  headers: Headers;
-  text: string;
-}
-
-type Fetch = (url: string, init: RequestInit) => Promise<Response>;
-
-interface Undici {
-  fetch(url: string, init: object): Promise<Response>;
-  Agent: new (options: object) => object;
-  ProxyAgent: new (options: object) => object;
-}
+export type Exchange = Head & { text: string };
+type Undici = Record<"Agent" | "ProxyAgent", new (options: object) => Dispatcher>;
 
 /** The URL of a node, spelled so that a path can be appended. Undefined: it is invalid. */
 export function baseOf(url: string): string | undefined {
@@ -57,15 +47,14 @@ export function baseOf(url: string): string | undefined {
   }
 }
 
-async function openUndici(proxy?: HttpProxy, tls?: TlsOptions, name?: HostName): Promise<Fetch> {
+async function openUndici(proxy?: HttpProxy, tls?: TlsOptions, name?: HostName) {
   const undici = await importPackage<Undici>("undici").catch((cause) => {
     throw new Error("the option tls and HTTPS_PROXY need the package undici", { cause });
   });
   const connect = { ca: tls?.ca, cert: tls?.cert, key: tls?.key, timeout: GRACE_MS };
-  const dispatcher = proxy
+  return proxy
     ? new undici.ProxyAgent({ ...proxy, requestTls: connect })
     : new undici.Agent({ connect: { ...connect, lookup: name?.lookup, autoSelectFamily: true } });
-  return (url, init) => undici.fetch(url, { ...init, dispatcher });
 }
 
 export function checkTls(tls: TlsOptions): void {
@@ -94,7 +83,7 @@ export class Transport {
   readonly #name?: HostName;
   readonly #lanes = CONNECTIONS_MAX.map((count) => new Lane(count));
   #tls?: TlsOptions;
-  #fetch?: Promise<Fetch>;
+  #dispatcher?: Promise<Dispatcher | undefined>;
   #answeredAt = 0;
 
   /** `authority` replaces `tls.ca`. */
@@ -115,7 +104,7 @@ export class Transport {
   setTls(tls?: TlsOptions): void {
     const own = this.authority ? { ...tls, ca: this.authority } : tls;
     this.#tls = this.url.startsWith("https:") ? own : undefined;
-    this.#fetch = undefined;
+    this.#dispatcher = undefined;
   }
 
   /** Calls `onHung` if the node has fallen silent. Without an answer it throws NodeError. */
@@ -135,48 +124,52 @@ export class Transport {
     }
   }
 
-  /** The global `fetch` takes no addresses, and looks up the name for each new connection. */
-  async #chooseFetch(): Promise<Fetch> {
+  /** The global dispatcher takes no addresses, and looks up the name for each new connection. */
+  async #chooseDispatcher(): Promise<Dispatcher | undefined> {
     const open = () => openUndici(this.#proxy, this.#tls, this.#name);
-    if (this.#proxy || this.#tls) this.#fetch ??= open();
-    if (this.#name?.isTroubled) this.#fetch ??= open().catch(() => fetch);
-    return this.#fetch ?? fetch;
+    if (this.#proxy || this.#tls) this.#dispatcher ??= open();
+    if (this.#name?.isTroubled) this.#dispatcher ??= open().catch(() => undefined);
+    return this.#dispatcher;
   }
 
   async #send(request: Request, token?: string, signal?: AbortSignal, onHung?: () => unknown) {
     const { path, body, wait = 0 } = request;
-    const send = await this.#chooseFetch();
+    const dispatcher = await this.#chooseDispatcher();
     const headers = {
       ...(body && { "Content-Type": "application/octet-stream" }),
       ...(token && { Authorization: `Bearer ${token}` }),
       ...(wait > 0 && { Prefer: `wait=${wait}` }),
     };
-    const attempt = new AbortController();
-    const abort = () => attempt.abort(new Error("no answer in time"));
+    let isAborted = false;
+    let attempt: ReturnType<typeof send> | undefined;
+    const abort = () => {
+      isAborted = true;
+      attempt?.abort(new Error("no answer in time"));
+    };
     const forget = onAbort(signal, abort);
     const [sentAt, lookUpMs] = [performance.now(), this.#name?.tookMs ?? 0];
     let dueAt = sentAt + lookUpMs + 1000 * wait + (body?.length ?? 0) / BYTES_PER_MS;
     let timer = setTimeout(abort, dueAt + GRACE_MS - sentAt);
-    const noteProgress = (bytes: number) => {
-      dueAt += bytes / BYTES_PER_MS;
+    const decoder = new TextDecoder();
+    let [text, bytes] = ["", 0];
+    const receive = (part: Uint8Array) => {
+      bytes += part.length;
+      if (bytes > ANSWER_BYTES_MAX) throw new Error("the answer is too long");
+      text += decoder.decode(part, { stream: true });
+      dueAt += part.length / BYTES_PER_MS;
       clearTimeout(timer);
       timer = setTimeout(abort, GRACE_MS + Math.min(0, dueAt - performance.now()));
     };
     try {
-      const response = await send(this.url + path, {
-        method: body ? "POST" : "GET",
-        body: body?.slice(),
-        headers,
-        redirect: "manual", // with "error", Node.js 20 can lose the signal while the body arrives
-        signal: attempt.signal,
-      });
-      const text = await readText(response, noteProgress);
+      const message = { method: body ? "POST" : "GET", body: body?.slice(), headers };
+      attempt = send(this.url + path, message, receive, dispatcher);
+      const head = await attempt.ended;
       this.#answeredAt = performance.now();
-      return { status: response.status, headers: response.headers, text } satisfies Exchange;
+      return { ...head, text } satisfies Exchange;
     } catch (cause) {
       signal?.throwIfAborted();
       const error = this.#explain(cause);
-      const isSilent = attempt.signal.aborted && this.#answeredAt <= sentAt;
+      const isSilent = isAborted && this.#answeredAt <= sentAt;
       if (isSilent) onHung?.();
       if (isSilent || wasNotSent(error)) for (const lane of this.#lanes) lane.fail(error);
       abort();
@@ -194,17 +187,4 @@ export class Transport {
     const result = /certificate/.test(why) ? "certificate" : undefined;
     return new NodeError(`${this.url}${way}: ${why}`, 0, result, false, { cause });
   }
-}
-
-async function readText(response: Response, noteProgress: (bytes: number) => void) {
-  const [reader, decoder] = [response.body?.getReader(), new TextDecoder()];
-  let [text, bytes] = ["", 0];
-  noteProgress(0);
-  for (let part = await reader?.read(); part?.value; part = await reader?.read()) {
-    bytes += part.value.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error("the answer is too long");
-    text += decoder.decode(part.value, { stream: true });
-    noteProgress(part.value.length);
-  }
-  return text;
 }

@@ -3,11 +3,12 @@
 //   node test/cost.js CLIENT.KEY URL URL URL URL
 // The clients take turns. A write is `sign` and `submit`. The time of ML-DSA varies by chance, so
 // it is measured apart, and its mean is added to both. A series of checked writes asks for the
-// status once a second; the row "submit" has no status on either side.
+// status once a second. In the row "lone" each write asks for it, and in "submit" none does.
 import { readFileSync } from "node:fs";
 import { Client, Key } from "creto";
 
 const [TURNS, WARMING_TURNS] = [12, 3];
+const HOUR_MS = 3_600_000;
 const [keyFile, ...urls] = process.argv.slice(2);
 const key = await Key.fromPem(readFileSync(keyFile));
 const clients = [new Client(urls[0]), new Client(urls)];
@@ -44,7 +45,17 @@ async function measure(name, count, call) {
 }
 
 const put = { op: "put", key: `${key.account}/cost`, value: "x".repeat(100) };
-await measure("write", 10, async (client) => client.submit(await client.sign(signer, [put])));
+const write = async (client) => client.submit(await client.sign(signer, [put]));
+await measure("write", 10, write);
+
+const now = performance.now.bind(performance);
+let skippedMs = 0;
+performance.now = () => now() + skippedMs;
+await measure("lone", 10, (client) => {
+  skippedMs += HOUR_MS;
+  return write(client);
+});
+
 const { valid_until_commit: validUntil } = await clients[0].sign(key, [put]);
 await measure("submit", 10, async (client) =>
   client.submit(await client.sign(signer, [put], { validUntil })),

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sends one HTTP request, and follows no redirection. Under node.js it goes straight to the
+// dispatcher of `fetch`, whose streams and objects cost more than the request itself.
+
+/** All copies of undici, also that of node.js, keep their global dispatcher here. */
+const GLOBAL_DISPATCHER = Symbol.for("undici.globalDispatcher.1");
+const FIRST_FETCH = globalThis.fetch;
+
+export interface Dispatcher {
+  dispatch(request: object, handler: object): unknown;
+}
+
+export interface Message {
+  method: string;
+  headers: Record<string, string>;
+  body?: Uint8Array<ArrayBuffer>;
+}
+
+export interface Head {
+  status: number;
+  /** The names are in lower case. */
+  headers: Map<string, string>;
+}
+
+/** Gets no bytes when the head has arrived, and then each part of the body. It may throw. */
+type Receiver = (bytes: Uint8Array) => void;
+type Abort = (reason: Error) => void;
+type Attempt = { ended: Promise<Head>; abort: Abort };
+
+function sendByFetch(url: string, message: Message, receive: Receiver): Attempt {
+  const ending = new AbortController();
+  const run = async () => {
+    // With "error", Node.js 20 can lose the signal while the body arrives.
+    const response = await fetch(url, { ...message, redirect: "manual", signal: ending.signal });
+    const reader = response.body?.getReader();
+    receive(new Uint8Array());
+    for (let part = await reader?.read(); part?.value; part = await reader?.read())
+      receive(part.value);
+    return { status: response.status, headers: new Map(response.headers) };
+  };
+  return { ended: run(), abort: (reason) => ending.abort(reason) };
+}
+
+/** `fields` has names and values in turn, as Buffers. */
+function headersOf(fields: { toString(encoding: "latin1"): string }[]): Head["headers"] {
+  const headers = new Map<string, string>();
+  for (let i = 0; i + 1 < fields.length; i += 2) {
+    const name = fields[i].toString("latin1").toLowerCase();
+    const value = fields[i + 1].toString("latin1").trim();
+    headers.set(name, headers.has(name) ? `${headers.get(name)}, ${value}` : value);
+  }
+  return headers;
+}
+
+function dispatch(url: string, message: Message, receive: Receiver, through: Dispatcher): Attempt {
+  const { origin, pathname, search } = new URL(url);
+  // Some firewalls refuse a request without the headers that `fetch` adds.
+  const headers = { ...message.headers, Accept: "*/*", "User-Agent": "node" };
+  const request = { ...message, headers, origin, path: pathname + search, maxRedirections: 0 };
+  let abort: Abort = () => {};
+  const ended = new Promise<Head>((resolve, reject) => {
+    let head: Head;
+    let failure: Error | undefined;
+    let disconnect: Abort | undefined;
+    abort = (reason) => {
+      failure = reason;
+      reject(reason);
+      disconnect?.(reason);
+    };
+    through.dispatch(request, {
+      onConnect(end: Abort) {
+        disconnect = end;
+        if (failure) end(failure);
+      },
+      onHeaders(status: number, fields: Uint8Array[]) {
+        head = { status, headers: headersOf(fields) };
+        receive(new Uint8Array());
+      },
+      onData: receive,
+      onComplete: () => resolve(head),
+      onError: reject,
+    });
+  });
+  return { ended, abort };
+}
+
+/** Undefined in a browser, or if the application has replaced `fetch`. */
+function findGlobalDispatcher(): Dispatcher | undefined {
+  if (fetch !== FIRST_FETCH) return undefined;
+  if (!(GLOBAL_DISPATCHER in globalThis)) new Headers(); // This makes node.js load undici.
+  return Reflect.get(globalThis, GLOBAL_DISPATCHER);
+}
+
+export function send(url: string, message: Message, receive: Receiver, own?: Dispatcher): Attempt {
+  const through = own ?? findGlobalDispatcher();
+  return through ? dispatch(url, message, receive, through) : sendByFetch(url, message, receive);
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// A request behaves the same through a dispatcher of node.js and through `fetch`.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { test } from "node:test";
+import { Client } from "creto";
+import { HEADERS, listen, record, startClient, stopLongTimers } from "./mock.js";
+
+test("node.js makes no Response, which costs more than its request", async (t) => {
+  const body = t.mock.getter(Response.prototype, "body");
+  const { client } = await startClient(t, [record("v")]);
+  assert.equal((await client.get("k")).value, "v");
+  assert.equal(body.mock.callCount(), 0);
+});
+
+for (const way of ["a dispatcher", "a replaced fetch"]) {
+  test(`${way} takes headers, bounds an answer, and follows no redirection`, async (t) => {
+    stopLongTimers(t);
+    const replaced = way === "a replaced fetch" && t.mock.method(globalThis, "fetch");
+    const answers = [
+      record("ü".repeat(100_000), { "CRETO-WARNING": ["one", "two"] })(),
+      { status: 307, text: "", headers: { Location: "/elsewhere" } },
+      { text: " ".repeat((8 << 20) + 1) },
+    ];
+    const { client, warnings } = await startClient(t, [() => answers.shift()]);
+    assert.equal((await client.get("k")).value, "ü".repeat(100_000));
+    assert.match(warnings[0], /one, two$/);
+    await assert.rejects(client.get("k"), /answers 307/);
+    await assert.rejects(client.get("k"), /too long/);
+    if (replaced) assert.equal(replaced.mock.callCount(), 3);
+  });
+
+  test(`${way} takes no answer that is cut off`, async (t) => {
+    if (way === "a replaced fetch") t.mock.method(globalThis, "fetch");
+    const server = createServer();
+    const read = new Client(`http://127.0.0.1:${await listen(t, server)}`).get("k");
+    const [{ socket }, response] = await once(server, "request");
+    response.writeHead(200, HEADERS).write('{"key":"k","value":"v"}', () => socket.end());
+    await assert.rejects(read, { status: 0 });
+  });
+}

@@ -20,8 +20,8 @@ const BATCH_BYTES_MAX = 1 << 20;
 const WAIT_SECONDS = 2; // after this long, the next node gets the bytes, too
 const PAUSE_MS_MAX = 800;
 
-/** The last thing that a node has said about a transaction. Its value is an outcome. */
-type Word = Reply<Outcome> & { result: string };
+/** A node's last word on a transaction. `told` is its outcome, and `value` that with all details. */
+type Word = Reply<Outcome> & { result: string; told?: Outcome };
 /** What must have ended before anything is sent. */
 type Gate = Promise<unknown>;
 
@@ -29,7 +29,10 @@ const compare = (a: Word, b: Word) => likeness(a.value, b.value);
 const compareResults = (a: Word, b: Word) => (a.result === b.result ? "same" : "apart");
 const isSuccess = ({ value, stale }: Word) => value?.state === "final" && !value.failed && !stale;
 const isUndecided = ({ value, result }: Word) => !value && !isRefusal(result);
-const isForged = ({ error }: Word) => error?.result === "wrong-trace";
+const gistOf = (told?: Outcome) => [told?.result, told?.commit_index, told?.position].join();
+const isForged = ({ told, error, stale }: Word, truth?: Outcome) =>
+  error?.result === "wrong-trace" ||
+  (told?.commit_index && !stale && gistOf(told) !== gistOf(truth));
 const isLasting = ({ result }: Word) => isDenial(result) || result === "wrong-chain";
 
 /** One transaction, and what the nodes have said about it. */
@@ -56,7 +59,8 @@ class Parcel {
     if (!isOver && voices.some((each) => compare(chosen, each) !== "same")) return;
     this.outcome = chosen.value;
     nodes.known.first = nodes.inTurn().find((first) => voices.some(({ node }) => node === first));
-    const liars = [...contraryTo({ compare }, chosen, claims), ...this.filter(isForged)];
+    const forgers = this.filter((word) => nodes.needed > 1 && isForged(word, chosen.value));
+    const liars = [...contraryTo({ compare }, chosen, claims), ...forgers];
     nodes.accept(voices, chosen.value?.commit_index ?? 0, liars);
     nodes.warnAbout(voices.map((each) => ({ ...each, stale: undefined })));
   }
@@ -110,16 +114,16 @@ async function send(nodes: Nodes, node: Peer, batch: Parcel[], isWitness: boolea
   const reply = await nodes.hear(node, { path, body: concat(...rows), wait: WAIT_SECONDS, read });
   for (const [i, parcel] of batch.entries()) {
     const [item, tx] = [reply.value?.[i], parcel.transaction];
+    const told = typeof item === "object" ? item : undefined;
     const result = reply.error?.result ?? ((typeof item === "string" && item) || "received");
-    const word: Word = { ...reply, json: undefined, value: undefined, result };
-    if (typeof item === "object" && parcel.needs(node)) {
-      const proof = item.commit_index ? nodes.stakes?.narrow?.outcome(nodes, tx.id, tx) : undefined;
-      const found = await (proof ?? complete(nodes, node, tx, item)).catch(asFailure);
+    const word: Word = { ...reply, json: undefined, value: undefined, result, told };
+    if (told && parcel.needs(node)) {
+      const proof = told.commit_index ? nodes.stakes?.narrow?.outcome(nodes, tx.id, tx) : undefined;
+      const found = await (proof ?? complete(nodes, node, tx, told)).catch(asFailure);
       Object.assign(word, found instanceof NodeError ? { error: found } : { value: found });
       if (proof) parcel.outcome ??= word.value;
     }
-    const isTestimony = word.value?.commit_index || isForged(word);
-    if (!parcel.needs(node) || (isWitness && !isTestimony)) continue;
+    if (!parcel.needs(node) || (isWitness && !word.told?.commit_index)) continue;
     parcel.mayBeSomewhere ||= !isRefusal(result) && !(reply.error && wasNotSent(reply.error));
     parcel.words.set(node, word);
     parcel.settle(nodes, nodes.needed === 1n);

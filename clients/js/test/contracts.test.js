@@ -123,19 +123,21 @@ test("with agree a liar's trace does not count, and without it no unfit one", as
 test("a wrong trace names its node, and a missing one does not", async (t) => {
   const operation = { op: "call", contract: CONTRACT, code: CODE, function: "f", fuel: 9 };
   const tx = signTransaction(key, [operation], { genesisId: GENESIS, ...TERMS });
-  const reports = (trace) => (request) => {
-    const item = { id: tx.id, ...FINAL, trace };
+  const reports = (change) => (request) => {
+    const item = { id: tx.id, ...FINAL, trace: traceOf(), ...change };
     if (request.path.startsWith("/v1/state")) return record("v", atCommit(3))();
     return { json: request.body.length > 0 ? { results: [item] } : item, headers: atCommit(3) };
   };
-  for (const trace of [traceOf({ output: "false" }), traceOf({ code: OTHER }), [], "unavailable"])
+  const missing = { trace: "unavailable" };
+  const wrong = [traceOf({ output: "false" }), traceOf({ code: OTHER }), []];
+  for (const change of [...wrong.map((trace) => ({ trace })), { ...missing, position: 1 }, missing])
     for (const place of [0, 1]) {
-      const answers = Array(4).fill(traceOf()).with(place, trace).map(reports);
+      const answers = Array(4).fill({}).with(place, change).map(reports);
       const { client, nodes, warnings } = await startClient(t, answers);
       await client.get("k"); // The second node is a witness from now on.
       assert.equal((await client.execute(tx)).output, "true");
       const text = `${nodes[place].url} is overruled by other validators`;
-      assert.deepEqual(warnings, trace === "unavailable" ? [] : [text]);
+      assert.deepEqual(warnings, change === missing ? [] : [text]);
     }
 });
 

@@ -157,8 +157,8 @@ export class Follower {
     const nodes = this.#nodes;
     const survey = { hear: this.#hear, compare: compareReplies, wait: WAIT_SECONDS };
     const { step, agreed, replies, failed, errors } = await poll(nodes, survey, this.#first);
-    this.#checkRecovery(failed, replies);
-    if (agreed.length === 0) return this.#noteOutage(replies, errors);
+    const mayBeAbandoned = this.#checkRecovery(failed, replies) && step !== "accept";
+    if (agreed.length === 0 || mayBeAbandoned) return this.#noteOutage(replies, errors);
     const pages = bestOf(replies);
     nodes.warnAbout(agreed);
     const events =
@@ -203,15 +203,17 @@ export class Follower {
     return behind ? [] : page.events.slice(0, pages.length > 1 ? 1 : undefined);
   }
 
-  /** A node that has missed the recovery still answers, as a stale one. */
-  #checkRecovery(failed: Reply[], replies: Reply[]): void {
+  /** True: a lone node reports one. Nodes that have missed it would answer as stale ones. */
+  #checkRecovery(failed: Reply[], replies: Reply[]): boolean {
     const keptBy = ({ error }: Reply) => error?.keptCommit ?? 2 ** 53;
     const words = failed.filter(({ error }) => error?.result === "recovered");
     words.sort((a, b) => keptBy(a) - keptBy(b));
     const compareKept = (a: Reply, b: Reply) => (keptBy(a) === keptBy(b) ? "same" : "apart");
     const { chosen } = judge(this.#nodes, words, compareKept);
     const isUnopposed = this.#nodes.rigour !== "strict" && replies.every(({ stale }) => stale);
-    if (chosen && (isUnopposed || this.#nodes.areEnough(words))) throw chosen.error;
+    const isLone = words.length === 1 && this.#nodes.all.length >= 3;
+    if (chosen && ((isUnopposed && !isLone) || this.#nodes.areEnough(words))) throw chosen.error;
+    return isUnopposed && isLone;
   }
 
   /** It throws if most nodes refuse the request. */

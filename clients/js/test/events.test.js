@@ -103,6 +103,15 @@ describe("events", () => {
     assert.deepEqual(await take(one.client, 1, "3.0.0"), [5]);
   });
 
+  test("nor does that word count if the other nodes are stale or down", async (t) => {
+    const [recovered, stale] = [() => problem(409, "recovered"), has([5], { headers: STALE })];
+    const two = await startClient(t, [recovered, stale, stale]);
+    assert.deepEqual(await take(two.client, 1, "3.0.0"), [5]);
+    const onWarning = (text) => assert.fail(text);
+    const one = await startClient(t, [recovered, stale, proxy404], { onWarning });
+    await assert.rejects(take(one.client, 1, "3.0.0"), /no node serves events; waiting/);
+  });
+
   test("a refusal of most nodes ends the events", async (t) => {
     const pruned = () => problem(410, "pruned");
     const { client } = await startClient(t, [pruned, proxy404, pruned]);

@@ -9,8 +9,7 @@ import type { Reply } from "./reply.js";
 import { unlessAborted } from "./tasks.js";
 import { eraOf, type Trust, weigh } from "./trust.js";
 
-const HOUR_MS = 3_600_000;
-const PAUSE_MS_MAX = 600_000;
+const CHECK_MS = 30_000;
 
 const nameOf = (signer: string) => signer.split("/")[0];
 
@@ -42,6 +41,8 @@ export class Stakes {
   narrow?: ReceiptSource;
   /** Why a context that had enough URLs has too few now. */
   gap?: string;
+  /** More than two thirds of the whole stake. */
+  quorum = 0n;
   #wasWide: boolean;
   #era = 0;
   /** The stakes hold up to this epoch. */
@@ -69,7 +70,9 @@ export class Stakes {
     Object.assign(this.nodes, { needed, rigour: this.#wasWide ? "strict" : "lenient" });
     this.narrow = this.#wasWide ? undefined : this.receipts;
     this.gap = this.#wasWide && !areEnough ? `the context has no URL of ${missing}` : undefined;
-    this.#era = eraOf(trust.committees[trust.committees.length - 1].epoch);
+    const newest = trust.committees[trust.committees.length - 1];
+    this.quorum = (2n * weigh([], newest)[1]) / 3n + 1n;
+    this.#era = eraOf(newest.epoch);
     this.#checked = Math.max(this.#checked, trust.epoch ?? 1, through ?? 0);
     if (through !== undefined) this.#checkedAt = performance.now();
   }
@@ -77,7 +80,7 @@ export class Stakes {
   /** Calls wait for the first check. Later ones run beside them. */
   async ready(signal?: AbortSignal): Promise<void> {
     if (this.#checkedAt === undefined) await unlessAborted(this.#startCheck(), signal);
-    else if (performance.now() > this.#checkedAt + HOUR_MS) this.#startCheck();
+    else if (performance.now() > this.#checkedAt + CHECK_MS) this.#startCheck();
   }
 
   #startCheck(): Promise<void> {
@@ -99,7 +102,7 @@ export class Stakes {
     const { ms = 500, until = 0 } = this.#pauses.get(node) ?? {};
     if (epoch <= this.#checked || this.#check || performance.now() < until) return;
     this.#startCheck().then(() => {
-      const next = Math.min(2 * ms, PAUSE_MS_MAX);
+      const next = Math.min(2 * ms, CHECK_MS);
       if (epoch <= this.#checked) this.#pauses.delete(node);
       else this.#pauses.set(node, { ms: next, until: performance.now() + next });
     });

@@ -149,7 +149,8 @@ async function canvass<T>(nodes: Nodes, task: (asker: Nodes, node: Peer) => Prom
   const [tasks, replies] = [new Tasks(), [] as Reply<T>[]];
   const punctual = nodes.all.filter((node) => !node.isAvoided());
   const asked = punctual.length > 0 && !nodes.stakes ? punctual : nodes.all;
-  const most = nodes.with({ signal: tasks.signal, needed: 2n * nodes.paired.needed - 1n });
+  const needed = nodes.stakes?.quorum ?? 2n * nodes.paired.needed - 1n;
+  const most = nodes.with({ signal: tasks.signal, needed });
   const haveAll = () => replies.length === asked.length;
   const haveMost = () => most.areEnough(replies.filter(({ error }) => error?.status !== 0));
   await tasks.run(async () => {
@@ -173,7 +174,11 @@ async function listChanges(nodes: Nodes, after: number) {
     return { changes: changes.filter(isInPage), through: isInPage(through) ? through : after };
   };
   const replies = await askAll(nodes, { path: `/v1/committees?after=${after}`, read });
-  const pages = replies.flatMap(({ node, value }) =>
+  const quiet = replies.filter(
+    ({ value, stale, epoch }) => value?.changes.length === 0 && epoch && !stale,
+  );
+  const isQuiet = nodes.stakes && nodes.with({ needed: nodes.stakes.quorum }).areEnough(quiet);
+  const pages = (isQuiet ? quiet : replies).flatMap(({ node, value }) =>
     value ? { node, ...value, unproven: 0, leftMs: DOUBT_MS } : [],
   );
   return pages.sort((a, b) => b.through - a.through);

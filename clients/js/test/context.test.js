@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
 import { Client } from "creto";
 import { PARTS } from "../dist/client.js";
-import { atCommit, problem, proxy404, record, startNode } from "./mock.js";
+import { atCommit, problem, proxy404, record, startNode, stopLongTimers } from "./mock.js";
 
 const path = new URL("../../../tests/vectors/contexts.json", import.meta.url);
 const { file, bad, weights } = JSON.parse(readFileSync(path, "utf8"));
@@ -16,7 +17,7 @@ const value = (text, epoch) => record(text, atCommit(5, epoch));
 async function startNetwork(t, answers, stakes = [1, 1, 1, 1]) {
   const serve = (answer) => (request) =>
     request.path === "/v1/committees"
-      ? { json: answer.list ?? { changes: [], through: 1 }, headers: {} }
+      ? { json: answer.list ?? { changes: [], through: 1 }, headers: answer.headers ?? {} }
       : answer(request);
   const mocks = await Promise.all(answers.map((answer) => startNode(t, serve(answer))));
   const copy = structuredClone(file);
@@ -79,6 +80,25 @@ test("an invented gap has little time", async (t) => {
   const context = await startNetwork(t, [liar, ...Array(3).fill(value("x"))]);
   assert.equal((await new Client({ context }).get("k")).value, "x");
   assert.ok(requests < 12, `${requests} requests`);
+});
+
+test("no certificate is sought if over two thirds list no change, until the next check", async (t) => {
+  stopLongTimers(t);
+  let [sought, now] = [0, performance.now()];
+  t.mock.method(performance, "now", () => now);
+  const answers = Array.from({ length: 4 }, () => ({ path }) => {
+    if (path.startsWith("/v1/epochs/")) sought++;
+    return value("x")();
+  });
+  for (const answer of answers) answer.headers = atCommit(5);
+  answers[0].list = { changes: [2], through: 2 };
+  const client = new Client({ context: await startNetwork(t, answers) });
+  await client.get("k");
+  assert.equal(sought, 0);
+  answers[1].list = answers[0].list;
+  now += 30_001;
+  await client.get("k");
+  while (sought === 0) await pause(10);
 });
 
 test("a stored context has an own node and names", async (t) => {

@@ -244,7 +244,7 @@ export class Client {
    */
   read<T = Record<string, unknown>>(path: string): Promise<T> {
     if (!path.startsWith("/")) throw new TypeError("a path begins with /");
-    return askNodes(this.#nodes, { ...questionOf<T>(path), takesArchive: true });
+    return askNodes(this.#nodes, questionOf<T>(path));
   }
 
   /**
@@ -354,8 +354,8 @@ export class Client {
   }
 
   async #begin(follower: Follower): Promise<void> {
-    await follower.begin();
-    if (!follower.needsPosition) this.#parts.beginners.delete(follower);
+    const isOver = await follower.begin().catch(() => true); // Its events throw the error.
+    if (isOver) this.#parts.beginners.delete(follower);
   }
 
   // ---- contracts ----

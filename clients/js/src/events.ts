@@ -78,7 +78,6 @@ export class Follower {
   #first?: Peer;
   #isInOutage = false;
   #beginning?: Promise<unknown>;
-  #failure?: { error: unknown };
 
   constructor(nodes: Nodes, { after, signal, ...filter }: EventFilter) {
     this.#nodes = nodes.paired.with({ signal: eitherOf(nodes.signal, signal) });
@@ -89,22 +88,17 @@ export class Follower {
     this.#era = era === undefined ? undefined : Number(era);
   }
 
-  get needsPosition(): boolean {
-    return this.#after === undefined && !this.#failure;
-  }
-
-  /** Tries once to take the present as the position. An error is kept for `events`. */
-  async begin(): Promise<void> {
-    if (!this.needsPosition) return;
-    this.#beginning ??= this.#findPresent().catch((error) => (this.#failure = { error }));
+  /** Tries once to take the present as the position. After an error, each call throws it. */
+  async begin(): Promise<boolean> {
+    if (this.#after === undefined) this.#beginning ??= this.#findPresent();
     await this.#beginning;
     this.#beginning = undefined;
+    return this.#after !== undefined;
   }
 
   async *events(): AsyncGenerator<LedgerEvent> {
     try {
-      for (await this.begin(); this.needsPosition; await this.begin()) await pause(500);
-      if (this.#failure) throw this.#failure.error;
+      while (!(await this.begin())) await pause(500);
       for (;;) {
         const startedAt = performance.now();
         const events = await this.#fetchEvents();

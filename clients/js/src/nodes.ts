@@ -46,7 +46,7 @@ export class Nodes {
   /** Of a context. */
   stakes?: Stakes;
   /** `first` has reported the last outcome, so it has the caller's own writes. */
-  readonly known: { genesisId?: string; first?: Peer; floor?: Height; floorChain?: string } = {};
+  readonly known: { genesisId?: string; first?: Peer; floor?: Height & { chain?: string } } = {};
 
   constructor(
     readonly all: Peer[],
@@ -98,21 +98,19 @@ export class Nodes {
 
   /** A client without a genesis id follows its nodes to a new chain. */
   get floor(): Height {
-    return this.isAnotherChain(this.known.floorChain) ? NOWHERE : (this.known.floor ?? NOWHERE);
+    return this.isAnotherChain(this.known.floor?.chain) ? NOWHERE : (this.known.floor ?? NOWHERE);
   }
 
   /** Raises the floor to a commit that these replies confirm, and names the overruled nodes. */
   accept(replies: Reply[], commit: number, overruled: OfNode[] = []): void {
-    const named = replies.filter(({ height }) => height.commit > 0);
-    const era = Math.min(
-      ...replies.map(({ height }) => (height.commit > 0 ? height : this.floor).era),
-    );
-    if (named.length > 0 && isBelow(this.floor, { era, commit }))
-      Object.assign(this.known, { floor: { era, commit }, floorChain: this.chain });
+    const areDated = replies.some(({ height }) => height.commit > 0);
+    const eras = replies.map(({ height }) => (height.commit > 0 ? height : this.floor).era);
+    const floor = { chain: this.chain, era: Math.min(...eras), commit };
+    if (areDated && isBelow(this.floor, floor)) this.known.floor = floor;
     for (const { node } of overruled) {
       if (node.lastUntil > performance.now() + AVOID_MS) continue;
-      node.demote(named.length > 0 ? OVERRULED_MS : AVOID_MS);
-      if (named.length > 0) this.warnings.tell(`${node.url} is overruled by other validators`);
+      node.demote(areDated ? OVERRULED_MS : AVOID_MS);
+      if (areDated) this.warnings.tell(`${node.url} is overruled by other validators`);
     }
   }
 

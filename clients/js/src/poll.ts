@@ -3,7 +3,7 @@
 import type { Likeness } from "./likeness.js";
 import type { Nodes, Peer } from "./nodes.js";
 import type { Reply } from "./reply.js";
-import { fullerThan, NOWHERE, type Ruling, ruleEnd, ruleNext, type Voice } from "./rule.js";
+import { fullerThan, NOWHERE, ruleEnd, ruleNext, type Voice } from "./rule.js";
 import { pause, Tasks } from "./tasks.js";
 
 const LATE_MS = 1000;
@@ -81,7 +81,7 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
     note(survey, voice, asked.at, await survey.hear(asker, voice.node, asked));
     if (survey.wait && voice.word) for (const other of voices) expect(other, asked, LATE_MS);
   };
-  const ruling = await tasks.run(async (): Promise<Ruling<Witness<T>>> => {
+  const ruling = await tasks.run(async () => {
     for (;;) {
       if (floor && nodes.floor === NOWHERE) floor = NOWHERE; // The nodes have a new chain.
       const next = ruleNext({ ...tally(nodes, survey, voices, round.number), floor });

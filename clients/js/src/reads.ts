@@ -13,18 +13,15 @@ export interface Question<T> extends Query<T> {
   /** Compares two successes in place of their JSON, unless it returns undefined. */
   compare?(a: T, b: T): Likeness | undefined;
   survey?: Partial<Survey<T>>;
-  /** One archive may extend a history that the agreeing nodes have pruned, with a warning. */
-  takesArchive?: boolean;
   onConfirmed?(value: T): unknown;
 }
 
 async function hear<T>(question: Question<T>, nodes: Nodes, node: Peer, round: Round) {
   const { path } = question;
   const query = round.number > 1 ? { ...question, wait: 1 } : question;
-  if (!round.at) return nodes.hear(node, query);
   // Up to version 0.4.0 only a list of records takes a commit, and no route takes a time.
   const isEarly = node.namesCommits === false;
-  if (isEarly && !isList(path)) return nodes.hear(node, query);
+  if (!round.at || (isEarly && !isList(path))) return nodes.hear(node, query);
   const target = `at=${round.at}${isEarly ? "" : `&time=${round.timeMs}`}`;
   const pinned = `${path}${path.includes("?") ? "&" : "?"}${target}`;
   const reply = await nodes.hear(node, { ...query, path: pinned });
@@ -78,6 +75,7 @@ function surveyOf<T>(nodes: Nodes, question: Question<T>): Survey<T> {
   return { ...survey, hear: (...words) => hear(question, ...words) };
 }
 
+/** One archive may extend a history that the agreeing nodes have pruned, with a warning. */
 function findArchive<T>({ chosen, fuller }: { chosen?: Reply<T>; fuller: Reply<T>[] }) {
   const count = ({ json }: Reply) => (Array.isArray(json?.versions) ? json.versions.length : 0);
   if (!chosen || Number(chosen.json?.first_commit ?? 0) <= 1) return undefined;
@@ -88,7 +86,7 @@ function findArchive<T>({ chosen, fuller }: { chosen?: Reply<T>; fuller: Reply<T
 export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<T> {
   const survey = surveyOf(nodes, question);
   const polled = await poll(nodes, survey);
-  const archive = question.takesArchive && nodes.rigour === "lenient" && findArchive(polled);
+  const archive = nodes.rigour === "lenient" && findArchive(polled);
   if (archive) Object.assign(polled, { step: "unconfirmed", chosen: archive });
   const { step, chosen, agreed, replies, errors, height, overruled } = polled;
   if (step !== "accept" && new Set(replies.flatMap(({ node }) => node.chain ?? [])).size > 1)

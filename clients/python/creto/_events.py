@@ -122,8 +122,9 @@ class Round(Reading):
         if self.nodes.are_enough(later := [peer for peer in recovered if recovered[peer].status == 0]):
             raise recovered[later[0]]  # the context is outdated, so only a liar can have named a kept commit
         if sum(peer.weight for peer in recovered) >= (self.poll.needed if is_strict or self.pages("answer") else 1):
-            raise min(recovered.values(), key=lambda error: (error.kept_commit is None, -sum(
-                p.weight for p in recovered if recovered[p].kept_commit == error.kept_commit), error.kept_commit or 0))
+            for error in recovered.values():
+                error._backing = sum(p.weight for p in recovered if recovered[p].kept_commit == error.kept_commit)
+            raise min(recovered.values(), key=lambda e: (e.kept_commit is None, -e._backing, e.kept_commit or 0))
         refusals = {p: error for p, error in self.failures.items() if not error.is_transient and p not in recovered}
         is_hopeless = self.nodes.are_enough(refusals) if is_strict else not self.pages("answer", "stale")
         if is_hopeless and 2 * len(refusals) > len(self.peers):

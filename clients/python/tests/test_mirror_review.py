@@ -39,6 +39,19 @@ def ledger(values: str, pruned: int = 0, era: int = 0, **forged: Any) -> Any:
     return status(len(values), other=answer)
 
 
+def recovered(values: str, kept_commit: int) -> Any:
+    """A node of the next era. Its commits with a capital letter have new digests."""
+    def answer(request: Any) -> Any:
+        if request.query.get("after", "").count(".") == 2:
+            return problem(409, "recovered", kept_commit=kept_commit)(request)
+        code, body, headers = ledger(values, era=ERA_EPOCHS)(request)
+        for each in body.get("commits", []):
+            if values[each["index"] - 1].isupper():
+                each["digest"] = "ff" * 32
+        return code, body, headers
+    return answer
+
+
 @patch("creto._http.Clock.is_late", lambda self: False)
 @patch("creto._events.Round.patience", lambda self: 60)
 class Unconfirmed(NodeTest):
@@ -75,9 +88,25 @@ class Unconfirmed(NodeTest):
         self.assertIn("again after commit 1", self.errors)
 
     def test_an_invented_recovery_is_undone(self) -> None:
-        self.mirror([ledger("a")] * 3)
-        self.assertEqual(self.mirror([ledger("aX", era=ERA_EPOCHS), down, down]), ("aX", [2]))
+        self.assertEqual(self.mirror([ledger("aX", era=ERA_EPOCHS), down, down]), ("aX", [1, 2]))
         self.assertEqual(self.mirror([ledger("abc")] * 3), ("abc", []))
+
+    def test_one_node_cannot_undo_commits(self) -> None:
+        def has_no_digests(request: Any) -> Any:
+            return None if "commits" in request.path else recovered("abc", 3)(request)
+
+        self.mirror([ledger("abc")] * 3)
+        for liar, other in ((recovered("XYZ", 0), down), (recovered("aYZ", 3), down),
+                            (recovered("aYZ", 3), has_no_digests)):
+            self.assertEqual(self.mirror([liar, other, down], code=1), ("abc", []))
+            self.assertIn("too few", self.errors)
+
+    def test_one_node_cannot_undo_more_than_a_recovery_has_abandoned(self) -> None:
+        for kept_commit in 0, 2:
+            self.path += str(kept_commit)
+            self.mirror([ledger("abc")] * 3)
+            self.assertEqual(self.mirror([recovered("abCD", kept_commit), recovered("abCD", 2), down]), ("abCD", []))
+            self.assertIn("undid the commits 3 to 3", self.errors)
 
     def test_a_liar_cannot_add_to_a_settled_commit(self) -> None:
         self.mirror([ledger("a")] * 3)

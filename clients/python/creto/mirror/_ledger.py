@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the mirror asks the nodes."""
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Any, NamedTuple
 
 from .._bytes import digest
@@ -42,6 +43,23 @@ def read_commit(client: Client, index: int) -> dict[str, Any]:
     if not commits or commits[0]["index"] != index:
         raise NodeError(f"the node does not have commit {index} yet")
     return dict(commits[0])
+
+
+def read_confirmed_digest(client: Client, index: int) -> str:
+    nodes = client._core.nodes
+    unconfirmed_before, commit = nodes.unconfirmed_reads, read_commit(client, index)
+    if nodes.unconfirmed_reads > unconfirmed_before:
+        raise NodeError(f"too few nodes confirm commit {index}")
+    return str(commit["digest"])
+
+
+def confirm_recovery(client: Client, era: int, report: NodeError) -> int | None:
+    """Raises unless enough nodes have left this era. Returns the kept commit if as many name it."""
+    needed = client._core.nodes.needed
+    with suppress(NodeError):
+        if needed == 1 or read_confirmed_head(client).era > era:
+            return report.kept_commit if report._backing >= needed else None
+    raise NodeError("too few nodes confirm a recovery that one reports; if you trust it, name it alone in --api")
 
 
 def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = None) -> Iterator[list[Event]]:

@@ -10,7 +10,7 @@ from .._results import Event
 from .._trust import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
-from ._ledger import Head, digest_commits, follow_commits, read_commit, read_head
+from ._ledger import Head, confirm_recovery, digest_commits, follow_commits, read_confirmed_digest, read_head
 from ._recovery import find_last_kept
 from ._review import Review
 from ._rows import time_of
@@ -103,8 +103,8 @@ class Mirror:
             except NodeError as error:
                 if error.result != "recovered" or is_of_outdated_context(error):
                     raise
-                last = self._position.commit
-                self._roll_back(client, error.kept_commit)
+                if last := self._position.commit:  # these rows may be the last copy, so one node's word is too little
+                    self._roll_back(client, confirm_recovery(client, era, error))
                 if self._position.commit < last:
                     report(f"the network was recovered: undid the commits {self._position.commit + 1} to {last}")
                 # Recoveries may skip numbers. The nodes report one until this is their era.
@@ -156,7 +156,7 @@ class Mirror:
 
     def _roll_back(self, client: Client, kept_commit: int | None) -> None:
         def is_on_chain(commit: int) -> bool:
-            return bool(read_commit(client, commit)["digest"] == self._store.get_digest(self._position, commit))
+            return read_confirmed_digest(client, commit) == self._store.get_digest(self._position, commit)
 
         kept = find_last_kept(self._position, kept_commit, is_on_chain)
         if kept < self._position.commit:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, cast
 
-from ._bytes import Text, demand, digest, encode_id, to_bytes
+from ._bytes import Text, demand, digest, encode_id
 from ._context import Context, Place
 from ._contracts import Intent, Sending, execution_of, find_run, prepare
 from ._delivery import Parcel, deliver, outcome_of
@@ -185,8 +185,6 @@ class Core:
         decoded = [each if isinstance(each, Transaction) else Transaction.decode(each) for each in transactions]
         for transaction in decoded:
             self.guard.check(transaction.operations)
-        if self._nodes.keep_current:
-            await self._nodes.keep_current()
         prove = self.receipts.prove_outcome if self.receipts.trust else None
         return await deliver(self._nodes, [Parcel(each, needs_two) for each in decoded], self._timeout, prove)
 
@@ -273,9 +271,7 @@ class Core:
         return cast(Proposal | None, found)
 
     def records(self, prefix: Text | bytes) -> Pages:
-        start = to_bytes(prefix)
-        return Pages(self._nodes, "/v1/state", "prefix=" + percent(prefix), "records",
-                     fits=lambda record: to_bytes(record["key"]).startswith(start))
+        return Pages(self._nodes, "/v1/state", "prefix=" + percent(prefix), "records")
 
     def history(self, key: Text | bytes, on_gap: OnGap | None) -> Pages:
         return Pages(self._nodes, path_of_key("/v1/history/", key), "", "versions", absence="no-such-key",

@@ -10,7 +10,7 @@ from typing import Any
 
 from ._bytes import demand, sized
 from ._errors import Error, NodeError, warn
-from ._http import Request, Steps
+from ._http import Request, Steps, time_limit
 from ._likeness import CONTRARY, SAME, canonical, result_of
 from ._nodes import Nodes, Peer, Reply
 from ._operations import runs_code
@@ -97,6 +97,7 @@ class Parcel:
         self.flags = transaction.independent | self.has_trace << 1
         self.outcome: Outcome | None = None
         self.claims: dict[Peer, Reply[Outcome]] = {}
+        self.refuted: set[Peer] = set()  # their outcomes cannot be those of this transaction
         self.labels: dict[Peer, str] = {}  # of the other answers in this round; empty: it waits there
         self.reason, self.is_open, self.needs_two = "", True, needs_two
 
@@ -159,8 +160,10 @@ class Delivery:
         if outcome and outcome["state"] == "final":
             results = outcome.get("operations", [])
             demand(len(results) == tx.independent * len(tx.operations), "it does not say which operations have failed")
-            demand(fits_operations(outcome.get("trace", []), tx.operations, results),
-                   "it does not say what the contracts have done")
+            if not fits_operations(outcome.get("trace", []), tx.operations, results):
+                if isinstance(item.get("trace"), list):
+                    parcel.refuted.add(reply.peer)
+                raise ValueError("it does not say what the contracts have done")
         return outcome
 
     def _settle(self, parcel: Parcel, ruling: Ruling) -> None:
@@ -172,12 +175,13 @@ class Delivery:
             self._nodes.remember(ruling.voices, commit)
         else:
             self._warnings.add(f"the outcome that {claim.peer.url} reports is not confirmed by enough other nodes")
-        for other in parcel.claims.values():
-            if other.content != claim.content and not other.stale:
-                other.peer.overrule()
+        contrary = [peer for peer, other in parcel.claims.items()  # an honest node may not have the trace
+                    if not other.stale and not other.value().items() <= claim.content.items()]
+        for peer in *parcel.refuted, *contrary:
+            peer.overrule()
 
     def _exchange(self, peer: Peer, parcels: list[Parcel], path: str, body: bytes) -> Steps[None]:
-        request = Request("/v1/transactions" + path, WAIT_SECONDS, body, self._deadline)
+        request = Request("/v1/transactions" + path, WAIT_SECONDS, body, self._deadline, is_brief=True)
         reply = yield from self._nodes.ask(peer, request, json.loads)
         demand(len(reply.value()["results"]) == len(parcels), "its answer is about something else")
         for parcel, item in zip(parcels, reply.value()["results"]):
@@ -243,12 +247,22 @@ class Delivery:
         if ruling.step == "accept" or may_stay and (has_waited or not parcel.may_change()):
             self._settle(parcel, ruling)
         elif self._prove and parcel.claims and not may_stay and time.monotonic() < self._deadline:
-            with suppress(NodeError):
+            with suppress(NodeError), time_limit(self._deadline):
                 parcel.outcome = await self._prove(parcel.transaction)
         is_spent = has_waited and len({*parcel.claims, *parcel.refusals()}) == len(nodes.all)
         parcel.is_open = not (parcel.outcome or is_spent or parcel.is_refused(nodes))
 
+    async def _has_current_weights(self) -> bool:
+        with time_limit(self._deadline):
+            if self._nodes.keep_current:
+                await self._nodes.keep_current()
+            return True
+        self._parcels[0].reason = "it was not sent, because the validators could not be checked in time"
+        return False
+
     async def run(self) -> None:
+        if not await self._has_current_weights():
+            return
         pause = 0.05
         while True:
             for parcel in self._open():

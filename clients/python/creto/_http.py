@@ -3,7 +3,9 @@
 import math
 import re
 import time
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from socket import socket
 from typing import NamedTuple, Protocol, TypeVar
 
@@ -11,6 +13,7 @@ T = TypeVar("T")
 PATIENCE = 5  # seconds beyond the wait that was asked for, and the longest pause within an answer
 BYTES_PER_SECOND = 8000
 ARRIVING_SECONDS = 20  # after so long, even an answer that keeps arriving is late
+TIME_LIMIT = ContextVar("time_limit", default=math.inf)
 
 
 class Stop(Protocol):
@@ -20,7 +23,23 @@ class Stop(Protocol):
 
 
 class Stopped(Exception):
-    """The caller has set its event."""
+    """The caller has set its event, or the time limit has passed."""
+
+
+@contextmanager
+def time_limit(deadline: float) -> Iterator[None]:
+    """Abandons the block at this time. No request fails by that, so nothing is concluded from a node's silence."""
+    token = TIME_LIMIT.set(deadline)
+    try:
+        with suppress(Stopped):
+            yield
+    finally:
+        TIME_LIMIT.reset(token)
+
+
+def check_time_limit() -> None:
+    if time.monotonic() > TIME_LIMIT.get():
+        raise Stopped
 
 
 class Request(NamedTuple):
@@ -29,6 +48,7 @@ class Request(NamedTuple):
     body: bytes | None = None
     deadline: float = math.inf
     stop: Stop | None = None
+    is_brief: bool = False  # an honest answer is short, so progress does not keep it from being late
 
 
 class Response(NamedTuple):
@@ -60,7 +80,7 @@ class Clock:
     def __init__(self, request: Request) -> None:
         now = time.monotonic()
         self._due = now + request.wait + len(request.body or b"") / BYTES_PER_SECOND
-        self._begun_at, self._late_by = now, self._due + ARRIVING_SECONDS
+        self._begun_at, self._late_by = now, self._due + (1 if request.is_brief else ARRIVING_SECONDS)
         self._deadline, self._stop = max(request.deadline, now + 0.1), request.stop
         self._progress_at = math.inf
         self._connecting = 0.0  # seconds, which do not count against the node
@@ -80,6 +100,7 @@ class Clock:
 
     def wait(self, sockets: Sequence[socket], writes: bool = False, until: float | None = None) -> Wait:
         """Raises TimeoutError or Stopped if the exchange must end. The steps that connect name their own end."""
+        check_time_limit()
         if self._stop and self._stop.is_set():
             raise Stopped
         end = until or min(self._due + self._connecting, self._progress_at) + PATIENCE

@@ -5,12 +5,13 @@ import time
 from typing import cast
 
 from ._context import Context, needed_by, weigh
-from ._nodes import Nodes
-from ._receipt_fetch import HOUR, Receipts
+from ._http import check_time_limit
+from ._nodes import Nodes, Peer
+from ._receipt_fetch import Receipts
 from ._trust import Trust, era_of
 from ._trust_update import PAGE_EPOCHS, list_changes
 
-PAUSE_SECONDS_MAX = 600
+PAUSE_SECONDS_MAX = 30  # between two checks
 
 
 class Keeper:
@@ -37,18 +38,24 @@ class Keeper:
 
     def _is_due(self) -> bool:
         passed = time.monotonic() - self._checked_at
-        return not self._checked_at or passed > HOUR or any(
+        return not self._checked_at or passed > PAUSE_SECONDS_MAX or any(
             peer.epoch > self._checked and passed >= pause for peer, pause in self._pauses.items())
+
+    def _rule_out_changes(self, peers: set[Peer]) -> bool:
+        """Whether to believe these nodes, which list none, whatever the others list."""
+        stake = sum(peer.weight for peer in peers if peer.epoch and not peer.stale)
+        return bool(3 * stake > 2 * sum(self._weighed.newest_first[0]["stakes"].values()))
 
     async def _check(self) -> None:
         nodes = self._nodes
         claims = {peer: peer.epoch for peer in nodes.all if peer.epoch > self._checked}  # a liar takes them back
         changes, ends = await list_changes(nodes, self._checked)
-        is_far = self._checked + PAGE_EPOCHS in ends.values()
+        far = {peer for peer in ends if ends[peer] == self._checked + PAGE_EPOCHS}
+        with_news = far.union(*changes.values())
         for epoch, listers in changes.items():
             ends |= {peer: min(ends[peer], epoch - 1) for peer in listers}
         quiet = [end for end in ends.values() if nodes.are_enough(peer for peer in ends if ends[peer] >= end)]
-        if changes or is_far:
+        if with_news and not self._rule_out_changes(set(ends) - with_news):
             await self._receipts.update_trust()
         self._checked, self._checked_at = max([self._checked, *quiet]), time.monotonic()
         self._weigh()
@@ -70,4 +77,5 @@ class Keeper:
                     self._checking.release()
             if self._checked_at:
                 return
+            check_time_limit()
             await self._nodes.transport.sleep(0.02)

@@ -69,7 +69,7 @@ class Peer:
         demand(re.fullmatch(r"https?://[^@?/\s][^@?\s]*", self.url), "a node is a URL like https://node.example:7443")
         demand(re.fullmatch("[!-~]*", self.token), "a token is one word")
         self.weight, self.proxy = 1, choose_proxy(self.url, os.environ)
-        self.chain, self.epoch, self.names_commits = "", 0, False  # by its last answer
+        self.chain, self.epoch, self.names_commits, self.stale = "", 0, False, ""  # by its last answer
         self.demoted_until = self.overruled_until = self.late_until = 0.0  # the last stays until it has recovered
 
     def demote(self) -> None:
@@ -197,7 +197,8 @@ class Nodes:
             peer.demote()
             why = str(error) if type(error) is ValueError else "its answer is not that of a node"
             raise error if isinstance(error, NodeError) else NodeError(f"{peer.url}: {why}") from None
-        peer.names_commits, stale = commit > 0, staleness_of(response)
+        stale = staleness_of(response)
+        peer.names_commits, peer.stale = commit > 0, stale
         if stale or isinstance(content, NodeError) and (content.status >= 500 or content.result in DENIALS):
             peer.demote()
         warning = re.sub("[^ -~]", "?", response.headers.get("creto-warning", ""))

@@ -80,8 +80,12 @@ class Reading:
         return self.compare(ours, theirs)
 
     def patience(self) -> float:
-        """The seconds that a node has after another one has answered."""
-        return 1 + max(self.request.wait, self.poll.round > 1) if self.poll.having("answer", "doubt") else math.inf
+        """The seconds that a node has after another one has answered, or if it is asked alone. If so many are late
+        that one of them is honest, the link is slow, and further requests would only share it."""
+        late = [peer for peer, voice in zip(self.peers, self.poll.voices) if voice.state == "late"]
+        is_alone = len(self.poll.having("asked")) == 1 and not self.nodes.are_enough(late)
+        seconds = 1 + max(self.request.wait, self.poll.round > 1)
+        return seconds if is_alone or self.poll.having("answer", "doubt") else math.inf
 
     def _hear(self, voice: Voice) -> Steps[None]:
         """Up to version 0.4.0 only a list of records takes `at`, and no route takes a time."""
@@ -212,16 +216,14 @@ class Pages:
     """The pages of a list. `route` and `query` ask for the first one, `route` and a cursor for the others."""
 
     def __init__(self, nodes: Nodes, route: str, query: str, member: str, *, absence: str = "",
-                 fits: Check = bool, on_gap: OnGap | None = None) -> None:
+                 on_gap: OnGap | None = None) -> None:
         self._nodes, self._route, self._query = nodes, route, query
-        self._member, self._absence, self._fits = member, absence, fits
+        self._member, self._absence, self._prefix = member, absence, Subject(with_query(route, query)).prefix
         self._on_gap, self._crossed = on_gap, math.inf
         self._gap: object = None  # at which the last page has ended
         self.has_ended = False
 
     def _check(self, page: Any) -> None:
-        items = page[self._member]
-        demand(isinstance(items, list) and all(map(self._fits, items)), "its answer is about something else")
         demand("next" not in page or "cursor=" + percent(page["next"]) != self._query, "it repeats a page")
 
     def _cross_gap(self) -> None:
@@ -242,6 +244,7 @@ class Pages:
             self._cross_gap()
             return []
         reading = PageReading(self._nodes, with_query(self._route, self._query), check=self._check)
+        reading.subject.prefix = self._prefix  # a request with a cursor does not name it
         try:
             page = await reading.run(self._absence or None)
         except NodeError as error:

@@ -39,8 +39,8 @@ class Search(Reading):
 
 
 async def ask_all(nodes: Nodes, ask: Callable[[Peer], Steps[None]]) -> None:
-    """Asks at the same time. Late nodes are left behind once most of the weight has answered."""
-    weights, total = [], sum(peer.weight for peer in nodes.all)
+    """Asks at the same time. Late nodes are left behind once enough have answered, and outweigh them."""
+    weights, majority = [], sum(peer.weight for peer in nodes.all) // 2 + 1
 
     def attempt(peer: Peer) -> Steps[None]:
         with suppress(NodeError):
@@ -51,5 +51,8 @@ async def ask_all(nodes: Nodes, ask: Callable[[Peer], Steps[None]]) -> None:
         for peer in nodes.all:
             if not nodes.is_avoided(peer):
                 flights.start(peer, attempt(peer))
-        while any(2 * sum(weights) <= total or flights.is_prompt(key) for key in flights.waits):
+        while busy := [peer for peer in nodes.all if peer in flights.waits]:
+            needed = max(nodes.needed, sum(peer.weight for peer in busy) + 1)
+            if sum(weights) >= min(needed, majority) and not any(map(flights.is_prompt, busy)):
+                break
             await flights.advance()

@@ -32,7 +32,7 @@ def path_of_key(route: str, key: Text | bytes) -> str:
 class Subject:
     def __init__(self, path: str) -> None:
         demand(re.fullmatch("/[!-~]*", path), "a path begins with a slash, and is percent-encoded")
-        bare, _, query = path.partition("?")
+        bare, _, query = path.partition("#")[0].partition("?")
         self._parameters = {name: unquote_to_bytes(value.replace("+", " "))
                             for name, _, value in (pair.partition("=") for pair in query.split("&"))}
         self.path, self._name = path, b""
@@ -45,11 +45,15 @@ class Subject:
         elif route.names:
             self._name = bare.split("/")[3].lower().encode()
         self.is_list = bare == "/v1/state"
+        self.prefix = self._parameters.get("prefix", b"")
         self.is_fixed = "at" in self._parameters or self.is_list and "cursor" in self._parameters
 
     def check(self, answer: Any) -> None:
         if self.route.names:
             demand(to_bytes(answer[self.route.names]) == self._name, "its answer is about something else")
+        if self.is_list:
+            demand(all(to_bytes(record["key"]).startswith(self.prefix) for record in answer["records"]),
+                   "its answer is about something else")
         if self.route.shape == "Record" and "at" in self._parameters:
             demand("at" in answer, "it is too old to read at a commit")
         if self.route.shape == "Contents":

@@ -101,7 +101,8 @@ async def list_changes(nodes: Nodes, after: int) -> tuple[dict[int, set[Peer]], 
     ends: dict[Peer, int] = {}
 
     def ask(peer: Peer) -> Steps[None]:
-        answer = (yield from nodes.ask(peer, Request(f"/v1/committees?after={after}"), json.loads)).value()
+        request = Request(f"/v1/committees?after={after}", is_brief=True)
+        answer = (yield from nodes.ask(peer, request, json.loads)).value()
         ends[peer] = answer["through"] if answer["through"] in page else after
         for epoch in answer["changes"]:
             if epoch in page:
@@ -128,7 +129,8 @@ async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float, cu
     later: set[int] = set()
 
     def ask(peer: Peer) -> Steps[None]:
-        said = (yield from nodes.ask(peer, Request(f"/v1/epochs/{epochs.start}", deadline=cutoff), len)).content
+        request = Request(f"/v1/epochs/{epochs.start}", deadline=cutoff, is_brief=True)
+        said = (yield from nodes.ask(peer, request, len)).content
         if isinstance(said, NodeError) and said.next_epoch in epochs:
             later.update(range(said.next_epoch, epochs.stop)[:GAP_TRIES_MAX])
 

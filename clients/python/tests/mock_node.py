@@ -82,6 +82,7 @@ class NodeTest(unittest.TestCase):
         self.caught = self.enterContext(warnings.catch_warnings(record=True))
         warnings.simplefilter("default", NodeWarning)
         self.ended = threading.Event()
+        self.has_trickled_to_the_end = False
 
     def tearDown(self):
         self.ended.set()
@@ -100,6 +101,15 @@ class NodeTest(unittest.TestCase):
 
     def hang(self, request):
         self.ended.wait(30)
+
+    def trickle(self, request: Any) -> None:
+        """Pads an answer as fast as a slow link would carry it."""
+        request.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
+        for _ in range(150):
+            request.wfile.write(b" " * 4000)
+            if self.ended.wait(0.1):
+                return
+        self.has_trickled_to_the_end = True
 
     def serve(self, answer, tls=None):
         server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)

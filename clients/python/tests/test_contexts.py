@@ -10,7 +10,7 @@ from unittest.mock import patch
 
 from creto import Client, NodeError, OutcomeOpen, Trust
 from creto._context import Context
-from mock_node import KEY, NodeTest, problem, record, sign
+from mock_node import KEY, STALE, NodeTest, problem, record, sign
 from test_reads import down
 from test_shapes import spoil
 from test_writes import item, results
@@ -33,9 +33,7 @@ def member(answer: Any, epoch: int = 1, changes: Any = ()) -> Any:
     return serve
 
 
-@patch("creto._http.Clock.is_late", lambda self: False)
-@patch("creto._reading.Reading.patience", lambda self: 60)
-class Contexts(NodeTest):
+class ContextTest(NodeTest):
     def setUp(self) -> None:
         super().setUp()
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -52,6 +50,36 @@ class Contexts(NodeTest):
         (self.folder / "local.json").write_text(json.dumps(local))
         return self.enterContext(Client(context="trade", timeout=1))
 
+
+@patch("creto._http.PATIENCE", 60)
+class SlowNodes(ContextTest):
+    has_hung_to_the_end = False
+
+    def hang(self, request: Any) -> None:
+        self.has_hung_to_the_end = not self.ended.wait(15)
+
+    def test_the_timeout_of_a_write_covers_the_check_of_the_validators(self) -> None:
+        tx = sign()
+        self.assertRaises(OutcomeOpen, self.open(self.hang, down, member(results(item(tx)))).submit, tx)
+        self.assertFalse(self.has_hung_to_the_end)
+
+    def test_the_timeout_of_a_write_covers_the_search_for_a_receipt(self) -> None:
+        def hangs_on_receipts(request: Any) -> Any:
+            return (self.hang if "receipt" in request.path else member(down))(request)
+
+        tx = sign()
+        self.assertRaises(OutcomeOpen, self.open(hangs_on_receipts, down, member(results(item(tx)))).submit, tx)
+        self.assertFalse(self.has_hung_to_the_end)
+
+    def test_two_validators_suffice_beside_one_that_is_slow_and_one_that_is_down(self) -> None:
+        for slow in self.hang, self.trickle:
+            self.assertEqual(self.open(slow, down, *[member(record("x"))] * 2).get("a")["value"], "x")
+        self.assertEqual((self.has_hung_to_the_end, self.has_trickled_to_the_end), (False, False))
+
+
+@patch("creto._http.Clock.is_late", lambda self: False)
+@patch("creto._reading.Reading.patience", lambda self: 60)
+class Contexts(ContextTest):
     def test_a_damaged_file_names_its_member(self) -> None:
         for bad in VECTORS["bad"]:
             file = spoil(FILE, ".".join(map(str, bad["path"])), *([bad["value"]] if "value" in bad else []))
@@ -86,8 +114,27 @@ class Contexts(NodeTest):
             next(client.events(after="1.0.0"))
         self.assertEqual(caught.exception.result, "recovered")
 
+    def test_more_than_two_thirds_rule_out_a_change(self) -> None:
+        def stale(request: Any) -> Any:
+            status, body, headers = honest(request)
+            return status, body, headers | STALE
+
+        honest = member(record("x"))
+        for last in honest, stale, down:
+            self.open(member(record("x"), 3, [2]), honest, honest, last)
+            self.enterContext(Client(context="trade")).get("a")
+            self.assertEqual(any("epochs" in path for path, _, _ in self.nodes[0].seen), last is not honest)
+
+    def test_all_nodes_are_asked_for_changes_every_30_seconds(self) -> None:
+        client = self.open(*[member(record("x"))] * 4)
+        with patch("creto._keeper.time") as clock:
+            for now, checks in (1, 1), (30, 1), (32, 2):
+                clock.monotonic.return_value = now
+                client.get("a")
+                self.assertEqual(len(self.nodes[3].seen), checks)
+
     def test_invented_changes_cost_few_requests(self) -> None:
-        self.open(member(record("x"), 5000, range(2, 5000)), *[member(record("x"))] * 3)
+        self.open(member(record("x"), 5000, range(2, 5000)), *[member(record("x"))] * 2, down)
         self.assertEqual(self.enterContext(Client(context="trade")).get("a")["value"], "x")
         self.assertLess(len(self.nodes[1].seen), 20)
 
@@ -98,7 +145,7 @@ class Contexts(NodeTest):
             if "state" in request.path:
                 return status, body, headers
             return status, {**body, "next_epoch": 801}, {**headers, "Creto-Epoch": 1}
-        self.open(liar, *[member(record("x"))] * 3)
+        self.open(liar, *[member(record("x"))] * 2, down)
         client = self.enterContext(Client(context="trade"))
         with patch("creto._keeper.time") as clock:
             clock.monotonic.return_value = 1

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Contracts beside nodes that lie, lag or wait (docs/reference/client-rules.md, Contracts)."""
 import pickle
+from unittest.mock import patch
 
 from creto import ContractError, OutcomeOpen, Transaction, actor_of
 from mock_node import GENESIS, KEY, NodeTest, sign
@@ -75,6 +76,19 @@ class Contracts(NodeTest):
     def test_a_trace_that_has_no_room_in_the_answer_to_a_batch_is_looked_up(self):
         cut, whole = self.node(outcome={"trace": "unavailable"}), self.node()
         self.assertEqual(self.call(lambda request: (cut if request.body else whole)(request))["output"], "true")
+
+    @patch("creto._http.Clock.is_late", lambda self: False)
+    def test_a_wrong_trace_is_named_but_not_a_missing_one(self) -> None:
+        for trace in trace_of("false"), trace_of(contract=OTHER), trace_of() * 2, []:
+            with self.subTest(trace), self.assertLogs("creto") as logs:
+                execution = self.call(self.node(outcome={"trace": trace}), self.node(), self.node())
+                self.assertEqual(execution["output"], "true")
+                self.assertEqual([each.args for each in logs.records], [(self.nodes[0].url,)])
+        with self.assertNoLogs("creto"):
+            self.call(self.node(outcome={"trace": "unavailable"}), self.node(), self.node())
+            failed = {**FAILED, "state": "rejected"}
+            self.assertRaises(ContractError, self.call, self.node(outcome={**failed, "trace": "unavailable"}),
+                              *[self.node(outcome=failed)] * 2)
 
     def test_one_node_of_three_cannot_fail_a_dry_run(self):
         self.assertEqual(self.call(self.node(FAILED), self.node(), self.node())["output"], "true")

@@ -64,6 +64,18 @@ class Reads(NodeTest):
     def test_an_answer_about_another_key_is_passed_over(self):
         self.assertEqual(self.client(record("other", key="b"), record("own")).get("a")["value"], "own")
 
+    def test_a_raw_list_has_only_keys_with_its_prefix(self) -> None:
+        client = self.client(lists(5))
+        self.assertRaisesRegex(NodeError, "something else", client.read, "/v1/state?limit=1&prefix=b")
+        for query in "", "?prefix=%61", "?prefix=a#b":
+            self.assertEqual(client.read("/v1/state" + query)["records"][0]["key"], "a")
+
+    def test_the_second_of_two_nodes_overtakes_one_that_trickles(self) -> None:
+        client = self.client(self.trickle, record("x"))
+        self.assertEqual(client.get("a")["value"], "x")
+        self.assertFalse(self.has_trickled_to_the_end)
+        self.assertEqual(client._core.nodes.in_turn()[0].url, self.nodes[1].url)
+
     def test_a_key_travels_where_no_proxy_changes_it(self):
         client = self.client(problem(404, "no-such-key"))
         for key in "a/b", "a//b", "a/../b", "a\\":

@@ -4,6 +4,7 @@ import pickle
 import time
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import patch
 
 from creto import NodeError, OutcomeOpen, ReceiptError, Refused, Transaction
 from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, problem, record, sign
@@ -72,6 +73,12 @@ class Writes(NodeTest):
         self.assertEqual(client.submit(tx), item(tx))
         self.assertGreaterEqual(times[1] - times[0], 1)
         self.assertEqual(len(self.nodes[0].seen), 1)
+
+    @patch("creto._delivery.WAIT_SECONDS", 0)
+    def test_the_second_of_two_nodes_overtakes_one_that_trickles(self) -> None:
+        tx = sign()
+        self.assertEqual(self.client(self.trickle, results(item(tx))).submit(tx), item(tx))
+        self.assertFalse(self.has_trickled_to_the_end)
 
     def test_errors_survive_pickling(self):
         for error in (OutcomeOpen(sign(), "why"), Refused(sign(), "fee-unpaid"), ReceiptError("quorum", "why"),

@@ -115,13 +115,16 @@ class Round(Reading):
                 return index
         return len(page.events)
 
+    def recoveries(self) -> dict[Peer, NodeError]:
+        return {peer: error for peer, error in self.failures.items() if error.result == "recovered"}
+
     def raise_if_over(self) -> None:
         """A node that has missed a recovery still answers, as a stale one."""
-        is_strict = self.poll.rigour == "strict"
-        recovered = {peer: error for peer, error in self.failures.items() if error.result == "recovered"}
+        is_strict, recovered = self.poll.rigour == "strict", self.recoveries()
+        needed = 1 if self.nodes.is_narrow else self.nodes.needed
         if self.nodes.are_enough(later := [peer for peer in recovered if recovered[peer].status == 0]):
             raise recovered[later[0]]  # the context is outdated, so only a liar can have named a kept commit
-        if sum(peer.weight for peer in recovered) >= (self.poll.needed if is_strict or self.pages("answer") else 1):
+        if sum(peer.weight for peer in recovered) >= (self.poll.needed if self.pages("answer") else needed):
             for error in recovered.values():
                 error._backing = sum(p.weight for p in recovered if recovered[p].kept_commit == error.kept_commit)
             raise min(recovered.values(), key=lambda e: (e.kept_commit is None, -e._backing, e.kept_commit or 0))
@@ -168,7 +171,8 @@ class Follower:
         ruling, pages = round_.ruling, round_.pages("answer") or round_.pages("stale")
         if ruling.step != "accept" or not round_.pages("answer"):
             round_.raise_if_over()
-        if ruling.step != "accept" and (not pages or round_.poll.rigour == "strict" or self.nodes.are_divided()):
+        is_doubtful = self.nodes.are_divided() or round_.recoveries() and not round_.pages("answer")
+        if ruling.step != "accept" and (not pages or round_.poll.rigour == "strict" or is_doubtful):
             warnings["unserved"] = f"no node serves events that count, so the follower waits: {round_.explain()}"
             return []
         for kind in "warning", "stale":

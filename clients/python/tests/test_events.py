@@ -84,6 +84,14 @@ class Events(NodeTest):
             self.take(self.client(recovered, recovered, ledger(3, headers=STALE)), 1, "1.0.0")
         self.assertEqual((caught.exception.result, caught.exception.kept_commit), ("recovered", 2))
 
+    def test_one_recovery_of_three_ends_no_follower_beside_stale_nodes(self) -> None:
+        recovered, stale = problem(409, "recovered", kept_commit=0), ledger(3, headers=STALE)
+        self.assertEqual(self.take(self.client(recovered, stale, stale), 1, "1.0.0"), [(3, "true")])
+        self.assert_warned("cut-off")
+        returns = after_failures(1, lambda request: None, stale)
+        self.assertEqual(self.take(self.client(recovered, stale, returns), 1, "1.0.0"), [(3, "true")])
+        self.assert_warned("waits", "cut-off")
+
     def test_an_empty_filter_is_refused(self):
         for name in "account", "prefix", "type":
             self.assertRaisesRegex(ValueError, name, self.client(ledger()).events, **{name: []})

@@ -99,7 +99,7 @@ class Unconfirmed(NodeTest):
         for liar, other in ((recovered("XYZ", 0), down), (recovered("aYZ", 3), down),
                             (recovered("aYZ", 3), has_no_digests)):
             self.assertEqual(self.mirror([liar, other, down], code=1), ("abc", []))
-            self.assertIn("too few", self.errors)
+            self.assertRegex(self.errors, "waits: .*409|too few nodes confirm")
 
     def test_one_node_cannot_undo_more_than_a_recovery_has_abandoned(self) -> None:
         for kept_commit in 0, 2:

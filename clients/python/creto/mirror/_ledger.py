@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the mirror asks the nodes."""
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from typing import Any, NamedTuple
 
 from .._bytes import digest
@@ -53,13 +52,9 @@ def read_confirmed_digest(client: Client, index: int) -> str:
     return str(commit["digest"])
 
 
-def confirm_recovery(client: Client, era: int, report: NodeError) -> int | None:
-    """Raises unless enough nodes have left this era. Returns the kept commit if as many name it."""
-    needed = client._core.nodes.needed
-    with suppress(NodeError):
-        if needed == 1 or read_confirmed_head(client).era > era:
-            return report.kept_commit if report._backing >= needed else None
-    raise NodeError("too few nodes confirm a recovery that one reports; if you trust it, name it alone in --api")
+def get_confirmed_kept_commit(client: Client, recovery: NodeError) -> int | None:
+    """With one that is too low, a liar could have rows deleted of which the mirror has the last copy."""
+    return recovery.kept_commit if recovery._backing >= client._core.nodes.needed else None
 
 
 def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = None) -> Iterator[list[Event]]:

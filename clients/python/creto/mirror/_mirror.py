@@ -10,7 +10,7 @@ from .._results import Event
 from .._trust import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
-from ._ledger import Head, confirm_recovery, digest_commits, follow_commits, read_confirmed_digest, read_head
+from ._ledger import Head, digest_commits, follow_commits, get_confirmed_kept_commit, read_confirmed_digest, read_head
 from ._recovery import find_last_kept
 from ._review import Review
 from ._rows import time_of
@@ -96,15 +96,15 @@ class Mirror:
     def _catch_up(self, client: Client) -> None:
         self._open(client)
         # A new era is stored only with its first commits, so that a false report of a recovery does not last.
-        era = self._position.era
+        era = self._position.era if self._position.commit else read_head(client).era
         while True:
             try:
                 return self._follow(client, era)
             except NodeError as error:
                 if error.result != "recovered" or is_of_outdated_context(error):
                     raise
-                if last := self._position.commit:  # these rows may be the last copy, so one node's word is too little
-                    self._roll_back(client, confirm_recovery(client, era, error))
+                last = self._position.commit
+                self._roll_back(client, get_confirmed_kept_commit(client, error))
                 if self._position.commit < last:
                     report(f"the network was recovered: undid the commits {self._position.commit + 1} to {last}")
                 # Recoveries may skip numbers. The nodes report one until this is their era.

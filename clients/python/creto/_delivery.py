@@ -97,7 +97,7 @@ class Parcel:
         self.flags = transaction.independent | self.has_trace << 1
         self.outcome: Outcome | None = None
         self.claims: dict[Peer, Reply[Outcome]] = {}
-        self.refuted: set[Peer] = set()  # their outcomes cannot be those of this transaction
+        self.refuted: set[Peer] = set()  # they contradict the transaction, or themselves
         self.labels: dict[Peer, str] = {}  # of the other answers in this round; empty: it waits there
         self.reason, self.is_open, self.needs_two = "", True, needs_two
 
@@ -155,7 +155,10 @@ class Delivery:
         if is_incomplete if item.get("commit_index") else result_of(item) == "expired" and not reply.has_level:
             request = Request("/v1/transactions/" + tx.id, deadline=self._deadline)
             found = yield from self._nodes.ask(reply.peer, request, json.loads)
-            item = item if getattr(found.content, "result", "") == "unknown-transaction" else found.value()
+            whole = item if getattr(found.content, "result", "") == "unknown-transaction" else found.value()
+            if item.get("commit_index") and whole.get("commit_index") and result_of(item) != result_of(whole):
+                parcel.refuted.add(reply.peer)
+            item = whole
         outcome = outcome_of(tx.id, item, tx.independent and item["state"] == "final")
         if outcome and outcome["state"] == "final":
             results = outcome.get("operations", [])

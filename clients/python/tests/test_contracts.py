@@ -90,6 +90,11 @@ class Contracts(NodeTest):
             self.assertRaises(ContractError, self.call, self.node(outcome={**failed, "trace": "unavailable"}),
                               *[self.node(outcome=failed)] * 2)
 
+    def test_a_node_is_named_if_the_look_up_of_its_trace_gives_another_result(self) -> None:
+        lie, truth = self.node(outcome={"state": "rejected", "result": "trapped", "trace": "unavailable"}), self.node()
+        with self.assertLogs("creto"), patch("creto._http.Clock.is_late", lambda self: False):
+            self.call(lambda request: (lie if request.body else truth)(request), truth, truth)
+
     def test_one_node_of_three_cannot_fail_a_dry_run(self):
         self.assertEqual(self.call(self.node(FAILED), self.node(), self.node())["output"], "true")
         with self.assertRaises(ContractError) as caught:

@@ -17,7 +17,7 @@ from ._likeness import APART, PART, SAME, canonical
 from ._nodes import Nodes, Peer, Reply
 from ._reading import Reading
 from ._results import Event
-from ._rule import Poll, weight_of
+from ._rule import Poll, Ruling, weight_of
 
 Place = tuple[int, int]  # commit and position
 START: Place = (0, 0)
@@ -86,6 +86,12 @@ class Round(Reading):
 
     def patience(self) -> float:
         return 1.5 if any(page.events for page in self.pages("answer").values()) else math.inf
+
+    def _next(self) -> Ruling:
+        """Nodes that were once late are asked, too, before an event counts unconfirmed."""
+        ruling, spare = super()._next(), self.poll.having("unasked")
+        is_lone = ruling.step == "unconfirmed" and self.nodes.needed > 1 and ruling.chosen.says.content.events
+        return Ruling("add", spare) if is_lone and spare else ruling
 
     def ask(self, peer: Peer, request: Request) -> Steps[Reply[Page]]:
         """Version 0.3.0 refuses an id with an era, so that is sent only to learn about a recovery."""

@@ -41,6 +41,12 @@ class Events(NodeTest):
                 answers.insert(place, liar)
                 self.assertEqual(self.take(self.client(*answers), 2), [(3, "true"), (5, "true")])
 
+    def test_nodes_that_were_late_are_asked_before_one_node_is_believed(self) -> None:
+        client = self.client(ledger(2, 3), lambda request: None, ledger(3), ledger(3))
+        for peer in client._core.nodes.all[2:]:
+            peer.late_until = time.monotonic() + 60
+        self.assertEqual(self.take(client, 1), [(3, "true")])
+
     def test_agree_needs_more_nodes(self):
         client = self.client(*[ledger(2, 3)] * 2, *[ledger(3)] * 3, agree=3)
         self.assertEqual(self.take(client, 1), [(3, "true")])

@@ -270,6 +270,24 @@ static struct cr_ruling prefer_archive(const struct asking *a, struct cr_ruling 
     return ruling;
 }
 
+/* Marks the items that too few nodes list, although enough have spoken. False: out of memory. */
+static bool mark_history(const struct asking *a, struct witness *chosen)
+{
+    const json_t *items = json_object_get(chosen->json, a->question.history);
+    for (size_t k = 0; k < json_array_size(items); k++) {
+        json_t *item = json_array_get(items, k);
+        uint64_t heard = 0, same = 0;
+        CR_FOR_EACH_VOICE (i, &a->call.heard) {
+            const json_t *theirs = json_object_get(a->witnesses[i]->json, a->question.history);
+            heard += a->poll.voices[i].weight;
+            if (json_equal(item, json_array_get(theirs, k))) same += a->poll.voices[i].weight;
+        }
+        if (heard < a->poll.needed || same >= a->poll.needed) continue;
+        if (json_object_set_new(item, "unconfirmed", json_true()) != 0) return false;
+    }
+    return !items || cr_call_set_body(&chosen->reply, chosen->json);
+}
+
 static void conclude(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
@@ -282,7 +300,10 @@ static void conclude(struct cr_call *call)
             accept_answer(a, &ruling);
     } else if (ruling.step == CR_RULE_UNCONFIRMED) {
         cr_call_warn_unconfirmed(call, ruling.chosen);
-        adopt(a, ruling.chosen);
+        if (!a->question.history || mark_history(a, a->witnesses[ruling.chosen]))
+            adopt(a, ruling.chosen);
+        else
+            fail(a, CR_ERR_FULL, "out of memory");
     } else if (ruling.step == CR_RULE_DOUBT) {
         adopt(a, most_telling_doubt(a, ruling.chosen));
     } else if (ruling.step == CR_RULE_DIFFER) {

@@ -269,7 +269,9 @@ static void one_archive_extends_a_pruned_history(void **state)
     expect_body(get("/v1/history/k"), cut, false);
     struct cr_call *call = cr_ask(client, CR_GET("/v1/history/k", .history = "versions"));
     UNTIL(call->is_done) continue;
-    expect_body(call, whole, true);
+    assert_true(call->is_unconfirmed);
+    assert_non_null(strstr(call->reply.body,
+                           VERSION("7") ",{\"version\":1,\"deleted\":true,\"unconfirmed\":true}"));
     stop();
 }
 

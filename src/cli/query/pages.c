@@ -23,8 +23,23 @@ static bool has_all_values(const json_t *page)
     return true;
 }
 
-static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_item_visit *visit,
-                      void *context)
+void cr_cli_count_row(struct cr_listing *listing, const json_t *origin, json_t *row)
+{
+    listing->count++;
+    if (!listing->is_unconfirmed && json_object_get(origin, "unconfirmed") != NULL) {
+        listing->is_unconfirmed = true;
+        (void)fflush(stdout);
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "warning: from item %" PRIu64
+                          " on, this list is unconfirmed: too few nodes "
+                          "have that history, so it may be invented",
+                          listing->count);
+    }
+    if (listing->is_unconfirmed) json_object_set_new(row, "unconfirmed", json_true());
+}
+
+static int visit_page(struct cr_query *query, const struct cr_pages *pages,
+                      struct cr_listing *listing, cr_item_visit *visit, void *context)
 {
     if (!has_all_values(pages->page.json))
         return cr_cli_fail(CR_EXIT_UNKNOWN,
@@ -33,6 +48,7 @@ static int visit_page(struct cr_query *query, const struct cr_pages *pages, cr_i
     const json_t *items = json_object_get(pages->page.json, pages->list);
     for (size_t i = 0; i < json_array_size(items) && code == CR_EXIT_OK; i++) {
         json_t *item = json_array_get(items, i);
+        cr_cli_count_row(listing, item, item);
         if (json_object_get(item, "value") != NULL)
             code = cr_cli_check_owner(query, cr_client_text(item, "owner"));
         if (code == CR_EXIT_OK) code = visit(context, item);
@@ -67,6 +83,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
 {
     struct cr_pages pages = {.client = query->urls.client, .question = *CR_GET(path), .list = list};
     pages.question.history = list;
+    struct cr_listing listing = {0};
     int code = CR_EXIT_OK;
     uint64_t crossed = UINT64_MAX;
     bool is_newest_known = true;
@@ -80,7 +97,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
             continue;
         }
         cr_network_warn(pages.page.warning);
-        code = visit_page(query, &pages, visit, context);
+        code = visit_page(query, &pages, &listing, visit, context);
         left -= json_array_size(json_object_get(pages.page.json, list)); /* opening drops some */
         if (pages.is_done) (void)cross_gap(&pages, pages.page.json, &crossed);
     }

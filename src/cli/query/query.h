@@ -68,6 +68,13 @@ void cr_cli_print_operations(const json_t *tx, const json_t *status);
 
 /* ---- pages.c ---- */
 struct cr_option cr_cli_limit_option(struct cr_query *query);
+struct cr_listing {
+    uint64_t count;
+    bool is_unconfirmed;
+};
+/* Comes before a row is shown. From the first `origin` that a question with `history` has marked,
+ * all rows are marked "unconfirmed", because its node has also chosen where the list goes on. */
+void cr_cli_count_row(struct cr_listing *listing, const json_t *origin, json_t *row);
 /* Visits up to query->limit items of the member `list`, page by page. Both return the exit code. */
 typedef int cr_item_visit(void *context, json_t *item);
 int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *list,

@@ -19,6 +19,7 @@ enum { PATH_BYTES = 8192, POSITION_BYTES = 64, WAIT_S = 5 };
 static struct {
     struct cr_query query;
     struct cr_csv_words csv;
+    struct cr_listing exported;
     struct cr_words prefixes, accounts, types, events;
     const char *after, *position;
     bool with_rejected, with_epoch_ends, has_place, is_cut_off;
@@ -244,8 +245,9 @@ static int run_watch(const struct cr_command *command, int words, char **word)
 /* ---- export ---- */
 
 /* Takes the line. */
-static void print_line(json_t *line)
+static void print_line(const json_t *commit, json_t *line)
 {
+    cr_cli_count_row(&the.exported, commit, line);
     if (the.csv.is_on)
         cr_csv_print_operations(line);
     else
@@ -257,9 +259,9 @@ static void print_epoch_end(const json_t *commit)
 {
     json_t *movements = json_object_get(commit, "movements");
     if (movements == NULL) return;
-    print_line(json_pack("{s:O?, s:O?, s:O}", "commit_index", json_object_get(commit, "index"),
-                         "timestamp_ms", json_object_get(commit, "timestamp_ms"), "movements",
-                         movements));
+    print_line(commit, json_pack("{s:O?, s:O?, s:O}", "commit_index",
+                                 json_object_get(commit, "index"), "timestamp_ms",
+                                 json_object_get(commit, "timestamp_ms"), "movements", movements));
 }
 
 /* Returns the place after the page. */
@@ -270,7 +272,7 @@ static struct cr_place print_commits(const json_t *page, struct cr_place next)
         const json_t *list = json_object_get(json_array_get(commits, i), "transaction_list");
         if (list == NULL) return next;
         for (size_t k = 0; k < json_array_size(list); k++)
-            print_line(json_incref(json_array_get(list, k)));
+            print_line(json_array_get(commits, i), json_incref(json_array_get(list, k)));
         if (the.with_epoch_ends) print_epoch_end(json_array_get(commits, i));
     }
     const uint32_t position = (uint32_t)cr_client_number(page, "next_position");
@@ -311,15 +313,16 @@ static int run_export(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK && the.csv.is_on) cr_csv_begin_operations(&the.csv);
     while (code == CR_EXIT_OK && next.commit <= last && !ferror(stdout)) {
         const struct cr_place from = next;
-        json_t *page;
+        struct cr_read page;
         (void)snprintf(the.path, sizeof the.path,
                        "/v1/commits?transactions=1&from=%" PRIu64 "&position=%" PRIu32
                        "&limit=%" PRIu64,
                        next.commit, next.position, cr_min(last - next.commit + 1, 1000));
-        code = cr_cli_get_json(&the.query.urls, the.path, &page);
-        next = print_commits(page, from);
-        json_decref(page);
-        if (code == CR_EXIT_OK && !cr_place_is_before(from, next)) {
+        if (cr_cli_read(&the.query.urls, CR_GET(the.path, .history = "commits"), &page) != CR_FOUND)
+            return cr_cli_read_failure(&page);
+        next = print_commits(page.json, from);
+        cr_read_free(&page);
+        if (!cr_place_is_before(from, next)) {
             code = cr_cli_fail(CR_EXIT_UNKNOWN,
                                "the export is not complete: the node does not have commit %" PRIu64
                                " yet, or is too old a version",

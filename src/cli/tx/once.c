@@ -79,19 +79,31 @@ static enum writer judge_version(const json_t *version, const json_t *record,
     return is_same ? writer_of(version, sender) : WRITER_OTHER;
 }
 
+/* History that too few nodes have must not overturn what the record itself suggests. */
+static enum writer if_credible(enum writer writer, bool is_unconfirmed, const json_t *record,
+                               const struct cr_hash *sender)
+{
+    return is_unconfirmed && writer != writer_of(record, sender) ? WRITER_UNKNOWN : writer;
+}
+
 static enum writer walk_history(struct cr_pages *pages, const json_t *record,
                                 const struct cr_hash *sender)
 {
+    bool is_unconfirmed = false;
     for (uint32_t count = 0; count < PAGES_MAX && cr_pages_next(pages) == CR_FOUND; count++) {
+        is_unconfirmed |= pages->page.is_unconfirmed;
         const json_t *newest = json_object_get(json_array_get(pages->items, 0), "version");
         if (count == 0 && !json_equal(newest, json_object_get(record, "version"))) break;
         for (size_t i = 0; i < json_array_size(pages->items); i++) {
             const json_t *version = json_array_get(pages->items, i);
             if (json_object_get(version, "given") == NULL)
-                return judge_version(version, record, sender);
+                return if_credible(judge_version(version, record, sender), is_unconfirmed, record,
+                                   sender);
         }
         const bool is_pruned = cr_client_number(pages->page.json, "first_commit") > 1;
-        if (pages->is_done) return is_pruned ? WRITER_UNKNOWN : WRITER_OTHER;
+        if (pages->is_done)
+            return is_pruned ? WRITER_UNKNOWN
+                             : if_credible(WRITER_OTHER, is_unconfirmed, record, sender);
     }
     return WRITER_UNKNOWN;
 }

@@ -28,6 +28,30 @@ static bool read_lifetime(struct cr_submit *s)
     return cr_quantity_read(s->lifetime, count, 1000, &s->ttl_ms) && s->ttl_ms > 0;
 }
 
+/* Checks the values, and opens the nodes that they name. */
+static int apply_options(const struct cr_command *command, const struct cr_tx_command *own,
+                         struct cr_submit *s)
+{
+    if (strcmp(s->wait, "final") != 0 && strcmp(s->wait, "accepted") != 0 &&
+        strcmp(s->wait, "none") != 0) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--wait: '%s' is none of final, accepted, none", s->wait);
+    }
+    if (s->lifetime != NULL && !read_lifetime(s)) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--ttl: '%s' is neither 1 to %d commits nor a time such as 10m",
+                           s->lifetime, CR_TX_TTL_MAX);
+    }
+    if (s->is_unique && s->client_id == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "--unique needs --id");
+    s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
+    int code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
+    if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
+    if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
+    if (code == CR_EXIT_OK && own->home != NULL && own->home_may_be_down)
+        cr_cli_prefer_home(&s->nodes, *own->home, &s->urls);
+    return code;
+}
+
 static int read_options(const struct cr_command *command, int words, char **word,
                         const struct cr_tx_command *own, struct cr_submit *s)
 {
@@ -82,23 +106,7 @@ static int read_options(const struct cr_command *command, int words, char **word
     int code = cr_options_read(command, words, word, list, own->options_count + CR_COUNT_OF(shared),
                                &s->words);
     if (code >= 0) return code;
-    if (strcmp(s->wait, "final") != 0 && strcmp(s->wait, "accepted") != 0 &&
-        strcmp(s->wait, "none") != 0) {
-        return cr_cli_fail(CR_EXIT_USAGE, "--wait: '%s' is none of final, accepted, none", s->wait);
-    }
-    if (s->lifetime != NULL && !read_lifetime(s)) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "--ttl: '%s' is neither 1 to %d commits nor a time such as 10m",
-                           s->lifetime, CR_TX_TTL_MAX);
-    }
-    if (s->is_unique && s->client_id == NULL)
-        return cr_cli_fail(CR_EXIT_USAGE, "--unique needs --id");
-    s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
-    code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
-    if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
-    if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
-    if (code == CR_EXIT_OK && own->home != NULL && own->home_may_be_down)
-        cr_cli_prefer_home(&s->nodes, *own->home, &s->urls);
+    code = apply_options(command, own, s);
     return code == CR_EXIT_OK ? -1 : code;
 }
 

@@ -63,6 +63,10 @@ for order in "$(url 6),$(there url 1)" "$(there url 1),$(url 6)"; do
     check 'whatever one node says' fails_with 5 'answer differently' \
         signs link new --genesis port/genesis.json --prefix cargo/ --from "$order" --module link.wasm
 done
+check 'one of four is overruled' fails_with 1 'anybody can write below' \
+    signs link new --genesis port/genesis.json --prefix cargo/ --from "$(url 6),$(there urls 1 2 3)" --module link.wasm
+check 'and not believed if the others are down' fails_with 5 'too few nodes' \
+    signs link new --genesis port/genesis.json --prefix cargo/ --from "$(urls 6 2 3)" --module link.wasm
 works port prefix set cargo/ port/client.key
 check 'so is a period beyond the unbonding' fails_with 2 'two thirds' signs "${new[@]}" --period 17h
 check 'and the genesis of another chain' fails_with 5 'no epoch of the source is proven' \

@@ -133,42 +133,31 @@ static int check_fuel(void)
 
 /* ---- the period, and the prefix ---- */
 
-/* Releases the read. */
-static int fail_node(struct cr_read *read)
+static int fail_member(const char *path, const char *member)
 {
-    if (read->status != 0) return cr_cli_read_failure(read);
-    cr_read_free(read);
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s; each node of --from must answer", read->why);
+    return cr_cli_fail(CR_EXIT_UNKNOWN,
+                       "the source has no valid '%s' at %s; name other nodes in --from", member,
+                       path);
 }
 
-static int fail_member(uint32_t node, const char *path, const char *member)
+/* Sets *out to a member of the answer, or to NULL if the thing is absent. A link lasts, so a warning
+ * does not replace a confirmation, unless the context has too few nodes to give one. */
+static int ask_source(const char *path, const char *member, json_t **out)
 {
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "%s has no valid '%s' at %s; leave that node out of --from",
-                       the.source.list[node], member, path);
-}
-
-/* Sets *out to a member of the answer, or to NULL if the thing is absent. All nodes must say the
- * same. */
-static int ask_all(const char *path, const char *member, json_type type, json_t **out)
-{
+    struct cr_read read;
+    struct cr_client *client = the.source.client;
+    const enum cr_found found = cr_read(client, CR_GET(path, .compares_two = true), &read);
     *out = NULL;
-    for (uint32_t node = 0; node < the.source.count; node++) {
-        struct cr_read read;
-        const enum cr_found found = cr_read(the.source.client, CR_GET_FROM(node, path), &read);
-        if (found != CR_FOUND && found != CR_ABSENT) return fail_node(&read);
-        json_t *said = json_object_get(read.json, member);
-        if (node == 0) *out = json_incref(said);
-        const bool is_valid = found == CR_ABSENT || (said != NULL && json_typeof(said) == type);
-        const bool is_same = said == *out || json_equal(said, *out);
+    if (read.status == 0 || (read.is_unconfirmed && client->pool.context != CR_CONTEXT_NARROW)) {
         cr_read_free(&read);
-        if (!is_valid) return fail_member(node, path, member);
-        if (!is_same) {
-            return cr_cli_fail(CR_EXIT_UNKNOWN,
-                               "%s and %s answer differently at %s; one is behind, or lies",
-                               the.source.list[0], the.source.list[node], path);
-        }
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "too few nodes of --from answer at %s, or they answer differently: %s",
+                           path, read.status == 0 ? read.why : read.warning);
     }
-    return CR_EXIT_OK;
+    if (found != CR_FOUND && found != CR_ABSENT) return cr_cli_read_failure(&read);
+    *out = json_incref(json_object_get(read.json, member));
+    cr_read_free(&read);
+    return found == CR_ABSENT || *out != NULL ? CR_EXIT_OK : fail_member(path, member);
 }
 
 /* A validator that signs a false epoch within the period can still be slashed. */
@@ -177,13 +166,13 @@ static int choose_period(void)
     char most_text[CR_QUANTITY_BYTES], least_text[CR_QUANTITY_BYTES];
     json_t *settings;
     uint64_t unbonding_ms, by_time, rounds;
-    const int code = ask_all("/v1/settings", "settings", JSON_OBJECT, &settings);
+    const int code = ask_source("/v1/settings", "settings", &settings);
     const bool is_read = cr_link_read_number(settings, "unbonding_ms", &unbonding_ms) &&
                          cr_link_read_number(settings, "epoch_ms", &by_time) &&
                          cr_link_read_number(settings, "epoch_rounds", &rounds);
     json_decref(settings);
     if (code != CR_EXIT_OK) return code;
-    if (!is_read) return fail_member(0, "/v1/settings", "settings");
+    if (!is_read) return fail_member("/v1/settings", "settings");
     const uint64_t most = unbonding_ms / 3 * 2;
     const uint64_t by_rounds = rounds * the.genesis.params.idle_delay_us / 1000;
     const uint64_t least = 3 * (by_rounds > 0 ? cr_min(by_time, by_rounds) : by_time);
@@ -206,12 +195,12 @@ static int find_writer(const struct cr_record_key *prefix, char owner[CR_ID_TEXT
     if (strspn(given.prefix, "0123456789abcdef") == 2 * sizeof(struct cr_hash) &&
         given.prefix[2 * sizeof(struct cr_hash)] == '/') {
         (void)snprintf(path, sizeof path, "/v1/contracts/%s", owner);
-        code = ask_all(path, "id", JSON_STRING, &answer);
+        code = ask_source(path, "id", &answer);
     }
     if (code == CR_EXIT_OK && answer == NULL) {
         (void)snprintf(path, sizeof path, "/v1/prefixes/");
         cr_record_key_add(prefix, path, sizeof path);
-        code = ask_all(path, "owner", JSON_STRING, &answer);
+        code = ask_source(path, "owner", &answer);
         (void)snprintf(owner, CR_ID_TEXT_BYTES, "%s", cr_client_word(answer));
     }
     json_decref(answer);
@@ -222,55 +211,43 @@ static int find_writer(const struct cr_record_key *prefix, char owner[CR_ID_TEXT
                        given.prefix);
 }
 
-/* `shown` has the keys that an earlier node has listed. False: a record is malformed. */
-static bool show_strangers(const json_t *records, const char *owner, json_t *shown)
+static void show_strangers(const json_t *records, const char *owner)
 {
     uint32_t count = 0;
     for (size_t i = 0; i < json_array_size(records) && count < STRANGERS_SHOWN; i++) {
         const json_t *record = json_array_get(records, i);
-        if (!json_object_get(record, "key") || !json_is_string(json_object_get(record, "owner")))
-            return false;
         if (strcmp(cr_client_text(record, "owner"), owner) == 0) continue;
         count++;
         char *key = json_dumps(json_object_get(record, "key"), JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
-        if (key != NULL && json_object_get(shown, key) == NULL) {
-            json_object_set_new(shown, key, json_true());
-            (void)cr_cli_fail(CR_EXIT_OK, "warning: %s can be changed by its owner %s", key,
-                              cr_client_text(record, "owner"));
-        }
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: %s can be changed by its owner %s",
+                          key != NULL ? key : "a record", cr_client_text(record, "owner"));
         free(key);
     }
-    return true;
+}
+
+static bool have_owners(const json_t *records)
+{
+    for (size_t i = 0; i < json_array_size(records); i++)
+        if (!json_object_get(json_array_get(records, i), "owner")) return false;
+    return json_is_array(records);
 }
 
 /* A reservation ends no ownership, and a stranger may have given its record to the owner. */
 static int show_records(const struct cr_record_key *prefix, const char *owner)
 {
-    char path[64 + 3 * sizeof prefix->bytes] = "/v1/state?values=0&prefix=";
-    json_t *shown = json_object();
-    size_t most = 0;
-    int code = CR_EXIT_OK;
+    char path[64 + 3 * sizeof prefix->bytes] = "/v1/state?values=0&limit=1000&prefix=";
+    json_t *records;
     cr_record_key_add(prefix, path, sizeof path);
-    for (uint32_t node = 0; node < the.source.count && code == CR_EXIT_OK; node++) {
-        struct cr_pages pages = {.client = the.source.client,
-                                 .question = *CR_SOURCE_GET(node, path),
-                                 .list = "records",
-                                 .limit = 1000};
-        if (cr_pages_next(&pages) != CR_FOUND) {
-            code = cr_cli_fail(CR_EXIT_UNKNOWN, "the records below the prefix are unknown: %s",
-                               pages.page.why);
-        } else if (!show_strangers(pages.items, owner, shown)) {
-            code = fail_member(node, path, "records");
-        }
-        most = cr_max(most, json_array_size(pages.items));
-        cr_read_free(&pages.page);
-    }
-    json_decref(shown);
-    if (code != CR_EXIT_OK || most == 0) return code;
+    int code = ask_source(path, "records", &records);
+    if (code == CR_EXIT_OK && !have_owners(records)) code = fail_member(path, "records");
+    if (code == CR_EXIT_OK) show_strangers(records, owner);
+    const size_t count = json_array_size(records);
+    json_decref(records);
+    if (code != CR_EXIT_OK || count == 0) return code;
     return cr_cli_fail(CR_EXIT_OK,
                        "at least %zu records exist already. Anybody may have written those from "
                        "before the reservation",
-                       most);
+                       count);
 }
 
 /* ---- the command ---- */

@@ -5,7 +5,7 @@ find_package(Threads REQUIRED)
 cr_rarely_sanitized()
 cr_layer(cli
     SOURCES account_word.c assignments.c cli.c commands.c json_file.c load.c network.c nodes.c options.c
-        output.c passphrase.c progress.c public_files.c record_word.c requests.c shell.c signer.c version.c
+        output.c passphrase.c progress.c public_files.c record_word.c requests.c shell.c signer.c survey.c version.c
         audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
         audit/replay.c audit/tlog.c audit/trust.c audit/renew.c audit/certificate.c audit/companions.c audit/reconcile.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c

@@ -6,6 +6,7 @@
 
 #include "cli/cli.h"
 #include "cli/context/chosen.h"
+#include "cli/survey.h"
 #include "config/quantity.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
@@ -375,24 +376,24 @@ static double earlier_ms(double ms, double rounds)
     return ms < 0 || (by_rounds > 0 && by_rounds < ms) ? by_rounds : ms;
 }
 
-static double limit_in(const json_t *status, const char *name)
+static double measure_ms_until(const json_t *status, const void *subject)
 {
-    return json_object_get(status, name) != NULL ? (double)cr_client_number(status, name) : -1;
+    const uint64_t epoch = *(const uint64_t *)subject;
+    const uint64_t running = cr_client_number(status, "epoch"), ms = setting("epoch_ms");
+    const double rounds = cr_survey_member(status, "next_epoch_rounds");
+    const double left_ms = earlier_ms(1000 * cr_survey_member(status, "next_epoch_s"), rounds);
+    const double each_ms = earlier_ms(ms > 0 ? (double)ms : -1, (double)setting("epoch_rounds"));
+    /* A chain of protocol 1 has no settings that tell the pace of its rounds. */
+    const bool has_pace = setting("idle_delay_us") > 0 || rounds < 0;
+    if (epoch <= running || left_ms < 0 || !has_pace) return -1;
+    return left_ms + (double)(epoch - running - 1) * each_ms;
 }
 
 struct cr_phrase cr_network_future_epoch(uint64_t epoch)
 {
-    json_t *status = cr_network_detail("/v1/node/status", "when the next epoch begins");
-    const uint64_t running = cr_client_number(status, "epoch"), ms = setting("epoch_ms");
-    const double left_ms =
-        earlier_ms(1000 * limit_in(status, "next_epoch_s"), limit_in(status, "next_epoch_rounds"));
-    const double each_ms = earlier_ms(ms > 0 ? (double)ms : -1, (double)setting("epoch_rounds"));
-    /* A chain of protocol 1 has no settings that tell the pace of its rounds. */
-    const bool has_pace = setting("idle_delay_us") > 0 || limit_in(status, "next_epoch_rounds") < 0;
-    json_decref(status);
-    const bool is_known = epoch > running && left_ms >= 0 && has_pace;
-    return dated("epoch", epoch, ", about ",
-                 is_known ? from_now(left_ms + (double)(epoch - running - 1) * each_ms) : 0);
+    const double ms = cr_survey_median(cr_network_client(), "when the next epoch begins",
+                                       measure_ms_until, &epoch);
+    return dated("epoch", epoch, ", about ", from_now(ms));
 }
 
 struct cr_phrase cr_network_from(const json_t *json, const char *epoch, const char *time)

@@ -17,6 +17,16 @@ check 'the standby is ready' wait_until 30 shows 4 .ready
 check 'the list says so' contains "$(ask validator list)" 'node4: ready to replace'
 check 'and the metric' wait_until 30 eval '[ "$(metric 0 creto_standby_ready)" = 1 ]'
 check 'which names it' equal "$(get 0 /metrics | grep '^creto_standby{')" 'creto_standby{validator="node4"} 1'
+printf '%s\n' node/status '.peers[].state = "down" | (.next_epoch_s, .next_epoch_rounds) = 999999999' >"$home/lie"
+env -C "$home" python3 "$CRETO_ROOT/tests/e2e/one_liar.py" "$(url 0)" $((api_port + 9)) 2>/dev/null &
+liar=$!
+started+=($liar)
+with_liar() { "$creto" validator list --api "$(urls 9 1 2 3)"; }
+is_soon() { [[ $1 =~ about\ (.*Z) ]] && [ "$(date -d "${BASH_REMATCH[1]}" +%s)" -lt "$(date -d '1 month' +%s)" ]; }
+must 'a liar answers' wait_until 30 alive 9
+check 'it cannot call the standby down' wait_until 10 eval 'with_liar | grep -q "node4: ready"'
+check 'nor choose the date of an epoch' is_soon "$(with_liar)"
+kill $liar
 localnet kill 4
 check 'a dead one is not listed as ready' wait_until 30 eval 'ask validator list | grep -q "node4: down"'
 localnet restart 4

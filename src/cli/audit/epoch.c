@@ -13,6 +13,7 @@
 #include "cli/requests.h"
 #include "cli/shell.h"
 #include "cli/signer.h"
+#include "cli/survey.h"
 #include "client/trust/gap.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
@@ -121,15 +122,19 @@ static int fetch_next(struct show *show, const json_t *proven, uint64_t *epoch, 
                        missing);
 }
 
+static double measure_flag(const json_t *status, const void *name)
+{
+    return json_is_true(json_object_get(status, name));
+}
+
 /* A chain leaves out only the certificates that no member has. */
 static int accept_gap(struct show *show, uint64_t first, uint64_t last)
 {
-    json_t *status = NULL;
-    const int code = cr_cli_get_json(&show->urls, "/v1/node/status", &status);
-    const bool is_fetching = json_is_true(json_object_get(status, "lacks_certificates"));
-    json_decref(status);
-    if (code != CR_EXIT_OK) return code;
-    if (is_fetching) {
+    const double fetching =
+        cr_survey_median(show->urls.client, "whether certificates are being fetched", measure_flag,
+                         "lacks_certificates");
+    if (fetching < 0) return cr_cli_fail(CR_EXIT_UNKNOWN, "the chain is not complete; try again");
+    if (fetching > 0) {
         return cr_cli_fail(CR_EXIT_FAILED,
                            "the node has no certificate of epoch %" PRIu64
                            ", and still asks its peers; try again, or use --proof",

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "cli/query/query.h"
+#include "cli/survey.h"
 #include "cli/validator/validator_name.h"
 #include "config/quantity.h"
 
@@ -11,21 +12,27 @@ static double reputation_of(const json_t *item)
     return json_number_value(json_object_get(item, "reputation"));
 }
 
-/* A standby says once in an epoch that it is ready, and may die afterwards. */
-static const char *remark_of_ready(const json_t *item)
+/* 1 if the node cannot reach the validator with this name, else 0. */
+static double measure_down(const json_t *status, const void *name)
 {
-    json_t *status = cr_network_detail("/v1/node/status", "which standbys it can reach");
-    if (status == NULL) return "has said that it is ready, but may be down by now";
     const json_t *peers = json_object_get(status, "peers");
     bool is_down = false;
     for (size_t i = 0; i < json_array_size(peers); i++) {
         const json_t *peer = json_array_get(peers, i);
-        if (json_equal(json_object_get(peer, "validator"), json_object_get(item, "name")))
+        if (json_equal(json_object_get(peer, "validator"), name))
             is_down = strcmp(cr_client_text(peer, "state"), "down") == 0;
     }
-    json_decref(status);
-    return is_down ? "down: this node cannot reach it, so it would not help as a member"
-                   : "ready to replace a silent member";
+    return is_down;
+}
+
+/* A standby says once in an epoch that it is ready, and may die afterwards. */
+static const char *remark_of_ready(const json_t *item)
+{
+    const double down = cr_survey_median(cr_network_client(), "which standbys can be reached",
+                                         measure_down, json_object_get(item, "name"));
+    if (down < 0) return "has said that it is ready, but may be down by now";
+    return down > 0 ? "down: this node cannot reach it, so it would not help as a member"
+                    : "ready to replace a silent member";
 }
 
 /* What the state does not say about a replacement; NULL: nothing. */
@@ -45,20 +52,18 @@ static const char *remark_of(const json_t *item)
 static void print_next_epoch(uint64_t running)
 {
     char text[CR_QUANTITY_BYTES];
-    json_t *status = cr_network_detail("/v1/node/status", "when the next epoch begins");
-    const json_t *seconds = json_object_get(status, "next_epoch_s");
-    const json_t *rounds = json_object_get(status, "next_epoch_rounds");
-    if (seconds != NULL || rounds != NULL) printf("\nthe next epoch begins after");
-    if (seconds != NULL)
-        printf(" %s", cr_quantity_text(cr_max(cr_client_number(status, "next_epoch_s"), 1), 1000000,
-                                       text));
-    if (seconds != NULL && rounds != NULL) printf(" or");
-    if (rounds != NULL)
-        printf(" %" PRIu64 " rounds", cr_client_number(status, "next_epoch_rounds"));
-    if (seconds != NULL && rounds != NULL) printf(", whichever comes first");
-    if (seconds != NULL || rounds != NULL)
-        printf(" (%s)\n", cr_network_future_epoch(running + 1).text);
-    json_decref(status);
+    struct cr_client *client = cr_network_client();
+    const char *what = "when the next epoch begins";
+    const double seconds = cr_survey_median(client, what, cr_survey_member, "next_epoch_s");
+    const double rounds = cr_survey_median(client, what, cr_survey_member, "next_epoch_rounds");
+    const bool has_both = seconds >= 0 && rounds >= 0;
+    if (seconds < 0 && rounds < 0) return;
+    printf("\nthe next epoch begins after");
+    if (seconds >= 0) printf(" %s", cr_quantity_text(cr_max((uint64_t)seconds, 1), 1000000, text));
+    if (has_both) printf(" or");
+    if (rounds >= 0) printf(" %.0f rounds", rounds);
+    if (has_both) printf(", whichever comes first");
+    printf(" (%s)\n", cr_network_future_epoch(running + 1).text);
 }
 
 static void print_stakes(const json_t *list)

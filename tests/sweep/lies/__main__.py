@@ -40,6 +40,7 @@ KEPT = {
     "command: transfer, for a group": "/v1/proposals/{id} #0 member state forged",
     "command: contract call": "/v1/trials #0 member trace.0.fuel_used far higher",
     "command: validator remove": "#0 items validators with exchanged names",
+    "command: link new": "/v1/prefixes/{key} #0 member owner",
     "command: proof get, a receipt": "/v1/receipts/{key} #0 past as the present",
     "command: file add": "receipt #0 header Creto-Level three",
     "command: epoch show, a proof": "#0 items votes empty",

@@ -14,7 +14,7 @@ from members import route_of
 from proxy import Request
 from world import CRETO
 
-from .exemptions import CONTEXT_CACHE, ESTIMATES
+from .exemptions import CONTEXT_CACHE
 from .fronts import WRITE
 from .kinds import DECADES_MS, MARK, transactions_of
 from .setups import Stage
@@ -38,7 +38,6 @@ BLURS = [(re.compile(pattern), replacement) for pattern, replacement in [
     (r"\b(\d{1,3}(ms|[dhms]))+\b", "TIME"),
     (r" and \d+ more\)", ")"),
     (r'signed by +(node\d,? ?)+(: stake \d+)?|"signers\\?": ?\[.*?\]', "SIGNERS"),
-    ("(?m)" + ESTIMATES, ""),
     (r" +", " "),
 ]]
 INVENTED = re.compile(rf"{MARK}|forged|: \d{{6,}}")

@@ -32,15 +32,10 @@ SKIPPED_ROUTES = {
     # It takes these from another node in each turn, so no lie is sure to arrive. "link import" has the same code.
     "link relay": {"/v1/epochs/{epoch}", "/v1/cosigners", "/v1/proofs", "/v1/tlog/state", "/v1/state",
                    "/v1/contracts/{id}"},
-    # It is stricter than the rule: unless all nodes of the source agree, it names them and signs nothing.
-    "link new": {"/v1/settings", "/v1/prefixes/{key}", "/v1/state"},
 }
 
 # A liar can make a client update its context earlier than it would. So only invented values count in these files.
 CONTEXT_CACHE = "contexts/.files/*"
-
-# The length of an epoch depends on the pace of rounds, which each node measures for itself.
-ESTIMATES = r", about DATE|^the next epoch begins after .*"
 
 # Public calls that ask no node.
 CALLS = {"close", "aclose", "set_tls", "trust", "file", "id_of", "name_of", "names", "with_signal"}

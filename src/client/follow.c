@@ -20,7 +20,6 @@ struct source {
     /* of this round */
     json_t *events; /* NULL: it has sent no page */
     struct cr_event_id next;
-    const char *stale;
     bool more;
     json_t *problem; /* with which it has refused, or NULL */
 };
@@ -131,19 +130,10 @@ static bool is_strict(const struct following *f)
     return cr_pool_poll(&f->call.client->pool).rigour == CR_RIGOUR_STRICT;
 }
 
-/* Moves on to the latest place up to which enough nodes have searched. */
-static void advance(struct following *f)
+/* Stale nodes count only if no others have answered. */
+static const struct cr_authors *best_nodes(const struct following *f)
 {
-    const uint32_t count = f->call.client->pool.nodes_end;
-    for (uint32_t i = 0; i < count; i++) {
-        struct cr_authors beyond = {0};
-        for (uint32_t k = 0; k < count; k++)
-            if (!cr_place_is_before(f->sources[k].searched, f->sources[i].searched))
-                cr_authors_add(&beyond, k);
-        if (are_enough(f, &beyond, 1))
-            f->page.after.place = later_of(f->page.after.place, f->sources[i].searched);
-    }
-    f->page.searched = f->page.after.place;
+    return cr_authors_is_empty(&f->current) ? &f->answered : &f->current;
 }
 
 static bool is_before(struct cr_event_id a, struct cr_event_id b)
@@ -151,22 +141,27 @@ static bool is_before(struct cr_event_id a, struct cr_event_id b)
     return a.era != b.era ? a.era < b.era : cr_place_is_before(a.place, b.place);
 }
 
-/* The present is the latest place that enough of these nodes have reached, or else the earliest. */
-static void begin_at_present(struct following *f, const struct cr_authors *nodes)
+/* How far this node would let the follower move. One without a position moves to the present. */
+static struct cr_event_id reach_of(const struct following *f, uint32_t node)
 {
-    struct cr_event_id *present = &f->page.after;
-    CR_FOR_EACH_VOICE (i, nodes) {
-        if (!f->has_after || is_before(f->sources[i].next, *present)) *present = f->sources[i].next;
-        f->has_after = true;
-    }
-    CR_FOR_EACH_VOICE (i, nodes) {
+    const struct source *source = &f->sources[node];
+    if (f->has_after) return (struct cr_event_id){source->searched, true, f->page.after.era};
+    return cr_authors_has(best_nodes(f), node) ? source->next : (struct cr_event_id){0};
+}
+
+/* Moves on to the latest place that enough nodes reach. */
+static void advance(struct following *f)
+{
+    const uint32_t count = f->call.client->pool.nodes_end;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct cr_event_id reach = reach_of(f, i);
         struct cr_authors beyond = {0};
-        CR_FOR_EACH_VOICE (k, nodes)
-            if (!is_before(f->sources[k].next, f->sources[i].next)) cr_authors_add(&beyond, k);
-        if (are_enough(f, &beyond, 1) && is_before(*present, f->sources[i].next))
-            *present = f->sources[i].next;
+        for (uint32_t k = 0; k < count; k++)
+            if (!is_before(reach_of(f, k), reach)) cr_authors_add(&beyond, k);
+        if (is_before(f->page.after, reach) && are_enough(f, &beyond, 1)) f->page.after = reach;
     }
-    f->page.searched = present->place;
+    f->page.searched = f->page.after.place;
+    f->has_after = true;
 }
 
 /* How many events of this node enough others report, too. */
@@ -210,7 +205,7 @@ static void take_events(struct following *f, uint32_t node, size_t count)
         const bool has_hidden =
             !has_events(source) && !cr_place_is_before(source->searched, first_place_of(from));
         const bool differs =
-            has_events(source) && !source->stale &&
+            has_events(source) && cr_authors_has(&f->current, i) &&
             !json_equal(json_array_get(source->events, 0), json_array_get(from->events, 0));
         const struct cr_pool_node *known = f->call.client->pool.nodes[i];
         is_named |= known && known->names_commits;
@@ -233,6 +228,9 @@ static void decide(struct following *f, uint32_t node, size_t count)
     const struct source *from = &f->sources[node];
     if (count > 0) take_events(f, node, count);
     if (!cr_authors_is_empty(&f->current)) f->page.stale = NULL;
+    if (f->page.stale)
+        cr_call_warn_stale(&f->call, cr_authors_next(&f->answered, 0), f->page.stale);
+    if (!f->has_after) f->page.after.place = from->next.place;
     f->page.after.era = from->next.era;
     f->page.after.has_era = true;
     f->page.more = count > 0 && count < json_array_size(from->events);
@@ -248,7 +246,7 @@ static void decide(struct following *f, uint32_t node, size_t count)
 
 /* ---- when too few nodes say the same ---- */
 
-/* The node with the earliest event; without events, the one that has searched least. */
+/* The node with the earliest event; without events, the one with the least reach. */
 static uint32_t find_earliest(const struct following *f, const struct cr_authors *nodes)
 {
     uint32_t best = cr_authors_next(nodes, 0);
@@ -256,7 +254,7 @@ static uint32_t find_earliest(const struct following *f, const struct cr_authors
         const struct source *a = &f->sources[i], *b = &f->sources[best];
         const bool is_earlier = has_events(a)
                                     ? cr_place_is_before(first_place_of(a), first_place_of(b))
-                                    : cr_place_is_before(a->searched, b->searched);
+                                    : is_before(reach_of(f, i), reach_of(f, best));
         if (has_events(a) == has_events(b) ? is_earlier : has_events(a)) best = i;
     }
     return best;
@@ -265,11 +263,10 @@ static uint32_t find_earliest(const struct following *f, const struct cr_authors
 /* One node's word counts, with a warning, unless another one has yet to come that far. */
 static void settle_for_less(struct following *f)
 {
-    const struct cr_authors nodes = cr_authors_is_empty(&f->current) ? f->answered : f->current;
+    const struct cr_authors nodes = *best_nodes(f);
     const uint32_t node = find_earliest(f, &nodes);
     const struct source *from = &f->sources[node];
     size_t count = json_array_size(from->events);
-    if (!f->has_after) begin_at_present(f, &nodes);
     CR_FOR_EACH_VOICE (i, &nodes) {
         const struct source *other = &f->sources[i];
         if (count == 0 || i == node) continue;
@@ -286,11 +283,23 @@ static void settle_for_less(struct following *f)
 }
 
 /* A node that has missed the recovery still answers, as a stale one. */
+static bool may_be_recovered(const struct following *f)
+{
+    return !cr_authors_is_empty(&f->recovered) && cr_authors_is_empty(&f->current);
+}
+
 static bool is_recovered(const struct following *f)
 {
-    return are_enough(f, &f->recovered, 1) ||
-           (!is_strict(f) && !cr_authors_is_empty(&f->recovered) &&
-            !are_enough(f, &f->refusing, 1) && cr_authors_is_empty(&f->current));
+    const bool believes_one = !is_strict(f) && !cr_client_compares(f->call.client);
+    return are_enough(f, &f->recovered, 1) || (believes_one && may_be_recovered(f));
+}
+
+static bool may_settle(const struct following *f)
+{
+    if (cr_authors_is_empty(&f->answered) || is_recovered(f)) return false;
+    /* Of enough nodes, the earliest present is not too late. */
+    if (are_enough(f, &f->answered, 1)) return !is_strict(f) || !f->has_after;
+    return !is_strict(f) && !may_be_recovered(f);
 }
 
 static enum cr_err error_of(const struct following *f)
@@ -306,36 +315,36 @@ static enum cr_err error_of(const struct following *f)
 static void conclude(struct cr_call *call)
 {
     struct following *f = (struct following *)call;
-    if (!f->is_decided) {
-        /* Of enough nodes, the earliest present is not too late. */
-        const bool may_settle = !is_strict(f) || (!f->has_after && are_enough(f, &f->answered, 1));
-        if (cr_authors_is_empty(&f->answered) || is_recovered(f) || !may_settle) {
-            if (f->worth == CR_WORTH_NOTHING)
-                (void)snprintf(call->reply.text, sizeof call->reply.text,
-                               "too few validators confirm the events");
-            call->err = error_of(f);
-            return;
-        }
-        settle_for_less(f);
-    }
-    const uint32_t node = cr_authors_next(&f->answered, 0);
-    if (f->page.stale) cr_call_warn_stale(call, node, f->page.stale);
+    if (!f->is_decided && may_settle(f)) settle_for_less(f);
+    if (f->is_decided) return;
+    if (f->worth == CR_WORTH_NOTHING)
+        (void)snprintf(call->reply.text, sizeof call->reply.text,
+                       "too few validators confirm the events");
+    call->err = error_of(f);
 }
 
 /* ---- answers ---- */
 
-static bool is_in_order(const struct following *f, const struct source *source,
-                        const json_t *events)
+/* Sets source->next. Returns why the page is of no use, or NULL. */
+static const char *read_page(const struct following *f, struct source *source, const json_t *page,
+                             char why[CR_JSON_WHY_BYTES])
 {
+    const json_t *events = json_object_get(page, "events");
     struct cr_place last = later_of(f->page.after.place, source->searched);
-    struct cr_event_id id;
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-        if (!f->has_after || !read_id(event, "id", &id) || !cr_place_is_before(last, id.place))
-            return false;
+    struct cr_event_id id = {0};
+    if (!cr_shape_check(cr_events_shape, page, why)) return why;
+    bool is_in_order = read_id(page, "next", &source->next);
+    for (size_t i = 0; i < json_array_size(events) && is_in_order; i++) {
+        is_in_order = f->has_after && read_id(json_array_get(events, i), "id", &id) &&
+                      cr_place_is_before(last, id.place);
         last = id.place;
     }
-    return !cr_place_is_before(source->next.place, last);
+    if (!is_in_order || cr_place_is_before(source->next.place, last))
+        return "its events are not in order";
+    source->next.era = cr_client_number(page, "era");
+    source->next.has_era = true;
+    const bool is_abandoned = f->page.after.has_era && source->next.era < f->page.after.era;
+    return is_abandoned ? "it has not applied the last recovery" : NULL;
 }
 
 static enum cr_worth take_later_era(struct following *f, struct cr_pool_reply *reply)
@@ -355,34 +364,22 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
 {
     struct source *source = &f->sources[reply->node];
     const struct cr_event_id *after = &f->page.after;
-    json_t *events = json_object_get(page, "events");
     char why[CR_JSON_WHY_BYTES];
-    if (!cr_shape_check(cr_events_shape, page, why)) {
-        cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, why);
+    const char *fault = read_page(f, source, page, why), *stale = cr_pool_reply_staleness(reply);
+    if (fault) {
+        cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, fault);
         return CR_WORTH_FALSE;
     }
-    if (!read_id(page, "next", &source->next) || !is_in_order(f, source, events)) {
-        cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, "its events are not in order");
-        return CR_WORTH_FALSE;
-    }
-    source->next.era = cr_client_number(page, "era");
-    source->next.has_era = true;
     if (after->has_era && source->next.era > after->era) return take_later_era(f, reply);
-    if (after->has_era && source->next.era < after->era) {
-        cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE,
-                        "it has not applied the last recovery");
-        return CR_WORTH_FALSE;
-    }
-    source->events = json_incref(events);
+    source->events = json_incref(json_object_get(page, "events"));
     source->more = json_is_true(json_object_get(page, "more"));
-    source->stale = cr_pool_reply_staleness(reply);
     source->has_later_era = false;
     /* A stale node may be of an abandoned era. */
-    if (f->has_after && !has_events(source) && (after->has_era || !source->stale))
+    if (f->has_after && !has_events(source) && (after->has_era || !stale))
         source->searched = source->next.place;
     cr_authors_add(&f->answered, reply->node);
-    if (source->stale)
-        f->page.stale = source->stale;
+    if (stale)
+        f->page.stale = stale;
     else
         cr_authors_add(&f->current, reply->node);
     return CR_WORTH_USEFUL;
@@ -442,16 +439,9 @@ static enum cr_worth take_refusal(struct following *f, const struct cr_pool_repl
 static void judge(struct following *f, uint32_t node)
 {
     const struct source *source = &f->sources[node];
-    if (!f->has_after) {
-        if (!are_enough(f, &f->current, 2)) return;
-        begin_at_present(f, &f->current);
-        const uint64_t era = f->page.after.era;
-        decide(f, node, 0);
-        f->page.after.era = era;
-        return;
-    }
     const size_t count = count_confirmed(f, source);
-    if (count > 0 || is_quiet(f, source)) decide(f, node, count);
+    if (f->has_after && (count > 0 || is_quiet(f, source))) decide(f, node, count);
+    if (!f->has_after && are_enough(f, &f->current, 2)) decide(f, find_earliest(f, &f->current), 0);
 }
 
 static void take(struct cr_call *call, struct cr_call_attempt *attempt)

@@ -162,6 +162,20 @@ static void one_node_names_neither_a_recovery_nor_its_commit(void **state)
     }
 }
 
+static void nor_if_the_others_are_stale_or_down(void **state)
+{
+    (void)state;
+    start_with(RECOVERED("5"), PAGE("9", ""), PAGE("9", ""));
+    mocks[0].status = 409;
+    mocks[1].stale = mocks[2].stale = "cut-off";
+    (void)follow("1.0.0");
+    expect("", "9.999999999.0", true);
+    mocks[1].answer = BOTH; /* which may be abandoned */
+    mocks[2].answer = "<html>";
+    assert_int_equal(follow("1.0.0"), CR_ERR_UNAVAILABLE);
+    stop();
+}
+
 static const char *refuse_later_era(struct cr_pool_node *node, uint64_t epoch,
                                     struct cr_pool_reply *reply)
 {
@@ -193,6 +207,7 @@ int main(void)
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),
         cmocka_unit_test(one_node_names_neither_a_recovery_nor_its_commit),
+        cmocka_unit_test(nor_if_the_others_are_stale_or_down),
         cmocka_unit_test(nor_if_an_outdated_context_discards_the_other_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: what a command checks beside the rule for answers (docs/spec/answers.md): ids, prefixes, receipts, and what it
 # stores. The sweep tries the rule itself.
-# Method: four validators, and one_liar.py before the first. Nothing listens at the URLs 7 and 8.
+# Method: four validators, and one_liar.py before the first. Two more such proxies let others seem pruned or down.
+# Nothing listens at the URLs 7 and 8.
 . "$(dirname "$0")/lib.sh"
 tests=$(cd "$(dirname "$0")" && pwd)
 cd "$home" || exit 1
@@ -12,6 +13,8 @@ lie() { printf '%s\n' "$1" "$2" >lie.new && mv lie.new lie; } # lie PATTERN PROG
 alone() { creto "$@" --api "$(url 9)"; }
 first() { creto "$@" --api "$(urls 9 1 2 3)"; }
 cut_off() { creto "$@" --api "$(urls 9 7 8)"; }
+others() { (cd others && lie "$@"); }
+proxied() { creto "$@" --api "$(urls 9 5 6)"; }
 narrow() { creto "$@" --context ./narrow.json; }
 is_placed() { equal "$("$@" --json 2>messages | jq '.position < 99 and .state == "final"')" true; }
 write() { # write KEY VALUE: and waits until all nodes have it
@@ -26,7 +29,12 @@ must 'with a trust file' wait_until 20 eval 'creto trust new --genesis genesis.j
 lie nothing .
 python3 "$tests/one_liar.py" "$(url 0)" $((api_port + 9)) 2>proxy.log &
 started+=($!)
-must 'the proxy answers' wait_until 20 alive 9
+mkdir others && others nothing .
+for n in 1 2; do
+    env -C others python3 "$tests/one_liar.py" "$(url $n)" $((api_port + 4 + n)) 2>>proxy.log &
+    started+=($!)
+done
+for n in 5 6 9; do must 'a proxy answers' wait_until 20 alive $n; done
 must 'there is a record' write licence granted
 works creto proof get licence --receipt old.r
 works creto proof get licence --out old.json
@@ -49,6 +57,25 @@ check 'a commit is that of the header' fails_with 5 header alone contract list
 lie status '.commit_index = 0 | .first_commit = 1000000'
 check 'a status does not shorten a list' equal "$(first commit list --limit 2 --json | jq '.commits | length')" 2
 check 'nor a lifetime' test "$(first put k v --ttl 5000 --json | jq .valid_until_commit)" -gt 5000
+lie status '.epoch = 1 | .next_epoch_rounds = 987654321 | .next_epoch_s = 987654321'
+check 'nor the end of an epoch' grep -qE 'begins after.* [0-9]{1,2} rounds' <(first validator list)
+
+# ---- history that the others have pruned ----
+marks() { proxied "$@" 2>/dev/null | jq -cs 'map(.unconfirmed)'; }
+unindexed='{type: "urn:creto:problem:not-indexed", outcome: "unknown"}'
+lie nothing .
+others history '.first_commit = .versions[0].version | del(.versions[1])'
+check 'an archive gives its usual text' equal "$(proxied history licence 2>messages)" "$(creto history licence)"
+check 'and a warning names its rows' contains "$(cat messages)" 'from item 2 on, this list is unconfirmed'
+check 'which JSON marks' equal "$(marks history licence --json)" '[null,true]'
+check 'but not if the others are down' equal "$(cut_off history licence --json 2>messages)" \
+    "$(creto history licence --json)"
+others 'history|commits' "$unindexed"
+check 'all are marked if they have none' equal "$(marks history licence --json)" '[true,true]'
+check 'also in an export' equal "$(marks export | jq -c unique)" '[true]'
+must 'a key is used once' write paid 1 --once order/1
+lie history '.versions[0].owner = .versions[0].transaction'
+check 'such history does not deny that' fails_with 7 'was used' proxied put paid 1 --once order/1
 
 # ---- receipts of the state ----
 lie /receipts/ @old.r
@@ -109,3 +136,23 @@ check 'and is not stored' equal "$(creto get rent)" paid
 rm swallow
 check 'an unconfirmed event has one' fails_with 0 'too few' cut_off watch --after 0.0 --position place --limit 1
 check 'and does not move the position' equal "$(grep -v '^0\.0 ' place)" ''
+
+# ---- unconfirmed events, when the other nodes are back ----
+is_settled() { ! kill -0 "$1" 2>/dev/null || grep -qv '^0\.0 ' "$2"; } # is_settled PROCESS POSITION
+watch_through_outage() { # watch_through_outage PREFIX PROGRAM: its first event has only the word of the liar
+    write "$1/1" true || return
+    lie events "$2"
+    others events "$unindexed"
+    creto watch --api "$(urls 9 5 6)" --prefix "$1/" --after 0.0 --position "$1.place" >"$1.out" &
+    wait_until 20 test -s "$1.out"
+    others nothing .
+    write "$1/2" true
+    wait_until 30 is_settled $! "$1.place"
+    kill $! 2>/dev/null
+    wait $!
+}
+check 'a false one ends the watch' \
+    fails_with 5 contradict watch_through_outage forged '.events[].data.operations[0].value = "false"'
+check 'whose position stays before it' equal "$(grep -v '^0\.0 ' forged.place)" ''
+check 'a true one lets it run until it is killed' fails_with 143 'too few' watch_through_outage honest .
+check 'and the position moves on' grep -q '^[1-9]' honest.place

@@ -140,8 +140,8 @@ static int fail_member(const char *path, const char *member)
                        path);
 }
 
-/* Sets *out to a member of the answer, or to NULL if the thing is absent. A link lasts, so a warning
- * does not replace a confirmation, unless the context has too few nodes to give one. */
+/* Sets *out to a member of the answer, or to NULL if the thing is absent. A link lasts, so a
+ * warning does not replace a confirmation, unless the context has too few nodes to give one. */
 static int ask_source(const char *path, const char *member, json_t **out)
 {
     struct cr_read read;

@@ -74,12 +74,25 @@ static struct cr_place first_place_of(const struct source *source)
 
 /* ---- asking ---- */
 
+static bool has_news(const struct following *f)
+{
+    CR_FOR_EACH_VOICE (i, &f->answered)
+        if (has_events(&f->sources[i])) return true;
+    return false;
+}
+
+/* Nodes that were late are the last resort, also before an event would count unconfirmed. */
+static bool needs_avoided(const struct following *f)
+{
+    return cr_authors_is_empty(&f->current) ||
+           (has_news(f) && cr_client_compares(f->call.client) && !cr_call_is_awaiting(&f->call));
+}
+
 /* Only the first node waits for news. A further one waits a moment for an event that it shall
  * confirm. */
 static uint32_t seconds_to_wait(const struct following *f)
 {
-    CR_FOR_EACH_VOICE (i, &f->answered)
-        if (has_events(&f->sources[i])) return 1;
+    if (has_news(f)) return 1;
     if (!cr_authors_is_empty(&f->current) || f->page.more) return 0;
     return cr_authors_is_empty(&f->answered) ? f->wait_seconds : f->wait_seconds > 0;
 }
@@ -90,7 +103,7 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     const struct cr_pool *pool = &call->client->pool;
     const struct source *source = &f->sources[node];
     char id[CR_EVENT_ID_BYTES];
-    if (!cr_authors_is_empty(&f->current) && cr_pool_is_avoided(pool->nodes[node])) return NULL;
+    if (cr_pool_is_avoided(pool->nodes[node]) && !needs_avoided(f)) return NULL;
     const size_t bytes = strlen(f->query) + 32 + sizeof id;
     struct asked *a = calloc(1, sizeof *a + bytes);
     if (!a) return NULL;

@@ -146,6 +146,16 @@ static void a_hung_node_is_waited_for_once(void **state)
     stop();
 }
 
+static void nodes_that_were_late_are_asked_before_one_is_believed(void **state)
+{
+    (void)state;
+    start_with(PAGE("9", EVENT("2.0")), BOTH, BOTH);
+    pool->nodes[1]->late_until_us = pool->nodes[2]->late_until_us = UINT64_MAX;
+    (void)follow("1");
+    expect("5.0.0 7.0.0 ", "9.999999999.0", false);
+    stop();
+}
+
 #define RECOVERED(kept) "{\"type\":\"urn:creto:problem:recovered\",\"kept_commit\":" kept "}"
 
 static void one_node_names_neither_a_recovery_nor_its_commit(void **state)
@@ -206,6 +216,7 @@ int main(void)
         cmocka_unit_test(a_recovery_ends_it_if_two_nodes_say_so),
         cmocka_unit_test(it_ends_only_if_most_nodes_refuse),
         cmocka_unit_test(a_hung_node_is_waited_for_once),
+        cmocka_unit_test(nodes_that_were_late_are_asked_before_one_is_believed),
         cmocka_unit_test(one_node_names_neither_a_recovery_nor_its_commit),
         cmocka_unit_test(nor_if_the_others_are_stale_or_down),
         cmocka_unit_test(nor_if_an_outdated_context_discards_the_other_answers),

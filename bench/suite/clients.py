@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import resource
 import signal
 import sys
 import time
@@ -51,8 +50,6 @@ def gateway_followers() -> Rows:
     """A client sends 20 transactions/s through a gateway to four validators for 35 s, first alone and then beside
     1,000 followers that wait there, and renew their requests within that time. These stand for other machines, so they
     run at the lowest priority. Each of them must get an event."""
-    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     writes = f"../bin/creto bench --json --api http://{GATEWAY} --rate 20 --seconds 35"
     for row, query in ("their own prefixes", "prefix=own/{}/"), ("all transactions", "result=ok"):
         with tls_network(), Servers() as servers:
@@ -112,8 +109,6 @@ def crowds() -> Rows:
     These stand for other machines, so they run at the lowest priority. If they send requests, they connect before the
     load begins and never pause. Otherwise they begin 0.7 s after the client, which shares their address and thus their
     limit of handshakes. The node must answer its health check over TLS."""
-    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     for row, (protocol, connections, rate, request) in CROWDS.items():
         client = TLS_URLS[:1], "http3" if protocol == "quic" else "tcp", "--rate 500 --seconds 4"
         with tls_network() as pid, Servers() as servers:

@@ -175,8 +175,11 @@ class Network(Servers):
         options = f"--chain report --account CLIENT=1 {options}".replace("CLIENT", f"{self.home}/client.key")
         run(f"{self.creto} genesis new {self.home}/genesis.json {options}")
 
+    def urls(self) -> str:
+        return ",".join(node.url for node in self.nodes)
+
     def bench(self, options: str) -> str:
-        return f"{self.creto} bench --json --api {','.join(node.url for node in self.nodes)} {options}"
+        return f"{self.creto} bench --json --api {self.urls()} {options}"
 
     def load(self, options: str, seconds: int = SECONDS) -> Any:
         return self.check_load(run_json(self.bench(f"--seconds {seconds} {options}"))[0])
@@ -199,11 +202,12 @@ class Network(Servers):
                 f"not all transactions are final at all nodes: {result}")
         return result
 
-    def full_load(self, puts: int, signed: int = 0, bundle: int = 64) -> Any:
+    def full_load(self, puts: int, signed: int = 0, bundle: int = 64, window: int = 0) -> Any:
         """It ends early if the transactions that were signed for it run out."""
         clients, rate = (16, 60000) if puts == 1 else (8, 10000)
         signed = signed or rate * SECONDS // max(2, len(self.nodes))
-        return self.load(f"--rate max --clients {clients} --ops-per-tx {puts} --txs {signed} --batch {bundle}")
+        return self.load(f"--rate max --clients {clients} --ops-per-tx {puts} --txs {signed} --batch {bundle} "
+                         f"--in-flight {window // clients or 32}")
 
     def keep_busy(self) -> None:
         self.start("load", self.bench("--rate 200 --clients 2 --keys 100 --seconds 600 --sign-live"))

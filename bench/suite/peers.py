@@ -9,10 +9,16 @@ from pathlib import Path
 from .experiment import SECONDS, Figures, Rows, require, run, wait_for
 from .network import Servers, fetch
 
+REPLICA_CPU = "CPU of one replica, µs"
+
 
 def figures(puts: float, seconds: float, p50_ms: float, p99_ms: float, cpu_seconds: float) -> Figures:
     return {"puts/s": puts / seconds, "p50, ms": p50_ms, "p99, ms": p99_ms,
             "CPU for a put, µs": 1e6 * cpu_seconds / puts}
+
+
+def with_replica_cpu(replicas: int, row: Figures) -> Figures:
+    return row | {REPLICA_CPU: row["CPU for a put, µs"] / replicas}
 
 
 @contextmanager
@@ -44,10 +50,16 @@ def wrk(servers: Servers, script: str, arguments: str) -> tuple[float, float, fl
     return requests, us / 1e6, p50 / 1000, p99 / 1000, servers.cpu_seconds() - cpu
 
 
-def etcd(puts: int) -> Figures:
+def check_applied(leader: str, requests: float) -> None:
+    revision = int(json.loads(fetch(leader + "/v3/maintenance/status", b"{}"))["header"]["revision"])
+    require(0 < requests < revision, f"etcd has applied {revision - 1} of {requests:.0f} requests")
+
+
+def etcd(puts: int, window: int) -> Figures:
     with etcd_cluster() as (servers, leader):
-        requests, *rest = wrk(servers, "etcd.lua", f"-c{256 if puts == 1 else 32} {leader} -- {puts}")
-        return figures(requests * puts, *rest)
+        requests, *rest = wrk(servers, "etcd.lua", f"-c{window} {leader} -- {puts}")
+        check_applied(leader, requests)
+        return with_replica_cpu(3, figures(requests * puts, *rest))
 
 
 def protobuf_field(number: int, value: bytes) -> bytes:
@@ -56,21 +68,21 @@ def protobuf_field(number: int, value: bytes) -> bytes:
     return bytes([number << 3 | 2, *length]) + value
 
 
-def etcd_grpc(puts: int) -> Figures:
+def etcd_grpc(puts: int, window: int) -> Figures:
     """h2load sends one body again and again. The revision of etcd shows that it was applied each time."""
     each = [protobuf_field(1, b"key%013d" % number) + protobuf_field(2, b"v" * 128) for number in range(puts)]
     message = each[0] if puts == 1 else b"".join(protobuf_field(2, protobuf_field(2, put)) for put in each)
     with etcd_cluster() as (servers, leader):
         (servers.home / "body").write_bytes(b"\0" + len(message).to_bytes(4, "big") + message)
         cpu = servers.cpu_seconds()
-        run(f"h2load -D {SECONDS} -c 4 -m {64 if puts == 1 else 8} -d {servers.home}/body -H te:trailers "
+        run(f"h2load -D {SECONDS} -c 4 -m {window // 4} -d {servers.home}/body -H te:trailers "
             f"-H content-type:application/grpc --log-file {servers.home}/times "
             f"{leader}/etcdserverpb.KV/{'Put' if puts == 1 else 'Txn'}")
         cpu = servers.cpu_seconds() - cpu
         us = sorted(int(line.split()[2]) for line in (servers.home / "times").read_text().splitlines())
-        revision = int(json.loads(fetch(leader + "/v3/maintenance/status", b"{}"))["header"]["revision"])
-        require(0 < len(us) < revision, f"etcd has applied {revision - 1} of {len(us)} requests")
-        return figures(len(us) * puts, SECONDS, us[len(us) // 2] / 1000, us[len(us) * 99 // 100] / 1000, cpu)
+        check_applied(leader, len(us))
+        p50, p99 = us[len(us) // 2] / 1000, us[len(us) * 99 // 100] / 1000
+        return with_replica_cpu(3, figures(len(us) * puts, SECONDS, p50, p99, cpu))
 
 
 def reads(servers: Servers, url: str, body: str) -> Figures:
@@ -101,14 +113,14 @@ def redis_cluster() -> Iterator[Servers]:
         yield servers
 
 
-def redis(puts: int) -> Figures:
+def redis(puts: int, window: int) -> Figures:
     count = SECONDS * (30000 if puts == 1 else 3000)
     with redis_cluster() as servers:
         cpu = servers.cpu_seconds()
-        text = run(f"redis-benchmark -p 7820 -r 100000000 -c {256 if puts == 1 else 32} -n {count} --csv MSET"
+        text = run(f"redis-benchmark -p 7820 -r 100000000 -c {window} -n {count} --csv MSET"
                    + puts * f" key:__rand_int__ {'v' * 128}")
         rate, _, _, p50, _, p99, _ = map(float, text.replace('"', "").split(",")[-7:])
-        return figures(count * puts, count / rate, p50, p99, servers.cpu_seconds() - cpu)
+        return with_replica_cpu(3, figures(count * puts, count / rate, p50, p99, servers.cpu_seconds() - cpu))
 
 
 def redis_transfers() -> float:

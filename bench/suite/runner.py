@@ -4,6 +4,7 @@ import fcntl
 import json
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -74,6 +75,8 @@ def run_once(name: str, programs: Path, **environment: str) -> Run:
 def run_inside(name: str) -> Run:
     if os.getpid() != 1:  # it kills all other processes
         sys.exit("use tools/report")
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))  # for loads with thousands of connections
     rows, failure = {}, ""
     begin, accounted = time.monotonic(), idle_seconds() + sum(os.times()[:4])
     signal.signal(signal.SIGALRM, lambda *_: require(False, "the run does not end"))

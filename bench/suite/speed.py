@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Throughput and latency of whole networks."""
 import os
+from functools import partial
 from statistics import median
 from typing import Any
 
 from . import peers
-from .experiment import (CORES, FULL, SECONDS, VERIFIERS, Failed, Figures, Rows, Unavailable, experiment, notes, run,
-                         run_json, wait_for)
+from .experiment import CORES, FULL, SECONDS, VERIFIERS, Figures, Rows, experiment, run, run_json, wait_for
 from .network import Network, network
+from .windows import Way, at_best_windows
 
 
-def at_full_load(net: Network, puts: int, signed: int = 0, bundle: int = 64) -> Figures:
+def at_full_load(net: Network, puts: int, signed: int = 0, bundle: int = 64, window: int = 0) -> Figures:
     cpu = net.cpu_seconds()
-    result = net.full_load(puts, signed, bundle)
+    result = net.full_load(puts, signed, bundle, window)
     return peers.figures(result["final"] * puts, result["seconds"], result["latency_ms"]["p50"],
                          result["latency_ms"]["p99"], net.cpu_seconds() - cpu)
 
@@ -22,34 +23,35 @@ def percentiles(result: Any, *names: str) -> Figures:
     return {f"{name}, ms": ms[key] for name in names if (key := name.replace(".", "")) in ms}  # old builds lack p95
 
 
-def four_validators(creto: str, puts: int, bundle: int) -> Figures:
+def four_validators(creto: str, puts: int, bundle: int, window: int) -> Figures:
     with network(creto=creto) as net:
-        figures = at_full_load(net, puts, 10000 * SECONDS if puts == bundle == 1 else 0, bundle)
+        figures = peers.with_replica_cpu(4, at_full_load(net, puts, 0, bundle, window))
         logged = net.nodes[0].metric("log_bytes_total") / net.nodes[0].metric("operations_total")
         return figures | {"log for a put, bytes": logged}
 
 
-def many_accounts() -> Figures:
+def many_accounts(count: int) -> Figures:
     with network() as net:
         cpu = net.cpu_seconds()
-        result = net.load(f"--rate max --clients 4096 --in-flight 1 --txs {8000 * SECONDS}")
-        return peers.figures(result["final"], result["seconds"], result["latency_ms"]["p50"],
-                             result["latency_ms"]["p99"], net.cpu_seconds() - cpu)
+        result = net.load(f"--rate max --clients {count} --in-flight 1 --txs {8000 * SECONDS}")
+        return peers.with_replica_cpu(4, peers.figures(result["final"], result["seconds"], result["latency_ms"]["p50"],
+                                                       result["latency_ms"]["p99"], net.cpu_seconds() - cpu))
 
 
-def beside_others(puts: int) -> Rows:
-    yield "Creto", four_validators("bin/creto", puts, 1)
-    if "SUITE_ALONE" in os.environ:
-        return
-    try:
-        yield "Creto with Ed25519", four_validators("ed25519/creto", puts, 1)
-    except Unavailable as cause:
-        notes.append(str(cause))
-    for name, measure in ("etcd", peers.etcd), ("etcd, gRPC", peers.etcd_grpc), ("Redis", peers.redis):
-        try:
-            yield name, measure(puts)
-        except (Unavailable, Failed) as cause:
-            notes.append(f"{name}: {cause}")
+SINGLE = Way("Creto", partial(four_validators, "bin/creto", 1, 1), 512)
+ETCD = [Way("etcd", partial(peers.etcd, 1), 256, is_peer=True),
+        Way("etcd, gRPC", partial(peers.etcd_grpc, 1), 256, is_peer=True)]
+TRANSACTIONS = [Way("Creto, bundled", partial(four_validators, "bin/creto", 1, 64), 512),
+                SINGLE,
+                Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 1, 1), 512, is_peer=True),
+                *ETCD,
+                Way("Redis", partial(peers.redis, 1), 256, is_peer=True)]
+BATCHES = [Way("Creto, bundled", partial(four_validators, "bin/creto", 64, 64), 256),
+           Way("Creto", partial(four_validators, "bin/creto", 64, 1), 256),
+           Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 64, 1), 256, is_peer=True),
+           Way("etcd", partial(peers.etcd, 64), 32, is_peer=True),
+           Way("etcd, gRPC", partial(peers.etcd_grpc, 64), 32, is_peer=True),
+           Way("Redis", partial(peers.redis, 64), 32, is_peer=True)]
 
 
 @experiment("Transactions", "system", plots=("puts/s", "CPU for a put, µs"))
@@ -72,10 +74,9 @@ def transactions() -> Rows:
     That library has neither prepared keys nor batches, which Creto's ML-DSA has. This build is not secure, and only for
     benchmarks.
     """
-    yield "Creto, bundled", four_validators("bin/creto", 1, 64)
     if "SUITE_ALONE" not in os.environ:
-        yield "Creto, bundled, 4,096 accounts", many_accounts()
-    yield from beside_others(1)
+        yield from at_best_windows([Way("Creto, bundled, 4,096 accounts", many_accounts, 4096)])
+    yield from at_best_windows(TRANSACTIONS)
 
 
 @experiment("Batches", "system", runs=(2, 5), plots=("puts/s", "CPU for a put, µs"))
@@ -83,15 +84,14 @@ def batches() -> Rows:
     """The same with 64 puts in a request: under one signature, in one transaction of etcd, in one `MSET` of Redis.
     Creto has 256 requests open, the others 32. On a slow machine that is more than a node admits, and those that it
     refuses are sent again. In the row *bundled* a request carries up to 64 such transactions."""
-    yield "Creto, bundled", four_validators("bin/creto", 64, 64)
-    yield from beside_others(64)
+    yield from at_best_windows(BATCHES)
 
 
 @experiment("Latency", "transactions/s", plots=("p50, ms", "p95, ms", "p99, ms", "p99.9, ms"), curve=True)
 def latency() -> Rows:
     """Transactions of one put are offered at a fixed rate. Beyond what the machine can do, they queue up, and the
     curve ends where the median exceeds a second. In the quick form p99.9 rests on the slowest 2 to 24 of a run."""
-    for rate in (100, 500, 1000, 2000, 4000, 8000, 16000) if FULL else (500, 2000, 4000, 8000):
+    for rate in (100, 500, 1000, 2000, 4000, 8000, 16000) if FULL else (500, 1000, 2000, 4000, 8000):
         with network() as net:
             figures = percentiles(net.load(f"--rate {rate}"), "p50", "p95", "p99", "p99.9")
             yield f"{rate:,}", figures

@@ -4,13 +4,17 @@ import json
 import tempfile
 import unittest
 from pathlib import Path
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 from suite import page
-from suite.experiment import ROOT, Unavailable
+from suite.applications import count_records
+from suite.compare import judge
+from suite.experiment import ROOT, Failed, Unavailable
 from suite.journal import Journal
+from suite.publishing import merge, publish
 from suite.runner import claim_machine, run_once
 from suite.verdicts import Promise, change, number
+from suite.windows import Way, measure_ways
 
 
 def run(column="puts/s", *values, **more):
@@ -20,6 +24,11 @@ def run(column="puts/s", *values, **more):
 
 def verdict(column, limit, *values, **more):
     return Promise("", "", "", None, column, limit).verdict([run(column, *each, **more) for each in values])
+
+
+def report(commit, processor, **experiments):
+    about = {"date": "2026-01-01", "form": "quick", "commit": commit, "processor": processor, "cores": "2"}
+    return {"about": about, "experiments": experiments}
 
 
 class Report(unittest.TestCase):
@@ -73,6 +82,44 @@ class Report(unittest.TestCase):
         text = page.markdown({"about": {"form": "quick"}, "experiments": {"links": [run(failure="a\n\n<b>\x1b")]}}, "")
         self.assertIn("**failed**", text.split("## Method")[0])
         self.assertTrue(text.endswith("\n\n    a\n    <b>\n"))
+
+    def test_sections_keep_their_origin_and_decide_their_promises(self):
+        def puts(rate):
+            return [run(rows={"Creto": {"puts/s": rate}, "Creto, bundled": {"puts/s": rate}})]
+
+        old = report("aaa", "Old", transactions=puts(20000), batches=puts(7))
+        new = report("bbb", "New", transactions=puts(5), batches=puts(8), applications=puts(9))
+        mixed = merge(old, new, ["applications", "transactions"])
+        self.assertEqual(mixed["verdicts"], {"10,000 transactions/s": "missed"})
+        sections = page.manual(mixed).split("\n## ")[3:]
+        self.assertEqual([(text.split()[0], text.split("with commit ")[1].strip()) for text in sections],
+                         [("Transactions", "bbb, on 2 cores of New."), ("Batches", "aaa, on 2 cores of Old."),
+                          ("Applications", "bbb, on 2 cores of New.")])
+        self.assertRegex(page.headlines(mixed), r"(?s)of Old \|.*signature \| 7 .*\(on 2 cores of New\) \| 5 ")
+        self.assertEqual(merge(mixed, mixed, list(mixed["experiments"])), mixed)
+        self.assertEqual(merge(mixed, new, ["batches"]), new | {"verdicts": mixed["verdicts"]})
+
+    def test_only_sound_sections_of_the_report_are_published(self):
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "results.json")
+        path.write_text(json.dumps(report("bbb", "New", lone=[run("p50, ms", 1, failure="lost")],
+                                          idle=[run("p50, ms", 1)])))
+        write = self.enterContext(patch("suite.publishing.write_whole"))
+        for name, cause in ("lone", "has failed"), ("links", "is missing"), ("idle", "not part"):
+            self.assertRaisesRegex(Unavailable, cause, publish, path, [name])
+        write.assert_not_called()
+
+    def test_a_row_that_a_build_cannot_do_is_left_out(self):
+        ways = [Way("shared", Mock(side_effect=Unavailable()), 1), Way("plain", lambda _: {}, 8)]
+        self.assertEqual(dict(measure_ways(ways)), {"plain": {"open": 8}})
+        self.assertRaises(Failed, list, measure_ways([Way("plain", Mock(side_effect=Failed()), 1)]))
+        fewer, more = [run("puts/s", 1)], [run("puts/s", 1, 2)]
+        self.assertEqual([judge("", fewer, more), judge("", more, fewer)], [[""], ["", "not measured"]])
+
+    def test_acknowledged_puts_must_be_at_the_nodes(self):
+        pages = [{"records": ["a", "b"], "next": "b"}, {"records": ["c"]}]
+        net = Mock(nodes=[Mock(status=lambda: 5, get=Mock(side_effect=2 * pages))], common_commit=lambda: 5)
+        self.assertEqual(count_records(net, 3), 3)
+        self.assertRaises(Failed, count_records, net, 4)
 
     def test_an_experiment_runs_on_real_nodes(self):
         try:

@@ -4,7 +4,8 @@ import re
 from typing import Any
 from urllib.parse import quote
 
-from .experiment import ROOT, Rows, Unavailable, experiment, require, run, run_json, wait_for
+from .experiment import Rows, experiment, require, run_json, wait_for
+from .libraries import run_program
 from .network import Link, Network, network
 
 
@@ -18,31 +19,29 @@ def cpu_figures(plain: float, checked: float) -> dict[str, float]:
     return {"one node, ms": plain, "checked, ms": checked, "against one node, ratio": checked / plain}
 
 
-@experiment("Checked answers: CPU", "call", on_request=True)
+@experiment("Checked answers: CPU", "call", runs=(1, 3))
 def answers() -> Rows:
     """The processor time of a client for one call. A client that names one of four validators takes turns with one
-    that names all, and so compares two. A write is signed, sent and awaited."""
-    python = ROOT / ".deps/python/bin/python"
+    that names all, and so compares two. A write is signed, sent and awaited. Writes follow each other at once, so C
+    asks for their height once, and JavaScript once a second. A *lone* write asks for it each time, and *submit* never.
+    """
     with network() as net:
         for name, count, path in ("write", 500, ""), ("read", 5000, "/v1/state/cost"):
             plain, checked = compare_in_c(net, "127.0.0.1", count, path)
             yield f"C, {name}", cpu_figures(plain["cpu_ms"], checked["cpu_ms"])
-        if not (python.exists() and (ROOT / "clients/js/dist/index.js").exists()):
-            raise Unavailable("the libraries are not built; run `tools/check clients`")
-        for language, program in (("JavaScript", f"node {ROOT}/clients/js/test/cost.js"),
-                                  ("Python", f"{python} -B {ROOT}/clients/python/tests/cost.py")):
-            said = run(f"{program} {net.home}/client.key {' '.join(node.url for node in net.nodes)}",
-                       PYTHONPATH=str(ROOT / "clients/python"))
+        for language in "JavaScript", "Python":
+            said = run_program(language, "cost", f"{net.home}/client.key {net.urls().replace(',', ' ')}")
             rows = re.findall(r"^(\w+): (\S+) ms.*, (\S+) ms", said, re.MULTILINE)
-            require(len(rows) >= 2, f"{program} says {said}")
+            require(len(rows) >= 2, f"{language} says {said}")
             for name, plain, checked in rows:
                 yield f"{language}, {name}", cpu_figures(float(plain), float(checked))
 
 
-@experiment("Checked answers: time", "call", on_request=True)
+@experiment("Checked answers: time", "call", runs=(1, 3))
 def round_trips() -> Rows:
     """The same two clients in C make 100 calls each over a link with a round trip of 25 ms. The busy record changes
-    50 times a second. No call may fail or have a warning."""
+    50 times a second. No call may fail or have a warning. The validators have no distance between them; distant ones
+    differ more often, so more reads of a busy record take a second round trip."""
     link = Link()
     link.set(12.5)
     with network() as net:

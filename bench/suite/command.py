@@ -4,6 +4,7 @@ import subprocess
 import sys
 from argparse import ArgumentParser, ArgumentTypeError, RawDescriptionHelpFormatter
 from collections.abc import Callable
+from pathlib import Path
 from textwrap import fill
 
 from .experiment import EXPERIMENTS, ROOT, Unavailable
@@ -40,6 +41,16 @@ def output(*command: str) -> str:
         return subprocess.check_output(command, cwd=ROOT, text=True, stderr=subprocess.DEVNULL).strip()
     except (OSError, subprocess.CalledProcessError):
         return ""
+
+
+def build_libraries(source: Path, names: list[str]) -> None:
+    """If these experiments need them. What cannot be built is left out of their tables."""
+    if not {"applications", "windows", "answers", "libraries"} & set(names):
+        return
+    works("tools/python")
+    package = source / "clients/js"
+    if not works("bash", "-ec", 'cd "$0"; [ -d node_modules ] || npm ci --no-audit; npm run -s prepack', str(package)):
+        (package / "dist/index.js").unlink(missing_ok=True)  # it would be of older source
 
 
 def exit_with(name: str, main: Callable[[], int]) -> None:

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 from statistics import median
 
-from .command import PROGRAMS, exit_with, experiment_name, need, output, parser
+from .command import PROGRAMS, build_libraries, exit_with, experiment_name, need, output, parser
 from .experiment import ROOT, Unavailable
 from .journal import Journal
 from .runner import WORK, Run, claim_machine
@@ -41,16 +41,20 @@ def build(commit: str) -> Path:
 def judge(name: str, a: list[Run], b: list[Run]) -> list[str]:
     """Prints the figures of one experiment, and returns their verdicts."""
     before, after, changes = table(a), table(b), []
-    print(f"\n{name:44}{'A':32}{'B':32}B/A")
+    print(f"\n{name:54}{'A':32}{'B':32}B/A")
     for row, figures in before.items():
         for column, old in figures.items():
             if new := after.get(row, {}).get(column):
                 changes.append(change(column, old, new))
                 ratio = f"{median(new) / median(old):.2f}" if median(old) else "-"
-                print(f"  {row + ': ' + column:41} {spread(old):31} {spread(new):31} {ratio}  {changes[-1]}".rstrip())
+                print(f"  {row + ': ' + column:51} {spread(old):31} {spread(new):31} {ratio}  {changes[-1]}".rstrip())
             else:
                 changes.append("not measured")
                 print(f"  {row}: {column}: B has no such figure")
+    for row, figures in after.items():
+        for column, new in figures.items():
+            if column not in before.get(row, {}):
+                print(f"  {row + ': ' + column:51} {'':31} {spread(new)}")
     for side, runs in ("A", a), ("B", b):
         for text in dict.fromkeys(text for run in runs for text in [run["failure"], *run["left_out"]] if text):
             print(f"  {side}: {text!r}")
@@ -70,6 +74,11 @@ def main() -> int:
     claim_machine()
     need("tools/build", "release", "bad_link")
     sides = {side: version if isinstance(version, Path) else build(version) for side, version in zip("AB", versions)}
+    for programs in sides.values():
+        if programs.is_relative_to(ROOT) and programs.match("build/*/bin"):  # another checkout is taken as it is
+            build_libraries(programs.parents[2], given.names)
+    if "applications" in given.names:
+        need("tools/deps", "--package=wrk")
     print(f"A: {sides['A']}\nB: {sides['B']}", flush=True)
     journal = Journal(WORK.parent / "unfinished-comparison.json", *sides.values())
     for turn in range(TURNS):

@@ -6,7 +6,7 @@ import textwrap
 from base64 import b64encode
 from collections.abc import Iterator
 from statistics import median
-from typing import TypedDict
+from typing import NotRequired, TypedDict
 
 from .experiment import EXPERIMENTS
 from .plots import plot
@@ -18,6 +18,11 @@ class Results(TypedDict):
     about: dict[str, str]
     verdicts: dict[str, str]
     experiments: dict[str, list[Run]]
+    measured_apart: NotRequired[dict[str, dict[str, str]]]  # the `about` of each experiment that has another one
+
+
+def origin(results: Results, name: str) -> dict[str, str]:
+    return results.get("measured_apart", {}).get(name, results["about"])
 
 
 VERDICTS = f"""A promise is *met* if every run keeps it, *missed* if three quarters of the runs miss it, and else
@@ -25,7 +30,8 @@ VERDICTS = f"""A promise is *met* if every run keeps it, *missed* if three quart
 than its share of the cores explains. *Failed*: a transaction was lost, nodes disagreed, or one ended or hung."""
 
 METHOD = """A figure is the median of its runs, with the least and the most in parentheses, and as a line or band in a
-picture. Experiments take turns, so the runs of one are minutes apart. Compare only figures of one report.
+picture. Experiments take turns, so the runs of one are minutes apart. Compare only figures that were measured
+together.
 
 Unless a section says otherwise, each row has a new network of four validators with the default protocol of the build,
 the profile `lan` and default settings: QUIC, all signatures, `fdatasync`. **All nodes and the load share the cores
@@ -35,7 +41,17 @@ starts, and bundle the transactions that are due.
 A load lasts 3 s in the quick form and 15 s in the full one, or until its signed transactions run out. So it ends
 before compaction and pruning begin, unlike the [minute of full load](#a-minute-of-full-load). Latency counts from
 the time at which a transaction was due until its final answer. After a measured load every node is asked for every
-transaction, and the nodes' digests are compared."""
+transaction, and the nodes' digests are compared.
+
+A full load keeps a fixed number of calls open, its *window*. Where systems are compared, each has the smallest window
+that came near its highest rate in trials on two cores; `tools/report windows` tries others. The latency of such a row
+is mostly the wait in that window."""
+
+HEADLINES = [  # text, experiment, row, columns
+    ("operations/s, 64 of 128 bytes under one signature", "batches", "Creto", ["puts/s"]),
+    ("transactions/s, one operation each, bundled", "transactions", "Creto, bundled", ["puts/s"]),
+    ("puts/s at the gateway, with shared signatures", "applications", "gateway, shared", ["puts/s"]),
+    ("time until a transaction is final, at 500 a second: p50, p99", "latency", "500", ["p50, ms", "p99, ms"])]
 
 HEAD = """<!doctype html><html lang="en"><meta charset="utf-8"><title>Creto: benchmarks</title>
 <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,"><style>
@@ -67,7 +83,7 @@ def grid(head: list[str], rows: list[list[str]]) -> str:
 
 
 def link(text: str, name: str) -> str:
-    return f"[{text}](#{EXPERIMENTS[name].title.lower().replace(' ', '-')})"
+    return f"[{text}](#{EXPERIMENTS[name].title.lower().replace(':', '').replace(' ', '-')})"
 
 
 def promises(results: Results) -> Iterator[str]:
@@ -84,7 +100,21 @@ def promises(results: Results) -> Iterator[str]:
         yield from ("## Promises", grid(["promise", "verdict", "measured", "what it includes"], rows), *prose(VERDICTS))
 
 
-def section(name: str, runs: list[Run], form: str) -> Iterator[str]:
+def origins(results: Results) -> Iterator[str]:
+    def describe(about: dict[str, str]) -> str:
+        return verbatim("\n".join(f"{key:10}{value}" for key, value in about.items()))
+
+    yield describe(results["about"])
+    sections: dict[str, list[str]] = {}
+    for name, about in results.get("measured_apart", {}).items():
+        sections.setdefault(describe(about), []).append(f"- {link(EXPERIMENTS[name].title, name)}")
+    for description, links in sections.items():
+        yield from ("Another run has measured these sections, and the promises that rest on them:", "\n".join(links))
+        yield from ("That run had:", description)
+
+
+def section(results: Results, name: str) -> Iterator[str]:
+    runs, about = results["experiments"][name], origin(results, name)
     experiment, rows = EXPERIMENTS[name], table(runs)
     columns = list(dict.fromkeys(column for figures in rows.values() for column in figures))
     yield f"## {experiment.title}"
@@ -95,9 +125,12 @@ def section(name: str, runs: list[Run], form: str) -> Iterator[str]:
             for row, figures in rows.items()])
     if rows and experiment.plots:
         yield f"![{experiment.title}: a plot of the table above](img/bench-{name}.svg)"
-    yield (f"`{'FULL=1 ' if form == 'full' else ''}tools/report {name}`; "
+    yield (f"`{'FULL=1 ' if about['form'] == 'full' else ''}tools/report {name}`; "
            f"{f'{len(runs)} runs' if len(runs) > 1 else 'one run, so the spread is not known'}; "
            f"other work took up to {100 * max(run['other_work'] for run in runs):.0f} % of the cores.")
+    if results.get("measured_apart"):
+        yield from prose(f"Measured on {about['date']} with commit {about['commit']}, on {about['cores']} cores of "
+                         f"{about['processor']}.")
     for note in dict.fromkeys(note for run in runs for note in run["left_out"]):
         yield from ("A part was **not measured**:", verbatim(note))
     for failure in filter(None, (run["failure"] for run in runs)):
@@ -105,11 +138,9 @@ def section(name: str, runs: list[Run], form: str) -> Iterator[str]:
 
 
 def markdown(results: Results, introduction: str) -> str:
-    parts = ["# Benchmarks", *prose(introduction),
-             verbatim("\n".join(f"{key:10}{value}" for key, value in results["about"].items())),
-             *promises(results), "## Method", *prose(METHOD)]
-    for name, runs in results["experiments"].items():
-        parts += section(name, runs, results["about"]["form"])
+    parts = ["# Benchmarks", *prose(introduction), *origins(results), *promises(results), "## Method", *prose(METHOD)]
+    for name in results["experiments"]:
+        parts += section(results, name)
     return "\n\n".join(parts) + "\n"
 
 
@@ -134,11 +165,15 @@ def manual(results: Results) -> str:
 
 
 def headlines(results: Results) -> str:
-    def figure(name: str, row: str, column: str) -> str:
-        return number(median(table(results["experiments"][name])[row][column]))
+    """The heading names the machine of the first row. A row from another one names its own."""
+    def machine(name: str) -> str:
+        about = origin(results, name)
+        return f"on {about['cores']} cores of {about['processor'].split(',')[0].replace('(R)', '')}"
 
-    return grid([f"on {results['about']['cores']} cores", "median"], [
-        ["operations/s, 64 of 128 bytes under one signature", figure("batches", "Creto", "puts/s")],
-        ["transactions/s, one operation each, bundled", figure("transactions", "Creto, bundled", "puts/s")],
-        ["time until a transaction is final, at 500 a second: p50, p99",
-         f"{figure('latency', '500', 'p50, ms')} ms, {figure('latency', '500', 'p99, ms')} ms"]]) + "\n"
+    lines = []
+    for text, name, row, columns in HEADLINES:
+        if figures := table(results["experiments"].get(name, [])).get(row):
+            medians = (f"{number(median(figures[column]))} {column.partition(', ')[2]}".strip() for column in columns)
+            lines.append([text if machine(name) == machine("batches") else f"{text} ({machine(name)})",
+                          ", ".join(medians)])
+    return grid([machine("batches"), "median"], lines) + "\n"

@@ -10,17 +10,18 @@ from datetime import date
 from pathlib import Path
 
 from . import page
-from .command import PROGRAMS, REPORTED, exit_with, experiment_name, need, output, parser, works
-from .experiment import CORES, EXPERIMENTS, FULL, ROOT, Unavailable
+from .command import PROGRAMS, REPORTED, build_libraries, exit_with, experiment_name, need, output, parser, works
+from .experiment import CORES, EXPERIMENTS, FULL, ROOT
 from .journal import Journal, write_whole
+from .publishing import check_reported, publish
 from .runner import WORK, claim_machine
-from .verdicts import PROMISES, exit_code, table
+from .verdicts import exit_code, judge_all
 
 BIN = ROOT / "build/release/bin"
 PEERS = ["etcd-server", "wrk", "nghttp2-client", "redis-server"]
 PACKAGES = {"transactions": PEERS, "batches": PEERS, "reads": PEERS, "breakers": ["linux-perf"],
             "entries": ["librocksdb-dev"] * FULL, "fuel": ["clang", "lld", "wabt"], "contracts": ["redis-server"],
-            "link": ["clang", "lld"]}
+            "link": ["clang", "lld"], "applications": PEERS, "windows": PEERS}
 
 
 def prepare(names: list[str]) -> None:
@@ -29,6 +30,7 @@ def prepare(names: list[str]) -> None:
         if not works("tools/deps", f"--package={package}"):
             print(f"report: going on without {package}", file=sys.stderr)
     need("tools/build", "release", *PROGRAMS)
+    build_libraries(ROOT, names)
     if FULL and "entries" in names:  # it looks for RocksDB again
         need("tools/build", "release", "rebuild_cache")
         need("tools/build", "release", "state_bench")
@@ -37,7 +39,7 @@ def prepare(names: list[str]) -> None:
         need("make", "-C", "contracts", "c", "rust")
     if "link" in names:
         need("make", "-C", "contracts", "bridges")
-    if {"transactions", "batches"} & set(names):
+    if {"transactions", "batches", "windows"} & set(names):
         if not (works("tools/deps", "--package=libsodium-dev") and works("tools/build", "ed25519", "creto")):
             (ROOT / "build/ed25519/bin/creto").unlink(missing_ok=True)  # it would be of older source
 
@@ -46,8 +48,9 @@ def describe() -> dict[str, str]:
     cpu = dict(re.findall(r"^(model name|cpu family|model)\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE))
     version = json.loads(output(str(BIN / "creto"), "version", "--json") or "{}")
     peers = {name: re.search(r"\d+\.\d+\.\d+", output(name, "--version")) for name in ("etcd", "redis-server")}
+    changes = output("git", "diff", "--name-only", "HEAD", "--", ":!docs", ":!README.md")  # publishing changes those
     return {"date": str(date.today()), "form": "full" if FULL else "quick",
-            "commit": output("git", "describe", "--always", "--dirty") or "unknown",
+            "commit": (output("git", "describe", "--always") or "unknown") + ("-dirty" if changes else ""),
             "build": ", ".join(f"{key} {value}" for key, value in version.items()),
             "peers": ", ".join(f"{name} {found[0]}" for name, found in peers.items() if found) or "none",
             "processor": ", ".join([cpu.pop("model name", os.uname().machine), *map(" ".join, cpu.items())]),
@@ -65,11 +68,8 @@ def measure(names: list[str], folder: Path) -> int:
         for name in names:
             if turn < EXPERIMENTS[name].runs:
                 journal.measure(name, turn, name, BIN)
-    runs = journal.runs
-    verdicts = {each.text: each.verdict(runs[each.experiment]) for each in PROMISES if each.experiment in runs}
-    verdicts |= {name: "not measured" for name in runs if not table(runs[name])}
-    verdicts |= {name: "failed" for name in runs if any(run["failure"] for run in runs[name])}
-    results = page.Results(about=about, verdicts=verdicts, experiments=runs)
+    verdicts = judge_all(journal.runs)
+    results = page.Results(about=about, verdicts=verdicts, experiments=journal.runs)
     write_whole(folder / "results.json", json.dumps(results, ensure_ascii=False) + "\n")
     write_whole(folder / "index.html", page.html(results))
     journal.path.unlink()
@@ -79,37 +79,26 @@ def measure(names: list[str], folder: Path) -> int:
     return exit_code(verdicts.values())
 
 
-def publish(path: Path) -> int:
-    try:
-        results: page.Results = json.loads(text := path.read_text(encoding="utf-8"), parse_constant=int)
-        for name in REPORTED:
-            runs = results["experiments"].get(name, [])
-            if not table(runs) or any(run["failure"] for run in runs):
-                raise Unavailable(f"in {path} the experiment {name} is missing, or has failed; run `make report`")
-        files = {"benchmarks.json": text, "benchmarks.md": page.manual(results), **page.pictures(results)}
-        files["../README.md"], count = re.subn(r"\| on \d+ cores .*\n(\|.*\n)+", lambda _: page.headlines(results),
-                                               (ROOT / "README.md").read_text(encoding="utf-8"))
-    except (ValueError, LookupError, TypeError, AttributeError) as cause:
-        raise Unavailable(f"{path} is not the results.json of a whole report: {cause!r}")
-    if count != 1:
-        raise Unavailable("README.md needs one table that begins with '| on N cores'")
-    for name, content in files.items():
-        write_whole(ROOT / "docs" / name, content)
-    return 0
-
-
 def main() -> int:
     options = parser("tools/report", __doc__)
     options.add_argument("names", metavar="EXPERIMENT", nargs="*", type=experiment_name,
                          help="default: all but those on request")
-    options.add_argument("--publish", metavar="RESULTS", type=Path,
-                         help="write docs/benchmarks.md, its pictures and the README's figures from this file")
+    options.add_argument("--publish", metavar="RESULTS|EXPERIMENT",
+                         help="put sections into docs/benchmarks.md, with their pictures and the README's figures: "
+                         "those of a results.json, or only the named ones; without a file it measures them first")
     given = options.parse_args()
-    need("tools/deps", "--package=python3-matplotlib", "--package=python3-markdown")
+    names = [name for name in EXPERIMENTS if name in (*given.names, given.publish)]
     if given.publish:
-        return publish(given.publish)
-    names = [name for name in EXPERIMENTS if name in given.names]
-    return measure(names or REPORTED, WORK.parent / "-".join(["full" if FULL else "quick", *names]))
+        check_reported(names)
+    need("tools/deps", "--package=python3-matplotlib", "--package=python3-markdown")
+    if given.publish and given.publish not in EXPERIMENTS:
+        publish(Path(given.publish), names)
+        return 0
+    folder = WORK.parent / "-".join(["full" if FULL else "quick", *names])[:200]  # the name of a file has a limit
+    code = measure(names or REPORTED, folder)
+    if given.publish:
+        publish(folder / "results.json", names)
+    return code
 
 
 if __name__ == "__main__":

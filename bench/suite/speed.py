@@ -8,7 +8,7 @@ from typing import Any
 from . import peers
 from .experiment import CORES, FULL, SECONDS, VERIFIERS, Figures, Rows, experiment, run, run_json, wait_for
 from .network import Network, network
-from .windows import Way, at_best_windows
+from .windows import Way, measure_ways
 
 
 def at_full_load(net: Network, puts: int, signed: int = 0, bundle: int = 64, window: int = 0) -> Figures:
@@ -43,12 +43,12 @@ ETCD = [Way("etcd", partial(peers.etcd, 1), 256, is_peer=True),
         Way("etcd, gRPC", partial(peers.etcd_grpc, 1), 256, is_peer=True)]
 TRANSACTIONS = [Way("Creto, bundled", partial(four_validators, "bin/creto", 1, 64), 512),
                 SINGLE,
-                Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 1, 1), 512, is_peer=True),
+                Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 1, 1), 512, is_extra=True),
                 *ETCD,
                 Way("Redis", partial(peers.redis, 1), 256, is_peer=True)]
 BATCHES = [Way("Creto, bundled", partial(four_validators, "bin/creto", 64, 64), 256),
            Way("Creto", partial(four_validators, "bin/creto", 64, 1), 256),
-           Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 64, 1), 256, is_peer=True),
+           Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 64, 1), 256, is_extra=True),
            Way("etcd", partial(peers.etcd, 64), 32, is_peer=True),
            Way("etcd, gRPC", partial(peers.etcd_grpc, 64), 32, is_peer=True),
            Way("Redis", partial(peers.redis, 64), 32, is_peer=True)]
@@ -56,11 +56,11 @@ BATCHES = [Way("Creto, bundled", partial(four_validators, "bin/creto", 64, 64), 
 
 @experiment("Transactions", "system", plots=("puts/s", "CPU for a put, µs"))
 def transactions() -> Rows:
-    """One put in a request, at full load. Creto has 512 transactions open, etcd and Redis 256. Only in the rows
-    *bundled* does a request carry up to 64 transactions, each with its own signature. CPU is that of all
-    servers; for Creto it includes the check of every transaction after the run. The 4,096 accounts have one transaction
-    open each. They are twice as many as a node keeps prepared keys for, and their CPU includes their registration. The
-    systems promise different things:
+    """One put in a request, at full load. Each system has as many transactions *open* as gave it the highest rate
+    ([windows](#method)). Only in the rows *bundled* does a request carry up to 64 transactions, each with its own
+    signature. The CPU for a put is that of all servers, and that of one replica is their mean. For Creto both include
+    the check of every transaction after the run. The 4,096 accounts have one transaction open each, and their CPU
+    includes their registration. The systems promise different things:
 
     | | tolerates | a put is acknowledged when | clients sign | between servers |
     |---|---|---|---|---|
@@ -74,17 +74,17 @@ def transactions() -> Rows:
     That library has neither prepared keys nor batches, which Creto's ML-DSA has. This build is not secure, and only for
     benchmarks.
     """
-    if "SUITE_ALONE" not in os.environ:
-        yield from at_best_windows([Way("Creto, bundled, 4,096 accounts", many_accounts, 4096)])
-    yield from at_best_windows(TRANSACTIONS)
+    bundled, *others = TRANSACTIONS
+    accounts = Way("Creto, bundled, 4,096 accounts", many_accounts, 4096, is_extra=True)
+    yield from measure_ways([bundled, accounts, *others])
 
 
 @experiment("Batches", "system", runs=(2, 5), plots=("puts/s", "CPU for a put, µs"))
 def batches() -> Rows:
     """The same with 64 puts in a request: under one signature, in one transaction of etcd, in one `MSET` of Redis.
-    Creto has 256 requests open, the others 32. On a slow machine that is more than a node admits, and those that it
-    refuses are sent again. In the row *bundled* a request carries up to 64 such transactions."""
-    yield from at_best_windows(BATCHES)
+    On a slow machine more may be open than a node admits, and those that it refuses are sent again. In the row
+    *bundled* a request carries up to 64 such transactions."""
+    yield from measure_ways(BATCHES)
 
 
 @experiment("Latency", "transactions/s", plots=("p50, ms", "p95, ms", "p99, ms", "p99.9, ms"), curve=True)

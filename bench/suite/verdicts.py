@@ -113,6 +113,13 @@ PROMISES = [
 ]
 
 
+def judge_all(runs: dict[str, list[Run]]) -> dict[str, str]:
+    """The verdicts of the promises that these experiments decide, and of each experiment that has gone wrong."""
+    verdicts = {each.text: each.verdict(runs[each.experiment]) for each in PROMISES if each.experiment in runs}
+    verdicts |= {name: "not measured" for name in runs if not table(runs[name])}
+    return verdicts | {name: "failed" for name in runs if any(run["failure"] for run in runs[name])}
+
+
 def change(column: str, old: list[float], new: list[float]) -> str:
     """Decided if all new values lie beyond all old ones, which chance must do less than once in a hundred times."""
     apart = min(new) > max(old) or max(new) < min(old)

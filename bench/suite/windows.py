@@ -12,12 +12,13 @@ class Way:
     name: str
     measure: Callable[[int], Figures]  # with this window, on new servers
     window: int  # the best one, by `tools/report windows`
-    is_peer: bool = False  # no part of the build: comparisons leave it out, and its failure is not the product's
+    is_extra: bool = False  # a comparison of two builds leaves it out
+    is_peer: bool = False  # another system: it is left out there too, and its failure is not the product's
 
 
-def at_best_windows(ways: Iterable[Way]) -> Rows:
+def measure_ways(ways: Iterable[Way]) -> Rows:
     for way in ways:
-        if way.is_peer and "SUITE_ALONE" in os.environ:
+        if (way.is_extra or way.is_peer) and "SUITE_ALONE" in os.environ:
             continue
         try:
             yield way.name, {"open": way.window, **way.measure(way.window)}

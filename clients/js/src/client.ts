@@ -54,6 +54,7 @@ import type {
   Proposal,
   RecordVersion,
 } from "./types.js";
+import { Writer, type WriterOptions } from "./writer.js";
 
 type Page<Name extends string, Item> = Record<Name, Item[]> & { next?: string; gap?: Gap };
 
@@ -213,8 +214,26 @@ export class Client {
       decodeTransaction(each instanceof Uint8Array ? each : each.bytes),
     );
     for (const { operations } of decoded) this.#parts.guard.check(operations);
+    return this.#deliver(this.#nodes, decoded);
+  }
+
+  #deliver(nodes: Nodes, transactions: Transaction[]): Promise<Outcome[]> {
     const begun = Promise.all([...this.#parts.beginners].map((follower) => this.#begin(follower)));
-    return deliver(this.#nodes, decoded, this.#parts.receipts.timeoutMs, begun);
+    return deliver(nodes, transactions, this.#parts.receipts.timeoutMs, begun);
+  }
+
+  /**
+   * Makes a writer, whose waiting puts and deletes share a signature. It sends nothing yet.
+   * @param key A `Key`, or any other signer.
+   * @param options The account, and the bounds of the queue.
+   * @returns The writer. Let all callers use it, and close it at the end.
+   * @throws RangeError if an option is invalid.
+   * @example const { result } = await writer.put("log/17", "door opened");
+   */
+  writer(key: Signer, options: WriterOptions = {}): Writer {
+    const { nodes, guard, receipts } = this.#parts;
+    const host = { nodes, guard, timeoutMs: receipts.timeoutMs, deliver: this.#deliver.bind(this) };
+    return new Writer(host, key, options);
   }
 
   /**

@@ -41,3 +41,4 @@ export type {
   Proposal,
   RecordVersion,
 } from "./types.js";
+export { NotSigned, type WriteOutcome, type Writer, type WriterOptions } from "./writer.js";

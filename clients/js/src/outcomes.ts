@@ -37,6 +37,8 @@ export class OutcomeOpen extends Error {
   override name = "OutcomeOpen";
   /** After `submitAll`: the outcomes that are known, at the places of their transactions. */
   declare outcomes?: (Outcome | undefined)[];
+  /** After a call of a writer: the index of its operation in the transaction. */
+  declare operation?: number;
 
   constructor(
     readonly transaction: Transaction,

@@ -17,6 +17,8 @@ import {
 import { demand } from "./errors.js";
 import type { Key, Signer } from "./key.js";
 import {
+  ALGORITHMS,
+  type Algorithm,
   decodeOperation,
   encodeAlgorithm,
   encodeId,
@@ -27,6 +29,14 @@ import {
 } from "./operations.js";
 
 const TAG = toBytes("CTX1\x01\0");
+/** The tag, flags, chain, account, client id, last commit and count of operations. */
+export const HEAD_BYTES = TAG.length + 2 + 8 + 32 + 16 + 8 + 2;
+const SIGNATURE_BYTES = [2420, 3309, 4627];
+export const OPERATIONS_MAX = 1024;
+
+/** What follows the signed part: the algorithm, a length and the signature. */
+export const tailBytesOf = (algorithm: Algorithm) =>
+  1 + 2 + SIGNATURE_BYTES[ALGORITHMS.indexOf(algorithm)];
 
 export interface Transaction {
   id: string;
@@ -96,7 +106,7 @@ function addOnce(operations: Operation[], { once: key, independent }: Terms): Op
 /** The signed part of a transaction of this account. */
 export function encodeUnsigned(account: string, given: Operation[], terms: Terms): Uint8Array {
   const operations = given.length >= 1 ? addOnce(given, terms) : [];
-  if (!(operations.length >= 1 && operations.length <= 1024))
+  if (!(operations.length >= 1 && operations.length <= OPERATIONS_MAX))
     throw new RangeError("a transaction has a list of 1 to 1,024 operations");
   if (operations.filter(runsCode).reduce((sum, { fuel }) => sum + Number(fuel), 0) > FUEL_MAX)
     throw new RangeError(
@@ -156,7 +166,7 @@ export function findOverwrittenKey(operations: Operation[]): Text | undefined {
 /** For stored bytes. It does not verify the signature. */
 export function decodeTransaction(bytes: Uint8Array): Transaction {
   const [transaction, signature] = decodeSignedPart(bytes);
-  const length = [2420, 3309, 4627][signature.number(1) - 1];
+  const length = SIGNATURE_BYTES[signature.number(1) - 1];
   if (signature.sized(2).length !== length || signature.rest.length > 0)
     throw new RangeError("the signature is malformed");
   return transaction;

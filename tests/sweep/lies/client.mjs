@@ -31,10 +31,18 @@ async function open({ client: [urls, given], folder, collection, identity, manag
   });
 }
 
+/** Two calls share a transaction, and one of them fails. */
+async function writeTwo(writer) {
+  const calls = [writer.put("shared", "x"), writer.delete("nothing")];
+  const [outcomes] = await Promise.all([Promise.all(calls), writer.close()]);
+  return outcomes;
+}
+
 async function call(order, say) {
   const values = await Promise.all(order.values.map((each) => (each?.file ? keyOf(each) : each)));
   if (Object.keys(order.options).length > 0) values.push(order.options);
   const result = await (await open(order, say))[camel(order.name)](...values);
+  if (order.name === "writer") return writeTwo(result);
   if (!result?.[Symbol.asyncIterator]) return result;
   const items = [];
   for await (const item of result) if (items.push(item) === order.items) break;

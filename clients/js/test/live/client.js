@@ -157,3 +157,28 @@ test("the genesis and its id are enough to verify a receipt", async () => {
   const { id } = await put("js/audited", "");
   assert.equal(verifyReceipt(await auditor.receipt(id), auditor.trust).id, id);
 });
+
+test("the calls of a writer share a transaction, and its receipt shows each of them", async () => {
+  await put("js/taken", "");
+  const writer = client.writer(await register());
+  const calls = Array.from({ length: 400 }, (_, n) => writer.put("js/shared", `${n}`.padEnd(128)));
+  const foreign = writer.delete("js/taken");
+  await writer.close();
+  assert.equal((await foreign).result, "not-owner");
+  assert.equal(new Set((await Promise.all(calls)).map(({ id }) => id)).size, 2);
+  assert.equal((await client.get("js/shared")).value.trim(), "399");
+  const { id, operation } = await calls[7];
+  const { operations } = verifyReceipt(await client.receipt(id), client.trust);
+  assert.equal(operations[operation].value.trim(), "7");
+});
+
+test("an operation above the quota fails no other call of a writer", async () => {
+  const owner = await register();
+  const quota = { account: owner.account, transactions: 9, bytes: 9000, accounts: 1 };
+  await run(key, [{ op: "quota", ...quota }]);
+  const writer = client.writer(owner);
+  const calls = [1, 8000, 1].map((n, i) => writer.put(`js/quota/${i}`, "v".repeat(n)));
+  await assert.rejects(calls[1], { result: "above-quota" });
+  await assert.rejects(writer.close(), { result: "above-quota" });
+  for (const call of [calls[0], calls[2]]) assert.equal((await call).result, "ok");
+});

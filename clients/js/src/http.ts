@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends one HTTP request, and follows no redirection. Under node.js it goes straight to the
-// dispatcher of `fetch`, whose streams and objects cost more than the request itself.
+// default dispatcher, because the streams and objects of `fetch` cost more than the request itself.
 
-/** All copies of undici, also that of node.js, keep their global dispatcher here. */
-const GLOBAL_DISPATCHER = Symbol.for("undici.globalDispatcher.1");
-const FIRST_FETCH = globalThis.fetch;
+/** All copies of undici keep the global dispatcher here, once for each version of its interface. */
+const DISPATCHERS = [1, 2, 3].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
 
 export interface Dispatcher {
   dispatch(request: object, handler: object): unknown;
@@ -84,14 +83,35 @@ function dispatch(url: string, message: Message, receive: Receiver, through: Dis
   return { ended, abort };
 }
 
-/** Undefined in a browser, or if the application has replaced `fetch`. */
-function findGlobalDispatcher(): Dispatcher | undefined {
-  if (fetch !== FIRST_FETCH) return undefined;
-  if (!(GLOBAL_DISPATCHER in globalThis)) new Headers(); // This makes node.js load undici.
-  return Reflect.get(globalThis, GLOBAL_DISPATCHER);
+/** An `Agent` of undici without options or interceptors. What is not recognised is not plain. */
+function isPlainAgent(agent?: Dispatcher): boolean {
+  if (agent?.constructor?.name !== "Agent") return false;
+  const symbols = Object.getOwnPropertySymbols(agent);
+  const [options, factory] = ["options", "factory"].map((name) =>
+    Reflect.get(agent, symbols.find(({ description }) => description === name) ?? name),
+  );
+  return (
+    agent.dispatch === Object.getPrototypeOf(agent).dispatch &&
+    factory?.name === "defaultFactory" &&
+    options !== undefined &&
+    Object.values(options).every((value) => value === undefined || value === Infinity)
+  );
+}
+
+/**
+ * Undefined in a browser, or if the application has its own `fetch` or global dispatcher. It may
+ * have wrapped `fetch` before this module was loaded, so only the source tells that of node.js.
+ */
+export function findDefaultDispatcher(): Dispatcher | undefined {
+  if (typeof fetch !== "function") return undefined;
+  if (!Function.prototype.toString.call(fetch).includes("internal/deps/undici")) return undefined;
+  if (!(DISPATCHERS[0] in globalThis)) new Headers(); // This makes node.js load undici.
+  const [first, second = first, unknown] = DISPATCHERS.map((key) => Reflect.get(globalThis, key));
+  const isSame = first === second || first?.constructor?.name === "Dispatcher1Wrapper";
+  return !unknown && isSame && isPlainAgent(second) ? first : undefined;
 }
 
 export function send(url: string, message: Message, receive: Receiver, own?: Dispatcher): Attempt {
-  const through = own ?? findGlobalDispatcher();
+  const through = own ?? findDefaultDispatcher();
   return through ? dispatch(url, message, receive, through) : sendByFetch(url, message, receive);
 }

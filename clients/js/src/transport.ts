@@ -2,7 +2,7 @@
 // One HTTP exchange: its connection, and the bounds of its time and size.
 import { HostName, Lane } from "./connections.js";
 import { NodeError } from "./errors.js";
-import { type Dispatcher, type Head, send } from "./http.js";
+import { type Dispatcher, findDefaultDispatcher, type Head, send } from "./http.js";
 import { environment, importPackage, isNode } from "./platform.js";
 import { type HttpProxy, proxyFor } from "./proxy.js";
 import { onAbort, unlessAborted } from "./tasks.js";
@@ -111,7 +111,8 @@ export class Transport {
   async exchange(request: Request, signal: AbortSignal | undefined, onHung: () => unknown) {
     const { wait = 0 } = request;
     const lane = this.#lanes[Number(wait > 0) + Number(wait > BRIEF_SECONDS)];
-    if (this.#name) await unlessAborted(this.#name.refresh(), signal);
+    const name = this.#findName();
+    if (name) await unlessAborted(name.refresh(), signal);
     await lane.enter(signal);
     try {
       const token = this.findToken();
@@ -124,11 +125,17 @@ export class Transport {
     }
   }
 
+  /** An application with its own `fetch` or dispatcher decides how names are reached. */
+  #findName(): HostName | undefined {
+    return this.#name && (this.#tls || findDefaultDispatcher()) ? this.#name : undefined;
+  }
+
   /** The global dispatcher takes no addresses, and looks up the name for each new connection. */
   async #chooseDispatcher(): Promise<Dispatcher | undefined> {
     const open = () => openUndici(this.#proxy, this.#tls, this.#name);
     if (this.#proxy || this.#tls) this.#dispatcher ??= open();
-    if (this.#name?.isTroubled) this.#dispatcher ??= open().catch(() => undefined);
+    else if (this.#findName()?.isTroubled) this.#dispatcher ??= open().catch(() => undefined);
+    else return undefined;
     return this.#dispatcher;
   }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A request behaves the same through a dispatcher of node.js and through `fetch`.
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import { Client } from "creto";
-import { HEADERS, listen, record, startClient, stopLongTimers } from "./mock.js";
+import { HEADERS, listen, record, startClient, startNode, stopLongTimers } from "./mock.js";
 
 test("node.js makes no Response, which costs more than its request", async (t) => {
   const body = t.mock.getter(Response.prototype, "body");
@@ -40,3 +41,37 @@ for (const way of ["a dispatcher", "a replaced fetch"]) {
     await assert.rejects(read, { status: 0 });
   });
 }
+
+test("a fetch that was wrapped before the import gets the requests", async (t) => {
+  const { url } = await startNode(t, record("v"));
+  const wrapper = t.mock.method(globalThis, "fetch");
+  const { send } = await import("../dist/http.js?again");
+  await send(url, { method: "GET", headers: {} }, () => {}).ended;
+  assert.equal(wrapper.mock.callCount(), 1);
+});
+
+test("a global dispatcher is used through fetch, and decides how a name is reached", async (t) => {
+  const undici = await import("undici");
+  const { url } = await startNode(t, record("v"));
+  const named = url.replace("127.0.0.1", "node.test");
+  const lookup = (_name, _options, done) => done(null, [{ address: "127.0.0.1", family: 4 }]);
+  const redirect = (next) => (request, handler) => next({ ...request, origin: url }, handler);
+  const mock = new undici.MockAgent();
+  mock.disableNetConnect();
+  mock.get(named).intercept({ path: /./ }).reply(200, record("v")().json);
+
+  const former = undici.getGlobalDispatcher();
+  t.after(() => undici.setGlobalDispatcher(former));
+  const system = t.mock.method(dns, "lookup", lookup);
+  const body = t.mock.getter(Response.prototype, "body");
+  for (const dispatcher of [
+    new undici.Agent({ connect: { lookup } }),
+    new undici.Agent({ factory: () => new undici.Pool(url) }),
+    new undici.Agent().compose(redirect),
+    mock,
+  ]) {
+    undici.setGlobalDispatcher(dispatcher);
+    assert.equal((await new Client(named).get("k")).value, "v");
+  }
+  assert.deepEqual([body.mock.callCount(), system.mock.callCount()], [4, 0]);
+});

@@ -244,7 +244,7 @@ class Pages:
             self._cross_gap()
             return []
         reading = PageReading(self._nodes, with_query(self._route, self._query), check=self._check)
-        reading.subject.prefix = self._prefix  # a request with a cursor does not name it
+        reading.subject.prefix = self._prefix  # a node could put another one into its cursor
         try:
             page = await reading.run(self._absence or None)
         except NodeError as error:

@@ -10,6 +10,7 @@ from ._transaction import signed_part_of
 
 BREAKS_PATH = re.compile(rb"[\0-\x1f\\]|(\A|/)\.\.?(/|\Z)")
 MAY_CHANGE_IN_PATH = re.compile(rb"\A/|//|[;\x7f]")
+PREFIX_IN_CURSOR = re.compile(rb"\d+\.\w*\.((?:[0-9a-fA-F]{2})*)\.")  # of a list of records
 
 
 def percent(text: Text | bytes) -> str:
@@ -29,6 +30,11 @@ def path_of_key(route: str, key: Text | bytes) -> str:
     return route + encoded + (f"?key={encoded}" if MAY_CHANGE_IN_PATH.search(data) else "")
 
 
+def prefix_in_cursor(cursor: bytes) -> bytes:
+    found = PREFIX_IN_CURSOR.match(cursor)
+    return bytes.fromhex(found[1].decode()) if found else b""
+
+
 class Subject:
     def __init__(self, path: str) -> None:
         demand(re.fullmatch("/[!-~]*", path), "a path begins with a slash, and is percent-encoded")
@@ -45,7 +51,7 @@ class Subject:
         elif route.names:
             self._name = bare.split("/")[3].lower().encode()
         self.is_list = bare == "/v1/state"
-        self.prefix = self._parameters.get("prefix", b"")
+        self.prefix = self._parameters.get("prefix") or prefix_in_cursor(self._parameters.get("cursor", b""))
         self.is_fixed = "at" in self._parameters or self.is_list and "cursor" in self._parameters
 
     def check(self, answer: Any) -> None:

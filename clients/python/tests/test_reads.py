@@ -22,6 +22,11 @@ def down(request):
 
 
 class Reads(NodeTest):
+    def test_a_page_must_have_the_prefix_that_its_cursor_names(self) -> None:
+        client = self.client(lists(5))
+        self.assertEqual(client.read("/v1/state?cursor=5.62.62.")["records"][0]["key"], "b")
+        self.assertRaisesRegex(NodeError, "something else", client.read, "/v1/state?cursor=5.6161.61.")
+
     def test_the_404_of_a_proxy_is_no_absence(self):
         for page in b"<html>404</html>", b'{"result": "no-such-key", "outcome": "definite"}':
             self.assertRaisesRegex(NodeError, "proxy", self.client(lambda request: (404, page, {})).get, "a")

@@ -23,7 +23,7 @@ from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, Q
 from ._seal_guard import SealError, SealGuard, readers_of_heads
 from ._steps import read_trace
 from ._subject import path_of_key, percent, with_query
-from ._terms import TTL_MAX, Terms, confirm_chain
+from ._terms import TTL_MAX, confirm_chain, find_terms
 from ._tokens import TokenFile
 from ._transaction import Transaction, build_signed_part, decode_signed_part
 from ._transport import Transport
@@ -139,7 +139,7 @@ class Core:
     # ---- signing ----
 
     async def genesis_id(self) -> str:
-        return self._nodes.chain if len(self._nodes.chain) == 64 else (await Terms(self._nodes).find())[0]
+        return self._nodes.chain if len(self._nodes.chain) == 64 else (await find_terms(self._nodes))[0]
 
     async def sign(self, key: Signer, operations: Sequence[Operation], valid_until: int | None = None,
                    account: str | None = None, client_id: str | None = None, independent: bool = False,
@@ -152,7 +152,7 @@ class Core:
             if client_id is not None and once is None:
                 warn("client_id without valid_until does not prevent a second payment, because "
                      "each call signs another transaction; use once")
-            genesis_id, valid_until = await Terms(self._nodes).find()
+            genesis_id, valid_until = await find_terms(self._nodes)
         return Transaction.sign(key, operations, genesis_id=genesis_id, valid_until=valid_until,
                                 account=account, client_id=client_id, independent=independent, once=once)
 
@@ -163,7 +163,7 @@ class Core:
         found = await self.account(encode_id(group).hex())
         if not found or "members" not in found:
             raise ValueError(f"{group} is not a group")
-        genesis_id, valid_until = await Terms(self._nodes).find()
+        genesis_id, valid_until = await find_terms(self._nodes)
         # Where a time ends a proposal, no number of commits shall end it earlier.
         ttl = PROPOSAL_TTL_UNLIMITED if "proposal_ttl_ms" in found else found.get("proposal_ttl_max", 0)
         proposal = build_signed_part(operations, genesis_id, valid_until + max(0, ttl - TTL_MAX), group,
@@ -210,7 +210,7 @@ class Core:
         demand(not inspect.iscoroutinefunction(sending.on_signed), "on_signed must be a plain function")
         sender = key.account if sending.account is None else self.id_of(sending.account)
         intent = intent._replace(operation=self._with_ids([intent.operation])[0])
-        genesis_id, valid_until = (await Terms(self._nodes).find() if sending.valid_until is None
+        genesis_id, valid_until = (await find_terms(self._nodes) if sending.valid_until is None
                                    else (await self.genesis_id(), sending.valid_until))
 
         def encode(operations: Sequence[Operation]) -> bytes:
@@ -234,7 +234,7 @@ class Core:
                       once: Text | bytes | None) -> DryRun:
         operations, account = self._with_ids(operations), self.id_of(account)
         self.guard.check(operations, once)
-        genesis_id, valid_until = await Terms(self._nodes).find()
+        genesis_id, valid_until = await find_terms(self._nodes)
         signed_part = build_signed_part(add_fuel(operations), genesis_id, valid_until, account, None, independent, once)
         return cast(DryRun, await DryTrial(self._nodes, signed_part).run())
 

@@ -122,6 +122,7 @@ class Nodes:
         self.floor: Height = (0, 0)
         self.unconfirmed_reads = 0
         self.chain = genesis_id  # or its beginning, or empty
+        self.kept_terms = ("", 0), -math.inf  # what several nodes have confirmed, and until when it is used
         self.first = self.all[0]  # it has reported the last outcome, so it has the caller's own writes
         self._first_commit, self._first_at = 0, -math.inf
 

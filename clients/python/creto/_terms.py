@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The chain and the height on which a transaction is built."""
+import time
 from typing import Any
 
 from ._bytes import demand
@@ -11,6 +12,7 @@ from ._rule import Poll
 from ._trust import era_of
 
 TTL_USUAL, TTL_MAX = 20_000, 65_536  # commits
+KEPT_SECONDS = 1  # a chain makes at most 2,000 commits in this time
 
 
 def life_of(status: Any) -> int:
@@ -48,13 +50,23 @@ class Terms(Reading):
         return APART if lead < 0 else SAME if lead <= life_of(a) // 2 else PART
 
     async def find(self) -> tuple[str, int]:
-        """The genesis id, and the last commit for a transaction that is signed now."""
+        asked_at = time.monotonic()
         status = await self.run()
         if self.ruling.step == "accept":
             self.nodes.chain = status["genesis_id"]
         else:  # of unconfirmed heights, only the lowest cannot cause a second payment
             status = min((v.says.content for v in self.poll.having("answer")), key=lambda each: each["commit_index"])
-        return status["genesis_id"], status["commit_index"] + life_of(status)
+        terms = status["genesis_id"], status["commit_index"] + life_of(status)
+        is_current = not any(voice.says.stale or voice.says.warning for voice in self.ruling.voices)
+        if self.ruling.step == "accept" and self.nodes.needed > 1 and is_current and life_of(status) == TTL_USUAL:
+            self.nodes.kept_terms = terms, asked_at + KEPT_SECONDS
+        return terms
+
+
+async def find_terms(nodes: Nodes) -> tuple[str, int]:
+    """The genesis id, and the last commit for a transaction that is signed now. A series of writes asks once."""
+    terms, until = nodes.kept_terms
+    return terms if time.monotonic() < until else await Terms(nodes).find()
 
 
 async def confirm_chain(nodes: Nodes) -> None:

@@ -14,6 +14,7 @@ from creto import Client, Key, NodeWarning, Transaction
 GENESIS = "ab" * 32
 KEY = Key()
 PUT = {"op": "put", "key": "a", "value": "b"}
+STATUS = {"genesis_id": GENESIS, "commit_index": 5, "tx_ttl_max": 65536, "ready": True}
 STALE = {"Creto-Stale": "cut-off"}
 
 

@@ -7,7 +7,7 @@ from typing import Any
 from unittest.mock import patch
 
 from creto import NodeError, OutcomeOpen, ReceiptError, Refused, Transaction
-from mock_node import GENESIS, KEY, PUT, STALE, NodeTest, problem, record, sign
+from mock_node import GENESIS, KEY, PUT, STALE, STATUS, NodeTest, problem, record, sign
 
 
 def item(tx, **members):
@@ -79,6 +79,16 @@ class Writes(NodeTest):
         tx = sign()
         self.assertEqual(self.client(self.trickle, results(item(tx))).submit(tx), item(tx))
         self.assertFalse(self.has_trickled_to_the_end)
+
+    def test_only_a_confirmed_status_with_a_long_life_is_kept(self) -> None:
+        cases = (3, 65536, 600, True), (3, 65536, 0, False), (3, 64, 600, False), (1, 65536, 600, False)
+        for count, ttl, seconds, is_kept in cases:
+            shown = {**STATUS, "tx_ttl_max": ttl}
+            client = self.client(*[lambda request: (200, shown, {})] * count)
+            with patch("creto._terms.KEPT_SECONDS", seconds):
+                first = client.sign(KEY, [PUT]).valid_until_commit
+            shown["commit_index"] += 1
+            self.assertEqual(client.sign(KEY, [PUT]).valid_until_commit, first if is_kept else first + 1)
 
     def test_errors_survive_pickling(self):
         for error in (OutcomeOpen(sign(), "why"), Refused(sign(), "fee-unpaid"), ReceiptError("quorum", "why"),

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Client of the Creto ledger."""
 from ._async_client import AsyncClient
+from ._async_writer import AsyncWriter
 from ._client import Client
 from ._contents import Proven
 from ._delivery import OutcomeOpen, Refused
@@ -12,15 +13,16 @@ from ._operations import Operation, actor_of
 from ._possession import enrolment, key_change
 from ._receipt import ReceiptError, verify_receipt
 from ._results import (Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, TraceStep,
-                       Trap, Version)
+                       Trap, Version, WriteResult)
 from ._seal_guard import SealError
 from ._transaction import Transaction
 from ._trials import ContractError
 from ._trust import Trust
 from ._trust_update import trust_from_genesis
+from ._writer import Writer
 
-__all__ = ["Account", "AsyncClient", "Client", "Contract", "ContractError", "DryRun", "Event", "Execution",
-           "Expected", "Key", "Node", "NodeError", "NodeWarning", "Operation", "Outcome", "OutcomeOpen",
+__all__ = ["Account", "AsyncClient", "AsyncWriter", "Client", "Contract", "ContractError", "DryRun", "Event",
+           "Execution", "Expected", "Key", "Node", "NodeError", "NodeWarning", "Operation", "Outcome", "OutcomeOpen",
            "Proposal", "Proven", "QueryResult", "ReceiptError", "Record", "Refused", "SealError", "Signer",
-           "TraceStep", "Transaction", "Trap", "Trust", "Version", "actor_of", "enrolment", "key_change",
-           "trust_from_genesis", "verify_receipt"]
+           "TraceStep", "Transaction", "Trap", "Trust", "Version", "WriteResult", "Writer", "actor_of", "enrolment",
+           "key_change", "trust_from_genesis", "verify_receipt"]

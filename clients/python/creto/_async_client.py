@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from typing import Any, Literal, Self
 
+from ._async_writer import AsyncWriter
 from ._bytes import Text
 from ._context import Context, Place
 from ._contracts import DAY_MS, OnSigned, Sending, intend_call, intend_deploy, intend_upgrade
@@ -22,6 +23,7 @@ from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Prop
 from ._transaction import Transaction
 from ._transport import AsyncioTransport
 from ._trust import Trust
+from ._writer_core import BYTES_USUAL, CALLS_USUAL
 
 
 class Items(AsyncIterator[T]):
@@ -126,6 +128,11 @@ class AsyncClient:
     async def submit_all(self, transactions: Iterable[Transaction | bytes]) -> builtins.list[Outcome]:
         """See Client.submit_all."""
         return await self._core.submit_all(transactions)
+
+    def writer(self, key: Signer, *, account: str | None = None, calls_max: int = CALLS_USUAL,
+               bytes_max: int = BYTES_USUAL) -> AsyncWriter:
+        """See Client.writer."""
+        return AsyncWriter(self._core, key, account, calls_max, bytes_max)
 
     async def outcome(self, tx_id: str) -> Outcome | None:
         """See Client.outcome."""

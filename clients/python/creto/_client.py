@@ -3,8 +3,8 @@
 import builtins
 import os
 import ssl
-from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
-from typing import Any, Literal, Self, TypeVar, cast
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any, Literal, Self
 
 from ._bytes import Text
 from ._context import Context, Place
@@ -18,19 +18,10 @@ from ._operations import Operation
 from ._reading import OnGap, Pages
 from ._results import Account, Contract, DryRun, Event, Execution, Outcome, Proposal, QueryResult, Record, Version
 from ._transaction import Transaction
-from ._transport import Transport
+from ._transport import Transport, run
 from ._trust import Trust
-
-T = TypeVar("T")
-
-
-def run(call: Coroutine[Any, Any, T]) -> T:
-    """The blocking transport never suspends, so one step completes a call, without an event loop."""
-    try:
-        call.send(None)
-    except StopIteration as end:
-        return cast(T, end.value)
-    raise RuntimeError("a call of the blocking client has suspended")
+from ._writer import Writer
+from ._writer_core import BYTES_USUAL, CALLS_USUAL
 
 
 def items_of(pages: Pages) -> Iterator[Any]:
@@ -151,6 +142,15 @@ class Client:
         its own `timeout`. Raises like `submit`; the error's `outcomes` has those that are known.
         """
         return run(self._core.submit_all(transactions))
+
+    def writer(self, key: Signer, *, account: str | None = None, calls_max: int = CALLS_USUAL,
+               bytes_max: int = BYTES_USUAL) -> Writer:
+        """Returns a writer, whose puts and deletes share the signatures of `key`. Close it before the client.
+
+        account: as in `sign`.
+        calls_max, bytes_max: of the calls that have no answer yet. Further calls wait.
+        """
+        return Writer(self._core, key, account, calls_max, bytes_max)
 
     def outcome(self, tx_id: str) -> Outcome | None:
         """Returns the outcome of the transaction with this id, with the result of each operation.

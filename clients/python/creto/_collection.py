@@ -4,7 +4,7 @@ import builtins
 from collections.abc import Iterator
 
 from ._bytes import Text, demand
-from ._client import Client, run
+from ._client import Client
 from ._key import Signer
 from ._operations import Operation
 from ._results import Event, Outcome
@@ -13,6 +13,7 @@ from ._seal_core import Accounts, Identities, SealCore
 from ._seal_disclosure import Disclosure
 from ._seal_heads import OnHead
 from ._seal_values import SealedValue, Values
+from ._transport import run
 
 
 def values_of(values: Values) -> Iterator[SealedValue]:

@@ -185,8 +185,11 @@ class Core:
         decoded = [each if isinstance(each, Transaction) else Transaction.decode(each) for each in transactions]
         for transaction in decoded:
             self.guard.check(transaction.operations)
+        return await self.deliver([Parcel(each, needs_two) for each in decoded])
+
+    async def deliver(self, parcels: list[Parcel]) -> list[Outcome]:
         prove = self.receipts.prove_outcome if self.receipts.trust else None
-        return await deliver(self._nodes, [Parcel(each, needs_two) for each in decoded], self._timeout, prove)
+        return await deliver(self._nodes, parcels, self._timeout, prove)
 
     async def outcome(self, tx_id: str) -> Outcome | None:
         tx_id = encode_id(tx_id).hex()

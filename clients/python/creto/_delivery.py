@@ -51,7 +51,10 @@ class OutcomeOpen(Error):
     transaction: one without an outcome.
     reason: why it has none.
     outcomes: one for each transaction of the call, in order; None where it is open.
+    operation: for a call of a writer, the number of its operation in the transaction; otherwise None.
     """
+
+    operation: int | None = None
 
     def __init__(self, transaction: Transaction, reason: str) -> None:
         super().__init__(f"the outcome of {transaction.id} is not known ({reason}); "

@@ -41,6 +41,15 @@ class Outcome(TypedDict):
     trace: NotRequired[list[TraceStep]]
 
 
+class WriteResult(TypedDict):
+    """Of a put or delete of a writer. With another result than "ok" it has no effect, and never will."""
+
+    id: str  # of the transaction, for `receipt`
+    commit_index: int  # 0 if no commit has executed the transaction
+    operation: int  # its number in the transaction, from 0
+    result: str  # that of the operation, such as "not-owner"; or that of the transaction, such as "expired"
+
+
 class Execution(TypedDict):
     """What a final deploy, call or upgrade has done."""
 

@@ -11,6 +11,8 @@ from ._key import Signer
 from ._operations import FUEL_MAX, Operation, decode_operation, encode_algorithm, encode_operation, runs_code
 
 TAG = b"CTX1\1\0"
+HEAD_BYTES, TX_BYTES_MAX, OPERATIONS_MAX = 74, 256 << 10, 1024
+SIGNATURE_BYTES = {1: 2420, 2: 3309, 3: 4627}  # by the number of the algorithm
 COUNT_OF_OPERATIONS = "a transaction has a list of 1 to 1,024 operations, of which `once` takes two"
 
 
@@ -56,18 +58,37 @@ class Transaction:
         data = build_signed_part([{**own, **op} if op.get("op") == "register" else op for op in operations],
                                  genesis_id, valid_until, key.account if account is None else account,
                                  client_id, independent, once)
-        data += encode_algorithm(key.algorithm) + sized(key.sign(digest(data), "creto/tx/1"), 2)
-        demand(len(data) <= 256 * 1024, "a transaction has at most 256 KiB")
-        return Transaction.decode(data)
+        return Transaction.decode(add_signature(key, data))
 
     @staticmethod
     def decode(data: builtins.bytes) -> "Transaction":
         """For stored bytes. It does not verify the signature."""
         transaction, signature = decode_signed_part(bytes(data))
-        length = {1: 2420, 2: 3309, 3: 4627}.get(signature.number(1))
+        length = SIGNATURE_BYTES.get(signature.number(1))
         demand(len(signature.sized(2)) == length and not signature.rest,
                "the signature is malformed")
         return transaction
+
+
+def overhead_of(algorithm: str) -> int:
+    """The bytes of a transaction besides its operations."""
+    return HEAD_BYTES + 3 + SIGNATURE_BYTES[encode_algorithm(algorithm)[0]]
+
+
+def add_signature(key: Signer, signed_part: bytes) -> bytes:
+    algorithm, signature = encode_algorithm(key.algorithm), key.sign(digest(signed_part), "creto/tx/1")
+    demand(len(signature) == SIGNATURE_BYTES[algorithm[0]], "the signature is malformed")
+    data = signed_part + algorithm + sized(signature, 2)
+    demand(len(data) <= TX_BYTES_MAX, "a transaction has at most 256 KiB")
+    return data
+
+
+def sign_encoded(key: Signer, operations: list[Operation], encoded: bytes, genesis_id: str, valid_until: int,
+                 account: str) -> Transaction:
+    """For independent operations whose binary form the caller already has."""
+    data = encode_head({"chain": genesis_id[:16], "account": account, "client_id": os.urandom(16).hex(),
+                        "valid_until_commit": valid_until, "mode": "independent", "operations": operations}) + encoded
+    return Transaction(digest(data).hex(), account, valid_until, operations, add_signature(key, data))
 
 
 def add_once(operations: Sequence[Operation], once: Text | bytes) -> list[Operation]:
@@ -88,7 +109,7 @@ def warn_of_lost_puts(operations: Sequence[Operation]) -> None:
 
 def build_signed_part(operations: Sequence[Operation], genesis_id: str, valid_until: int, account: str,
                       client_id: str | None, independent: bool, once: Text | bytes | None) -> bytes:
-    demand(1 <= len(operations) <= (1024 if once is None else 1022), COUNT_OF_OPERATIONS)
+    demand(1 <= len(operations) <= OPERATIONS_MAX - (0 if once is None else 2), COUNT_OF_OPERATIONS)
     if once is not None:
         demand(not independent, "once cannot guard independent operations")
         operations = add_once(operations, once)
@@ -107,11 +128,14 @@ def build_signed_part(operations: Sequence[Operation], genesis_id: str, valid_un
 
 def encode_signed_part(form: Mapping[str, Any]) -> bytes:
     """`form` is a transaction as the routes of a node show it (docs/reference/json-operations.md)."""
+    return encode_head(form) + b"".join(map(encode_operation, form["operations"]))
+
+
+def encode_head(form: Mapping[str, Any]) -> bytes:
     return b"".join([
         TAG, little_endian(int(form["mode"] == "independent"), 2), encode_id(form["chain"], 8),
         encode_id(form["account"]), encode_id(form["client_id"], 16),
-        little_endian(form["valid_until_commit"]), little_endian(len(form["operations"]), 2),
-        *map(encode_operation, form["operations"])])
+        little_endian(form["valid_until_commit"]), little_endian(len(form["operations"]), 2)])
 
 
 def decode_signed_part(data: bytes) -> tuple[Transaction, Reader]:

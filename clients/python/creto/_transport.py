@@ -6,9 +6,9 @@ import selectors
 import ssl
 import threading
 import time
-from collections.abc import AsyncIterator, Hashable, Sequence
+from collections.abc import AsyncIterator, Coroutine, Hashable, Sequence
 from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager, nullcontext
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from ._http import Steps, T, Wait
 from ._proxy import Proxy
@@ -19,6 +19,15 @@ if TYPE_CHECKING:
 # How many calls have a turn. Each has at most one connection to a node. A follower never ends, so it needs no turn.
 LANES = {"prompt": 32, "waiting": 64}
 Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
+
+
+def run(call: Coroutine[Any, Any, T]) -> T:
+    """The blocking transport never suspends, so one step completes a call, without an event loop."""
+    try:
+        call.send(None)
+    except StopIteration as end:
+        return cast(T, end.value)
+    raise RuntimeError("a call of the blocking client has suspended")
 
 
 class Transport:

@@ -50,6 +50,19 @@ class Live(unittest.TestCase):
             self.assertEqual(Client(url).submit(tx.bytes)["state"], "final")
         self.assertEqual(client.account(shop.account)["balance"], 5)
 
+    def test_a_writer_keeps_the_order_and_gives_each_call_its_result(self) -> None:
+        client = Client(URLS, trust=TRUST)
+        put(client, "python/foreign")
+        with client.writer(register(client)) as writer:
+            bad = writer.put("python/foreign", "x"), writer.delete("python/none")
+            good = [writer.put(f"python/shared/{n % 7}", f"{n:1000}") for n in range(140)]
+        self.assertEqual([each.result(0)["result"] for each in bad], ["not-owner", "no-such-key"])
+        self.assertEqual(writer.failed, 2)
+        self.assertEqual([int(each["value"]) for each in client.list("python/shared/")], list(range(133, 140)))
+        middle = good[70].result(0)
+        proven = verify_receipt(client.receipt(middle["id"]), TRUST)
+        self.assertEqual(int(proven["operations"][middle["operation"]]["value"]), 70)
+
     def test_any_key_can_be_read_and_proven(self):
         client = Client(URLS)
         for key in "p?b#%41 +/..", {"hex": "01ff"}, "..", "p//a;b", "p\\":

@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 from creto import NodeError, SealError
 from creto._age import encrypt, read_recipient
-from creto._client import run
+from creto._transport import run
 from creto._seal_formats import Head, HeadReader, Pins
 from creto._seal_generations import Generations
 from creto._seal_source import Source

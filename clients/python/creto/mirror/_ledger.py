@@ -4,11 +4,12 @@ from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 from .._bytes import digest
-from .._client import Client, run
+from .._client import Client
 from .._errors import NodeError
 from .._events import LAST_POSITION, Follower, Round
 from .._likeness import canonical
 from .._results import Event
+from .._transport import run
 
 FILTERS = {"type": ["transaction", "movement", "commit"], "result": "all"}
 

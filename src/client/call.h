@@ -27,6 +27,8 @@ struct cr_client {
     char why[CR_WHY_BYTES];
 };
 
+/* Clears *out. CR_ERR_CONFIG, with client->why: it has too few nodes for any call. */
+CR_MUST_CHECK enum cr_err cr_client_check_nodes(struct cr_client *client, struct cr_call **out);
 /* Whether its nodes can confirm each other. Otherwise it believes one, or has a narrow context. */
 bool cr_client_compares(const struct cr_client *client);
 /* With which outcomes, records and balances must be proven: `given`, or that of a narrow context.

@@ -134,7 +134,7 @@ const char *cr_client_error(const struct cr_client *client)
     return client->why;
 }
 
-static enum cr_err check_nodes(struct cr_client *client, struct cr_call **out)
+enum cr_err cr_client_check_nodes(struct cr_client *client, struct cr_call **out)
 {
     *out = NULL;
     if (cr_pool_suffices(&client->pool, false)) return CR_OK;
@@ -164,7 +164,7 @@ static enum cr_err read_parcels(struct cr_client *client, const struct cr_bytes 
 enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *transactions,
                              uint32_t count, uint32_t timeout_ms, struct cr_call **out)
 {
-    enum cr_err err = check_nodes(client, out);
+    enum cr_err err = cr_client_check_nodes(client, out);
     if (err != CR_OK) return err;
     if (count == 0)
         return cr_client_fail(client->why, CR_ERR_MALFORMED, "there is no transaction to submit");
@@ -184,7 +184,7 @@ enum cr_err cr_client_get(struct cr_client *client, const char *path, uint32_t t
 {
     const struct cr_question question = {.request = {.method = "GET", .path = path},
                                          .timeout_ms = timeout_ms};
-    const enum cr_err err = check_nodes(client, out);
+    const enum cr_err err = cr_client_check_nodes(client, out);
     if (err != CR_OK) return err;
     if (!cr_ask_path_ok(path)) {
         return cr_client_fail(
@@ -202,7 +202,7 @@ enum cr_err cr_client_query(struct cr_client *client, const char *contract, cons
 {
     char path[CR_QUERY_PATH_BYTES];
     struct cr_question question;
-    enum cr_err err = check_nodes(client, out);
+    enum cr_err err = cr_client_check_nodes(client, out);
     if (err == CR_OK) err = cr_query_question(contract, function, path, &question, client->why);
     if (err != CR_OK) return err;
     if (input_count > CR_CALL_BYTES_MAX)
@@ -222,7 +222,7 @@ enum cr_err cr_client_follow(struct cr_client *client, const char *filter, const
 {
     char query[CR_HTTP_HEAD_BYTES_MAX / 2];
     struct cr_follow_order order = {.query = query, .has_after = after != NULL, .wait_seconds = 5};
-    const enum cr_err err = check_nodes(client, out);
+    const enum cr_err err = cr_client_check_nodes(client, out);
     if (err != CR_OK) return err;
     if (after && !cr_event_id_read(after, strlen(after), &order.after))
         return cr_client_fail(client->why, CR_ERR_MALFORMED,

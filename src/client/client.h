@@ -204,6 +204,51 @@ enum cr_err cr_client_submit_once(struct cr_client *client, const struct cr_clie
                                   const struct cr_keyed_request *request,
                                   struct cr_keyed_result *out, char why[CR_WHY_BYTES]);
 
+/* ---- shared signatures (docs/reference/shared-signatures.md) ----
+ * Puts and deletes that wait together become independent operations of one transaction. Writes to
+ * one record take effect in the order of their calls. A receipt shows the whole transaction. */
+
+#define CR_HAS_SHARED_WRITER 1 /* version 0.4.0 does not define it */
+
+struct cr_shared_writer; /* it borrows a client and a key, and belongs to the client's thread */
+
+/* A member that is 0 has its default. */
+struct cr_shared_writer_options {
+    const char *account; /* as in cr_terms */
+    uint32_t timeout_ms; /* of each call: 30,000 */
+    uint32_t calls_max;  /* calls that are not done: 8,192 */
+    uint32_t bytes_max;  /* of their keys and values: 16 MiB. A lone call always fits */
+};
+/* It asks no node yet. `options` may be NULL. */
+enum cr_err cr_shared_writer_open(struct cr_client *client, const struct cr_client_key *key,
+                                  const struct cr_shared_writer_options *options,
+                                  struct cr_shared_writer **out, char why[CR_WHY_BYTES]);
+/* These copy their arguments, and begin a call without blocking. If you free the call before it is
+ * signed, the write is dropped. After an error there is no call, and cr_client_error says why.
+ * CR_ERR_FULL: wait for an earlier call, and try again. CR_ERR_MALFORMED, CR_ERR_TOO_BIG: the key
+ * or the value is not allowed. */
+enum cr_err cr_shared_writer_put(struct cr_shared_writer *writer, const void *key, size_t key_count,
+                                 const void *value, size_t value_count, struct cr_call **out);
+enum cr_err cr_shared_writer_delete(struct cr_shared_writer *writer, const void *key,
+                                    size_t key_count, struct cr_call **out);
+/* Blocks until all its calls are done. Each has its own outcome, and must still be freed. */
+void cr_shared_writer_flush(struct cr_shared_writer *writer);
+/* Flushes, and frees the writer. Only this function may follow cr_client_close, which ends the
+ * calls at once. NULL is allowed. */
+void cr_shared_writer_close(struct cr_shared_writer *writer);
+
+struct cr_write_result {
+    char id[65];           /* of the transaction; empty: the write was not signed */
+    char result[32];       /* "ok", "not-owner", "not-sent"; while it is open, a refusal or "" */
+    uint64_t commit_index; /* 0: it has no place in the order */
+    uint32_t position;     /* of the transaction in the commit */
+    uint32_t operation;    /* of the write in the transaction */
+};
+/* Of a call of a writer that is done. FINAL: this write has taken effect. REJECTED, EXPIRED: it
+ * never will. OPEN: it may still, and cr_call_error says why that is not known. `out` may be
+ * NULL. */
+enum cr_outcome cr_call_write_outcome(const struct cr_call *call, struct cr_write_result *out);
+
 /* ---- contracts ---- */
 
 /* Has a node make a dry run of `operations`, and blocks. *out is the same operations for

@@ -52,6 +52,10 @@ void cr_read_failure_of(const struct cr_call *call, struct cr_read *out);
 /* The chain and its height, by cr_status_question. Returns read->err; *read needs no release. */
 CR_MUST_CHECK enum cr_err cr_read_chain(struct cr_client *client, struct cr_client_chain *out,
                                         struct cr_read *read);
+/* The terms of a new transaction on it. CR_ERR_MISMATCH: the client has another genesis. */
+CR_MUST_CHECK enum cr_err cr_terms_of_chain(const struct cr_client *client,
+                                            const struct cr_client_chain *chain,
+                                            struct cr_terms *out, char why[CR_WHY_BYTES]);
 
 /* ---- lists ---- */
 

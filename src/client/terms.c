@@ -24,21 +24,26 @@ enum cr_err cr_read_chain(struct cr_client *client, struct cr_client_chain *out,
     return read->err;
 }
 
-enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES])
+enum cr_err cr_terms_of_chain(const struct cr_client *client, const struct cr_client_chain *chain,
+                              struct cr_terms *out, char why[CR_WHY_BYTES])
 {
     const struct cr_credentials *known = &client->pool.credentials;
+    if (known->seats && !client->pool.options.agree &&
+        !cr_hash_equal(&known->genesis_id, &chain->genesis_id))
+        return cr_client_fail(why, CR_ERR_MISMATCH,
+                              "a node serves another chain than that of the genesis");
+    *out = (struct cr_terms){.valid_until_commit = cr_client_valid_until(chain)};
+    memcpy(out->genesis_id, (known->seats ? known->genesis_id : chain->genesis_id).bytes,
+           sizeof out->genesis_id);
+    return CR_OK;
+}
+
+enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char why[CR_WHY_BYTES])
+{
     struct cr_client_chain chain;
     *out = (struct cr_terms){0};
     struct cr_read read;
     const enum cr_err err = cr_read_chain(client, &chain, &read);
     (void)snprintf(why, CR_WHY_BYTES, "%s", err == CR_OK ? read.warning : read.why);
-    if (err != CR_OK) return err;
-    if (known->seats && !client->pool.options.agree &&
-        !cr_hash_equal(&known->genesis_id, &chain.genesis_id))
-        return cr_client_fail(why, CR_ERR_MISMATCH,
-                              "a node serves another chain than that of the genesis");
-    out->valid_until_commit = cr_client_valid_until(&chain);
-    memcpy(out->genesis_id, (known->seats ? known->genesis_id : chain.genesis_id).bytes,
-           sizeof out->genesis_id);
-    return CR_OK;
+    return err == CR_OK ? cr_terms_of_chain(client, &chain, out, why) : err;
 }

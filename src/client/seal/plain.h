@@ -12,5 +12,8 @@ CR_MUST_CHECK enum cr_err cr_seal_protect(struct cr_client *client, const struct
 /* CR_ERR_MALFORMED: a PUT or CHECK has such a value, perhaps in a proposal. */
 CR_MUST_CHECK enum cr_err cr_seal_refuse_plain(const struct cr_client *client,
                                                const struct cr_tx *tx, char why[CR_WHY_BYTES]);
+/* The same for one operation that is no proposal. */
+CR_MUST_CHECK enum cr_err cr_seal_refuse_plain_op(const struct cr_client *client,
+                                                  const struct cr_op *op, char why[CR_WHY_BYTES]);
 
 #endif

@@ -131,6 +131,7 @@ def c(title: str, prepare: Prepare) -> None:
 c("cr_client_terms", lambda w: [])
 c("cr_client_submit", lambda w: [w.payments(1, TOO_MUCH).read_text()])
 c("cr_client_submit_once", lambda w: [w.name(), json.dumps(count(w))])
+c("cr_shared_writer_open", lambda w: [w.name(), w.name()])
 c("cr_client_get", lambda w: [f"/v1/accounts/{w.saver_id}"])
 c("cr_client_get, a receipt", lambda w: [f"/v1/receipts/{w.invoices}1"])
 c("cr_client_follow", lambda w: "prefix={prefix} {after}".format(**new_event(w)).split())

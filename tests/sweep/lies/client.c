@@ -71,6 +71,27 @@ static void submit_once(const char *name, const char *operations)
     text = result.json;
 }
 
+/* The two writes share a transaction, in which the second one fails. */
+static void write_shared(const char *name, const char *absent)
+{
+    const struct cr_shared_writer_options options = {.timeout_ms = TIMEOUT_MS};
+    struct cr_shared_writer *writer;
+    struct cr_call *calls[2];
+    must(cr_shared_writer_open(client, key, &options, &writer, why));
+    must(cr_shared_writer_put(writer, name, strlen(name), "x", 1, &calls[0]));
+    must(cr_shared_writer_delete(writer, absent, strlen(absent), &calls[1]));
+    cr_shared_writer_close(writer);
+    for (int i = 0; i < 2; i++) {
+        struct cr_write_result r;
+        call = calls[i];
+        await_call();
+        const enum cr_outcome outcome = cr_call_write_outcome(call, &r);
+        printf("outcome %d %s %s commit %" PRIu64 " position %u operation %u\n", (int)outcome, r.id,
+               r.result, r.commit_index, r.position, r.operation);
+        cr_call_free(call);
+    }
+}
+
 static void follow_to_an_event(const char *filter, const char *after)
 {
     struct cr_event event;
@@ -148,6 +169,8 @@ int main(int count, char **word)
     must(cr_client_key_load(getenv("CRETO_KEY"), &key, why));
     if (strstr(word[1], "cr_client_"))
         call_client(word[1] + strlen("cr_client_"), word + 2);
+    else if (strcmp(word[1], "cr_shared_writer_open") == 0)
+        write_shared(word[2], word[3]);
     else
         call_collection(word[1] + strlen("cr_collection_"), word[2], word[3], word + 4);
     if (text) puts(text);

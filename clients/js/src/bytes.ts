@@ -7,6 +7,9 @@ export { bytesToHex as toHex, concatBytes as concat, hexToBytes as fromHex };
 /** A key or value. It is `{ hex }` if its bytes are not UTF-8. */
 export type Text = string | { hex: string };
 
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
 export function toBytes(text: Text | Uint8Array): Uint8Array {
   if (text instanceof Uint8Array) return text;
   if (typeof text !== "string") {
@@ -14,12 +17,16 @@ export function toBytes(text: Text | Uint8Array): Uint8Array {
     return hexToBytes(text.hex);
   }
   if (/\p{Cs}/u.test(text)) throw new TypeError("the text has half of a surrogate pair");
-  return new TextEncoder().encode(text);
+  // A short array lies in the heap, but `encode` always allocates outside it.
+  if (text.length > 64 || /[^ -~]/.test(text)) return ENCODER.encode(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 export function toText(bytes: Uint8Array): Text {
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    return DECODER.decode(bytes);
   } catch {
     return { hex: bytesToHex(bytes) };
   }
@@ -74,7 +81,9 @@ export function littleEndian(value: number | bigint, count: number): Uint8Array 
   ) {
     throw new RangeError(`${value} is not an exact whole number from 0 to 2^${bits} - 1`);
   }
-  return new Uint8Array(count).map((_, i) => Number((BigInt(value) >> BigInt(8 * i)) & 255n));
+  const bytes = new Uint8Array(count);
+  for (let i = 0, rest = BigInt(value); rest > 0n; rest >>= 8n) bytes[i++] = Number(rest & 255n);
+  return bytes;
 }
 
 /** The bytes after their length. */
@@ -95,7 +104,8 @@ export class Reader {
     return this.take(count).reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
   }
   number(count: number): number {
-    return Number(this.bigint(count));
+    if (count > 6) return Number(this.bigint(count));
+    return this.take(count).reduceRight((sum, byte) => 256 * sum + byte, 0);
   }
   sized(lengthBytes: number): Uint8Array {
     return this.take(this.number(lengthBytes));

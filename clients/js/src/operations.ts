@@ -203,8 +203,9 @@ export function encodeOperation(operation: Operation): Uint8Array {
     try {
       if (given[name] === undefined && isOptional) return fromHex(absent);
       if (given[name] === undefined) throw new TypeError("it is missing");
-      checkLength(kind, given[name]);
-      return write(given[name] as never);
+      const value = kind in LENGTHS ? toBytes(given[name] as Data) : given[name];
+      checkLength(kind, value);
+      return write(value as never);
     } catch (cause) {
       throw new TypeError(`${name} of ${op}: ${(cause as Error).message}`, { cause });
     }

@@ -137,8 +137,10 @@ export function signTransaction(
   terms: Terms,
 ): Transaction | Promise<Transaction>;
 export function signTransaction(key: Signer, operations: Operation[], terms: Terms) {
-  const own = { algorithm: key.algorithm, key: toHex(key.publicKey) };
-  const complete = Array.from(operations, (op) => (op.op === "register" ? { ...own, ...op } : op));
+  const own = () => ({ algorithm: key.algorithm, key: toHex(key.publicKey) });
+  const complete = Array.from(operations, (op) =>
+    op.op === "register" ? { ...own(), ...op } : op,
+  );
   const signed = encodeUnsigned(terms.account ?? key.account, complete, terms);
   const addSignature = (signature: Uint8Array) => {
     const bytes = concat(signed, encodeAlgorithm(key.algorithm), sized(signature, 2));

@@ -12,11 +12,13 @@ import { eraOf } from "./trust.js";
 
 const TTL_COMMITS = 20_000;
 const KEPT_MS = 1000;
+/** So long before the end one call asks again, or all of many callers would ask at the end. */
+const RENEWAL_MS = 200;
 
 type Chain = { genesisId: string; era: number; commit: number; life: number; rules: string };
 
 /** What several nodes have just confirmed to a client, so that a series of writes asks once. */
-const recent = new WeakMap<object, Chain & { until: number }>();
+const recent = new WeakMap<object, Chain & { until: number; isRenewed?: true }>();
 
 function wordOf(reply: Reply) {
   if (!reply.json?.ready) reply.stale ??= "not ready";
@@ -29,7 +31,10 @@ function wordOf(reply: Reply) {
  */
 export async function findChain(nodes: Nodes): Promise<Chain> {
   const kept = recent.get(nodes.known);
-  if (kept?.life === TTL_COMMITS && performance.now() < kept.until) return kept;
+  if (kept?.life === TTL_COMMITS && performance.now() < kept.until) {
+    if (kept.isRenewed || performance.now() < kept.until - RENEWAL_MS) return kept;
+    kept.isRenewed = true;
+  }
   const read = (_: string, json: Json) => {
     const { commit_index: commit, tx_ttl_max: most, epoch = 0 } = json as Record<string, number>;
     const [genesisId, era] = [String(json.genesis_id), eraOf(epoch)];

@@ -122,6 +122,18 @@ test("a confirmed height serves for one second", async (t) => {
   }
 });
 
+test("one of many callers renews the height before it ends", async (t) => {
+  let now = performance.now();
+  t.mock.method(performance, "now", () => now);
+  const status = { genesis_id: GENESIS, ready: true, tx_ttl_max: 65536, commit_index: 7 };
+  const { client } = await startClient(t, Array(3).fill(says(status)));
+  const sign = async () => (await client.sign(key, [{ op: "register" }])).valid_until_commit;
+  await sign();
+  status.commit_index++;
+  now += 900;
+  assert.deepEqual(await Promise.all([sign(), sign()]), [20_008, 20_007]);
+});
+
 test("two of seven report neither a failure nor a success", async (t) => {
   for (const [lie, truth] of [
     [REJECTED, FINAL],

@@ -32,6 +32,9 @@ BATCH = 30  # lies on one stage, which is then replaced if it is worn
 CENTRAL = re.compile(r"command: (transfer, with a receipt|get|validator stake|put, sealed|context .*)$|"
                      r"(JavaScript|Python): (submit|get)$|gateway: POST /v1/operations$")
 
+# These calls only need the id of the chain, so with a context they ask no node.
+KNOWN_BY_CONTEXT = ("genesis_id", "key_change", "enrolment")
+
 # Lies that have found a fault stay in the sample.
 KEPT = {
     "command: get, absent": "invention",
@@ -126,6 +129,8 @@ class Sweeper:
 
 def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
     if re.search(setup.stage.left_out, str(call)) or (setup.stage is not Stage and call.network != "net"):
+        return False
+    if setup.has_context and call.title in KNOWN_BY_CONTEXT:
         return False
     if only is not None:
         return bool(re.search(only, f"{setup.name}, {call}"))

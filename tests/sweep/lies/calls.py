@@ -79,7 +79,7 @@ def sealed_event(w: Stage) -> dict[str, Any]:
 library("genesis_id", lambda w: Arguments([], trust=""), only="Python|asyncio")
 library("key_change", lambda w: Arguments([w.own_id, w.shop], trust=""), only="JavaScript")
 library("enrolment", lambda w: Arguments([w.own_id, w.shop], trust=""), only="JavaScript")
-library("writer", lambda w: [w.net.key], only="JavaScript")
+library("writer", lambda w: [w.net.key])
 library("sign", lambda w: [w.net.key, [pay(w)]])
 library("submit", lambda w: [signed(w, pay(w))])
 library("submit, without trust", lambda w: Arguments([signed(w, pay(w, TOO_MUCH))], trust=""))

@@ -169,12 +169,16 @@ def open_python(kind: type, stage: Stage, arguments: Arguments) -> Any:
 def call_blocking(name: str, stage: Stage, arguments: Arguments) -> Any:
     with open_python(creto.Client, stage, arguments) as client:
         result = begin_python(client, name, arguments)
+        if name == "writer":  # timing would decide whether two calls of a thread share a transaction
+            return [result.put("shared", "x").result(), result.delete("nothing").result()]
         return list(itertools.islice(result, arguments.items)) if isinstance(result, Iterator) else result
 
 
 async def call_async(name: str, stage: Stage, arguments: Arguments) -> Any:
     async with open_python(creto.AsyncClient, stage, arguments) as client:
         result = begin_python(client, name, arguments)
+        if name == "writer":
+            return await asyncio.gather(result.put("shared", "x"), result.delete("nothing"))
         result = await result if inspect.isawaitable(result) else result
         if not hasattr(result, "__anext__"):
             return result

@@ -51,9 +51,9 @@ def to_plain(file: str | bytes) -> bytes:
 
 
 def little_endian(value: int, count: int = 8) -> bytes:
-    bits = min(8 * count, 63)
-    demand(type(value) is int and value >> bits == 0,
-           f"{value!r} is not a whole number from 0 to 2^{bits} - 1")
+    bits = 8 * count if count < 8 else 63
+    if type(value) is not int or value >> bits:
+        raise ValueError(f"{value!r} is not a whole number from 0 to 2^{bits} - 1")
     return value.to_bytes(count, "little")
 
 
@@ -69,11 +69,19 @@ def encode_id(text: str, count: int = 32) -> bytes:
 
 class Reader:
     def __init__(self, data: bytes) -> None:
-        self.rest = data
+        self._data, self._position = data, 0
+
+    @property
+    def rest(self) -> bytes:
+        return self._data[self._position:]
+
+    def continues_with(self, start: bytes) -> bool:
+        return self._data.startswith(start, self._position)
 
     def take(self, count: int) -> bytes:
-        demand(count <= len(self.rest), "the bytes end too early")
-        taken, self.rest = self.rest[:count], self.rest[count:]
+        taken = self._data[self._position:self._position + count]
+        demand(len(taken) == count, "the bytes end too early")
+        self._position += count
         return taken
 
     def number(self, count: int = 8) -> int:

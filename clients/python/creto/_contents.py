@@ -105,7 +105,7 @@ def state_root(key: bytes, entry: bytes, proof: Reader) -> bytes:
     demand(tag == b"CSP2" and kind in ((1,) if entry else (2, 3)), "the proof is of another kind")
     node = state_node(key + digest(b"CSE2" + entry), True) if entry else bytes(32)
     if kind == 2:
-        demand(not proof.rest.startswith(key), "the record exists")
+        demand(not proof.continues_with(key), "the record exists")
         node = state_node(proof.take(64), True)
     demand(len(proof.rest) == 32 * count, "the proof has a wrong length")
     for depth in reversed(range(count)):

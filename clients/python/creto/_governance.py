@@ -29,7 +29,7 @@ def write_profile(profile: Mapping[str, Any] | str) -> bytes:
 
 
 def read_profile(reader: Reader) -> dict[str, object]:
-    is_long = reader.rest.startswith(b"\0")
+    is_long = reader.continues_with(b"\0")
     reader.take(is_long)
     name, address = reader.sized(1).decode(), reader.sized(1).decode()
     profile: dict[str, object] = {"name": name, "address": address} if address else {"name": name}

@@ -2,9 +2,10 @@
 """Operations in their binary form (docs/spec/transactions.md)."""
 import re
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any, Literal, NamedTuple
 
-from ._bytes import Reader, demand, encode_id, little_endian, sized, to_bytes, to_text
+from ._bytes import Reader, Text, demand, encode_id, little_endian, sized, to_bytes, to_text
 from ._governance import read_profile, read_settings, write_profile, write_settings
 from ._tables import ACTIONS, OPERATIONS, RUNS_CODE
 
@@ -13,7 +14,8 @@ Operation = Mapping[str, Any]
 
 ALGORITHMS = ["ML-DSA-44", "ML-DSA-65", "ML-DSA-87"]
 FUEL_MAX = 10_000_000  # of a transaction
-LENGTHS = {"text": (1, 256), "value": (0, 8192), "data": (0, 8192)}  # by the kind of a member
+# By the kind of a member: the least and the most bytes, and the size of the field that has their number.
+LENGTHS = {"text": (1, 256, 2), "value": (0, 8192, 4), "data": (0, 8192, 2)}
 
 Form = tuple[bytes, list[list[str]]]
 
@@ -24,6 +26,7 @@ def parse_form(row: str) -> Form:
 
 
 FORMS = {op: parse_form(row) for op, row in OPERATIONS.items()}
+MEMBER_NAMES = {op: {"op", *(name for name, _, _ in members)} for op, (_, members) in FORMS.items()}
 FORMS_OF_ACTIONS = {op: parse_form(row) for op, row in ACTIONS.items()}
 
 
@@ -60,6 +63,14 @@ def check_label(label: object) -> str:
     demand(isinstance(label, str) and re.fullmatch("[A-Za-z0-9_.-]{1,64}", label),
            "a name has 1 to 64 letters, digits, '_', '-' and '.'")
     return str(label)
+
+
+def write_text(kind: str, text: Text | bytes) -> bytes:
+    least, most, length_bytes = LENGTHS[kind]
+    data = to_bytes(text)
+    if not least <= len(data) <= most:
+        raise ValueError(f"it must have {least} to {most} bytes")
+    return len(data).to_bytes(length_bytes, "little") + data
 
 
 def write_module(module: str | bytes) -> bytes:
@@ -113,11 +124,11 @@ KINDS = {
     "limit": Kind(little_endian, Reader.number, b"\xff" * 8),
     "flag": Kind(write_flag, lambda r: r.number(1) == 1, bytes(1)),
     "algorithm": Kind(encode_algorithm, read_algorithm),
-    "text": Kind(lambda text: sized(to_bytes(text), 2), lambda r: to_text(r.sized(2))),
-    "data": Kind(lambda text: sized(to_bytes(text), 2), lambda r: to_text(r.sized(2))),
+    "text": Kind(partial(write_text, "text"), lambda r: to_text(r.sized(2))),
+    "data": Kind(partial(write_text, "data"), lambda r: to_text(r.sized(2))),
     "label": Kind(lambda label: sized(check_label(label).encode(), 2), lambda r: check_label(to_text(r.sized(2)))),
     "module": Kind(write_module, lambda r: r.sized(4).hex(), bytes(4)),
-    "value": Kind(lambda text: sized(to_bytes(text), 4), lambda r: to_text(r.sized(4))),
+    "value": Kind(partial(write_text, "value"), lambda r: to_text(r.sized(4))),
     "hex": Kind(lambda text: sized(bytes.fromhex(text), 2), lambda r: r.sized(2).hex()),
     "evidence": Kind(lambda text: sized(bytes.fromhex(text), 4), lambda r: r.sized(4).hex()),
     "key": Kind(write_key, read_key),
@@ -136,45 +147,35 @@ def has_one_condition(check: Operation) -> bool:
     return given == ["value"] or (len(given) == 1 and bool(check[given[0]]))
 
 
-def check_length(kind: str, value: Any) -> None:
-    if kind in LENGTHS:
-        least, most = LENGTHS[kind]
-        demand(least <= len(to_bytes(value)) <= most, f"it must have {least} to {most} bytes")
-
-
-def encode_member(kind: str, value: Any) -> bytes:
-    check_length(kind, value)
-    return KINDS[kind].write(value)
-
-
 def encode_operation(operation: Operation) -> bytes:
     op = operation.get("op", "")
-    demand(op in FORMS, f"unknown operation {op!r}")
+    if op not in FORMS:
+        raise ValueError(f"unknown operation {op!r}")
     if op == "validator-add" and "profile" not in operation:  # it stands beside the stake
         operation = {"stake": operation.get("stake"), "profile": operation}
     data, members = FORMS[op]
-    unknown = operation.keys() - {"op"} - {name for name, _, _ in members}
-    demand(not unknown, f"{op} has no member {', '.join(unknown)}")
+    if not MEMBER_NAMES[op].issuperset(operation):
+        raise ValueError(f"{op} has no member {', '.join(operation.keys() - MEMBER_NAMES[op])}")
     demand(op != "check" or has_one_condition(operation),
            "check needs one of absent, version and value")
     for name, mark, kind in members:
         try:
             is_given = name in operation
             demand(is_given or mark == "?", "it is missing")
-            data += encode_member(kind, operation[name]) if is_given else KINDS[kind].absent
+            data += KINDS[kind].write(operation[name]) if is_given else KINDS[kind].absent
         except (ValueError, TypeError, KeyError) as error:
             raise ValueError(f"{name} of {op}: {error}") from error
     return data
 
 
 def read_form(forms: dict[str, Form], reader: Reader, what: str) -> dict[str, Any]:
-    op = next((op for op, (tag, _) in forms.items() if reader.rest.startswith(tag)), "")
+    op = next((op for op, (tag, _) in forms.items() if reader.continues_with(tag)), "")
     demand(op, f"unknown {what}; a newer version of this library may know it")
     tag, members = forms[op]
     reader.take(len(tag))
     operation: dict[str, object] = {"op": op}
     for name, mark, kind in members:
-        if mark == "?" and reader.rest.startswith(KINDS[kind].absent):
+        if mark == "?" and reader.continues_with(KINDS[kind].absent):
             reader.take(len(KINDS[kind].absent))
         elif kind == "newcomer":
             operation |= read_profile(reader)
@@ -193,6 +194,6 @@ def decode_operation(reader: Reader) -> Operation:
 def decode_action(reader: Reader) -> Operation:
     account, action = reader.id(), read_form(FORMS_OF_ACTIONS, reader, "action")
     for name, _, kind in FORMS_OF_ACTIONS[action["op"]][1]:
-        if name in action:
-            check_length(kind, action[name])
+        if name in action and kind in LENGTHS:
+            write_text(kind, action[name])  # checks its length
     return {**action, "account": account}

@@ -3,7 +3,7 @@
 import json
 import re
 from collections.abc import Callable
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any, NamedTuple, NoReturn
 
 from ._bytes import demand
@@ -24,6 +24,7 @@ HEX = re.compile("[0-9a-f]*")
 ADVICE = "is it a creto node, or a proxy?"
 
 
+@lru_cache(64)
 def route_of(path: str) -> Route:
     bare = path.partition("?")[0]
     unknown = Route(bare, "single" if bare.startswith("/v1/") else "local", "", "", "")
@@ -81,6 +82,8 @@ def check_members(value: dict[str, Any], members: list[Member], path: str) -> No
         if name not in value:
             if is_required:
                 refuse(f"{path}.{name}", "is missing")
+        elif usual_type in TYPES and TYPES[usual_type][1](value[name]):
+            continue
         elif not (other_type and TYPES[other_type][1](value[name])):
             check_value(value[name], usual_type, f"{path}.{name}")
 
@@ -89,8 +92,10 @@ def check_value(value: Any, expected: str, path: str) -> None:
     if expected[0] == "[":
         if type(value) is not list:
             refuse(path, "is not a list")
-        for i, item in enumerate(value):
-            check_value(item, expected[1:-1], f"{path}[{i}]")
+        of_item = expected[1:-1]
+        if not (of_item in TYPES and all(map(TYPES[of_item][1], value))):
+            for i, item in enumerate(value):
+                check_value(item, of_item, f"{path}[{i}]")
         return
     type_name, has_type = TYPES.get(expected) or TYPES["object"]
     if not has_type(value):

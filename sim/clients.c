@@ -134,6 +134,13 @@ void cr_sim_clients_send(struct cr_sim *sim, const struct cr_client_tx *tx, uint
                                                    .number = number});
 }
 
+void cr_sim_clients_send_new(struct cr_sim *sim, uint32_t node)
+{
+    struct cr_client_tx tx = {.submit_us = sim->now_us};
+    make_tx(sim, sim->clients.txs_count, &tx);
+    cr_sim_clients_send(sim, &tx, node);
+}
+
 void cr_sim_clients_submit(struct cr_sim *sim, uint32_t first, uint32_t number)
 {
     struct cr_client_tx *tx = &sim->clients.txs[number];

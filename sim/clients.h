@@ -55,6 +55,7 @@ void cr_sim_clients_init(struct cr_sim *sim);
 void cr_sim_clients_schedule(struct cr_sim *sim, uint32_t count, uint64_t from_us, uint64_t to_us);
 /* Adds a transaction, which is sent to `node` at its submit_us. Takes over its bytes. */
 void cr_sim_clients_send(struct cr_sim *sim, const struct cr_client_tx *tx, uint32_t node);
+void cr_sim_clients_send_new(struct cr_sim *sim, uint32_t node); /* any transaction, now */
 /* A client sends transaction `number` to node `first`, or to one after it. */
 void cr_sim_clients_submit(struct cr_sim *sim, uint32_t first, uint32_t number);
 /* Whether a transaction that a node has sent itself has no result yet. */

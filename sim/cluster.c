@@ -148,6 +148,7 @@ static void at_host(struct cr_sim_node *node, const struct cr_happening *happeni
     case CR_HAPPENING_SUBMIT:
     case CR_HAPPENING_COUNT:
     case CR_HAPPENING_CALL:
+    case CR_HAPPENING_PACKET:
     case CR_HAPPENING_BEGIN:
     case CR_HAPPENING_END: break; /* these concern the cluster */
     }
@@ -215,6 +216,7 @@ static void dispatch(struct cr_sim *sim, const struct cr_happening *happening)
         cr_network_detect(sim, happening->node, happening->peer, happening->number);
         return;
     case CR_HAPPENING_AGAIN: cr_faults_again(sim, *happening); return;
+    case CR_HAPPENING_PACKET: cr_network_send_packet(sim, happening->node); return;
     case CR_HAPPENING_BOOT: cr_faults_apply(sim); return;
     case CR_HAPPENING_SUBMIT:
         cr_sim_clients_submit(sim, happening->node, happening->number);

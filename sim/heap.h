@@ -27,6 +27,7 @@ enum cr_happening_kind {
     CR_HAPPENING_BARS_SYNCED,
     CR_HAPPENING_SIGNED, /* number: of the request to the signer */
     CR_HAPPENING_CALL,   /* a client sends a deploy or a call to the node */
+    CR_HAPPENING_PACKET, /* the uplink of the node is free */
 };
 
 struct cr_happening {

@@ -38,8 +38,16 @@ static void use_regions(struct cr_sim *sim)
     }
 }
 
+static void draw_uplinks(struct cr_sim *sim)
+{
+    struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_LINKS, UINT32_MAX);
+    for (uint32_t i = 0; i < sim->nodes_count; i++)
+        sim->network.uplinks[i].kb_per_s = (sim->nodes_count - 1) * within(&prng, 300, 900);
+}
+
 void cr_network_init(struct cr_sim *sim)
 {
+    if (cr_scenario_is_narrow(sim->plan.scenario)) draw_uplinks(sim);
     if (sim->plan.setup.network_kind == CR_NETWORK_REGIONS) {
         use_regions(sim);
         return;
@@ -251,10 +259,9 @@ static void deliver(struct cr_sim *sim, uint32_t from, uint32_t to, enum cr_stre
                                                    .item = frame});
 }
 
-void cr_network_send(struct cr_sim *sim, uint32_t from, uint32_t to, enum cr_stream stream,
+static void transmit(struct cr_sim *sim, uint32_t from, uint32_t to, enum cr_stream stream,
                      struct cr_frame *frame)
 {
-    CR_ASSERT(from != to && to < sim->nodes_count);
     struct cr_link *link = &sim->network.links[from][to];
     struct cr_prng prng =
         cr_prng_stream(sim->seed, CR_PURPOSE_PACKET + cr_link_number(from, to), link->frames_total);
@@ -286,6 +293,22 @@ void cr_network_send(struct cr_sim *sim, uint32_t from, uint32_t to, enum cr_str
         deliver(sim, from, to, stream, cr_frame_share(frame), &prng);
     }
     deliver(sim, from, to, stream, frame, &prng);
+}
+
+void cr_network_send(struct cr_sim *sim, uint32_t from, uint32_t to, enum cr_stream stream,
+                     struct cr_frame *frame)
+{
+    CR_ASSERT(from != to && to < sim->nodes_count);
+    if (sim->network.uplinks[from].kb_per_s > 0 && pair_of(sim, from, to)->connected)
+        cr_uplink_put(sim, from, to, stream, frame);
+    else
+        transmit(sim, from, to, stream, frame);
+}
+
+void cr_network_send_packet(struct cr_sim *sim, uint32_t from)
+{
+    const struct cr_uplink_sent sent = cr_uplink_send_packet(sim, from);
+    if (sent.frame) transmit(sim, from, sent.to, sent.stream, sent.frame);
 }
 
 /* ---- connections ---- */
@@ -345,6 +368,8 @@ void cr_network_disconnect(struct cr_sim *sim, uint32_t a, uint32_t b)
     struct cr_pair *pair = pair_of(sim, a, b);
     if (!pair->connected) return;
     pair->connected = false;
+    cr_uplink_forget(sim, a, b);
+    cr_uplink_forget(sim, b, a);
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_CONNECT,
                                          (uint64_t)pair->generation << 16 | b << 8 | a);
     tell_down(sim, a, b, cr_prng_below(&prng, 50000));

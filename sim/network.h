@@ -12,6 +12,7 @@
 #include "body.h"
 #include "host/host.h"
 #include "plan.h"
+#include "uplink.h"
 
 struct cr_sim;
 
@@ -37,6 +38,7 @@ struct cr_pair { /* of (low, high) */
 struct cr_network {
     struct cr_link links[CR_SIM_NODES_MAX][CR_SIM_NODES_MAX]; /* from, to */
     struct cr_pair pairs[CR_SIM_NODES_MAX][CR_SIM_NODES_MAX];
+    struct cr_uplink uplinks[CR_SIM_NODES_MAX];
     uint64_t frames_correct; /* between correct nodes, among frames_total */
     uint64_t frames_total, bytes_total, resets_total, overflows_total;
 };
@@ -55,6 +57,7 @@ void cr_network_apply(struct cr_sim *sim);
 /* Sends a frame and takes over its reference. Without a connection the frame is lost. */
 void cr_network_send(struct cr_sim *sim, uint32_t from, uint32_t to, enum cr_stream stream,
                      struct cr_frame *frame);
+void cr_network_send_packet(struct cr_sim *sim, uint32_t from);
 
 bool cr_network_is_connected(const struct cr_sim *sim, uint32_t a, uint32_t b);
 bool cr_network_is_current(const struct cr_sim *sim, uint32_t a, uint32_t b, uint32_t generation);

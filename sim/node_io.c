@@ -365,15 +365,15 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
 }
 
 /* Moves transactions from the mempool into `bytes`, oldest first, as many as fit. */
-static uint32_t fill_payload(struct cr_sim_node *node, uint64_t arrived_us, uint8_t *bytes,
-                             uint32_t bytes_max, uint32_t *bytes_count)
+static uint32_t fill_payload(struct cr_sim_node *node, struct cr_host_payload wanted,
+                             uint8_t *bytes, uint32_t bytes_max, uint32_t *bytes_count)
 {
     const struct cr_sim_clients *clients = &node->sim->clients;
     uint32_t taken = 0;
     uint32_t at = 0;
-    while (taken < node->mempool_count && taken < CR_PAYLOAD_TXS_MAX) {
+    while (taken < node->mempool_count && taken < CR_PAYLOAD_TXS_MAX && at < wanted.enough_bytes) {
         const struct cr_client_tx *tx = &clients->txs[node->mempool[taken].number];
-        if (node->mempool[taken].arrived_us > arrived_us) break;
+        if (node->mempool[taken].arrived_us > wanted.arrived_us) break;
         if (at + 4 + tx->bytes_count > bytes_max) break;
         cr_store_le(bytes + at, tx->bytes_count, 4);
         memcpy(bytes + at + 4, tx->bytes, tx->bytes_count);
@@ -399,7 +399,8 @@ static void seal_later(struct cr_sim_node *node, struct cr_sim_body *body)
                                                          .item = body});
 }
 
-static void propose(void *context, const struct cr_header *unsigned_header, uint64_t arrived_us)
+static void propose(void *context, const struct cr_header *unsigned_header,
+                    struct cr_host_payload wanted)
 {
     static struct cr_header header;
     static uint8_t bytes[CR_VERTEX_BYTES_MAX];
@@ -410,8 +411,8 @@ static void propose(void *context, const struct cr_header *unsigned_header, uint
     if (is_dying(node)) return;
     cr_header_copy(&header, unsigned_header);
     if (cr_sim_byz_is_liar(node->sim, node->self)) cr_sim_byz_propose(node, &header);
-    header.payload_count = fill_payload(node, arrived_us, payload, unsigned_header->payload_bytes,
-                                        &header.payload_bytes);
+    header.payload_count =
+        fill_payload(node, wanted, payload, unsigned_header->payload_bytes, &header.payload_bytes);
     header.payload_root = cr_hash_of(payload, header.payload_bytes);
     const size_t header_bytes = cr_header_encode(&header, bytes, sizeof bytes);
     const struct cr_hash digest = cr_header_digest(bytes, header_bytes);
@@ -674,8 +675,22 @@ static uint32_t send_vertex(void *context, uint32_t peer, uint32_t handle)
     if (is_dying(node)) return 0;
     cr_check_peer(node, peer);
     cr_served_sent(node, peer, body->vertex_bytes);
-    send_body(node, peer, CR_STREAM_FETCH, body);
+    const bool is_large = body->vertex_bytes >= CR_SMALL_FRAME_BYTES;
+    send_body(node, peer, is_large ? CR_STREAM_SYNC : CR_STREAM_FETCH, body);
     return body->vertex_bytes;
+}
+
+static bool is_under_way(void *context, uint32_t peer, uint32_t handle)
+{
+    struct cr_sim_node *node = context;
+    return cr_uplink_holds(node->sim, node->self, peer, body_of(node, handle)->push);
+}
+
+static struct cr_traffic traffic(void *context, uint32_t peer)
+{
+    struct cr_sim_node *node = context;
+    if (peer >= node->sim->nodes_count) return (struct cr_traffic){0};
+    return cr_uplink_traffic(node->sim, node->self, peer);
 }
 
 static bool send_logged(void *context, uint32_t peer, uint32_t handle)
@@ -879,6 +894,8 @@ struct cr_host_io cr_sim_node_io(struct cr_sim_node *node)
                                .send = send_message,
                                .broadcast = broadcast,
                                .send_vertex = send_vertex,
+                               .is_under_way = is_under_way,
+                               .traffic = traffic,
                                .send_logged = send_logged,
                                .serve_range = serve_range,
                                .cut = cut,

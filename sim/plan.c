@@ -64,6 +64,7 @@ _Static_assert(CR_FAULTS_END < 128, "a set of kinds is one number");
 
 #define GREEDY (BIT(GREED) | BIT(REPEAT) | BIT(ISOLATE) | BIT(PAUSE) | BIT(CRASH))
 #define LOADED (BIT(ORPHAN) | BIT(WITHHOLD) | BIT(ISOLATE) | BIT(CRASH))
+#define NARROW (LOADED | BIT(MUTE) | BIT(STALL) | BIT(LOSS) | BIT(RESET))
 #define TWINS  (BIT(TWIN) | BIT(OLD_TWIN))
 #define TIMES  BIT(LIE_TIME)
 #define LATE   (BIT(LAST_MOMENT) | BIT(MUTE))
@@ -133,6 +134,8 @@ static const struct cr_scenario scenarios[] = {
     {"greed", "liars request as much as they get, while others fall behind and catch up", GREEDY,
      false, false, false, CR_EXPECT_HELD},
     {"full", "payloads are full, and liars fill the memory of the others", LOADED, true, false,
+     false, CR_EXPECT_HELD},
+    {"narrow", "uplinks are full of large vertices, which liars withhold", NARROW, true, false,
      false, CR_EXPECT_HELD},
     {"servers", "who falls behind is lied to when it catches up", SERVERS, false, false, false,
      CR_EXPECT_HELD},
@@ -328,9 +331,14 @@ bool cr_scenario_is_pauses(const struct cr_scenario *scenario)
     return scenario->faults == BIT(COLLUDE);
 }
 
+bool cr_scenario_is_narrow(const struct cr_scenario *scenario)
+{
+    return scenario->faults == NARROW;
+}
+
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario)
 {
-    return scenario->faults == LOADED;
+    return scenario->faults == LOADED || cr_scenario_is_narrow(scenario);
 }
 
 static void draw_setup(struct cr_plan *plan)
@@ -353,7 +361,8 @@ static void draw_setup(struct cr_plan *plan)
     if (cr_scenario_is_loaded(plan->scenario)) {
         setup->network_kind %= 2; /* near: what waits has to become final later */
         setup->round_delay_us = setup->idle_delay_us = FULL_ROUND_US;
-        setup->payload_bytes_max = FULL_PAYLOAD_BYTES;
+        setup->payload_bytes_max =
+            FULL_PAYLOAD_BYTES * (cr_scenario_is_narrow(plan->scenario) ? 4 : 1);
         setup->txs_count = (uint32_t)(cr_min(plan->faults_until_us, FULL_US) * FULL_TXS *
                                       plan->nodes_count / FULL_US);
     }

@@ -244,6 +244,7 @@ bool cr_scenario_is_minority(const struct cr_scenario *scenario);
 bool cr_scenario_is_pauses(const struct cr_scenario *scenario);
 /* Whether clients send more than the payloads can carry. */
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario);
+bool cr_scenario_is_narrow(const struct cr_scenario *scenario); /* nodes have uplinks */
 /* Whether owners and the deciding account send operations of the economy (faults/owners.h). */
 bool cr_scenario_is_economy(const struct cr_scenario *scenario);
 /* Whether the liars follow a strategy (faults/strategies.h). */

@@ -56,8 +56,9 @@ static struct cr_sim_setup setup_of(const struct cr_testing_network *network)
         .round_timeout_us = network->round_timeout_us,
         .epoch_rounds = network->epoch_rounds,
         .checkpoint_commits = 100,
-        .payload_bytes_max = 64 * 1024,
-        .txs_count = 100,
+        .payload_bytes_max =
+            network->payload_bytes_max > 0 ? network->payload_bytes_max : 64 * 1024,
+        .txs_count = network->txs_count > 0 ? network->txs_count : 100,
     };
 }
 

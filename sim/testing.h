@@ -23,6 +23,7 @@ struct cr_testing_network {
     uint32_t score_window, gc_depth, round_window, epoch_rounds;
     uint32_t delay_us, jitter_us; /* of every link */
     bool wide;                    /* five regions instead, with the delays between them */
+    uint32_t payload_bytes_max, txs_count;
 };
 
 /* The profiles `lan` and `wan` of a genesis. */

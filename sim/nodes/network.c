@@ -303,6 +303,18 @@ void cr_net_drop_replaced_keys(struct cr_net *net)
     (void)net;
 }
 
+bool cr_net_is_under_way(const struct cr_net *net, uint32_t peer, const struct cr_net_block *block)
+{
+    (void)net, (void)peer, (void)block;
+    return false;
+}
+
+struct cr_traffic cr_net_traffic(const struct cr_net *net, uint32_t peer)
+{
+    (void)net, (void)peer;
+    return (struct cr_traffic){0};
+}
+
 void cr_net_peer_stats(const struct cr_net *net, uint32_t peer, struct cr_net_peer_stats *out)
 {
     *out = (struct cr_net_peer_stats){.up = net->known[peer] != 0, .rtt_us = DELAY_US_MAX};

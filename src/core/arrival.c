@@ -309,6 +309,7 @@ void cr_arrival_receive(struct cr_core *core, const struct cr_event *event)
         return;
     }
     note_clock(core, event);
+    cr_patience_on_vertex(core, header->author, event->peer);
     take(core, event, copy == CR_COPY_WAITS);
 }
 

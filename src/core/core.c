@@ -492,6 +492,7 @@ static void on_peer_state(struct cr_core *core, const struct cr_event *event)
     struct cr_peer *peer = &core->peers[event->peer];
     struct cr_authors all = {0};
     if (!peer->health.suspected) peer->suspected_round = core->dag.last_round[event->peer];
+    if (peer->health.is_arriving || peer->health.has_queue) peer->busy_us = core->now_us;
     peer->health = event->health;
     for (uint32_t p = 0; p < core->validators_count; p++) {
         if (core->peers[p].health.suspected) cr_authors_add(&all, p);

@@ -40,7 +40,7 @@
  *      outstanding, CLOSE drops all bodies, and a new core starts for the next epoch as in 1: with
  *      the vertices of that epoch that the log has (after a restart), no head, START, and a PEER
  *      for each connection.
- *  12. Optional: PEER_STATE says what a failure detector and circuit breakers know about a peer.
+ *  12. Optional: PEER_STATE says what the host knows about a peer and about its connection.
  *      It changes whom the core asks first and waits for, so a wrong one costs only time.
  *  13. Optional: the host runs the bars of docs/spec/copies.md, and says so by BARS before START.
  *      Without them, two equivocators that act together can stop the commits. EVIDENCE of one slot
@@ -133,6 +133,9 @@ struct cr_peer_health {
     bool suspected;
     bool fails_fetches, fails_ranges; /* it is asked only when no other peer can be */
     uint32_t range_timeout_us;        /* 0: the core keeps one timeout for all peers */
+    /* Without these the core takes what is late for lost (docs/spec/traffic.md). */
+    bool is_arriving; /* a large frame from it */
+    bool has_queue;   /* our vertices wait to be sent to it */
 };
 
 /* What START knows of what this key has signed (docs/spec/signing.md 4.8). */

@@ -68,14 +68,21 @@ struct cr_waits {
     uint64_t owed_us[CR_VALIDATORS_MAX]; /* what each was charged, less what was forgiven */
 };
 
+struct cr_patience {
+    uint64_t until_us; /* of the wait that was granted last */
+    uint64_t paid_us;  /* the waits so far have used up the budget until then */
+};
+
 struct cr_peer {
     bool up;
+    uint8_t detours;        /* so many of its last vertices have come first from others */
     bool fresh;             /* connected since its last STATUS: earlier messages may be lost */
     uint64_t epoch;         /* by its last STATUS */
     uint64_t claimed_index; /* highest commit that it claims, in a status or a header */
     uint64_t oldest;        /* first commit that it can serve */
     uint64_t down_us;       /* when its connection was lost, or the core started */
     uint64_t answered_us;   /* when a STATUS of it was last answered with one of ours */
+    uint64_t busy_us;       /* when its connection last had a queue, or a large frame arrived */
     bool shows_time;        /* a new vertex of it has come ... */
     int32_t ahead_ms;       /* ... whose time was so far ahead of our clock */
     struct cr_peer_health health;
@@ -88,6 +95,8 @@ struct cr_peer {
 struct cr_relay {
     struct cr_authors authors; /* their vertices ... */
     uint32_t end_round;        /* ... until this round is the highest accepted one */
+    uint32_t requests;         /* rounds in which it has requested one ... */
+    uint32_t request_round;    /* ... and the last of them */
 };
 
 /* The answer of a peer to our probe. */
@@ -193,6 +202,7 @@ struct cr_core {
     struct cr_authors suspected; /* the suspicions that count */
     struct cr_relay relays[CR_VALIDATORS_MAX];
     uint64_t sent_us[CR_ROUND_WINDOW]; /* when own vertices were broadcast, by round */
+    struct cr_patience patience;
     uint64_t fetch_us;
     uint64_t fetch_paid_us; /* the turns of requests so far have used up the time until then */
     uint64_t status_us;
@@ -283,6 +293,10 @@ struct cr_authors cr_waits_given_up(const struct cr_core *core, uint64_t *left_u
 bool cr_parents_choose(const struct cr_core *core, uint32_t round, struct cr_header *header,
                        uint64_t *parents_ms);
 bool cr_parents_have_quorum(const struct cr_core *core, uint32_t round); /* the same, only asked */
+
+/* patience.c: until when the request for this vertex is put off, by at most `step_us`. 0: not. */
+uint64_t cr_patience_wait_us(struct cr_core *core, const struct cr_dag_vertex *v, uint64_t step_us);
+void cr_patience_on_vertex(struct cr_core *core, uint32_t author, uint32_t source);
 
 /* fetch.c: requests for missing ancestors, answers to such requests, status. */
 void cr_fetch_expect(struct cr_core *core, uint64_t ask_at_us);

@@ -144,6 +144,8 @@ static void health(struct codec *codec, struct cr_peer_health *health)
     flag(codec, &health->fails_fetches);
     flag(codec, &health->fails_ranges);
     u32(codec, &health->range_timeout_us);
+    flag(codec, &health->is_arriving);
+    flag(codec, &health->has_queue);
 }
 
 static void start(struct codec *codec, struct cr_event *event)

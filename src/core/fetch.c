@@ -17,7 +17,9 @@ enum {
     ANSWER_AGAIN_US = 20 * 1000,
     PUSH_AGAIN_US = 100 * 1000, /* a vertex that was sent since then may still be on its way */
     RELAY_ROUNDS = 32,
-    LOADED_BYTES = 32 * 1024, /* with larger own payloads our links have no room for relaying */
+    RELAY_REQUESTS = 4,     /* in different rounds, before heavy vertices are relayed */
+    RELAY_GAP_ROUNDS = 4,   /* a request so soon after its end renews a relay */
+    LIGHT_BYTES = 4 * 1024, /* of payload; a copy of such a vertex is worth a guess */
 };
 
 /* How long a message takes, approximately: as long as the vertices of a quorum after our own,
@@ -109,6 +111,8 @@ static void add_request(struct cr_core *core, struct cr_dag_vertex *v, uint32_t 
 /* Adds a missing vertex to the request for a peer, if it is due. Returns when it is due next. */
 static uint64_t request_vertex(struct cr_core *core, struct cr_dag_vertex *v)
 {
+    if (core->now_us >= v->ask_at_us)
+        v->ask_at_us = cr_patience_wait_us(core, v, cr_fetch_first_us(core));
     if (core->now_us < v->ask_at_us) return v->ask_at_us;
     const uint32_t peer = choose_peer(core, v);
     if (peer == core->validators_count) {
@@ -259,30 +263,37 @@ static void start_relay(struct cr_core *core, uint32_t peer, uint32_t author)
     const struct cr_committee *committee = core->committee;
     struct cr_relay *relay = &core->relays[peer];
     if (author == core->self || author == peer) return;
-    if (core->dag.highest >= relay->end_round)
-        *relay = (struct cr_relay){.end_round = core->dag.highest + RELAY_ROUNDS};
+    const uint32_t round = core->dag.highest;
+    if (round >= relay->end_round) {
+        const bool is_renewed =
+            relay->requests >= RELAY_REQUESTS && round < relay->end_round + RELAY_GAP_ROUNDS;
+        *relay = (struct cr_relay){.end_round = round + RELAY_ROUNDS,
+                                   .requests = is_renewed ? RELAY_REQUESTS : 0};
+    }
+    relay->requests += round > relay->request_round;
+    relay->request_round = round;
     const uint64_t stake = cr_committee_stake_of(committee, &relay->authors);
     if (stake + committee->stake[author] <= committee->faulty)
         cr_authors_add(&relay->authors, author);
 }
 
-static bool is_loaded(const struct cr_core *core)
+/* Whether a vertex that the peer has not requested would delay none of ours. */
+static bool has_room_for(const struct cr_core *core, uint32_t peer)
 {
-    if (!cr_dag_in_window(&core->dag, core->own.round)) return false;
-    const struct cr_dag_vertex *own = cr_dag_slot_first(&core->dag, core->own.round, core->self);
-    return own != NULL && own->payload_bytes > LOADED_BYTES;
+    return core->peers[peer].up && !core->peers[peer].health.has_queue;
 }
 
 /* An author that reaches only some nodes would cost the others a round trip in every round. */
 void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
 {
     const struct cr_dag *dag = &core->dag;
-    if (cr_dag_is_equivocator(dag, v->author) || is_loaded(core)) return;
+    if (cr_dag_is_equivocator(dag, v->author)) return;
     for (uint32_t p = 0; p < core->validators_count && core->helped < CR_HELP_MAX; p++) {
         const struct cr_relay *relay = &core->relays[p];
         if (dag->highest >= relay->end_round || !cr_authors_has(&relay->authors, v->author))
             continue;
-        if (!core->peers[p].up || cr_authors_has(&v->backers, p)) continue;
+        if (v->payload_bytes > LIGHT_BYTES && relay->requests < RELAY_REQUESTS) continue;
+        if (!has_room_for(core, p) || cr_authors_has(&v->backers, p)) continue;
         CR_COVER(vertex_relayed);
         core->helped++;
         send(core, p, v);
@@ -394,7 +405,7 @@ void cr_fetch_answer(struct cr_core *core, const struct cr_event *event)
     /* A peer that is further behind catches up by sync. */
     if (is_forgotten && core->dag.last_round[event->peer] > core->chain.leader_round)
         add_deciding_vertices(core, &answer);
-    add_missed_ancestors(core, &answer);
+    if (!core->peers[event->peer].health.has_queue) add_missed_ancestors(core, &answer);
     send_answer(core, &answer);
 }
 
@@ -406,7 +417,7 @@ void cr_fetch_help(struct cr_core *core, const struct cr_dag_vertex *v)
 {
     const struct cr_dag *dag = &core->dag;
     const uint32_t n = core->validators_count;
-    if (v->author == core->self || !core->peers[v->author].up) return;
+    if (v->author == core->self || !has_room_for(core, v->author)) return;
     if (cr_dag_is_equivocator(dag, v->author)) return; /* each of its copies would cost as much */
     if (v->round + 2 < dag->highest || !cr_dag_in_window(dag, v->round - 1)) return;
     const struct cr_authors missing =
@@ -417,6 +428,7 @@ void cr_fetch_help(struct cr_core *core, const struct cr_dag_vertex *v)
         if ((core->self + n - (a + v->round) % n) % n >= CR_HELPERS) continue;
         if (a == core->self || a == v->author || cr_dag_is_equivocator(dag, a)) continue;
         if (y == NULL || y->state != CR_DAG_ACCEPTED || core->helped == CR_HELP_MAX) continue;
+        if (y->payload_bytes > LIGHT_BYTES) continue; /* it is probably just late */
         CR_COVER(peer_helped);
         core->helped++;
         send(core, v->author, y);
@@ -440,12 +452,20 @@ void cr_status_send(struct cr_core *core, uint32_t peer)
     };
 }
 
+/* Then a STATUS of the peer may have waited in a queue, or have crossed our vertices. */
+static bool was_busy(const struct cr_core *core, const struct cr_peer *peer)
+{
+    return peer->health.is_arriving || peer->health.has_queue ||
+           (peer->busy_us > 0 && core->now_us - peer->busy_us < STATUS_BUSY_US);
+}
+
 /* The peer is missing our vertices above the round that it names: sends them, lowest first. */
 static void push_own(struct cr_core *core, uint32_t peer, uint32_t above)
 {
     const struct cr_dag *dag = &core->dag;
     const bool fresh = core->peers[peer].fresh;
     uint32_t sent = 0;
+    if (!fresh && was_busy(core, &core->peers[peer])) return;
     if (above < dag->gc_round) above = dag->gc_round;
     for (uint32_t r = above + 1; r <= core->own.round && r > above; r++) {
         if (!fresh && core->now_us - core->sent_us[r % CR_ROUND_WINDOW] < PUSH_AGAIN_US) break;

@@ -201,13 +201,13 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     }
     for (uint32_t a = 0; a < core->validators_count; a++)
         HASH(hasher, core->waits.owed_us[a], cr_authors_has(&core->waits.awaited, a));
-    HASH(hasher, core->waits.since_us);
+    HASH(hasher, core->waits.since_us, core->patience.until_us, core->patience.paid_us);
     hash_sync(hasher, core);
     hash_confirm(hasher, core);
     HASH(hasher, core->bars.in_force, core->bars.are_run);
     hash_authors(hasher, &core->bars.authors);
     for (uint32_t p = 0; p < core->validators_count; p++) {
-        WHOLE(struct cr_peer, 80);
+        WHOLE(struct cr_peer, 88);
         WHOLE(struct cr_sync_peer, 40);
         const struct cr_peer *peer = &core->peers[p];
         const struct cr_sync_peer *sync_peer = &core->sync_peers.peers[p];
@@ -216,9 +216,11 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
              peer->shows_time, (uint64_t)peer->ahead_ms, sync_peer->answer_us,
              sync_peer->commits_max, sync_peer->not_before_us, sync_peer->pause_us,
              sync_peer->exclusion_us, peer->health.suspected, peer->health.fails_fetches,
-             peer->health.fails_ranges, peer->health.range_timeout_us, peer->suspected_round);
-        WHOLE(struct cr_relay, 24);
-        HASH(hasher, core->relays[p].end_round);
+             peer->health.fails_ranges, peer->health.range_timeout_us, peer->suspected_round,
+             peer->health.is_arriving, peer->health.has_queue, peer->busy_us, peer->detours);
+        WHOLE(struct cr_relay, 32);
+        HASH(hasher, core->relays[p].end_round, core->relays[p].requests,
+             core->relays[p].request_round);
         hash_authors(hasher, &core->relays[p].authors);
     }
     for (uint32_t i = 0; i < CR_ROUND_WINDOW; i++)
@@ -228,7 +230,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 194016);
+    WHOLE(struct cr_core, 196080);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

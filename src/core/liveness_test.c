@@ -209,15 +209,15 @@ static uint32_t count_relayed(uint32_t round, uint32_t author)
 }
 
 /* In round 2 a peer requests vertices of two authors. It gets those of the first one, which has F
- * stake, unasked for 32 rounds, except while our own payload is large. */
+ * stake, unasked for 32 rounds, except while it has a queue. */
 static void requested_authors_are_relayed_for_a_while(void **state)
 {
     (void)state;
     enum { ASKED = 2, LOADED = 10 };
     for (uint32_t r = 1; r <= 40; r++) {
         wait_us(100);
-        proposal.payload_count = r == LOADED;
-        proposal.payload_bytes = r == LOADED ? 40000 : 0;
+        step(&(struct cr_event){
+            .kind = CR_EVENT_PEER_STATE, .peer = 1, .health.has_queue = r == LOADED});
         sign_own();
         assert_int_equal(count_relayed(r, 1) + count_relayed(r, 2), 0);
         assert_int_equal(count_relayed(r, HIDER), r > ASKED && r < ASKED + 32 && r != LOADED);

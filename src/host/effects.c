@@ -4,6 +4,15 @@
 
 #include "host/host_internal.h"
 
+static void propose(struct cr_host *host, const struct cr_effect *effect)
+{
+    const struct cr_host_payload wanted = {
+        .arrived_us = cr_freshness_on_propose(&host->freshness, effect, cr_host_now_us(host)),
+        .enough_bytes = cr_host_payload_room(host)};
+    host->signing = host->view.spoken = true;
+    host->io.propose(host->io.context, effect->header, wanted);
+}
+
 static void store(struct cr_host *host, const struct cr_effect *effect)
 {
     struct cr_host_vertex vertex = {.body = effect->body,
@@ -30,6 +39,7 @@ static void send_vertex(struct cr_host *host, uint32_t peer, uint32_t body)
     const struct cr_host_io *io = &host->io;
     struct cr_budget *budget = &host->view.peers.items[peer].budget;
     const uint64_t now_us = cr_host_now_us(host);
+    if (io->is_under_way(io->context, peer, body)) return;
     if (cr_budget_open_us(budget, CR_COST_BYTES_SENT, now_us) == now_us) {
         const uint32_t bytes = io->send_vertex(io->context, peer, body);
         cr_budget_charge(budget, CR_COST_BYTES_SENT, bytes, now_us);
@@ -118,11 +128,7 @@ static void perform(struct cr_host *host, const struct cr_effect *effect)
 {
     const struct cr_host_io *io = &host->io;
     switch (effect->kind) {
-    case CR_EFFECT_PROPOSE:
-        host->signing = host->view.spoken = true;
-        io->propose(io->context, effect->header,
-                    cr_freshness_on_propose(&host->freshness, effect, cr_host_now_us(host)));
-        return;
+    case CR_EFFECT_PROPOSE: propose(host, effect); return;
     case CR_EFFECT_STORE: store(host, effect); return;
     case CR_EFFECT_BROADCAST:
         host->view.sent = true;

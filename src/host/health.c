@@ -24,6 +24,29 @@ static struct cr_peer_health health_of(const struct cr_peers *peers, uint32_t pe
             record->requests[CR_REQUEST_RANGE].times.count > 0 ? (uint32_t)timeout_us : 0};
 }
 
+static bool tell(struct cr_host *host, uint32_t peer, struct cr_peer_health health)
+{
+    struct cr_event event = {.kind = CR_EVENT_PEER_STATE, .peer = peer, .health = health};
+    if (!host->io.has_room(host->io.context)) return false;
+    host->health_told[peer] = health;
+    cr_host_step(host, &event);
+    return true;
+}
+
+void cr_host_watch_traffic(struct cr_host *host)
+{
+    for (uint32_t peer = 0; peer < host->view.committee.validators_count; peer++) {
+        if (peer == host->view.self) continue;
+        const struct cr_traffic traffic = host->io.traffic(host->io.context, peer);
+        const bool has_queue = traffic.unsent_bytes > CR_TRAFFIC_BULK_BYTES;
+        struct cr_peer_health health = host->health_told[peer];
+        if (health.is_arriving == traffic.is_arriving && health.has_queue == has_queue) continue;
+        health.is_arriving = traffic.is_arriving;
+        health.has_queue = has_queue;
+        if (!tell(host, peer, health)) return;
+    }
+}
+
 void cr_host_watch_peers(struct cr_host *host, uint64_t now_us)
 {
     struct cr_peers *peers = &host->view.peers;
@@ -32,15 +55,13 @@ void cr_host_watch_peers(struct cr_host *host, uint64_t now_us)
     peers->changed = false;
     const uint32_t median_us = cr_peers_median_timeout_us(peers, CR_REQUEST_RANGE);
     for (uint32_t peer = 0; peer < host->view.committee.validators_count; peer++) {
-        struct cr_event event = {
-            .kind = CR_EVENT_PEER_STATE, .peer = peer, .health = health_of(peers, peer, median_us)};
-        if (!cr_host_is_peer(host, peer) || is_same(&event.health, &host->health_told[peer]))
+        const struct cr_peer_health *told = &host->health_told[peer];
+        struct cr_peer_health health = health_of(peers, peer, median_us);
+        health.is_arriving = told->is_arriving;
+        health.has_queue = told->has_queue;
+        if (!cr_host_is_peer(host, peer) || is_same(&health, told) || tell(host, peer, health))
             continue;
-        if (!host->io.has_room(host->io.context)) {
-            peers->changed = true; /* for the next run */
-            return;
-        }
-        host->health_told[peer] = event.health;
-        cr_host_step(host, &event);
+        peers->changed = true; /* for the next run */
+        return;
     }
 }

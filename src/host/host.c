@@ -97,6 +97,7 @@ enum cr_err cr_host_run(struct cr_host *host, struct cr_host_failure *failure)
     struct cr_event tick = {.kind = CR_EVENT_TICK};
     resume_peers(host, now_us);
     cr_ranges_run(host);
+    cr_host_watch_traffic(host);
     if (cr_core_deadline_us(host->view.core) <= now_us && host->io.has_room(host->io.context))
         cr_host_step(host, &tick);
     if (!cr_bars_run(host, now_us)) return cr_host_fail(failure, CR_ERR_IO, CR_HOST_OUTSIDE);

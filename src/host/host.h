@@ -23,6 +23,7 @@
 #include "ledger/genesis.h"
 #include "peer/degraded.h"
 #include "peer/peers.h"
+#include "peer/traffic.h"
 #include "wire/commit_record.h"
 #include "wire/guard_record.h"
 #include "wire/tx.h"
@@ -53,6 +54,12 @@ struct cr_host_vertex {
     bool is_draft;                /* own and not signed: it is logged as wire/draft.h says */
     bool lost;                    /* mark the guard as lost before the vertex is written */
     struct cr_guard_record guard; /* for an own vertex; log_sequence is not set */
+};
+
+/* The transactions for our next vertex. */
+struct cr_host_payload {
+    uint64_t arrived_us;   /* only those that had arrived by then */
+    uint64_t enough_bytes; /* none is added to so many */
 };
 
 /* News for the log that have no callback of their own. */
@@ -119,10 +126,9 @@ struct cr_host_io {
     /* Verifies payload and signature of the last decoded vertex. cr_host_on_verified gets `lane`
      * and `request` back. False: there is no room now. -> cr_host_on_verified */
     bool (*verify)(void *context, uint32_t peer, uint32_t lane, uint32_t request);
-    /* Makes our next vertex: adds transactions that had arrived by `arrived_us` to this header,
-     * and signs it. -> cr_host_on_signed
+    /* Makes our next vertex: adds transactions to this header, and signs it. -> cr_host_on_signed
      * With a signer process it only adds the payload. -> cr_host_on_drafted */
-    void (*propose)(void *context, const struct cr_header *header, uint64_t arrived_us);
+    void (*propose)(void *context, const struct cr_header *header, struct cr_host_payload wanted);
     /* Has a durable draft signed, however long that takes. -> cr_host_on_draft_signed */
     void (*sign_draft)(void *context, const struct cr_event_vertex *vertex);
     void (*withdraw_draft)(void *context); /* no answer follows */
@@ -188,6 +194,10 @@ struct cr_host_io {
     /* Sends a vertex whose bytes are in memory. Returns their count; 0: they are only in the
      * log. */
     uint32_t (*send_vertex)(void *context, uint32_t peer, uint32_t body);
+    /* Whether a copy would only queue behind this vertex: it is not sent yet, or it is large and
+     * not acknowledged. */
+    bool (*is_under_way)(void *context, uint32_t peer, uint32_t body);
+    struct cr_traffic (*traffic)(void *context, uint32_t peer);
     /* Reads a vertex from the log and sends it later. False: too many requests of this peer
      * wait. */
     bool (*send_logged)(void *context, uint32_t peer, uint32_t body);

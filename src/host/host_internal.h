@@ -60,6 +60,11 @@ struct cr_host_draft {
     struct cr_header header;
 };
 
+struct cr_host_yield {
+    uint64_t since_us; /* our payloads wait for a peer that lags; 0: they do not */
+    uint64_t paid_us;  /* the waits so far have used up the budget until then */
+};
+
 struct cr_host {
     struct cr_host_view view;
     struct cr_host_config config;
@@ -83,6 +88,7 @@ struct cr_host {
     uint32_t round_of_first[CR_ROUND_WINDOW];
     struct cr_log_position newest; /* position of the vertex logged last */
     struct cr_authors paused;      /* peers whose frame was refused for want of room */
+    struct cr_host_yield yield;
     struct cr_peer_health health_told[CR_VALIDATORS_MAX]; /* to the running core */
     struct {
         uint64_t us, executed_index;
@@ -146,6 +152,7 @@ static inline void cr_host_time_request(struct cr_host *host, uint32_t peer,
 
 /* health.c: runs the table of peers, and tells the core what has changed in it. */
 void cr_host_watch_peers(struct cr_host *host, uint64_t now_us);
+void cr_host_watch_traffic(struct cr_host *host);
 
 /* blame.c */
 /* Counts faults of a peer, and cuts it off if a correct peer would not have made them. */
@@ -236,5 +243,8 @@ void cr_drafts_restore(struct cr_host *host, const struct cr_event_vertex *verte
 bool cr_drafts_resume(struct cr_host *host, uint32_t signed_round);
 void cr_drafts_sign_if_durable(struct cr_host *host);
 void cr_drafts_withdraw(struct cr_host *host); /* the epoch is over, and the signer may be away */
+
+/* traffic.c: for how many bytes of payload our connections have room. Once for each proposal. */
+uint64_t cr_host_payload_room(struct cr_host *host);
 
 #endif

@@ -17,6 +17,7 @@ enum {
     NEAR_RTT_US = 8000,
     HOLD_US = ACK_DELAY_US_MAX - NEAR_RTT_US / 8,
     HELD_BYTES_MAX = 8192,
+    BRAKE_STEP_US = 1000,        /* so that a fast connection writes several packets at once */
     LOSSY_US = 10 * 1000 * 1000, /* after a lost packet */
 };
 
@@ -228,6 +229,7 @@ struct cr_conn *cr_conn_accept(struct cr_conn_shared *shared, const struct cr_co
 void cr_conn_free(struct cr_conn *conn)
 {
     if (!conn) return;
+    conn->shared->has_new_rate = true;
     if (conn->tls) {
         SSL_set_app_data(conn->tls, NULL); /* OpenSSL calls back while it frees */
         SSL_free(conn->tls);
@@ -295,6 +297,13 @@ static bool is_held(const struct cr_conn *conn)
     return conn->hold_until_us != 0 && conn->held_bytes <= HELD_BYTES_MAX && !has_unwritten(conn);
 }
 
+static bool has_bulk(const struct cr_conn *conn)
+{
+    for (uint32_t i = 0; i < CR_NET_CLASSES; i++)
+        if (cr_inbox_has_bulk(&conn->inbox[i])) return true;
+    return false;
+}
+
 bool cr_conn_read(struct cr_conn *conn, const struct cr_udp_address *from, const uint8_t *bytes,
                   size_t count, uint64_t now_us)
 {
@@ -305,6 +314,9 @@ bool cr_conn_read(struct cr_conn *conn, const struct cr_udp_address *from, const
     const int error = ngtcp2_conn_read_pkt(conn->quic, &path, &info, bytes, count, ns(now_us));
     if (conn->held_bytes > 0 && !conn->dirty && now_us >= conn->hold_until_us)
         begin_hold(conn, now_us);
+    if (conn->phase == CR_CONN_UP && has_bulk(conn))
+        conn->arriving_until_us =
+            now_us + cr_traffic_pause_us(conn->shared->stats[conn->peer].rtt_us);
     conn->dirty = true;
     if (error != 0) cr_conn_fail(conn, error);
     return error == 0;
@@ -419,13 +431,16 @@ static bool is_lossy(struct cr_conn *conn, const ngtcp2_conn_info *info, uint64_
     if (info->pkt_lost > conn->lost_packets) conn->lossy_until_us = now_us + LOSSY_US;
     conn->lost_packets = info->pkt_lost;
     return now_us < conn->lossy_until_us && info->min_rtt >= ns(NEAR_RTT_US) &&
-           info->smoothed_rtt < info->min_rtt + info->min_rtt / 4 && !has_unwritten(conn);
+           info->smoothed_rtt < info->min_rtt + info->min_rtt / 4 && !has_unwritten(conn) &&
+           conn->shared->rate == 0;
 }
 
 static void after_write(struct cr_conn *conn, uint64_t now_us)
 {
     ngtcp2_conn_info info;
     read_expiry(conn);
+    if (now_us < conn->brake.open_us && has_unwritten(conn))
+        conn->expiry_us = cr_min(conn->expiry_us, conn->brake.open_us + BRAKE_STEP_US);
     ngtcp2_conn_get_conn_info(conn->quic, &info);
     if (info.bytes_in_flight == 0) {
         conn->silent_since_us = 0;
@@ -439,6 +454,9 @@ static void after_write(struct cr_conn *conn, uint64_t now_us)
         conn->stuck_since_us = now_us;
     }
     if (conn->phase != CR_CONN_UP) return;
+    if (conn->shared->config->is_wide)
+        conn->shared->has_new_rate |= cr_brake_update(&conn->brake, &info, now_us);
+    conn->bytes_per_s = cr_brake_bytes_per_s(&conn->brake, &info);
     conn->shared->stats[conn->peer].is_lossy = is_lossy(conn, &info, now_us);
     conn->shared->stats[conn->peer].rtt_us = info.smoothed_rtt / NGTCP2_MICROSECONDS;
 }
@@ -476,6 +494,10 @@ void cr_conn_write(struct cr_conn *conn, uint64_t now_us)
 {
     const struct cr_udp *udp = &conn->shared->udp;
     conn->hold_until_us = conn->held_bytes = 0;
+    /* A peer that catches up needs more than the others. */
+    conn->brake.rate = cr_outbox_has_unwritten(&conn->outbox[CR_NET_SYNC]) && conn->shared->rate > 0
+                           ? conn->brake.wanted_rate
+                           : conn->shared->rate;
     if (has_unwritten(conn)) begin_hold(conn, now_us);
     for (uint32_t turn = 0; turn < WRITES_PER_TURN && conn->dirty && !cr_udp_is_busy(udp); turn++)
         conn->dirty = conn->over == CR_CONN_ENDS_NOT && write_group(conn, now_us);

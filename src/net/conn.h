@@ -22,6 +22,7 @@
 #include <ngtcp2/ngtcp2_crypto.h>
 #include <ngtcp2/ngtcp2_crypto_ossl.h>
 
+#include "net/brake.h"
 #include "net/inbox.h"
 #include "net/outbox.h"
 #include "net/tls.h"
@@ -83,6 +84,8 @@ struct cr_conn_shared {
     struct cr_net_peer_stats *stats; /* by validator index */
     struct cr_net_class_stats classes[CR_NET_CLASSES];
     struct cr_udp udp;
+    uint64_t rate;                /* of all brakes */
+    bool has_new_rate;            /* one of them wants another */
     struct cr_net_block *offered; /* cr_net_offered_block */
     struct cr_tls tls;
     void *context;
@@ -118,7 +121,9 @@ struct cr_conn {
     uint64_t silent_packets_in; /* packets received until then */
     uint64_t heard_packets_in;  /* received until the failure detector was last told */
     uint64_t stuck_since_us;    /* since when no byte of sent frames was acknowledged; or 0 */
+    uint64_t arriving_until_us, bytes_per_s; /* for struct cr_traffic */
     uint64_t lost_packets, lossy_until_us;
+    struct cr_brake brake;
     int64_t stream_ids[CR_NET_CLASSES]; /* ours */
     struct cr_outbox outbox[CR_NET_CLASSES];
     struct cr_inbox inbox[CR_NET_CLASSES];

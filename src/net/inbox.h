@@ -47,4 +47,11 @@ struct cr_net_block *cr_inbox_block_of(struct cr_inbox *inbox, const uint8_t *fr
 CR_MUST_CHECK enum cr_err cr_inbox_resume(struct cr_inbox *inbox, const struct cr_inbox_sink *sink,
                                           size_t *consumed);
 
+/* Whether it has the beginning of a frame above CR_TRAFFIC_BULK_BYTES. */
+static inline bool cr_inbox_has_bulk(const struct cr_inbox *inbox)
+{
+    return inbox->bytes_count >= CR_NET_PREFIX_BYTES &&
+           cr_load_le(inbox->bytes, CR_NET_PREFIX_BYTES) > CR_TRAFFIC_BULK_BYTES;
+}
+
 #endif

@@ -552,12 +552,28 @@ void cr_net_run(struct cr_net *net, uint64_t now_us)
     net->running = false;
 }
 
+/* With one rate, a vertex is complete at all peers at about the same time. */
+static void set_rate(struct cr_net *net)
+{
+    const struct cr_peers *records = net->config.records;
+    uint64_t rates[CR_VALIDATORS_MAX];
+    for (uint32_t peer = 0; peer < net->config.peers_count; peer++) {
+        const uint64_t wanted = is_up(net, peer) ? net->peers[peer].conn->brake.wanted_rate : 0;
+        rates[peer] = wanted > 0 ? wanted : UINT64_MAX;
+    }
+    const uint64_t rate =
+        cr_traffic_limit(rates, records->stake, net->config.peers_count, records->faulty);
+    net->shared.rate = rate < UINT64_MAX ? rate : 0;
+    net->shared.has_new_rate = false;
+}
+
 void cr_net_flush(struct cr_net *net, uint64_t now_us)
 {
     CR_ASSERT(!net->running);
     advance(net, now_us);
     if (!cr_udp_send_pending(&net->shared.udp)) return;
     if (net->slots_used == 0) return;
+    if (net->shared.has_new_rate) set_rate(net);
     const uint32_t first = net->turn++ % net->slots_used;
     for (uint32_t i = 0; i < net->slots_used; i++) {
         struct cr_conn *conn = net->slots[(first + i) % net->slots_used];
@@ -599,6 +615,24 @@ void cr_net_disconnect(struct cr_net *net, uint32_t peer, const char *reason)
     CR_ASSERT(peer < net->config.peers_count);
     if (!is_up(net, peer)) return;
     cr_conn_stop(net->peers[peer].conn, CR_CONN_FAULT, CR_CONN_CODE_FRAME, reason);
+}
+
+bool cr_net_is_under_way(const struct cr_net *net, uint32_t peer, const struct cr_net_block *block)
+{
+    CR_ASSERT(peer < net->config.peers_count);
+    for (uint32_t i = 0; i < CR_NET_CLASSES && is_up(net, peer); i++)
+        if (cr_outbox_is_under_way(&net->peers[peer].conn->outbox[i], block)) return true;
+    return false;
+}
+
+struct cr_traffic cr_net_traffic(const struct cr_net *net, uint32_t peer)
+{
+    if (peer >= net->config.peers_count || !is_up(net, peer)) return (struct cr_traffic){0};
+    const struct cr_conn *conn = net->peers[peer].conn;
+    return (struct cr_traffic){
+        .is_arriving = net->now_us<conn->arriving_until_us, .is_narrow = net->shared.rate> 0,
+        .unsent_bytes = cr_outbox_unwritten_bytes(&conn->outbox[CR_NET_CONSENSUS]),
+        .bytes_per_s = conn->bytes_per_s};
 }
 
 void cr_net_peer_stats(const struct cr_net *net, uint32_t peer, struct cr_net_peer_stats *out)

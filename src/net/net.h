@@ -34,6 +34,7 @@
 #include "base/base.h"
 #include "crypto/keys.h"
 #include "peer/peers.h"
+#include "peer/traffic.h"
 
 enum cr_net_class {
     CR_NET_CONSENSUS = 0, /* own vertices, status: highest priority */
@@ -149,7 +150,11 @@ struct cr_net_block *cr_net_offered_block(const struct cr_net *net);
 void cr_net_disconnect(struct cr_net *net, uint32_t peer, const char *reason);
 
 /* A frame up to this size goes out in one burst, and before large ones of other classes. */
-enum { CR_NET_SMALL_BYTES = 16 * 1024 };
+enum { CR_NET_SMALL_BYTES = CR_SMALL_FRAME_BYTES };
+
+/* Whether this frame is not sent to the peer yet, or is large and not acknowledged. */
+bool cr_net_is_under_way(const struct cr_net *net, uint32_t peer, const struct cr_net_block *block);
+struct cr_traffic cr_net_traffic(const struct cr_net *net, uint32_t peer);
 
 struct cr_net_peer_stats {
     bool is_lossy; /* a distant path has lost packets lately, although it is not congested */

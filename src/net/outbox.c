@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SLOTS_MIN = 16 };
+enum { SLOTS_MIN = 16, SEARCHED_MAX = 256 };
 
 static struct cr_net_block *block_at(const struct cr_outbox *outbox, uint32_t index)
 {
@@ -92,6 +92,14 @@ uint32_t cr_outbox_wrote(struct cr_outbox *outbox, size_t bytes)
         completed++;
     }
     return completed;
+}
+
+bool cr_outbox_is_under_way(const struct cr_outbox *outbox, const struct cr_net_block *block)
+{
+    const uint32_t first = block->bytes_count > CR_NET_SMALL_BYTES ? 0 : outbox->next;
+    for (uint32_t i = outbox->count; i > first && outbox->count - i < SEARCHED_MAX; i--)
+        if (block_at(outbox, i - 1) == block) return true;
+    return false;
 }
 
 void cr_outbox_acked(struct cr_outbox *outbox, uint64_t offset)

@@ -40,10 +40,17 @@ size_t cr_outbox_vectors(const struct cr_outbox *outbox, ngtcp2_vec *vectors, si
 uint32_t cr_outbox_wrote(struct cr_outbox *outbox, size_t bytes);
 /* The peer has everything before stream position `offset`. */
 void cr_outbox_acked(struct cr_outbox *outbox, uint64_t offset);
+/* As cr_net_is_under_way. It looks only at the newest frames, because a peer can let many wait. */
+bool cr_outbox_is_under_way(const struct cr_outbox *outbox, const struct cr_net_block *block);
 
 static inline uint64_t cr_outbox_bytes(const struct cr_outbox *outbox)
 {
     return outbox->offset_end - outbox->offset_first;
+}
+
+static inline uint64_t cr_outbox_unwritten_bytes(const struct cr_outbox *outbox)
+{
+    return outbox->offset_end - outbox->offset_written;
 }
 
 static inline bool cr_outbox_awaits_ack(const struct cr_outbox *outbox)

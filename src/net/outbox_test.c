@@ -78,9 +78,27 @@ static void full_is_full(void **state)
     cr_net_block_give(block);
 }
 
+static void a_large_frame_is_under_way_until_it_is_acknowledged(void **state)
+{
+    (void)state;
+    struct cr_outbox outbox = {0};
+    for (size_t bytes = CR_NET_SMALL_BYTES; bytes <= CR_NET_SMALL_BYTES + 1; bytes++) {
+        struct cr_net_block *block = make(bytes, 0);
+        assert_int_equal(cr_outbox_put(&outbox, block), CR_OK);
+        assert_true(cr_outbox_is_under_way(&outbox, block));
+        assert_int_equal(cr_outbox_wrote(&outbox, CR_NET_PREFIX_BYTES + bytes), 1);
+        assert_int_equal(cr_outbox_is_under_way(&outbox, block), bytes > CR_NET_SMALL_BYTES);
+        cr_outbox_acked(&outbox, outbox.offset_end);
+        assert_false(cr_outbox_is_under_way(&outbox, block));
+        cr_net_block_give(block);
+    }
+    cr_outbox_deinit(&outbox);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_large_frame_is_under_way_until_it_is_acknowledged),
         cmocka_unit_test(bytes_come_in_order_and_blocks_stay),
         cmocka_unit_test(full_is_full),
     };

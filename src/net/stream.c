@@ -201,9 +201,11 @@ static int on_acked(ngtcp2_conn *quic, int64_t stream_id, uint64_t offset, uint6
     return 0;
 }
 
-static void wrote(struct cr_conn *conn, uint32_t class, size_t bytes)
+static void wrote(struct cr_conn *conn, uint32_t class, size_t bytes, uint64_t now_us)
 {
     const uint32_t frames = cr_outbox_wrote(&conn->outbox[class], bytes);
+    cr_brake_charge(&conn->brake, bytes, cr_outbox_unwritten_bytes(&conn->outbox[CR_NET_CONSENSUS]),
+                    now_us);
     conn->shared->classes[class].bytes_out += bytes;
     if (conn->peer == CR_CONN_PEER_NONE) return;
     struct cr_net_peer_stats *stats = &conn->shared->stats[conn->peer];
@@ -224,9 +226,8 @@ static uint32_t choose_class(struct cr_conn *conn, const bool blocked[CR_NET_CLA
 {
     uint32_t first = CR_NET_CLASSES;
     for (uint32_t i = 0; i < CR_NET_CLASSES; i++) {
-        const struct cr_outbox *outbox = &conn->outbox[i];
         if (blocked[i] || !can_write(conn, i)) continue;
-        if (outbox->offset_end - outbox->offset_written <= CR_NET_SMALL_BYTES) return i;
+        if (cr_outbox_unwritten_bytes(&conn->outbox[i]) <= CR_NET_SMALL_BYTES) return i;
         if (first == CR_NET_CLASSES) first = i;
     }
     return first;
@@ -237,8 +238,10 @@ ngtcp2_ssize cr_stream_write(ngtcp2_conn *quic, ngtcp2_path *path, ngtcp2_pkt_in
 {
     struct cr_conn *conn = context;
     bool blocked[CR_NET_CLASSES] = {false};
+    const uint64_t now_us = now / NGTCP2_MICROSECONDS;
+    const bool is_braked = now_us < conn->brake.open_us;
     for (;;) {
-        const uint32_t class = choose_class(conn, blocked);
+        const uint32_t class = is_braked ? CR_NET_CLASSES : choose_class(conn, blocked);
         const bool none = class == CR_NET_CLASSES;
         ngtcp2_vec vectors[VECTORS_MAX];
         const size_t vectors_count =
@@ -248,7 +251,7 @@ ngtcp2_ssize cr_stream_write(ngtcp2_conn *quic, ngtcp2_path *path, ngtcp2_pkt_in
             quic, path, info, packet, packet_bytes, &taken,
             none ? NGTCP2_WRITE_STREAM_FLAG_NONE : NGTCP2_WRITE_STREAM_FLAG_MORE,
             none ? -1 : conn->stream_ids[class], vectors, vectors_count, now);
-        if (!none && taken > 0) wrote(conn, class, (size_t)taken);
+        if (!none && taken > 0) wrote(conn, class, (size_t)taken, now_us);
         if (made != NGTCP2_ERR_WRITE_MORE && made != NGTCP2_ERR_STREAM_DATA_BLOCKED) return made;
         if (!none && taken <= 0) blocked[class] = true;
     }

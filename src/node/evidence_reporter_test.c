@@ -217,7 +217,7 @@ static uint32_t commit(void)
     static uint8_t bytes[CR_PAYLOAD_BYTES_MAX];
     struct cr_store_failure failure;
     uint32_t txs = 0;
-    const struct cr_mempool_carrier carrier = {1, sizeof bytes, UINT64_MAX};
+    const struct cr_mempool_carrier carrier = {1, sizeof bytes, UINT64_MAX, UINT64_MAX};
     const size_t count = cr_mempool_take(mempool, carrier, bytes, &txs);
     const struct cr_ledger_payload payload = {
         .bytes = bytes, .bytes_count = (uint32_t)count, .txs_count = txs};

@@ -206,7 +206,7 @@ static bool verify(void *context, uint32_t peer, uint32_t lane, uint32_t request
     return true;
 }
 
-static void propose(void *context, const struct cr_header *header, uint64_t arrived_us)
+static void propose(void *context, const struct cr_header *header, struct cr_host_payload wanted)
 {
     struct cr_node *node = context;
     struct cr_signer_job *job = cr_signer_new(node->signer);
@@ -214,7 +214,8 @@ static void propose(void *context, const struct cr_header *header, uint64_t arri
     cr_header_copy(&job->header, header);
     /* The core limits the payload: to 0 bytes while the node catches up. */
     CR_ASSERT(header->payload_bytes <= CR_PAYLOAD_BYTES_MAX);
-    const struct cr_mempool_carrier carrier = {header->round, header->payload_bytes, arrived_us};
+    const struct cr_mempool_carrier carrier = {header->round, header->payload_bytes,
+                                               wanted.arrived_us, wanted.enough_bytes};
     const size_t payload_bytes =
         cr_mempool_take(node->mempool, carrier, node->payload_scratch, &txs_count);
     job->header.payload_bytes = (uint32_t)payload_bytes;
@@ -386,6 +387,19 @@ static uint32_t send_vertex(void *context, uint32_t peer, uint32_t handle)
     return body->block->bytes_count;
 }
 
+static bool is_under_way(void *context, uint32_t peer, uint32_t handle)
+{
+    struct cr_node *node = context;
+    const struct cr_net_block *block = cr_body_get(&node->bodies, handle)->block;
+    return block && cr_net_is_under_way(node->net, peer, block);
+}
+
+static struct cr_traffic traffic(void *context, uint32_t peer)
+{
+    const struct cr_node *node = context;
+    return cr_net_traffic(node->net, peer);
+}
+
 static bool send_logged(void *context, uint32_t peer, uint32_t handle)
 {
     struct cr_node *node = context;
@@ -502,6 +516,8 @@ struct cr_host_io cr_node_host_io(struct cr_node *node)
                             .send = send_message,
                             .broadcast = broadcast,
                             .send_vertex = send_vertex,
+                            .is_under_way = is_under_way,
+                            .traffic = traffic,
                             .send_logged = send_logged,
                             .serve_range = serve_range,
                             .serve_state = serve_state,

@@ -73,7 +73,11 @@ static uint64_t rescue_at_us(struct cr_core *core)
         sync->behind_us = 0;
     else if (sync->behind_us == 0)
         sync->behind_us = core->now_us;
-    const uint64_t at_us = sync->behind_us > 0 ? sync->behind_us + patience_us(core) : CR_NEVER;
+    const uint64_t wait_us = patience_us(core);
+    /* A vertex that is still arriving would come again with the range. */
+    const uint64_t arriving_us = cr_min(core->patience.until_us, sync->behind_us + wait_us);
+    const uint64_t at_us =
+        sync->behind_us > 0 ? cr_max(sync->behind_us, arriving_us) + wait_us : CR_NEVER;
     return stake_in_later_epoch(core) > 0 ? cr_min(at_us, sync->moved_us + LATER_EPOCH_US) : at_us;
 }
 

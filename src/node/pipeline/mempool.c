@@ -341,6 +341,7 @@ static bool carry(struct cr_mempool *m, const struct queue *queue, struct fillin
     if (i == NONE || f->txs_count == CR_PAYLOAD_TXS_MAX) return false;
     struct entry *e = &m->entries[i];
     if (framed_bytes(e->bytes_count) > f->carrier.bytes_max - f->bytes) return false;
+    if (f->bytes >= f->carrier.enough_bytes) return false;
     if (e->arrived_us > f->carrier.arrived_us_max) return false;
     unlink_waiting(m, i);
     e->carrier = f->carrier.round;
@@ -386,7 +387,8 @@ size_t cr_mempool_take(struct cr_mempool *m, struct cr_mempool_carrier carrier, 
     if (m->calls.go_first) (void)carry_calls(m, &filling);
     while (carry(m, &m->queues[PLAIN], &filling))
         continue;
-    m->calls.go_first = !carry_calls(m, &filling) && !m->calls.go_first;
+    if (carrier.enough_bytes > 0)
+        m->calls.go_first = !carry_calls(m, &filling) && !m->calls.go_first;
     pthread_mutex_unlock(&m->lock);
     *txs_count = filling.txs_count;
     return filling.bytes;

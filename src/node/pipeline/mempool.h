@@ -53,6 +53,7 @@ struct cr_mempool_carrier {
     uint32_t round;
     size_t bytes_max;
     uint64_t arrived_us_max;
+    uint64_t enough_bytes; /* nothing is added to so many */
 };
 /* Fills a payload (wire/payload.h) with waiting transactions in the order of arrival, within the
  * limits of the carrier and CR_PAYLOAD_TXS_MAX. Marks them as carried. Returns the length of the

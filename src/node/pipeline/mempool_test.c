@@ -34,7 +34,7 @@ static enum cr_err add(struct cr_mempool *m, uint8_t id, uint8_t account, uint64
 
 static struct cr_mempool_carrier carrier(uint32_t round, size_t bytes_max)
 {
-    return (struct cr_mempool_carrier){round, bytes_max, UINT64_MAX};
+    return (struct cr_mempool_carrier){round, bytes_max, UINT64_MAX, UINT64_MAX};
 }
 
 static uint32_t waiting(struct cr_mempool *m)

@@ -116,8 +116,9 @@ class Report(unittest.TestCase):
         self.assertEqual([judge("", fewer, more), judge("", more, fewer)], [[""], ["", "not measured"]])
 
     def test_acknowledged_puts_must_be_at_the_nodes(self):
-        pages = [{"records": ["a", "b"], "next": "b"}, {"records": ["c"]}]
-        net = Mock(nodes=[Mock(status=lambda: 5, get=Mock(side_effect=2 * pages))], common_commit=lambda: 5)
+        pages = [{"records": [{"key": key} for key in "abc"], "next": "c"}, {"records": [{"key": "d"}]}]
+        net = Mock(nodes=[Mock(get=Mock(side_effect=2 * pages))], common_commit=lambda: 5,
+                   put=lambda _: {"commit_index": 5})
         self.assertEqual(count_records(net, 3), 3)
         self.assertRaises(Failed, count_records, net, 4)
 

@@ -15,13 +15,14 @@ from .windows import Way, measure_ways
 
 
 def count_records(net: Network, acknowledged: float) -> int:
-    """All nodes execute the commit of the list, so the comparison of their digests covers it."""
-    newest = max(node.status() for node in net.nodes)
+    """Without the record of `Network.put` and the gateway's own. All nodes execute the commit of the list, so the
+    comparison of their digests covers it."""
+    newest = net.put(net.nodes[0])["commit_index"]  # the status of a node may lag behind its answers
     wait_for(f"all nodes have commit {newest}", lambda: net.common_commit() >= newest)
     count, query = 0, f"at={newest}"
     while query:
         page = net.nodes[0].get(f"/v1/state?values=0&limit=1000&{query}")
-        count += len(page["records"])
+        count += sum(each["key"] != "a" and not each["key"].startswith("creto-gateway/") for each in page["records"])
         query = f"cursor={page['next']}" if "next" in page else ""
     require(0 < acknowledged <= count, f"{acknowledged:.0f} puts were acknowledged, and the nodes have {count}")
     return count
@@ -41,7 +42,7 @@ def through_gateway(option: str, callers: int) -> Figures:
                       f"--callers {gateway.home}/callers --journal {gateway.home}/journal {option}")
         wait_for("the gateway is ready", lambda: fetch(f"http://{GATEWAY}/readyz"))
         run(f"curl --fail http://{GATEWAY}/v1/operations --oauth2-bearer {token} -H Idempotency-Key:first "
-            '--json {"op":"put","key":"first","value":""}')  # at which it completes its journal
+            '--json {"op":"put","key":"a","value":""}')  # at which it completes its journal
         before = net.cpu_seconds()
         puts, seconds, p50, p99, cpu = peers.wrk(gateway, "gateway.lua", f"-c{callers} http://{GATEWAY} -- {token}")
         of_nodes = net.cpu_seconds() - before
@@ -67,11 +68,11 @@ def through_library(language: str, mode: str, callers: int) -> Figures:
 
 SIGNERS = [Way("gateway", partial(through_gateway, ""), 256),
            Way("gateway, shared", partial(through_gateway, "--share-signatures"), 256),
-           Way("C", partial(through_library, "C", "plain"), 256),
-           Way("C, shared", partial(through_library, "C", "shared"), 1024),
+           Way("C", partial(through_library, "C", "plain"), 1024),
+           Way("C, shared", partial(through_library, "C", "shared"), 4096),
            Way("JavaScript", partial(through_library, "JavaScript", "plain"), 32),
            Way("JavaScript, shared", partial(through_library, "JavaScript", "shared"), 1024),
-           Way("Python", partial(through_library, "Python", "plain"), 32),
+           Way("Python", partial(through_library, "Python", "plain"), 128),
            Way("Python, shared", partial(through_library, "Python", "shared"), 1024)]
 WAYS = [replace(SINGLE, name="creto bench"), *ETCD, *SIGNERS]
 

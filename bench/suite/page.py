@@ -43,8 +43,8 @@ before compaction and pruning begin, unlike the [minute of full load](#a-minute-
 the time at which a transaction was due until its final answer. After a measured load every node is asked for every
 transaction, and the nodes' digests are compared.
 
-A full load keeps a fixed number of calls open, its *window*. Where systems are compared, each has the smallest window
-that came near its highest rate in trials on two cores; `tools/report windows` tries others. The latency of such a row
+A full load keeps a fixed number of calls open, its *window*. Where systems are compared, each has a window that no
+other beat beyond the noise, in short trials on two cores; `tools/report windows` tries others. The latency of such a row
 is mostly the wait in that window."""
 
 HEADLINES = [  # text, experiment, row, columns

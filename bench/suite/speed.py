@@ -40,18 +40,18 @@ def many_accounts(count: int) -> Figures:
 
 SINGLE = Way("Creto", partial(four_validators, "bin/creto", 1, 1), 512)
 ETCD = [Way("etcd", partial(peers.etcd, 1), 256, is_peer=True),
-        Way("etcd, gRPC", partial(peers.etcd_grpc, 1), 256, is_peer=True)]
+        Way("etcd, gRPC", partial(peers.etcd_grpc, 1), 2048, is_peer=True)]
 TRANSACTIONS = [Way("Creto, bundled", partial(four_validators, "bin/creto", 1, 64), 512),
                 SINGLE,
                 Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 1, 1), 512, is_extra=True),
                 *ETCD,
-                Way("Redis", partial(peers.redis, 1), 256, is_peer=True)]
+                Way("Redis", partial(peers.redis, 1), 1024, is_peer=True)]
 BATCHES = [Way("Creto, bundled", partial(four_validators, "bin/creto", 64, 64), 256),
            Way("Creto", partial(four_validators, "bin/creto", 64, 1), 256),
            Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 64, 1), 256, is_extra=True),
            Way("etcd", partial(peers.etcd, 64), 32, is_peer=True),
            Way("etcd, gRPC", partial(peers.etcd_grpc, 64), 32, is_peer=True),
-           Way("Redis", partial(peers.redis, 64), 32, is_peer=True)]
+           Way("Redis", partial(peers.redis, 64), 512, is_peer=True)]
 
 
 @experiment("Transactions", "system", plots=("puts/s", "CPU for a put, µs"))

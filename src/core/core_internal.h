@@ -53,12 +53,13 @@ struct cr_pacemaker {
     uint32_t grown_round;     /* the round in which it grew last */
     uint64_t committed_us;    /* when the last commit was made, or the core started */
     uint64_t behind_us;       /* since when our rounds are behind the commits; 0: they are not */
+    uint64_t due_us;          /* of our next round, at one round in each round delay */
     uint32_t idle_rounds;     /* they decide how long the next pause is (pacemaker.c) */
     uint32_t announced_round; /* a member has said that it proposes this one */
     bool stalled;
     bool pausing;           /* the next round is put off because there is nothing to order */
     uint8_t hurried_rounds; /* own rounds without an idle delay, for a peer that has started */
-    uint8_t prompt_rounds;  /* own rounds that need not wait for the round delay */
+    uint8_t prompt_rounds;  /* own rounds that may use the delays which a pause has saved */
     uint64_t wake_us;
 };
 

@@ -178,7 +178,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     const struct cr_own *own = &core->own;
     const struct cr_pacemaker *pace = &core->pacemaker;
     WHOLE(struct cr_own, 48);
-    WHOLE(struct cr_pacemaker, 80);
+    WHOLE(struct cr_pacemaker, 88);
     WHOLE(struct cr_signing_recovery, 1632);
     WHOLE(struct cr_waits, 1048);
     HASH(hasher, own->proposal, own->proposed, own->inherited, own->twin, own->round, own->pending,
@@ -186,7 +186,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     HASH(hasher, pace->waiting_round, pace->since_us, pace->timeout_us, pace->grown_round,
          pace->wake_us, pace->quorum_us, pace->committed_us, pace->idle_rounds, pace->stalled);
     HASH(hasher, pace->pausing, pace->prompt_rounds, pace->hurried_rounds, pace->announced_round,
-         pace->behind_us);
+         pace->behind_us, pace->due_us);
     const struct cr_signing_recovery *recovery = &core->recovery;
     HASH(hasher, recovery->memory, recovery->may_be_copy, recovery->is_copy, recovery->bound,
          recovery->twin_asked, recovery->nonce, recovery->highest_seen, recovery->start_horizon,
@@ -230,7 +230,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 196080);
+    WHOLE(struct cr_core, 196096);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

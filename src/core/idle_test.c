@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One core of four in a network without transactions: how long the pauses between its rounds are,
- * and what ends them (docs/spec/proposing.md 4.2). */
+ * what ends them, and how soon rounds follow them (docs/spec/proposing.md 4.2). */
 #include "base/testing/unit.h"
 
+#include "base/prng.h"
 #include "core/testing.h"
 
 #define SECOND UINT64_C(1000000)
 
 enum { IDLE_US = 400 * 1000, DELAY_US = 4000, TIMEOUT_US = 38 * 1000, QUICK = 5, LONG = 20 };
+enum { GROUP = 3 }; /* rounds, in the row `classic` */
 
 static struct cr_core_config idle_config(void)
 {
@@ -112,29 +114,78 @@ static void transactions_end_the_pause(void **state)
     }
 }
 
-/* The three rounds that commit a lone transaction follow each other at once, if the pause before
- * them was as long as their round delays. Further rounds take the delay. */
+static void set_waiting(uint32_t count)
+{
+    step(&(struct cr_event){.kind = CR_EVENT_WAITING, .waiting = count});
+}
+
+static void announce(uint32_t round)
+{
+    struct cr_event status = {.kind = CR_EVENT_STATUS, .peer = 1};
+    status.status = (struct cr_status){
+        .epoch = committee.epoch, .round = round, .round_of_receiver = proposal.round};
+    step(&status);
+}
+
+/* The three rounds that commit a lone transaction follow each other at once, wherever in a group
+ * the pause was. However long it was, the group after these rounds takes its delays. */
 static void a_pause_saves_up_round_delays(void **state)
 {
     (void)state;
     const struct cr_core_config config = idle_config();
-    for (uint32_t is_long = 0; is_long <= 1; is_long++) {
-        idle_until(&config, LONG);
-        struct cr_event waiting = {.kind = CR_EVENT_WAITING, .waiting = 1};
-        step(&waiting);
-        for (uint32_t round = LONG; round < LONG + 3; round++)
-            (void)pause_after(round); /* uses up what the idle rounds have saved */
-        waiting = (struct cr_event){.kind = CR_EVENT_WAITING, .waiting = 0};
-        step(&waiting);
-        sign_own();
-        deliver_others(LONG + 3);
-        wait_us(is_long ? 3 * DELAY_US : 2 * DELAY_US);
-        waiting = (struct cr_event){.kind = CR_EVENT_WAITING, .waiting = 1};
-        step(&waiting);
-        assert_int_equal(proposal.round, LONG + 4);
-        for (uint32_t i = 0; i < 4; i++) {
-            const uint64_t expected_us = is_long && i < 2 ? 0 : DELAY_US;
-            assert_in_range(pause_after(LONG + 4 + i), expected_us, expected_us + 1000);
+    for (uint32_t first = LONG; first < LONG + GROUP; first++) {
+        idle_until(&config, first);
+        set_waiting(1);
+        for (uint32_t round = first + 1; round < first + 3 * GROUP; round++) {
+            const uint64_t delays =
+                round % GROUP == 0 && round > first + 2 ? cr_min(round - first - 2, GROUP) : 0;
+            assert_int_equal((pause_after(round - 1) + DELAY_US / 2) / DELAY_US, delays);
+        }
+        free_core();
+    }
+}
+
+/* The first vertex of a group lets us begin one delay early, but that gains no further delay in
+ * the next group. */
+static void a_member_can_advance_the_groups_once(void **state)
+{
+    (void)state;
+    const struct cr_core_config config = idle_config();
+    idle_until(&config, GROUP);
+    set_waiting(1);
+    for (uint32_t round = GROUP; round < 3 * GROUP - 1; round++)
+        (void)pause_after(round);
+    const uint64_t began_us = now_us;
+    for (uint32_t round = 3 * GROUP; round <= 10 * GROUP; round++) {
+        announce(round);
+        (void)pause_after(round - 1);
+        const uint32_t delays = (round / GROUP - 2) * GROUP - 1;
+        assert_int_equal((now_us - began_us + DELAY_US / 2) / DELAY_US, delays);
+    }
+    free_core();
+}
+
+/* Transactions come and go, and a member announces rounds, at random. No span of time has more
+ * rounds than delays, beyond what one pause has saved and one group is early. */
+static void nothing_raises_the_rate_of_rounds(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 60, BURST = 2 + GROUP };
+    const struct cr_core_config config = idle_config();
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        struct cr_prng prng = cr_prng_stream(seed, 0, 0);
+        uint64_t at_us[ROUNDS];
+        idle_until(&config, 1);
+        for (uint32_t round = 2; round < ROUNDS; round++) {
+            set_waiting((uint32_t)cr_prng_below(&prng, 2));
+            if (cr_prng_below(&prng, 2) == 0) announce(round);
+            sign_own();
+            deliver_others(round - 1);
+            (void)wait_for_round(round, now_us + cr_prng_below(&prng, 1 + seed * DELAY_US / 4));
+            set_waiting(1);
+            at_us[round] = wait_for_round(round, now_us + SECOND);
+            for (uint32_t r = 2; r + BURST < round; r++)
+                assert_true((at_us[round] - at_us[r] + 100) / DELAY_US >= round - r - BURST);
         }
         free_core();
     }
@@ -150,10 +201,7 @@ static void an_announced_round_ends_the_pause(void **state)
         sign_own();
         deliver_round(LONG, OTHERS, ALL);
         wait_us(SECOND);
-        struct cr_event status = {.kind = CR_EVENT_STATUS, .peer = 1};
-        status.status = (struct cr_status){
-            .epoch = config.committee->epoch, .round = round, .round_of_receiver = LONG};
-        step(&status);
+        announce(round);
         assert_int_equal(proposal.round, round == LONG + 1 ? LONG + 1 : LONG);
         free_core();
     }
@@ -297,6 +345,8 @@ int main(void)
         cmocka_unit_test(pauses_grow),
         cmocka_unit_test(transactions_end_the_pause),
         cmocka_unit_test(a_pause_saves_up_round_delays),
+        cmocka_unit_test(a_member_can_advance_the_groups_once),
+        cmocka_unit_test(nothing_raises_the_rate_of_rounds),
         cmocka_unit_test(an_announced_round_ends_the_pause),
         cmocka_unit_test(the_first_vertex_ends_the_pause),
         cmocka_unit_test(peers_that_start_make_rounds_quick),

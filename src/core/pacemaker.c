@@ -202,20 +202,54 @@ static uint64_t epoch_left_us(const struct cr_core *core, uint32_t round)
     return cr_min(left_ms, PAUSE_US_MAX / 1000) * 1000;
 }
 
+static bool has_begun(const struct cr_core *core, uint32_t round)
+{
+    return core->pacemaker.announced_round == round ||
+           !cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present);
+}
+
+/* Whether this round has a vertex of every author that has one in the round before. */
+static bool is_complete(const struct cr_core *core, uint32_t round)
+{
+    for (uint32_t a = 0; a < core->validators_count; a++) {
+        if (core->dag.last_round[a] + 1 == round) return false;
+    }
+    return true;
+}
+
+/* Rounds come in groups, in which the later ones commit the first. That one has place 0. */
+static uint32_t place_in_group(const struct cr_core *core, uint32_t round)
+{
+    return round % (core->committee->row == CR_ROW_FAST ? 2 : 3);
+}
+
+/* A whole group may be proposed one round delay before its first round is due. */
+static uint64_t advance_us_max(const struct cr_core *core, uint32_t round)
+{
+    return (place_in_group(core, round) + 1) * (uint64_t)core->config.round_delay_us;
+}
+
+/* While there are transactions, a group begins when it is due at some member, and its other rounds
+ * follow at once. A round that is early leaves nobody out, so a member that is distant, or does not
+ * group its rounds, has the whole delay and is not charged for it. */
+static uint64_t earliest_busy_us(const struct cr_core *core, uint32_t round)
+{
+    const uint64_t due_us = core->pacemaker.due_us;
+    if (place_in_group(core, round) == 0 && !has_begun(core, round)) return due_us;
+    if (!is_complete(core, round - 1)) return due_us;
+    return due_us - cr_min(due_us, advance_us_max(core, round));
+}
+
 /* After some idle rounds each one begins later than the one before: nobody waits for them, and each
  * costs room in every log. The first vertex of a round ends the wait of everybody: its author may
  * have received a transaction since, and cannot propose again before that round has a quorum. */
-static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
+static uint64_t earliest_idle_us(const struct cr_core *core, uint32_t round)
 {
     const struct cr_core_config *config = &core->config;
     const uint64_t proposed_us = core->own.proposed_us;
     const uint32_t idle_rounds = core->pacemaker.idle_rounds;
-    if (proposed_us == 0) return 0;
-    if (core->waiting > 0 || core->payload_pending > 0)
-        return proposed_us + (core->pacemaker.prompt_rounds > 0 ? 0 : config->round_delay_us);
     if (core->pacemaker.hurried_rounds > 0) return proposed_us + config->round_delay_us;
-    if (core->pacemaker.announced_round == round ||
-        !cr_authors_is_empty(&cr_dag_round(&core->dag, round)->present)) {
+    if (has_begun(core, round)) {
         CR_COVER(pause_ended_by_a_vertex);
         return proposed_us + config->round_delay_us;
     }
@@ -231,6 +265,13 @@ static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
     const uint64_t pause_us = cr_min((uint64_t)config->idle_delay_us << doublings, PAUSE_US_MAX);
     const uint64_t end_us = core->now_us + epoch_left_us(core, round);
     return cr_max(first_us, cr_min(proposed_us + pause_us, end_us));
+}
+
+static uint64_t earliest_us(const struct cr_core *core, uint32_t round)
+{
+    if (core->own.proposed_us == 0) return 0;
+    if (core->waiting > 0 || core->payload_pending > 0) return earliest_busy_us(core, round);
+    return cr_max(core->pacemaker.due_us, earliest_idle_us(core, round));
 }
 
 /* How many bytes of transactions our next vertex may carry. */
@@ -249,16 +290,20 @@ static uint32_t payload_max(const struct cr_core *core, uint32_t round)
                                     core->config.payload_bytes_max);
 }
 
-/* A pause saves up round delays, which the rounds after it need not wait. So on average there is
- * still at most one round in each delay. Call it for each proposal. */
-static void count_prompt_rounds(struct cr_core *core)
+/* Each round is due one delay after the one before, however early that was proposed. So on average
+ * there is at most one round in each delay. A late round puts off the next, except that a pause
+ * saves up delays for the rounds after it. A node that catches up owes no more delays than those
+ * that it follows can. Call it for each proposal. */
+static void schedule_next_round(struct cr_core *core, uint32_t round)
 {
     struct cr_pacemaker *pacemaker = &core->pacemaker;
-    const uint64_t saved_us = PROMPT_ROUNDS * (uint64_t)core->config.round_delay_us;
-    const bool has_saved = pacemaker->pausing && core->now_us - core->own.proposed_us >= saved_us;
-    if (has_saved) pacemaker->prompt_rounds = PROMPT_ROUNDS;
+    const uint64_t delay_us = core->config.round_delay_us;
+    if (pacemaker->pausing) pacemaker->prompt_rounds = PROMPT_ROUNDS;
     if (pacemaker->prompt_rounds > 0) pacemaker->prompt_rounds--;
     pacemaker->pausing = false;
+    const uint64_t saved_us = cr_min(pacemaker->prompt_rounds * delay_us, core->now_us);
+    const uint64_t counted_us = cr_max(pacemaker->due_us, core->now_us - saved_us);
+    pacemaker->due_us = cr_min(counted_us, core->now_us + advance_us_max(core, round)) + delay_us;
 }
 
 /* A transaction that is committed needs no further round, so the pauses grow at once after it. Call
@@ -305,7 +350,7 @@ static void propose(struct cr_core *core, uint32_t round)
     /* The pause of the others goes on if our last vertex had to stay empty (duty 15). */
     const bool ends_pause =
         pacemaker->pausing || (pacemaker->prompt_rounds > 0 && core->payload_pending == 0);
-    count_prompt_rounds(core);
+    schedule_next_round(core, round);
     if (pacemaker->hurried_rounds > 0) pacemaker->hurried_rounds--;
     core->own.proposal = CR_PROPOSAL_SEALING;
     core->own.proposed = round;

@@ -203,7 +203,7 @@ static void restarts_begin_a_new_segment(void **state)
     end();
 }
 
-/* A WAITING event is left out, which changes no effect of its step. The hash at the next mark
+/* The second WAITING event is left out, which changes no effect. The hash at the next mark
  * differs. */
 static void differences_are_detected(void **state)
 {
@@ -212,13 +212,13 @@ static void differences_are_detected(void **state)
     struct cr_recording_record record;
     struct replayed r = {0};
     begin();
+    step(&(struct cr_event){.kind = CR_EVENT_WAITING, .waiting = 6});
     run_until_event(1500);
     assert_int_equal(cr_recording_segments(file, file_bytes, segments), 1);
     uint64_t waiting = 0;
     struct cr_recording_walk walk = {.segment = &segments[0]};
     while (cr_recording_next(&walk, &record)) {
         if (!record.mark && record.bytes[0] == CR_EVENT_WAITING) waiting = walk.records;
-        if (waiting > 0) break;
     }
     assert_true(waiting > 0);
     replay_begin(&r, &segments[0]);

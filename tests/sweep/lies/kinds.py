@@ -95,6 +95,8 @@ def about_members(stage: Stage, question: Question, asked: Request) -> Iterator[
     root = asked.answer.json()
     is_compared = rules_of(question.route)["kind"] == "compared" and not is_hint(asked.path)
     for place, _ in members.walk(root, {}):
+        if place[0] == "degraded" and len(place) > 1:
+            continue  # its contents come and go with the load, so such a lie may never be delivered
         value = holder_of(root, place)[place[-1]]
         for change, apply in {**CHANGES.get(type(value), {}), "missing": lambda value: ...}.items():
             try:

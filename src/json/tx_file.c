@@ -288,10 +288,12 @@ static bool check_operations(struct parsing *p, json_t *root, char *why)
 
 static json_t *parse(struct parsing *p, const char *text, size_t count, char *why)
 {
+    const bool is_parsed = parse_values(p, text, count, 0, why);
     /* Only validates: inside a value, a whole number may have any size. */
-    if (!parse_values(p, text, count, JSON_DECODE_INT_AS_REAL, why)) return NULL;
-    json_array_clear(p->values);
-    if (!parse_values(p, p->quoted, quote_values(text, count, p->quoted), 0, why)) return NULL;
+    if (!is_parsed && !parse_values(p, text, count, JSON_DECODE_INT_AS_REAL, why)) return NULL;
+    const size_t quoted_count = quote_values(text, count, p->quoted);
+    const bool is_same = is_parsed && quoted_count == count && memcmp(text, p->quoted, count) == 0;
+    if (!is_same && !parse_values(p, p->quoted, quoted_count, 0, why)) return NULL;
     json_t *root = json_array_size(p->values) > 1 ? p->values : json_array_get(p->values, 0);
     return check_operations(p, root, why) ? json_incref(root) : NULL;
 }

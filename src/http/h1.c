@@ -79,7 +79,7 @@ static void begin_request(struct cr_h1 *h1, const struct cr_http_message *messag
 
 void cr_h1_queue(struct cr_h1 *h1, const struct cr_http_message *message)
 {
-    struct lines lines;
+    struct lines lines __attribute__((uninitialized));
     char length[24];
     if (h1->now.queued) return; /* the parser has refused the request */
     h1->now.queued = true;

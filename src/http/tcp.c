@@ -128,7 +128,7 @@ static bool may_read(const struct cr_tcp *tcp)
 
 static void receive(struct cr_tcp *tcp)
 {
-    char bytes[READ_BYTES];
+    char bytes[READ_BYTES] __attribute__((uninitialized));
     if (tcp->rest) parse_rest(tcp);
     for (uint32_t i = 0; i < READS_PER_TURN && may_read(tcp); i++) {
         const size_t count = cr_socket_read(&tcp->h1.socket, bytes, sizeof bytes);
@@ -175,7 +175,7 @@ static void close_complete_stream(struct cr_tcp *tcp)
 
 static void drain(struct cr_tcp *tcp)
 {
-    char bytes[READ_BYTES];
+    char bytes[READ_BYTES] __attribute__((uninitialized));
     const ssize_t count = recv(tcp->watch.fd, bytes, sizeof bytes, 0);
     if (count == 0 || (count < 0 && errno != EAGAIN))
         cr_socket_fail(&tcp->h1.socket, CR_HTTP_END_CLOSED, "the connection was closed");

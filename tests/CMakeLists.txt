@@ -58,7 +58,8 @@ cr_e2e(LONG SCRIPTS contract_kits)
 cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors stranded_log)
 cr_e2e(LONG SCRIPTS discard)
 
-cr_e2e(SCRIPTS gateway_log gateway_pair late_disks)
+cr_e2e(LONG SCRIPTS gateway_log)
+cr_e2e(SCRIPTS gateway_pair gateway_shared late_disks)
 cr_e2e(LONG SCRIPTS may_stop)
 cr_e2e(SCRIPTS idempotency options second_decoder tables)
 if(NOT CR_SANITIZE) # it preloads a clock

@@ -100,7 +100,13 @@ static int check_signing_options(const struct cr_gateway_options *options)
         return cr_cli_fail(CR_EXIT_USAGE, "--journal and --account need --key");
     if (!given.key && options->accepted_gap > 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--accept-gap needs --key");
+    if (!given.key && options->shares_signatures)
+        return cr_cli_fail(CR_EXIT_USAGE, "--share-signatures needs --key");
     if (!options->once) return CR_EXIT_OK;
+    if (options->shares_signatures) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--once needs a transaction for each request, so it "
+                                          "excludes --share-signatures; leave out one of them");
+    }
     if (!given.key) return cr_cli_fail(CR_EXIT_USAGE, "--once needs --key");
     if (!options->once[0] || strlen(options->once) > CR_GATEWAY_ONCE_BYTES_MAX ||
         !cr_client_is_word(options->once)) {
@@ -136,6 +142,8 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
                       "sign although pruned commits up to this one may have lost keys"),
         CR_OPT_TEXT("once", "PREFIX", &options.once,
                     "write a record for each key, so that several gateways pay once"),
+        CR_OPT_SWITCH("share-signatures", &options.shares_signatures,
+                      "put single puts and deletes that wait into one transaction"),
         CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
                     "also sign calls of this contract; 'any': of all, and deployments"),
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,

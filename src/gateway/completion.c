@@ -7,11 +7,13 @@
 
 #include "client/ask.h"
 #include "client/fate.h"
+#include "gateway/shared.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include "json/event_id.h"
 #include "json/op.h"
 #include "json/terms.h"
+#include "json/tx.h"
 
 enum {
     PAGE_ITEMS = 500,
@@ -62,6 +64,76 @@ static json_t *finding_of(const struct cr_completion *c, const json_t *item)
                      c->pass.is_unconfirmed ? json_true() : NULL);
 }
 
+/* Of the log, or of /contents. `bytes` has room for any transaction, or is NULL. */
+static bool decode_signed(const json_t *contents, uint8_t *bytes, struct cr_tx *out)
+{
+    const json_t *hex = json_object_get(contents, "binary");
+    size_t count = cr_min(json_string_length(hex) / 2, CR_TX_BYTES_MAX);
+    char why[CR_JSON_WHY_BYTES];
+    if (!bytes || (hex && !cr_json_read_hex(hex, bytes, count))) return false;
+    if (!hex) count = cr_tx_json_read(json_object_get(contents, "transaction"), bytes, why);
+    return cr_tx_decode(bytes, count, out) == CR_OK;
+}
+
+static bool is_shared(const json_t *item)
+{
+    uint8_t client_id[CR_TX_CLIENT_ID_BYTES];
+    const json_t *hex = json_object_get(json_object_get(item, "terms"), "client_id");
+    return cr_json_read_hex(hex, client_id, sizeof client_id) &&
+           memcmp(client_id, cr_shared_client_id, sizeof client_id) == 0;
+}
+
+/* A shared transaction is stored together with all its keys. */
+static bool is_missing_shared(const struct cr_completion *c, const json_t *item)
+{
+    struct cr_hash id;
+    size_t count = CR_TX_BYTES_MAX;
+    if (!is_shared(item) || !cr_json_read_hex(json_object_get(item, "id"), id.bytes, sizeof id))
+        return false;
+    const struct cr_hash key = cr_shared_bytes_key(&id);
+    return cr_journal_get(c->journal, &key, NULL, &count) != NULL || count == 0;
+}
+
+static const char *store_writes(struct cr_completion *c, const json_t *item, const struct cr_tx *tx,
+                                const uint8_t *names)
+{
+    const char *fault = NULL;
+    struct cr_op op;
+    for (size_t i = 0, position = 0; i + 1 < tx->ops_count && !fault; i++) {
+        CR_ASSERT(cr_tx_op_next(tx, &position, &op));
+        const struct cr_hash request = cr_shared_request_of(&c->account, &op);
+        struct cr_hash key = {{0}};
+        memcpy(key.bytes, names + i * CR_TX_CLIENT_ID_BYTES, CR_TX_CLIENT_ID_BYTES);
+        const struct cr_journal_row row = {with_second_half(key, 0xff), finding_of(c, item)};
+        const bool is_whole =
+            json_object_set_new(row.entry, "request", cr_json_id(&request)) == 0 &&
+            json_object_set_new(row.entry, "operation", cr_json_number(i)) == 0;
+        fault = is_whole ? cr_journal_merge(c->journal, &row, 1, says_more) : "out of memory";
+        json_decref(row.entry);
+    }
+    if (fault || c->pass.is_unconfirmed) return fault;
+    const struct cr_hash key = cr_shared_bytes_key(&tx->id);
+    c->mark.has_loss = true; /* only a gateway signs such transactions */
+    fault = cr_mark_write(c->journal, &c->mark);
+    return fault ? fault : cr_journal_put(c->journal, &key, cr_tx_bytes(tx), tx->bytes_count);
+}
+
+/* `contents` has the transaction of `item`. */
+static const char *store_shared(struct cr_completion *c, const json_t *item, const json_t *contents)
+{
+    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
+    struct cr_tx tx;
+    const bool is_read =
+        decode_signed(contents, bytes, &tx) && cr_journal_has_hash(item, "id", &tx.id);
+    const uint8_t *names = is_read ? cr_shared_find_names(&tx) : NULL;
+    const char *fault = is_read ? NULL : "the contents of a shared transaction cannot be read";
+    if (names) fault = cr_journal_begin_group(c->journal);
+    if (names && !fault)
+        fault = cr_journal_end_group(c->journal, store_writes(c, item, &tx, names));
+    free(bytes);
+    return fault;
+}
+
 /* row->entry stays NULL if the account has only received it, or the journal has its entry. */
 static const char *make_row(const struct cr_completion *c, const json_t *item,
                             struct cr_journal_row *row)
@@ -69,7 +141,8 @@ static const char *make_row(const struct cr_completion *c, const json_t *item,
     const json_t *client_id = json_object_get(json_object_get(item, "terms"), "client_id");
     struct cr_hash key = {{0}};
     json_t *entry;
-    if (!cr_json_read_hex(client_id, key.bytes, CR_TX_CLIENT_ID_BYTES)) return NULL;
+    if (is_shared(item) || !cr_json_read_hex(client_id, key.bytes, CR_TX_CLIENT_ID_BYTES))
+        return NULL;
     (void)cr_journal_find_from(c->journal, &key, &entry); /* damage concerns only its own key */
     const bool is_known = json_object_get(entry, "request") &&
                           json_equal(json_object_get(entry, "id"), json_object_get(item, "id"));
@@ -79,7 +152,7 @@ static const char *make_row(const struct cr_completion *c, const json_t *item,
     return row->entry ? NULL : "out of memory";
 }
 
-static const char *store_findings(const struct cr_completion *c, const json_t *items)
+static const char *store_findings(struct cr_completion *c, const json_t *items)
 {
     struct cr_journal_row *rows = calloc(json_array_size(items) + 1, sizeof *rows);
     if (!rows) return "out of memory";
@@ -90,6 +163,7 @@ static const char *store_findings(const struct cr_completion *c, const json_t *i
         count += rows[count].entry != NULL;
     }
     if (!fault && count > 0) fault = cr_journal_merge(c->journal, rows, count, says_more);
+    c->pass.has_findings |= count > 0;
     while (count > 0)
         json_decref(rows[--count].entry);
     free(rows);
@@ -99,35 +173,41 @@ static const char *store_findings(const struct cr_completion *c, const json_t *i
 /* A transaction of the log, as the list would have it. NULL: it cannot be decoded. */
 static json_t *item_of_logged(const json_t *logged)
 {
-    const json_t *hex = json_object_get(logged, "binary");
     const char *state = strcmp(cr_client_result(logged), "ok") == 0 ? "final" : "rejected";
-    const size_t count = json_string_length(hex) / 2;
-    uint8_t *bytes = malloc(count + 1);
+    uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
     struct cr_tx tx;
     json_t *item = NULL;
-    if (bytes && cr_json_read_hex(hex, bytes, count) && cr_tx_decode(bytes, count, &tx) == CR_OK)
+    if (decode_signed(logged, bytes, &tx))
         item = json_pack("{s:o, s:s, s:o}", "id", cr_json_id(&tx.id), "state", state, "terms",
                          cr_json_terms(&tx));
     free(bytes);
     return item;
 }
 
-static const char *store_logged_findings(const struct cr_completion *c, const json_t *commits)
+#define UNREADABLE_LOG "a transaction of the log cannot be read; upgrade the nodes and the gateway"
+
+/* The log also has transactions that the ledger has refused, such as forged ones. */
+static const char *add_logged(struct cr_completion *c, const json_t *logged, json_t *items)
+{
+    if (!cr_journal_has_hash(logged, "account", &c->account)) return NULL;
+    json_t *item = item_of_logged(logged);
+    if (json_array_append_new(items, item) != 0) return UNREADABLE_LOG;
+    const char *result = cr_client_result(logged);
+    const bool is_executed = strcmp(result, "ok") == 0 || strcmp(result, "voided") == 0;
+    return is_executed && is_missing_shared(c, item) ? store_shared(c, item, logged) : NULL;
+}
+
+static const char *store_logged_findings(struct cr_completion *c, const json_t *commits)
 {
     json_t *items = json_array();
-    bool is_read = true;
-    for (size_t i = 0; i < json_array_size(commits) && is_read; i++) {
+    const char *fault = NULL;
+    for (size_t i = 0; i < json_array_size(commits) && !fault; i++) {
         const json_t *list = json_object_get(json_array_get(commits, i), "transaction_list");
-        is_read = list != NULL;
-        for (size_t k = 0; k < json_array_size(list) && is_read; k++) {
-            const json_t *logged = json_array_get(list, k);
-            if (cr_journal_has_hash(logged, "account", &c->account))
-                is_read = json_array_append_new(items, item_of_logged(logged)) == 0;
-        }
+        if (!list) fault = UNREADABLE_LOG;
+        for (size_t k = 0; k < json_array_size(list) && !fault; k++)
+            fault = add_logged(c, json_array_get(list, k), items);
     }
-    const char *fault =
-        is_read ? store_findings(c, items)
-                : "a transaction of the log cannot be read; upgrade the nodes and the gateway";
+    if (!fault) fault = store_findings(c, items);
     json_decref(items);
     return fault;
 }
@@ -150,9 +230,21 @@ static void ask(struct cr_completion *c, const char *path,
     if (!c->call) fail_pass(c, "out of memory");
 }
 
+static bool has_gap(const struct cr_completion *c)
+{
+    return c->pass.gap_last > c->accepted_gap;
+}
+
+/* Findings alone are no sign: before a first start, other programs may have used the account. */
+static bool has_sign_of_loss(const struct cr_completion *c)
+{
+    return c->mark.has_loss || (c->pass.had_mark && c->pass.has_findings);
+}
+
 static enum cr_completeness judge_pass(const struct cr_completion *c)
 {
-    if (c->pass.gap_last > c->accepted_gap) return CR_JOURNAL_HAS_GAP;
+    const bool is_strict = c->client->pool.context != CR_CONTEXT_NONE;
+    if (has_gap(c) && (is_strict || has_sign_of_loss(c))) return CR_JOURNAL_HAS_GAP;
     return c->pass.is_unconfirmed ? CR_JOURNAL_UNCONFIRMED : CR_JOURNAL_COMPLETE;
 }
 
@@ -168,6 +260,16 @@ static void explain_gap(struct cr_completion *c)
                    c->pass.gap_first, c->pass.gap_last, c->chain.commit_index);
 }
 
+static void pass_gap(struct cr_completion *c)
+{
+    c->mark.unchecked = c->pass.gap_last;
+    cr_report(CR_LOG_LEVEL_WARN, "gateway", "journal-unchecked",
+              "first_commit=%" PRIu64 " last_commit=%" PRIu64
+              " text=\"the nodes have pruned these commits. If this journal replaces a lost one, "
+              "their keys can execute again; see docs/guides/gateway.md\"",
+              c->pass.gap_first, c->pass.gap_last);
+}
+
 static void end_pass(struct cr_completion *c)
 {
     const enum cr_completeness state = judge_pass(c);
@@ -175,7 +277,10 @@ static void end_pass(struct cr_completion *c)
     if (state == CR_JOURNAL_HAS_GAP) explain_gap(c);
     if (state == c->state) return;
     c->state = state;
+    if (state != CR_JOURNAL_HAS_GAP && has_gap(c)) pass_gap(c);
     if (state == CR_JOURNAL_COMPLETE) {
+        c->mark.has_loss = false;
+        if (c->mark.unchecked <= c->accepted_gap) c->mark.unchecked = 0;
         cr_report(CR_LOG_LEVEL_INFO, "gateway", "journal-completed", "after_commit=%" PRIu64,
                   c->mark.commit);
     } else {
@@ -205,7 +310,7 @@ static void skip_gap(struct cr_completion *c, uint64_t first_kept)
 /* A log can be long, so the next pass goes on from here. */
 static void mark_progress(struct cr_completion *c, uint64_t commit)
 {
-    if (judge_pass(c) != CR_JOURNAL_COMPLETE) return;
+    if (has_gap(c) || c->pass.is_unconfirmed) return;
     c->mark.in_use = commit;
     (void)cr_mark_write(c->journal, &c->mark);
 }
@@ -307,19 +412,14 @@ static void turn_to_log(struct cr_completion *c, uint64_t listed_from)
 
 static void read_list_before(struct cr_completion *c, struct cr_place before);
 
-static void take_list(struct cr_completion *c, const struct cr_call *call, const json_t *page)
+static void store_page(struct cr_completion *c, const json_t *page)
 {
-    const char *problem = cr_client_result(page), *text = cr_client_text(page, "next");
+    const char *text = cr_client_text(page, "next");
     const uint64_t first_commit = cr_client_number(page, "first_commit");
-    if (strcmp(problem, "not-indexed") == 0 || strcmp(problem, "malformed") == 0) { /* of 0.4.0 */
-        turn_to_log(c, UINT64_MAX);
-        return;
-    }
     struct cr_event_id next = {0};
     const bool is_in_order = !text[0] || (cr_event_id_read(text, strlen(text), &next) &&
                                           cr_place_is_before(next.place, c->pass.cursor));
-    const char *fault = cr_call_status(call) == 200 ? NULL : cr_call_error(call);
-    if (!fault && !is_in_order) fault = "a node has sent another page than the next";
+    const char *fault = is_in_order ? NULL : "a node has sent another page than the next";
     if (!fault) fault = store_findings(c, json_object_get(page, "transactions"));
     if (fault)
         fail_pass(c, fault);
@@ -329,6 +429,56 @@ static void take_list(struct cr_completion *c, const struct cr_call *call, const
         turn_to_log(c, first_commit);
     else
         end_pass(c);
+}
+
+static const json_t *current_item(const struct cr_completion *c)
+{
+    return json_array_get(json_object_get(c->pass.page, "transactions"), c->pass.item);
+}
+
+static void take_contents(struct cr_completion *c, const struct cr_call *call,
+                          const json_t *answer);
+
+/* Only the contents of a shared transaction have its keys. */
+static void read_next_contents(struct cr_completion *c)
+{
+    char path[128];
+    while (current_item(c) && !is_missing_shared(c, current_item(c)))
+        c->pass.item++;
+    if (!current_item(c)) {
+        store_page(c, c->pass.page);
+        return;
+    }
+    (void)snprintf(path, sizeof path, "/v1/transactions/%s/contents",
+                   cr_client_text(current_item(c), "id"));
+    ask(c, path, take_contents);
+}
+
+static void take_contents(struct cr_completion *c, const struct cr_call *call, const json_t *answer)
+{
+    const char *fault = cr_call_status(call) == 200 ? store_shared(c, current_item(c), answer)
+                                                    : cr_call_error(call);
+    c->pass.item++;
+    if (fault)
+        fail_pass(c, fault);
+    else
+        read_next_contents(c);
+}
+
+static void take_list(struct cr_completion *c, const struct cr_call *call, const json_t *page)
+{
+    const char *problem = cr_client_result(page);
+    json_decref(c->pass.page);
+    c->pass.page = json_deep_copy(page);
+    c->pass.item = 0;
+    if (strcmp(problem, "not-indexed") == 0 || strcmp(problem, "malformed") == 0) /* of 0.4.0 */
+        turn_to_log(c, UINT64_MAX);
+    else if (cr_call_status(call) != 200)
+        fail_pass(c, cr_call_error(call));
+    else if (!c->pass.page)
+        fail_pass(c, "out of memory");
+    else
+        read_next_contents(c);
 }
 
 static void read_list_before(struct cr_completion *c, struct cr_place before)
@@ -348,7 +498,8 @@ static void begin_pass(struct cr_completion *c, const struct cr_client_chain *ch
 {
     const char *fault = cr_mark_read(c->journal, &c->mark);
     c->chain = *chain;
-    c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms()};
+    json_decref(c->pass.page);
+    c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms(), .had_mark = c->mark.commit > 0};
     if (c->mark.era != chain->era) c->mark.commit = 0; /* a recovery uses the numbers again */
     if (fault)
         fail_pass(c, fault);
@@ -380,7 +531,7 @@ static void on_idle(void *context)
     struct cr_completion *c = context;
     struct cr_loop *loop = &c->client->pool.loop;
     cr_timer_set(loop, &c->idling, loop->now_us + IDLING_US);
-    if (c->call) return;
+    if (c->call || c->state != CR_JOURNAL_COMPLETE) return;
     c->on_answer = take_idle_status;
     c->call = cr_ask(c->client, &cr_status_question);
 }
@@ -388,7 +539,9 @@ static void on_idle(void *context)
 static void move_mark(struct cr_completion *c, const struct cr_client_chain *chain)
 {
     struct cr_loop *loop = &c->client->pool.loop;
-    c->mark = (struct cr_mark){chain->era, chain->commit_index, chain->commit_index};
+    c->chain = *chain;
+    c->mark.era = chain->era;
+    c->mark.commit = c->mark.in_use = chain->commit_index;
     if (c->marking.at_us == 0) {
         c->marking = (struct cr_timer){.fire = write_mark, .context = c};
         cr_timer_set(loop, &c->marking, loop->now_us + MARKING_US);
@@ -425,8 +578,21 @@ void cr_completion_note(struct cr_completion *c, const struct cr_client_chain *c
     }
 }
 
+bool cr_completion_reopen_gap(struct cr_completion *c)
+{
+    if (c->state != CR_JOURNAL_COMPLETE || c->mark.unchecked == 0) return false;
+    const struct cr_mark mark = {.era = c->mark.era, .has_loss = true};
+    if (cr_mark_write(c->journal, &mark) != NULL) return false;
+    cr_call_free(c->call);
+    c->call = NULL;
+    c->state = CR_JOURNAL_UNCHECKED;
+    begin_pass(c, &c->chain);
+    return true;
+}
+
 void cr_completion_close(struct cr_completion *c)
 {
+    json_decref(c->pass.page);
     cr_call_free(c->call);
     cr_timer_stop(&c->client->pool.loop, &c->idling);
     if (c->marking.at_us == 0) return;

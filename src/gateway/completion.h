@@ -14,7 +14,7 @@
 
 enum cr_completeness {
     CR_JOURNAL_UNCHECKED = 0, /* nothing may be signed */
-    CR_JOURNAL_HAS_GAP,       /* nor here, because commits are pruned; but its keys are served */
+    CR_JOURNAL_HAS_GAP,       /* nor here, because pruned commits may have lost keys */
     CR_JOURNAL_UNCONFIRMED,   /* too few nodes have given the list */
     CR_JOURNAL_COMPLETE,
 };
@@ -28,7 +28,7 @@ struct cr_completion {
 
     enum cr_completeness state;
     char why[CR_WHY_BYTES];       /* the last pass has failed, or has left a gap */
-    struct cr_client_chain chain; /* when that pass began */
+    struct cr_client_chain chain; /* when that pass began, or the mark has moved */
     struct cr_mark mark;
     struct cr_timer marking, idling;
     uint64_t retry_at_us, pause_us; /* the pause between passes grows */
@@ -40,6 +40,9 @@ struct cr_completion {
         uint64_t listed_from;   /* the first commit of the list; UINT64_MAX: there is no list */
         uint64_t gap_first, gap_last; /* of the pruned commits that it needs; 0: none */
         bool is_unconfirmed;
+        bool had_mark, has_findings;
+        json_t *page; /* of the list, while the contents of its shared transactions are read */
+        size_t item;  /* of that page */
     } pass;
 };
 
@@ -48,6 +51,9 @@ void cr_completion_note(struct cr_completion *c, const struct cr_client_chain *c
                         bool is_confirmed);
 /* Its call is done. */
 void cr_completion_take_answer(struct cr_completion *c);
+/* A caller has a key that only the ledger knew, so the journal has lost keys. True: a gap that was
+ * passed earlier counts now, and a new pass has begun. */
+bool cr_completion_reopen_gap(struct cr_completion *c);
 void cr_completion_close(struct cr_completion *c);
 /* As cr_journal_find, for the finding of an entry's key (docs/spec/files.md). */
 const char *cr_completion_find(const struct cr_completion *c, const struct cr_hash *key,

@@ -107,6 +107,10 @@ void cr_gateway_signer_close(struct cr_gateway_signer *signer);
 /* ---- signing.c ---- */
 /* For a call that is done and has no user. False: it is not the signer's, which may be NULL. */
 bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_call *call);
+/* Stores and sends what has gathered in this turn of the loop. NULL is allowed, as in the next. */
+void cr_gateway_signer_flush(struct cr_gateway_signer *signer);
+/* Answers the writes that have no transaction yet. */
+void cr_gateway_signer_stop(struct cr_gateway_signer *signer);
 void cr_gateway_look_up(struct cr_forward *forward, uint64_t wait_us);
 void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us);
 void cr_gateway_signing_free(struct cr_signing *signing);

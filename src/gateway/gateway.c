@@ -103,6 +103,7 @@ enum cr_err cr_gateway_open(struct cr_client *client, const struct cr_gateway_op
                             struct cr_gateway **out, char why[CR_WHY_BYTES])
 {
     CR_ASSERT(!options->key || (options->callers_file && options->journal_file));
+    CR_ASSERT(!options->once || !options->shares_signatures);
     CR_ASSERT(options->contracts_count <= CR_GATEWAY_CONTRACTS_MAX);
     struct cr_gateway *gateway = calloc(1, sizeof *gateway);
     if (!gateway) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
@@ -161,6 +162,7 @@ static void answer_done(struct cr_gateway *gateway)
         else if (!cr_gateway_signer_take(gateway->signer, call))
             cr_followers_take_news(gateway->followers);
     }
+    cr_gateway_signer_flush(gateway->signer);
 }
 
 void cr_gateway_turn(struct cr_gateway *gateway, uint64_t until_us)
@@ -175,6 +177,8 @@ static void stop_serving(struct cr_gateway *gateway)
 {
     struct cr_client *client = gateway->client;
     cr_followers_stop(gateway->followers);
+    cr_gateway_signer_stop(gateway->signer);
+    answer_done(gateway);
     while (!TAILQ_EMPTY(&client->open)) {
         cr_call_end(TAILQ_FIRST(&client->open));
         answer_done(gateway);

@@ -27,7 +27,8 @@ struct cr_gateway_options {
     const struct cr_hash *account; /* NULL: the account that the key has made */
     const char *journal_file;
     const char *once; /* the prefix of a record for each Idempotency-Key, in ASCII; NULL: none */
-    uint64_t accepted_gap; /* it signs although commits up to this one are pruned; `once`: any */
+    uint64_t accepted_gap;  /* it signs although commits up to this one are pruned; `once`: any */
+    bool shares_signatures; /* among plain writes; not with `once` */
     /* Which contracts it calls. With any, it also deploys. */
     bool calls_any;
     uint32_t contracts_count;

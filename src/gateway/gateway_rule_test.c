@@ -77,6 +77,13 @@ static void restart(void)
                  .calls_any = true);
 }
 
+/* With a context, a gap counts without a sign of loss. */
+static void restart_strictly(void)
+{
+    pool->context = CR_CONTEXT_WIDE;
+    restart();
+}
+
 /* Without operations it looks the key up. */
 static int request(const char *key, const char *operations)
 {
@@ -86,7 +93,7 @@ static int request(const char *key, const char *operations)
 }
 
 /* A list with other operations for the key "used". */
-static const char *list_with_key(void)
+static const char *list_with_key(const char *more)
 {
     static char list[400];
     char client_id[2 * CR_TX_CLIENT_ID_BYTES + 1];
@@ -94,8 +101,8 @@ static const char *list_with_key(void)
     cr_hex_encode(name.bytes, CR_TX_CLIENT_ID_BYTES, client_id);
     (void)snprintf(list, sizeof list,
                    "{\"transactions\":[{%s,\"id\":%s,\"terms\":{"
-                   "\"client_id\":\"%s\",\"valid_until_commit\":99}}]}",
-                   PLACE(2), SOME_HASH, client_id);
+                   "\"client_id\":\"%s\",\"valid_until_commit\":99}}]%s}",
+                   PLACE(2), SOME_HASH, client_id, more);
     return list;
 }
 
@@ -125,7 +132,7 @@ static void the_list_is_read_once_and_back_to_the_mark(void **state)
 {
     (void)state;
     restart();
-    all_list(LIST(",\"next\":\"4.0\""), list_with_key());
+    all_list(LIST(",\"next\":\"4.0\""), list_with_key(""));
     assert_int_equal(request("used", PUT), 422);
     assert_int_equal(request("new", PUT), 200);
     assert_int_equal(lists, 0);
@@ -157,7 +164,7 @@ static void a_key_that_one_node_invents_is_free_again(void **state)
     (void)state;
     restart();
     scripts[1].is_down = scripts[2].is_down = true;
-    scripts[0].list = list_with_key();
+    scripts[0].list = list_with_key("");
     assert_int_equal(request("used", PUT), 503);
     all_list(LIST(""), NULL);
     gateway->signer->completion.retry_at_us = 0;
@@ -185,16 +192,16 @@ static void outcomes_of_ids_are_compared(void **state)
 static void list_used_key(struct mock *mock, const char *path)
 {
     mock->commit = 9;
-    mock->answer = strstr(path, "/v1/accounts/") ? list_with_key() : STATUS;
+    mock->answer = strstr(path, "/v1/accounts/") ? list_with_key("") : STATUS;
 }
 
 static void a_liar_that_copies_a_pruned_node_hides_no_key(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     add(3, "")->prepare = list_used_key;
     all_list(PRUNED_LIST, NULL);
-    scripts[2].list = list_with_key();
+    scripts[2].list = list_with_key("");
     pool->nodes[2]->demoted_until_us = pool->nodes[3]->demoted_until_us = UINT64_MAX;
     assert_int_not_equal(request("used", PUT), 200);
     assert_int_equal(submissions, 0);
@@ -211,7 +218,7 @@ static void invent_log(struct mock *mock, const char *path)
 static void one_node_closes_no_gap(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     node->prepare = invent_log;
     assert_int_equal(request("new", PUT), 503);
@@ -228,14 +235,14 @@ static void store_outcome_of_commit(int commit)
 static void a_gap_stops_it_until_that_is_accepted(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     gateway->signer->completion.accepted_gap = 2;
     assert_int_equal(request("new", PUT), 503);
     assert_true(reply_has("commits 1 to 3") && reply_has("--accept-gap 5"));
     assert_int_equal(submissions, 0);
     assert_int_equal(request("new", NULL), 503);
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     gateway->signer->completion.accepted_gap = 3;
     assert_int_equal(request("new", PUT), 200);
@@ -244,11 +251,11 @@ static void a_gap_stops_it_until_that_is_accepted(void **state)
 static void commits_before_the_account_are_no_gap(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     registered_at = 3;
     assert_int_equal(request("new", PUT), 503);
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     registered_at = 4;
     assert_int_equal(request("new", PUT), 200);
@@ -257,7 +264,7 @@ static void commits_before_the_account_are_no_gap(void **state)
 static void a_journal_without_a_mark_counts_up_to_its_newest_outcome(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     store_outcome_of_commit(3);
     all_list(PRUNED_LIST, NULL);
     assert_int_equal(request("new", PUT), 200);
@@ -266,11 +273,11 @@ static void a_journal_without_a_mark_counts_up_to_its_newest_outcome(void **stat
 static void a_later_outcome_closes_no_gap(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     assert_int_equal(request("new", PUT), 503);
     store_outcome_of_commit(4);
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     assert_int_equal(request("new", PUT), 503);
 }
@@ -278,16 +285,54 @@ static void a_later_outcome_closes_no_gap(void **state)
 static void an_idle_gateway_gets_no_gap(void **state)
 {
     (void)state;
-    restart();
+    restart_strictly();
     struct cr_completion *completion = &gateway->signer->completion;
     assert_int_equal(request("new", NULL), 404);
     completion->mark = (struct cr_mark){0}; /* that request was long ago */
     assert_true(completion->idling.at_us > 0);
     cr_timer_set(&pool->loop, &completion->idling, CR_TIMER_SOON);
     SERVE_UNTIL(completion->mark.in_use == 5);
-    restart();
+    restart_strictly();
     all_list(PRUNED_LIST, NULL);
     assert_int_equal(request("new", PUT), 200);
+}
+
+/* Its account has transactions of other programs, both kept and pruned ones. */
+static void a_first_start_passes_a_gap_until_a_key_proves_a_loss(void **state)
+{
+    (void)state;
+    restart();
+    all_list(list_with_key(",\"next\":\"2.0\""), PRUNED_LIST);
+    assert_int_equal(request("new", PUT), 200);
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("newer", PUT), 200);
+    assert_int_equal(request("used", PUT), 422);
+    assert_int_equal(request("newest", PUT), 503);
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("newest", PUT), 503);
+}
+
+static void an_older_journal_without_a_mark_passes_a_gap(void **state)
+{
+    (void)state;
+    restart();
+    store_outcome_of_commit(1);
+    all_list(list_with_key(",\"next\":\"2.0\""), PRUNED_LIST);
+    assert_int_equal(request("new", PUT), 200);
+    assert_int_equal(gateway->signer->completion.mark.unchecked, 3);
+}
+
+static void a_gap_after_the_mark_counts_if_transactions_are_missing(void **state)
+{
+    (void)state;
+    for (int is_missing = 0; is_missing < 2; is_missing++) {
+        restart();
+        assert_null(cr_mark_write(gateway->signer->journal, &(struct cr_mark){.commit = 1}));
+        all_list(is_missing ? list_with_key(",\"next\":\"2.0\"") : PRUNED_LIST, PRUNED_LIST);
+        assert_int_equal(request(is_missing ? "a" : "b", PUT), is_missing ? 503 : 200);
+    }
 }
 
 static void a_missing_header_does_not_keep_the_floor_down(void **state)
@@ -314,6 +359,9 @@ int main(void)
         GATEWAY_TEST(a_journal_without_a_mark_counts_up_to_its_newest_outcome),
         GATEWAY_TEST(a_later_outcome_closes_no_gap),
         GATEWAY_TEST(an_idle_gateway_gets_no_gap),
+        GATEWAY_TEST(a_first_start_passes_a_gap_until_a_key_proves_a_loss),
+        GATEWAY_TEST(an_older_journal_without_a_mark_passes_a_gap),
+        GATEWAY_TEST(a_gap_after_the_mark_counts_if_transactions_are_missing),
         GATEWAY_TEST(a_missing_header_does_not_keep_the_floor_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* journal.c: a value is `check[32] | JSON`. LMDB itself would not notice a changed byte. */
+/* journal.c: a value is `check[32] | bytes`. LMDB itself would not notice a changed byte. */
 #include "gateway/journal.h"
 
 #include <errno.h>
@@ -11,13 +11,15 @@
 #include "store/files.h"
 #include "json/op.h"
 
-enum { FORMAT = 1, SPARE_BYTES = 64 << 20 };
+enum { FORMAT = 1 };
+enum { SPARE_BYTES = 1 << 30 }; /* of addresses. Half of them hold the largest commit */
 
 #define DAMAGED "it is damaged; name a copy or a new file, after reading docs/guides/gateway.md"
 
 struct cr_journal {
     MDB_env *env;
     MDB_dbi table;
+    MDB_txn *group; /* from cr_journal_begin_group to cr_journal_end_group */
 };
 
 static size_t used_bytes(MDB_env *env)
@@ -31,12 +33,22 @@ static size_t used_bytes(MDB_env *env)
 /* The map grows with the file, which another process may have written. */
 static int begin(struct cr_journal *journal, unsigned flags, MDB_txn **out)
 {
+    *out = journal->group;
+    if (*out) return 0;
     MDB_envinfo info;
     const size_t used = used_bytes(journal->env);
     int error = mdb_env_info(journal->env, &info);
     if (error == 0 && info.me_mapsize < used + SPARE_BYTES / 2)
         error = mdb_env_set_mapsize(journal->env, used + SPARE_BYTES);
     return error != 0 ? error : mdb_txn_begin(journal->env, NULL, flags, out);
+}
+
+static int finish(const struct cr_journal *journal, MDB_txn *txn, int error)
+{
+    if (txn == journal->group) return error;
+    if (error == 0) return mdb_txn_commit(txn);
+    mdb_txn_abort(txn);
+    return error;
 }
 
 static int open_table(struct cr_journal *journal, const char *path)
@@ -52,10 +64,7 @@ static int open_table(struct cr_journal *journal, const char *path)
     (void)mdb_reader_check(journal->env, NULL); /* frees the places of killed processes */
     error = begin(journal, 0, &txn);
     if (error != 0) return error;
-    error = mdb_dbi_open(txn, NULL, 0, &journal->table);
-    if (error == 0) return mdb_txn_commit(txn);
-    mdb_txn_abort(txn);
-    return error;
+    return finish(journal, txn, mdb_dbi_open(txn, NULL, 0, &journal->table));
 }
 
 const char cr_journal_race[] = "another request with this key was faster";
@@ -91,20 +100,31 @@ static struct cr_hash check_of(const struct cr_hash *key, const void *text, size
     return cr_hasher_end(&hasher);
 }
 
+static int read_value(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
+                      MDB_val *out)
+{
+    MDB_val value;
+    const int error = mdb_get(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value);
+    *out = (MDB_val){0};
+    if (error != 0) return error == MDB_NOTFOUND ? 0 : error;
+    if (value.mv_size < CR_HASH_BYTES || value.mv_size > used_bytes(journal->env))
+        return MDB_CORRUPTED;
+    char *text = (char *)value.mv_data + CR_HASH_BYTES;
+    const size_t count = value.mv_size - CR_HASH_BYTES;
+    const struct cr_hash check = check_of(&key, text, count);
+    if (memcmp(check.bytes, value.mv_data, CR_HASH_BYTES) != 0) return MDB_CORRUPTED;
+    *out = (MDB_val){count, text};
+    return 0;
+}
+
 static int read_entry(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
                       json_t **out)
 {
     MDB_val value;
-    const int error = mdb_get(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value);
+    const int error = read_value(journal, txn, key, &value);
     *out = NULL;
-    if (error != 0) return error == MDB_NOTFOUND ? 0 : error;
-    if (value.mv_size < CR_HASH_BYTES || value.mv_size > used_bytes(journal->env))
-        return MDB_CORRUPTED;
-    const char *text = (const char *)value.mv_data + CR_HASH_BYTES;
-    const size_t count = value.mv_size - CR_HASH_BYTES;
-    const struct cr_hash check = check_of(&key, text, count);
-    if (memcmp(check.bytes, value.mv_data, CR_HASH_BYTES) != 0) return MDB_CORRUPTED;
-    *out = json_loadb(text, count, 0, NULL);
+    if (!value.mv_data) return error;
+    *out = json_loadb(value.mv_data, value.mv_size, 0, NULL);
     return *out ? 0 : ENOMEM;
 }
 
@@ -114,9 +134,21 @@ const char *cr_journal_find(struct cr_journal *journal, const struct cr_hash *ke
     *entry = NULL;
     int error = begin(journal, MDB_RDONLY, &txn);
     if (error != 0) return text_of(error);
-    error = read_entry(journal, txn, *key, entry);
-    mdb_txn_abort(txn);
-    return text_of(error);
+    return text_of(finish(journal, txn, read_entry(journal, txn, *key, entry)));
+}
+
+const char *cr_journal_get(struct cr_journal *journal, const struct cr_hash *key, uint8_t *out,
+                           size_t *count)
+{
+    MDB_txn *txn;
+    MDB_val value;
+    int error = begin(journal, MDB_RDONLY, &txn);
+    if (error != 0) return text_of(error);
+    error = read_value(journal, txn, *key, &value);
+    if (value.mv_size > *count) error = MDB_CORRUPTED;
+    if (error == 0 && out && value.mv_data) memcpy(out, value.mv_data, value.mv_size);
+    if (error == 0) *count = value.mv_size;
+    return text_of(finish(journal, txn, error));
 }
 
 const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_hash *key,
@@ -135,8 +167,7 @@ const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_has
     if (error == 0) memmove(least.bytes, found.mv_data, CR_HASH_BYTES);
     if (error == 0) error = read_entry(journal, txn, least, entry);
     mdb_cursor_close(cursor);
-    mdb_txn_abort(txn);
-    return error == MDB_NOTFOUND ? NULL : text_of(error);
+    return text_of(finish(journal, txn, error == MDB_NOTFOUND ? 0 : error));
 }
 
 const char *cr_journal_walk(struct cr_journal *journal,
@@ -158,39 +189,65 @@ const char *cr_journal_walk(struct cr_journal *journal,
         json_decref(entry);
     }
     mdb_cursor_close(cursor);
-    mdb_txn_abort(txn);
-    return error == MDB_NOTFOUND ? NULL : text_of(error);
+    return text_of(finish(journal, txn, error == MDB_NOTFOUND ? 0 : error));
+}
+
+static int write_value(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
+                       const void *bytes, size_t count)
+{
+    MDB_val value = {.mv_size = CR_HASH_BYTES + count};
+    const int error =
+        mdb_put(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value, MDB_RESERVE);
+    if (error != 0) return error;
+    const struct cr_hash check = check_of(&key, bytes, count);
+    memcpy(mempcpy(value.mv_data, check.bytes, CR_HASH_BYTES), bytes, count);
+    return 0;
 }
 
 static int write_entry(const struct cr_journal *journal, MDB_txn *txn, struct cr_hash key,
                        const json_t *entry)
 {
-    const size_t count = json_dumpb(entry, NULL, 0, JSON_COMPACT);
-    MDB_val value = {.mv_size = CR_HASH_BYTES + count};
-    const int error =
-        mdb_put(txn, journal->table, &(MDB_val){CR_HASH_BYTES, key.bytes}, &value, MDB_RESERVE);
-    if (error != 0) return error;
-    char *text = (char *)value.mv_data + CR_HASH_BYTES;
-    if (count == 0 || json_dumpb(entry, text, count, JSON_COMPACT) != count) return ENOMEM;
-    const struct cr_hash check = check_of(&key, text, count);
-    memcpy(value.mv_data, check.bytes, CR_HASH_BYTES);
-    return 0;
+    char *text = entry ? json_dumps(entry, JSON_COMPACT) : NULL;
+    const int error = text ? write_value(journal, txn, key, text, strlen(text)) : ENOMEM;
+    free(text);
+    return error;
+}
+
+const char *cr_journal_put(struct cr_journal *journal, const struct cr_hash *key,
+                           const uint8_t *bytes, size_t count)
+{
+    MDB_txn *txn;
+    const int error = begin(journal, 0, &txn);
+    if (error != 0) return text_of(error);
+    return text_of(finish(journal, txn, write_value(journal, txn, *key, bytes, count)));
+}
+
+static int compare_entry(const struct cr_journal *journal, MDB_txn *txn, const struct cr_hash *key,
+                         const json_t *old)
+{
+    json_t *found;
+    int error = read_entry(journal, txn, *key, &found);
+    if (error == 0 && found != old && !json_equal(found, old)) error = MDB_KEYEXIST;
+    json_decref(found);
+    return error;
+}
+
+const char *cr_journal_expect(struct cr_journal *journal, const struct cr_hash *key,
+                              const json_t *entry)
+{
+    CR_ASSERT(journal->group); /* else the entry could change at once */
+    return text_of(compare_entry(journal, journal->group, key, entry));
 }
 
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
                                const json_t *old, const json_t *next)
 {
     MDB_txn *txn;
-    json_t *found;
     int error = begin(journal, 0, &txn);
     if (error != 0) return text_of(error);
-    error = read_entry(journal, txn, *key, &found);
-    if (error == 0 && found != old && !json_equal(found, old)) error = MDB_KEYEXIST;
-    json_decref(found);
+    error = compare_entry(journal, txn, key, old);
     if (error == 0) error = write_entry(journal, txn, *key, next);
-    if (error == 0) return text_of(mdb_txn_commit(txn));
-    mdb_txn_abort(txn);
-    return text_of(error);
+    return text_of(finish(journal, txn, error));
 }
 
 const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal_row *rows,
@@ -206,9 +263,23 @@ const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal
             error = write_entry(journal, txn, rows[i].key, rows[i].entry);
         json_decref(old);
     }
-    if (error == 0) return text_of(mdb_txn_commit(txn));
+    return text_of(finish(journal, txn, error));
+}
+
+const char *cr_journal_begin_group(struct cr_journal *journal)
+{
+    CR_ASSERT(!journal->group);
+    return text_of(begin(journal, 0, &journal->group));
+}
+
+const char *cr_journal_end_group(struct cr_journal *journal, const char *fault)
+{
+    MDB_txn *txn = journal->group;
+    CR_ASSERT(txn);
+    journal->group = NULL;
+    if (!fault) return text_of(mdb_txn_commit(txn));
     mdb_txn_abort(txn);
-    return text_of(error);
+    return fault;
 }
 
 bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash)

@@ -21,8 +21,11 @@ const char *cr_journal_find_from(struct cr_journal *journal, const struct cr_has
 /* Shows each entry that is not damaged. */
 const char *cr_journal_walk(struct cr_journal *journal,
                             void (*visit)(void *context, const json_t *entry), void *context);
+/* Returns cr_journal_race unless the key has this entry, which is NULL for none. */
+const char *cr_journal_expect(struct cr_journal *journal, const struct cr_hash *key,
+                              const json_t *entry);
 /* Stores `next` durably if the key still has the entry `old`, which is NULL for none. Else it
- * returns cr_journal_race, and changes nothing. */
+ * returns cr_journal_race, and changes nothing. A `next` of NULL stands for "out of memory". */
 extern const char cr_journal_race[];
 const char *cr_journal_replace(struct cr_journal *journal, const struct cr_hash *key,
                                const json_t *old, const json_t *next);
@@ -34,6 +37,18 @@ struct cr_journal_row {
 /* Stores each row that `replaces` what its key has, or all if that is NULL, with one sync. */
 const char *cr_journal_merge(struct cr_journal *journal, const struct cr_journal_row *rows,
                              size_t count, bool (*replaces)(const json_t *next, const json_t *old));
+
+/* A value that is not JSON. *count is the room in `out`, and then its size, or 0 if there is none.
+ * `out` may be NULL. */
+const char *cr_journal_get(struct cr_journal *journal, const struct cr_hash *key, uint8_t *out,
+                           size_t *count);
+const char *cr_journal_put(struct cr_journal *journal, const struct cr_hash *key,
+                           const uint8_t *bytes, size_t count);
+
+/* Between these two, no other process writes, and nothing is durable. The end commits all changes
+ * together. Given a fault, it discards them and returns that. */
+const char *cr_journal_begin_group(struct cr_journal *journal);
+const char *cr_journal_end_group(struct cr_journal *journal, const char *fault);
 
 bool cr_journal_has_hash(const json_t *entry, const char *name, const struct cr_hash *hash);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* operations.c: what a caller asks to have signed, and whether it may. */
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -42,6 +43,18 @@ static const char *find_objection(const struct cr_gateway_options *options, cons
                  "and with --contract also call, code and deploy";
 }
 
+/* Without memory for the copy, the write gets a transaction of its own. */
+static void keep_plain_write(struct cr_signing *s, const struct cr_tx *tx)
+{
+    struct cr_op op;
+    CR_ASSERT(cr_tx_op_next(tx, &(size_t){0}, &op));
+    if (tx->ops_count > 1 || s->file.independent || !cr_shared_takes(&op)) return;
+    s->record = cr_shared_record_of(&op);
+    s->write_bytes = tx->ops_bytes;
+    s->write = malloc(s->write_bytes);
+    if (s->write) memcpy(s->write, tx->ops, s->write_bytes);
+}
+
 bool cr_signing_read_operations(struct cr_forward *forward)
 {
     struct cr_gateway_signer *signer = forward->gateway->signer;
@@ -73,6 +86,8 @@ bool cr_signing_read_operations(struct cr_forward *forward)
     if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
         forward->warning = "two operations put the same key; only the later value is kept";
     s->has_trace = tx.has_trace;
+    s->needs_budget = tx.needs_budget;
+    if (forward->gateway->options.shares_signatures) keep_plain_write(s, &tx);
     if (cr_fuel_is_missing(&s->file)) /* that is another request than one with the fuel 0 */
         s->request = cr_hash_of(s->request.bytes, sizeof s->request.bytes);
     const char *objection = NULL;

@@ -35,7 +35,15 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     signer->account = options->account ? *options->account : cr_public_key_account(&signer->public);
     signer->path = options->journal_file;
     signer->once = options->once;
-    TAILQ_INIT(&signer->waiting);
+    signer->client = client;
+    signer->quota = (struct cr_quota_watch){.client = client, .account = signer->account};
+    TAILQ_INIT(&signer->asking);
+    TAILQ_INIT(&signer->completing);
+    TAILQ_INIT(&signer->packing);
+    TAILQ_INIT(&signer->storing);
+    TAILQ_INIT(&signer->sending);
+    TAILQ_INIT(&signer->flights);
+    TAILQ_INIT(&signer->shared_flights);
     const enum cr_err err = open_journal(signer, why);
     signer->completion =
         (struct cr_completion){.client = client,
@@ -48,6 +56,8 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
 void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
+    CR_ASSERT(TAILQ_EMPTY(&signer->flights) && TAILQ_EMPTY(&signer->shared_flights));
+    cr_call_free(signer->status);
     cr_completion_close(&signer->completion);
     cr_journal_close(signer->journal);
     free(signer);

@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* signer.h: what the files share that serve /v1/operations. */
+/* signer.h: what the files share that serve /v1/operations.
+ *
+ * Each request takes its own steps (signing.c). For a costly one it waits in a queue, and the step
+ * is done for the whole queue at the end of the loop's turn. A request is in at most one queue, so
+ * the gateway's limits on waiting requests and their bodies bound them all. */
 #ifndef CR_GATEWAY_SIGNER_H
 #define CR_GATEWAY_SIGNER_H
 
 #include "client/pay_once.h"
 #include "gateway/completion.h"
 #include "gateway/forward.h"
+#include "gateway/quota.h"
+#include "gateway/shared.h"
 #include "json/tx_file.h"
 
+TAILQ_HEAD(cr_signings, cr_signing);
+TAILQ_HEAD(cr_flights, cr_flight);
+
 struct cr_gateway_signer {
+    struct cr_client *client;
     const struct cr_secret_key *key;
     struct cr_public_key public;
     struct cr_hash account;
@@ -16,8 +26,15 @@ struct cr_gateway_signer {
     const char *path;
     const char *once; /* as in the options */
     struct cr_completion completion;
-    TAILQ_HEAD(, cr_signing) waiting; /* for that */
-    uint8_t bytes[CR_TX_BYTES_MAX];
+    struct cr_quota_watch quota;
+    struct cr_call *status;       /* NULL: none is under way */
+    struct cr_client_chain chain; /* by the last usable status */
+    uint64_t chain_us;            /* when that came */
+    /* These wait for the status, for a complete journal, for a place in a shared transaction, for a
+     * commit of the journal, and for a flight. */
+    struct cr_signings asking, completing, packing, storing, sending;
+    struct cr_flights flights, shared_flights;
+    uint8_t bytes[CR_TX_BYTES_MAX], batch[2 * CR_TX_BYTES_MAX];
 };
 
 struct cr_signing {
@@ -29,20 +46,55 @@ struct cr_signing {
     struct cr_tx_file file;
     struct cr_client_chain chain;
     json_t *entry;   /* as the journal has it; NULL: none */
+    json_t *settled; /* has the stored outcome: the entry, or the row of a shared transaction */
     json_t *finding; /* a later transaction of the ledger for its key; NULL: none */
     uint64_t deadline_us;
-    bool has_trace;
+    bool has_trace, needs_budget;
     struct cr_pay pay;
-    json_t *signed_entry;       /* between CR_PAY_SIGN and CR_PAY_STORE */
+    json_t *next;               /* the entry that waits for its commit */
     struct cr_delivery_end end; /* the last answer */
     bool is_adopted;            /* that is about the transaction of another gateway */
     uint64_t failed_commit;     /* of its rejection or its failed dry run */
     void (*if_unpaid)(struct cr_forward *forward); /* follows if the key has no record */
     char warning[400];
-    bool is_waiting;
-    TAILQ_ENTRY(cr_signing) in_waiting;
+
+    uint8_t *write; /* its one operation, encoded, if that may share a signature; else NULL */
+    size_t write_bytes;
+    uint64_t record; /* of that write */
+    bool is_shared;  /* it has this operation of this transaction: */
+    uint64_t operation;
+    struct cr_hash shared_id;
+
+    struct cr_signings *queue; /* NULL: it waits in none */
+    TAILQ_ENTRY(cr_signing) in_queue;
+    void (*then)(struct cr_forward *forward);
+    const char *fault;       /* of the step that it has waited for, or NULL */
     struct cr_timer timeout; /* of that wait */
+    uint32_t parcel;         /* in its flight */
 };
+
+/* ---- queue.c ---- */
+void cr_signing_wait(struct cr_signing *s, struct cr_signings *queue,
+                     void (*then)(struct cr_forward *forward));
+void cr_signing_move(struct cr_signing *s, struct cr_signings *queue);
+void cr_signing_leave(struct cr_signing *s);
+/* Leaves the queue, and calls `then`. */
+void cr_signing_resume(struct cr_signing *s);
+/* Resumes those that wait now. `fault` may be NULL. */
+void cr_signings_resume(struct cr_signings *queue, const char *fault);
+
+/* ---- group_commit.c ---- */
+/* Serves `storing` and `packing`. Their requests resume with `fault`. False: none could go on. */
+bool cr_group_commit(struct cr_gateway_signer *signer);
+
+/* ---- flights.c ---- */
+/* Serves `sending`. Its requests resume with `end`. */
+void cr_flights_send(struct cr_gateway_signer *signer);
+/* For a call that is done. False: it is not that of a flight. */
+bool cr_flights_take(struct cr_gateway_signer *signer, const struct cr_call *call);
+/* Whether another shared transaction may leave, and whether an open one writes this record. */
+bool cr_flights_have_room(const struct cr_gateway_signer *signer);
+bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record);
 
 /* ---- signer.c ---- */
 /* The first request makes the journal that of its account and chain. Returns the failure, or
@@ -82,5 +134,11 @@ bool cr_signing_add_record(const struct cr_signing *s, const char *prefix,
 CR_MUST_CHECK enum cr_err cr_signing_sign(struct cr_gateway_signer *signer,
                                           const struct cr_signing *s, struct cr_parcel *out,
                                           char why[CR_WHY_BYTES]);
+/* A shared transaction of the journal, signed. It also uses signer->batch. */
+CR_MUST_CHECK enum cr_err cr_signing_load_shared(struct cr_gateway_signer *signer,
+                                                 const struct cr_hash *id, struct cr_tx *out,
+                                                 char why[CR_WHY_BYTES]);
+/* Takes `row`, and returns it with the outcome of s->end. NULL: out of memory. */
+json_t *cr_signing_add_outcome(const struct cr_signing *s, json_t *row);
 
 #endif

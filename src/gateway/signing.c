@@ -12,7 +12,7 @@
 #include "gateway/signer.h"
 #include "os/report.h"
 
-enum { GRACE_US = 4 * 1000 * 1000 };
+enum { GRACE_US = 4 * 1000 * 1000, STATUS_AGE_US_MAX = 200 * 1000, COMMIT_US_LEAST = 1000 };
 
 /* ---- answers ---- */
 
@@ -26,7 +26,7 @@ static void send_problem(struct cr_forward *forward, json_t *problem, json_t *ou
 }
 
 /* Only what has taken effect is a success, since many callers look at nothing but the status. */
-static void answer_outcome(struct cr_forward *forward, json_t *outcome)
+static void send_outcome(struct cr_forward *forward, json_t *outcome)
 {
     const json_t *results = json_object_get(outcome, "operations");
     const uint32_t failed = cr_client_count_failed(outcome);
@@ -60,18 +60,48 @@ static void answer_open(struct cr_forward *forward, const char *label, const cha
     send_problem(forward, cr_gateway_problem(503, label, detail), NULL);
 }
 
+/* Of its operation in a shared transaction. Empty: the outcome does not have it. */
+static const char *own_result(const struct cr_signing *s, const json_t *outcome)
+{
+    if (strcmp(cr_client_text(outcome, "state"), "final") != 0) return cr_client_result(outcome);
+    return cr_client_word(json_array_get(json_object_get(outcome, "operations"), s->operation));
+}
+
+/* A write that has shared its transaction is answered as if it had been alone in it. */
+static void answer_outcome(struct cr_forward *forward, json_t *outcome)
+{
+    const struct cr_signing *s = forward->signing;
+    if (!s->is_shared) {
+        send_outcome(forward, outcome);
+        return;
+    }
+    const char *result = own_result(s, outcome);
+    json_t *own = json_copy(outcome);
+    int error = json_object_set_new(own, "operation", cr_json_number(s->operation));
+    json_object_del(own, "operations");
+    if (strcmp(result, "ok") != 0) {
+        error |= json_object_set_new(own, "state", json_string("rejected"));
+        error |= json_object_set_new(own, "result", json_string(result));
+    }
+    if (error == 0 && result[0])
+        send_outcome(forward, own);
+    else
+        answer_open(forward, "unavailable", "the result of this operation is not known");
+    json_decref(own);
+}
+
 static void refuse_reused_key(struct cr_forward *forward)
 {
     cr_gateway_refuse(forward, 422, "key-reused",
                       "this Idempotency-Key was used for other operations; nothing was done now");
 }
 
-/* Of its call. What follows from that answer is reported, but not stored. */
-static void keep_warning(struct cr_forward *forward)
+/* What follows from an answer with a warning is reported, but not stored. */
+static void keep_warning(struct cr_forward *forward, const char *warning)
 {
     struct cr_signing *s = forward->signing;
-    if (!cr_call_warning(forward->call)[0]) return;
-    (void)snprintf(s->warning, sizeof s->warning, "%s", cr_call_warning(forward->call));
+    if (!warning[0]) return;
+    (void)snprintf(s->warning, sizeof s->warning, "%s", warning);
     forward->warning = s->warning;
     s->pay.is_unconfirmed = true;
 }
@@ -95,13 +125,33 @@ static void refuse_for_journal(struct cr_forward *forward, const char *fault)
 
 /* ---- the entry ---- */
 
-/* Takes `next`. Returns the failure, or NULL. */
+/* Of an entry or a finding. */
+static void note_sharing(struct cr_signing *s, const json_t *entry)
+{
+    s->operation = cr_client_number(entry, "operation");
+    s->is_shared =
+        json_object_get(entry, "operation") &&
+        cr_json_read_hex(json_object_get(entry, "id"), s->shared_id.bytes, CR_HASH_BYTES);
+}
+
+/* Takes `entry`. */
+static void set_entry(struct cr_signing *s, json_t *entry)
+{
+    json_decref(s->entry);
+    json_decref(s->settled);
+    note_sharing(s, entry);
+    s->entry = entry;
+    s->settled = s->is_shared ? NULL : json_incref(entry);
+}
+
+/* With a commit of its own. Takes `next`. Returns the failure, or NULL. */
 static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s, json_t *next)
 {
-    const char *fault =
-        next ? cr_journal_replace(signer->journal, &s->name, s->entry, next) : "out of memory";
-    json_decref(fault ? next : s->entry);
-    if (!fault) s->entry = next;
+    const char *fault = cr_journal_replace(signer->journal, &s->name, s->entry, next);
+    if (fault)
+        json_decref(next);
+    else
+        set_entry(s, next);
     return fault;
 }
 
@@ -109,8 +159,11 @@ static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s,
 static bool read_entry(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    json_decref(s->entry);
-    const char *fault = cr_journal_find(forward->gateway->signer->journal, &s->name, &s->entry);
+    struct cr_journal *journal = forward->gateway->signer->journal;
+    json_t *entry;
+    const char *fault = cr_journal_find(journal, &s->name, &entry);
+    set_entry(s, entry);
+    if (s->is_shared) fault = cr_journal_find(journal, &s->shared_id, &s->settled);
     if (fault) {
         refuse_for_journal(forward, fault);
         return false;
@@ -125,6 +178,8 @@ static bool read_entry(struct cr_forward *forward)
 
 /* Performs the next action. Each action ends with a call of it, or with an answer. */
 static void advance(struct cr_forward *forward);
+/* The first step, with which a request can also begin again. */
+static void ask_for_status(struct cr_forward *forward);
 
 /* Reads the path that has `name` between two texts. */
 static void ask_about(struct cr_forward *forward, const char *before, const char *name,
@@ -144,7 +199,7 @@ static void take_outcome(struct cr_forward *forward)
     json_decref(s->end.item);
     s->end.item = cr_call_parse(&forward->call->reply);
     s->end.delivery = cr_delivery_judge(cr_call_status(forward->call), s->end.item);
-    keep_warning(forward);
+    keep_warning(forward, cr_call_warning(forward->call));
     if (s->end.delivery != CR_DELIVERY_FINAL && s->end.delivery != CR_DELIVERY_REJECTED) {
         answer_open(forward, "unavailable", "the nodes give no outcome for this key");
         return;
@@ -180,7 +235,7 @@ static void take_record(struct cr_forward *forward)
     const struct cr_call *call = forward->call;
     const uint64_t commit = call->reply.height.commit;
     json_t *page = cr_call_parse(&call->reply);
-    keep_warning(forward);
+    keep_warning(forward, cr_call_warning(forward->call));
     if (cr_call_status(call) == 200)
         judge_record(forward, json_array_get(json_object_get(page, "versions"), 0));
     else if (strcmp(cr_client_result(page), "no-such-key") != 0)
@@ -200,7 +255,7 @@ static void ask_for_record(struct cr_forward *forward, void (*if_unpaid)(struct 
     char key[CR_STATE_KEY_BYTES_MAX];
     if (!prefix) prefix = forward->gateway->signer->once;
     s->if_unpaid = if_unpaid;
-    if (prefix) {
+    if (prefix && !s->is_shared) {
         ask_about(forward, "/v1/history/", cr_signing_record_key(s, prefix, key), "?limit=1",
                   take_record);
     } else {
@@ -210,11 +265,11 @@ static void ask_for_record(struct cr_forward *forward, void (*if_unpaid)(struct 
 
 /* ---- signing, after a dry run if need be ---- */
 
-/* `fuel` may be NULL. */
+/* `fuel` may be NULL. A write that shares a signature gets its entry as it is stored. */
 static void sign_anew(struct cr_forward *forward, json_t *fuel)
 {
     struct cr_signing *s = forward->signing;
-    s->signed_entry = cr_signing_new_entry(forward->gateway->signer, s, fuel);
+    if (!s->write) s->next = cr_signing_new_entry(forward->gateway->signer, s, fuel);
     s->pay.entry = (struct cr_pay_entry){.exists = true, .valid_until = cr_signing_valid_until(s)};
     advance(forward);
 }
@@ -272,7 +327,7 @@ static void take_dry_run(struct cr_forward *forward)
     } else {
         forward->signing->end.item = json_incref(answer);
         forward->signing->failed_commit = call->reply.height.commit;
-        keep_warning(forward);
+        keep_warning(forward, cr_call_warning(forward->call));
         ask_for_record(forward, keep_failed_dry_run);
     }
     json_decref(answer);
@@ -306,25 +361,60 @@ static void sign_request(struct cr_forward *forward)
         sign_anew(forward, json_object_get(s->entry, "fuel"));
 }
 
+static void on_timeout(void *context)
+{
+    struct cr_signing *s = context;
+    const bool is_packing = s->queue == &s->forward->gateway->signer->packing;
+    cr_signing_leave(s);
+    answer_open(s->forward, "unavailable",
+                is_packing ? "this write waits for the outcome of earlier ones"
+                           : "the gateway still completes its journal");
+}
+
+static void wait_until_deadline(struct cr_signing *s, struct cr_signings *queue,
+                                void (*then)(struct cr_forward *forward))
+{
+    cr_signing_wait(s, queue, then);
+    s->timeout = (struct cr_timer){.fire = on_timeout, .context = s};
+    cr_timer_set(&s->forward->gateway->client->pool.loop, &s->timeout, s->deadline_us);
+}
+
+static void on_entry_stored(struct cr_forward *forward)
+{
+    struct cr_signing *s = forward->signing;
+    json_t *next = s->next;
+    s->next = NULL;
+    if (s->fault == cr_journal_race) {
+        ask_for_status(forward);
+    } else if (s->fault) {
+        refuse_for_journal(forward, s->fault);
+    } else {
+        set_entry(s, json_incref(next));
+        s->pay.entry.valid_until = cr_client_number(next, "valid_until");
+        advance(forward);
+    }
+    json_decref(next);
+}
+
 static void store_entry(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    const char *fault = store(forward->gateway->signer, s, json_incref(s->signed_entry));
-    if (fault)
-        refuse_for_journal(forward, fault);
+    if (s->write)
+        wait_until_deadline(s, &forward->gateway->signer->packing, on_entry_stored);
     else
-        advance(forward);
+        cr_signing_wait(s, &forward->gateway->signer->storing, on_entry_stored);
 }
 
 static void take_answer(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    json_decref(s->end.item);
-    cr_delivery_end_of(forward->call, 0, &s->end);
-    s->pay.answer = cr_fate_of(&s->end, s->pay.entry.valid_until, &s->chain);
+    if (s->is_shared && s->end.delivery == CR_DELIVERY_FINAL)
+        s->pay.answer = own_result(s, s->end.item)[0] ? CR_FATE_FINAL : CR_FATE_UNKNOWN;
+    else
+        s->pay.answer = cr_fate_of(&s->end, s->pay.entry.valid_until, &s->chain);
     s->failed_commit = cr_client_number(s->end.item, "commit_index");
     json_object_set(s->end.item, "id", json_object_get(s->entry, "id"));
-    keep_warning(forward);
+    if (s->end.is_unconfirmed) keep_warning(forward, s->end.text);
     if (s->pay.answer == CR_FATE_REJECTED)
         ask_for_record(forward, advance);
     else
@@ -333,25 +423,14 @@ static void take_answer(struct cr_forward *forward)
 
 static void send_entry(struct cr_forward *forward)
 {
-    struct cr_signing *s = forward->signing;
-    struct cr_parcel parcel;
-    char why[CR_WHY_BYTES];
-    if (cr_signing_sign(forward->gateway->signer, s, &parcel, why) != CR_OK) {
-        answer_open(forward, "unavailable", why);
-        return;
-    }
-    const struct cr_delivery_order order = {.parcels = &parcel,
-                                            .count = 1,
-                                            .deadline_us = s->deadline_us,
-                                            .sent_before = cr_pay_was_sent(&s->pay)};
-    cr_gateway_await(forward, cr_delivery_start(forward->gateway->client, &order), take_answer);
+    cr_signing_wait(forward->signing, &forward->gateway->signer->sending, take_answer);
 }
 
 static void take_kept_commit(struct cr_forward *forward)
 {
     json_t *problem = cr_call_parse(&forward->call->reply);
     forward->signing->pay.kept_commit = cr_client_number(problem, "kept_commit");
-    keep_warning(forward);
+    keep_warning(forward, cr_call_warning(forward->call));
     json_decref(problem);
     advance(forward);
 }
@@ -365,20 +444,18 @@ static void ask_for_kept_commit(struct cr_forward *forward)
     cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_kept_commit);
 }
 
+/* The ledger has the outcome in any case. After a fault, the next request asks the nodes again. */
+static void on_outcome_stored(struct cr_forward *forward)
+{
+    if (forward->signing->fault) report_journal(forward->gateway->signer, forward->signing->fault);
+    advance(forward);
+}
+
 static void store_outcome(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    json_t *next = json_copy(s->entry), *outcome = s->end.item;
-    json_object_set_new(outcome, "state",
-                        json_string(s->end.delivery == CR_DELIVERY_FINAL ? "final" : "rejected"));
-    json_object_set_new(outcome, "outcome", json_string("definite"));
-    const bool is_whole = json_object_set(next, "outcome", outcome) == 0 &&
-                          json_object_set_new(next, "era", cr_json_number(s->chain.era)) == 0;
-    /* Without it, the next request asks the nodes again. */
-    const char *fault = is_whole ? store(forward->gateway->signer, s, json_incref(next)) : NULL;
-    if (fault) report_journal(forward->gateway->signer, fault);
-    json_decref(next);
-    advance(forward);
+    if (!s->is_shared) s->next = cr_signing_add_outcome(s, json_copy(s->entry));
+    cr_signing_wait(s, &forward->gateway->signer->storing, on_outcome_stored);
 }
 
 static void report_verdict(struct cr_forward *forward)
@@ -387,7 +464,7 @@ static void report_verdict(struct cr_forward *forward)
     const char *label = cr_client_result(s->end.item);
     const enum cr_result refusal = cr_tx_result_named(label);
     if (s->pay.verdict == CR_PAY_AS_STORED)
-        answer_outcome(forward, json_object_get(s->entry, "outcome"));
+        answer_outcome(forward, json_object_get(s->settled, "outcome"));
     else if (s->pay.verdict == CR_PAY_NODES_BEHIND)
         answer_open(forward, "unavailable", CR_PAY_NODES_BEHIND_TEXT);
     else if (s->end.delivery == CR_DELIVERY_FINAL || s->end.delivery == CR_DELIVERY_REJECTED)
@@ -397,7 +474,7 @@ static void report_verdict(struct cr_forward *forward)
     else if (refusal != CR_RESULT_OK) /* such as unknown-account: it may still execute */
         answer_open(forward, label, cr_result_text(refusal));
     else
-        answer_open(forward, "unavailable", cr_call_error(forward->call));
+        answer_open(forward, "unavailable", s->end.text);
 }
 
 static void advance(struct cr_forward *forward)
@@ -419,10 +496,10 @@ static void advance(struct cr_forward *forward)
 
 static void begin_pay(struct cr_signing *s)
 {
-    s->pay = (struct cr_pay){
-        .entry = cr_fate_read_entry(s->entry, cr_client_number(s->entry, "valid_until")),
-        .era = s->chain.era,
-        .height = s->chain.commit_index};
+    s->pay = (struct cr_pay){.entry = cr_fate_read_entry(s->settled ? s->settled : s->entry,
+                                                         cr_client_number(s->entry, "valid_until")),
+                             .era = s->chain.era,
+                             .height = s->chain.commit_index};
     if (s->entry && !json_object_get(s->entry, "id")) /* its dry run has failed */
         s->pay.entry.outcome = CR_FATE_REJECTED;
 }
@@ -464,19 +541,24 @@ static void adopt_finding(struct cr_forward *forward)
 static void begin_unsettled(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    const struct cr_completion *completion = &forward->gateway->signer->completion;
+    struct cr_completion *completion = &forward->gateway->signer->completion;
     json_t *finding;
+    json_decref(s->finding);
+    s->finding = NULL;
     const char *fault = cr_completion_find(completion, &s->name, &finding);
     /* A transaction is replaced only by one that lives longer. */
     if (cr_client_number(finding, "valid_until") > s->pay.entry.valid_until)
         s->finding = json_incref(finding);
     json_decref(finding);
+    if (s->finding) note_sharing(s, s->finding);
     if (completion->state == CR_JOURNAL_UNCONFIRMED)
         forward->warning = "too few nodes confirm that the journal has all keys";
     if (fault)
         refuse_for_journal(forward, fault);
     else if (json_object_get(s->finding, "unconfirmed"))
         answer_open(forward, "unavailable", "this key may be used, but too few nodes confirm it");
+    else if (s->finding && cr_completion_reopen_gap(completion))
+        ask_for_status(forward);
     else if (s->is_lookup)
         ask_for_record(forward, look_up_transaction);
     else if (s->finding)
@@ -487,78 +569,127 @@ static void begin_unsettled(struct cr_forward *forward)
 
 /* ---- the status, and the wait for a complete journal ---- */
 
-static void stop_waiting(struct cr_signing *s)
+static void on_completed(struct cr_forward *forward)
 {
-    struct cr_gateway *gateway = s->forward->gateway;
-    s->is_waiting = false;
-    TAILQ_REMOVE(&gateway->signer->waiting, s, in_waiting);
-    cr_timer_stop(&gateway->client->pool.loop, &s->timeout);
+    const struct cr_completion *completion = &forward->gateway->signer->completion;
+    if (completion->state == CR_JOURNAL_UNCHECKED)
+        answer_open(forward, "unavailable", completion->why);
+    else
+        ask_for_status(forward); /* its own may be old by now */
 }
 
-static void on_timeout(void *context)
-{
-    struct cr_signing *s = context;
-    stop_waiting(s);
-    answer_open(s->forward, "unavailable", "the gateway still completes its journal");
-}
-
-static void wait_for_completion(struct cr_forward *forward)
+static void on_status(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
-    s->is_waiting = true;
-    s->timeout = (struct cr_timer){.fire = on_timeout, .context = s};
-    TAILQ_INSERT_TAIL(&forward->gateway->signer->waiting, s, in_waiting);
-    cr_timer_set(&forward->gateway->client->pool.loop, &s->timeout, s->deadline_us);
-}
-
-static void take_status(struct cr_forward *forward)
-{
-    struct cr_signing *s = forward->signing;
-    const struct cr_call *call = forward->call;
-    json_t *status = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
-    const bool has_chain = cr_client_chain_read(status, &s->chain);
-    /* A stale node may have missed a recovery. */
-    const bool is_current =
-        json_is_true(json_object_get(status, "ready")) && !cr_pool_reply_staleness(&call->reply);
-    json_decref(status);
-    if (!has_chain || !is_current) {
-        answer_open(forward, "unavailable", has_chain ? "no node is current" : cr_call_error(call));
-        return;
-    }
     struct cr_gateway_signer *signer = forward->gateway->signer;
-    const char *fault = cr_signer_claim_journal(signer, &s->chain.genesis_id);
-    if (fault) refuse_for_journal(forward, fault);
-    if (fault || !read_entry(forward)) return;
-    cr_completion_note(&signer->completion, &s->chain, !call->is_unconfirmed);
+    if (s->fault) answer_open(forward, "unavailable", s->fault);
+    if (s->fault || !read_entry(forward)) return;
+    s->chain = signer->chain;
     begin_pay(s);
     if (s->pay.entry.outcome >= CR_FATE_REJECTED && !cr_pay_is_reopened(&s->pay))
         advance(forward);
     else if (signer->completion.state != CR_JOURNAL_UNCHECKED)
         begin_unsettled(forward);
     else if (signer->completion.call)
-        wait_for_completion(forward);
+        wait_until_deadline(s, &signer->completing, on_completed);
     else
         answer_open(forward, "unavailable", signer->completion.why);
 }
 
+/* Returns why no request can go on with this status, or NULL. */
+static const char *read_status(struct cr_gateway_signer *signer, const struct cr_call *call,
+                               char why[CR_WHY_BYTES])
+{
+    struct cr_client_chain chain;
+    json_t *status = call->err == CR_OK ? cr_call_parse(&call->reply) : NULL;
+    const bool has_chain = cr_client_chain_read(status, &chain);
+    /* A stale node may have missed a recovery. */
+    const bool is_current =
+        json_is_true(json_object_get(status, "ready")) && !cr_pool_reply_staleness(&call->reply);
+    json_decref(status);
+    if (!has_chain) return cr_call_error(call);
+    if (!is_current) return "no node is current";
+    const char *fault = cr_signer_claim_journal(signer, &chain.genesis_id);
+    if (fault) {
+        report_journal(signer, fault);
+        (void)snprintf(why, CR_WHY_BYTES, "the journal of the gateway: %s", fault);
+        return why;
+    }
+    signer->chain = chain;
+    signer->chain_us = signer->client->pool.loop.now_us;
+    cr_completion_note(&signer->completion, &chain, !call->is_unconfirmed);
+    return NULL;
+}
+
+static void take_status(struct cr_gateway_signer *signer)
+{
+    struct cr_call *call = signer->status;
+    char why[CR_WHY_BYTES];
+    signer->status = NULL;
+    cr_signings_resume(&signer->asking, read_status(signer, call, why));
+    cr_call_free(call);
+}
+
 static void ask_for_status(struct cr_forward *forward)
 {
-    cr_gateway_await(forward, cr_ask(forward->gateway->client, &cr_status_question), take_status);
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    if (!signer->status) signer->status = cr_ask(signer->client, &cr_status_question);
+    if (signer->status)
+        cr_signing_wait(forward->signing, &signer->asking, on_status);
+    else
+        answer_open(forward, "unavailable", "out of memory");
 }
+
+/* A new key has no outcome that a recovery could have undone, so a recent status is enough. On the
+ * fastest chain its transaction still gets three quarters of its life. */
+static void begin_new_write(struct cr_forward *forward)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    const uint64_t life_us = cr_client_fit_ttl(&signer->chain, CR_TTL_PRESET) * COMMIT_US_LEAST;
+    const uint64_t age_us_max = cr_min(life_us / 4, STATUS_AGE_US_MAX);
+    const uint64_t age_us = signer->client->pool.loop.now_us - signer->chain_us;
+    const bool would_overtake = !TAILQ_EMPTY(&signer->asking);
+    if (age_us > age_us_max || would_overtake || signer->completion.state != CR_JOURNAL_COMPLETE) {
+        ask_for_status(forward);
+        return;
+    }
+    if (age_us > age_us_max / 2 && !signer->status)
+        signer->status = cr_ask(signer->client, &cr_status_question);
+    forward->signing->chain = signer->chain;
+    begin_pay(forward->signing);
+    begin_unsettled(forward);
+}
+
+/* ---- what the loop calls ---- */
 
 bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_call *call)
 {
-    if (!signer || call != signer->completion.call) return false;
-    cr_completion_take_answer(&signer->completion);
-    while (!signer->completion.call && !TAILQ_EMPTY(&signer->waiting)) {
-        struct cr_signing *s = TAILQ_FIRST(&signer->waiting);
-        stop_waiting(s);
-        if (signer->completion.state == CR_JOURNAL_UNCHECKED)
-            answer_open(s->forward, "unavailable", signer->completion.why);
-        else
-            ask_for_status(s->forward); /* its own may be old by now */
+    if (!signer) return false;
+    if (call == signer->status) {
+        take_status(signer);
+    } else if (call == signer->quota.call) {
+        cr_quota_watch_take_answer(&signer->quota);
+    } else if (call == signer->completion.call) {
+        cr_completion_take_answer(&signer->completion);
+        if (!signer->completion.call) cr_signings_resume(&signer->completing, NULL);
+    } else {
+        return cr_flights_take(signer, call);
     }
     return true;
+}
+
+void cr_gateway_signer_flush(struct cr_gateway_signer *signer)
+{
+    if (!signer) return;
+    cr_flights_send(signer);
+    while (cr_group_commit(signer))
+        cr_flights_send(signer);
+}
+
+void cr_gateway_signer_stop(struct cr_gateway_signer *signer)
+{
+    while (signer && !TAILQ_EMPTY(&signer->packing))
+        on_timeout(TAILQ_FIRST(&signer->packing));
 }
 
 /* ---- the request ---- */
@@ -588,7 +719,10 @@ void cr_gateway_sign(struct cr_forward *forward, uint64_t wait_us)
         cr_gateway_refuse(forward, 415, "media-type", "send the body without Content-Encoding");
     } else if (begin_request(forward, wait_us) && cr_signing_read_operations(forward) &&
                read_entry(forward)) {
-        ask_for_status(forward);
+        if (forward->signing->write && !forward->signing->entry)
+            begin_new_write(forward);
+        else
+            ask_for_status(forward);
     }
 }
 
@@ -602,11 +736,13 @@ void cr_gateway_look_up(struct cr_forward *forward, uint64_t wait_us)
 void cr_gateway_signing_free(struct cr_signing *signing)
 {
     if (!signing) return;
-    if (signing->is_waiting) stop_waiting(signing);
+    cr_signing_leave(signing);
+    free(signing->write);
     json_decref(signing->root);
     json_decref(signing->entry);
     json_decref(signing->finding);
-    json_decref(signing->signed_entry);
+    json_decref(signing->settled);
+    json_decref(signing->next);
     json_decref(signing->end.item);
     free(signing);
 }

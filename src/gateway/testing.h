@@ -82,17 +82,22 @@ static inline void hang_up(struct caller *caller)
     if (caller->conn) caller->conn->ops->close(caller->conn);
 }
 
-static inline int stop_all(void **state)
+static inline void forget_callers(void)
 {
-    (void)state;
-    char lock_file[80];
-    close_gateway();
     while (callers_count > 0) {
         struct caller *caller = &callers[--callers_count];
         hang_up(caller);
         cr_loop_turn(&pool->loop, 0);
         cr_http_head_free(&caller->reply.head);
     }
+}
+
+static inline int stop_all(void **state)
+{
+    (void)state;
+    char lock_file[80];
+    close_gateway();
+    forget_callers();
     stop();
     (void)snprintf(lock_file, sizeof lock_file, "%s-lock", journal_file);
     (void)unlink(lock_file); /* only a gateway with a key makes these two */
@@ -104,7 +109,8 @@ static inline int stop_all(void **state)
 
 struct wish {
     const char *path;
-    const char *method; /* default: POST with a body, else GET */
+    struct caller *caller; /* default: a new one */
+    const char *method;    /* default: POST with a body, else GET */
     const char *host, *token, *type;
     struct cr_http_field field;
     const void *body;
@@ -153,7 +159,7 @@ static inline struct caller *send_request(struct wish wish)
         (void)snprintf(bearer, sizeof bearer, "Bearer %s", wish.token);
         fields[message.fields_count++] = (struct cr_http_field){"Authorization", bearer};
     }
-    struct caller *caller = dial_gateway();
+    struct caller *caller = wish.caller ? wish.caller : dial_gateway();
     caller->conn->ops->request(caller->conn, &message)->user = &caller->reply;
     return caller;
 }

@@ -107,9 +107,19 @@ static json_t *missing_fuel_of(const struct cr_signing *s, const json_t *all)
     return amounts;
 }
 
+static enum cr_err shared_entry_of(const struct cr_signing *s, const json_t *finding, json_t **out)
+{
+    if (!cr_journal_has_hash(finding, "request", &s->request)) return CR_ERR_MISMATCH;
+    *out = json_deep_copy(finding);
+    json_object_del(*out, "state");
+    json_object_del(*out, "era");
+    return *out ? CR_OK : CR_ERR_FULL;
+}
+
 enum cr_err cr_signing_entry_of(struct cr_gateway_signer *signer, const struct cr_signing *s,
                                 const json_t *finding, json_t **out)
 {
+    if (json_object_get(finding, "operation")) return shared_entry_of(s, finding, out);
     const char *prefixes[] = {signer->once, NULL}; /* it may be older than the option */
     json_t *fuel = missing_fuel_of(s, json_object_get(finding, "fuel"));
     enum cr_err err = fuel ? CR_ERR_MISMATCH : CR_ERR_FULL;
@@ -136,4 +146,34 @@ enum cr_err cr_signing_sign(struct cr_gateway_signer *signer, const struct cr_si
     if (!cr_journal_has_hash(s->entry, "id", &out->id))
         return cr_client_fail(why, CR_ERR_MISMATCH, "the journal has another transaction for it");
     return cr_sign_built(signer->key, signer->public.alg, &builder, &out->count, why);
+}
+
+/* One that was found in the ledger keeps its signature. Otherwise a node could invent neighbours
+ * for a write, and have them signed. */
+enum cr_err cr_signing_load_shared(struct cr_gateway_signer *signer, const struct cr_hash *id,
+                                   struct cr_tx *out, char why[CR_WHY_BYTES])
+{
+    const struct cr_hash key = cr_shared_bytes_key(id);
+    size_t count = CR_TX_BYTES_MAX;
+    struct cr_tx own;
+    const char *fault = cr_journal_get(signer->journal, &key, signer->batch, &count);
+    if (fault) return cr_client_fail(why, CR_ERR_IO, "the journal of the gateway: %s", fault);
+    if (cr_tx_decode_unsigned(signer->batch, count, &own) == CR_OK && cr_hash_equal(&own.id, id))
+        return cr_sign_again(signer->key, signer->public.alg, &own, signer->bytes, out, why);
+    if (cr_tx_decode(signer->batch, count, out) == CR_OK && cr_hash_equal(&out->id, id))
+        return CR_OK;
+    return cr_client_fail(why, CR_ERR_MISMATCH, "the journal does not have its transaction");
+}
+
+json_t *cr_signing_add_outcome(const struct cr_signing *s, json_t *row)
+{
+    json_t *outcome = s->end.item;
+    json_object_set_new(outcome, "state",
+                        json_string(s->end.delivery == CR_DELIVERY_FINAL ? "final" : "rejected"));
+    json_object_set_new(outcome, "outcome", json_string("definite"));
+    if (json_object_set(row, "outcome", outcome) == 0 &&
+        json_object_set_new(row, "era", cr_json_number(s->chain.era)) == 0)
+        return row;
+    json_decref(row);
+    return NULL;
 }

@@ -27,7 +27,7 @@ failing='{"op":"check","key":"note","absent":true}'
 # ---- without an index ----
 start 1 first
 check 'a first start signs' equal "$(send a)" 200
-start 1 first
+start 1 first --share-signatures
 cp first restored && cp first old
 check 'and so does the next' equal "$(send b), $(send c "$failing")" '200, 422'
 for journal in restored new; do
@@ -51,9 +51,11 @@ start 1 first
 check 'a whole journal needs no history' equal "$(send e)" 200
 for journal in old lost; do
     start 1 $journal
-    check 'it signs nothing' equal "$(send b)" 503
+    [ $journal = old ] || check 'which looks like a first start, and says what it cannot check' \
+        equal "$(send i) $(grep -c journal-unchecked gateway.log)" '200 1'
+    check 'it answers for a key that the node has' equal "$(send e)" '200 true'
+    check 'which shows the loss, so it signs nothing' equal "$(send b)" 503
     advice=$(grep -o -- '--accept-gap [0-9]*' answer)
-    check 'but answers for a key that the node has' equal "$(send e)" '200 true'
 done
 start 0 old
 check 'an archive has the key' equal "$(send b)" '200 true'

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* flights.c: a flight is one delivery, with the requests that wait for it. It carries either their
+ * own transactions, and ends when the last of them leaves, or one shared transaction. That goes on
+ * without them, because later writes of its records must wait for its outcome. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "gateway/signer.h"
+
+enum {
+    PARCELS_MAX = 64,
+    SHARED_AWAITED_MAX = 3, /* beyond these, writes gather for the next transaction */
+    SHARED_MAX = 64,        /* with those that are sent again, or whose requests have left */
+    REVIEW_US = 100 * 1000,
+};
+#define SHARED_US (30 * UINT64_C(86400000000)) /* it expires long before that */
+
+struct cr_flight {
+    struct cr_gateway_signer *signer;
+    struct cr_flights *list;
+    TAILQ_ENTRY(cr_flight) in_list;
+    struct cr_call *call;
+    struct cr_signings requests;
+    struct cr_timer review;
+    /* Of a shared transaction. */
+    struct cr_hash id;
+    bool is_resent;
+    uint32_t records_count;
+    uint64_t records[]; /* sorted */
+};
+
+static int compare_records(const void *a, const void *b)
+{
+    const uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}
+
+/* ---- its requests ---- */
+
+static void fail_request(struct cr_signing *s, const char *why)
+{
+    json_decref(s->end.item);
+    s->end = (struct cr_delivery_end){0};
+    (void)snprintf(s->end.text, sizeof s->end.text, "%.399s", why);
+    cr_signing_resume(s);
+}
+
+static void release_request(const struct cr_flight *flight, struct cr_signing *s)
+{
+    json_decref(s->end.item);
+    cr_delivery_end_of(flight->call, s->parcel, &s->end);
+    if (!s->end.text[0])
+        (void)snprintf(s->end.text, sizeof s->end.text, "%s", cr_call_error(flight->call));
+    cr_signing_resume(s);
+}
+
+static void free_flight(struct cr_flight *flight)
+{
+    CR_ASSERT(TAILQ_EMPTY(&flight->requests));
+    TAILQ_REMOVE(flight->list, flight, in_list);
+    cr_timer_stop(&flight->signer->client->pool.loop, &flight->review);
+    cr_call_free(flight->call);
+    free(flight);
+}
+
+/* No request waits for the transaction or the deadline of another. */
+static void review_flight(void *context)
+{
+    struct cr_flight *flight = context;
+    struct cr_loop *loop = &flight->signer->client->pool.loop;
+    for (struct cr_signing *s = TAILQ_FIRST(&flight->requests), *next; s; s = next) {
+        next = TAILQ_NEXT(s, in_queue);
+        if (cr_delivery_outcome(flight->call, s->parcel) || s->deadline_us < loop->now_us)
+            release_request(flight, s);
+    }
+    if (TAILQ_EMPTY(&flight->requests) && flight->records_count == 0)
+        free_flight(flight);
+    else
+        cr_timer_set(loop, &flight->review, loop->now_us + REVIEW_US);
+}
+
+/* ---- the start ---- */
+
+/* NULL: out of memory. */
+static struct cr_flight *start_flight(struct cr_gateway_signer *signer,
+                                      const struct cr_delivery_order *order, uint32_t records_count)
+{
+    struct cr_loop *loop = &signer->client->pool.loop;
+    struct cr_flight *flight = malloc(sizeof *flight + records_count * sizeof *flight->records);
+    struct cr_call *call = flight ? cr_delivery_start(signer->client, order) : NULL;
+    if (!call) {
+        free(flight);
+        return NULL;
+    }
+    *flight =
+        (struct cr_flight){.signer = signer,
+                           .list = records_count > 0 ? &signer->shared_flights : &signer->flights,
+                           .call = call,
+                           .review = {.fire = review_flight, .context = flight},
+                           .id = order->parcels[0].id,
+                           .is_resent = order->sent_before,
+                           .records_count = records_count};
+    TAILQ_INIT(&flight->requests);
+    TAILQ_INSERT_TAIL(flight->list, flight, in_list);
+    cr_timer_set(loop, &flight->review, loop->now_us + REVIEW_US);
+    return flight;
+}
+
+/* A node answers a batch as a whole, and keeps code waiting until its budget covers that. */
+static bool may_be_batched(const struct cr_signing *s)
+{
+    return !s->is_shared && !s->needs_budget && !cr_pay_was_sent(&s->pay);
+}
+
+/* Sends the first request's own transaction, with those that follow it. */
+static void send_batch(struct cr_gateway_signer *signer)
+{
+    struct cr_signings batch = TAILQ_HEAD_INITIALIZER(batch);
+    struct cr_signing *s = TAILQ_FIRST(&signer->sending);
+    struct cr_parcel parcels[PARCELS_MAX];
+    struct cr_delivery_order order = {.parcels = parcels, .sent_before = cr_pay_was_sent(&s->pay)};
+    const uint32_t count_max = may_be_batched(s) ? PARCELS_MAX : 1;
+    size_t bytes = 0;
+    char why[CR_WHY_BYTES];
+    do {
+        struct cr_parcel *parcel = &parcels[order.count];
+        if (cr_signing_sign(signer, s, parcel, why) != CR_OK) {
+            fail_request(s, why);
+            break;
+        }
+        parcel->bytes = memcpy(signer->batch + bytes, parcel->bytes, parcel->count);
+        bytes += parcel->count;
+        order.deadline_us = cr_max(order.deadline_us, s->deadline_us);
+        s->parcel = order.count++;
+        cr_signing_move(s, &batch);
+        s = TAILQ_FIRST(&signer->sending);
+    } while (s && may_be_batched(s) && order.count < count_max &&
+             bytes + CR_TX_BYTES_MAX <= sizeof signer->batch);
+    struct cr_flight *flight = order.count > 0 ? start_flight(signer, &order, 0) : NULL;
+    while ((s = TAILQ_FIRST(&batch)) != NULL) {
+        if (flight)
+            cr_signing_move(s, &flight->requests);
+        else
+            fail_request(s, "out of memory");
+    }
+}
+
+/* NULL: see `why`. */
+static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const struct cr_hash *id,
+                                      bool was_sent, char why[CR_WHY_BYTES])
+{
+    struct cr_tx tx;
+    struct cr_op op;
+    if (cr_signing_load_shared(signer, id, &tx, why) != CR_OK) return NULL;
+    const struct cr_parcel parcel = cr_parcel_of(&tx, cr_tx_bytes(&tx), tx.bytes_count);
+    const struct cr_delivery_order order = {.parcels = &parcel,
+                                            .count = 1,
+                                            .deadline_us =
+                                                signer->client->pool.loop.now_us + SHARED_US,
+                                            .sent_before = was_sent};
+    struct cr_flight *flight = start_flight(signer, &order, tx.ops_count - 1);
+    if (!flight) {
+        (void)snprintf(why, CR_WHY_BYTES, "out of memory");
+        return NULL;
+    }
+    for (size_t i = 0, position = 0; i < flight->records_count; i++) {
+        CR_ASSERT(cr_tx_op_next(&tx, &position, &op));
+        flight->records[i] = cr_shared_record_of(&op);
+    }
+    qsort(flight->records, flight->records_count, sizeof *flight->records, compare_records);
+    return flight;
+}
+
+static void send_shared(struct cr_gateway_signer *signer, struct cr_signing *s)
+{
+    struct cr_flight *flight = TAILQ_FIRST(&signer->shared_flights);
+    uint32_t count = 0;
+    char why[CR_WHY_BYTES] = "too many shared transactions are open";
+    for (; flight && !cr_hash_equal(&flight->id, &s->shared_id); count++)
+        flight = TAILQ_NEXT(flight, in_list);
+    s->parcel = 0;
+    if (!flight && count < SHARED_MAX)
+        flight = start_shared(signer, &s->shared_id, cr_pay_was_sent(&s->pay), why);
+    if (flight)
+        cr_signing_move(s, &flight->requests);
+    else
+        fail_request(s, why);
+}
+
+void cr_flights_send(struct cr_gateway_signer *signer)
+{
+    for (struct cr_signing *s; (s = TAILQ_FIRST(&signer->sending)) != NULL;) {
+        if (s->is_shared)
+            send_shared(signer, s);
+        else
+            send_batch(signer);
+    }
+}
+
+/* ---- the end ---- */
+
+static struct cr_flight *find_by_call(const struct cr_flights *list, const struct cr_call *call)
+{
+    struct cr_flight *flight = TAILQ_FIRST(list);
+    while (flight && flight->call != call)
+        flight = TAILQ_NEXT(flight, in_list);
+    return flight;
+}
+
+/* A refusal is no outcome: the repetition of any of its requests could still execute it. */
+static void resend_if_refused(const struct cr_flight *flight)
+{
+    struct cr_delivery_end end;
+    char why[CR_WHY_BYTES];
+    cr_delivery_end_of(flight->call, 0, &end);
+    json_decref(end.item);
+    if (end.delivery != CR_DELIVERY_REFUSED) return;
+    flight->signer->quota.due_us = 0; /* it may be the cause */
+    (void)start_shared(flight->signer, &flight->id, true, why);
+}
+
+bool cr_flights_take(struct cr_gateway_signer *signer, const struct cr_call *call)
+{
+    struct cr_flight *flight = find_by_call(&signer->shared_flights, call);
+    if (!flight) flight = find_by_call(&signer->flights, call);
+    if (!flight) return false;
+    while (!TAILQ_EMPTY(&flight->requests))
+        release_request(flight, TAILQ_FIRST(&flight->requests));
+    if (flight->records_count > 0) resend_if_refused(flight);
+    free_flight(flight);
+    return true;
+}
+
+/* ---- what may be packed ---- */
+
+bool cr_flights_have_room(const struct cr_gateway_signer *signer)
+{
+    uint32_t count = 0, awaited = 0;
+    for (struct cr_flight *f = TAILQ_FIRST(&signer->shared_flights); f;
+         f = TAILQ_NEXT(f, in_list)) {
+        count++;
+        awaited += !f->is_resent && !TAILQ_EMPTY(&f->requests);
+    }
+    return count < SHARED_MAX && awaited < SHARED_AWAITED_MAX;
+}
+
+bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record)
+{
+    for (struct cr_flight *f = TAILQ_FIRST(&signer->shared_flights); f; f = TAILQ_NEXT(f, in_list))
+        if (bsearch(&record, f->records, f->records_count, sizeof record, compare_records))
+            return true;
+    return false;
+}

@@ -1,0 +1,298 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Requests that share a commit, a delivery or a signature. The node executes each id once, and
+ * lists no transactions, so only the journal can prevent a repetition. */
+#include "gateway/testing.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+
+#include "gateway/signer.h"
+#include "wire/commit.h"
+#include "wire/payload.h"
+
+enum { TXS_MAX = 32 };
+
+/* A record's key is one letter. A stranger owns the record "x". */
+static struct {
+    uint64_t era;
+    int height, quota_bytes;
+    char held;          /* transactions that write this record do not execute, */
+    const char *excuse; /* and have this result */
+    uint32_t submissions, txs_count;
+    struct cr_hash ids[TXS_MAX];
+    char written[64]; /* the values, in the order of execution */
+    char answer[4096];
+} chain;
+
+/* ---- the node ---- */
+
+static bool is_new(const struct cr_hash *id)
+{
+    for (uint32_t i = 0; i < chain.txs_count; i++)
+        if (cr_hash_equal(&chain.ids[i], id)) return false;
+    CR_ASSERT(chain.txs_count < TXS_MAX);
+    chain.ids[chain.txs_count++] = *id;
+    return true;
+}
+
+static json_t *execute(const struct cr_tx *tx)
+{
+    struct cr_op op;
+    if (chain.quota_bytes > 0) assert_true(tx->bytes_count <= (uint32_t)chain.quota_bytes);
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
+        if (op.key_bytes == 1 && op.key[0] == chain.held)
+            return json_pack("{s:s, s:s}", "state", "unknown", "result", chain.excuse);
+    const bool has_effect = is_new(&tx->id);
+    json_t *results = json_array();
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);) {
+        json_array_append_new(results, json_string(op.key[0] == 'x' ? "not-owner" : "ok"));
+        if (has_effect && op.key_bytes == 1 && op.key[0] != 'x')
+            chain.written[strlen(chain.written)] = (char)op.value[0];
+    }
+    return json_pack("{s:s, s:s, s:i, s:i, s:o}", "state", "final", "result", "ok", "commit_index",
+                     1, "position", 0, "operations", results);
+}
+
+static void answer_submission(const struct mock *mock)
+{
+    struct cr_payload batch = cr_payload_begin(mock->body, mock->body_bytes, TXS_MAX);
+    json_t *results = json_array(), *answer = json_pack("{s:o}", "results", results);
+    const uint8_t *bytes;
+    uint32_t count;
+    while (batch.reader.position < mock->body_bytes && cr_payload_next(&batch, &bytes, &count)) {
+        struct cr_tx tx;
+        assert_int_equal(cr_tx_decode(bytes, count, &tx), CR_OK);
+        json_array_append_new(results, execute(&tx));
+    }
+    chain.answer[json_dumpb(answer, chain.answer, sizeof chain.answer, 0)] = 0;
+    chain.submissions++;
+    json_decref(answer);
+}
+
+#define ANSWER(...) (void)snprintf(chain.answer, sizeof chain.answer, __VA_ARGS__)
+
+/* Each status is newer, so a request that is signed anew gets another id. */
+static void serve_chain(struct mock *mock, const char *path)
+{
+    const char *id = strrchr(path, '/') + 1;
+    mock->answer = chain.answer;
+    if (strstr(path, "/v1/transactions?")) {
+        answer_submission(mock);
+    } else if (strstr(path, "terms=1")) {
+        ANSWER("{\"transactions\":[]}");
+    } else if (strstr(path, "/v1/accounts/")) {
+        ANSWER("{\"id\":\"%s\",\"balance\":0,\"registered_at\":0}", id);
+    } else if (strstr(path, "/v1/organisations/")) {
+        ANSWER("{\"id\":\"%s\",\"quota\":{\"transactions\":9,\"bytes\":%d,\"accounts\":0},"
+               "\"used\":{\"transactions\":0,\"bytes\":0,\"accounts\":0},\"commit_index\":1,"
+               "\"window\":{\"first_commit\":1,\"last_commit\":9}}",
+               id, chain.quota_bytes);
+    } else {
+        ANSWER("{\"ready\":true,\"commit_index\":%d,\"epoch\":%" PRIu64
+               ",\"genesis_id\":" SOME_HASH REST_OF_STATUS "}",
+               ++chain.height, chain.era + 1);
+    }
+}
+
+/* ---- the gateway and its callers ---- */
+
+static void restart(bool shares_signatures)
+{
+    static struct cr_secret_key *key;
+    if (!key) key = test_transport_key(9, &(struct cr_public_key){0});
+    OPEN_GATEWAY(.callers_file = callers_file, .key = key, .journal_file = journal_file,
+                 .shares_signatures = shares_signatures);
+}
+
+static void start_anew(bool shares_signatures)
+{
+    close_gateway();
+    (void)unlink(journal_file);
+    memset(&chain, 0, sizeof chain);
+    node->prepare = serve_chain;
+    restart(shares_signatures);
+}
+
+/* "a1 b2" sends two puts in one turn. The value is also the Idempotency-Key. */
+static struct caller *send_puts(const char *puts)
+{
+    const size_t count = (strlen(puts) + 1) / 3;
+    struct caller *first = &callers[callers_count];
+    for (size_t i = 0; i < count; i++)
+        (void)dial_gateway();
+    for (size_t i = 0; i < count; i++) {
+        char body[64], value[] = {puts[3 * i + 1], 0};
+        (void)snprintf(body, sizeof body, "{\"op\":\"put\",\"key\":\"%c\",\"value\":\"%s\"}",
+                       puts[3 * i], value);
+        SEND("/v1/operations", .caller = first + i, .token = "writer", .type = "application/json",
+             .field = {"Idempotency-Key", value}, .body = body);
+    }
+    return first;
+}
+
+static void expect_puts(int status, const char *puts)
+{
+    for (struct caller *caller = send_puts(puts); caller < callers + callers_count; caller++)
+        assert_int_equal(await_status(caller), status);
+}
+
+/* The next start finds the file as it is now. */
+static void kill_gateway(void)
+{
+    static char bytes[1 << 20];
+    const int fd = open(journal_file, O_RDWR | O_CLOEXEC);
+    const ssize_t count = read(fd, bytes, sizeof bytes);
+    assert_in_range(count, 1, sizeof bytes - 1);
+    forget_callers();
+    close_gateway();
+    assert_int_equal(pwrite(fd, bytes, (size_t)count, 0), count);
+    assert_int_equal(close(fd), 0);
+}
+
+/* ---- tests ---- */
+
+/* Each step takes at least one turn of the loop. The second run also has the other setting. */
+static void a_kill_after_any_turn_repeats_no_write(void **state)
+{
+    (void)state;
+    for (int settings = 0; settings < 4; settings++) {
+        bool is_answered = false;
+        for (int turns = 0; !is_answered; turns++) {
+            start_anew(settings & 1);
+            const struct caller *puts = send_puts("a1 b2");
+            for (int i = 0; i < turns; i++)
+                serve_once(UINT64_MAX);
+            is_answered = puts[0].reply.is_closed && puts[1].reply.is_closed;
+            kill_gateway();
+            chain.submissions = 0;
+            restart(settings & 2);
+            expect_puts(200, "b2");
+            expect_puts(200, "a1");
+            assert_true(strcmp(chain.written, "12") == 0 || strcmp(chain.written, "21") == 0);
+        }
+        assert_int_equal(chain.submissions, 0); /* the outcome was stored before its answer */
+    }
+}
+
+static void requests_share_a_delivery_but_wait_only_for_their_own(void **state)
+{
+    (void)state;
+    start_anew(false);
+    expect_puts(200, "a1 b2 d3");
+    assert_int_equal(chain.submissions, 1);
+    assert_int_equal(chain.txs_count, 3);
+    chain.held = 'a';
+    chain.excuse = "over-quota";
+    struct caller *puts = send_puts("a4 b5");
+    assert_int_equal(await_status(&puts[1]), 200);
+    assert_false(puts[0].reply.is_closed);
+}
+
+static void a_bad_write_fails_no_other(void **state)
+{
+    (void)state;
+    start_anew(true);
+    for (int run = 0; run < 2; run++) {
+        struct caller *puts = send_puts("a1 x2 \"3 b4");
+        assert_int_equal(await_status(&puts[0]), 200);
+        assert_true(reply_has("\"operation\":") && !reply_has("operations"));
+        assert_int_equal(await_status(&puts[1]), 422);
+        assert_string_equal(reply_field("Creto-Problem"), "not-owner");
+        assert_int_equal(await_status(&puts[2]), 400);
+        assert_int_equal(await_status(&puts[3]), 200);
+        assert_string_equal(reply_field("Idempotent-Replayed"), run == 0 ? "" : "true");
+    }
+    assert_int_equal(chain.txs_count, 1);
+}
+
+static void a_key_that_comes_twice_at_once_executes_once(void **state)
+{
+    (void)state;
+    for (int shares = 0; shares < 2; shares++) {
+        start_anew(shares);
+        expect_puts(200, "a1 a1 a1");
+        struct caller *puts = send_puts("a2 b2");
+        assert_int_equal(await_status(&puts[0]) + await_status(&puts[1]), 200 + 422);
+        assert_string_equal(chain.written, "12");
+    }
+}
+
+static void a_write_does_not_overtake_an_open_one_of_its_record(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.held = 'x';
+    chain.excuse = "unknown-account";
+    expect_puts(503, "a1 x2");
+    struct caller *later = send_puts("a3");
+    expect_puts(200, "b4");
+    chain.held = 0;
+    assert_int_equal(await_status(later), 200);
+    assert_string_equal(chain.written, "413");
+}
+
+static void a_stop_answers_open_and_held_writes(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.held = 'a';
+    chain.excuse = "over-quota";
+    struct caller *sent = send_puts("a1");
+    SERVE_UNTIL(chain.submissions > 0);
+    struct caller *held = send_puts("a2");
+    SERVE_UNTIL(!TAILQ_EMPTY(&gateway->signer->packing));
+    close_gateway();
+    assert_int_equal(await_status(sent), 503);
+    assert_int_equal(await_status(held), 503);
+    assert_false(reply_has("\"id\""));
+}
+
+static void after_an_expiry_only_repeated_writes_are_signed_anew(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.held = 'b';
+    chain.excuse = "expired";
+    expect_puts(503, "a1 b2");
+    expect_puts(200, "a1");
+    assert_string_equal(chain.written, "1");
+}
+
+static void what_a_recovery_has_undone_is_sent_again_once(void **state)
+{
+    (void)state;
+    start_anew(true);
+    expect_puts(200, "a1 b2");
+    memset(&chain, 0, sizeof chain);
+    chain.era = cr_era_start(UINT64_C(1) << 40);
+    expect_puts(200, "a1");
+    expect_puts(200, "b2");
+    assert_int_equal(strlen(chain.written), 2);
+    assert_int_equal(chain.submissions, 1);
+}
+
+static void a_shared_transaction_fits_the_quota(void **state)
+{
+    (void)state;
+    start_anew(true);
+    const int signature_bytes = (int)cr_alg_sig_bytes(gateway->signer->public.alg);
+    chain.quota_bytes = signature_bytes + CR_SHARED_FRAME_BYTES + 50;
+    expect_puts(200, "a1 b2 d3 e4 f5 g6 h7 i8");
+    assert_int_equal(chain.txs_count, 4);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GATEWAY_TEST(a_kill_after_any_turn_repeats_no_write),
+        GATEWAY_TEST(requests_share_a_delivery_but_wait_only_for_their_own),
+        GATEWAY_TEST(a_bad_write_fails_no_other),
+        GATEWAY_TEST(a_key_that_comes_twice_at_once_executes_once),
+        GATEWAY_TEST(a_write_does_not_overtake_an_open_one_of_its_record),
+        GATEWAY_TEST(a_stop_answers_open_and_held_writes),
+        GATEWAY_TEST(after_an_expiry_only_repeated_writes_are_signed_anew),
+        GATEWAY_TEST(what_a_recovery_has_undone_is_sent_again_once),
+        GATEWAY_TEST(a_shared_transaction_fits_the_quota),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* group_commit.c: stores the entries and outcomes of all waiting requests with one commit of the
+ * journal. A shared transaction is packed within that commit, because it may only have writes whose
+ * entries name it, and another process may change an entry until then. */
+#include <string.h>
+
+#include "gateway/signer.h"
+
+enum { ROWS_MAX = 512 };
+
+struct pack {
+    uint32_t count;
+    struct cr_signing *writes[CR_SHARED_WRITES_MAX];
+};
+
+/* ---- a shared transaction ---- */
+
+/* Takes the oldest writes that cannot overtake an open write of their record. */
+static void choose_writes(struct cr_gateway_signer *signer, struct pack *pack)
+{
+    size_t bytes = CR_SHARED_FRAME_BYTES + cr_alg_sig_bytes(signer->public.alg);
+    if (TAILQ_EMPTY(&signer->packing) || !cr_flights_have_room(signer)) return;
+    if (!cr_quota_watch_update(&signer->quota)) return;
+    const uint64_t bytes_max = cr_min(signer->quota.bytes, CR_SHARED_BYTES_MAX);
+    for (struct cr_signing *s = TAILQ_FIRST(&signer->packing); s; s = TAILQ_NEXT(s, in_queue)) {
+        if (cr_flights_have_record(signer, s->record)) continue;
+        bytes += s->write_bytes + CR_TX_CLIENT_ID_BYTES;
+        if (pack->count == CR_SHARED_WRITES_MAX || (pack->count > 0 && bytes > bytes_max)) return;
+        pack->writes[pack->count++] = s;
+    }
+}
+
+/* Keeps one write for each Idempotency-Key, and none whose entry has changed. */
+static void drop_repetitions(struct cr_journal *journal, struct pack *pack)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < pack->count; i++) {
+        struct cr_signing *s = pack->writes[i];
+        s->fault = cr_journal_expect(journal, &s->name, s->entry);
+        for (uint32_t k = 0; k < kept && !s->fault; k++)
+            if (cr_hash_equal(&pack->writes[k]->name, &s->name)) s->fault = cr_journal_race;
+        if (!s->fault) pack->writes[kept++] = s;
+    }
+    pack->count = kept;
+}
+
+static struct cr_hash build_shared(struct cr_gateway_signer *signer, const struct pack *pack,
+                                   uint64_t valid_until, struct cr_tx_builder *builder)
+{
+    uint8_t names[CR_SHARED_WRITES_MAX * CR_TX_CLIENT_ID_BYTES], *name = names;
+    struct cr_tx fields = {
+        .account = signer->account, .valid_until_commit = valid_until, .flags = CR_TX_INDEPENDENT};
+    struct cr_hash id;
+    struct cr_op op;
+    memcpy(fields.chain, signer->chain.chain, sizeof fields.chain);
+    memcpy(fields.client_id, cr_shared_client_id, sizeof fields.client_id);
+    cr_tx_begin(builder, signer->bytes, sizeof signer->bytes, &fields);
+    for (uint32_t i = 0; i < pack->count; i++) {
+        const struct cr_signing *s = pack->writes[i];
+        struct cr_reader reader = cr_reader_of(s->write, s->write_bytes);
+        CR_ASSERT(cr_op_read(&reader, &op) == CR_OK);
+        cr_tx_add(builder, &op);
+        name = mempcpy(name, s->name.bytes, CR_TX_CLIENT_ID_BYTES);
+    }
+    cr_shared_add_manifest(builder, &signer->account, names);
+    CR_ASSERT(cr_tx_end(builder, &id) == CR_OK);
+    return id;
+}
+
+/* Writes that have waited long have an old status, but the outcome that frees them is new. */
+static uint64_t choose_valid_until(const struct cr_gateway_signer *signer)
+{
+    const struct cr_height floor = signer->client->floor;
+    struct cr_client_chain chain = signer->chain;
+    if (floor.era == chain.era) chain.commit_index = cr_max(chain.commit_index, floor.commit);
+    return cr_min(cr_client_valid_until(&chain), INT64_MAX);
+}
+
+static const char *store_shared(struct cr_gateway_signer *signer, struct pack *pack)
+{
+    drop_repetitions(signer->journal, pack);
+    if (pack->count == 0) return NULL;
+    struct cr_tx_builder builder;
+    const uint64_t valid_until = choose_valid_until(signer);
+    const struct cr_hash id = build_shared(signer, pack, valid_until, &builder);
+    const struct cr_hash key = cr_shared_bytes_key(&id);
+    const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
+    json_t *id_text = cr_json_id(&id);
+    for (uint32_t i = 0; i < pack->count && !fault; i++) {
+        struct cr_signing *s = pack->writes[i];
+        CR_ASSERT(!s->next);
+        s->next =
+            json_pack("{s:o, s:I, s:O, s:i}", "request", cr_json_id(&s->request), "valid_until",
+                      (json_int_t)valid_until, "id", id_text, "operation", (int)i);
+        fault = cr_journal_replace(signer->journal, &s->name, s->entry, s->next);
+    }
+    json_decref(id_text);
+    return fault;
+}
+
+/* ---- the commit ---- */
+
+/* The requests of a shared transaction follow each other, and have one outcome together. */
+static void store_rows(struct cr_journal *journal, const struct cr_signings *group)
+{
+    const json_t *last_outcome = NULL;
+    for (struct cr_signing *s = TAILQ_FIRST(group); s; s = TAILQ_NEXT(s, in_queue)) {
+        if (s->pay.action == CR_PAY_STORE || !s->is_shared) {
+            s->fault = cr_journal_replace(journal, &s->name, s->entry, s->next);
+        } else if (s->end.item != last_outcome) {
+            json_t *row = cr_signing_add_outcome(s, json_object());
+            s->fault = cr_journal_replace(journal, &s->shared_id, s->settled, row);
+            if (!s->fault) last_outcome = s->end.item;
+            json_decref(row);
+        }
+    }
+}
+
+bool cr_group_commit(struct cr_gateway_signer *signer)
+{
+    struct cr_signings group = TAILQ_HEAD_INITIALIZER(group);
+    struct pack pack = {0};
+    choose_writes(signer, &pack);
+    if (pack.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
+    for (uint32_t i = 0; i < ROWS_MAX && !TAILQ_EMPTY(&signer->storing); i++)
+        cr_signing_move(TAILQ_FIRST(&signer->storing), &group);
+    const char *fault = cr_journal_begin_group(signer->journal);
+    if (!fault) store_rows(signer->journal, &group);
+    for (uint32_t i = 0; i < pack.count; i++)
+        cr_signing_move(pack.writes[i], &group);
+    if (!fault) fault = cr_journal_end_group(signer->journal, store_shared(signer, &pack));
+    cr_signings_resume(&group, fault);
+    return true;
+}

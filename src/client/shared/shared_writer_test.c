@@ -192,6 +192,18 @@ static void calls_gather_behind_four_transactions(void **state)
     assert_string_equal(node.seen[4].keys, "eg");
 }
 
+/* Five of these writes fill a transaction, so waiting would save no signature. */
+static void sixteen_full_transactions_are_open(void **state)
+{
+    (void)state;
+    struct cr_call *last = NULL;
+    node.answer = BUSY;
+    for (char name[] = "!"; name[0] <= '!' + 16 * 5; name[0]++)
+        last = put(name, CR_STATE_VALUE_BYTES_MAX);
+    UNTIL(node.count >= 16);
+    (void)expect(time_out(last), CR_OUTCOME_REJECTED, "not-sent");
+}
+
 /* Writes of "a" wait for the outcome of the first transaction, and other records pass them. */
 static void expect_record_held(void)
 {
@@ -384,6 +396,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_caller_gets_its_own_result),
         TEST(calls_gather_behind_four_transactions),
+        TEST(sixteen_full_transactions_are_open),
         TEST(a_record_stays_held_after_a_timeout),
         TEST(a_record_stays_held_after_a_refusal),
         TEST(a_pruned_outcome_holds_no_record_for_ever),

@@ -19,8 +19,9 @@
 #include "receipt/receipt.h"
 
 enum {
-    AWAITED_MAX = 4,  /* batches for which a caller waits */
-    BATCHES_MAX = 64, /* with those that were refused, or whose callers have left */
+    AWAITED_MAX = 16, /* batches for which a caller waits */
+    PARTIAL_MAX = 4,  /* of these, batches that had room for more writes */
+    BATCHES_MAX = 64, /* all batches, with those that were refused, or whose callers have left */
     RESEND_US = 1000 * 1000,
     SIGNATURE_HEAD_BYTES = 3,
     TIMEOUT_MS_PRESET = 30 * 1000,
@@ -50,6 +51,7 @@ struct batch {
     uint64_t resend_us;       /* 0: this is its first delivery */
     uint64_t valid_until_commit;
     struct cr_parcel parcel;
+    bool is_full;
     uint32_t ops_count;
     struct cr_shared_record *records[CR_OPS_MAX];
     uint8_t bytes[CR_RECEIPT_TX_BYTES_MAX + SIGNATURE_HEAD_BYTES + CR_SIG_BYTES_MAX];
@@ -195,6 +197,7 @@ static void fill_batch(struct batch *batch, struct write *write, struct cr_tx_bu
         record->holder = batch;
         batch->records[batch->ops_count++] = record;
     }
+    batch->is_full = write != NULL;
     CR_ASSERT(batch->ops_count > 0);
 }
 
@@ -288,12 +291,14 @@ static uint64_t advance_batches(struct cr_shared_writer *writer)
 /* The first write of the next batch. NULL: no batch can begin now. */
 static struct write *find_sendable(const struct cr_shared_writer *writer)
 {
-    uint32_t count = 0, awaited = 0;
+    uint32_t count = 0, awaited = 0, partial = 0;
     for (struct batch *b = TAILQ_FIRST(&writer->batches); b; b = TAILQ_NEXT(b, entry)) {
         count++;
-        awaited += !TAILQ_EMPTY(&b->writes);
+        if (TAILQ_EMPTY(&b->writes)) continue;
+        awaited++;
+        partial += !b->is_full;
     }
-    if (count == BATCHES_MAX || awaited == AWAITED_MAX) return NULL;
+    if (count == BATCHES_MAX || awaited == AWAITED_MAX || partial == PARTIAL_MAX) return NULL;
     struct write *write = TAILQ_FIRST(&writer->queue);
     while (write && write->record->holder)
         write = TAILQ_NEXT(write, entry);
@@ -409,6 +414,8 @@ static enum cr_err begin_write(struct cr_shared_writer *writer, const struct cr_
     writer->calls++;
     writer->bytes += op->key_bytes + op->value_bytes;
     cr_call_start(client, &write->call);
+    /* A write has nothing to plan, so it skips its first turn in the loop. */
+    cr_timer_set(&client->pool.loop, &write->call.timer, write->call.deadline_us);
     if (!write->record->holder) cr_call_wake(&writer->call);
     *out = &write->call;
     return CR_OK;

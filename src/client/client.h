@@ -191,6 +191,7 @@ struct cr_keyed_result {
     enum cr_outcome outcome; /* FINAL or REJECTED; after an error OPEN */
     struct cr_call_result transaction;
     char *json; /* the outcome with its "operations" and "trace", or NULL; the caller frees it */
+    char overruled[256]; /* as cr_call_overruled */
 };
 /* Signs, stores and sends the operations, and blocks. They execute at most once for an idempotency
  * key, so the call is safe to repeat after any error or crash, also by another process.

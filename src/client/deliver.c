@@ -284,6 +284,7 @@ void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_de
     out->is_denied = tx->delivery == CR_DELIVERY_OPEN && call->err == CR_ERR_PERMISSION;
     const bool has_item = tx->item != NULL && call->reply.text[0] == 0;
     const char *text = has_item ? "" : cr_call_error(call);
+    memcpy(out->overruled, call->overruled, sizeof out->overruled);
     out->is_unconfirmed = tx->is_unconfirmed;
     (void)snprintf(out->text, sizeof out->text, "%s", tx->is_unconfirmed ? call->warning : text);
 }

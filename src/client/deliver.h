@@ -43,6 +43,7 @@ struct cr_delivery_end {
     bool is_denied;      /* of OPEN: all nodes refuse our token or certificate, or we theirs */
     bool is_unconfirmed; /* of an outcome: too few nodes report it, so do not store it as settled */
     char text[400]; /* of OPEN: why the last attempt has failed; else a warning. It may be empty */
+    char overruled[CR_URL_BYTES_MAX]; /* as cr_call_overruled */
 };
 void cr_delivery_end_of(const struct cr_call *call, uint32_t index, struct cr_delivery_end *out);
 bool cr_call_is_delivery(const struct cr_call *call);

@@ -158,6 +158,7 @@ static void send_entry(struct run *r)
 
 static enum cr_err report_outcome(struct run *r, struct cr_keyed_result *out)
 {
+    (void)snprintf(out->overruled, sizeof out->overruled, "%s", r->end.overruled);
     cr_pending_apply_verdict(&r->pending, r->pay.verdict, &r->end);
     const json_t *item = r->end.item;
     struct cr_call_result *tx = &out->transaction;

@@ -68,6 +68,7 @@ static void submit_once(const char *name, const char *operations)
     struct cr_keyed_result result;
     must(cr_client_submit_once(client, key, &request, &result, why));
     print_result(result.outcome, &result.transaction);
+    (void)fprintf(stderr, "%s\n", result.overruled);
     text = result.json;
 }
 

@@ -246,7 +246,7 @@ def about_writes(stage: Stage, question: Question, asked: Request) -> Iterator[L
     for state, outcome in outcomes.items():
         for kind in ("swallowed", "executed"):
             yield Lie(question, kind, f"and called {state}", "", partial(report, outcome, kind == "executed"),
-                      is_plain=state in ("final", "rejected") and "trace" not in usual)  # which would not fit
+                      is_plain=state in ("final", "rejected"))
 
 
 KINDS = (about_members, about_bytes, about_headers, about_existence, about_the_past, about_writes)

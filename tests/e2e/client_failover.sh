@@ -5,10 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 must 'it installs' works "$CRETO_ROOT/tools/install" "$home/usr" "$(basename "$(dirname "$CRETO_BIN_DIR")")"
-cp "$CRETO_ROOT"/examples/{pay,follow}.c .
+cp "$CRETO_ROOT"/examples/{pay,follow,audit_log}.c .
 read -ra flags < <(PKG_CONFIG_PATH=$home/usr/lib/pkgconfig pkg-config --cflags --libs creto-client)
 must 'the example builds' cc -std=c99 -Wall -Wextra -Werror pay.c -o pay "${flags[@]}"
 must 'so does the follower' cc -std=c99 -Wall -Wextra -Werror follow.c -o follow "${flags[@]}"
+must 'and the writer' cc -std=c99 -Wall -Wextra -Werror audit_log.c -o audit_log "${flags[@]}"
 check 'the first has 30 lines' test "$(wc -l <pay.c)" -le 30
 undocumented() {
     nm usr/lib/libcreto-client.a | awk '$2 ~ /^[TDBRC]$/ {print $3}' |

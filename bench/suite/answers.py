@@ -23,8 +23,8 @@ def cpu_figures(plain: float, checked: float) -> dict[str, float]:
 def answers() -> Rows:
     """The processor time of a client for one call. A client that names one of four validators takes turns with one
     that names all, and so compares two. A write is signed, sent and awaited. Writes follow each other at once, so C
-    asks for their height once, and JavaScript once a second. A *lone* write asks for it each time, and *submit* never.
-    """
+    asks for their height once. JavaScript and Python ask once a second if several nodes confirm it, and else each time,
+    which can make a checked write the cheaper one. A *lone* write always asks, and *submit* never."""
     with network() as net:
         for name, count, path in ("write", 500, ""), ("read", 5000, "/v1/state/cost"):
             plain, checked = compare_in_c(net, "127.0.0.1", count, path)

@@ -66,8 +66,8 @@ def through_library(language: str, mode: str, callers: int) -> Figures:
                 **cpu_figures(net, records, of_nodes, of_library)}
 
 
-SIGNERS = [Way("gateway", partial(through_gateway, ""), 256),
-           Way("gateway, shared", partial(through_gateway, "--share-signatures"), 256),
+SIGNERS = [Way("gateway", partial(through_gateway, ""), 1024),
+           Way("gateway, shared", partial(through_gateway, "--share-signatures"), 1024),
            Way("C", partial(through_library, "C", "plain"), 1024),
            Way("C, shared", partial(through_library, "C", "shared"), 4096),
            Way("JavaScript", partial(through_library, "JavaScript", "plain"), 32),

@@ -43,9 +43,9 @@ before compaction and pruning begin, unlike the [minute of full load](#a-minute-
 the time at which a transaction was due until its final answer. After a measured load every node is asked for every
 transaction, and the nodes' digests are compared.
 
-A full load keeps a fixed number of calls open, its *window*. Where systems are compared, each has a window that no
-other beat beyond the noise, in short trials on two cores; `tools/report windows` tries others. The latency of such a row
-is mostly the wait in that window."""
+A full load keeps a fixed number of calls open, its *window*. Where systems are compared, the windows are the
+best of short trials on two cores, or within their noise. The build with Ed25519 and bundled batches take those of the
+row *Creto*. `tools/report windows` tries others. The latency of such a row is mostly the wait in its window."""
 
 HEADLINES = [  # text, experiment, row, columns
     ("operations/s, 64 of 128 bytes under one signature", "batches", "Creto", ["puts/s"]),

@@ -41,7 +41,7 @@ def many_accounts(count: int) -> Figures:
 SINGLE = Way("Creto", partial(four_validators, "bin/creto", 1, 1), 512)
 ETCD = [Way("etcd", partial(peers.etcd, 1), 256, is_peer=True),
         Way("etcd, gRPC", partial(peers.etcd_grpc, 1), 2048, is_peer=True)]
-TRANSACTIONS = [Way("Creto, bundled", partial(four_validators, "bin/creto", 1, 64), 512),
+TRANSACTIONS = [Way("Creto, bundled", partial(four_validators, "bin/creto", 1, 64), 2048),
                 SINGLE,
                 Way("Creto with Ed25519", partial(four_validators, "ed25519/creto", 1, 1), 512, is_extra=True),
                 *ETCD,

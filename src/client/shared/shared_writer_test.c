@@ -28,6 +28,11 @@ static struct cr_client_key *key;
 static struct cr_shared_writer *writer;
 static char text[32 * CR_OPS_MAX];
 
+static char *append(char *at, const char *part)
+{
+    return mempcpy(at, part, strlen(part));
+}
+
 static const char *answer_transaction(const struct mock *mock)
 {
     struct cr_tx tx;
@@ -42,11 +47,11 @@ static const char *answer_transaction(const struct mock *mock)
         assert_true(node.count++ < SEEN_MAX);
         *seen = (struct seen){.tx = tx, .answer = node.answer};
     }
-    char *at = stpcpy(text, "{\"results\":[{\"state\":\"final\",\"result\":\"ok\","
+    char *at = append(text, "{\"results\":[{\"state\":\"final\",\"result\":\"ok\","
                             "\"commit_index\":9,\"position\":2,\"operations\":[");
     for (size_t position = 0, i = 0; cr_tx_op_next(&tx, &position, &op); i++) {
         if (i + 1 < sizeof seen->keys) seen->keys[i] = (char)op.key[0];
-        at = stpcpy(at, op.type == CR_OP_PUT ? "\"ok\"," : "\"no-such-key\",");
+        at = append(at, op.type == CR_OP_PUT ? "\"ok\"," : "\"no-such-key\",");
     }
     memcpy(at - 1, "]}]}", 5);
     return seen->answer ? seen->answer : text;

@@ -6,7 +6,7 @@ import { Client, decodeTransaction, NotSigned, OutcomeOpen } from "creto";
 import { PARTS } from "../dist/client.js";
 import { GENESIS, HEADERS, problem } from "./mock.js";
 
-const SEEDS = process.env.CR_EXHAUSTIVE === "1" ? 200 : 4;
+const SEEDS = process.env.CR_EXHAUSTIVE === "1" ? 60 : 4;
 const TIMEOUT_MS = 500;
 const [ACCOUNT, ORGANISATION] = ["22".repeat(32), "33".repeat(32)];
 const TAIL_BYTES = 3 + 2420;

@@ -165,6 +165,19 @@ static void a_member_can_advance_the_groups_once(void **state)
     free_core();
 }
 
+/* Between two groups the parents would get too old for transactions. */
+static void slow_rounds_are_not_grouped(void **state)
+{
+    (void)state;
+    struct cr_core_config config = idle_config();
+    config.round_delay_us = IDLE_US;
+    idle_until(&config, 1);
+    set_waiting(1);
+    for (uint32_t round = 1; round <= 2 * GROUP; round++)
+        assert_in_range(pause_after(round), IDLE_US - 1000, IDLE_US + 1000);
+    free_core();
+}
+
 /* Transactions come and go, and a member announces rounds, at random. No span of time has more
  * rounds than delays, beyond what one pause has saved and one group is early. */
 static void nothing_raises_the_rate_of_rounds(void **state)
@@ -346,6 +359,7 @@ int main(void)
         cmocka_unit_test(transactions_end_the_pause),
         cmocka_unit_test(a_pause_saves_up_round_delays),
         cmocka_unit_test(a_member_can_advance_the_groups_once),
+        cmocka_unit_test(slow_rounds_are_not_grouped),
         cmocka_unit_test(nothing_raises_the_rate_of_rounds),
         cmocka_unit_test(an_announced_round_ends_the_pause),
         cmocka_unit_test(the_first_vertex_ends_the_pause),

@@ -14,6 +14,7 @@ enum {
     SILENCE_ROUNDS = 128, /* in `replace_ms`: twice the commits that a silence needs */
     PAUSE_US_MAX = 30 * 1000 * 1000,
     AWAY_US = 3 * 1000 * 1000, /* without a connection: no vertex of this peer is waited for */
+    GROUPED_DELAY_US_MAX = 200 * 1000, /* parents stay fresh for the four delays between groups */
 };
 
 void cr_pacemaker_init(struct cr_core *core)
@@ -226,6 +227,7 @@ static uint32_t place_in_group(const struct cr_core *core, uint32_t round)
 /* A whole group may be proposed one round delay before its first round is due. */
 static uint64_t advance_us_max(const struct cr_core *core, uint32_t round)
 {
+    if (core->config.round_delay_us > GROUPED_DELAY_US_MAX) return 0;
     return (place_in_group(core, round) + 1) * (uint64_t)core->config.round_delay_us;
 }
 

@@ -46,7 +46,8 @@ def wrk(servers: Servers, script: str, arguments: str) -> tuple[float, float, fl
     cpu = servers.cpu_seconds()
     text = run(f"wrk -t1 -d{SECONDS}s --timeout 30s -s {link} {arguments}")
     requests, errors, us, p50, p99 = map(float, text.split()[-5:])
-    require(requests > 0 and errors == 0, f"requests were refused: {text}")
+    require(errors == 0, f"requests were refused: {text}")
+    require(requests > 0, f"no request was answered within {SECONDS} s; on a slow machine, set FULL=1")
     return requests, us / 1e6, p50 / 1000, p99 / 1000, servers.cpu_seconds() - cpu
 
 

@@ -4,6 +4,7 @@
 
 enum {
     VERTEX_MS = 120,           /* for the transfer of a vertex, and of what waits before it */
+    GROWTH = 4,                /* a connection becomes faster only if it has more to send */
     YIELD_SHARE = 4,           /* payloads wait for peers that lag in a quarter of the time ... */
     YIELD_US_MAX = 500 * 1000, /* ... and so long in a row */
     LAG_WINDOWS = 8,           /* with a longer queue a peer is too slow to be helped */
@@ -12,7 +13,8 @@ enum {
 static uint64_t window_of(const struct cr_host *host, const struct cr_traffic *traffic)
 {
     const uint64_t ms = cr_max(VERTEX_MS, 3 * (uint64_t)host->view.params.round_delay_us / 1000);
-    return cr_max(traffic->bytes_per_s * ms / 1000, CR_SMALL_FRAME_BYTES);
+    const uint64_t bytes = cr_max(traffic->bytes_per_s * ms / 1000, CR_SMALL_FRAME_BYTES);
+    return traffic->is_narrow ? bytes : GROWTH * bytes;
 }
 
 /* A peer that lags would get our vertices from the others, and then again from us. */

@@ -2,6 +2,7 @@
 /* group_commit.c: stores the entries and outcomes of all waiting requests with one commit of the
  * journal. A shared transaction is packed within that commit, because it may only have writes whose
  * entries name it, and another process may change an entry until then. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "gateway/signer.h"
@@ -76,6 +77,19 @@ static uint64_t choose_valid_until(const struct cr_gateway_signer *signer)
     return cr_min(cr_client_valid_until(&chain), INT64_MAX);
 }
 
+/* Printing it takes a fraction of the time that jansson needs. */
+static const char *store_write(struct cr_journal *journal, const struct cr_signing *s,
+                               const char *id, uint64_t valid_until)
+{
+    char request[2 * CR_HASH_BYTES + 1], text[256];
+    cr_hex_encode(s->request.bytes, CR_HASH_BYTES, request);
+    const int count = snprintf(text, sizeof text,
+                               "{\"request\":\"%s\",\"valid_until\":%" PRIu64
+                               ",\"id\":\"%.64s\",\"operation\":%" PRIu64 "}",
+                               request, valid_until, id, s->operation);
+    return cr_journal_put(journal, &s->name, (const uint8_t *)text, (size_t)count);
+}
+
 static const char *store_shared(struct cr_gateway_signer *signer, struct pack *pack)
 {
     drop_repetitions(signer->journal, pack);
@@ -85,16 +99,19 @@ static const char *store_shared(struct cr_gateway_signer *signer, struct pack *p
     const struct cr_hash id = build_shared(signer, pack, valid_until, &builder);
     const struct cr_hash key = cr_shared_bytes_key(&id);
     const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
-    json_t *id_text = cr_json_id(&id);
+    char hex[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
+    json_t *common = json_pack("{s:s, s:I}", "id", hex, "valid_until", (json_int_t)valid_until);
+    if (!common) fault = "out of memory";
     for (uint32_t i = 0; i < pack->count && !fault; i++) {
         struct cr_signing *s = pack->writes[i];
         CR_ASSERT(!s->next);
-        s->next =
-            json_pack("{s:o, s:I, s:O, s:i}", "request", cr_json_id(&s->request), "valid_until",
-                      (json_int_t)valid_until, "id", id_text, "operation", (int)i);
-        fault = cr_journal_replace(signer->journal, &s->name, s->entry, s->next);
+        s->next = json_incref(common);
+        s->shared_id = id;
+        s->operation = i;
+        fault = store_write(signer->journal, s, hex, valid_until);
     }
-    json_decref(id_text);
+    json_decref(common);
     return fault;
 }
 

@@ -57,6 +57,7 @@ void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
     CR_ASSERT(TAILQ_EMPTY(&signer->flights) && TAILQ_EMPTY(&signer->shared_flights));
+    json_decref(signer->printed.outcome);
     cr_call_free(signer->status);
     cr_completion_close(&signer->completion);
     cr_journal_close(signer->journal);

@@ -34,6 +34,11 @@ struct cr_gateway_signer {
      * commit of the journal, and for a flight. */
     struct cr_signings asking, completing, packing, storing, sending;
     struct cr_flights flights, shared_flights;
+    struct {
+        json_t *outcome; /* of the shared transaction that was answered last */
+        size_t count;
+        char text[512]; /* what the answers to its successful writes begin with */
+    } printed;
     uint8_t bytes[CR_TX_BYTES_MAX], batch[2 * CR_TX_BYTES_MAX];
 };
 
@@ -45,7 +50,7 @@ struct cr_signing {
     json_t *root;
     struct cr_tx_file file;
     struct cr_client_chain chain;
-    json_t *entry;   /* as the journal has it; NULL: none */
+    json_t *entry;   /* as the journal has it, or NULL. After packing only `id` and `valid_until` */
     json_t *settled; /* has the stored outcome: the entry, or the row of a shared transaction */
     json_t *finding; /* a later transaction of the ledger for its key; NULL: none */
     uint64_t deadline_us;

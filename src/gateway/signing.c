@@ -2,6 +2,7 @@
 /* signing.c: /v1/operations. It performs the actions of client/pay_once.h on the journal's
  * entry for an Idempotency-Key. Fuel that a request leaves out is found by a dry run, and the
  * journal keeps it. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -31,7 +32,6 @@ static void send_outcome(struct cr_forward *forward, json_t *outcome)
     const json_t *results = json_object_get(outcome, "operations");
     const uint32_t failed = cr_client_count_failed(outcome);
     const bool is_final = strcmp(cr_client_text(outcome, "state"), "final") == 0;
-    forward->is_repeated = !forward->signing->pay.has_signed || forward->signing->is_adopted;
     if (is_final && failed == 0) {
         cr_gateway_send(forward, 200, json_incref(outcome));
     } else if (is_final) {
@@ -67,27 +67,56 @@ static const char *own_result(const struct cr_signing *s, const json_t *outcome)
     return cr_client_word(json_array_get(json_object_get(outcome, "operations"), s->operation));
 }
 
+/* Prints the outcome once for all writes. False: out of memory, or no honest node's is so long. */
+static bool send_shared_success(struct cr_forward *forward, json_t *outcome)
+{
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    char *text = signer->printed.text, answer[sizeof signer->printed.text + 40];
+    if (signer->printed.outcome != outcome) {
+        json_t *common = json_copy(outcome);
+        json_object_del(common, "operations");
+        json_object_del(common, "operation");
+        json_decref(signer->printed.outcome);
+        signer->printed.outcome = json_incref(outcome);
+        signer->printed.count = json_dumpb(common, text, sizeof signer->printed.text, JSON_COMPACT);
+        json_decref(common);
+    }
+    if (signer->printed.count == 0 || signer->printed.count > sizeof signer->printed.text)
+        return false;
+    const int count = snprintf(answer, sizeof answer, "%.*s,\"operation\":%" PRIu64 "}\n",
+                               (int)signer->printed.count - 1, text, forward->signing->operation);
+    cr_gateway_send_text(forward, answer, (size_t)count);
+    return true;
+}
+
+/* False: out of memory. */
+static bool send_shared_failure(struct cr_forward *forward, json_t *outcome, const char *result)
+{
+    json_t *own = json_pack("{s:s, s:s, s:I}", "state", "rejected", "result", result, "operation",
+                            (json_int_t)forward->signing->operation);
+    if (!own) return false;
+    json_object_update_missing(own, outcome);
+    json_object_del(own, "operations");
+    send_outcome(forward, own);
+    json_decref(own);
+    return true;
+}
+
 /* A write that has shared its transaction is answered as if it had been alone in it. */
 static void answer_outcome(struct cr_forward *forward, json_t *outcome)
 {
     const struct cr_signing *s = forward->signing;
+    forward->is_repeated = !s->pay.has_signed || s->is_adopted;
     if (!s->is_shared) {
         send_outcome(forward, outcome);
         return;
     }
     const char *result = own_result(s, outcome);
-    json_t *own = json_copy(outcome);
-    int error = json_object_set_new(own, "operation", cr_json_number(s->operation));
-    json_object_del(own, "operations");
-    if (strcmp(result, "ok") != 0) {
-        error |= json_object_set_new(own, "state", json_string("rejected"));
-        error |= json_object_set_new(own, "result", json_string(result));
-    }
-    if (error == 0 && result[0])
-        send_outcome(forward, own);
-    else
-        answer_open(forward, "unavailable", "the result of this operation is not known");
-    json_decref(own);
+    const bool is_success =
+        strcmp(result, "ok") == 0 && strcmp(cr_client_text(outcome, "state"), "final") == 0;
+    const bool is_sent = is_success ? send_shared_success(forward, outcome)
+                                    : result[0] && send_shared_failure(forward, outcome, result);
+    if (!is_sent) answer_open(forward, "unavailable", "the result of this operation is not known");
 }
 
 static void refuse_reused_key(struct cr_forward *forward)
@@ -134,12 +163,11 @@ static void note_sharing(struct cr_signing *s, const json_t *entry)
         cr_json_read_hex(json_object_get(entry, "id"), s->shared_id.bytes, CR_HASH_BYTES);
 }
 
-/* Takes `entry`. */
+/* Takes `entry`, to which s->is_shared applies. */
 static void set_entry(struct cr_signing *s, json_t *entry)
 {
     json_decref(s->entry);
     json_decref(s->settled);
-    note_sharing(s, entry);
     s->entry = entry;
     s->settled = s->is_shared ? NULL : json_incref(entry);
 }
@@ -148,6 +176,7 @@ static void set_entry(struct cr_signing *s, json_t *entry)
 static const char *store(struct cr_gateway_signer *signer, struct cr_signing *s, json_t *next)
 {
     const char *fault = cr_journal_replace(signer->journal, &s->name, s->entry, next);
+    note_sharing(s, fault ? s->entry : next);
     if (fault)
         json_decref(next);
     else
@@ -162,6 +191,7 @@ static bool read_entry(struct cr_forward *forward)
     struct cr_journal *journal = forward->gateway->signer->journal;
     json_t *entry;
     const char *fault = cr_journal_find(journal, &s->name, &entry);
+    note_sharing(s, entry);
     set_entry(s, entry);
     if (s->is_shared) fault = cr_journal_find(journal, &s->shared_id, &s->settled);
     if (fault) {
@@ -389,6 +419,7 @@ static void on_entry_stored(struct cr_forward *forward)
     } else if (s->fault) {
         refuse_for_journal(forward, s->fault);
     } else {
+        s->is_shared = s->write != NULL;
         set_entry(s, json_incref(next));
         s->pay.entry.valid_until = cr_client_number(next, "valid_until");
         advance(forward);

@@ -60,7 +60,8 @@ bool cr_http_head_next(const struct cr_http_head *head, struct cr_http_field *fi
 const char *cr_http_head_find(const struct cr_http_head *head, const char *name)
 {
     for (struct cr_http_field field = {0}; cr_http_head_next(head, &field);)
-        if (strcasecmp(field.name, name) == 0) return field.value;
+        if ((field.name[0] | 0x20) == (name[0] | 0x20) && strcasecmp(field.name, name) == 0)
+            return field.value;
     return NULL;
 }
 

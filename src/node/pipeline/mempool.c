@@ -16,9 +16,15 @@ enum {
     SHARE = 3,         /* a queue grows up to so many times the room that is left for calls */
 };
 
+/* An account that has entries. */
+struct sender {
+    struct cr_hash account;
+    uint32_t count;
+    uint32_t next; /* in its bucket, or among the unused senders */
+};
+
 struct entry {
     struct cr_hash id;
-    struct cr_hash account;
     uint64_t valid_until;
     uint64_t arrived_us;
     uint8_t *bytes; /* owned; NULL: the entry is unused */
@@ -29,7 +35,7 @@ struct entry {
     uint32_t next, previous; /* neighbours in the list of waiting or unused entries */
     uint32_t older, newer;   /* neighbours among all but calls, by arrival */
     uint32_t id_next;        /* next entry in the bucket of the id */
-    uint32_t account_next;   /* next entry in the bucket of the account */
+    uint32_t sender;
 };
 
 struct queue {
@@ -64,6 +70,8 @@ struct cr_mempool {
     uint32_t *id_buckets;
     uint32_t *account_buckets;
     struct entry *entries;
+    struct sender *senders; /* as many as entries */
+    uint32_t free_sender;
     struct cr_mempool_delays delays;
 };
 
@@ -92,14 +100,15 @@ struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits)
     m->entries = calloc(limits->txs_max, sizeof m->entries[0]);
     m->id_buckets = malloc(buckets * sizeof m->id_buckets[0]);
     m->account_buckets = malloc(buckets * sizeof m->account_buckets[0]);
-    if (!m->entries || !m->id_buckets || !m->account_buckets) {
+    m->senders = calloc(limits->txs_max, sizeof m->senders[0]);
+    if (!m->entries || !m->senders || !m->id_buckets || !m->account_buckets) {
         cr_mempool_free(m);
         return NULL;
     }
     memset(m->id_buckets, 0xff, buckets * sizeof m->id_buckets[0]);
     memset(m->account_buckets, 0xff, buckets * sizeof m->account_buckets[0]);
     for (uint32_t i = 0; i < limits->txs_max; i++)
-        m->entries[i].next = i + 1 < limits->txs_max ? i + 1 : NONE;
+        m->entries[i].next = m->senders[i].next = i + 1 < limits->txs_max ? i + 1 : NONE;
     return m;
 }
 
@@ -109,6 +118,7 @@ void cr_mempool_free(struct cr_mempool *m)
     for (uint32_t i = 0; m->entries && i < m->limits.txs_max; i++)
         free(m->entries[i].bytes);
     free(m->entries);
+    free(m->senders);
     free(m->id_buckets);
     free(m->account_buckets);
     pthread_mutex_destroy(&m->lock);
@@ -123,14 +133,42 @@ static uint32_t find(const struct cr_mempool *m, const struct cr_hash *id)
     return i;
 }
 
+/* The link to the sender with this account. If there is none, it is the NONE that ends the bucket. */
+static uint32_t *link_to_sender(const struct cr_mempool *m, const struct cr_hash *account)
+{
+    uint32_t *link = &m->account_buckets[bucket_of(m, account)];
+    while (*link != NONE && !cr_hash_equal(&m->senders[*link].account, account))
+        link = &m->senders[*link].next;
+    return link;
+}
+
 static uint32_t count_of_account(const struct cr_mempool *m, const struct cr_hash *account)
 {
-    uint32_t count = 0;
-    for (uint32_t i = m->account_buckets[bucket_of(m, account)]; i != NONE;
-         i = m->entries[i].account_next) {
-        if (cr_hash_equal(&m->entries[i].account, account)) count++;
+    const uint32_t i = *link_to_sender(m, account);
+    return i == NONE ? 0 : m->senders[i].count;
+}
+
+static uint32_t take_sender(struct cr_mempool *m, const struct cr_hash *account)
+{
+    uint32_t *link = link_to_sender(m, account);
+    if (*link == NONE) {
+        CR_ASSERT(m->free_sender != NONE);
+        *link = m->free_sender;
+        m->free_sender = m->senders[*link].next;
+        m->senders[*link] = (struct sender){.account = *account, .next = NONE};
     }
-    return count;
+    m->senders[*link].count++;
+    return *link;
+}
+
+static void give_sender(struct cr_mempool *m, uint32_t i)
+{
+    struct sender *sender = &m->senders[i];
+    CR_ASSERT(sender->count > 0);
+    if (--sender->count > 0) return;
+    *link_to_sender(m, &sender->account) = sender->next;
+    sender->next = m->free_sender;
+    m->free_sender = i;
 }
 
 static void link_waiting(struct cr_mempool *m, uint32_t i, bool front)
@@ -204,9 +242,7 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
     struct entry *e = &m->entries[i];
     m->free_first = e->next;
     uint32_t *id_bucket = &m->id_buckets[bucket_of(m, &tx->id)];
-    uint32_t *account_bucket = &m->account_buckets[bucket_of(m, &tx->account)];
     *e = (struct entry){.id = tx->id,
-                        .account = tx->account,
                         .valid_until = tx->valid_until_commit,
                         .arrived_us = cr_now_us(),
                         .bytes = copy,
@@ -215,8 +251,8 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
                         .older = m->newest,
                         .newer = NONE,
                         .id_next = *id_bucket,
-                        .account_next = *account_bucket};
-    *id_bucket = *account_bucket = i;
+                        .sender = take_sender(m, &tx->account)};
+    *id_bucket = i;
     if (queue != PLAIN) {
         e->queue = queue;
         e->fuel =
@@ -243,10 +279,7 @@ static void discard(struct cr_mempool *m, uint32_t i)
     while (*link != i)
         link = &m->entries[*link].id_next;
     *link = e->id_next;
-    link = &m->account_buckets[bucket_of(m, &e->account)];
-    while (*link != i)
-        link = &m->entries[*link].account_next;
-    *link = e->account_next;
+    give_sender(m, e->sender);
     if (e->queue == PLAIN) {
         *(e->older != NONE ? &m->entries[e->older].newer : &m->oldest) = e->newer;
         *(e->newer != NONE ? &m->entries[e->newer].older : &m->newest) = e->older;
@@ -306,11 +339,9 @@ bool cr_mempool_find(struct cr_mempool *m, const struct cr_hash *id, bool *carri
 bool cr_mempool_has_account(struct cr_mempool *m, const struct cr_hash *account)
 {
     pthread_mutex_lock(&m->lock);
-    uint32_t i = m->account_buckets[bucket_of(m, account)];
-    while (i != NONE && !cr_hash_equal(&m->entries[i].account, account))
-        i = m->entries[i].account_next;
+    const bool has = count_of_account(m, account) > 0;
     pthread_mutex_unlock(&m->lock);
-    return i != NONE;
+    return has;
 }
 
 bool cr_mempool_has_copy(struct cr_mempool *m, const struct cr_tx *tx)
@@ -401,7 +432,7 @@ size_t cr_mempool_rotate(struct cr_mempool *m, const struct cr_hash *except, uin
     const uint32_t i = m->queues[PLAIN].first;
     if (i != NONE) {
         const struct entry *e = &m->entries[i];
-        if (!cr_hash_equal(&e->account, except)) count = e->bytes_count;
+        if (!cr_hash_equal(&m->senders[e->sender].account, except)) count = e->bytes_count;
         memcpy(out, e->bytes, count);
         unlink_waiting(m, i);
         link_waiting(m, i, false);

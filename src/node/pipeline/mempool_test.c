@@ -63,6 +63,34 @@ static void full_mempool_refuses_transactions(void **state)
     cr_mempool_free(m);
 }
 
+/* Set up: transactions come and go, of accounts that share a bucket. Must hold: each account has its own count, and is forgotten with its last transaction. */
+static void accounts_in_one_bucket_are_counted_apart(void **state)
+{
+    enum { ACCOUNTS = 3, IDS = 18 };
+    static const uint8_t bytes[TX_BYTES];
+    struct cr_mempool *m = cr_mempool_new(&limits);
+    struct cr_prng prng = cr_prng_stream(5, 5, 5);
+    uint32_t counts[ACCOUNTS] = {0};
+    bool carried;
+    (void)state;
+    for (uint32_t step = 0; step < 5000; step++) {
+        const uint8_t id = (uint8_t)cr_prng_below(&prng, IDS);
+        uint32_t *count = &counts[id % ACCOUNTS];
+        struct cr_tx tx = tx_of(id, 0, 10);
+        tx.account.bytes[0] = id % ACCOUNTS;
+        assert_int_equal(cr_mempool_has_account(m, &tx.account), *count > 0);
+        if (cr_mempool_find(m, &tx.id, &carried)) {
+            cr_mempool_remove(m, &tx.id);
+            --*count;
+            continue;
+        }
+        const bool fits = *count < limits.txs_per_account_max && waiting(m) < limits.txs_max;
+        assert_int_equal(cr_mempool_add(m, &tx, bytes), fits ? CR_OK : CR_ERR_FULL);
+        *count += fits;
+    }
+    cr_mempool_free(m);
+}
+
 /* Set up: a payload that is one byte too small for a transaction. Must hold: the mempool refuses
  * the transaction, so it cannot block others. */
 static void what_fits_no_payload_is_refused(void **state)
@@ -459,6 +487,7 @@ int main(void)
         cmocka_unit_test(full_payloads_starve_neither_kind),
         cmocka_unit_test(the_oldest_transaction_is_known),
         cmocka_unit_test(full_mempool_refuses_transactions),
+        cmocka_unit_test(accounts_in_one_bucket_are_counted_apart),
         cmocka_unit_test(a_copy_has_the_same_signature),
         cmocka_unit_test(new_operations_wait_for_their_protocol),
         cmocka_unit_test(a_lower_payload_limit_drops_what_does_not_fit),

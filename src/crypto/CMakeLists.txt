@@ -65,6 +65,7 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo
 endif()
 # Hexadecimal text of 9 KB; ISO C promises 4 KB.
 set_source_files_properties(mldsa/known_cases.c PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+cr_simd(hash_tails.c -mavx2)
 cr_simd(mldsa/avx2.c -mavx2 -mbmi -mbmi2)
 cr_simd(mldsa/avx512.c -mavx2 -mbmi -mbmi2 -mavx512f -mavx512bw -mavx512vl -mavx512dq
     -mprefer-vector-width=512)

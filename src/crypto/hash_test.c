@@ -68,13 +68,14 @@ static void parts_equal_the_whole(void **state)
  * every count up to twice the window. */
 static void many_equal_single(void **state)
 {
-    enum { LENGTHS = 1100, RUN = 130 };
+    enum { LENGTHS = 3200, RUN = 130 };
+    static const size_t lengths[] = {512, 493, 37, 1335, 2048, 2615, 3072};
     static uint8_t bytes[LENGTHS + RUN];
     static struct cr_hash_input inputs[LENGTHS];
     static struct cr_hash out[LENGTHS];
     (void)state;
     for (size_t i = 0; i < sizeof bytes; i++)
-        bytes[i] = (uint8_t)(i * i + 3);
+        bytes[i] = (uint8_t)(i % 251);
     for (uint32_t stride = 1; stride <= 7; stride += 6) { /* 7 and LENGTHS have no common divisor */
         for (uint32_t i = 0; i < LENGTHS; i++)
             inputs[i] = (struct cr_hash_input){bytes + i % RUN, i * stride % LENGTHS};
@@ -87,7 +88,7 @@ static void many_equal_single(void **state)
     for (uint32_t count = 0; count <= RUN; count++) {
         memset(out, 0, sizeof out);
         for (uint32_t i = 0; i < count; i++)
-            inputs[i] = (struct cr_hash_input){bytes + i, count % 2 == 0 ? 512 : 493};
+            inputs[i] = (struct cr_hash_input){bytes + i, lengths[count % CR_COUNT_OF(lengths)]};
         cr_hash_many(inputs, count, out);
         for (uint32_t i = 0; i < count; i++) {
             const struct cr_hash alone = cr_hash_of(inputs[i].bytes, inputs[i].count);

@@ -41,13 +41,17 @@ static void note_leaf(const struct cr_tree_writer *writer, struct cr_tree_leaf *
     hashing->leaves[i] = leaf;
     hashing->leaf_out[i] = out;
     hashing->leaf_pairs[i][0] = entry.key ? *entry.key : (struct cr_hash){{0}};
-    hashing->inputs[i] = (struct cr_hash_input){.bytes = hashing->bytes[i]};
+    if (i == 0) hashing->bytes_count = 0;
+    uint8_t *bytes = hashing->bytes + hashing->bytes_count;
+    hashing->inputs[i] = (struct cr_hash_input){.bytes = bytes};
     if (entry.value.count <= CR_TREE_LEAF_BYTES_MAX - CR_STATE_TAG_BYTES) {
-        hashing->inputs[i].count = cr_state_tag_value(&entry.value, hashing->bytes[i]);
+        hashing->inputs[i].count = cr_state_tag_value(&entry.value, bytes);
+        hashing->bytes_count += hashing->inputs[i].count;
     } else {
         hashing->leaf_pairs[i][1] = cr_state_digest_value(&entry.value);
     }
-    if (hashing->leaves_count == CR_TREE_LEAVES_MAX) hash_leaves(hashing);
+    const bool is_full = sizeof hashing->bytes - hashing->bytes_count < CR_TREE_LEAF_BYTES_MAX;
+    if (is_full || hashing->leaves_count == CR_TREE_LEAVES_MAX) hash_leaves(hashing);
 }
 
 /* ---- subtrees ---- */

@@ -30,7 +30,7 @@ enum {
     CR_TREE_AGE_SHIFT = 40,
     CR_TREE_JOBS_MAX = 4096,
     CR_TREE_LEAVES_MAX = 64,       /* hashed together */
-    CR_TREE_LEAF_BYTES_MAX = 1024, /* longer entries are hashed singly: BLAKE3 splits them */
+    CR_TREE_LEAF_BYTES_MAX = 3072, /* longer entries are hashed singly: BLAKE3 splits them */
 };
 
 /* An entry in a group: ascending by key. */
@@ -85,7 +85,8 @@ struct cr_tree_hashing {
     struct cr_hash *leaf_out[CR_TREE_LEAVES_MAX];     /* where else their digests are needed */
     struct cr_hash leaf_pairs[CR_TREE_LEAVES_MAX][2]; /* key and digest of the value */
     struct cr_hash_input inputs[CR_TREE_LEAVES_MAX];
-    uint8_t bytes[CR_TREE_LEAVES_MAX][CR_TREE_LEAF_BYTES_MAX];
+    size_t bytes_count; /* valid while there are leaves */
+    uint8_t bytes[CR_TREE_LEAVES_MAX * 1024];
 };
 
 /* A chain of lists of free blocks of one size. */

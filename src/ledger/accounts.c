@@ -17,6 +17,19 @@ bool cr_accounts_has(const struct cr_state *state, const struct cr_hash *id)
     return state->get(state->context, &key, &value);
 }
 
+void cr_accounts_read_ahead(const struct cr_state *state, const struct cr_hash *const *ids,
+                            uint32_t count)
+{
+    struct cr_hash keys[CR_TX_MANY] __attribute__((uninitialized));
+    bool known[CR_TX_MANY] = {0};
+    uint32_t different = 0;
+    CR_ASSERT(count <= CR_TX_MANY);
+    for (uint32_t i = 0; i < count; i++)
+        if (i == 0 || !cr_hash_equal(ids[i], ids[i - 1])) keys[different++] = key_of(ids[i]);
+    if (different > 1 && state->read_ahead)
+        state->read_ahead(state->context, keys, different, NULL, known);
+}
+
 static void put_entry(const struct cr_state *state, const struct cr_hash *key,
                       const struct cr_entry_account *entry)
 {

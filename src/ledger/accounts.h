@@ -6,6 +6,9 @@
 #include "ledger/ledger.h"
 
 bool cr_accounts_has(const struct cr_state *state, const struct cr_hash *id);
+/* Advice to the state: up to CR_TX_MANY accounts will be read soon. */
+void cr_accounts_read_ahead(const struct cr_state *state, const struct cr_hash *const *ids,
+                            uint32_t count);
 /* *is_first: the key hashes to `id`. A group has the algorithm 0. */
 bool cr_accounts_find_key(const struct cr_state *state, const struct cr_hash *id,
                           struct cr_public_key *key, bool *is_first);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "ledger/entry_name.h"
 #include "ledger/named_entry.h"
 #include "wire/cursor.h"
 #include "wire/features.h"
@@ -12,11 +13,8 @@ enum { DRAFT_FILLER = 0xffff, DRAFT_FILLER_BYTES = 3 }; /* in its COMMITTEE entr
 
 struct cr_hash cr_entry_key(enum cr_entry_kind kind, const uint8_t *name, size_t name_bytes)
 {
-    uint8_t bytes[5 + CR_STATE_KEY_BYTES_MAX] __attribute__((uninitialized));
-    memcpy(bytes, (uint8_t[]){'C', 'E', 'K', '1', (uint8_t)kind}, 5);
-    CR_ASSERT(name_bytes <= CR_STATE_KEY_BYTES_MAX);
-    if (name_bytes > 0) memcpy(bytes + 5, name, name_bytes);
-    return cr_hash_of(bytes, 5 + name_bytes);
+    uint8_t bytes[CR_ENTRY_NAME_BYTES_MAX] __attribute__((uninitialized));
+    return cr_hash_of(bytes, cr_entry_name(kind, name, name_bytes, bytes));
 }
 
 static struct cr_writer begin_version(enum cr_entry_kind kind, uint64_t version, uint8_t *out)

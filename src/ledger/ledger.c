@@ -633,11 +633,34 @@ static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
     report_movements(ledger, ledger->position, ledger->movements.count);
 }
 
+static void read_ahead(const struct cr_state *state, const struct cr_hash *keys, uint32_t count)
+{
+    bool known[EXPIRIES_AT_ONCE] = {0};
+    CR_ASSERT(count <= CR_COUNT_OF(known));
+    if (state->read_ahead) state->read_ahead(state->context, keys, count, NULL, known);
+}
+
+/* Asks for the ids and accounts of a part together: the disk fetches them side by side, and they are hashed in lanes. */
+static void read_part_ahead(struct cr_ledger *ledger, const struct cr_prepared *part)
+{
+    struct cr_hash wanted[3 * CR_TX_MANY] __attribute__((uninitialized));
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < part->count; i++) {
+        const struct cr_tx_keys *keys = &part->keys[i];
+        if (!part->good[i]) continue;
+        wanted[count++] = keys->recent;
+        if (!cr_hash_is_zero(&keys->receiver)) wanted[count++] = keys->receiver;
+        if (recall(ledger, &part->txs[i].account) == 0) wanted[count++] = keys->account;
+    }
+    if (count > 1) read_ahead(&ledger->host->state, wanted, count);
+}
+
 static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *part,
                          const uint8_t *verdicts)
 {
     static const struct cr_hash no_id;
     const struct cr_tx *txs = part->txs;
+    read_part_ahead(ledger, part);
     for (uint32_t i = 0; i < part->count; i++, ledger->position++) {
         const uint8_t verdict = verdicts ? verdicts[i] : CR_SIG_UNKNOWN;
         if (part->good[i] && cr_tx_fits_protocol(&txs[i], ledger->protocol))
@@ -674,6 +697,7 @@ static void expire(struct cr_ledger *ledger, uint64_t commit_index)
     while ((taken = state->expiry_take(state->context, commit_index, ledger->expired,
                                        EXPIRIES_AT_ONCE)) > 0) {
         CR_ASSERT(taken <= EXPIRIES_AT_ONCE);
+        read_ahead(state, ledger->expired, taken);
         for (uint32_t i = 0; i < taken; i++)
             cr_ledger_effects_erase(&ledger->effects, &ledger->expired[i]);
     }

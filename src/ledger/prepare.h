@@ -10,7 +10,9 @@
 #include "wire/tx.h"
 
 struct cr_tx_keys {
-    struct cr_hash recent;
+    struct cr_hash recent, account;
+    struct cr_hash
+        receiver; /* if its first operation after puts and deletes is a transfer; or zeros */
     const struct cr_hash *records; /* one for each operation; NULL: they are not prepared */
 };
 

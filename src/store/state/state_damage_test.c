@@ -85,6 +85,7 @@ static void expect_truth(struct cr_state_db *db, uint64_t index)
             struct cr_state_value value;
             char text[TEXT_BYTES];
             text_of(i, versions[i], text);
+            if (i % 2 == 0) view->read_ahead(view->context, &key, 1, NULL, &(bool){false});
             const bool found = view->get(view->context, &key, &value);
             if (found) assert_true(value.count == sizeof text);
             if (found) assert_memory_equal(value.bytes, text, sizeof text);
@@ -383,11 +384,38 @@ static void expiries_are_taken_once(void **state)
     cr_state_db_close(db);
 }
 
+/* Set up: a reader reads an entry ahead, and each later execution changes it. Must hold: each snapshot has its own value, before and after reading ahead again. */
+static void entries_read_ahead_are_never_stale(void **state)
+{
+    const struct cr_hash key = key_of(0);
+    struct cr_state_db *db = open_db();
+    struct cr_state_reader *reader;
+    (void)state;
+    assert_int_equal(cr_state_reader_open(db, &reader), CR_OK);
+    const struct cr_state *view = cr_state_reader_state(reader);
+    for (uint64_t index = 1; index <= KEYS / WRITES + 3; index++) {
+        char text[TEXT_BYTES];
+        struct cr_state_value value;
+        text_of(0, index <= KEYS / WRITES ? 1 : index, text);
+        assert_int_equal(execute(db, index), CR_OK);
+        assert_int_equal(cr_state_reader_begin(reader), CR_OK);
+        for (uint32_t turn = 0; turn < 2; turn++) {
+            assert_true(view->get(reader, &key, &value));
+            assert_memory_equal(value.bytes, text, sizeof text);
+            view->read_ahead(reader, &key, 1, NULL, &(bool){false});
+        }
+        assert_int_equal(cr_state_reader_end(reader), CR_OK);
+    }
+    cr_state_reader_close(reader);
+    cr_state_db_close(db);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {DISK_TEST(damaged_entries),
                                        DISK_TEST(damaged_files),
                                        DISK_TEST(lost_entries),
+                                       DISK_TEST(entries_read_ahead_are_never_stale),
                                        DISK_TEST(lost_runs_are_noticed),
                                        DISK_TEST(saves_survive_a_power_loss),
                                        DISK_TEST(similar_keys_stay_apart),

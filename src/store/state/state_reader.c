@@ -16,6 +16,8 @@ struct cr_state_reader {
     bool has_head;
     uint64_t execution;
     struct cr_changes values; /* what was read, until the end of the snapshot */
+    /* What was read ahead, by digest. So it holds in any snapshot that has this digest. */
+    struct cr_changes ahead;
     struct cr_state_entry read;
     uint8_t row[CR_RUN_BLOCK_BYTES_MAX];
     struct cr_state_scan scan;
@@ -59,12 +61,39 @@ static void fail(struct cr_state_reader *reader, enum cr_err err)
     if (err != CR_ERR_FULL) cr_state_db_condemn(reader->db);
 }
 
+/* Fills reader->read. */
+static enum cr_err read_entry(struct cr_state_reader *reader, uint64_t place,
+                              const struct cr_hash *digest)
+{
+    struct cr_state_entry *read = &reader->read;
+    bool found = cr_changes_has(&reader->ahead, digest);
+    const struct cr_change *kept = found ? cr_changes_at(&reader->ahead, digest, &found) : NULL;
+    if (kept == NULL) return cr_state_read(reader->db, place, digest, read);
+    memcpy(read->key.bytes, kept->bytes, CR_HASH_BYTES);
+    read->value = (struct cr_state_value){kept->bytes + CR_HASH_BYTES, kept->count - CR_HASH_BYTES};
+    read->place = 0; /* its buffer does not have this entry */
+    return CR_OK;
+}
+
+/* NOLINTBEGIN(readability-non-const-parameter): the writer sets `known` */
+static void keeper_read_ahead(void *context, const struct cr_hash *keys, uint32_t count,
+                              const struct cr_state_beginning *beginning, bool *known)
+{
+    struct cr_state_reader *reader = context;
+    (void)beginning, (void)known;
+    CR_ASSERT(reader->is_active);
+    if (reader->ahead.count > 2 * CR_STATE_FETCHED_MAX) cr_changes_clear(&reader->ahead);
+    cr_state_fetch(&reader->scan, reader->db, &reader->view, keys,
+                   (uint32_t)cr_min(count, CR_STATE_FETCHED_MAX), &reader->ahead);
+}
+/* NOLINTEND(readability-non-const-parameter) */
+
 /* Reads an entry to compare its key. `read` caches it, since it is usually the one wanted. */
 static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
                                           const struct cr_hash *digest)
 {
     struct cr_state_reader *reader = context;
-    const enum cr_err err = cr_state_read(reader->db, place, digest, &reader->read);
+    const enum cr_err err = read_entry(reader, place, digest);
     if (err != CR_OK) {
         fail(reader, err);
         return (struct cr_tree_entry){.key = NULL};
@@ -84,7 +113,7 @@ static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state
         return true;
     }
     if (entry.place == 0) return false;
-    const enum cr_err err = cr_state_read(reader->db, entry.place, &entry.digest, &reader->read);
+    const enum cr_err err = read_entry(reader, entry.place, &entry.digest);
     const struct cr_state_value value = reader->read.value;
     uint8_t *bytes = err == CR_OK ? cr_changes_room(&reader->values, value.count + 1) : NULL;
     if (bytes == NULL) {
@@ -140,7 +169,8 @@ enum cr_err cr_state_reader_open(struct cr_state_db *db, struct cr_state_reader 
                                        .get = keeper_get,
                                        .scan = keeper_scan,
                                        .bucket_get = keeper_bucket_get,
-                                       .top = keeper_top};
+                                       .top = keeper_top,
+                                       .read_ahead = keeper_read_ahead};
     atomic_fetch_add_explicit(&db->readers, 1, memory_order_relaxed);
     *out = reader;
     return CR_OK;
@@ -152,6 +182,7 @@ void cr_state_reader_close(struct cr_state_reader *reader)
     if (reader->is_active) (void)!cr_state_reader_end(reader);
     atomic_fetch_sub_explicit(&reader->db->readers, 1, memory_order_relaxed);
     cr_changes_free(&reader->values);
+    cr_changes_free(&reader->ahead);
     free(reader);
 }
 

@@ -181,6 +181,56 @@ enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *ke
     return end_scan(&db->scan);
 }
 
+/* ---- for a reader ---- */
+
+struct fetch {
+    struct cr_state_scan *scan;
+    struct cr_changes *kept;
+    uint32_t waiting_count;
+    struct cr_tree_match waiting[CR_STATE_FETCHED_MAX];
+};
+
+static void keep_by_digest(void *context, const struct cr_hash *key,
+                           const struct cr_state_value *value)
+{
+    const struct fetch *fetch = context;
+    const struct cr_hash *digest = &fetch->scan->wanted[value - fetch->scan->values];
+    bool found;
+    if (cr_changes_has(fetch->kept, digest)) return;
+    uint8_t *bytes = cr_changes_room(fetch->kept, CR_HASH_BYTES + value->count);
+    struct cr_change *item = bytes != NULL ? cr_changes_at(fetch->kept, digest, &found) : NULL;
+    if (item == NULL) return;
+    memcpy(bytes, key, CR_HASH_BYTES);
+    memcpy(bytes + CR_HASH_BYTES, value->bytes, value->count);
+    item->bytes = bytes;
+    item->count = CR_HASH_BYTES + value->count;
+}
+
+static void request_entry(void *context, uint64_t place, const struct cr_hash *digest)
+{
+    struct fetch *fetch = context;
+    const struct cr_tree_match match = {.place = place, .digest = *digest};
+    if (fetch->scan->err != CR_OK || cr_changes_has(fetch->kept, digest)) return;
+    if (!try_entry(fetch->scan, &match) && fetch->waiting_count < CR_STATE_FETCHED_MAX)
+        fetch->waiting[fetch->waiting_count++] = match;
+}
+
+void cr_state_fetch(struct cr_state_scan *scan, const struct cr_state_db *db,
+                    const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count,
+                    struct cr_changes *kept)
+{
+    struct fetch fetch = {.scan = scan, .kept = kept};
+    CR_ASSERT(count <= CR_STATE_FETCHED_MAX);
+    begin_scan(scan, db, keep_by_digest, &fetch);
+    for (uint32_t i = 0; i < count; i++)
+        cr_tree_scan(view, &keys[i], 64, request_entry, &fetch);
+    /* The last request ends last, so one wait is usually enough. */
+    for (uint32_t i = fetch.waiting_count; i > 0; i--)
+        read_entry(scan, fetch.waiting[i - 1].place, &fetch.waiting[i - 1].digest);
+    (void)end_scan(scan); /* a read of the entry itself reports the damage */
+    scan->each_context = NULL;
+}
+
 /* ---- for compaction ---- */
 
 static void ignore_entry(void *context, const struct cr_hash *key,

@@ -151,7 +151,7 @@ static void verify_clients(void)
 
 static void count_signatures(void)
 {
-    bench.keycache = cr_keycache_new(64, 1024);
+    bench.keycache = cr_keycache_new(4 << 20, 1024);
     CR_ASSERT(bench.keycache != NULL);
     make_payload(1, 1, true); /* the first transaction prepares the key */
     CR_ASSERT(cr_keycache_verify_with(bench.keycache, &bench.genesis.accounts[0].key, bench.txs));

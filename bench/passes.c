@@ -133,7 +133,7 @@ static void open_node(void)
     *parts = (struct cr_executor_config){
         .genesis = &node.genesis,
         .bodies = &node.bodies,
-        .keycache = cr_keycache_new(64, 1024),
+        .keycache = cr_keycache_new(4 << 20, 1024),
         .mempool = cr_mempool_new(&(struct cr_mempool_limits){.txs_max = 1}),
         .handover = cr_handover_new(true, give_block),
         .newest_protocol = CR_PROTOCOL_2,

@@ -234,7 +234,7 @@ static void ask(const char *name, bool clients, uint64_t seconds)
     static double values[2][TRIALS_MAX];
     const uint32_t workers[] = {1, (uint32_t)cr_min(cr_machine_cores(), 16)};
     /* Four places for remembered transactions: looked for and added, but never found. */
-    struct cr_keycache *cache = cr_keycache_new(4 * CLIENTS, 4);
+    struct cr_keycache *cache = cr_keycache_new(256 << 20, 4);
     uint32_t trials = 0;
     CR_ASSERT(cache != NULL);
     warm(cache);

@@ -55,6 +55,7 @@ struct cr_config {
     uint64_t mempool_bytes;                /* [mempool] bytes       = 32MiB */
     uint32_t mempool_txs;                  /* [mempool] transactions = 16384 */
     uint32_t mempool_txs_per_account;      /* [mempool] per_account = 4096 */
+    uint64_t key_cache_bytes;              /* [node] key_cache_bytes = 0: by the memory */
     uint32_t workers;                      /* [node] workers        = auto (0) */
     uint32_t cross_check;                  /* [node] cross_check    = 4096; 0: none */
     struct cr_trusted_epoch trusted_epoch; /* [node] trusted_epoch  = "": none */

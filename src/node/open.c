@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -32,8 +33,8 @@
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
 
 enum {
-    KEYS_CACHED_MAX = 2048,
-    TXS_REMEMBERED_MAX = 64 * 1024, /* some seconds at full load; 3 MiB */
+    KEY_CACHE_AUTO_BYTES_MAX = 256 * 1024 * 1024, /* 11,000 keys of ML-DSA-44 */
+    TXS_REMEMBERED_MAX = 64 * 1024,               /* some seconds at full load; 3 MiB */
 };
 
 /* ---- opening: each failure is logged in one sentence ---- */
@@ -290,6 +291,15 @@ static bool open_host(struct cr_node *node)
     return true;
 }
 
+static uint64_t key_cache_bytes(const struct cr_config *config)
+{
+    struct rlimit space;
+    if (config->key_cache_bytes > 0) return config->key_cache_bytes;
+    uint64_t room = cr_machine_memory_room();
+    if (getrlimit(RLIMIT_AS, &space) == 0) room = cr_min(room, space.rlim_cur);
+    return cr_min(room / 16, KEY_CACHE_AUTO_BYTES_MAX);
+}
+
 static int open_parts(struct cr_node *node)
 {
     struct cr_store_failure failure = {.text = "out of memory"};
@@ -304,7 +314,7 @@ static int open_parts(struct cr_node *node)
     node->submitted = calloc(1, sizeof *node->submitted);
     node->record_scratch = malloc(CR_LOG_RECORD_BYTES_MAX);
     node->mempool = cr_mempool_new(&limits);
-    node->keycache = cr_keycache_new(KEYS_CACHED_MAX, TXS_REMEMBERED_MAX);
+    node->keycache = cr_keycache_new(key_cache_bytes(node->config), TXS_REMEMBERED_MAX);
     if (!node->payload_scratch || !node->submitted || !node->record_scratch || !node->mempool ||
         !node->keycache)
         return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");

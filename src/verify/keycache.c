@@ -6,6 +6,8 @@
 
 #include "base/steps.h"
 #include "crypto/hash.h"
+#include "crypto/mldsa/params.h"
+#include "ledger/accounts.h"
 #include "ledger/governance/account_keys.h"
 #include "verify/recent.h"
 
@@ -42,11 +44,14 @@ struct figures { /* statistics, relaxed */
 };
 
 struct cr_keycache {
-    uint32_t sets_mask;
+    uint32_t sets;
+    uint64_t bytes_max;
     struct entry *entries; /* sets * WAYS */
     struct cr_recent recent;
     struct cr_recent_set *recent_sets;
     _Alignas(64) _Atomic uint32_t clock; /* replacements so far; relaxed */
+    _Atomic uint32_t hand;               /* the next set that gives up a key for room */
+    _Atomic uint64_t bytes;              /* of the keys in the table */
     _Alignas(64) struct figures figures;
     /* By account: its key may have changed. Relaxed: a late hint only makes a verdict about the old
      * key, which the ledger does not use. */
@@ -66,14 +71,23 @@ static uint32_t sets_for(uint32_t entries_max, uint32_t ways)
     return sets;
 }
 
-struct cr_keycache *cr_keycache_new(uint32_t keys_max, uint32_t recent_max)
+/* The memory of a key that our verifier has prepared (crypto/mldsa/verify.h), rounded up. */
+static uint64_t bytes_of(enum cr_alg alg)
 {
-    const uint32_t sets = sets_for(keys_max, WAYS);
+    const struct cr_mldsa_params *params = cr_mldsa_params(alg);
+    return 3072 + sizeof(int32_t[CR_MLDSA_N]) * params->k * (params->l + 1);
+}
+
+struct cr_keycache *cr_keycache_new(uint64_t key_bytes, uint32_t recent_max)
+{
+    const uint64_t set_bytes = WAYS * bytes_of(CR_ALG_MLDSA44);
+    const uint32_t sets = (uint32_t)cr_max(key_bytes / set_bytes, 1);
     const uint32_t recent_sets = sets_for(recent_max, CR_RECENT_WAYS);
     struct cr_keycache *c = aligned_alloc(_Alignof(struct cr_keycache), sizeof *c);
     if (!c) return NULL;
     memset(c, 0, sizeof *c);
-    c->sets_mask = sets - 1;
+    c->sets = sets;
+    c->bytes_max = sets * set_bytes;
     const size_t bytes = (size_t)sets * WAYS * sizeof(struct entry);
     c->entries = aligned_alloc(_Alignof(struct entry), bytes);
     c->recent_sets =
@@ -94,7 +108,7 @@ struct cr_keycache *cr_keycache_new(uint32_t keys_max, uint32_t recent_max)
 void cr_keycache_free(struct cr_keycache *c)
 {
     if (!c) return;
-    for (size_t i = 0; i < ((size_t)c->sets_mask + 1) * WAYS; i++)
+    for (size_t i = 0; i < (size_t)c->sets * WAYS; i++)
         cr_verifier()->forget(c->entries[i].key);
     free(c->entries);
     free(c->recent_sets);
@@ -105,7 +119,7 @@ void cr_keycache_free(struct cr_keycache *c)
 
 static struct entry *set_of(struct cr_keycache *c, const struct cr_hash *account)
 {
-    const size_t set = (size_t)cr_load_le(account->bytes + 16, 4) & c->sets_mask;
+    const size_t set = (size_t)(cr_load_le(account->bytes + 16, 4) * c->sets >> 32);
     return &c->entries[set * WAYS];
 }
 
@@ -128,7 +142,8 @@ static bool pin_if(struct entry *entry, const struct cr_hash *account, bool is_c
     if (atomic_load_explicit(&entry->tag, memory_order_relaxed) != tag_of(account)) return false;
     CR_STEP();
     const uint32_t before = atomic_fetch_add_explicit(&entry->pins, 1, memory_order_acquire);
-    if (before < BUSY && entry->is_changed == is_changed && cr_hash_equal(&entry->account, account))
+    if (before < BUSY && entry->key && entry->is_changed == is_changed &&
+        cr_hash_equal(&entry->account, account))
         return true;
     unpin(entry);
     return false;
@@ -159,8 +174,8 @@ static bool claim(struct entry *entry)
                                                    memory_order_relaxed);
 }
 
-/* Claims the least recently used entry of a set that is not pinned. NULL: all are pinned. */
-static struct entry *claim_oldest(struct cr_keycache *c, struct entry *set)
+/* Claims the least recently used entry of a set that is not pinned. An empty one comes first, or last if `wants_key`. NULL: all are pinned. */
+static struct entry *claim_oldest(struct cr_keycache *c, struct entry *set, bool wants_key)
 {
     bool tried[WAYS] = {0};
     const uint32_t now = atomic_load_explicit(&c->clock, memory_order_relaxed);
@@ -169,7 +184,7 @@ static struct entry *claim_oldest(struct cr_keycache *c, struct entry *set)
         for (uint32_t i = 0; i < WAYS; i++) {
             const bool empty = atomic_load_explicit(&set[i].tag, memory_order_relaxed) == 0;
             const uint32_t used = atomic_load_explicit(&set[i].used, memory_order_relaxed);
-            const uint32_t own = empty ? UINT32_MAX : now - used;
+            const uint32_t own = !empty ? now - used + 1 : wants_key ? 0 : UINT32_MAX;
             if (tried[i] || (oldest < WAYS && own <= age)) continue;
             oldest = i;
             age = own;
@@ -180,12 +195,37 @@ static struct entry *claim_oldest(struct cr_keycache *c, struct entry *set)
     return NULL;
 }
 
+/* Empties a claimed entry. */
+static void evict(struct cr_keycache *c, struct entry *entry)
+{
+    if (!entry->key) return;
+    add(&c->figures.evictions, 1);
+    c->figures.size--;
+    c->bytes -= bytes_of(entry->alg);
+    cr_verifier()->forget(entry->key);
+    entry->key = NULL;
+    atomic_store_explicit(&entry->tag, 0, memory_order_relaxed);
+}
+
+/* While the keys take too many bytes, the sets give up their oldest ones in turn. */
+static void trim(struct cr_keycache *c)
+{
+    for (uint32_t i = 0; i < c->sets * WAYS && c->bytes > c->bytes_max; i++) {
+        struct entry *entry =
+            claim_oldest(c, &c->entries[(size_t)(c->hand++ % c->sets) * WAYS], true);
+        if (!entry) continue;
+        evict(c, entry);
+        atomic_fetch_sub_explicit(&entry->pins, BUSY, memory_order_release); /* as in replace */
+    }
+}
+
 /* Puts a key into a claimed entry. The entry stays pinned for the caller. */
 static void replace(struct cr_keycache *c, struct entry *entry, const struct cr_hash *account,
                     bool is_changed, const struct use *use)
 {
-    add(entry->key ? &c->figures.evictions : &c->figures.size, 1);
-    cr_verifier()->forget(entry->key);
+    evict(c, entry);
+    add(&c->figures.size, 1);
+    c->bytes += bytes_of(use->alg);
     CR_STEP();
     entry->account = *account;
     entry->is_changed = is_changed;
@@ -218,11 +258,12 @@ static bool prepare(struct cr_keycache *c, const struct cr_hash *account, bool i
         cr_verifier()->forget(made.key);
         return true;
     }
-    made.entry = claim_oldest(c, set_of(c, account));
+    made.entry = claim_oldest(c, set_of(c, account), false);
     if (made.entry)
         replace(c, made.entry, account, is_changed, &made);
     else
         add(&c->figures.passed, 1);
+    trim(c);
     *use = made;
     return true;
 }
@@ -401,12 +442,37 @@ static void end_check(struct cr_keycache *c, struct check *check, bool valid)
         cr_recent_add(&c->recent, valid ? &check->valid_print : &check->invalid_print);
 }
 
+/* Only a hint: it pins nothing. */
+static bool seems_cached(struct cr_keycache *c, const struct cr_hash *account)
+{
+    const struct entry *set = set_of(c, account);
+    for (uint32_t i = 0; i < WAYS; i++)
+        if (atomic_load_explicit(&set[i].tag, memory_order_relaxed) == tag_of(account)) return true;
+    return false;
+}
+
+/* Reads the accounts whose keys are not cached together. The reader keeps them for find_signer. */
+static void read_signers_ahead(struct cr_keycache *c, struct cr_state_reader *reader,
+                               const struct cr_tx *txs, uint32_t count, const struct check *checks)
+{
+    const struct cr_hash *missing[CR_TX_MANY];
+    uint32_t missing_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (checks[i].verdict == CR_SIG_UNKNOWN && !seems_cached(c, &txs[i].account))
+            missing[missing_count++] = &txs[i].account;
+    }
+    if (missing_count < 2 || !reader || cr_state_reader_begin(reader) != CR_OK) return;
+    cr_accounts_read_ahead(cr_state_reader_state(reader), missing, missing_count);
+    (void)!cr_state_reader_end(reader); /* advice does not fail */
+}
+
 /* Verifies all transactions that are not remembered as valid, in one call. */
 static void verify_rest(struct cr_keycache *c, struct cr_state_reader *reader,
                         const struct cr_tx *txs, uint32_t count, struct check *checks)
 {
-    struct cr_verify_item items[CR_TX_MANY];
+    struct cr_verify_item items[CR_TX_MANY] __attribute__((uninitialized));
     uint32_t tx_of_item[CR_TX_MANY], items_count = 0, valid = 0;
+    read_signers_ahead(c, reader, txs, count, checks);
     for (uint32_t i = 0; i < count; i++) {
         if (checks[i].verdict != CR_SIG_UNKNOWN || !begin_check(c, reader, &txs[i], &checks[i]))
             continue;

@@ -5,7 +5,7 @@
  * entry never becomes wrong. The table is bounded: it has sets of eight entries, and the least
  * recently used entry of a set is replaced. Lookups take no lock: a thread pins the entry that it
  * uses, and pinned entries are not replaced. If all eight are pinned, the key is prepared for this
- * use only. Keys come from the executed state. A key that a transaction itself registers is not
+ * use only. The table has as many entries as keys of ML-DSA-44 fit into its bytes; larger keys displace those of other sets, too. Keys come from the executed state. A key that a transaction itself registers is not
  * cached: anybody can invent keys, and these would displace the keys in use.
  *
  * Valid transactions are remembered with their signatures in a bounded set (verify/recent.h), so
@@ -23,9 +23,8 @@
 
 struct cr_keycache;
 
-/* Has room for at least `keys_max` keys and `recent_max` valid transactions. NULL: out of
- * memory. */
-struct cr_keycache *cr_keycache_new(uint32_t keys_max, uint32_t recent_max);
+/* Has room for `key_bytes` of prepared keys, but at least for one set of ML-DSA-44, and for `recent_max` valid transactions. Keys that are in use may exceed it. NULL: out of memory. */
+struct cr_keycache *cr_keycache_new(uint64_t key_bytes, uint32_t recent_max);
 void cr_keycache_free(struct cr_keycache *cache); /* NULL is allowed */
 
 /* Verifies up to CR_TX_MANY transactions with the keys of their accounts, as one batch. `reader`

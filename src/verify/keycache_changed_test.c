@@ -57,7 +57,7 @@ static void open_fixture(void)
         cr_state_db_open(path_of("state").text, &genesis, &f.db, &f.head, &rebuilt, &failure),
         CR_OK);
     assert_int_equal(cr_state_reader_open(f.db, &f.reader), CR_OK);
-    f.cache = cr_keycache_new(16, 64);
+    f.cache = cr_keycache_new(4 << 20, 64);
     publish_key(0);
 }
 
@@ -71,7 +71,7 @@ static void close_fixture(void)
 static void restart_cache(void)
 {
     cr_keycache_free(f.cache);
-    f.cache = cr_keycache_new(16, 64);
+    f.cache = cr_keycache_new(4 << 20, 64);
 }
 
 /* Twice, so that the second answer comes from what the first has remembered. */

@@ -87,7 +87,7 @@ static int open_cache(void **state)
         memset(signatures[i], (int)i, sizeof signatures[i]);
     atomic_store(&pool_used, 0);
     atomic_store(&verified, 0);
-    cache = cr_keycache_new(SET_ENTRIES, 64);
+    cache = cr_keycache_new(SET_ENTRIES * bytes_of(CR_ALG_MLDSA44), 64);
     return cache ? 0 : -1;
 }
 
@@ -134,6 +134,29 @@ static void full_set_of_pinned_keys_still_serves_another_key(void **state)
     assert_int_equal(stats_of().evictions, 0);
     for (uint32_t i = 0; i < WAYS; i++)
         end_use(&uses[i]);
+}
+
+/* Set up: four sets, and keys of all sizes in them. Must hold: those that are not forgotten never exceed the bytes of the cache, and in the end they fill most of them. */
+static void larger_keys_stay_within_the_bytes(void **state)
+{
+    const uint64_t bytes_max = bytes_of(CR_ALG_MLDSA44) * WAYS * 4;
+    uint64_t bytes = 0;
+    (void)state;
+    cr_keycache_free(cache);
+    cache = cr_keycache_new(bytes_max, 64);
+    for (uint8_t mark = 1; mark < 200; mark++) {
+        struct cr_public_key key = key_of(mark);
+        struct cr_tx tx = tx_of(mark, signatures[mark]);
+        key.alg = tx.sig_alg = (enum cr_alg)(CR_ALG_MLDSA44 + mark % 3);
+        tx.account = cr_public_key_account(&key);
+        assert_true(cr_keycache_verify_with(cache, &key, &tx));
+        bytes = 0;
+        for (uint32_t i = 0; i < pool_used; i++)
+            if (pool[i].mark != 0)
+                bytes += bytes_of((enum cr_alg)(CR_ALG_MLDSA44 + pool[i].mark % 3));
+        assert_true(bytes <= bytes_max);
+    }
+    assert_true(bytes > bytes_max / 2);
 }
 
 /* Must hold: a valid transaction is not verified again; an invalid one, and a valid id with another
@@ -208,6 +231,7 @@ static void unregistered_keys_displace_no_cached_key(void **state)
 static void start(void)
 {
     memset(cache->entries, 0, SET_ENTRIES * sizeof cache->entries[0]);
+    cache->bytes = 0;
     for (uint32_t i = 1; i < WAYS; i++)
         atomic_store(&cache->entries[i].pins, 1); /* all threads share one free entry */
     atomic_store(&pool_used, 0);
@@ -287,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_CACHE(least_recently_used_key_is_replaced),
         WITH_CACHE(full_set_of_pinned_keys_still_serves_another_key),
+        WITH_CACHE(larger_keys_stay_within_the_bytes),
         WITH_CACHE(valid_transactions_are_verified_once),
         WITH_CACHE(unregistered_keys_displace_no_cached_key),
         WITH_CACHE(keys_stay_while_they_are_used_in_every_order),

@@ -153,7 +153,7 @@ static int wake_fd;
 static struct cr_verify *open_verify(uint32_t workers)
 {
     cr_verifier_use(&fake);
-    cache = cr_keycache_new(16, 64);
+    cache = cr_keycache_new(4 << 20, 64);
     wake_fd = eventfd(0, EFD_CLOEXEC);
     assert_true(cache != NULL && wake_fd >= 0);
     const struct cr_verify_config config = {

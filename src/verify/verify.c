@@ -50,7 +50,8 @@ struct part {
     uint32_t count; /* CR_TX_MANY at most */
     enum cr_sig_verdict *verdicts;
 };
-enum { PARTS_MAX = CR_VERIFY_SUBMITTED_MAX / CR_TX_MANY };
+enum { PARTS_MAX = CR_VERIFY_SUBMITTED_MAX / CR_BATCH_LANES };
+_Static_assert((int)PARTS_MAX <= (int)CR_WORKERS_TASKS_MAX, "one queue holds all parts");
 
 /* Memory of one worker. */
 struct scratch {
@@ -227,8 +228,10 @@ static void run_clients(struct cr_task *task, struct cr_worker *worker)
     const uint64_t start_ns = cr_now_ns();
     const uint64_t delay_us = start_ns / 1000 - own->put_us;
     const uint32_t first = own->next;
-    const uint32_t count =
-        take_transactions(own, scratch->views, cr_batch_size(&v->clients, delay_us));
+    /* Signatures are slow if their keys must be prepared. Empty lanes would make them slower. */
+    const uint32_t size = cr_max32(cr_batch_size(&v->clients, delay_us),
+                                   cr_verifier()->lanes > 1 ? CR_BATCH_LANES : 1);
+    const uint32_t count = take_transactions(own, scratch->views, size);
     CR_ASSERT(count > 0); /* counts and lengths were checked with the vertex */
     if (own->next < own->job.payload_count) cr_worker_put(worker, task);
     /* Another worker may have the task by now: do not touch `rest` and `next`. */
@@ -251,7 +254,8 @@ static void run_clients(struct cr_task *task, struct cr_worker *worker)
 
 static void check_part(const struct part *part, struct cr_state_reader *reader)
 {
-    struct cr_tx txs[CR_TX_MANY];
+    struct cr_tx txs[CR_TX_MANY] __attribute__((uninitialized));
+    CR_ASSERT(part->count > 0);
     const uint64_t start_ns = cr_now_ns();
     struct cr_verify *v = part->verify;
     for (uint32_t i = 0; i < part->count; i++)
@@ -284,17 +288,19 @@ void cr_verify_submitted(struct cr_verify *v, struct cr_state_reader *reader,
                          const struct cr_tx *const *txs, uint32_t count,
                          enum cr_sig_verdict *verdicts)
 {
-    const uint32_t parts = (count + CR_TX_MANY - 1) / CR_TX_MANY;
+    /* A single worker is busy with the clients of the other validators. */
+    const uint32_t size = v->config.workers > 1 ? CR_BATCH_LANES : CR_TX_MANY;
+    const uint32_t parts = (count + size - 1) / size;
     struct cr_task *task;
     CR_ASSERT(count <= CR_VERIFY_SUBMITTED_MAX);
     if (count == 0) return;
     atomic_store_explicit(&v->parts_left, parts, memory_order_relaxed); /* the queue orders it */
     for (uint32_t i = 0; i < parts; i++) {
-        const uint32_t at = i * CR_TX_MANY;
+        const uint32_t at = i * size;
         struct part *part = &v->parts[i];
         part->txs = txs + at;
         part->verdicts = verdicts + at;
-        part->count = count - at < CR_TX_MANY ? count - at : CR_TX_MANY;
+        part->count = count - at < size ? count - at : size;
         /* This thread does the last part itself: waking a worker takes longer than verifying one
          * signature. */
         if (i + 1 < parts) CR_ASSERT(cr_workers_put(v->workers, CR_QUEUE_SHARED, &part->task));

@@ -8,7 +8,7 @@ cr_layer(api
         routes/service.c routes/settings.c routes/submit.c routes/transactions.c routes/trial.c
         routes/event_filter.c routes/events.c routes/page.c routes/receipts.c routes/tlog.c routes/validators.c
         server/listener.c server/server.c
-    TESTS api_test.c governance_test.c health_test.c prefer_test.c wait_test.c work_test.c
+    TESTS api_test.c gather_test.c governance_test.c health_test.c prefer_test.c wait_test.c work_test.c
     USES base crypto wasm wire consensus ledger peer os json receipt store http config
     LIBS cr_dep_jansson)
 foreach(name api governance health)

@@ -85,6 +85,19 @@ struct cr_request {
     char path[]; /* decoded, without the query; zero-terminated, but may contain zero bytes */
 };
 
+enum { CR_GATHERED_MAX = 32 };
+
+/* Requests with one transaction each, which go to the node together: their signatures then share lanes and workers. Only the thread for transactions uses this. */
+struct cr_gathered {
+    uint32_t count;
+    uint32_t turns; /* requests that the thread has served since the first of these */
+    uint64_t bytes;
+    struct cr_request *requests[CR_GATHERED_MAX];
+    struct cr_tx txs[CR_GATHERED_MAX];
+    struct cr_submission list[CR_GATHERED_MAX];
+    struct cr_request *due; /* a list of those that are submitted, and wait for nothing */
+};
+
 struct cr_api {
     struct cr_api_config config;
     char chain[2 * CR_TX_CHAIN_BYTES + 1]; /* for the header Creto-Chain */
@@ -96,6 +109,7 @@ struct cr_api {
         struct cr_state_reader *reader;
         struct cr_replay *replay; /* made when it is needed, like `leaves` */
     } lanes[CR_WORK_QUEUES];
+    struct cr_gathered gathered;
     struct cr_leaves *leaves;     /* of the lane for long reads */
     struct cr_dry_runs *dry_runs; /* of the lane for trials; made when it is needed */
     _Atomic uint32_t followers;   /* of events */
@@ -242,6 +256,8 @@ const char *cr_state_of_result(enum cr_result result);
 
 /* ---- what each path serves ---- */
 enum cr_served cr_serve_submit(struct cr_request *request); /* also after it was parked */
+/* The thread for transactions calls it after each request. It submits the gathered requests, unless more may join them, and returns a list of those that must be served again now. */
+struct cr_request *cr_submit_end_turn(struct cr_api *api);
 cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve_commits,
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,
     cr_serve_short_status, cr_serve_startupz, cr_serve_livez, cr_serve_readyz, cr_serve_metrics,

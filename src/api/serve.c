@@ -213,12 +213,24 @@ static enum cr_served dispatch(struct cr_request *request)
 
 /* A request that was answered or parked no longer belongs to this thread. Only a failed one may be
  * touched. */
-void cr_request_work(struct cr_request *request)
+static void serve_or_fail(struct cr_request *request)
 {
     if (serve(request, request->serve) == CR_SERVED) return;
     request->failed = true;
     request->at_work = false;
     request->transport->resume(request);
+}
+
+void cr_request_work(struct cr_request *request)
+{
+    struct cr_api *api = request->api;
+    const bool submits = request->queue == CR_WORK_TRANSACTIONS;
+    serve_or_fail(request);
+    for (struct cr_request *due = submits ? cr_submit_end_turn(api) : NULL; due;) {
+        request = due;
+        due = request->next;
+        serve_or_fail(request);
+    }
 }
 
 /* ---- what the server calls, on its thread ---- */

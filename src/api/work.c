@@ -110,6 +110,14 @@ bool cr_work_put(struct cr_work *work, struct cr_request *request)
     return open;
 }
 
+bool cr_work_has_requests(struct cr_work *work)
+{
+    cr_thread_lock(&work->thread);
+    const bool has = work->queues[false].first || work->queues[true].first;
+    cr_thread_unlock(&work->thread);
+    return has;
+}
+
 void cr_work_stop(struct cr_work *work)
 {
     if (!work) return;

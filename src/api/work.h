@@ -26,6 +26,7 @@ struct cr_work *cr_work_start(const char *name, int niceness,
                               void (*serve)(struct cr_request *request));
 /* False: it is stopping. */
 CR_MUST_CHECK bool cr_work_put(struct cr_work *work, struct cr_request *request);
+bool cr_work_has_requests(struct cr_work *work); /* that wait in its queue */
 /* For the next second, clients with several requests at once get only a share of its time if the
  * processors are busy. A low priority is not enough: each answer also costs the server's thread. */
 void cr_work_give_way(struct cr_work *work);

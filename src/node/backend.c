@@ -3,6 +3,7 @@
  * state of the node. */
 #include <string.h>
 
+#include "ledger/accounts.h"
 #include "ledger/contracts/budgets.h"
 #include "ledger/epochs/lost.h"
 #include "ledger/epochs/validators.h"
@@ -141,6 +142,17 @@ static void check_signatures(struct cr_node *node, struct cr_submission *list, u
     }
 }
 
+/* Reads the accounts of the next CR_TX_MANY transactions together. */
+static void read_payers_ahead(const struct cr_state *state, const struct cr_submission *list,
+                              uint32_t count)
+{
+    const struct cr_hash *payers[CR_TX_MANY];
+    uint32_t payers_count = 0;
+    for (uint32_t i = 0; i < count && i < CR_TX_MANY; i++)
+        if (list[i].answer == CR_SUBMIT_RECEIVED) payers[payers_count++] = &list[i].tx->account;
+    cr_accounts_read_ahead(state, payers, payers_count);
+}
+
 /* Refuses what the next commit would refuse for its account. The caller holds the lock of the
  * reader. */
 static void check_accounts(struct cr_node *node, struct cr_submission *list, uint32_t count)
@@ -155,6 +167,8 @@ static void check_accounts(struct cr_node *node, struct cr_submission *list, uin
     view.context.cache = &node->submitted->cache;
     cr_rule_cache_expire(view.context.cache);
     for (uint32_t i = 0; has_rules && i < count; i++) {
+        if (i % CR_TX_MANY == 0 && view.context.settings->economy)
+            read_payers_ahead(view.context.state, list + i, count - i);
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
         view.context.tx = list[i].tx;
         const enum cr_result result = cr_rules_judge(&view.context);
@@ -210,6 +224,18 @@ static uint32_t limit_inflow(struct cr_node *node, struct cr_submission *list, u
         is_first = false;
     }
     return refused;
+}
+
+static bool has_room(void *context, uint64_t bytes)
+{
+    struct cr_node *node = context;
+    const uint64_t window_bytes =
+        atomic_load_explicit(&node->degraded.window_bytes, memory_order_relaxed);
+    struct cr_mempool_stats mempool;
+    if (cr_handover_awaits_index(node->handover, cr_now_us())) return false;
+    if (window_bytes == 0) return true;
+    cr_mempool_stats(node->mempool, &mempool);
+    return mempool.bytes + bytes < window_bytes;
 }
 
 static void count_refused(struct cr_node *node, uint32_t refused)
@@ -349,6 +375,7 @@ void cr_node_backend(struct cr_node *node, struct cr_api_backend *out)
 {
     *out = (struct cr_api_backend){.context = node,
                                    .submit = submit,
+                                   .has_room = has_room,
                                    .status = status,
                                    .pending = pending,
                                    .metrics = cr_node_metrics,

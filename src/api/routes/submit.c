@@ -36,6 +36,72 @@ static void settle(struct cr_request *request, struct cr_submitted *submitted,
     cr_waiters_settle(request->api->waiters, submitted->wait, &found);
 }
 
+/* `has_room`: the answer may have the results of its operations, and its trace. */
+static struct cr_submission submission_of(struct cr_submitted *submitted, const struct cr_tx *tx,
+                                          const uint8_t *bytes, bool has_room)
+{
+    submitted->names_operations = has_room && (tx->flags & CR_TX_INDEPENDENT);
+    submitted->shows_trace = has_room && tx->has_trace;
+    return (struct cr_submission){.tx = tx, .bytes = bytes, .result = CR_RESULT_MALFORMED};
+}
+
+/* False: it has nothing to wait for. */
+static bool park(struct cr_request *request)
+{
+    request->parked_once = true;
+    cr_upload_free(request); /* it may wait for a minute */
+    free(request->progress);
+    request->progress = NULL;
+    return cr_waiters_park(request->api->waiters, &request->waiter, cr_request_park);
+}
+
+static void submit_gathered(struct cr_api *api)
+{
+    const struct cr_api_backend *backend = &api->config.backend;
+    struct cr_gathered *gathered = &api->gathered;
+    if (gathered->count == 0) return;
+    backend->submit(backend->context, gathered->list, gathered->count);
+    for (uint32_t i = 0; i < gathered->count; i++) {
+        struct cr_request *request = gathered->requests[i];
+        settle(request, request->submitted, &gathered->list[i]);
+        if (park(request)) continue;
+        request->next = gathered->due;
+        gathered->due = request;
+    }
+    gathered->count = gathered->turns = 0;
+    gathered->bytes = 0;
+}
+
+/* Keeps a request that has joined the waiters for cr_submit_end_turn. The request owns `bytes`. False: it must be submitted alone. */
+static bool gather(struct cr_request *request, const struct cr_tx *tx, const uint8_t *bytes)
+{
+    const struct cr_api_backend *backend = &request->api->config.backend;
+    struct cr_gathered *gathered = &request->api->gathered;
+    if (request->waiter.entries_count > 1 || request->submitted->malformed) return false;
+    if (!backend->has_room ||
+        !backend->has_room(backend->context, gathered->bytes + tx->bytes_count))
+        return false;
+    const uint32_t i = gathered->count++;
+    CR_ASSERT(i < CR_GATHERED_MAX);
+    gathered->bytes += tx->bytes_count;
+    gathered->requests[i] = request;
+    gathered->txs[i] = *tx;
+    gathered->list[i] = submission_of(request->submitted, &gathered->txs[i], bytes, true);
+    return true;
+}
+
+struct cr_request *cr_submit_end_turn(struct cr_api *api)
+{
+    struct cr_gathered *gathered = &api->gathered;
+    struct cr_work *work = api->lanes[CR_WORK_TRANSACTIONS].work;
+    if (gathered->count > 0 &&
+        (++gathered->turns == CR_GATHERED_MAX || !cr_work_has_requests(work)))
+        submit_gathered(api);
+    struct cr_request *due = gathered->due;
+    gathered->due = NULL;
+    return due;
+}
+
 /* Submits all transactions of a request that has joined the waiters. `list` has room for them. */
 static void hand_over(struct cr_request *request, const struct cr_tx *txs,
                       const struct cr_hash_input *views, struct cr_submission *list)
@@ -45,14 +111,12 @@ static void hand_over(struct cr_request *request, const struct cr_tx *txs,
     const uint32_t count = request->waiter.entries_count;
     const char *wish = cr_request_find(request, CR_PARAMETERS, "operations").value;
     uint32_t good = 0;
+    submit_gathered(request->api); /* they have come first */
     for (uint32_t i = 0; i < count; i++) {
         if (request->submitted[i].malformed) continue;
         /* Released clients leave no room for them in the answer to a batch. */
         const bool has_room = count == 1 || (wish && strcmp(wish, "1") == 0);
-        request->submitted[i].names_operations = has_room && (txs[i].flags & CR_TX_INDEPENDENT);
-        request->submitted[i].shows_trace = has_room && txs[i].has_trace;
-        list[good++] = (struct cr_submission){
-            .tx = &txs[i], .bytes = views[i].bytes, .result = CR_RESULT_MALFORMED};
+        list[good++] = submission_of(&request->submitted[i], &txs[i], views[i].bytes, has_room);
     }
     if (good > 0) backend->submit(backend->context, list, good);
     good = 0;
@@ -279,14 +343,6 @@ void cr_request_leave(struct cr_request *request)
     request->counted = false;
 }
 
-/* False: it has nothing to wait for. */
-static bool park(struct cr_request *request)
-{
-    request->parked_once = true;
-    cr_upload_free(request); /* it may wait for a minute */
-    return cr_waiters_park(request->api->waiters, &request->waiter, cr_request_park);
-}
-
 static enum cr_served wait_or_answer(struct cr_request *request)
 {
     return park(request) ? CR_SERVED : answer(request);
@@ -332,9 +388,10 @@ static enum cr_served submit_json(struct cr_request *request)
         return refuse(request, CR_HTTP_TOO_MANY_REQUESTS, "overloaded",
                       "too many requests wait; try again later");
     }
+    request->progress = bytes;
+    if (gather(request, &tx, bytes)) return CR_SERVED;
     struct cr_submission one;
     hand_over(request, &tx, &(struct cr_hash_input){.bytes = bytes, .count = count}, &one);
-    free(bytes);
     return wait_or_answer(request);
 }
 
@@ -385,7 +442,8 @@ static enum cr_served submit_batch(struct cr_request *request)
     const bool room = txs && views && list;
     if (room) decode_batch(request, txs, views, count);
     const bool joined = room && join(request);
-    if (joined) hand_over(request, txs, views, list);
+    const bool is_gathered = joined && gather(request, txs, views->bytes);
+    if (joined && !is_gathered) hand_over(request, txs, views, list);
     free(list);
     free(views);
     free(txs);
@@ -393,7 +451,7 @@ static enum cr_served submit_batch(struct cr_request *request)
     if (!joined)
         return refuse(request, CR_HTTP_TOO_MANY_REQUESTS, "overloaded",
                       "too many transactions wait; try again later");
-    return wait_or_answer(request);
+    return is_gathered ? CR_SERVED : wait_or_answer(request);
 }
 
 enum cr_served cr_serve_submit(struct cr_request *request)

@@ -8,7 +8,7 @@ cr_layer(cli
         output.c passphrase.c progress.c public_files.c record_word.c requests.c shell.c signer.c survey.c version.c
         audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
         audit/replay.c audit/tlog.c audit/trust.c audit/renew.c audit/certificate.c audit/companions.c audit/reconcile.c
-        bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_report.c bench/bench_sign.c
+        bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_payers.c bench/bench_report.c bench/bench_sign.c
         context/chosen.c context/make.c context/network_file.c context/stored.c
         contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c

@@ -141,6 +141,10 @@ static const struct cr_option list[] = {
                 "send this operation, such as a call, in place of each put"),
     CR_OPT_TEXT("key", "FILE", &key_path,
                 "all clients sign with this registered key; default: with new ones"),
+    CR_OPT_NUMBER("payers", "N", &bench.plan.payers, 2, 100000,
+                  "send payments among so many accounts, which --key funds once"),
+    CR_OPT_NUMBER("payer-funds", "N", &bench.plan.payer_funds, 1, UINT64_C(1) << 40,
+                  "smallest units that each new payer gets; default 10000", .needs = "payers"),
     CR_OPT_NUMBER("in-flight", "N", &bench.plan.in_flight, 1, 4096,
                   "with --rate max: open per client; default 32", .needs = "rate=max",
                   .overridden_by = "pause"),
@@ -157,18 +161,33 @@ static const struct cr_option list[] = {
     CR_OPT_JSON(&json),
 };
 
+static int plan_payments(struct cr_bench_plan *plan)
+{
+    if (key_path == NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "--payers needs --key, whose account funds them");
+    if (plan->sign_live || plan->ops_per_tx > 1 || plan->rewrite > 0 || keys || operation_path) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--payers signs single payments in advance; leave out --sign-live, --ops-per-tx, --rewrite, --keys and --operation");
+    }
+    plan->op_bytes = 0;
+    return CR_EXIT_OK;
+}
+
 static int read_plan(const struct cr_command *command, int words, char **word)
 {
     bench.plan = (struct cr_bench_plan){.clients = 16,
                                         .ops_per_tx = 1,
                                         .op_bytes = 128,
                                         .seconds = 10,
+                                        .payer_funds = 10000,
                                         .in_flight = 32,
                                         .batch_txs = 64,
                                         .connections = 200};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);
     if (code >= 0) return code;
     code = read_rate(rate, &bench.plan.rate);
+    if (code == CR_EXIT_OK && bench.plan.payers > 0) code = plan_payments(&bench.plan);
     if (code == CR_EXIT_OK && keys != NULL) code = read_keys(keys, &bench.plan);
     if (code == CR_EXIT_OK && operation_path) code = read_operation(operation_path, &bench.plan);
     if (code == CR_EXIT_OK && key_path) code = read_key(key_path, &bench);
@@ -195,7 +214,8 @@ static int prepare(void)
     }
     const int code = cr_cli_chain(&bench.urls, &bench.chain);
     if (bench.plan.ttl == 0) bench.plan.ttl = cr_client_fit_ttl(&bench.chain, 60000);
-    return code == CR_EXIT_OK ? cr_bench_register(&bench) : code;
+    if (code != CR_EXIT_OK) return code;
+    return bench.plan.payers > 0 ? cr_bench_set_up_payers(&bench) : cr_bench_register(&bench);
 }
 
 static int run(void)
@@ -204,7 +224,8 @@ static int run(void)
     if (code != CR_EXIT_OK) return code;
     const uint64_t begin_us = cr_now_us();
     cr_progress("signing %" PRIu64 " transactions", bench.plan.txs_count);
-    if (!cr_bench_sign_start(&bench)) return cr_cli_fail(CR_EXIT_FAILED, "cannot start threads");
+    if (!cr_bench_sign_start(&bench, bench.payers ? cr_bench_sign_payments : cr_bench_sign_puts))
+        return cr_cli_fail(CR_EXIT_FAILED, "cannot start threads");
     if (!bench.plan.sign_live) {
         if (!cr_bench_sign_join(&bench)) return cr_cli_fail(CR_EXIT_FAILED, "cannot sign");
         fprintf(stderr, "creto: signed %" PRIu64 " transactions in %.1f s\n", bench.plan.txs_count,
@@ -233,6 +254,8 @@ static int run_bench(const struct cr_command *command, int words, char **word)
         free(bench.txs[i].bytes);
     free(bench.txs);
     free(bench.clients);
+    free(bench.payers);
+    free(bench.registrations);
     return code;
 }
 

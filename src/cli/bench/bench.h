@@ -31,6 +31,8 @@ struct cr_bench_plan {
     uint64_t rewrite;   /* records of a client, which it then writes again; 0: always new ones */
     uint64_t keys;      /* records of all clients, which they write at random; 0: no limit */
     uint64_t txs_count; /* transactions to sign */
+    uint64_t payers;    /* accounts that pay each other in place of puts; 0: puts */
+    uint64_t payer_funds;
     bool sign_live;
     const struct cr_op *operation; /* in place of each put; NULL: puts */
 };
@@ -48,7 +50,7 @@ struct cr_bench_tx {
     uint32_t position;
     uint64_t commit_index;
     uint64_t due_us; /* when to send it; latency counts from here */
-    uint64_t next;   /* next one in a node's queue: index + 1; 0: none */
+    uint64_t next;   /* next one of its payer, later in a node's queue: index + 1; 0: none */
     struct cr_hash id;
     enum cr_bench_state state; /* only for the loop */
     _Atomic bool ready;        /* released by the signer, acquired by the loop */
@@ -60,6 +62,11 @@ struct cr_bench_client {
     _Atomic uint64_t issued; /* by the loop; relaxed: it only paces the signer */
 };
 
+struct cr_bench_payer {
+    struct cr_hash account; /* only of a new payer */
+    uint64_t first_tx;      /* index + 1; 0: none */
+};
+
 struct cr_bench {
     struct cr_bench_plan plan;
     struct cr_urls urls;
@@ -69,6 +76,10 @@ struct cr_bench {
     const struct cr_hash *key_seed;  /* of a registered key for all clients; NULL: none */
     struct cr_bench_client *clients; /* plan.clients */
     struct cr_bench_tx *txs; /* plan.txs_count; transaction i belongs to client i % clients */
+
+    struct cr_bench_payer *payers;     /* plan.payers */
+    struct cr_bench_tx *registrations; /* the same */
+    uint64_t old_payers;               /* the first ones, which earlier runs have set up */
 
     pthread_t signers[CR_BENCH_SIGNERS_MAX];
     uint32_t signers_count;
@@ -89,9 +100,39 @@ uint64_t cr_bench_tx_bytes(const struct cr_bench_plan *plan);
 /* Creates and registers the clients' accounts, unless they have `key_seed`. Prints a failure and
  * returns the exit code. */
 int cr_bench_register(struct cr_bench *bench);
+
+enum cr_bench_step { CR_BENCH_REGISTER, CR_BENCH_FUND };
+/* Sends transactions that precede the load in one request, waits until they are final, and frees
+ * their bytes. Prints a failure and returns the exit code. */
+int cr_bench_set_up(struct cr_bench *bench, enum cr_bench_step step, struct cr_bench_tx *txs,
+                    uint32_t count);
+
+/* `bytes` has room for CR_TX_BYTES_MAX. `number` tells the transactions of a key apart. */
+void cr_bench_tx_begin(const struct cr_bench *bench, const struct cr_secret_key *key,
+                       uint64_t number, struct cr_tx_builder *builder, uint8_t *bytes);
+/* Signs the transaction and makes `out` ready. False: out of memory, or signing failed. */
+bool cr_bench_tx_end(const struct cr_secret_key *key, struct cr_tx_builder *builder,
+                     struct cr_bench_tx *out);
+bool cr_bench_sign_registration(const struct cr_bench *bench, const struct cr_secret_key *key,
+                                uint8_t *bytes, struct cr_bench_tx *out);
+
+struct cr_bench_signer {
+    struct cr_bench *bench;
+    uint32_t index;
+    bool (*sign)(struct cr_bench_signer *signer); /* signs the share of this thread */
+    struct cr_secret_key **keys;                  /* by client, created on first use */
+    uint8_t bytes[CR_TX_BYTES_MAX];
+};
 /* Starts the signers; join waits for them. False: out of threads, or signing failed. */
-bool cr_bench_sign_start(struct cr_bench *bench);
+bool cr_bench_sign_start(struct cr_bench *bench, bool (*sign)(struct cr_bench_signer *signer));
 bool cr_bench_sign_join(struct cr_bench *bench);
+bool cr_bench_sign_puts(struct cr_bench_signer *signer);
+
+/* ---- bench_payers.c ---- */
+/* Registers and funds the payers that are missing, and draws a payer for each transaction. Prints a
+ * failure and returns the exit code. */
+int cr_bench_set_up_payers(struct cr_bench *bench);
+bool cr_bench_sign_payments(struct cr_bench_signer *signer);
 
 /* ---- bench_load.c ---- */
 /* Submits the transactions, waits for the last answers and fills in the counts. Prints a failure

@@ -28,7 +28,7 @@ static json_t *report_json(const struct cr_bench *bench, double seconds, double 
                   "p95", ms(bench, 95000), "p99", ms(bench, 99000), "p999", ms(bench, 99900), "max",
                   (double)bench->latency_us.max / 1000.0);
     return json_pack(
-        "{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i,s:I,s:f,s:I,s:I}",
+        "{s:f,s:f,s:o,s:I,s:I,s:I,s:I,s:f,s:I,s:I,s:I,s:o,s:b,s:i,s:i,s:I,s:f,s:I,s:I,s:I}",
         "transactions_per_second", tps, "operations_per_second", tps * (double)plan->ops_per_tx,
         "latency_ms", latency, "submitted", (json_int_t)bench->submitted, "final",
         (json_int_t)bench->final, "rejected", (json_int_t)bench->rejected, "unknown",
@@ -37,7 +37,7 @@ static json_t *report_json(const struct cr_bench *bench, double seconds, double 
         rate, "sign_live", plan->sign_live, "verified_nodes", (int)bench->nodes_verified, "nodes",
         (int)bench->urls.count, "refusals", (json_int_t)bench->refusals, "accepted_p99_ms",
         accepted_p99_ms(bench), "requests", (json_int_t)pool.requests, "requests_warm",
-        (json_int_t)pool.requests_warm);
+        (json_int_t)pool.requests_warm, "payers", (json_int_t)plan->payers);
 }
 
 void cr_bench_report(const struct cr_bench *bench, bool json)
@@ -49,9 +49,13 @@ void cr_bench_report(const struct cr_bench *bench, bool json)
         cr_cli_print_json(report_json(bench, seconds, tps));
         return;
     }
-    printf("transactions/s  %.1f\noperations/s    %.1f  (%" PRIu64 " of %" PRIu64
-           " B in each transaction)\n",
-           tps, tps * (double)plan->ops_per_tx, plan->ops_per_tx, plan->op_bytes);
+    printf("transactions/s  %.1f\noperations/s    %.1f  ", tps, tps * (double)plan->ops_per_tx);
+    if (plan->payers > 0) {
+        printf("(payments among %" PRIu64 " accounts)\n", plan->payers);
+    } else {
+        printf("(%" PRIu64 " of %" PRIu64 " B in each transaction)\n", plan->ops_per_tx,
+               plan->op_bytes);
+    }
     printf("latency ms      p50 %.1f  p90 %.1f  p99 %.1f  p99.9 %.1f  max %.1f\n", ms(bench, 50000),
            ms(bench, 90000), ms(bench, 99000), ms(bench, 99900),
            (double)bench->latency_us.max / 1000.0);

@@ -6,11 +6,13 @@
 #include "base/prng.h"
 #include "cli/bench/bench.h"
 #include "crypto/hash.h"
+#include "os/clock.h"
 #include "os/thread.h"
 
 enum {
     REGISTER_BATCH = 128, /* 4 kB each: half a request's limit */
     REGISTER_WAIT_S = 30,
+    OVERLOADED_PAUSE_US = 50000,
     KEY_TEXT_BYTES = 96,
     SIGN_PAUSE_US = 10000,
     SIGN_OVERHEAD = 4 + 76 + 3 + CR_MLDSA44_SIG_BYTES, /* frame, fixed part, signature */
@@ -65,11 +67,12 @@ static void client_seed(struct cr_bench *bench, uint32_t client)
     memcpy(bench->clients[client].seed, seed.bytes, sizeof bench->clients[client].seed);
 }
 
-/* Begins a transaction of the client with this key. */
-static void begin(const struct cr_bench *bench, const struct cr_public_key *key, uint64_t number,
-                  struct cr_tx_builder *builder, uint8_t *bytes)
+void cr_bench_tx_begin(const struct cr_bench *bench, const struct cr_secret_key *key,
+                       uint64_t number, struct cr_tx_builder *builder, uint8_t *bytes)
 {
-    struct cr_tx fields = {.account = cr_public_key_account(key),
+    struct cr_public_key public;
+    cr_secret_key_public(key, &public);
+    struct cr_tx fields = {.account = cr_public_key_account(&public),
                            .valid_until_commit = bench->chain.commit_index + bench->plan.ttl};
     memcpy(fields.chain, bench->chain.chain, sizeof fields.chain);
     memcpy(fields.client_id, bench->run_id, sizeof bench->run_id);
@@ -77,10 +80,8 @@ static void begin(const struct cr_bench *bench, const struct cr_public_key *key,
     cr_tx_begin(builder, bytes, CR_TX_BYTES_MAX, &fields);
 }
 
-/* Ends and signs a transaction and copies it with its length prefix. False: out of memory, or
- * signing failed. */
-static bool finish(const struct cr_secret_key *key, struct cr_tx_builder *builder,
-                   struct cr_bench_tx *out)
+bool cr_bench_tx_end(const struct cr_secret_key *key, struct cr_tx_builder *builder,
+                     struct cr_bench_tx *out)
 {
     uint8_t signature[CR_SIG_BYTES_MAX];
     size_t signature_bytes = 0;
@@ -95,19 +96,14 @@ static bool finish(const struct cr_secret_key *key, struct cr_tx_builder *builde
     cr_store_le(out->bytes, count, 4);
     memcpy(out->bytes + 4, builder->bytes, count);
     out->bytes_count = (uint32_t)count + 4;
+    /* Release: the loop, which loads it with acquire, sees the transaction. */
+    atomic_store_explicit(&out->ready, true, memory_order_release);
     return true;
 }
 
 /* ---- load transactions ---- */
 
-struct signer {
-    struct cr_bench *bench;
-    uint32_t index;
-    struct cr_secret_key **keys; /* by client, created on first use */
-    uint8_t bytes[CR_TX_BYTES_MAX];
-};
-
-static bool make_tx(struct signer *signer, uint64_t index)
+static bool make_tx(struct cr_bench_signer *signer, uint64_t index)
 {
     struct cr_bench *bench = signer->bench;
     const uint64_t client = index % bench->plan.clients;
@@ -116,10 +112,8 @@ static bool make_tx(struct signer *signer, uint64_t index)
                                 &signer->keys[client]) != CR_OK) {
         return false;
     }
-    struct cr_public_key public;
     struct cr_tx_builder builder;
-    cr_secret_key_public(signer->keys[client], &public);
-    begin(bench, &public, index, &builder, signer->bytes);
+    cr_bench_tx_begin(bench, signer->keys[client], index, &builder, signer->bytes);
 
     struct cr_prng prng = cr_prng_stream(cr_load_le(bench->run_id, 8), 1, index);
     uint8_t value[CR_STATE_VALUE_BYTES_MAX + 8];
@@ -138,10 +132,7 @@ static bool make_tx(struct signer *signer, uint64_t index)
                                  .value_bytes = (uint32_t)bench->plan.op_bytes};
         cr_tx_add(&builder, &op);
     }
-    if (!finish(signer->keys[client], &builder, &bench->txs[index])) return false;
-    /* Release: the loop, which loads it with acquire, sees the transaction. */
-    atomic_store_explicit(&bench->txs[index].ready, true, memory_order_release);
-    return true;
+    return cr_bench_tx_end(signer->keys[client], &builder, &bench->txs[index]);
 }
 
 static bool is_stopped(const struct cr_bench *bench)
@@ -149,7 +140,7 @@ static bool is_stopped(const struct cr_bench *bench)
     return atomic_load_explicit(&bench->stop_signing, memory_order_relaxed);
 }
 
-static bool sign_all(struct signer *signer)
+static bool sign_all(struct cr_bench_signer *signer)
 {
     const struct cr_bench *bench = signer->bench;
     for (uint64_t i = signer->index; i < bench->plan.txs_count && !is_stopped(bench);
@@ -159,7 +150,7 @@ static bool sign_all(struct signer *signer)
 }
 
 /* Stays a little ahead of what each of its clients has sent, so a run can be long. */
-static bool sign_live(struct signer *signer)
+static bool sign_live(struct cr_bench_signer *signer)
 {
     struct cr_bench *bench = signer->bench;
     const struct cr_bench_plan *plan = &bench->plan;
@@ -180,13 +171,17 @@ static bool sign_live(struct signer *signer)
     return true;
 }
 
+bool cr_bench_sign_puts(struct cr_bench_signer *signer)
+{
+    return signer->bench->plan.sign_live ? sign_live(signer) : sign_all(signer);
+}
+
 static void *run_signer(void *context)
 {
-    struct signer *signer = context;
+    struct cr_bench_signer *signer = context;
     struct cr_bench *bench = signer->bench;
     signer->keys = calloc(bench->plan.clients, sizeof(struct cr_secret_key *));
-    const bool ok =
-        signer->keys != NULL && (bench->plan.sign_live ? sign_live(signer) : sign_all(signer));
+    const bool ok = signer->keys != NULL && signer->sign(signer);
     if (!ok) atomic_store(&bench->signing_failed, true);
     for (uint64_t i = 0; signer->keys != NULL && i < bench->plan.clients; i++)
         cr_secret_key_free(signer->keys[i]);
@@ -195,14 +190,15 @@ static void *run_signer(void *context)
     return NULL;
 }
 
-bool cr_bench_sign_start(struct cr_bench *bench)
+bool cr_bench_sign_start(struct cr_bench *bench, bool (*sign)(struct cr_bench_signer *signer))
 {
     const uint32_t wanted = bench->signers_count;
     for (uint32_t i = 0; i < wanted; i++) {
-        struct signer *signer = calloc(1, sizeof *signer);
+        struct cr_bench_signer *signer = calloc(1, sizeof *signer);
         if (signer != NULL) {
             signer->bench = bench;
             signer->index = i;
+            signer->sign = sign;
             if (cr_thread_create(&bench->signers[i], "cr-bench-sign", run_signer, signer)) continue;
         }
         free(signer);
@@ -223,73 +219,92 @@ bool cr_bench_sign_join(struct cr_bench *bench)
 
 /* ---- registration ---- */
 
-static bool make_registration(const struct cr_bench *bench, uint32_t client,
-                              struct cr_bench_tx *out)
+bool cr_bench_sign_registration(const struct cr_bench *bench, const struct cr_secret_key *key,
+                                uint8_t *bytes, struct cr_bench_tx *out)
 {
-    static uint8_t bytes[CR_TX_BYTES_MAX];
-    struct cr_secret_key *key = NULL;
-    if (cr_secret_key_from_seed(CR_ALG_MLDSA44, bench->clients[client].seed, &key) != CR_OK) {
-        return false;
-    }
     struct cr_op op = {.type = CR_OP_REGISTER};
     struct cr_tx_builder builder;
     cr_secret_key_public(key, &op.register_key);
-    begin(bench, &op.register_key, UINT64_MAX, &builder, bytes);
+    cr_bench_tx_begin(bench, key, UINT64_MAX, &builder, bytes);
     cr_tx_add(&builder, &op);
-    const bool ok = finish(key, &builder, out);
-    cr_secret_key_free(key);
-    return ok;
+    return cr_bench_tx_end(key, &builder, out);
 }
 
-static int judge(const json_t *answer, uint32_t count)
+enum { SEND_AGAIN = -1 };
+
+/* Returns an exit code, or SEND_AGAIN. */
+static int judge(const json_t *answer, enum cr_bench_step step, uint32_t count, uint64_t end_us)
 {
     const json_t *results = json_object_get(answer, "results");
     for (uint32_t i = 0; i < count; i++) {
         const json_t *item = json_array_get(results, i);
         const char *state = cr_client_text(item, "state"), *result = cr_client_text(item, "result");
-        if (strcmp(state, "final") == 0) continue;
-        return cr_cli_fail(strcmp(state, "rejected") == 0 ? CR_EXIT_FAILED : CR_EXIT_UNKNOWN,
-                           "a client account could not be registered: %s %s", state, result);
+        /* An interrupted run leaves payers without money. Only a second REGISTER has a fee. */
+        const bool exists =
+            strcmp(result, "already-registered") == 0 || strcmp(result, "fee-unpaid") == 0;
+        if (strcmp(state, "final") == 0 || (step == CR_BENCH_REGISTER && exists)) continue;
+        if (strcmp(result, "overloaded") == 0 && cr_now_us() < end_us) return SEND_AGAIN;
+        const int code = strcmp(state, "rejected") == 0 ? CR_EXIT_FAILED : CR_EXIT_UNKNOWN;
+        if (step == CR_BENCH_REGISTER)
+            return cr_cli_fail(code, "a client account could not be registered: %s %s", state,
+                               result);
+        return cr_cli_fail(
+            code,
+            "the payers could not be funded: %s %s; the account of --key needs --payer-funds for each of them, and fees",
+            state, result);
     }
     return CR_EXIT_OK;
+}
+
+int cr_bench_set_up(struct cr_bench *bench, enum cr_bench_step step, struct cr_bench_tx *txs,
+                    uint32_t count)
+{
+    static uint8_t body[1024 * 1024];
+    const uint64_t end_us = cr_now_us() + UINT64_C(1000000) * REGISTER_WAIT_S;
+    struct cr_http_request request = {.method = "POST",
+                                      .path = "/v1/transactions",
+                                      .content_type = "application/octet-stream",
+                                      .body = body,
+                                      .wait_seconds = REGISTER_WAIT_S};
+    for (uint32_t i = 0; i < count; i++) {
+        CR_ASSERT(txs[i].bytes_count <= sizeof body - request.body_bytes);
+        memcpy(body + request.body_bytes, txs[i].bytes, txs[i].bytes_count);
+        request.body_bytes += txs[i].bytes_count;
+        free(txs[i].bytes);
+        txs[i].bytes = NULL;
+    }
+    for (;;) {
+        struct cr_read read;
+        int code;
+        if (cr_cli_read(&bench->urls, &(struct cr_question){.request = request}, &read) == CR_FOUND)
+            code = judge(read.json, step, count, end_us);
+        else if (read.status == 202)
+            code = judge(read.problem, step, count, end_us);
+        else
+            code = cr_cli_read_failure(&read);
+        cr_read_free(&read);
+        if (code != SEND_AGAIN) return code;
+        (void)usleep(OVERLOADED_PAUSE_US);
+    }
 }
 
 /* Registers clients [from, from + count) by one request. */
 static int register_some(struct cr_bench *bench, uint32_t from, uint32_t count)
 {
-    uint8_t *body = NULL;
-    size_t body_bytes = 0;
+    static uint8_t bytes[CR_TX_BYTES_MAX];
+    struct cr_bench_tx txs[REGISTER_BATCH] = {0};
     bool ok = true;
     for (uint32_t i = 0; ok && i < count; i++) {
-        struct cr_bench_tx tx = {0};
-        uint8_t *more = NULL;
-        ok = make_registration(bench, from + i, &tx);
-        if (ok) more = realloc(body, body_bytes + tx.bytes_count);
-        if (more != NULL) {
-            memcpy(more + body_bytes, tx.bytes, tx.bytes_count);
-            body = more;
-            body_bytes += tx.bytes_count;
-        }
-        ok = more != NULL;
-        free(tx.bytes);
+        struct cr_secret_key *key = NULL;
+        ok =
+            cr_secret_key_from_seed(CR_ALG_MLDSA44, bench->clients[from + i].seed, &key) == CR_OK &&
+            cr_bench_sign_registration(bench, key, bytes, &txs[i]);
+        cr_secret_key_free(key);
     }
-    int code = ok ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "cannot make client accounts");
-    if (ok) {
-        const struct cr_http_request request = {.method = "POST",
-                                                .path = "/v1/transactions",
-                                                .content_type = "application/octet-stream",
-                                                .body = body,
-                                                .body_bytes = body_bytes,
-                                                .wait_seconds = REGISTER_WAIT_S};
-        struct cr_read read;
-        if (cr_cli_read(&bench->urls, &(struct cr_question){.request = request}, &read) == CR_FOUND)
-            code = judge(read.json, count);
-        else
-            code = read.status == 202 ? judge(read.problem, count) : cr_cli_read_failure(&read);
-        cr_read_free(&read);
-    }
-    free(body);
-    return code;
+    if (ok) return cr_bench_set_up(bench, CR_BENCH_REGISTER, txs, count);
+    for (uint32_t i = 0; i < count; i++)
+        free(txs[i].bytes);
+    return cr_cli_fail(CR_EXIT_FAILED, "cannot make client accounts");
 }
 
 int cr_bench_register(struct cr_bench *bench)

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Payments with fees among many accounts."""
+import json
+import os
+import re
+import subprocess
+from collections import Counter
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from .experiment import FULL, Figures, Rows, Unavailable, experiment, require, run, words
+from .network import Network, Node, network
+
+GENESIS = "--profile lan --set economy=1,fee_transaction=10 --account funds.key=10000000000"
+PAYMENTS = 100000 if FULL else 16000
+
+
+def usage(node: Node) -> Counter[str]:
+    """CPU time in nanoseconds, and how often threads have gone to sleep."""
+    used = Counter[str]()
+    for thread in Path(f"/proc/{node.net.processes[node.name].pid}/task").iterdir():
+        name, ns = (thread / "comm").read_text().strip(), int((thread / "schedstat").read_text().split()[0])
+        waits = re.findall(r"\nvoluntary_ctxt_switches:\s*(\d+)", (thread / "status").read_text())[0]
+        used.update({"ns": ns, f"{name} ns": ns, f"{name} waits": int(waits)})
+    return used
+
+
+def drop_entries_from_cache(node: Node) -> None:
+    for path in node.home.glob("data/state/**/*.dat"):
+        with suppress(FileNotFoundError), open(path, "rb") as file:
+            os.fdatasync(file)
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def run_load(net: Network, options: str) -> tuple[Any, list[Counter[str]]]:
+    """The result of a full load, and what each node has used since the transactions were signed."""
+    command = net.bench(f"--rate max --seconds 120 --in-flight 64 {options}")
+    with subprocess.Popen(words(command), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
+        assert load.stderr
+        line = load.stderr.readline()
+        before = [usage(node) for node in net.nodes]
+        output, errors = load.communicate()
+    require(load.returncode == 0 and "signed" in line, f"{command}: {line}{errors}")
+    return net.check_load(json.loads(output)), [usage(node) - old for node, old in zip(net.nodes, before)]
+
+
+def pay(net: Network, accounts: int, payments: int) -> Figures:
+    result, used = run_load(net, f"--key funds.key --payers {accounts} --txs {payments}")
+    total, executed = sum(used, Counter[str]()), result["final"] * len(net.nodes)
+    return {"payments/s": result["transactions_per_second"],
+            "CPU of a node for a payment, µs": total["ns"] / executed / 1000,
+            "CPU of the thread that takes it, µs": total["cr-api-submit ns"] / result["final"] / 1000,
+            "waits of an executor for 1,000 payments": 1000 * total["cr-executor waits"] / executed,
+            "memory of a node, MB": net.nodes[0].memory_bytes() / 1e6}
+
+
+@experiment("Many payers", "accounts", runs=(1, 3), plots=("CPU of a node for a payment, µs",))
+def payers() -> Rows:
+    """Four validators at full load, with 1,024 open transactions and up to 64 in a request. Each is a payment with a
+    fee from a random account. A node has prepared keys for about 11,000 accounts. The last row is of 2,000 payments
+    after the state has been dropped from the page cache. A *wait* is any sleep of the thread, for the disk or for work.
+    """
+    if "--payers" not in run("bin/creto help bench"):
+        raise Unavailable("creto bench of this build sends no payments")
+    run("bin/creto key new funds.key")
+    with network(genesis=GENESIS) as net:
+        for accounts in 4096, 100000:
+            yield f"{accounts:,}", pay(net, accounts, PAYMENTS)
+        for node in net.nodes:
+            drop_entries_from_cache(node)
+        yield "100,000, on disk", pay(net, 100000, 2000)

@@ -7,6 +7,8 @@
 #include "crypto/keys.h"
 #include "crypto/mldsa/known.h"
 
+enum { ALIGNMENT = _Alignof(struct cr_prepared_key) };
+
 static const struct cr_mldsa_kernels *kernels; /* set by cr_verifier_start */
 static struct cr_verifier verifier;
 static bool fell_back;
@@ -20,15 +22,20 @@ static struct cr_prepared_key *prepare(const struct cr_public_key *key)
 {
     const size_t bytes = cr_mldsa_key_bytes(key->alg);
     if (bytes == 0) return NULL;
-    struct cr_prepared_key *made = aligned_alloc(64, bytes);
-    CR_ASSERT(made != NULL);
+    /* Not aligned_alloc: in glibc it cannot reuse the block of a forgotten key, so the heap would outgrow the keys. The byte before a key is its offset in the block. */
+    uint8_t *block = malloc(bytes + ALIGNMENT);
+    CR_ASSERT(block != NULL);
+    const uint8_t offset = (uint8_t)(ALIGNMENT - (uintptr_t)block % ALIGNMENT);
+    block[offset - 1] = offset;
+    struct cr_prepared_key *made = (void *)(block + offset);
     cr_mldsa_prepare(kernels, 1, &key, &made);
     return made;
 }
 
 static void forget(struct cr_prepared_key *key)
 {
-    free(key);
+    uint8_t *bytes = (uint8_t *)key;
+    if (bytes) free(bytes - bytes[-1]);
 }
 
 static void cross_check(const struct cr_verify_item *item)

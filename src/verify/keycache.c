@@ -9,11 +9,15 @@
 #include "crypto/mldsa/params.h"
 #include "ledger/accounts.h"
 #include "ledger/governance/account_keys.h"
+#include "verify/batch.h"
 #include "verify/recent.h"
 
 enum {
     WAYS = 8,
     HINTS = 1 << 18,
+    KEYS_ADMITTED_FREELY = 2048,
+    /* After so many keys for one use, a batch ends as soon as its lanes are full. They are then still in the cache of the core. */
+    FRESH_KEYS = 4,
     PIECE_BYTES = 1024, /* the longest input that cr_hash_many hashes in parallel */
     PIECES_MAX = (CR_SIG_BYTES_MAX + PIECE_BYTES - 1) / PIECE_BYTES,
     JOINED_BYTES = (CR_HASH_BYTES * (2 + PIECES_MAX) + 63) / 64 * 64,
@@ -46,7 +50,8 @@ struct figures { /* statistics, relaxed */
 struct cr_keycache {
     uint32_t sets;
     uint64_t bytes_max;
-    struct entry *entries; /* sets * WAYS */
+    struct entry *entries;       /* sets * WAYS */
+    _Atomic uint32_t *missed_at; /* HINTS, by account: the number of its last miss; 0: none */
     struct cr_recent recent;
     struct cr_recent_set *recent_sets;
     _Alignas(64) _Atomic uint32_t clock; /* replacements so far; relaxed */
@@ -92,7 +97,9 @@ struct cr_keycache *cr_keycache_new(uint64_t key_bytes, uint32_t recent_max)
     c->entries = aligned_alloc(_Alignof(struct entry), bytes);
     c->recent_sets =
         aligned_alloc(_Alignof(struct cr_recent_set), recent_sets * sizeof c->recent_sets[0]);
-    if (!c->entries || !c->recent_sets) {
+    c->missed_at = calloc(HINTS, sizeof c->missed_at[0]);
+    if (!c->entries || !c->recent_sets || !c->missed_at) {
+        free(c->missed_at);
         free(c->entries);
         free(c->recent_sets);
         free(c);
@@ -110,6 +117,7 @@ void cr_keycache_free(struct cr_keycache *c)
     if (!c) return;
     for (size_t i = 0; i < (size_t)c->sets * WAYS; i++)
         cr_verifier()->forget(c->entries[i].key);
+    free(c->missed_at);
     free(c->entries);
     free(c->recent_sets);
     free(c);
@@ -248,10 +256,21 @@ static bool prepare_alone(struct cr_keycache *c, const struct cr_public_key *key
     return use->key != NULL;
 }
 
-/* Prepares a key and caches it. */
+/* Notes a miss, and tells whether the key should be cached. Writing a key to cold memory can cost as much as preparing it. So a large cache takes only accounts that were missed a short while ago, and rare payers neither fill it nor displace the frequent ones. */
+static bool admit(struct cr_keycache *c, const struct cr_hash *account)
+{
+    if (c->figures.size < KEYS_ADMITTED_FREELY) return true;
+    const uint32_t now = (uint32_t)c->figures.misses;
+    const uint32_t last =
+        atomic_exchange(&c->missed_at[cr_load_le(account->bytes + 8, 4) % HINTS], now);
+    return last != 0 && now - last < c->sets * WAYS / 2;
+}
+
+/* Prepares a key, and caches it if it is admitted. */
 static bool prepare(struct cr_keycache *c, const struct cr_hash *account, bool is_changed,
                     const struct cr_public_key *key, struct use *use)
 {
+    if (!admit(c, account)) return prepare_alone(c, key, use);
     struct use made = {.key = cr_verifier()->prepare(key), .alg = key->alg};
     if (!made.key) return false;
     if (find(c, account, is_changed, use)) { /* another thread was faster */
@@ -466,16 +485,17 @@ static void read_signers_ahead(struct cr_keycache *c, struct cr_state_reader *re
     (void)!cr_state_reader_end(reader); /* advice does not fail */
 }
 
-/* Verifies all transactions that are not remembered as valid, in one call. */
-static void verify_rest(struct cr_keycache *c, struct cr_state_reader *reader,
-                        const struct cr_tx *txs, uint32_t count, struct check *checks)
+/* Verifies the first transactions in one call, except those that are remembered as valid. Returns how many it has passed. */
+static uint32_t verify_some(struct cr_keycache *c, struct cr_state_reader *reader,
+                            const struct cr_tx *txs, uint32_t count, struct check *checks)
 {
     struct cr_verify_item items[CR_TX_MANY] __attribute__((uninitialized));
-    uint32_t tx_of_item[CR_TX_MANY], items_count = 0, valid = 0;
-    read_signers_ahead(c, reader, txs, count, checks);
-    for (uint32_t i = 0; i < count; i++) {
+    uint32_t tx_of_item[CR_TX_MANY], items_count = 0, valid = 0, fresh = 0, passed = 0;
+    while (passed < count && (fresh < FRESH_KEYS || items_count % CR_BATCH_LANES != 0)) {
+        const uint32_t i = passed++;
         if (checks[i].verdict != CR_SIG_UNKNOWN || !begin_check(c, reader, &txs[i], &checks[i]))
             continue;
+        fresh += checks[i].use.entry == NULL;
         tx_of_item[items_count] = i;
         items[items_count++] = item_of(&txs[i], &checks[i].use);
     }
@@ -486,6 +506,7 @@ static void verify_rest(struct cr_keycache *c, struct cr_state_reader *reader,
     }
     add(&c->figures.valid, valid);
     add(&c->figures.invalid, items_count - valid);
+    return passed;
 }
 
 uint32_t cr_keycache_verify(struct cr_keycache *c, struct cr_state_reader *reader,
@@ -504,7 +525,9 @@ uint32_t cr_keycache_verify(struct cr_keycache *c, struct cr_state_reader *reade
         repeated += known;
     }
     add(&c->figures.repeated, repeated);
-    if (repeated < count) verify_rest(c, reader, txs, count, checks);
+    read_signers_ahead(c, reader, txs, count, checks);
+    for (uint32_t at = 0; repeated < count && at < count;)
+        at += verify_some(c, reader, txs + at, count - at, checks + at);
     for (uint32_t i = 0; i < count; i++) {
         verdicts[i] = checks[i].verdict;
         forged += checks[i].verdict == CR_SIG_INVALID && !checks[i].is_changed;

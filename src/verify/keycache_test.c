@@ -159,6 +159,24 @@ static void larger_keys_stay_within_the_bytes(void **state)
     assert_true(bytes > bytes_max / 2);
 }
 
+/* Set up: a large cache, and accounts that sign once. Must hold: it stops growing, and takes an account that signs again. */
+static void rare_payers_do_not_fill_a_large_cache(void **state)
+{
+    const struct cr_public_key key = key_of(1);
+    struct cr_tx tx = tx_of(1, signatures[1]);
+    (void)state;
+    cr_keycache_free(cache);
+    cache = cr_keycache_new(1 << 30, 64);
+    for (uint32_t i = 0; i < 2 * KEYS_ADMITTED_FREELY; i++) {
+        tx.account = cr_hash_of(&i, sizeof i);
+        cr_store_le(tx.account.bytes + 8, i, 4); /* no two share a hint */
+        assert_true(cr_keycache_verify_with(cache, &key, &tx));
+    }
+    assert_int_equal(stats_of().size, KEYS_ADMITTED_FREELY);
+    assert_true(cr_keycache_verify_with(cache, &key, &tx));
+    assert_int_equal(stats_of().size, KEYS_ADMITTED_FREELY + 1);
+}
+
 /* Must hold: a valid transaction is not verified again; an invalid one, and a valid id with another
  * signature, are. */
 static void valid_transactions_are_verified_once(void **state)
@@ -312,6 +330,7 @@ int main(void)
         WITH_CACHE(least_recently_used_key_is_replaced),
         WITH_CACHE(full_set_of_pinned_keys_still_serves_another_key),
         WITH_CACHE(larger_keys_stay_within_the_bytes),
+        WITH_CACHE(rare_payers_do_not_fill_a_large_cache),
         WITH_CACHE(valid_transactions_are_verified_once),
         WITH_CACHE(unregistered_keys_displace_no_cached_key),
         WITH_CACHE(keys_stay_while_they_are_used_in_every_order),

@@ -107,8 +107,9 @@ static void prepare_t1(struct cr_prepared_key *key)
         int32_t *t = key->rows + ((size_t)i * (p->l + 1) + p->l) * N;
         unpack_t1(key->public.bytes + CR_MLDSA_RHO_BYTES + (size_t)CR_MLDSA_T1_BYTES * i, t);
         key->kernels->ntt(t);
-        for (uint32_t j = 0; j < N; j++) /* `row` needs |a| < q; done once per key */
-            t[j] %= CR_MLDSA_Q;
+        /* `row` needs |a| < q. As q is nearly 2^23, this leaves less than 0.52 q. */
+        for (uint32_t j = 0; j < N; j++)
+            t[j] -= ((t[j] + (1 << 22)) >> 23) * CR_MLDSA_Q;
     }
 }
 

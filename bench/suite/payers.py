@@ -66,6 +66,7 @@ def payers() -> Rows:
     run("bin/creto key new funds.key")
     with network(genesis=GENESIS) as net:
         for accounts in 4096, 100000:
+            pay(net, accounts, PAYMENTS // 2)  # sets the accounts up, and warms the caches
             yield f"{accounts:,}", pay(net, accounts, PAYMENTS)
         for node in net.nodes:
             drop_entries_from_cache(node)

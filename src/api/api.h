@@ -182,7 +182,8 @@ struct cr_api_backend {
     void *context;
     /* Any API thread. Up to CR_SUBMISSIONS_MAX; their signatures are checked together. */
     void (*submit)(void *context, struct cr_submission *list, uint32_t count);
-    /* Whether so many more bytes are far from overload. Only then may several requests share a call of `submit`, because they do not compete for room. May be NULL: never. */
+    /* Whether so many more bytes are far from overload. Only then may several requests share a call
+     * of `submit`, because they do not compete for room. May be NULL: never. */
     bool (*has_room)(void *context, uint64_t bytes);
     void (*status)(void *context, struct cr_node_status *out);
     /* Whether a transaction was received, and has no result yet. */

@@ -87,7 +87,8 @@ struct cr_request {
 
 enum { CR_GATHERED_MAX = 32 };
 
-/* Requests with one transaction each, which go to the node together: their signatures then share lanes and workers. Only the thread for transactions uses this. */
+/* Requests with one transaction each, which go to the node together: their signatures then share
+ * lanes and workers. Only the thread for transactions uses this. */
 struct cr_gathered {
     uint32_t count;
     uint32_t turns; /* requests that the thread has served since the first of these */
@@ -256,7 +257,8 @@ const char *cr_state_of_result(enum cr_result result);
 
 /* ---- what each path serves ---- */
 enum cr_served cr_serve_submit(struct cr_request *request); /* also after it was parked */
-/* The thread for transactions calls it after each request. It submits the gathered requests, unless more may join them, and returns a list of those that must be served again now. */
+/* The thread for transactions calls it after each request. It submits the gathered requests, unless
+ * more may join them, and returns a list of those that must be served again now. */
 struct cr_request *cr_submit_end_turn(struct cr_api *api);
 cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve_commits,
     cr_serve_history, cr_serve_offences, cr_serve_epoch, cr_serve_validators, cr_serve_status,

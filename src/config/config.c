@@ -34,7 +34,8 @@ static const struct cr_config_key keys[] = {
      "threads that verify and execute; auto: one less than there are cores, at most 16", 0,
      CR_CONFIG_WORKERS_MAX, FIELD(workers)},
     {"node.key_cache_bytes", CR_CONFIG_SIZE, "0",
-     "prepared keys of clients, 23 KiB or more each; 0: a sixteenth of the available memory, at most 256 MiB",
+     "prepared keys of clients, 23 KiB or more each; 0: a sixteenth of the available memory, "
+     "at most 256 MiB",
      0, 64 * CR_GIB, FIELD(key_cache_bytes)},
     {"node.cross_check", CR_CONFIG_INTEGER, "4096",
      "OpenSSL verifies one of so many signatures again; 0: none", 0, 1000000000,

@@ -210,7 +210,8 @@ static void end_node(struct tails *tails, const struct node *node, const void *c
     if (tails->count == CR_HASH_TAILS) flush_tails(tails);
 }
 
-/* Hashes the nodes that have the shape of the first one, and removes them. Returns how many are left. */
+/* Hashes the nodes that have the shape of the first one, and removes them. Returns how many are
+ * left. */
 static uint32_t hash_alike(struct tails *tails, struct node *nodes, uint32_t count)
 {
     struct node alike[WINDOW] __attribute__((uninitialized)); /* an input has one of each shape */

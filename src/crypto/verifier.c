@@ -22,7 +22,8 @@ static struct cr_prepared_key *prepare(const struct cr_public_key *key)
 {
     const size_t bytes = cr_mldsa_key_bytes(key->alg);
     if (bytes == 0) return NULL;
-    /* Not aligned_alloc: in glibc it cannot reuse the block of a forgotten key, so the heap would outgrow the keys. The byte before a key is its offset in the block. */
+    /* Not aligned_alloc: in glibc it cannot reuse the block of a forgotten key, so the heap would
+     * outgrow the keys. The byte before a key is its offset in the block. */
     uint8_t *block = malloc(bytes + ALIGNMENT);
     CR_ASSERT(block != NULL);
     const uint8_t offset = (uint8_t)(ALIGNMENT - (uintptr_t)block % ALIGNMENT);

@@ -640,7 +640,8 @@ static void read_ahead(const struct cr_state *state, const struct cr_hash *keys,
     if (state->read_ahead) state->read_ahead(state->context, keys, count, NULL, known);
 }
 
-/* Asks for the ids and accounts of a part together: the disk fetches them side by side, and they are hashed in lanes. */
+/* Asks for the ids and accounts of a part together: the disk fetches them side by side, and they
+ * are hashed in lanes. */
 static void read_part_ahead(struct cr_ledger *ledger, const struct cr_prepared *part)
 {
     struct cr_hash wanted[3 * CR_TX_MANY] __attribute__((uninitialized));

@@ -11,8 +11,7 @@
 
 struct cr_tx_keys {
     struct cr_hash recent, account;
-    struct cr_hash
-        receiver; /* if its first operation after puts and deletes is a transfer; or zeros */
+    struct cr_hash receiver;       /* of a transfer that follows only puts and deletes; or zeros */
     const struct cr_hash *records; /* one for each operation; NULL: they are not prepared */
 };
 

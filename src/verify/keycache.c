@@ -16,7 +16,8 @@ enum {
     WAYS = 8,
     HINTS = 1 << 18,
     KEYS_ADMITTED_FREELY = 2048,
-    /* After so many keys for one use, a batch ends as soon as its lanes are full. They are then still in the cache of the core. */
+    /* After so many keys for one use, a batch ends as soon as its lanes are full. They are then
+     * still in the cache of the core. */
     FRESH_KEYS = 4,
     PIECE_BYTES = 1024, /* the longest input that cr_hash_many hashes in parallel */
     PIECES_MAX = (CR_SIG_BYTES_MAX + PIECE_BYTES - 1) / PIECE_BYTES,
@@ -182,7 +183,8 @@ static bool claim(struct entry *entry)
                                                    memory_order_relaxed);
 }
 
-/* Claims the least recently used entry of a set that is not pinned. An empty one comes first, or last if `wants_key`. NULL: all are pinned. */
+/* Claims the least recently used entry of a set that is not pinned. An empty one comes first, or
+ * last if `wants_key`. NULL: all are pinned. */
 static struct entry *claim_oldest(struct cr_keycache *c, struct entry *set, bool wants_key)
 {
     bool tried[WAYS] = {0};
@@ -256,7 +258,9 @@ static bool prepare_alone(struct cr_keycache *c, const struct cr_public_key *key
     return use->key != NULL;
 }
 
-/* Notes a miss, and tells whether the key should be cached. Writing a key to cold memory can cost as much as preparing it. So a large cache takes only accounts that were missed a short while ago, and rare payers neither fill it nor displace the frequent ones. */
+/* Notes a miss, and tells whether the key should be cached. Writing a key to cold memory can cost
+ * as much as preparing it. So a large cache takes only accounts that were missed a short while ago,
+ * and rare payers neither fill it nor displace the frequent ones. */
 static bool admit(struct cr_keycache *c, const struct cr_hash *account)
 {
     if (c->figures.size < KEYS_ADMITTED_FREELY) return true;
@@ -485,7 +489,8 @@ static void read_signers_ahead(struct cr_keycache *c, struct cr_state_reader *re
     (void)!cr_state_reader_end(reader); /* advice does not fail */
 }
 
-/* Verifies the first transactions in one call, except those that are remembered as valid. Returns how many it has passed. */
+/* Verifies the first transactions in one call, except those that are remembered as valid. Returns
+ * how many it has passed. */
 static uint32_t verify_some(struct cr_keycache *c, struct cr_state_reader *reader,
                             const struct cr_tx *txs, uint32_t count, struct check *checks)
 {

@@ -5,8 +5,10 @@
  * entry never becomes wrong. The table is bounded: it has sets of eight entries, and the least
  * recently used entry of a set is replaced. Lookups take no lock: a thread pins the entry that it
  * uses, and pinned entries are not replaced. If all eight are pinned, the key is prepared for this
- * use only. The table has as many entries as keys of ML-DSA-44 fit into its bytes; larger keys displace those of other sets, too. Keys come from the executed state. A key that a transaction itself registers is not
- * cached: anybody can invent keys, and these would displace the keys in use.
+ * use only. The table has as many entries as keys of ML-DSA-44 fit into its bytes; larger keys
+ * displace those of other sets, too. Keys come from the executed state. A key that a transaction
+ * itself registers is not cached: anybody can invent keys, and these would displace the keys in
+ * use.
  *
  * Valid transactions are remembered with their signatures in a bounded set (verify/recent.h), so
  * one that arrives again, in another vertex or from a client, is not verified again. Invalid ones
@@ -23,7 +25,8 @@
 
 struct cr_keycache;
 
-/* Has room for `key_bytes` of prepared keys, but at least for one set of ML-DSA-44, and for `recent_max` valid transactions. Keys that are in use may exceed it. NULL: out of memory. */
+/* Has room for `key_bytes` of prepared keys, but at least for one set of ML-DSA-44, and for
+ * `recent_max` valid transactions. Keys that are in use may exceed it. NULL: out of memory. */
 struct cr_keycache *cr_keycache_new(uint64_t key_bytes, uint32_t recent_max);
 void cr_keycache_free(struct cr_keycache *cache); /* NULL is allowed */
 

@@ -136,7 +136,8 @@ static void full_set_of_pinned_keys_still_serves_another_key(void **state)
         end_use(&uses[i]);
 }
 
-/* Set up: four sets, and keys of all sizes in them. Must hold: those that are not forgotten never exceed the bytes of the cache, and in the end they fill most of them. */
+/* Set up: four sets, and keys of all sizes in them. Must hold: those that are not forgotten never
+ * exceed the bytes of the cache, and in the end they fill most of them. */
 static void larger_keys_stay_within_the_bytes(void **state)
 {
     const uint64_t bytes_max = bytes_of(CR_ALG_MLDSA44) * WAYS * 4;
@@ -159,7 +160,8 @@ static void larger_keys_stay_within_the_bytes(void **state)
     assert_true(bytes > bytes_max / 2);
 }
 
-/* Set up: a large cache, and accounts that sign once. Must hold: it stops growing, and takes an account that signs again. */
+/* Set up: a large cache, and accounts that sign once. Must hold: it stops growing, and takes an
+ * account that signs again. */
 static void rare_payers_do_not_fill_a_large_cache(void **state)
 {
     const struct cr_public_key key = key_of(1);

@@ -72,7 +72,8 @@ static void submit_gathered(struct cr_api *api)
     gathered->bytes = 0;
 }
 
-/* Keeps a request that has joined the waiters for cr_submit_end_turn. The request owns `bytes`. False: it must be submitted alone. */
+/* Keeps a request that has joined the waiters for cr_submit_end_turn. The request owns `bytes`.
+ * False: it must be submitted alone. */
 static bool gather(struct cr_request *request, const struct cr_tx *tx, const uint8_t *bytes)
 {
     const struct cr_api_backend *backend = &request->api->config.backend;

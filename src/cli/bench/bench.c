@@ -168,7 +168,8 @@ static int plan_payments(struct cr_bench_plan *plan)
     if (plan->sign_live || plan->ops_per_tx > 1 || plan->rewrite > 0 || keys || operation_path) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "--payers signs single payments in advance; leave out --sign-live, --ops-per-tx, --rewrite, --keys and --operation");
+            "--payers signs single payments in advance; leave out --sign-live, --ops-per-tx, "
+            "--rewrite, --keys and --operation");
     }
     plan->op_bytes = 0;
     return CR_EXIT_OK;

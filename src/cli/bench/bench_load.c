@@ -234,6 +234,8 @@ static void settle(struct load *load, uint64_t index, const json_t *item, uint64
         bench->rejected++;
         complain(load, "a transaction is rejected", cr_client_text(item, "result"));
     } else { /* not final yet, or refused: send it again */
+        if (strcmp(cr_client_text(item, "result"), "fee-unpaid") == 0)
+            complain(load, "an account cannot pay its fee", "see --key and --payer-funds");
         push(load, index);
         return;
     }

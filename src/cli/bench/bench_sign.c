@@ -248,10 +248,10 @@ static int judge(const json_t *answer, enum cr_bench_step step, uint32_t count, 
         if (step == CR_BENCH_REGISTER)
             return cr_cli_fail(code, "a client account could not be registered: %s %s", state,
                                result);
-        return cr_cli_fail(
-            code,
-            "the payers could not be funded: %s %s; the account of --key needs --payer-funds for each of them, and fees",
-            state, result);
+        return cr_cli_fail(code,
+                           "the payers could not be funded: %s %s; the account of --key needs "
+                           "--payer-funds for each of them, and fees",
+                           state, result);
     }
     return CR_EXIT_OK;
 }

@@ -133,7 +133,8 @@ static uint32_t find(const struct cr_mempool *m, const struct cr_hash *id)
     return i;
 }
 
-/* The link to the sender with this account. If there is none, it is the NONE that ends the bucket. */
+/* The link to the sender with this account. If there is none, it is the NONE that ends the
+ * bucket. */
 static uint32_t *link_to_sender(const struct cr_mempool *m, const struct cr_hash *account)
 {
     uint32_t *link = &m->account_buckets[bucket_of(m, account)];

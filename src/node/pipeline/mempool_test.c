@@ -63,7 +63,8 @@ static void full_mempool_refuses_transactions(void **state)
     cr_mempool_free(m);
 }
 
-/* Set up: transactions come and go, of accounts that share a bucket. Must hold: each account has its own count, and is forgotten with its last transaction. */
+/* Set up: transactions come and go, of accounts that share a bucket. Must hold: each account has
+ * its own count, and is forgotten with its last transaction. */
 static void accounts_in_one_bucket_are_counted_apart(void **state)
 {
     enum { ACCOUNTS = 3, IDS = 18 };

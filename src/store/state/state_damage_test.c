@@ -384,7 +384,8 @@ static void expiries_are_taken_once(void **state)
     cr_state_db_close(db);
 }
 
-/* Set up: a reader reads an entry ahead, and each later execution changes it. Must hold: each snapshot has its own value, before and after reading ahead again. */
+/* Set up: a reader reads an entry ahead, and each later execution changes it. Must hold: each
+ * snapshot has its own value, before and after reading ahead again. */
 static void entries_read_ahead_are_never_stale(void **state)
 {
     const struct cr_hash key = key_of(0);

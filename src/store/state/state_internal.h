@@ -301,7 +301,9 @@ CR_MUST_CHECK enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan,
                                                const struct cr_tree_view *view, uint32_t bucket,
                                                cr_state_each *each, void *each_context);
 
-/* Reads the entries of up to CR_STATE_FETCHED_MAX keys together, checks them, and adds them to `kept`: under the digest of its leaf, each has its key and then its value. It leaves out what it cannot read. */
+/* Reads the entries of up to CR_STATE_FETCHED_MAX keys together, checks them, and adds them to
+ * `kept`: under the digest of its leaf, each has its key and then its value. It leaves out what it
+ * cannot read. */
 enum { CR_STATE_FETCHED_MAX = 64 };
 void cr_state_fetch(struct cr_state_scan *scan, const struct cr_state_db *db,
                     const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count,

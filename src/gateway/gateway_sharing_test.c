@@ -40,7 +40,7 @@ static json_t *execute(const struct cr_tx *tx)
     struct cr_op op;
     if (chain.quota_bytes > 0) assert_true(tx->bytes_count <= (uint32_t)chain.quota_bytes);
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
-        if (op.key_bytes == 1 && op.key[0] == chain.held)
+        if (op.key_bytes == 1 && op.key[0] == (uint8_t)chain.held)
             return json_pack("{s:s, s:s}", "state", "unknown", "result", chain.excuse);
     const bool has_effect = is_new(&tx->id);
     json_t *results = json_array();

@@ -73,7 +73,7 @@ struct cr_core_config {
     const struct cr_committee *committee; /* borrowed, outlives the core */
     uint32_t self; /* index in the committee; beyond it: an observer that is no member of it */
     uint32_t gc_depth;
-    uint32_t round_delay_us; /* least time between two own vertices */
+    uint32_t round_delay_us; /* least average time between two own vertices */
     uint32_t idle_delay_us;  /* the same with nothing to order and nothing undecided that matters */
     uint32_t round_timeout_us; /* first value of the adaptive wait for leaders */
     uint32_t round_timeout_us_max;

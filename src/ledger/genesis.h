@@ -23,7 +23,7 @@ enum {
 /* Consensus parameters: identical on all nodes, never taken from the local configuration. */
 struct cr_params {
     uint32_t gc_depth;           /* rounds, 8..CR_GC_DEPTH */
-    uint32_t round_delay_us;     /* minimum time between two vertices of a validator */
+    uint32_t round_delay_us;     /* least average time between two vertices of a validator */
     uint32_t idle_delay_us;      /* the same while there is nothing to order */
     uint32_t checkpoint_commits; /* commits between state checkpoints */
     uint32_t score_window;       /* commits between evaluations of the leaders */

@@ -17,7 +17,7 @@ from .windows import Way, measure_ways
 def count_records(net: Network, acknowledged: float) -> int:
     """Without the record of `Network.put` and the gateway's own. All nodes execute the commit of the list, so the
     comparison of their digests covers it."""
-    newest = net.put(net.nodes[0])["commit_index"]  # the status of a node may lag behind its answers
+    newest: int = net.put(net.nodes[0])["commit_index"]  # the status of a node may lag behind its answers
     wait_for(f"all nodes have commit {newest}", lambda: net.common_commit() >= newest)
     count, query = 0, f"at={newest}"
     while query:

@@ -84,8 +84,12 @@ struct cr_peer {
     uint64_t down_us;       /* when its connection was lost, or the core started */
     uint64_t answered_us;   /* when a STATUS of it was last answered with one of ours */
     uint64_t busy_us;       /* when its connection last had a queue, or a large frame arrived */
-    bool shows_time;        /* a new vertex of it has come ... */
-    int32_t ahead_ms;       /* ... whose time was so far ahead of our clock */
+    struct {
+        uint32_t round, count; /* its STATUS has so often named this round of ours in vain ... */
+        uint64_t last_us;      /* ... and when last */
+    } ignored;
+    bool shows_time;  /* a new vertex of it has come ... */
+    int32_t ahead_ms; /* ... whose time was so far ahead of our clock */
     struct cr_peer_health health;
     uint32_t suspected_round; /* of its newest vertex when the suspicion began */
     uint32_t gc_round;        /* the highest in its headers */

@@ -16,6 +16,7 @@ enum {
     STATUS_IDLE_US = 1000 * 1000,
     ANSWER_AGAIN_US = 20 * 1000,
     PUSH_AGAIN_US = 100 * 1000, /* a vertex that was sent since then may still be on its way */
+    PUSH_REPEATS = 3,           /* of a STATUS, before it is believed on a busy connection */
     RELAY_ROUNDS = 32,
     RELAY_REQUESTS = 4,     /* in different rounds, before heavy vertices are relayed */
     RELAY_GAP_ROUNDS = 4,   /* a request so soon after its end renews a relay */
@@ -459,13 +460,26 @@ static bool was_busy(const struct cr_core *core, const struct cr_peer *peer)
            (peer->busy_us > 0 && core->now_us - peer->busy_us < STATUS_BUSY_US);
 }
 
+/* A download of history keeps a connection busy for hours. Messages that have waited in a queue
+ * come in one burst, so a STATUS that is repeated after pauses is true. Counts this one. */
+static bool insists(const struct cr_core *core, struct cr_peer *peer, uint32_t above)
+{
+    if (above != peer->ignored.round || above >= core->own.round || peer->health.has_queue)
+        peer->ignored.count = 0;
+    peer->ignored.round = above;
+    if (core->now_us - peer->ignored.last_us < PUSH_AGAIN_US) return false;
+    peer->ignored.last_us = core->now_us;
+    return ++peer->ignored.count % PUSH_REPEATS == 0;
+}
+
 /* The peer is missing our vertices above the round that it names: sends them, lowest first. */
 static void push_own(struct cr_core *core, uint32_t peer, uint32_t above)
 {
     const struct cr_dag *dag = &core->dag;
-    const bool fresh = core->peers[peer].fresh;
+    struct cr_peer *to = &core->peers[peer];
+    const bool fresh = to->fresh;
     uint32_t sent = 0;
-    if (!fresh && was_busy(core, &core->peers[peer])) return;
+    if (!fresh && was_busy(core, to) && !insists(core, to, above)) return;
     if (above < dag->gc_round) above = dag->gc_round;
     for (uint32_t r = above + 1; r <= core->own.round && r > above; r++) {
         if (!fresh && core->now_us - core->sent_us[r % CR_ROUND_WINDOW] < PUSH_AGAIN_US) break;
@@ -477,7 +491,7 @@ static void push_own(struct cr_core *core, uint32_t peer, uint32_t above)
         CR_COVER(push_limit);
         break;
     }
-    core->peers[peer].fresh = false;
+    to->fresh = false;
 }
 
 /* A peer that catches up must know how far we have got meanwhile, or it would stop too early. */

@@ -207,7 +207,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
     HASH(hasher, core->bars.in_force, core->bars.are_run);
     hash_authors(hasher, &core->bars.authors);
     for (uint32_t p = 0; p < core->validators_count; p++) {
-        WHOLE(struct cr_peer, 88);
+        WHOLE(struct cr_peer, 104);
         WHOLE(struct cr_sync_peer, 40);
         const struct cr_peer *peer = &core->peers[p];
         const struct cr_sync_peer *sync_peer = &core->sync_peers.peers[p];
@@ -217,7 +217,8 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
              sync_peer->commits_max, sync_peer->not_before_us, sync_peer->pause_us,
              sync_peer->exclusion_us, peer->health.suspected, peer->health.fails_fetches,
              peer->health.fails_ranges, peer->health.range_timeout_us, peer->suspected_round,
-             peer->health.is_arriving, peer->health.has_queue, peer->busy_us, peer->detours);
+             peer->health.is_arriving, peer->health.has_queue, peer->busy_us, peer->detours,
+             peer->ignored.round, peer->ignored.count, peer->ignored.last_us);
         WHOLE(struct cr_relay, 32);
         HASH(hasher, core->relays[p].end_round, core->relays[p].requests,
              core->relays[p].request_round);
@@ -230,7 +231,7 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
 uint64_t cr_core_hash(const struct cr_core *core)
 {
     struct cr_hasher hasher;
-    WHOLE(struct cr_core, 196096);
+    WHOLE(struct cr_core, 198144);
     cr_hasher_init(&hasher);
     HASH(&hasher, core->now_us, core->wall_ms, core->started, core->halted, core->undecided,
          core->sequence, core->stored, core->waiting, core->payload_pending, core->executed_index,

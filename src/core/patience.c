@@ -8,7 +8,8 @@ enum {
     SHARE = 3,    /* waits take at most a third of our time ... */
     TIMEOUTS = 2, /* ... and so many timeouts in a row */
     WAIT_US_MAX = 200 * 1000,
-    DETOURS = 4, /* in a row: then the bytes of that peer promise nothing */
+    FREE_US_MAX = 500 * 1000, /* after our proposal */
+    DETOURS = 4,              /* in a row: then the bytes of that peer promise nothing */
 };
 
 void cr_patience_on_vertex(struct cr_core *core, uint32_t author, uint32_t source)
@@ -30,10 +31,12 @@ static bool is_arriving(const struct cr_core *core, const struct cr_dag_vertex *
     return false;
 }
 
-/* Then the next round could not go on either, so a wait costs nothing. */
+/* Then the next round could not go on either, so a wait costs nothing. But a queue that stays
+ * may be that of one bad link, whose peer gets our vertices from the others. */
 static bool is_own_vertex_queued(const struct cr_core *core)
 {
     uint64_t stake = 0;
+    if (core->now_us - core->own.proposed_us >= FREE_US_MAX) return false;
     for (uint32_t p = 0; p < core->validators_count; p++)
         if (core->peers[p].health.has_queue) stake += core->committee->stake[p];
     return stake > core->committee->faulty;

@@ -4,7 +4,7 @@
 
 #include "core/testing.h"
 
-enum { SLOW = 3, TIMEOUT_US = 2000, LONG_US = 100 * TIMEOUT_US };
+enum { SLOW = 3, TIMEOUT_US = 2000, LONG_US = 100 * TIMEOUT_US, NEVER_US = 25 * LONG_US };
 
 static void tell(uint32_t peer, bool is_arriving, bool has_queue)
 {
@@ -34,7 +34,7 @@ static uint64_t wait_for_request(void)
     const uint64_t begin_us = now_us;
     do
         wait_us(cr_min(cr_max(cr_core_deadline_us(core), now_us + 10) - now_us - 10, 1000));
-    while (count_effects(CR_EFFECT_FETCH) == 0 && now_us - begin_us < LONG_US);
+    while (count_effects(CR_EFFECT_FETCH) == 0 && now_us - begin_us < NEVER_US);
     return now_us - begin_us;
 }
 
@@ -78,6 +78,15 @@ static void waiting_is_free_while_our_own_vertex_is_late(void **state)
     assert_true(miss(2) >= LONG_US);
 }
 
+/* SLOW trickles and does not read, and the link to peer 2 has a backlog of minutes. */
+static void a_free_wait_ends_although_the_queues_stay(void **state)
+{
+    (void)state;
+    tell(SLOW, true, true);
+    tell(2, false, true);
+    assert_in_range(miss(1), LONG_US, 3 * LONG_US);
+}
+
 static uint32_t count_pushed(void)
 {
     send_status(1, 0);
@@ -100,6 +109,21 @@ static void a_status_gets_vertices_on_a_calm_or_new_connection(void **state)
     assert_int_equal(count_pushed(), 1);
 }
 
+/* Peer 1 has dropped our vertex, and sends us its history for hours. A burst of messages proves
+ * nothing, because they have waited in a queue. */
+static void a_repeated_status_gets_vertices_during_a_download(void **state)
+{
+    (void)state;
+    (void)count_pushed();
+    tell(1, true, false);
+    for (uint32_t turn = 1; turn <= 6; turn++) {
+        wait_us(LONG_US);
+        assert_int_equal(count_pushed(), turn % 3 == 0);
+        for (uint32_t i = 0; i < 5; i++)
+            assert_int_equal(count_pushed(), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +131,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_author_that_only_trickles_is_not_waited_for, begin, end),
         cmocka_unit_test_setup_teardown(waiting_is_free_while_our_own_vertex_is_late, begin, end),
         cmocka_unit_test_setup_teardown(a_status_gets_vertices_on_a_calm_or_new_connection, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_free_wait_ends_although_the_queues_stay, begin, end),
+        cmocka_unit_test_setup_teardown(a_repeated_status_gets_vertices_during_a_download, begin,
                                         end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -131,6 +131,41 @@ static void an_author_that_trickles_stops_nobody(void **state)
     }
 }
 
+/* The first STATUS of a connection gets vertices in spite of a queue. Returns the copies. */
+static uint32_t request_all(struct cr_sim *sim)
+{
+    struct cr_host *host = sim->nodes[0].host;
+    const struct cr_uplink_stream *copies =
+        &sim->network.uplinks[0].flows[1].streams[CR_STREAM_FETCH];
+    struct cr_frame *status = cr_frame_take(&(struct cr_message){
+        .type = CR_MESSAGE_STATUS,
+        .status = {.epoch = cr_host_view(host)->committee.epoch, .oldest_commit = 1}});
+    cr_host_on_peer(host, 1, true);
+    assert_true(cr_host_on_frame(host, 1, status->bytes, status->bytes_count));
+    cr_frame_give(status);
+    return copies->count - copies->next;
+}
+
+/* Two of four nodes stop, so no new vertex is made. */
+static void no_copy_queues_behind_another(void **state)
+{
+    static const struct cr_sim_hooks hooks = {0};
+    struct cr_sim *sim = cr_testing_begin(4, 1, &cr_testing_wan, &hooks);
+    (void)state;
+    sim->network.uplinks[0].kb_per_s = NARROW;
+    cr_testing_start_all(sim);
+    cr_cluster_run_until(sim, SECOND_US);
+    cr_testing_stop(sim, 2);
+    cr_testing_stop(sim, 3);
+    for (uint32_t turn = 0; turn < 2; turn++) {
+        cr_cluster_run_until(sim, sim->now_us + WARM_US);
+        const uint32_t copies = request_all(sim);
+        assert_true(copies > 0);
+        assert_int_equal(request_all(sim), copies);
+    }
+    cr_testing_end(sim);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +173,7 @@ int main(void)
         cmocka_unit_test(one_member_has_all_clients),
         cmocka_unit_test(frames_stall_as_after_a_loss),
         cmocka_unit_test(an_author_that_trickles_stops_nobody),
+        cmocka_unit_test(no_copy_queues_behind_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@ static bool yields(struct cr_host *host, bool has_lag)
     const uint64_t now_us = cr_host_now_us(host);
     const uint64_t most_us = (YIELD_SHARE - 1) * (uint64_t)YIELD_US_MAX;
     if (yield->since_us > 0) {
-        const uint64_t took_us = cr_min(now_us - yield->since_us, YIELD_US_MAX);
+        const uint64_t took_us = now_us - yield->since_us;
         yield->paid_us = cr_max(yield->paid_us, yield->since_us) + YIELD_SHARE * took_us;
     }
     yield->since_us = has_lag && yield->paid_us < now_us + most_us ? now_us : 0;
@@ -34,7 +34,8 @@ static bool yields(struct cr_host *host, bool has_lag)
 uint64_t cr_host_payload_room(struct cr_host *host)
 {
     const struct cr_committee *committee = &host->view.committee;
-    uint64_t rooms[CR_VALIDATORS_MAX];
+    uint64_t rooms[CR_VALIDATORS_MAX], best_room = 0;
+    struct cr_authors hopeless = {0};
     bool has_lag = false;
     for (uint32_t peer = 0; peer < committee->validators_count; peer++) {
         rooms[peer] = UINT64_MAX;
@@ -43,9 +44,16 @@ uint64_t cr_host_payload_room(struct cr_host *host)
         if (traffic.bytes_per_s == 0) continue;
         const uint64_t window = window_of(host, &traffic);
         rooms[peer] = window - cr_min(window, traffic.unsent_bytes);
+        best_room = cr_max(best_room, rooms[peer]);
+        if (traffic.unsent_bytes > LAG_WINDOWS * window + CR_TX_BYTES_MAX)
+            cr_authors_add(&hopeless, peer);
+        if (host->view.peers.items[peer].suspected_us != 0) continue;
         has_lag |=
             traffic.is_narrow && rooms[peer] == 0 && traffic.unsent_bytes < LAG_WINDOWS * window;
     }
+    /* Or one bad link and a faulty peer that does not read would stop our payloads for good. */
+    for (uint32_t peer = 0; peer < committee->validators_count; peer++)
+        if (cr_authors_has(&hopeless, peer)) rooms[peer] = best_room;
     const uint64_t room =
         cr_traffic_limit(rooms, committee->stake, committee->validators_count, committee->faulty);
     return yields(host, room > 0 && has_lag) ? 0 : room;

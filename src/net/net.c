@@ -629,10 +629,11 @@ struct cr_traffic cr_net_traffic(const struct cr_net *net, uint32_t peer)
 {
     if (peer >= net->config.peers_count || !is_up(net, peer)) return (struct cr_traffic){0};
     const struct cr_conn *conn = net->peers[peer].conn;
-    return (struct cr_traffic){
-        .is_arriving = net->now_us<conn->arriving_until_us, .is_narrow = net->shared.rate> 0,
-        .unsent_bytes = cr_outbox_unwritten_bytes(&conn->outbox[CR_NET_CONSENSUS]),
-        .bytes_per_s = conn->bytes_per_s};
+    return (struct cr_traffic){.is_arriving = conn->arriving_until_us > net->now_us,
+                               .is_narrow = net->shared.rate > 0,
+                               .unsent_bytes =
+                                   cr_outbox_unwritten_bytes(&conn->outbox[CR_NET_CONSENSUS]),
+                               .bytes_per_s = conn->bytes_per_s};
 }
 
 void cr_net_peer_stats(const struct cr_net *net, uint32_t peer, struct cr_net_peer_stats *out)

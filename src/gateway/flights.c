@@ -12,6 +12,7 @@ enum {
     SHARED_AWAITED_MAX = 3, /* beyond these, writes gather for the next transaction */
     SHARED_MAX = 64,        /* with those that are sent again, or whose requests have left */
     REVIEW_US = 100 * 1000,
+    REST_US = 1000 * 1000,
 };
 #define SHARED_US (30 * UINT64_C(86400000000)) /* it expires long before that */
 
@@ -19,11 +20,12 @@ struct cr_flight {
     struct cr_gateway_signer *signer;
     struct cr_flights *list;
     TAILQ_ENTRY(cr_flight) in_list;
-    struct cr_call *call;
+    struct cr_call *call; /* NULL: it rests until its review, and only holds its records */
     struct cr_signings requests;
     struct cr_timer review;
     /* Of a shared transaction. */
     struct cr_hash id;
+    uint64_t valid_until;
     bool is_resent;
     uint32_t records_count;
     uint64_t records[]; /* sorted */
@@ -73,7 +75,7 @@ static void review_flight(void *context)
         if (cr_delivery_outcome(flight->call, s->parcel) || s->deadline_us < loop->now_us)
             release_request(flight, s);
     }
-    if (TAILQ_EMPTY(&flight->requests) && flight->records_count == 0)
+    if (TAILQ_EMPTY(&flight->requests) && (flight->records_count == 0 || !flight->call))
         free_flight(flight);
     else
         cr_timer_set(loop, &flight->review, loop->now_us + REVIEW_US);
@@ -163,6 +165,7 @@ static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const st
         (void)snprintf(why, CR_WHY_BYTES, "out of memory");
         return NULL;
     }
+    flight->valid_until = tx.valid_until_commit;
     for (size_t i = 0, position = 0; i < flight->records_count; i++) {
         CR_ASSERT(cr_tx_op_next(&tx, &position, &op));
         flight->records[i] = cr_shared_record_of(&op);
@@ -171,15 +174,43 @@ static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const st
     return flight;
 }
 
+static struct cr_flight *find_by_id(const struct cr_flights *list, const struct cr_hash *id)
+{
+    struct cr_flight *flight = TAILQ_FIRST(list);
+    while (flight && !cr_hash_equal(&flight->id, id))
+        flight = TAILQ_NEXT(flight, in_list);
+    return flight;
+}
+
+static uint32_t count_flights(const struct cr_flights *list)
+{
+    uint32_t count = 0;
+    for (const struct cr_flight *f = TAILQ_FIRST(list); f; f = TAILQ_NEXT(f, in_list))
+        count++;
+    return count;
+}
+
+/* The commit that follows reports a fault of the list. A damaged transaction cannot be sent. */
+void cr_flights_adopt(struct cr_gateway_signer *signer)
+{
+    struct cr_open_list open;
+    char why[CR_WHY_BYTES];
+    (void)cr_open_list_read(signer->journal, &signer->ended, &open);
+    for (const struct cr_hash *id = open.ids; id < open.ids + open.count; id++)
+        if (!find_by_id(&signer->shared_flights, id)) (void)start_shared(signer, id, true, why);
+}
+
 static void send_shared(struct cr_gateway_signer *signer, struct cr_signing *s)
 {
-    struct cr_flight *flight = TAILQ_FIRST(&signer->shared_flights);
-    uint32_t count = 0;
+    struct cr_flight *flight = find_by_id(&signer->shared_flights, &s->shared_id);
     char why[CR_WHY_BYTES] = "too many shared transactions are open";
-    for (; flight && !cr_hash_equal(&flight->id, &s->shared_id); count++)
-        flight = TAILQ_NEXT(flight, in_list);
+    const bool has_room = flight || count_flights(&signer->shared_flights) < SHARED_MAX;
+    if (flight && !flight->call) {
+        free_flight(flight);
+        flight = NULL;
+    }
     s->parcel = 0;
-    if (!flight && count < SHARED_MAX)
+    if (!flight && has_room)
         flight = start_shared(signer, &s->shared_id, cr_pay_was_sent(&s->pay), why);
     if (flight)
         cr_signing_move(s, &flight->requests);
@@ -207,16 +238,29 @@ static struct cr_flight *find_by_call(const struct cr_flights *list, const struc
     return flight;
 }
 
-/* A refusal is no outcome: the repetition of any of its requests could still execute it. */
-static void resend_if_refused(const struct cr_flight *flight)
+/* Without an outcome, the repetition of any of its requests could still execute it. If the nodes
+ * have pruned the outcome, only the height shows that it cannot. */
+static void end_shared(struct cr_flight *flight)
 {
+    struct cr_gateway_signer *signer = flight->signer;
+    struct cr_loop *loop = &signer->client->pool.loop;
     struct cr_delivery_end end;
     char why[CR_WHY_BYTES];
     cr_delivery_end_of(flight->call, 0, &end);
+    if (end.delivery == CR_DELIVERY_REFUSED) {
+        cr_quota_watch_note_refusal(&signer->quota, cr_client_result(end.item));
+        (void)start_shared(signer, &flight->id, true, why);
+        free_flight(flight);
+    } else if (end.delivery != CR_DELIVERY_OPEN ||
+               signer->chain.commit_index > flight->valid_until) {
+        (void)cr_open_list_add(&signer->ended, &flight->id); /* else it is adopted once more */
+        free_flight(flight);
+    } else {
+        cr_call_free(flight->call);
+        flight->call = NULL;
+        cr_timer_set(loop, &flight->review, loop->now_us + REST_US);
+    }
     json_decref(end.item);
-    if (end.delivery != CR_DELIVERY_REFUSED) return;
-    flight->signer->quota.due_us = 0; /* it may be the cause */
-    (void)start_shared(flight->signer, &flight->id, true, why);
 }
 
 bool cr_flights_take(struct cr_gateway_signer *signer, const struct cr_call *call)
@@ -226,9 +270,21 @@ bool cr_flights_take(struct cr_gateway_signer *signer, const struct cr_call *cal
     if (!flight) return false;
     while (!TAILQ_EMPTY(&flight->requests))
         release_request(flight, TAILQ_FIRST(&flight->requests));
-    if (flight->records_count > 0) resend_if_refused(flight);
-    free_flight(flight);
+    if (flight->records_count > 0)
+        end_shared(flight);
+    else
+        free_flight(flight);
     return true;
+}
+
+void cr_flights_close(struct cr_gateway_signer *signer)
+{
+    CR_ASSERT(TAILQ_EMPTY(&signer->flights));
+    for (struct cr_flight *f = TAILQ_FIRST(&signer->shared_flights), *next; f; f = next) {
+        next = TAILQ_NEXT(f, in_list);
+        CR_ASSERT(!f->call);
+        free_flight(f);
+    }
 }
 
 /* ---- what may be packed ---- */

@@ -18,6 +18,7 @@ static struct {
     int height, quota_bytes;
     char held;          /* transactions that write this record do not execute, */
     const char *excuse; /* and have this result */
+    bool denies_writes;
     uint32_t submissions, txs_count;
     struct cr_hash ids[TXS_MAX];
     char written[64]; /* the values, in the order of execution */
@@ -38,7 +39,8 @@ static bool is_new(const struct cr_hash *id)
 static json_t *execute(const struct cr_tx *tx)
 {
     struct cr_op op;
-    if (chain.quota_bytes > 0) assert_true(tx->bytes_count <= (uint32_t)chain.quota_bytes);
+    if (chain.quota_bytes > 0 && tx->bytes_count > (uint32_t)chain.quota_bytes)
+        return json_pack("{s:s, s:s}", "state", "unknown", "result", "above-quota");
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
         if (op.key_bytes == 1 && op.key[0] == (uint8_t)chain.held)
             return json_pack("{s:s, s:s}", "state", "unknown", "result", chain.excuse);
@@ -76,7 +78,9 @@ static void serve_chain(struct mock *mock, const char *path)
 {
     const char *id = strrchr(path, '/') + 1;
     mock->answer = chain.answer;
-    if (strstr(path, "/v1/transactions?")) {
+    if (strstr(path, "/v1/transactions?") && chain.denies_writes) {
+        mock->answer = DENIED;
+    } else if (strstr(path, "/v1/transactions?")) {
         answer_submission(mock);
     } else if (strstr(path, "terms=1")) {
         ANSWER("{\"transactions\":[]}");
@@ -231,6 +235,46 @@ static void a_write_does_not_overtake_an_open_one_of_its_record(void **state)
     assert_string_equal(chain.written, "413");
 }
 
+static void a_record_stays_held_across_a_kill(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.held = 'x';
+    chain.excuse = "fee-unpaid";
+    expect_puts(503, "a1 x2");
+    kill_gateway();
+    restart(true);
+    struct caller *later = send_puts("a3");
+    expect_puts(200, "b4");
+    chain.held = 0;
+    assert_int_equal(await_status(later), 200);
+    assert_string_equal(chain.written, "413");
+}
+
+static void a_record_stays_held_after_a_refused_token(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.denies_writes = true;
+    expect_puts(503, "a1 x2");
+    chain.denies_writes = false;
+    expect_puts(200, "a3");
+    expect_puts(422, "x2");
+    assert_string_equal(chain.written, "13");
+}
+
+static void a_pruned_outcome_holds_no_record_for_ever(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.held = 'x';
+    chain.excuse = "pruned";
+    expect_puts(503, "a1 x2");
+    chain.height += 2 * CR_TTL_PRESET;
+    restart(true);
+    expect_puts(200, "a3");
+}
+
 static void a_stop_answers_open_and_held_writes(void **state)
 {
     (void)state;
@@ -281,6 +325,19 @@ static void a_shared_transaction_fits_the_quota(void **state)
     assert_int_equal(chain.txs_count, 4);
 }
 
+/* Each would stay open until it expires, and 64 of them would stop all other writes. */
+static void writes_above_an_enforced_quota_are_not_signed(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.quota_bytes = 100;
+    expect_puts(503, "a1");
+    assert_true(reply_has("\"id\""));
+    expect_puts(503, "b2");
+    assert_string_equal(reply_field("Creto-Problem"), "above-quota");
+    assert_false(reply_has("\"id\""));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,10 +346,14 @@ int main(void)
         GATEWAY_TEST(a_bad_write_fails_no_other),
         GATEWAY_TEST(a_key_that_comes_twice_at_once_executes_once),
         GATEWAY_TEST(a_write_does_not_overtake_an_open_one_of_its_record),
+        GATEWAY_TEST(a_record_stays_held_across_a_kill),
+        GATEWAY_TEST(a_record_stays_held_after_a_refused_token),
+        GATEWAY_TEST(a_pruned_outcome_holds_no_record_for_ever),
         GATEWAY_TEST(a_stop_answers_open_and_held_writes),
         GATEWAY_TEST(after_an_expiry_only_repeated_writes_are_signed_anew),
         GATEWAY_TEST(what_a_recovery_has_undone_is_sent_again_once),
         GATEWAY_TEST(a_shared_transaction_fits_the_quota),
+        GATEWAY_TEST(writes_above_an_enforced_quota_are_not_signed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

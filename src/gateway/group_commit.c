@@ -16,12 +16,27 @@ struct pack {
 
 /* ---- a shared transaction ---- */
 
+/* Each would stay open until it expires, and take a place from the writes of other callers. */
+static void refuse_above_quota(struct cr_gateway_signer *signer, size_t frame_bytes)
+{
+    struct cr_signings refused = TAILQ_HEAD_INITIALIZER(refused);
+    if (!signer->quota.is_enforced || signer->quota.bytes == 0) return;
+    for (struct cr_signing *s = TAILQ_FIRST(&signer->packing), *next; s; s = next) {
+        next = TAILQ_NEXT(s, in_queue);
+        if (frame_bytes + s->write_bytes + CR_TX_CLIENT_ID_BYTES > signer->quota.bytes)
+            cr_signing_move(s, &refused);
+    }
+    cr_signings_resume(&refused, cr_quota_exceeded);
+}
+
 /* Takes the oldest writes that cannot overtake an open write of their record. */
 static void choose_writes(struct cr_gateway_signer *signer, struct pack *pack)
 {
     size_t bytes = CR_SHARED_FRAME_BYTES + cr_alg_sig_bytes(signer->public.alg);
     if (TAILQ_EMPTY(&signer->packing) || !cr_flights_have_room(signer)) return;
-    if (!cr_quota_watch_update(&signer->quota)) return;
+    cr_flights_adopt(signer);
+    if (!cr_flights_have_room(signer) || !cr_quota_watch_update(&signer->quota)) return;
+    refuse_above_quota(signer, bytes);
     const uint64_t bytes_max = cr_min(signer->quota.bytes, CR_SHARED_BYTES_MAX);
     for (struct cr_signing *s = TAILQ_FIRST(&signer->packing); s; s = TAILQ_NEXT(s, in_queue)) {
         if (cr_flights_have_record(signer, s->record)) continue;
@@ -93,7 +108,7 @@ static const char *store_write(struct cr_journal *journal, const struct cr_signi
 static const char *store_shared(struct cr_gateway_signer *signer, struct pack *pack)
 {
     drop_repetitions(signer->journal, pack);
-    if (pack->count == 0) return NULL;
+    if (pack->count == 0) return cr_open_list_update(signer->journal, &signer->ended, NULL);
     struct cr_tx_builder builder;
     const uint64_t valid_until = choose_valid_until(signer);
     const struct cr_hash id = build_shared(signer, pack, valid_until, &builder);
@@ -112,7 +127,7 @@ static const char *store_shared(struct cr_gateway_signer *signer, struct pack *p
         fault = store_write(signer->journal, s, hex, valid_until);
     }
     json_decref(common);
-    return fault;
+    return fault ? fault : cr_open_list_update(signer->journal, &signer->ended, &id);
 }
 
 /* ---- the commit ---- */
@@ -138,7 +153,7 @@ bool cr_group_commit(struct cr_gateway_signer *signer)
     struct cr_signings group = TAILQ_HEAD_INITIALIZER(group);
     struct pack pack = {0};
     choose_writes(signer, &pack);
-    if (pack.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
+    if (pack.count == 0 && signer->ended.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
     for (uint32_t i = 0; i < ROWS_MAX && !TAILQ_EMPTY(&signer->storing); i++)
         cr_signing_move(TAILQ_FIRST(&signer->storing), &group);
     const char *fault = cr_journal_begin_group(signer->journal);
@@ -146,6 +161,7 @@ bool cr_group_commit(struct cr_gateway_signer *signer)
     for (uint32_t i = 0; i < pack.count; i++)
         cr_signing_move(pack.writes[i], &group);
     if (!fault) fault = cr_journal_end_group(signer->journal, store_shared(signer, &pack));
+    signer->ended.count = 0;
     cr_signings_resume(&group, fault);
     return true;
 }

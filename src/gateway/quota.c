@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "gateway/quota.h"
 
+#include <string.h>
+
 #include "client/read.h"
 #include "json/op.h"
 
 enum { RENEWAL_US = 10 * 1000 * 1000, RETRY_US = 250 * 1000 };
+
+const char cr_quota_exceeded[] =
+    "this write is larger than the whole quota of the account, so have the registrar raise that";
 
 /* A receipt does not name an account's organisation, so this asks for no proof. */
 static void ask_about(struct cr_quota_watch *quota, const struct cr_hash *id, bool is_organisation)
@@ -22,6 +27,12 @@ bool cr_quota_watch_update(struct cr_quota_watch *quota)
     const uint64_t now_us = quota->client->pool.loop.now_us;
     if (!quota->call && now_us >= quota->due_us) ask_about(quota, &quota->account, false);
     return !quota->call || now_us < quota->due_us + RENEWAL_US;
+}
+
+void cr_quota_watch_note_refusal(struct cr_quota_watch *quota, const char *label)
+{
+    quota->due_us = 0; /* it may be the cause */
+    quota->is_enforced |= strcmp(label, "above-quota") == 0;
 }
 
 void cr_quota_watch_take_answer(struct cr_quota_watch *quota)

@@ -15,11 +15,17 @@ struct cr_quota_watch {
     uint64_t due_us;      /* of the next read */
     struct cr_call *call; /* it has no user. NULL: none is under way */
     bool asks_organisation;
+    bool is_enforced; /* only a refusal shows this: no quota stops the decider or the registrar */
 };
 
 /* Begins a read if one is due. False: `bytes` is too old, so wait for that read. */
 bool cr_quota_watch_update(struct cr_quota_watch *quota);
 /* Its call is done. */
 void cr_quota_watch_take_answer(struct cr_quota_watch *quota);
+/* The nodes have refused a transaction with this label. */
+void cr_quota_watch_note_refusal(struct cr_quota_watch *quota, const char *label);
+
+/* The fault of a write that is too large even for a transaction of its own. */
+extern const char cr_quota_exceeded[];
 
 #endif

@@ -56,7 +56,7 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
 void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
-    CR_ASSERT(TAILQ_EMPTY(&signer->flights) && TAILQ_EMPTY(&signer->shared_flights));
+    cr_flights_close(signer);
     json_decref(signer->printed.outcome);
     cr_call_free(signer->status);
     cr_completion_close(&signer->completion);

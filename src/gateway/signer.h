@@ -10,6 +10,7 @@
 #include "client/pay_once.h"
 #include "gateway/completion.h"
 #include "gateway/forward.h"
+#include "gateway/open_list.h"
 #include "gateway/quota.h"
 #include "gateway/shared.h"
 #include "json/tx_file.h"
@@ -34,6 +35,7 @@ struct cr_gateway_signer {
      * commit of the journal, and for a flight. */
     struct cr_signings asking, completing, packing, storing, sending;
     struct cr_flights flights, shared_flights;
+    struct cr_open_list ended; /* the next commit takes these off the list of the journal */
     struct {
         json_t *outcome; /* of the shared transaction that was answered last */
         size_t count;
@@ -97,6 +99,10 @@ bool cr_group_commit(struct cr_gateway_signer *signer);
 void cr_flights_send(struct cr_gateway_signer *signer);
 /* For a call that is done. False: it is not that of a flight. */
 bool cr_flights_take(struct cr_gateway_signer *signer, const struct cr_call *call);
+/* Starts a flight for each open shared transaction of the journal that has none. */
+void cr_flights_adopt(struct cr_gateway_signer *signer);
+/* Frees those that are left when all calls have ended. */
+void cr_flights_close(struct cr_gateway_signer *signer);
 /* Whether another shared transaction may leave, and whether an open one writes this record. */
 bool cr_flights_have_room(const struct cr_gateway_signer *signer);
 bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record);

@@ -416,6 +416,8 @@ static void on_entry_stored(struct cr_forward *forward)
     s->next = NULL;
     if (s->fault == cr_journal_race) {
         ask_for_status(forward);
+    } else if (s->fault == cr_quota_exceeded) {
+        answer_open(forward, "above-quota", s->fault);
     } else if (s->fault) {
         refuse_for_journal(forward, s->fault);
     } else {

@@ -23,8 +23,9 @@ export class Quota {
     private readonly account: string,
   ) {}
 
-  get left(): number {
-    return this.#left;
+  /** The room of a transaction that needs `least` bytes: in this window, or else in the next. */
+  roomFor(least: number): number {
+    return least <= this.#left ? this.#left : this.#whole || Infinity;
   }
 
   get isEnforced(): boolean {

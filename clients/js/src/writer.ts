@@ -254,12 +254,15 @@ export class Writer {
     if (calls.length > 1 || this.#quota.isEnforced) {
       const underWay = [...this.#awaited].reduce((sum, each) => sum + this.#bytesOf(each), 0);
       await this.#quota.refresh(this.#bytesOf(calls), underWay);
-      calls = this.#choose(this.#quota.left);
+      calls = this.#choose(this.#quota.roomFor(this.#bytesOf(calls.slice(0, 1))));
     }
     this.#nodes.signal?.throwIfAborted();
     if (calls.length === 0) return;
     if (this.#quota.excludes(this.#bytesOf(calls))) {
-      this.#fail(calls, new NotSigned("above-quota", "write less, or have the quota raised"));
+      const large = [...this.#unsigned].filter((each) =>
+        this.#quota.excludes(this.#bytesOf([each])),
+      );
+      this.#fail(large, new NotSigned("above-quota", "write less, or have the quota raised"));
       return;
     }
     this.#quota.spend(this.#bytesOf(calls));
@@ -319,8 +322,14 @@ export class Writer {
         await this.#host.deliver(this.#nodes, [open.transaction]);
         this.#overdue.delete(open);
       } catch {
-        // The callers have been told that it is open.
+        if (await this.#isPast(open.transaction)) this.#overdue.delete(open);
       }
     }
+  }
+
+  /** If the nodes have pruned the outcome, only the height shows that it cannot come later. */
+  async #isPast(transaction: Transaction): Promise<boolean> {
+    const chain = await findChain(this.#nodes.with({ rigour: "strict" })).catch(() => undefined);
+    return chain !== undefined && chain.commit > transaction.valid_until_commit;
   }
 }

@@ -21,6 +21,7 @@ class Ledger {
   outcomes = new Map();
   /** The operations that took effect. */
   effects = [];
+  height = 1;
   /** Runs for each copy of an open transaction. It may return a refusal, or throw. */
   onSubmit = (tx) => this.execute(tx);
 
@@ -47,8 +48,9 @@ class Ledger {
 
   answer(path, body) {
     if (body) return { json: { results: [this.submit(decodeTransaction(body.subarray(4)))] } };
+    const commit_index = this.height;
     if (path === "/v1/node/status")
-      return { json: { genesis_id: GENESIS, ready: true, tx_ttl_max: 65536, commit_index: 1 } };
+      return { json: { genesis_id: GENESIS, ready: true, tx_ttl_max: 65536, commit_index } };
     if (path === `/v1/accounts/${ACCOUNT}`)
       return { json: { id: ACCOUNT, balance: 0, organisation: this.quota && ORGANISATION } };
     if (path !== `/v1/organisations/${ORGANISATION}`) return problem(404, "no-such-organisation");
@@ -147,6 +149,26 @@ test("an open transaction holds only its own records, until it has an outcome", 
   await pass(1000);
   await Promise.all([writer.put("k", "4"), writer.close()]);
   assert.equal(ledger.effects.map(({ value }) => value).join(), "3,1,4");
+});
+
+test("calls that must wait for the next window of the quota share a signature", async (t) => {
+  const { ledger, writer } = start(t);
+  ledger.quota = [9000, 8000];
+  await Promise.all(range(9).map((n) => writer.put(`k${n}`, "v".repeat(1000))));
+  assert.deepEqual(ledger.sizes(), [6, 3]);
+});
+
+test("a pruned outcome holds its records only while its transaction can execute", async (t) => {
+  const { ledger, writer, pass } = start(t);
+  ledger.onSubmit = (tx) => (tx.operations[0].value === "1" ? "pruned" : ledger.execute(tx));
+  const calls = [ended(writer.put("k", "1"))];
+  await pass(TIMEOUT_MS);
+  for (ledger.height of [20_001, 20_002]) {
+    await pass(3000);
+    calls.push(ended(writer.put("k", "2")));
+    await pass(TIMEOUT_MS);
+  }
+  assert.deepEqual(await resultsOf(calls), [undefined, "timeout", "ok"]);
 });
 
 test("at most 64 transactions are open", async (t) => {

@@ -69,6 +69,16 @@ async def find_terms(nodes: Nodes) -> tuple[str, int]:
     return terms if time.monotonic() < until else await Terms(nodes).find()
 
 
+async def is_confirmed_past(nodes: Nodes, commit: int) -> bool:
+    """Whether enough nodes say that the chain is beyond this commit."""
+    terms = Terms(nodes)
+    try:
+        height: int = (await terms.run())["commit_index"]
+    except Exception:  # also a warning that the program has made an error
+        return False
+    return height > commit and terms.ruling.step == "accept"
+
+
 async def confirm_chain(nodes: Nodes) -> None:
     """Comes before a question whose answers are not compared, so that it goes to no node of another chain."""
     if not nodes.chain and nodes.needed > 1:

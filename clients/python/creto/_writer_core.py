@@ -20,7 +20,7 @@ from ._key import Signer
 from ._operations import Operation, encode_operation
 from ._quota import find_bytes_max
 from ._results import Outcome, WriteResult
-from ._terms import find_terms
+from ._terms import find_terms, is_confirmed_past
 from ._transaction import HEAD_BYTES, OPERATIONS_MAX, overhead_of, sign_encoded
 from ._write_queue import Batch, Write, WriteQueue
 
@@ -151,11 +151,19 @@ class WriterCore(ABC):
         with self._lock:
             self._is_forming = False
         self._start_job()
-        if batch:
+        if batch and await self._has_run_out(batch):
+            with self._lock:
+                self._queue.release(batch)
+        elif batch:
             await self._submit(batch)
         with self._lock:
             self._jobs -= 1
         self._start_job()
+
+    async def _has_run_out(self, batch: Batch) -> bool:
+        """For a batch whose callers have left. The nodes may have pruned its outcome, and would never tell it."""
+        assert batch.transaction
+        return not batch.writes and await is_confirmed_past(self._core.nodes, batch.transaction.valid_until_commit)
 
     async def _find_room(self) -> int:
         """The bytes for operations. A transaction above the quota would fail all its callers, and could not be split,

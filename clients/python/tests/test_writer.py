@@ -135,6 +135,15 @@ class Writers(NodeTest):
         self.assertEqual(writer.put("a", "new").result(60)["result"], "ok")
         self.assertEqual((self.sent[0], self.sent_values()), (errors[0].transaction, [{"hex": "ff"}, "new"]))
 
+    def test_a_record_is_free_when_its_transaction_cannot_execute_any_more(self) -> None:
+        """The node never tells the outcome, like one that has pruned those commits."""
+        writer, self.refusal = self.client(self.answer).writer(KEY), "fee-unpaid"
+        last_commit = writer.put("a", "old").exception(60).transaction.valid_until_commit
+        for commit, values in (last_commit, ["old"]), (last_commit + 1, ["old", "new"]):
+            with patch.dict(STATUS, commit_index=commit):
+                writer.put("a", "new").exception(60)
+            self.assertEqual(self.sent_values(), values)
+
     def test_nothing_is_signed_for_an_unknown_account(self) -> None:
         writer = self.client(self.answer).writer(KEY, account="ef" * 32)
         self.assertEqual((writer.put("a", "1").exception(60).result, self.sent), ("unknown-account", []))

@@ -142,6 +142,7 @@ class Model(unittest.TestCase):
             with (self.subTest(seed=seed), patch("creto._core.deliver", ledger.deliver),
                   patch("creto._write_queue.STALLED_MAX", 64 if seed % 2 else 2),
                   patch("creto._writer_core.find_terms", ledger.find_terms),
+                  patch("creto._writer_core.is_confirmed_past", return_value=False),
                   patch("creto._writer_core.find_bytes_max", ledger.find_bytes_max)):
                 futures = asyncio.run(call_from_tasks(ledger)) if is_async else call_from_threads(ledger)
                 places = self.check_ledger(ledger)

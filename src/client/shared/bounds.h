@@ -23,6 +23,7 @@ struct cr_shared_bounds {
     uint64_t quota_bytes;
     struct cr_call *quota_read; /* of the account, and then of its organisation */
     bool reads_organisation;
+    bool is_enforced; /* only a refusal shows this: no quota stops the decider or the registrar */
     uint64_t quota_due_us; /* 0: nothing is signed before the next read ends */
 };
 

@@ -285,13 +285,26 @@ static void a_transaction_fits_the_quota(void **state)
     (void)put("x", 1);
     (void)expect(put_answered("y", UNKNOWN("above-quota")), CR_OUTCOME_OPEN, "above-quota");
     node.quota_bytes = node.seen[0].tx.bytes_count;
-    static const size_t sizes[] = {1, 1, 1, 2, 5000, 1};
-    static const uint32_t operations[] = {0, 1, 0, 0, 0, 0};
+    static const size_t sizes[] = {1, 1, 1, 2, 1};
+    static const uint32_t operations[] = {0, 1, 0, 0, 0};
     const struct cr_call *calls[CR_COUNT_OF(sizes)];
     for (size_t i = 0; i < CR_COUNT_OF(sizes); i++)
         calls[i] = put("a", sizes[i]);
     for (size_t i = 0; i < CR_COUNT_OF(sizes); i++)
         assert_int_equal(expect(calls[i], CR_OUTCOME_FINAL, "ok").operation, operations[i]);
+}
+
+/* Each would stay open until it expires, and 64 of them would stop all other writes. */
+static void writes_above_an_enforced_quota_are_not_signed(void **state)
+{
+    (void)state;
+    node.quota_bytes = 6000;
+    expect_ok(put("a", 6000)); /* no quota stops the registrar */
+    (void)expect(put_answered("b", UNKNOWN("above-quota")), CR_OUTCOME_OPEN, "above-quota");
+    const struct cr_call *large = put("a", 6000);
+    expect_ok(put("a", 1));
+    (void)expect(large, CR_OUTCOME_REJECTED, "not-sent");
+    assert_int_equal(large->err, CR_ERR_TOO_BIG);
 }
 
 static void nothing_is_shared_while_the_quota_is_unknown(void **state)
@@ -408,6 +421,7 @@ int main(void)
         TEST(only_an_own_result_is_a_success),
         TEST(a_transaction_fits_its_receipt_and_the_chain),
         TEST(a_transaction_fits_the_quota),
+        TEST(writes_above_an_enforced_quota_are_not_signed),
         TEST(nothing_is_shared_while_the_quota_is_unknown),
         TEST(a_bad_write_fails_no_other),
         TEST(the_queue_is_bounded),

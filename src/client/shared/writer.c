@@ -201,6 +201,21 @@ static void fill_batch(struct batch *batch, struct write *write, struct cr_tx_bu
     CR_ASSERT(batch->ops_count > 0);
 }
 
+/* Only a lone write can be too large. It would stay open until it expires, and take a place from
+ * other writes. */
+static enum cr_err check_quota(struct cr_shared_writer *writer, size_t signed_bytes,
+                               char why[CR_WHY_BYTES])
+{
+    struct cr_shared_bounds *bounds = &writer->bounds;
+    const size_t bytes =
+        signed_bytes + SIGNATURE_HEAD_BYTES + cr_alg_sig_bytes(writer->key->public.alg);
+    if (!bounds->is_enforced || bounds->quota_bytes == 0 || bytes <= bounds->quota_bytes)
+        return CR_OK;
+    bounds->quota_due_us = 0; /* so that the next attempt sees a raised one */
+    return cr_client_fail(why, CR_ERR_TOO_BIG,
+                          "it is larger than the whole quota; have the registrar raise that");
+}
+
 static enum cr_err sign_batch(struct batch *batch, struct write *first, char why[CR_WHY_BYTES])
 {
     const struct cr_shared_bounds *bounds = &first->writer->bounds;
@@ -214,7 +229,8 @@ static enum cr_err sign_batch(struct batch *batch, struct write *first, char why
     tx.flags = CR_TX_INDEPENDENT;
     cr_tx_begin(&builder, batch->bytes, sizeof batch->bytes, &tx);
     fill_batch(batch, first, &builder);
-    err = cr_sign_built(key->secret, key->public.alg, &builder, &count, why);
+    err = check_quota(first->writer, builder.bytes_count, why);
+    if (err == CR_OK) err = cr_sign_built(key->secret, key->public.alg, &builder, &count, why);
     if (err != CR_OK) return err;
     err = cr_tx_decode(batch->bytes, count, &tx);
     CR_ASSERT(err == CR_OK);
@@ -263,7 +279,10 @@ static bool end_delivery(struct cr_shared_writer *writer, struct batch *batch)
     cr_call_free(batch->delivery);
     batch->delivery = NULL;
     batch->resend_us = writer->call.client->pool.loop.now_us + RESEND_US;
-    if (strcmp(tx.result, "above-quota") == 0) writer->bounds.quota_due_us = 0;
+    if (strcmp(tx.result, "above-quota") == 0) {
+        writer->bounds.quota_due_us = 0;
+        writer->bounds.is_enforced = true;
+    }
     /* If the nodes have pruned the outcome, only the height shows that it cannot come later. */
     return outcome != CR_OUTCOME_OPEN || writer->bounds.commit_index > batch->valid_until_commit;
 }

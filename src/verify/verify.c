@@ -288,12 +288,12 @@ void cr_verify_submitted(struct cr_verify *v, struct cr_state_reader *reader,
                          const struct cr_tx *const *txs, uint32_t count,
                          enum cr_sig_verdict *verdicts)
 {
+    if (count == 0) return;
     /* A single worker is busy with the clients of the other validators. */
     const uint32_t size = v->config.workers > 1 ? CR_BATCH_LANES : CR_TX_MANY;
     const uint32_t parts = (count + size - 1) / size;
     struct cr_task *task;
     CR_ASSERT(count <= CR_VERIFY_SUBMITTED_MAX);
-    if (count == 0) return;
     atomic_store_explicit(&v->parts_left, parts, memory_order_relaxed); /* the queue orders it */
     for (uint32_t i = 0; i < parts; i++) {
         const uint32_t at = i * size;

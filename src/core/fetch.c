@@ -269,7 +269,7 @@ static void start_relay(struct cr_core *core, uint32_t peer, uint32_t author)
         const bool is_renewed =
             relay->requests >= RELAY_REQUESTS && round < relay->end_round + RELAY_GAP_ROUNDS;
         *relay = (struct cr_relay){.end_round = round + RELAY_ROUNDS,
-                                   .requests = is_renewed ? RELAY_REQUESTS : 0};
+                                   .requests = is_renewed ? relay->requests : 0};
     }
     relay->requests += round > relay->request_round;
     relay->request_round = round;
@@ -284,6 +284,13 @@ static bool has_room_for(const struct cr_core *core, uint32_t peer)
     return core->peers[peer].up && !core->peers[peer].health.has_queue;
 }
 
+/* A correct author soon catches up with a peer. So each further request buys a little more. */
+static bool takes_heavy(const struct cr_relay *relay, uint32_t round)
+{
+    return relay->requests >= RELAY_REQUESTS &&
+           round - relay->request_round <= 2 * (relay->requests - RELAY_REQUESTS + 1);
+}
+
 /* An author that reaches only some nodes would cost the others a round trip in every round. */
 void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
 {
@@ -293,7 +300,7 @@ void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
         const struct cr_relay *relay = &core->relays[p];
         if (dag->highest >= relay->end_round || !cr_authors_has(&relay->authors, v->author))
             continue;
-        if (v->payload_bytes > LIGHT_BYTES && relay->requests < RELAY_REQUESTS) continue;
+        if (v->payload_bytes > LIGHT_BYTES && !takes_heavy(relay, dag->highest)) continue;
         if (!has_room_for(core, p) || cr_authors_has(&v->backers, p)) continue;
         CR_COVER(vertex_relayed);
         core->helped++;

@@ -17,6 +17,8 @@ CONVERTS = re.compile(r"\bcr_(op_json_\w+|json_operations\w*|json_effects|tx_jso
                       r"cli_print_operations|receipt_json|receipt_print)\(")
 # These show the receipt of a record, or that of the one put of `creto file add`, or look for a sealed put.
 ONLY_RECORDS = {"src/cli/audit/proof.c", "src/cli/tx/file.c", "src/client/seal/prover.c", "src/cli/seal/proposed.c"}
+# This one reads back shared puts and deletes, which gateway_shared.sh tries.
+ONLY_SHARED = {"src/gateway/completion.c"}
 # This one sees only operations that lack their fuel, and each sample has it.
 ONLY_DRY_RUNS = {"src/client/fuel.c"}
 # This one repeats one operation as a load, which contract_history.sh tries.
@@ -28,7 +30,7 @@ def check_that_no_way_is_missing():
                if path.parent.name != "json" and not path.name.endswith("_test.c")]
     found = [path for path in sources if CONVERTS.search(path.read_text())] + list(ROOT.glob("clients/*"))
     named = {source for way in ways_in.WAYS + ways_out.WAYS for source in way.sources}
-    excepted = ONLY_RECORDS | ONLY_DRY_RUNS | ONLY_LOADS
+    excepted = ONLY_RECORDS | ONLY_SHARED | ONLY_DRY_RUNS | ONLY_LOADS
     expect({str(path.relative_to(ROOT)) for path in found} - named - excepted, set())
 
 

@@ -138,6 +138,13 @@ test("an operation that does not fit into the quota goes alone", async (t) => {
   await assert.rejects(writer.close(), { name: "Refused" });
 });
 
+test("no quota stops the registrar", async (t) => {
+  const { ledger, writer } = start(t);
+  ledger.quota = [3000, 0];
+  const calls = [1, 6000, 6000].map((n) => writer.put("k", "v".repeat(n)));
+  assert.deepEqual(await resultsOf(calls), ["ok", "ok", "ok"]);
+});
+
 test("an open transaction holds only its own records, until it has an outcome", async (t) => {
   const { ledger, writer, pass } = start(t);
   ledger.onSubmit = (tx) => (tx.operations[0].value === "1" ? "fee-unpaid" : ledger.execute(tx));

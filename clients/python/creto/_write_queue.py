@@ -57,12 +57,13 @@ class WriteQueue:
         return None
 
     def take_batch(self, count_max: int, bytes_max: int) -> Batch:
-        """The batch may be empty. It ends at the first write that does not fit, so no later one overtakes that."""
+        """The batch may be empty. It ends at the first write that does not fit, so no later one overtakes that.
+        A write above `bytes_max` goes alone."""
         batch, room, left = Batch(), bytes_max, []
         for index, write in enumerate(self.waiting):
             if self._obstacle_of(write):
                 left.append(write)
-            elif len(batch.writes) == count_max or len(write.encoded) > room:
+            elif len(batch.writes) == count_max or (batch.writes and len(write.encoded) > room):
                 left += self.waiting[index:]
                 break
             elif self._claim(write):

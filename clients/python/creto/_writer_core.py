@@ -55,6 +55,7 @@ class WriterCore(ABC):
         self._unanswered: dict[int, Write] = {}  # by number, the oldest first
         self._unanswered_bytes = self._calls = self._failed = self._jobs = 0
         self._is_forming = self._is_closed = False
+        self._is_enforced = False  # only a refusal shows this: no quota stops the decider or the registrar
 
     @property
     def failed(self) -> int:
@@ -182,7 +183,7 @@ class WriterCore(ABC):
             self._fail_waiting(error)
             return None
         with self._lock:
-            too_large = self._queue.remove(lambda write: len(write.encoded) > room)
+            too_large = self._queue.remove(lambda write: self._is_enforced and len(write.encoded) > room)
             batch = self._queue.take_batch(OPERATIONS_MAX, room)
         self._fail(too_large, NodeError("the write was not sent, because it is larger than the quota of its "
                                         "organisation; have the registrar raise that", 422, "above-quota", True))
@@ -219,7 +220,7 @@ class WriterCore(ABC):
         with self._lock:
             given_up = self._queue.stall(batch)
             if isinstance(error, Refused) and error.result == "above-quota":
-                self._quota_until = -math.inf
+                self._quota_until, self._is_enforced = -math.inf, True
         self._answer(writes, (about_operation(error, number) for number in range(len(writes))))
         self._fail(given_up, NodeError(f"the write was not sent, because the earlier transaction {error.transaction.id}"
                                        f" has no outcome yet ({error.reason}); try again later", result="earlier-open"))

@@ -27,6 +27,7 @@ class Writers(NodeTest):
         super().setUp()
         self.sent: list[Transaction] = []
         self.quota, self.refusal, self.balances = 0, "", itertools.count()
+        self.is_exempt = False
         self.is_holding, self.released = threading.Event(), threading.Event()  # a transaction that begins with "slow"
         self.addCleanup(self.released.set)
 
@@ -46,7 +47,7 @@ class Writers(NodeTest):
         if tx.operations[0]["key"] == "slow":
             self.is_holding.set()
             self.released.wait(60)
-        refusal = "above-quota" if 0 < self.quota < len(tx.bytes) else self.refusal
+        refusal = "above-quota" if 0 < self.quota < len(tx.bytes) and not self.is_exempt else self.refusal
         item = {"state": "rejected", "result": refusal} if refusal else {
             "state": "final", "result": "ok", "commit_index": 6, "position": 0,
             "operations": ["ok" if op["op"] == "put" else "no-such-key" for op in tx.operations]}
@@ -84,10 +85,17 @@ class Writers(NodeTest):
 
         self.enterContext(patch("creto._writer_core.QUOTA_SECONDS", 600))
         self.quota = 74 + 2 * 108 + 2423
+        self.assertEqual(await put_all("xyz", 100, 209, 100), [0, Refused, 0])
         self.assertEqual(await put_all("abcd", 100, 209, 100, 100), [0, NodeError, 1, 0])
         self.quota -= 1
         self.assertEqual(await put_all("ab", 100, 100), [Refused, Refused])
         self.assertEqual(await put_all("cd", 100, 100), [0, 0])
+
+    @with_async_writer
+    async def test_no_quota_stops_the_registrar(self, writer: Any) -> None:
+        self.quota, self.is_exempt = 3000, True
+        results = await asyncio.gather(*(writer.put("a", bytes(size)) for size in (1, 6000, 6000, 1)))
+        self.assertEqual([(each["result"], each["operation"]) for each in results], [("ok", 0)] * 4)
 
     @with_async_writer
     async def test_a_cancelled_call_is_dropped_or_keeps_its_place(self, writer: Any) -> None:

@@ -7,6 +7,7 @@
 
 #include "client/ask.h"
 #include "client/fate.h"
+#include "gateway/sequence.h"
 #include "gateway/shared.h"
 #include "os/clock.h"
 #include "os/report.h"
@@ -115,6 +116,8 @@ static const char *store_writes(struct cr_completion *c, const json_t *item, con
     const struct cr_hash key = cr_shared_bytes_key(&tx->id);
     c->mark.has_loss = true; /* only a gateway signs such transactions */
     fault = cr_mark_write(c->journal, &c->mark);
+    /* The sequence does not have its place. */
+    if (!fault) fault = cr_sequence_withhold(c->journal, &tx->id, c->chain.era + 1);
     return fault ? fault : cr_journal_put(c->journal, &key, cr_tx_bytes(tx), tx->bytes_count);
 }
 

@@ -31,12 +31,6 @@ struct cr_flight {
     uint64_t records[]; /* sorted */
 };
 
-static int compare_records(const void *a, const void *b)
-{
-    const uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 /* ---- its requests ---- */
 
 static void fail_request(struct cr_signing *s, const char *why)
@@ -170,7 +164,8 @@ static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const st
         CR_ASSERT(cr_tx_op_next(&tx, &position, &op));
         flight->records[i] = cr_shared_record_of(&op);
     }
-    qsort(flight->records, flight->records_count, sizeof *flight->records, compare_records);
+    qsort(flight->records, flight->records_count, sizeof *flight->records,
+          cr_shared_compare_records);
     return flight;
 }
 
@@ -253,7 +248,11 @@ static void end_shared(struct cr_flight *flight)
         free_flight(flight);
     } else if (end.delivery != CR_DELIVERY_OPEN ||
                signer->chain.commit_index > flight->valid_until) {
-        (void)cr_open_list_add(&signer->ended, &flight->id); /* else it is adopted once more */
+        const uint64_t commit =
+            end.delivery == CR_DELIVERY_FINAL ? cr_client_number(end.item, "commit_index") : 0;
+        if (cr_open_list_add(&signer->ended, &flight->id)) /* else it is adopted once more */
+            signer->ends[signer->ended.count - 1] =
+                (struct cr_height){cr_signer_era(signer), commit};
         free_flight(flight);
     } else {
         cr_call_free(flight->call);
@@ -303,7 +302,8 @@ bool cr_flights_have_room(const struct cr_gateway_signer *signer)
 bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record)
 {
     for (struct cr_flight *f = TAILQ_FIRST(&signer->shared_flights); f; f = TAILQ_NEXT(f, in_list))
-        if (bsearch(&record, f->records, f->records_count, sizeof record, compare_records))
+        if (bsearch(&record, f->records, f->records_count, sizeof record,
+                    cr_shared_compare_records))
             return true;
     return false;
 }

@@ -18,9 +18,10 @@ static struct {
     int height, quota_bytes;
     char held;          /* transactions that write this record do not execute, */
     const char *excuse; /* and have this result */
-    bool denies_writes;
+    bool denies_writes, is_exempt;
     uint32_t submissions, txs_count;
-    struct cr_hash ids[TXS_MAX];
+    struct cr_hash ids[TXS_MAX]; /* each has a commit of its own */
+    uint32_t kept_commit;
     char written[64]; /* the values, in the order of execution */
     char answer[4096];
 } chain;
@@ -39,7 +40,7 @@ static bool is_new(const struct cr_hash *id)
 static json_t *execute(const struct cr_tx *tx)
 {
     struct cr_op op;
-    if (chain.quota_bytes > 0 && tx->bytes_count > (uint32_t)chain.quota_bytes)
+    if (!chain.is_exempt && chain.quota_bytes > 0 && tx->bytes_count > (uint32_t)chain.quota_bytes)
         return json_pack("{s:s, s:s}", "state", "unknown", "result", "above-quota");
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
         if (op.key_bytes == 1 && op.key[0] == (uint8_t)chain.held)
@@ -52,7 +53,7 @@ static json_t *execute(const struct cr_tx *tx)
             chain.written[strlen(chain.written)] = (char)op.value[0];
     }
     return json_pack("{s:s, s:s, s:i, s:i, s:o}", "state", "final", "result", "ok", "commit_index",
-                     1, "position", 0, "operations", results);
+                     (int)chain.txs_count, "position", 0, "operations", results);
 }
 
 static void answer_submission(const struct mock *mock)
@@ -78,10 +79,17 @@ static void serve_chain(struct mock *mock, const char *path)
 {
     const char *id = strrchr(path, '/') + 1;
     mock->answer = chain.answer;
+    mock->status = strstr(path, "/v1/events?") ? 409 : 0;
     if (strstr(path, "/v1/transactions?") && chain.denies_writes) {
         mock->answer = DENIED;
     } else if (strstr(path, "/v1/transactions?")) {
         answer_submission(mock);
+    } else if (strstr(path, "/v1/events?")) {
+        ANSWER("{\"type\":\"urn:creto:problem:recovered\",\"status\":409,"
+               "\"outcome\":\"definite\",\"kept_commit\":%u}",
+               chain.kept_commit);
+    } else if (strstr(path, "/v1/transactions/")) {
+        ANSWER("{\"id\":\"%s\",\"state\":\"unknown\",\"outcome\":\"unknown\"}", id);
     } else if (strstr(path, "terms=1")) {
         ANSWER("{\"transactions\":[]}");
     } else if (strstr(path, "/v1/accounts/")) {
@@ -151,6 +159,18 @@ static void kill_gateway(void)
     close_gateway();
     assert_int_equal(pwrite(fd, bytes, (size_t)count, 0), count);
     assert_int_equal(close(fd), 0);
+}
+
+/* `written` begins anew. */
+static void recover(uint32_t kept_commit)
+{
+    kill_gateway();
+    memset(chain.written, 0, sizeof chain.written);
+    chain.txs_count = chain.kept_commit = kept_commit;
+    chain.era += cr_era_start(UINT64_C(1) << 40);
+    chain.submissions = 0;
+    chain.held = 0;
+    restart(true);
 }
 
 /* ---- tests ---- */
@@ -302,17 +322,104 @@ static void after_an_expiry_only_repeated_writes_are_signed_anew(void **state)
     assert_string_equal(chain.written, "1");
 }
 
-static void what_a_recovery_has_undone_is_sent_again_once(void **state)
+static void what_a_recovery_has_undone_is_sent_again_in_order(void **state)
 {
     (void)state;
     start_anew(true);
     expect_puts(200, "a1 b2");
-    memset(&chain, 0, sizeof chain);
-    chain.era = cr_era_start(UINT64_C(1) << 40);
-    expect_puts(200, "a1");
+    expect_puts(200, "a3 d4");
+    char before[sizeof chain.written];
+    memcpy(before, chain.written, sizeof before);
+    for (int recoveries = 0; recoveries < 2; recoveries++) {
+        recover(0);
+        expect_puts(200, "d4");
+        expect_puts(200, "b2");
+        assert_string_equal(chain.written, before);
+    }
+}
+
+static void a_new_write_follows_the_undone_ones(void **state)
+{
+    (void)state;
+    for (int shares = 0; shares < 2; shares++) {
+        start_anew(true);
+        expect_puts(200, "a0");
+        expect_puts(200, "a1");
+        expect_puts(200, "a2");
+        recover(1);
+        restart(shares);
+        expect_puts(200, "a3");
+        assert_int_equal(chain.submissions, 3); /* the kept one is left alone */
+        expect_puts(200, "a1");
+        assert_string_equal(chain.written, "123");
+    }
+}
+
+static void the_order_of_undone_writes_survives_a_kill(void **state)
+{
+    (void)state;
+    for (uint32_t sent = 1; sent <= 2; sent++) {
+        start_anew(true);
+        expect_puts(200, "a1");
+        expect_puts(200, "a2");
+        recover(0);
+        (void)send_puts("a3");
+        SERVE_UNTIL(chain.submissions == sent);
+        kill_gateway();
+        restart(true);
+        expect_puts(200, "a3");
+        assert_string_equal(chain.written, "123");
+    }
+}
+
+static void an_undone_write_does_not_follow_one_that_was_open(void **state)
+{
+    (void)state;
+    start_anew(true);
+    expect_puts(200, "a1 b2");
+    chain.held = 'a';
+    chain.excuse = "fee-unpaid";
+    expect_puts(503, "a3");
+    recover(0);
+    expect_puts(200, "a3");
+    expect_puts(503, "b2");
+    chain.height += 2 * CR_TTL_PRESET;
+    chain.held = 'a';
+    chain.excuse = "expired";
     expect_puts(200, "b2");
-    assert_int_equal(strlen(chain.written), 2);
-    assert_int_equal(chain.submissions, 1);
+    assert_string_equal(chain.written, "32");
+}
+
+static void an_undone_write_does_not_follow_one_that_has_executed_since(void **state)
+{
+    (void)state;
+    start_anew(true);
+    expect_puts(200, "a1");
+    chain.held = 'a';
+    chain.excuse = "over-quota";
+    struct caller *later = send_puts("a2");
+    SERVE_UNTIL(chain.submissions > 1);
+    chain.txs_count = 0;
+    chain.era = cr_era_start(UINT64_C(1) << 40);
+    EXPECT(404, "/v1/operations", .token = "writer", .field = {"Idempotency-Key", "other"});
+    chain.held = 0;
+    assert_int_equal(await_status(later), 200);
+    expect_puts(503, "a1");
+    assert_string_equal(chain.written, "12");
+}
+
+static void a_recovery_revives_no_expired_write(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.held = 'b';
+    chain.excuse = "expired";
+    expect_puts(503, "a1 b2");
+    expect_puts(200, "a3");
+    recover(0);
+    expect_puts(200, "a3");
+    expect_puts(503, "b2");
+    assert_string_equal(chain.written, "3");
 }
 
 static void a_shared_transaction_fits_the_quota(void **state)
@@ -338,6 +445,16 @@ static void writes_above_an_enforced_quota_are_not_signed(void **state)
     assert_false(reply_has("\"id\""));
 }
 
+static void no_quota_stops_the_registrar(void **state)
+{
+    (void)state;
+    start_anew(true);
+    chain.quota_bytes = 100;
+    chain.is_exempt = true;
+    expect_puts(200, "a1 b2");
+    expect_puts(200, "a3");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,9 +468,15 @@ int main(void)
         GATEWAY_TEST(a_pruned_outcome_holds_no_record_for_ever),
         GATEWAY_TEST(a_stop_answers_open_and_held_writes),
         GATEWAY_TEST(after_an_expiry_only_repeated_writes_are_signed_anew),
-        GATEWAY_TEST(what_a_recovery_has_undone_is_sent_again_once),
+        GATEWAY_TEST(what_a_recovery_has_undone_is_sent_again_in_order),
+        GATEWAY_TEST(a_new_write_follows_the_undone_ones),
+        GATEWAY_TEST(the_order_of_undone_writes_survives_a_kill),
+        GATEWAY_TEST(an_undone_write_does_not_follow_one_that_was_open),
+        GATEWAY_TEST(an_undone_write_does_not_follow_one_that_has_executed_since),
+        GATEWAY_TEST(a_recovery_revives_no_expired_write),
         GATEWAY_TEST(a_shared_transaction_fits_the_quota),
         GATEWAY_TEST(writes_above_an_enforced_quota_are_not_signed),
+        GATEWAY_TEST(no_quota_stops_the_registrar),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -107,13 +107,15 @@ static const char *store_write(struct cr_journal *journal, const struct cr_signi
 
 static const char *store_shared(struct cr_gateway_signer *signer, struct pack *pack)
 {
+    const char *fault = cr_sequence_add(signer->journal, &signer->ended, signer->ends);
+    if (fault) return fault;
     drop_repetitions(signer->journal, pack);
     if (pack->count == 0) return cr_open_list_update(signer->journal, &signer->ended, NULL);
     struct cr_tx_builder builder;
     const uint64_t valid_until = choose_valid_until(signer);
     const struct cr_hash id = build_shared(signer, pack, valid_until, &builder);
     const struct cr_hash key = cr_shared_bytes_key(&id);
-    const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
+    fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
     char hex[2 * CR_HASH_BYTES + 1];
     cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
     json_t *common = json_pack("{s:s, s:I}", "id", hex, "valid_until", (json_int_t)valid_until);
@@ -152,7 +154,7 @@ bool cr_group_commit(struct cr_gateway_signer *signer)
 {
     struct cr_signings group = TAILQ_HEAD_INITIALIZER(group);
     struct pack pack = {0};
-    choose_writes(signer, &pack);
+    if (!cr_redo_is_due(signer)) choose_writes(signer, &pack);
     if (pack.count == 0 && signer->ended.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
     for (uint32_t i = 0; i < ROWS_MAX && !TAILQ_EMPTY(&signer->storing); i++)
         cr_signing_move(TAILQ_FIRST(&signer->storing), &group);

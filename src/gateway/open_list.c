@@ -3,7 +3,7 @@
 
 static const struct cr_hash list_key = {.bytes[CR_HASH_BYTES - 1] = 2};
 
-static bool has_id(const struct cr_open_list *list, const struct cr_hash *id)
+bool cr_open_list_has(const struct cr_open_list *list, const struct cr_hash *id)
 {
     for (uint32_t i = 0; i < list->count; i++)
         if (cr_hash_equal(&list->ids[i], id)) return true;
@@ -24,7 +24,7 @@ const char *cr_open_list_read(struct cr_journal *journal, const struct cr_open_l
     const char *fault = cr_journal_get(journal, &list_key, (uint8_t *)out->ids, &bytes);
     out->count = 0;
     for (size_t i = 0; !fault && i < bytes / sizeof *out->ids; i++)
-        if (!has_id(ended, &out->ids[i])) out->ids[out->count++] = out->ids[i];
+        if (!cr_open_list_has(ended, &out->ids[i])) out->ids[out->count++] = out->ids[i];
     return fault;
 }
 

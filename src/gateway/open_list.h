@@ -15,6 +15,7 @@ struct cr_open_list {
     struct cr_hash ids[CR_OPEN_LIST_MAX];
 };
 
+bool cr_open_list_has(const struct cr_open_list *list, const struct cr_hash *id);
 /* False: the list is full. */
 bool cr_open_list_add(struct cr_open_list *list, const struct cr_hash *id);
 

@@ -58,3 +58,9 @@ uint64_t cr_shared_record_of(const struct cr_op *write)
     const struct cr_hash hash = cr_hash_of(write->key, write->key_bytes);
     return cr_load_le(hash.bytes, 8);
 }
+
+int cr_shared_compare_records(const void *a, const void *b)
+{
+    const uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}

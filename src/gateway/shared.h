@@ -27,6 +27,7 @@ struct cr_hash cr_shared_request_of(const struct cr_hash *account, const struct 
 struct cr_hash cr_shared_bytes_key(const struct cr_hash *id);
 /* A short hash of the record's key. A collision only makes a write wait. */
 uint64_t cr_shared_record_of(const struct cr_op *write);
+int cr_shared_compare_records(const void *a, const void *b); /* for qsort */
 
 static inline bool cr_shared_takes(const struct cr_op *op)
 {

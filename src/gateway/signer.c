@@ -39,6 +39,7 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     signer->quota = (struct cr_quota_watch){.client = client, .account = signer->account};
     TAILQ_INIT(&signer->asking);
     TAILQ_INIT(&signer->completing);
+    TAILQ_INIT(&signer->redoing);
     TAILQ_INIT(&signer->packing);
     TAILQ_INIT(&signer->storing);
     TAILQ_INIT(&signer->sending);

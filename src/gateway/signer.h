@@ -10,8 +10,8 @@
 #include "client/pay_once.h"
 #include "gateway/completion.h"
 #include "gateway/forward.h"
-#include "gateway/open_list.h"
 #include "gateway/quota.h"
+#include "gateway/sequence.h"
 #include "gateway/shared.h"
 #include "json/tx_file.h"
 
@@ -36,6 +36,11 @@ struct cr_gateway_signer {
     struct cr_signings asking, completing, packing, storing, sending;
     struct cr_flights flights, shared_flights;
     struct cr_open_list ended; /* the next commit takes these off the list of the journal */
+    struct cr_height ends[CR_OPEN_LIST_MAX]; /* of those, for cr_sequence_add */
+
+    struct cr_signings redoing; /* these wait for what a recovery has undone */
+    uint64_t redone_era;        /* up to this one, nothing is left of that */
+    struct cr_call *kept;       /* asks what it has kept. NULL: none is under way */
     struct {
         json_t *outcome; /* of the shared transaction that was answered last */
         size_t count;
@@ -80,6 +85,12 @@ struct cr_signing {
     uint32_t parcel;         /* in its flight */
 };
 
+/* An outcome can show a recovery before a status does. */
+static inline uint64_t cr_signer_era(const struct cr_gateway_signer *signer)
+{
+    return cr_max(signer->chain.era, signer->client->floor.era);
+}
+
 /* ---- queue.c ---- */
 void cr_signing_wait(struct cr_signing *s, struct cr_signings *queue,
                      void (*then)(struct cr_forward *forward));
@@ -106,6 +117,13 @@ void cr_flights_close(struct cr_gateway_signer *signer);
 /* Whether another shared transaction may leave, and whether an open one writes this record. */
 bool cr_flights_have_room(const struct cr_gateway_signer *signer);
 bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record);
+
+/* ---- redo.c ---- */
+bool cr_redo_is_due(const struct cr_gateway_signer *signer);
+/* Serves `redoing`. Its requests resume with `fault`. True: writes can go on from now. */
+bool cr_redo_advance(struct cr_gateway_signer *signer);
+/* The call `kept` is done. */
+void cr_redo_take_kept_commit(struct cr_gateway_signer *signer);
 
 /* ---- signer.c ---- */
 /* The first request makes the journal that of its account and chain. Returns the failure, or

@@ -231,7 +231,11 @@ static void take_outcome(struct cr_forward *forward)
     s->end.delivery = cr_delivery_judge(cr_call_status(forward->call), s->end.item);
     keep_warning(forward, cr_call_warning(forward->call));
     if (s->end.delivery != CR_DELIVERY_FINAL && s->end.delivery != CR_DELIVERY_REJECTED) {
-        answer_open(forward, "unavailable", "the nodes give no outcome for this key");
+        answer_open(
+            forward, "unavailable",
+            s->is_shared && !s->is_lookup
+                ? "a recovery has put its transaction out of order, so that must expire first"
+                : "the nodes give no outcome for this key");
         return;
     }
     s->is_adopted = true;
@@ -394,11 +398,11 @@ static void sign_request(struct cr_forward *forward)
 static void on_timeout(void *context)
 {
     struct cr_signing *s = context;
-    const bool is_packing = s->queue == &s->forward->gateway->signer->packing;
+    const bool is_held = s->queue != &s->forward->gateway->signer->completing;
     cr_signing_leave(s);
     answer_open(s->forward, "unavailable",
-                is_packing ? "this write waits for the outcome of earlier ones"
-                           : "the gateway still completes its journal");
+                is_held ? "this write waits for the outcome of earlier ones"
+                        : "the gateway still completes its journal");
 }
 
 static void wait_until_deadline(struct cr_signing *s, struct cr_signings *queue,
@@ -456,7 +460,18 @@ static void take_answer(struct cr_forward *forward)
 
 static void send_entry(struct cr_forward *forward)
 {
-    cr_signing_wait(forward->signing, &forward->gateway->signer->sending, take_answer);
+    struct cr_signing *s = forward->signing;
+    struct cr_gateway_signer *signer = forward->gateway->signer;
+    const char *fault = NULL;
+    bool is_withheld = false;
+    if (s->is_shared && !s->pay.has_signed && s->chain.commit_index <= s->pay.entry.valid_until)
+        fault = cr_sequence_is_withheld(signer->journal, &s->shared_id, s->chain.era, &is_withheld);
+    if (fault)
+        refuse_for_journal(forward, fault);
+    else if (is_withheld)
+        ask_about(forward, "/v1/transactions/", cr_client_text(s->entry, "id"), "", take_outcome);
+    else
+        cr_signing_wait(s, &signer->sending, take_answer);
 }
 
 static void take_kept_commit(struct cr_forward *forward)
@@ -611,6 +626,24 @@ static void on_completed(struct cr_forward *forward)
         ask_for_status(forward); /* its own may be old by now */
 }
 
+static void on_redone(struct cr_forward *forward)
+{
+    if (forward->signing->fault)
+        refuse_for_journal(forward, forward->signing->fault);
+    else
+        ask_for_status(forward);
+}
+
+/* Other requests do not wait for undone writes, which may need them, as they need `register`. */
+static bool writes_records(const struct cr_signing *s)
+{
+    for (size_t i = 0; !s->is_lookup && i < cr_tx_file_count(&s->file); i++) {
+        const char *type = cr_client_text(cr_tx_file_at(&s->file, i), "op");
+        if (strcmp(type, "put") == 0 || strcmp(type, "delete") == 0) return true;
+    }
+    return false;
+}
+
 static void on_status(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
@@ -621,6 +654,8 @@ static void on_status(struct cr_forward *forward)
     begin_pay(s);
     if (s->pay.entry.outcome >= CR_FATE_REJECTED && !cr_pay_is_reopened(&s->pay))
         advance(forward);
+    else if (cr_redo_is_due(signer) && writes_records(s))
+        wait_until_deadline(s, &signer->redoing, on_redone);
     else if (signer->completion.state != CR_JOURNAL_UNCHECKED)
         begin_unsettled(forward);
     else if (signer->completion.call)
@@ -681,7 +716,7 @@ static void begin_new_write(struct cr_forward *forward)
     const uint64_t life_us = cr_client_fit_ttl(&signer->chain, CR_TTL_PRESET) * COMMIT_US_LEAST;
     const uint64_t age_us_max = cr_min(life_us / 4, STATUS_AGE_US_MAX);
     const uint64_t age_us = signer->client->pool.loop.now_us - signer->chain_us;
-    const bool would_overtake = !TAILQ_EMPTY(&signer->asking);
+    const bool would_overtake = !TAILQ_EMPTY(&signer->asking) || cr_redo_is_due(signer);
     if (age_us > age_us_max || would_overtake || signer->completion.state != CR_JOURNAL_COMPLETE) {
         ask_for_status(forward);
         return;
@@ -700,6 +735,8 @@ bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_ca
     if (!signer) return false;
     if (call == signer->status) {
         take_status(signer);
+    } else if (call == signer->kept) {
+        cr_redo_take_kept_commit(signer);
     } else if (call == signer->quota.call) {
         cr_quota_watch_take_answer(&signer->quota);
     } else if (call == signer->completion.call) {
@@ -715,7 +752,7 @@ void cr_gateway_signer_flush(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
     cr_flights_send(signer);
-    while (cr_group_commit(signer))
+    while (cr_group_commit(signer) || cr_redo_advance(signer))
         cr_flights_send(signer);
 }
 
@@ -723,6 +760,8 @@ void cr_gateway_signer_stop(struct cr_gateway_signer *signer)
 {
     while (signer && !TAILQ_EMPTY(&signer->packing))
         on_timeout(TAILQ_FIRST(&signer->packing));
+    while (signer && !TAILQ_EMPTY(&signer->redoing))
+        on_timeout(TAILQ_FIRST(&signer->redoing));
 }
 
 /* ---- the request ---- */

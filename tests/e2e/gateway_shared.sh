@@ -57,4 +57,21 @@ check 'a key is found in the ledger' equal "$(ask failure)" '422 no-such-key/0'
 check 'it takes no other write' equal "$(ask a/7 --json "$absent")" '422 key-reused/null'
 check 'repetitions get the first answers' equal "$(put_all 8 a)" "$(<left)"
 check 'each put has executed once' equal "$(executed_puts)" 160
+
+# The account does not exist yet, so the first write stays open. Its gateway is stopped before it can
+# send that again, and the other one has been at work since before the write.
+"$creto" key new late.key >/dev/null 2>&1
+signing=("${signing[@]/client.key/late.key}")
+must 'two gateways start on another journal' eval 'start 8 late && start 9 late'
+put() { # put GATEWAY KEY VALUE: prints the status
+    curl --silent --max-time 60 -H @header -H "Idempotency-Key: $3" -o answer -w '%{http_code}' \
+        --json "{\"op\":\"put\",\"key\":\"$2\",\"value\":\"$3\"}" "$(url "$1")/v1/operations"
+}
+check 'both have an open write' equal "$(put 9 other any) $(put 8 order old) $(jq 'has("id")' answer)" '503 503 true'
+kill -STOP "${pids[8]}"
+check 'the account is registered' works "$creto" account register --key late.key --api "$(url 0)"
+check 'the other gateway takes a later write' equal "$(put 9 order new)" 200
+kill -CONT "${pids[8]}"
+check 'the first write has an outcome' wait_until 20 eval '[ "$(put 8 order old)" = 200 ]'
+check 'the later write stays' equal "$(get 0 /v1/state/order | jq -r .value)" new
 check 'the journal has never failed' equal "$(grep -c journal-failed gateway.log)" 0

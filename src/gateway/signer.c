@@ -73,6 +73,7 @@ const char *cr_signer_claim_journal(struct cr_gateway_signer *signer,
     const char *fault = cr_journal_find(signer->journal, &owner_name, &found);
     if (!fault && !own) fault = "out of memory";
     if (!fault && !found) fault = cr_journal_replace(signer->journal, &owner_name, NULL, own);
+    if (fault == cr_journal_race) fault = cr_journal_find(signer->journal, &owner_name, &found);
     if (!fault && found && !json_equal(found, own))
         fault = "it is that of another chain or account; "
                 "its operator must correct --api or --journal";

@@ -301,9 +301,11 @@ bool cr_flights_have_room(const struct cr_gateway_signer *signer)
 
 bool cr_flights_have_record(const struct cr_gateway_signer *signer, uint64_t record)
 {
-    for (struct cr_flight *f = TAILQ_FIRST(&signer->shared_flights); f; f = TAILQ_NEXT(f, in_list))
+    for (struct cr_flight *f = TAILQ_FIRST(&signer->shared_flights); f;
+         f = TAILQ_NEXT(f, in_list)) {
         if (bsearch(&record, f->records, f->records_count, sizeof record,
                     cr_shared_compare_records))
             return true;
+    }
     return false;
 }

@@ -51,6 +51,7 @@ static void keep_plain_write(struct cr_signing *s, const struct cr_tx *tx)
     if (tx->ops_count > 1 || s->file.independent || !cr_shared_takes(&op)) return;
     s->record = cr_shared_record_of(&op);
     s->write_bytes = tx->ops_bytes;
+    CR_ASSERT(s->write_bytes > 0);
     s->write = malloc(s->write_bytes);
     if (s->write) memcpy(s->write, tx->ops, s->write_bytes);
 }

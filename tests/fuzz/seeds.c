@@ -254,7 +254,8 @@ static void put_events(struct cr_prng *prng)
     put_event("given", &event);
     event = (struct cr_event){.kind = CR_EVENT_REFUTED};
     put_event("refuted", &event);
-    event = (struct cr_event){.kind = CR_EVENT_PEER_STATE, .health = {true, false, true, 200000}};
+    event = (struct cr_event){.kind = CR_EVENT_PEER_STATE,
+                              .health = {true, false, true, 200000, true, false}};
     put_event("peer_state", &event);
 }
 

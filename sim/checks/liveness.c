@@ -188,5 +188,6 @@ void cr_liveness_end_calm(struct cr_sim *sim)
 {
     if (lies_go_on(sim)) return; /* liars can keep everybody busy, and waiting for a while */
     check_modes(sim);
-    check_work(sim);
+    /* Each forged vertex starts requests for its invented parents. */
+    if (sim->adversary.served_us < sim->calm.begin_us) check_work(sim);
 }

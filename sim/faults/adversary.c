@@ -118,6 +118,7 @@ void cr_adversary_serve(struct cr_sim_node *liar, uint32_t peer, const struct cr
     struct cr_sim *sim = liar->sim;
     const uint32_t place = cr_map_find(&sim->adversary.by_digest, &ref->digest);
     if (place == CR_MAP_NONE || sim->seed % 2 == 0) return;
+    sim->adversary.served_us = sim->now_us;
     cr_network_send(sim, liar->self, peer, CR_STREAM_FETCH,
                     cr_frame_share(sim->adversary.forged[place].frame));
 }

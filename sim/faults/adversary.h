@@ -37,6 +37,7 @@ struct cr_forged {
 struct cr_adversary {
     struct cr_forged *forged; /* all vertices that it has signed, oldest first */
     uint32_t forged_count, forged_max;
+    uint64_t served_us;      /* when a liar has last answered with a forged vertex */
     struct cr_map by_digest; /* -> place in `forged` */
     struct cr_map private;   /* node and slot, hashed -> the copy that was made for this node */
     struct {

@@ -27,12 +27,10 @@ struct asking {
     struct cr_call call;
     struct cr_question question;
     struct cr_subject subject;
-    struct cr_route route; /* of the subject, if the question changes it */
     struct cr_poll poll;
     bool is_compared;
     uint64_t at, time_ms; /* that this round asks for; 0: the newest state */
     uint64_t answered_us; /* when the first answer was complete; 0: there is none */
-    enum cr_worth worth;  /* of call.reply, while that is a failure */
     struct witness *witnesses[CR_VALIDATORS_MAX];
     char *path;
     char copies[];
@@ -175,10 +173,7 @@ static uint64_t plan(struct cr_call *call)
 static void adopt(struct asking *a, uint32_t node)
 {
     struct witness *w = a->witnesses[node];
-    cr_pool_reply_free(&a->call.reply);
-    a->call.reply = w->reply;
-    w->reply = (struct cr_pool_reply){0};
-    a->call.err = CR_OK;
+    cr_call_set_result(&a->call, CR_OK, &w->reply);
     if (a->call.reply.status >= 300) cr_call_explain(&a->call, &a->call.reply, w->json);
     if (w->word == CR_WORD_STALE && !a->subject.is_of_node)
         cr_call_warn_stale(&a->call, node, cr_pool_reply_staleness(&a->call.reply));
@@ -217,9 +212,7 @@ static void fail(struct asking *a, enum cr_err err, const char *text)
     struct cr_pool_reply failure = {0};
     (void)snprintf(failure.text, sizeof failure.text, "%.120s%s%.270s", text,
                    a->call.reply.text[0] ? "; " : "", a->call.reply.text);
-    cr_pool_reply_free(&a->call.reply);
-    a->call.reply = failure;
-    a->call.err = err;
+    cr_call_set_result(&a->call, err, &failure);
 }
 
 /* Honest doubts differ in their details, so only their kinds are weighed. */
@@ -310,7 +303,7 @@ static void conclude(struct cr_call *call)
         fail(a, CR_ERR_UNAVAILABLE,
              "the nodes give different answers; try again, or name further nodes");
     } else if (a->answered_us > 0 && a->is_compared) {
-        fail(a, a->worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
+        fail(a, call->worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
              a->question.needs_ready ? "too few validators say their height"
                                      : "too few validators answer");
     }
@@ -334,7 +327,7 @@ static bool note_chain(struct cr_pool_node *node, const json_t *status)
 static bool is_pending(const struct asking *a, const struct cr_pool_reply *reply,
                        const json_t *json)
 {
-    if (!cr_subject_is_comparable(&a->subject)) return reply->status == 202;
+    if (!a->subject.is_comparable) return reply->status == 202;
     return cr_subject_is(&a->subject, "/v1/transactions/", "") && reply->status < 300 &&
            strcmp(cr_client_text(json, "state"), "received") == 0 && !cr_client_result(json)[0];
 }
@@ -343,33 +336,26 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
 {
     char why[CR_JSON_WHY_BYTES];
     const struct cr_pool *pool = &a->call.client->pool;
-    const struct cr_shape_member *shape = cr_subject_shape(&a->subject);
+    const struct cr_shape_member *shape = a->subject.shape;
     /* The caller of a pinned question judges what the answer says. */
-    const bool is_checked = cr_subject_is_checked(&a->subject) && !a->question.is_pinned;
+    const bool is_checked =
+        (a->subject.is_comparable || a->subject.is_verifiable) && !a->question.is_pinned;
     const enum cr_worth worth = cr_call_weigh(&a->call, reply, shape || is_checked, json);
     if (worth == CR_WORTH_MAY_BE_BETTER &&
-        cr_delivery_judge(reply->status, *json) >= CR_DELIVERY_FINAL) {
-        cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, "it names an outcome that it doubts");
-        return CR_WORTH_FALSE;
-    }
+        cr_delivery_judge(reply->status, *json) >= CR_DELIVERY_FINAL)
+        return cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE,
+                               "it names an outcome that it doubts");
     if (worth != CR_WORTH_USEFUL) return worth;
-    if (reply->status < 300 && shape && !cr_shape_check(shape, *json, why)) {
-        cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, why);
-        return CR_WORTH_FALSE;
-    }
+    if (reply->status < 300 && shape && !cr_shape_check(shape, *json, why))
+        return cr_call_discard(&a->call, reply, CR_ERR_UNAVAILABLE, why);
     const struct cr_trust *trust = a->question.trust ? a->question.trust : &pool->credentials.trust;
     const enum cr_err err = reply->status == 200 && is_checked
                                 ? cr_subject_check(&a->subject, trust, reply, *json, why)
                                 : CR_OK;
-    if (err != CR_OK) {
-        cr_call_discard(&a->call, reply, err, why);
-        return CR_WORTH_FALSE;
-    }
+    if (err != CR_OK) return cr_call_discard(&a->call, reply, err, why);
     if (a->question.needs_ready && reply->status != 200) return CR_WORTH_MAY_BE_BETTER;
-    if (a->question.needs_ready && !note_chain(pool->nodes[reply->node], *json)) {
-        cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, "it serves another chain");
-        return CR_WORTH_FALSE;
-    }
+    if (a->question.needs_ready && !note_chain(pool->nodes[reply->node], *json))
+        return cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, "it serves another chain");
     return is_checked && is_pending(a, reply, *json) ? CR_WORTH_MAY_BE_BETTER : worth;
 }
 
@@ -385,13 +371,10 @@ static json_t *rows_json(const struct cr_pool_reply *reply)
     return json;
 }
 
-/* A record repeats the parameter, which the caller has not given. */
-static void remove_at(struct witness *w)
+/* A record repeats the parameter, which the caller has not given. False: out of memory. */
+static bool remove_at(struct cr_pool_reply *reply, json_t *json)
 {
-    char *text = json_object_del(w->json, "at") == 0 ? json_dumps(w->json, JSON_COMPACT) : NULL;
-    if (text && strlen(text) < w->reply.body_bytes)
-        w->reply.body_bytes = (size_t)snprintf(w->reply.body, w->reply.body_max, "%s\n", text);
-    free(text);
+    return json_object_del(json, "at") != 0 || cr_call_set_body(reply, json);
 }
 
 static enum cr_likeness likeness_of(const struct asking *a, const struct witness *w,
@@ -400,9 +383,8 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
     const struct cr_height ours = w->reply.height, theirs = other->reply.height;
     if (w == other) return CR_SAME;
     if (a->question.needs_ready) return cr_likeness_of_terms(w->json, other->json);
-    if (!cr_subject_is_comparable(&a->subject))
-        return w->reply.status == 404 ? CR_CONTRARY : CR_APART;
-    const enum cr_likeness likeness = cr_likeness_of(w->json, other->json, a->subject.route->own);
+    if (!a->subject.is_comparable) return w->reply.status == 404 ? CR_CONTRARY : CR_APART;
+    const enum cr_likeness likeness = cr_likeness_of(w->json, other->json, a->subject.own);
     if (likeness < CR_PART && (ours.commit == 0 || theirs.commit == 0) &&
         cr_subject_is(&a->subject, "/v1/trials", "") && cr_dry_runs_are_alike(w->json, other->json))
         return CR_PART;
@@ -423,19 +405,25 @@ static void free_witness(struct witness *w)
     free(w);
 }
 
-static void add_witness(struct asking *a, struct witness *w, uint64_t at)
+/* Takes the reply, unless memory is short. */
+static void add_witness(struct asking *a, struct cr_pool_reply *reply, json_t *json,
+                        enum cr_word word, uint64_t at)
 {
-    const uint32_t node = w->reply.node;
+    const uint32_t node = reply->node;
     struct cr_voice *voice = &a->poll.voices[node];
+    if (at > 0 && !remove_at(reply, json)) return;
+    struct witness *w = malloc(sizeof *w);
+    if (!w) return;
+    *w = (struct witness){*reply, json_incref(json), word};
+    *reply = (struct cr_pool_reply){0};
     free_witness(a->witnesses[node]);
     a->witnesses[node] = w;
     cr_authors_add(&a->call.heard, node);
-    if (at > 0) remove_at(w);
     if (a->is_compared && !w->json) w->json = rows_json(&w->reply);
     if (a->answered_us == 0) a->answered_us = a->call.client->pool.loop.now_us;
     const bool is_of_commit = !a->question.needs_ready && !a->question.compares_all_but;
     voice->height = !is_of_commit ? (struct cr_height){0} : w->reply.height;
-    if (voice->height.commit == 0 && cr_subject_is_list(&a->subject))
+    if (voice->height.commit == 0 && a->subject.is_list)
         voice->height =
             (struct cr_height){a->poll.floor.era, cr_client_number(w->json, "commit_index")};
     voice->pinned = at;
@@ -470,16 +458,12 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     const enum cr_word word = word_of(a, reply, json, worth);
     /* If it cannot answer for that commit, its earlier word stands. */
     const bool is_declined = at > 0 && reply->status >= 400 && reply->height.commit != at;
-    struct witness *w = word != CR_WORD_NONE && !is_declined ? malloc(sizeof *w) : NULL;
     a->poll.voices[reply->node].state = word != CR_WORD_NONE ? CR_VOICE_HEARD : CR_VOICE_OUT;
-    if (word == CR_WORD_NONE) cr_call_keep_failure(call, reply, json, worth, &a->worth);
-    if (!w) {
-        json_decref(json);
-        return;
-    }
-    *w = (struct witness){*reply, json, word};
-    *reply = (struct cr_pool_reply){0};
-    add_witness(a, w, at);
+    if (word == CR_WORD_NONE)
+        cr_call_keep_failure(call, reply, json, worth);
+    else if (!is_declined)
+        add_witness(a, reply, json, word, at);
+    json_decref(json);
 }
 
 static void release(struct cr_call *call)
@@ -514,7 +498,7 @@ static void begin_poll(struct asking *a, struct cr_client *client)
         all = (struct cr_poll){.needed = 2, .rigour = CR_RIGOUR_AGREE};
     const bool is_terms = a->question.needs_ready;
     a->is_compared = (all.needed > 1 || client->pool.options.agree) && !a->question.is_pinned &&
-                     (is_terms || cr_subject_is_comparable(&a->subject));
+                     (is_terms || a->subject.is_comparable);
     a->poll = (struct cr_poll){.needed = 1, .is_fixed = true, .round = 1};
     if (!a->is_compared) return;
     /* A client without a genesis follows its nodes to a new chain. */
@@ -539,10 +523,8 @@ static void complete_subject(struct asking *a)
 {
     if (a->question.prefix) a->subject.prefix = *a->question.prefix;
     if (!a->question.compares_all_but || !a->subject.route) return;
-    a->route = *a->subject.route;
-    a->route.kind = CR_ROUTE_COMPARED;
-    a->route.own = a->question.compares_all_but;
-    a->subject.route = &a->route;
+    a->subject.is_comparable = true;
+    a->subject.own = a->question.compares_all_but;
     a->subject.is_fixed = true;
 }
 

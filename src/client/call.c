@@ -268,14 +268,19 @@ void cr_call_adopt_warning(struct cr_call *whole, const struct cr_call *part)
 
 void cr_call_adopt(struct cr_call *whole, struct cr_call *part)
 {
-    cr_pool_reply_free(&whole->reply);
-    whole->reply = part->reply;
-    whole->err = part->err;
-    part->reply = (struct cr_pool_reply){0};
+    cr_call_set_result(whole, part->err, &part->reply);
     cr_call_adopt_warning(whole, part);
 }
 
 /* ---- replies to reads ---- */
+
+void cr_call_set_result(struct cr_call *call, enum cr_err err, struct cr_pool_reply *reply)
+{
+    cr_pool_reply_free(&call->reply);
+    call->reply = *reply;
+    call->err = err;
+    *reply = (struct cr_pool_reply){0};
+}
 
 bool cr_call_set_body(struct cr_pool_reply *reply, const json_t *json)
 {
@@ -290,8 +295,8 @@ bool cr_call_set_body(struct cr_pool_reply *reply, const json_t *json)
     return true;
 }
 
-void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, enum cr_err err,
-                     const char *why)
+enum cr_worth cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply,
+                              enum cr_err err, const char *why)
 {
     const struct cr_pool_node *node = call->client->pool.nodes[reply->node];
     cr_pool_reply_free(reply);
@@ -299,6 +304,7 @@ void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, en
     reply->status = 0;
     (void)snprintf(reply->text, sizeof reply->text, "%.140s: %.250s",
                    node ? node->url.origin : "a node", why);
+    return CR_WORTH_FALSE;
 }
 
 static enum cr_worth discard_foreign(const struct cr_call *call, struct cr_pool_reply *reply)
@@ -341,16 +347,13 @@ enum cr_worth cr_call_weigh(const struct cr_call *call, struct cr_pool_reply *re
 }
 
 void cr_call_keep_failure(struct cr_call *call, struct cr_pool_reply *reply, const json_t *json,
-                          enum cr_worth worth, enum cr_worth *kept)
+                          enum cr_worth worth)
 {
-    const struct cr_pool_reply before = call->reply;
     if (worth == CR_WORTH_FALSE || worth == CR_WORTH_DENIED) cr_call_shun(call, reply->node);
-    if (worth <= *kept) return;
-    *kept = worth;
-    call->reply = *reply;
-    call->err = worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : reply->err;
-    if (reply->status >= 300) cr_call_explain(call, reply, json);
-    *reply = before;
+    if (worth <= call->worth) return;
+    call->worth = worth;
+    cr_call_set_result(call, worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : reply->err, reply);
+    if (call->reply.status >= 300) cr_call_explain(call, &call->reply, json);
 }
 
 /* ---- client.h ---- */

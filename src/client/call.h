@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* call.h: a call is one request, to as many nodes as it takes. A further one gets it at once after
- * a
- * failure or a suspicion, and also if there is no answer in time. So it must be safe to send it
- * twice.
- * The kinds are reads (ask.h), transactions (deliver.h) and events (follow.h). */
+ * a failure or a suspicion, and also if there is no answer in time. So it must be safe to send it
+ * twice. The kinds are reads (ask.h), transactions (deliver.h) and events (follow.h). */
 #ifndef CR_CLIENT_CALL_H
 #define CR_CLIENT_CALL_H
 
@@ -56,6 +54,18 @@ struct cr_call_kind {
     uint64_t (*plan)(struct cr_call *call);
 };
 
+/* If no node has a useful answer, a call keeps the failure that says most. */
+enum cr_worth {
+    CR_WORTH_NOTHING = 0,
+    CR_WORTH_NO_ANSWER,
+    CR_WORTH_FALSE, /* a proxy's own answer, or one that no honest node gives */
+    CR_WORTH_DENIED,
+    CR_WORTH_MAY_BE_BETTER, /* the node is overloaded, behind or starting */
+    CR_WORTH_REFUSAL,
+    CR_WORTH_RECOVERED,
+    CR_WORTH_USEFUL,
+};
+
 /* The first member of its kind's structure, which is from malloc. */
 struct cr_call {
     /* set by its kind */
@@ -65,6 +75,7 @@ struct cr_call {
     uint32_t preferred; /* as for cr_pool_choose */
     enum cr_err err;
     struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */
+    enum cr_worth worth;                     /* of `reply`, while that is a failure */
     struct cr_authors heard;                 /* the nodes with a word, if it is a question */
     uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */
     char warning[400];
@@ -126,28 +137,19 @@ void cr_call_adopt_warning(struct cr_call *whole, const struct cr_call *part);
 
 /* ---- replies to reads ---- */
 
+/* Moves the reply into the call. */
+void cr_call_set_result(struct cr_call *call, enum cr_err err, struct cr_pool_reply *reply);
 /* False: out of memory. */
 CR_MUST_CHECK bool cr_call_set_body(struct cr_pool_reply *reply, const json_t *json);
 
-/* If no node has a useful answer, a call keeps the failure that says most. */
-enum cr_worth {
-    CR_WORTH_NOTHING = 0,
-    CR_WORTH_NO_ANSWER,
-    CR_WORTH_FALSE, /* a proxy's own answer, or one that no honest node gives */
-    CR_WORTH_DENIED,
-    CR_WORTH_MAY_BE_BETTER, /* the node is overloaded, behind or starting */
-    CR_WORTH_REFUSAL,
-    CR_WORTH_RECOVERED,
-    CR_WORTH_USEFUL,
-};
 /* The caller owns *json. That of a node's success is parsed only if `parses` is set. */
 enum cr_worth cr_call_weigh(const struct cr_call *call, struct cr_pool_reply *reply, bool parses,
                             json_t **json);
-/* Turns an answer into this error. */
-void cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply, enum cr_err err,
-                     const char *why);
-/* Moves the reply into the call if it is worth more than *kept. */
+/* Turns an answer into this error. Returns CR_WORTH_FALSE. */
+enum cr_worth cr_call_discard(const struct cr_call *call, struct cr_pool_reply *reply,
+                              enum cr_err err, const char *why);
+/* Moves the reply into the call if it is worth more than the one that is there. */
 void cr_call_keep_failure(struct cr_call *call, struct cr_pool_reply *reply, const json_t *json,
-                          enum cr_worth worth, enum cr_worth *kept);
+                          enum cr_worth worth);
 
 #endif

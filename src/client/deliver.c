@@ -56,7 +56,7 @@ static bool check_shape(struct sending *s, const struct cr_pool_reply *reply, co
 static bool is_doubtful(const struct batch *batch, enum cr_delivery delivery, const json_t *item)
 {
     return delivery == CR_DELIVERY_EXPIRED && cr_client_number(item, "commit_index") == 0 &&
-           !batch->lookup[0] &&
+           batch->errand == SUBMIT &&
            !cr_http_head_find(&batch->attempt.attempt.reply.head, "Creto-Level");
 }
 
@@ -76,7 +76,7 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
     const struct cr_pool_reply *reply = &batch->attempt.attempt.reply;
     const enum cr_delivery delivery = cr_delivery_judge(reply->status, item);
     if (tx->delivery != CR_DELIVERY_OPEN) return;
-    if (batch->is_watch && cr_client_number(item, "commit_index") == 0) return;
+    if (batch->errand == WATCH && cr_client_number(item, "commit_index") == 0) return;
     cr_authors_add(&tx->asked, reply->node);
     cr_authors_remove(&tx->refusing, reply->node);
     cr_authors_remove(&tx->doubtful, reply->node);
@@ -88,7 +88,8 @@ static void take_item(struct sending *s, const struct batch *batch, struct tx *t
         cr_authors_add(&s->mute, reply->node);
     } else if (is_doubtful(batch, delivery, item)) {
         cr_authors_add(&tx->doubtful, reply->node);
-    } else if (batch->lookup[0] && strcmp(cr_client_result(item), "unknown-transaction") == 0) {
+    } else if (batch->errand == LOOK_UP &&
+               strcmp(cr_client_result(item), "unknown-transaction") == 0) {
         json_t *expired = json_pack("{s:O*,s:s,s:s,s:s}", "id", json_object_get(item, "id"),
                                     "state", "expired", "result", "expired", "outcome", "definite");
         cr_sending_take_word(s, tx, reply, CR_DELIVERY_EXPIRED, expired);
@@ -204,7 +205,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     const struct cr_pool_reply *reply = &attempt->attempt.reply;
     json_t *answer = cr_call_parse(reply), *results = json_object_get(answer, "results");
     bool is_spent = true;
-    if (!batch->is_watch) {
+    if (batch->errand != WATCH) {
         note_node(s, reply, answer);
         explain(s, reply, results ? json_array_get(results, 0) : answer);
     }
@@ -215,7 +216,7 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     }
     json_decref(answer);
     const bool asks_again = cr_authors_has(&s->txs[batch->txs[0]].doubtful, reply->node);
-    if (asks_again || is_spent || (batch->is_watch && !s->order.has_only_ids))
+    if (asks_again || is_spent || (batch->errand == WATCH && !s->order.has_only_ids))
         call->retry_at_us[reply->node] = 0;
     if (asks_again) {
         call->preferred = reply->node;

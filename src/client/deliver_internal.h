@@ -48,12 +48,17 @@ struct sending {
     struct tx txs[]; /* their bytes follow */
 };
 
+enum errand {
+    SUBMIT,
+    WATCH,   /* has only the ids, and waits for their outcomes */
+    LOOK_UP, /* confirms the expiry of one transaction */
+};
+
 struct batch {
     struct cr_call_attempt attempt;
-    bool is_watch;                       /* it has only the ids, and waits for their outcomes */
-    char lookup[32 + 2 * CR_HASH_BYTES]; /* the path that confirms an expiry; empty: it submits */
+    enum errand errand;
     uint32_t count;
-    uint32_t txs[]; /* its body follows */
+    uint32_t txs[]; /* its body follows, or the path of LOOK_UP */
 };
 
 static inline void settle(struct sending *s, struct tx *tx, enum cr_delivery delivery)

@@ -8,6 +8,7 @@
 
 /* Witnesses wait so long for an id; then they get the bytes. */
 enum { WATCH_SECONDS = 2, WATCH_BYTES = CR_HASH_BYTES + 1 };
+enum { LOOK_UP_PATH_BYTES = 32 + 2 * CR_HASH_BYTES };
 /* The limits that nodes apply (docs/reference/limits.md). */
 enum { BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 
@@ -25,71 +26,62 @@ static uint32_t wait_seconds(const struct sending *s)
                : 0;
 }
 
-static uint32_t trace_bytes_of(const struct cr_parcel *parcel)
-{
-    return parcel->has_trace ? CR_TRACE_JSON_BYTES_MAX : 0;
-}
-
 static uint32_t item_bytes_of(const struct cr_parcel *parcel)
 {
     const size_t results = parcel->count > 0 ? 6 * parcel->count : RESULTS_BYTES;
-    return ITEM_BYTES + (uint32_t)cr_min(results, RESULTS_BYTES) + trace_bytes_of(parcel);
+    return ITEM_BYTES + (uint32_t)cr_min(results, RESULTS_BYTES) +
+           (parcel->has_trace ? CR_TRACE_JSON_BYTES_MAX : 0);
 }
 
-static void write_request(const struct sending *s, struct batch *batch, uint32_t node)
+static struct cr_http_request write_look_up(const struct cr_hash *id, char *path)
 {
-    struct cr_http_request *request = &batch->attempt.attempt.request;
-    const struct tx *first = &s->txs[batch->txs[0]];
-    uint8_t *body = (uint8_t *)(batch->txs + batch->count), *at = body;
-    uint32_t reply_bytes = RESULTS_BYTES;
-    if (cr_authors_has(&first->doubtful, node)) {
-        const int count = snprintf(batch->lookup, sizeof batch->lookup, "/v1/transactions/");
-        cr_hex_encode(first->parcel.id.bytes, CR_HASH_BYTES, batch->lookup + count);
-        batch->count = 1;
-        *request = (struct cr_http_request){.method = "GET",
-                                            .path = batch->lookup,
-                                            .reply_bytes_max = ITEM_BYTES + RESULTS_BYTES +
-                                                               trace_bytes_of(&first->parcel)};
-        return;
-    }
+    const int count = snprintf(path, LOOK_UP_PATH_BYTES, "/v1/transactions/");
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, path + count);
+    return (struct cr_http_request){.method = "GET", .path = path};
+}
+
+static struct cr_http_request write_post(const struct sending *s, const struct batch *batch,
+                                         uint8_t *body)
+{
+    const bool is_watch = batch->errand == WATCH, is_json = s->order.is_json && !is_watch;
+    uint8_t *at = body;
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
-        reply_bytes += item_bytes_of(parcel);
-        cr_store_le(at, parcel->count, 4);
-        at = mempcpy(at + (s->order.is_json ? 0 : 4), parcel->bytes, parcel->count);
+        if (is_watch) {
+            at = mempcpy(at, parcel->id.bytes, CR_HASH_BYTES);
+            *at++ = (uint8_t)(parcel->is_independent | parcel->has_trace << 1);
+        } else {
+            cr_store_le(at, parcel->count, 4);
+            at = mempcpy(at + (is_json ? 0 : 4), parcel->bytes, parcel->count);
+        }
     }
-    *request = (struct cr_http_request){
+    return (struct cr_http_request){
         .method = "POST",
-        .path = "/v1/transactions?operations=1",
-        .content_type = s->order.is_json ? "application/json" : "application/octet-stream",
+        .path = is_watch ? "/v1/transactions/outcomes" : "/v1/transactions?operations=1",
+        .content_type = is_json ? "application/json" : "application/octet-stream",
         .body = body,
         .body_bytes = (size_t)(at - body),
-        .wait_seconds = wait_seconds(s),
-        .reply_bytes_max = reply_bytes};
+        .wait_seconds = s->watched ? WATCH_SECONDS : wait_seconds(s)};
 }
 
-static struct cr_call_attempt *prepare_watch(const struct sending *s, const uint32_t *txs,
-                                             uint32_t count)
+static struct cr_call_attempt *new_batch(const struct sending *s, enum errand errand,
+                                         const uint32_t *txs, uint32_t count)
 {
+    size_t bytes = sizeof(struct batch) + LOOK_UP_PATH_BYTES;
     uint32_t reply_bytes = RESULTS_BYTES;
-    struct batch *batch = malloc(sizeof *batch + count * (sizeof *batch->txs + WATCH_BYTES));
-    if (!batch) return NULL;
-    *batch = (struct batch){.is_watch = true, .count = count};
-    uint8_t *body = mempcpy(batch->txs, txs, count * sizeof *batch->txs), *at = body;
     for (uint32_t i = 0; i < count; i++) {
-        const struct cr_parcel *parcel = &s->txs[batch->txs[i]].parcel;
-        at = mempcpy(at, parcel->id.bytes, CR_HASH_BYTES);
-        *at++ = (uint8_t)(parcel->is_independent | parcel->has_trace << 1);
+        const struct cr_parcel *parcel = &s->txs[txs[i]].parcel;
+        bytes += sizeof *txs + (errand == SUBMIT ? 4 + parcel->count : WATCH_BYTES);
         reply_bytes += item_bytes_of(parcel);
     }
-    batch->attempt.attempt.request = (struct cr_http_request){
-        .method = "POST",
-        .path = "/v1/transactions/outcomes",
-        .content_type = "application/octet-stream",
-        .body = body,
-        .body_bytes = (size_t)(at - body),
-        .wait_seconds = s->order.has_only_ids ? wait_seconds(s) : WATCH_SECONDS,
-        .reply_bytes_max = reply_bytes};
+    struct batch *batch = malloc(bytes);
+    if (!batch) return NULL;
+    *batch = (struct batch){.errand = errand, .count = count};
+    void *rest = mempcpy(batch->txs, txs, count * sizeof *txs);
+    struct cr_http_request *request = &batch->attempt.attempt.request;
+    *request = errand == LOOK_UP ? write_look_up(&s->txs[txs[0]].parcel.id, rest)
+                                 : write_post(s, batch, rest);
+    request->reply_bytes_max = reply_bytes;
     return &batch->attempt;
 }
 
@@ -98,7 +90,7 @@ struct cr_call_attempt *cr_sending_prepare(struct cr_call *call, uint32_t node)
     struct sending *s = (struct sending *)call;
     uint32_t chosen[BATCH_MAX], count = 0, traces = 0;
     size_t bytes = 0;
-    if (s->watched) return prepare_watch(s, s->watched->txs, s->watched->count);
+    if (s->watched) return new_batch(s, WATCH, s->watched->txs, s->watched->count);
     for (uint32_t i = 0; i < s->order.count && count < BATCH_MAX && traces < TRACES_MAX; i++) {
         const struct tx *tx = &s->txs[s->cursor];
         if (tx->delivery == CR_DELIVERY_OPEN && !cr_authors_has(&tx->spent, node)) {
@@ -109,13 +101,9 @@ struct cr_call_attempt *cr_sending_prepare(struct cr_call *call, uint32_t node)
         }
         s->cursor = (s->cursor + 1) % s->order.count;
     }
-    if (count > 0 && s->order.has_only_ids) return prepare_watch(s, chosen, count);
-    struct batch *batch = count > 0 ? malloc(sizeof *batch + count * sizeof *chosen + bytes) : NULL;
-    if (!batch) return NULL;
-    *batch = (struct batch){.count = count};
-    memcpy(batch->txs, chosen, count * sizeof *chosen);
-    write_request(s, batch, node);
-    return &batch->attempt;
+    if (count == 0) return NULL;
+    if (cr_authors_has(&s->txs[chosen[0]].doubtful, node)) return new_batch(s, LOOK_UP, chosen, 1);
+    return new_batch(s, s->order.has_only_ids ? WATCH : SUBMIT, chosen, count);
 }
 
 /* Has as many further nodes wait for these transactions as their outcomes need. */
@@ -146,7 +134,7 @@ static void add_witnesses(struct sending *s, const struct batch *batch)
 static bool is_worth_watching(const struct sending *s, const struct batch *watch)
 {
     for (struct cr_call_attempt *a = LIST_FIRST(&s->call.attempts); a; a = LIST_NEXT(a, entry))
-        if (!((struct batch *)a)->is_watch && !a->attempt.node->is_suspected) return true;
+        if (((struct batch *)a)->errand != WATCH && !a->attempt.node->is_suspected) return true;
     for (uint32_t i = 0; i < watch->count; i++) {
         const struct tx *tx = &s->txs[watch->txs[i]];
         bool is_ordered = false;
@@ -163,7 +151,8 @@ uint64_t cr_sending_plan(struct cr_call *call)
     if (s->order.has_only_ids) return cr_call_try_in_turn(call);
     for (struct cr_call_attempt *a = LIST_FIRST(&call->attempts), *next; a; a = next) {
         next = LIST_NEXT(a, entry);
-        if (!((struct batch *)a)->is_watch || is_worth_watching(s, (struct batch *)a)) continue;
+        if (((struct batch *)a)->errand != WATCH || is_worth_watching(s, (struct batch *)a))
+            continue;
         call->retry_at_us[a->attempt.reply.node] = 0;
         cr_call_cancel(a, false);
     }

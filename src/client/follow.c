@@ -33,7 +33,6 @@ struct following {
     /* of this round */
     bool is_decided;
     struct cr_authors answered, current, refusing, recovered; /* current: answered, and not stale */
-    enum cr_worth worth;                                      /* of call.reply */
     char *event_text;                                         /* for cr_call_event */
     struct source sources[CR_VALIDATORS_MAX];
     char query[];
@@ -251,10 +250,8 @@ static void decide(struct following *f, uint32_t node, size_t count)
         f->page.more |= f->sources[i].more;
     advance(f);
     f->first = count > 0 ? node : (f->first + 1) % f->call.client->pool.nodes_end;
-    f->call.err = CR_OK;
     f->is_decided = true;
-    cr_pool_reply_free(&f->call.reply);
-    f->call.reply = (struct cr_pool_reply){0};
+    cr_call_set_result(&f->call, CR_OK, &(struct cr_pool_reply){0});
 }
 
 /* ---- when too few nodes say the same ---- */
@@ -330,7 +327,7 @@ static void conclude(struct cr_call *call)
     struct following *f = (struct following *)call;
     if (!f->is_decided && may_settle(f)) settle_for_less(f);
     if (f->is_decided) return;
-    if (f->worth == CR_WORTH_NOTHING)
+    if (f->call.worth == CR_WORTH_NOTHING)
         (void)snprintf(call->reply.text, sizeof call->reply.text,
                        "too few validators confirm the events");
     call->err = error_of(f);
@@ -379,10 +376,7 @@ static enum cr_worth take_page(struct following *f, struct cr_pool_reply *reply,
     const struct cr_event_id *after = &f->page.after;
     char why[CR_JSON_WHY_BYTES];
     const char *fault = read_page(f, source, page, why), *stale = cr_pool_reply_staleness(reply);
-    if (fault) {
-        cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, fault);
-        return CR_WORTH_FALSE;
-    }
+    if (fault) return cr_call_discard(&f->call, reply, CR_ERR_UNAVAILABLE, fault);
     if (after->has_era && source->next.era > after->era) return take_later_era(f, reply);
     source->events = json_incref(json_object_get(page, "events"));
     source->more = json_is_true(json_object_get(page, "more"));
@@ -422,11 +416,11 @@ static void keep_failure(struct following *f, struct cr_pool_reply *reply, const
 {
     const struct source *source = &f->sources[reply->node], *kept = &f->sources[f->call.reply.node];
     const bool is_shared = is_problem_shared(f, source);
-    const bool was_shared = f->worth > CR_WORTH_NOTHING && is_problem_shared(f, kept);
+    const bool was_shared = f->call.worth > CR_WORTH_NOTHING && is_problem_shared(f, kept);
     const bool is_earlier = worth == CR_WORTH_USEFUL && kept_by(source) < kept_by(kept);
-    if (!was_shared && (is_shared || is_earlier)) f->worth = CR_WORTH_NOTHING;
-    if (!was_shared || is_shared || worth <= f->worth)
-        cr_call_keep_failure(&f->call, reply, json, worth, &f->worth);
+    if (!was_shared && (is_shared || is_earlier)) f->call.worth = CR_WORTH_NOTHING;
+    if (!was_shared || is_shared || worth <= f->call.worth)
+        cr_call_keep_failure(&f->call, reply, json, worth);
 }
 
 static enum cr_worth take_refusal(struct following *f, const struct cr_pool_reply *reply,
@@ -504,7 +498,6 @@ static void begin_round(struct cr_client *client, struct following *f, uint32_t 
     f->page.events = NULL;
     f->page.stale = f->event_text = NULL;
     f->is_decided = false;
-    f->worth = CR_WORTH_NOTHING;
     cr_call_start(client, &f->call);
 }
 

@@ -63,13 +63,19 @@ bool cr_subject_of(const char *path, struct cr_subject *out)
 {
     struct cr_http_target *target = cr_http_target_decode(path);
     if (!target) return false;
-    *out = (struct cr_subject){0};
-    for (const struct cr_route *route = cr_routes; route->start && !out->route; route++)
-        if (take_name(route, target, out)) out->route = route;
-    out->is_of_node =
-        out->route ? out->route->kind == CR_ROUTE_LOCAL : strncmp(target->path, "/v1/", 4) != 0;
-    out->is_fixed = find_parameter(target, "at") ||
-                    (cr_subject_is_list(out) && find_parameter(target, "cursor"));
+    *out = (struct cr_subject){.is_of_node = strncmp(target->path, "/v1/", 4) != 0};
+    for (const struct cr_route *route = cr_routes; route->start && !out->route; route++) {
+        if (!take_name(route, target, out)) continue;
+        out->route = route;
+        out->is_of_node = route->kind == CR_ROUTE_LOCAL;
+        out->is_verifiable = route->kind == CR_ROUTE_RECEIPT || route->kind == CR_ROUTE_MODULE;
+        out->is_comparable = route->kind == CR_ROUTE_COMPARED;
+        out->own = route->own;
+        out->shape = route->kind != CR_ROUTE_OUTCOMES ? route->shape : NULL;
+    }
+    out->is_list = cr_subject_is(out, "/v1/state", "");
+    out->is_fixed =
+        find_parameter(target, "at") || (out->is_list && find_parameter(target, "cursor"));
     const struct cr_pair *prefix = find_parameter(target, "prefix");
     if (prefix) {
         out->prefix.count = cr_min(prefix->value_count, sizeof out->prefix.bytes);
@@ -94,32 +100,10 @@ char *cr_subject_path(const struct cr_subject *subject, const char *path)
 
 /* ---- the answer ---- */
 
-const struct cr_shape_member *cr_subject_shape(const struct cr_subject *subject)
-{
-    const struct cr_route *route = subject->route;
-    return route && route->kind != CR_ROUTE_OUTCOMES ? route->shape : NULL;
-}
-
-bool cr_subject_is_checked(const struct cr_subject *subject)
-{
-    const enum cr_route_kind kind = subject->route ? subject->route->kind : CR_ROUTE_SINGLE;
-    return cr_subject_is_comparable(subject) || kind == CR_ROUTE_RECEIPT || kind == CR_ROUTE_MODULE;
-}
-
-bool cr_subject_is_comparable(const struct cr_subject *subject)
-{
-    return subject->route && subject->route->kind == CR_ROUTE_COMPARED;
-}
-
 bool cr_subject_is(const struct cr_subject *subject, const char *start, const char *end)
 {
     const struct cr_route *route = subject->route;
     return route && strcmp(route->start, start) == 0 && strcmp(route->end, end) == 0;
-}
-
-bool cr_subject_is_list(const struct cr_subject *subject)
-{
-    return cr_subject_is(subject, "/v1/state", "");
 }
 
 static bool is_name(const struct cr_subject *subject, const void *bytes, size_t count)
@@ -191,10 +175,9 @@ static bool is_consistent(const struct cr_subject *subject, const struct cr_pool
 {
     if (cr_subject_is(subject, "/v1/transactions/", "/contents") && !cr_contents_are_true(json))
         return cr_json_refuse(why, "it sends other contents than the id stands for");
-    if (cr_subject_is_list(subject) &&
-        !are_below(json_object_get(json, "records"), &subject->prefix))
+    if (subject->is_list && !are_below(json_object_get(json, "records"), &subject->prefix))
         return cr_json_refuse(why, "it lists a key that does not begin with the prefix");
-    if (strstr(subject->route->own, "commit_index") && json_object_get(json, "commit_index") &&
+    if (strstr(subject->own, "commit_index") && json_object_get(json, "commit_index") &&
         reply->height.commit > 0 && cr_client_number(json, "commit_index") != reply->height.commit)
         return cr_json_refuse(why, "its commit_index is not the commit of its header");
     return true;

@@ -14,6 +14,11 @@ struct cr_subject {
     bool is_of_node;              /* not of the ledger */
     bool needs_parameter;         /* a proxy could rewrite the key in its path */
     bool is_fixed;                /* the path names its commit */
+    bool is_list;       /* of records, whose first page chooses the commit for all others */
+    bool is_verifiable; /* its answer is a receipt or a module */
+    bool is_comparable; /* all nodes with the same commits give the same answer */
+    const char *own;    /* the members that are not compared */
+    const struct cr_shape_member *shape; /* that a success must have as a whole, or NULL */
     size_t count;
     uint8_t name[CR_STATE_KEY_BYTES_MAX]; /* a key, a prefix or an id */
     struct cr_record_key prefix;          /* of a list of records */
@@ -26,14 +31,6 @@ char *cr_subject_path(const struct cr_subject *subject, const char *path);
 
 /* Whether its route has this path before and after the name. */
 bool cr_subject_is(const struct cr_subject *subject, const char *start, const char *end);
-/* That a success must have as a whole, or NULL. */
-const struct cr_shape_member *cr_subject_shape(const struct cr_subject *subject);
-/* Whether its answer is compared or verified, so that another node may have a better one. */
-bool cr_subject_is_checked(const struct cr_subject *subject);
-/* Whether all nodes with the same commits give the same answer. */
-bool cr_subject_is_comparable(const struct cr_subject *subject);
-/* Whether it is a list of records, whose first page chooses the commit for all others. */
-bool cr_subject_is_list(const struct cr_subject *subject);
 /* Checks what needs no other node. After an error, `why` says what is wrong with this success.
  * `json` is its body, or NULL; both get the true contents of a proposal. A receipt is verified if
  * `trust` has a chain. */

@@ -163,7 +163,7 @@ static void note_height(struct cr_forward *forward)
     struct cr_subject subject;
     const bool is_compared =
         cr_subject_of(cr_http_head_find(&forward->stream->head, ":path"), &subject) &&
-        cr_subject_is_comparable(&subject);
+        subject.is_comparable;
     if (!is_compared && cr_pool_poll(pool).needed > 1) return;
     forward->height = forward->call->reply.height;
     forward->is_undated = forward->height.commit == 0;

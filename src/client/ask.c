@@ -179,13 +179,34 @@ static void adopt(struct asking *a, uint32_t node)
         cr_call_warn_stale(&a->call, node, cr_pool_reply_staleness(&a->call.reply));
 }
 
+/* The node whose answer adds only times that the agreeing nodes have pruned, or else `chosen`. */
+static uint32_t find_dated(const struct asking *a, uint32_t chosen)
+{
+    static const char *const routes[] = {"/v1/state",     "/v1/state/",     "/v1/transactions/",
+                                         "/v1/proposals", "/v1/proposals/", "/v1/offences"};
+    const struct witness *w = a->witnesses[chosen];
+    bool has_times = false;
+    for (size_t i = 0; i < CR_COUNT_OF(routes); i++)
+        has_times |= cr_subject_is(&a->subject, routes[i], "");
+    if (!has_times || a->poll.rigour != CR_RIGOUR_LENIENT || w->reply.status != 200 ||
+        json_object_get(w->json, "timestamp_ms"))
+        return chosen;
+    const struct cr_authors fuller = cr_rule_fuller(&a->poll, chosen);
+    CR_FOR_EACH_VOICE (i, &fuller)
+        if (cr_likeness_of(w->json, a->witnesses[i]->json, "timestamp_ms") == CR_SAME) return i;
+    return chosen;
+}
+
 static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
 {
     struct cr_client *client = a->call.client;
     struct cr_height height = ruling->height;
     CR_FOR_EACH_VOICE (i, &ruling->voices)
         if (a->witnesses[i]->reply.height.commit == 0) height = (struct cr_height){0};
-    adopt(a, ruling->chosen);
+    const uint32_t dated = find_dated(a, ruling->chosen);
+    adopt(a, dated);
+    if (dated != ruling->chosen)
+        cr_call_warn(&a->call, dated, "is not confirmed in its times, which others have pruned");
     /* An archive keeps its turn. */
     const struct cr_authors right =
         cr_authors_or(cr_rule_fuller(&a->poll, ruling->chosen), &ruling->voices);
@@ -243,9 +264,9 @@ static uint32_t most_telling_doubt(const struct asking *a, uint32_t chosen)
     return chosen;
 }
 
-static size_t count_history(const struct asking *a, uint32_t node)
+static json_t *history_of(const struct asking *a, uint32_t node)
 {
-    return json_array_size(json_object_get(a->witnesses[node]->json, a->question.history));
+    return json_object_get(a->witnesses[node]->json, a->question.history);
 }
 
 /* A list that the agreeing nodes have pruned is like any other answer that only one archive has. */
@@ -257,7 +278,8 @@ static struct cr_ruling prefer_archive(const struct asking *a, struct cr_ruling 
         return ruling;
     const struct cr_authors fuller = cr_rule_fuller(&a->poll, ruling.chosen);
     CR_FOR_EACH_VOICE (i, &fuller) {
-        if (count_history(a, i) > count_history(a, ruling.chosen))
+        if (cr_authors_has(&a->poll.voices[ruling.chosen].including, i) &&
+            !json_equal(history_of(a, i), history_of(a, ruling.chosen)))
             ruling = (struct cr_ruling){.step = CR_RULE_UNCONFIRMED, .chosen = i};
     }
     return ruling;

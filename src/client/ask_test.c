@@ -258,6 +258,22 @@ static void no_liar_chooses_what_is_signed(void **state)
 
 #define VERSION(n) "{\"version\":" n ",\"deleted\":true}"
 
+static void one_archive_dates_an_old_record(void **state)
+{
+    const char *dated = "{\"key\":\"k\",\"value\":\"v\",\"timestamp_ms\":7" REST_OF_RECORD "}";
+    (void)state;
+    for (int agree = 0; agree < 2; agree++) {
+        start(false, agree ? CR_TRANSPORT_HTTP3 : CR_TRANSPORT_TCP);
+        pool->options.agree = agree;
+        for (uint8_t seat = 0; seat < 3; seat++)
+            add(seat, seat == 0 ? dated : RECORD("k", "v"));
+        expect_body(get("/v1/state/k"), agree ? RECORD("k", "v") : dated, !agree);
+        mocks[1].answer = mocks[2].answer = RECORD("k", "other");
+        expect_body(get("/v1/state/k"), RECORD("k", "other"), false);
+        stop();
+    }
+}
+
 static void one_archive_extends_a_pruned_history(void **state)
 {
     const char *whole = "{\"key\":\"k\",\"versions\":[" VERSION("7") "," VERSION("1") "]}";
@@ -338,6 +354,7 @@ int main(void)
         cmocka_unit_test(a_stale_node_may_have_missed_a_recovery),
         cmocka_unit_test(with_agree_a_liar_invents_no_outcome),
         cmocka_unit_test(no_liar_chooses_what_is_signed),
+        cmocka_unit_test(one_archive_dates_an_old_record),
         cmocka_unit_test(one_archive_extends_a_pruned_history),
         cmocka_unit_test(a_node_that_names_no_commit_confirms_an_answer_without_it),
         cmocka_unit_test(a_doubt_carries_no_value_and_no_outcome),

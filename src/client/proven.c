@@ -157,7 +157,7 @@ static bool correct_read(struct proving *p, const struct cr_receipt *r)
     else if (r->has_balance)
         json = account_json(r, shown, &is_whole);
     else
-        json = record_json(r, read->is_unconfirmed ? NULL : shown);
+        json = record_json(r, read->warning[0] ? NULL : shown);
     const bool is_set = cr_call_set_body(&read->reply, json);
     read->reply.status = json_object_get(json, "type") ? 404 : 200;
     read->reply.height.commit = cr_receipt_moment(r).commit;
@@ -171,12 +171,22 @@ static bool correct_read(struct proving *p, const struct cr_receipt *r)
     return is_set;
 }
 
+/* Honest nodes have no receipt while too many validators are down. A false one is no such case. */
+static bool may_stay_unproven(const struct proving *p)
+{
+    return p->call.client->pool.context == CR_CONTEXT_NONE && p->fetch->err == CR_OK &&
+           p->fetch->reply.status != 200;
+}
+
 static void take_receipt(struct proving *p)
 {
     struct cr_receipt *receipt = receipt_of(p->fetch);
     if (receipt && correct_read(p, receipt)) {
         cr_call_adopt(&p->call, p->read);
         cr_call_adopt_warning(&p->call, p->fetch);
+    } else if (may_stay_unproven(p)) {
+        cr_call_warn(p->read, p->read->reply.node, "has no receipt, so its answer is not proven");
+        cr_call_adopt(&p->call, p->read);
     } else {
         (void)snprintf(p->call.reply.text, sizeof p->call.reply.text,
                        "no receipt proves the answer: %.360s",

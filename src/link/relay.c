@@ -80,7 +80,7 @@ static bool take_events(struct cr_relay *relay, struct cr_call *call,
 
 static bool is_compared(const struct cr_relay *relay)
 {
-    return cr_authors_count(&relay->compared) >= cr_source_enough(relay->source);
+    return cr_source_are_enough(relay->source, relay->compared, cr_source_reachable(relay->source));
 }
 
 /* The next events wait until these are imported, which bounds the memory. */

@@ -76,6 +76,37 @@ static void an_incomplete_status_changes_nothing(void **state)
     EXPECT_FAILURE(cr_link_read_seats(&the_link), "malformed");
 }
 
+static void the_present_is_weighed_by_stake(void **state)
+{
+    (void)state;
+    start_relay(4);
+    uint64_t present;
+    pool->options.agree = true;
+    pool->context = CR_CONTEXT_WIDE;
+    for (uint32_t node = 0; node < 4; node++)
+        pool->nodes[node]->named_seat = node;
+    pool->credentials.seats[3].stake += 9;
+    pool->credentials.stake_total += 9;
+    serve_height(9999)->node = 0;
+    serve_height(9999)->node = 1;
+    assert_true(cr_source_present(client, &present, why));
+    assert_int_equal(present, 1000);
+}
+
+static void one_node_of_three_counts_only_without_the_others(void **state)
+{
+    (void)state;
+    start_relay(3);
+    uint64_t present;
+    serve_height(9999)->node = 0;
+    assert_true(cr_source_present(client, &present, why));
+    assert_int_equal(present, 1000);
+    refuse("/v1/node/status", 503);
+    serve_height(9999)->node = 0;
+    assert_true(cr_source_present(client, &present, why));
+    assert_int_equal(present, 9999);
+}
+
 static void one_node_of_four_cannot_choose_the_present(void **state)
 {
     (void)state;
@@ -833,6 +864,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_failed_query_differs_from_a_contract_that_is_no_link),
         TEST(an_incomplete_status_changes_nothing),
+        TEST(the_present_is_weighed_by_stake),
+        TEST(one_node_of_three_counts_only_without_the_others),
         TEST(one_node_of_four_cannot_choose_the_present),
         TEST(nothing_is_sent_unless_the_dry_run_succeeds),
         TEST(a_large_bundle_arrives_whole_and_leaves_no_records),

@@ -14,11 +14,12 @@ static inline uint32_t cr_source_count(const struct cr_client *source)
     return source->pool.nodes_end;
 }
 
-/* So many nodes include an honest one. */
-static inline uint32_t cr_source_enough(const struct cr_client *source)
-{
-    return (cr_source_count(source) - 1) / 3 + 1;
-}
+/* Whether `nodes` have the weight that an answer needs (docs/spec/answers.md). If not even the
+ * `reachable` ones have it, a third of the URLs is enough, unless the context is strict. */
+bool cr_source_are_enough(const struct cr_client *source, struct cr_authors nodes,
+                          struct cr_authors reachable);
+/* The nodes that do not seem to be down. */
+struct cr_authors cr_source_reachable(const struct cr_client *source);
 
 static inline const char *cr_source_url(const struct cr_client *source, uint32_t node)
 {

@@ -85,14 +85,13 @@ static enum verdict judge_at(struct cr_relay *relay, uint32_t node,
 /* All nodes are asked, because after a fork some of them confirm the commit. */
 static enum verdict judge(struct cr_relay *relay, const struct cr_link_commit *accepted)
 {
-    uint32_t counts[VERDICTS] = {0};
+    struct cr_authors nodes[VERDICTS] = {0};
     if (accepted->is_impossible) return CONTRADICTED;
-    for (uint32_t node = 0; node < cr_source_count(relay->source); node++) {
-        const bool is_down = relay->source->pool.nodes[node]->is_suspected;
-        counts[is_down ? UNKNOWN : judge_at(relay, node, accepted)]++;
-    }
-    if (counts[CONTRADICTED] >= cr_source_enough(relay->source)) return CONTRADICTED;
-    return counts[CONFIRMED] >= cr_source_enough(relay->source) ? CONFIRMED : UNKNOWN;
+    const struct cr_authors asked = cr_source_reachable(relay->source);
+    CR_FOR_EACH_VOICE (node, &asked)
+        cr_authors_add(&nodes[judge_at(relay, node, accepted)], node);
+    if (cr_source_are_enough(relay->source, nodes[CONTRADICTED], asked)) return CONTRADICTED;
+    return cr_source_are_enough(relay->source, nodes[CONFIRMED], asked) ? CONFIRMED : UNKNOWN;
 }
 
 static bool freeze(struct cr_relay *relay, uint64_t commit)

@@ -77,6 +77,18 @@ must 'a key is used once' write paid 1 --once order/1
 lie history '.versions[0].owner = .versions[0].transaction'
 check 'such history does not deny that' fails_with 7 'was used' proxied put paid 1 --once order/1
 
+# ---- a date before a gap. Commit N seems to be of second N, and the one after the change is missing ----
+changed=$(get 0 /v1/state/licence | jq .version)
+for n in 0 1 2; do wait_until 20 reached $n $((changed + 3)); done
+with_gap() { # with_gap RANGES
+    echo "if .genesis_id then .first_commit = $changed + 2 | .earlier_commits = $1" \
+        "elif .commits[0].index == $changed + 1 then $unindexed" \
+        'else .commits[] |= (.timestamp_ms = .index * 1000) end'
+}
+others 'status|commits' "$(with_gap "[{first_commit: 1, last_commit: $changed}]")"
+lie 'status|commits' "$(with_gap '[]')"
+check 'no status hides it' equal "$(proxied get licence --at "$(date -u -d @$((changed - 1)) +%FT%TZ)")" granted
+
 # ---- receipts of the state ----
 lie /receipts/ @old.r
 check 'a receipt is current' contains "$(first proof get licence --receipt new.r --trust trust.json)" revoked
@@ -91,10 +103,13 @@ check 'a read with --trust is proven' equal "$(alone get licence --trust trust.j
 lie /state/ "$(get 0 /v1/state/licence | jq -c '.key = "none"')"
 check 'and so is an absence' fails_with 3 'no record' alone get none --trust trust.json
 lie /receipts/ @old.json
-check 'without a receipt it fails' fails_with 5 'no receipt' alone get licence --trust trust.json
+check 'with a false receipt it fails' fails_with 5 'no receipt' alone get licence --trust trust.json
+lie /receipts/ '{type: "urn:creto:problem:no-proof", outcome: "unknown"}'
+check 'without any it warns' fails_with 0 'no receipt' alone get licence --trust trust.json
 
 # ---- a narrow context ----
 jq --arg url "$(url 9)" '.nodes = [.nodes[0] + {$url}]' network.json >narrow.json
+check 'it needs a receipt' fails_with 5 'no receipt' narrow get licence --trust trust.json
 lie /state/ '.value = "granted"'
 check 'it proves a record, without a warning' equal "$(narrow get licence 2>&1)" revoked
 lie 'accounts/[^/]*$' '.balance = 7'

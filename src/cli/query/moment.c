@@ -6,6 +6,7 @@
 
 #include "cli/query/query.h"
 #include "config/quantity.h"
+#include "store/history/commit_set.h"
 
 bool cr_moment_read(const char *text, uint64_t *unix_ms)
 {
@@ -20,76 +21,95 @@ bool cr_moment_read(const char *text, uint64_t *unix_ms)
     return seconds >= 0 && time.tm_mday == day; /* timegm moves 30 February on */
 }
 
-/* *out is UINT64_MAX if the node does not have the commit yet. */
-static int find_time(struct cr_urls *urls, uint64_t commit, uint64_t *out)
-{
-    char path[64];
-    json_t *answer;
-    (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=1", commit);
-    const int code = cr_cli_get_json(urls, path, &answer);
-    const json_t *found = json_array_get(json_object_get(answer, "commits"), 0);
-    *out = found != NULL ? cr_client_number(found, "timestamp_ms") : UINT64_MAX;
-    json_decref(answer);
-    return code;
-}
+struct search {
+    struct cr_urls *urls;
+    uint64_t unix_ms;
+    uint64_t commit;     /* the last one whose agreed time is no later */
+    bool has_next;       /* the commit after it was seen */
+    bool is_unconfirmed; /* one of those times is */
+    struct cr_read read; /* the last one */
+};
 
-/* Raises *early to the last commit before `late` whose agreed time is no later. That time never
- * decreases. *later_ms is the time of the next commit; UINT64_MAX: that was not seen. */
-static int bisect(struct cr_query *query, uint64_t unix_ms, uint64_t *early, uint64_t late,
-                  uint64_t *later_ms)
+/* Searches from `first` to before `late`. Time never decreases. False: s->read has failed. */
+static bool bisect(struct search *s, uint64_t first, uint64_t late)
 {
-    *later_ms = UINT64_MAX;
-    while (*early + 1 < late) {
-        const uint64_t middle = *early + (late - *early) / 2;
-        uint64_t time_ms;
-        const int code = find_time(&query->urls, middle, &time_ms);
-        if (code != CR_EXIT_OK) return code;
-        *(time_ms <= unix_ms ? early : &late) = middle;
-        if (time_ms > unix_ms) *later_ms = time_ms;
+    s->commit = first - 1;
+    s->has_next = s->is_unconfirmed = false;
+    while (s->commit + 1 < late) {
+        const uint64_t middle = s->commit + (late - s->commit) / 2;
+        char path[64];
+        (void)snprintf(path, sizeof path, "/v1/commits?from=%" PRIu64 "&limit=1", middle);
+        if (cr_cli_read(s->urls, CR_GET(path), &s->read) != CR_FOUND) return false;
+        const json_t *found = json_array_get(json_object_get(s->read.json, "commits"), 0);
+        if (found != NULL && cr_client_number(found, "timestamp_ms") <= s->unix_ms) {
+            s->commit = middle;
+        } else {
+            late = middle;
+            s->has_next = found != NULL;
+        }
+        s->is_unconfirmed |= s->read.is_unconfirmed;
+        cr_read_free(&s->read);
     }
-    return CR_EXIT_OK;
+    return true;
 }
 
-/* The node must also have the commit after the moment, or the moment may be in a gap. */
-static int find_before_gap(struct cr_query *query, uint64_t unix_ms, uint64_t *out)
+/* A range must also have the commit after the moment, or the moment may be in a gap. */
+static enum cr_found search_ranges(struct search *s, uint32_t node, bool *has_ranges)
 {
-    json_t *status;
-    int code = cr_cli_get_json(&query->urls, "/v1/node/status", &status);
+    const struct cr_question *question = CR_GET_FROM(node, "/v1/node/status", .timeout_ms = 5000);
+    enum cr_found found =
+        cr_cli_read(s->urls, question, &s->read) == CR_FOUND ? CR_ABSENT : CR_FAILED;
+    json_t *status = cr_read_take(&s->read);
     const json_t *ranges = json_object_get(status, "earlier_commits");
-    const size_t count = json_array_size(ranges);
-    bool is_found = false;
-    for (size_t i = 0; i < count && code == CR_EXIT_OK && !is_found; i++) {
+    const size_t count = cr_min(json_array_size(ranges), CR_COMMIT_SET_RANGES_MAX);
+    *has_ranges |= count > 0;
+    for (size_t i = 0; i < count && found != CR_FOUND; i++) {
         const json_t *range = json_array_get(ranges, i);
         const uint64_t first = cr_max(cr_client_number(range, "first_commit"), 1);
-        uint64_t later_ms;
-        *out = first - 1;
-        code = bisect(query, unix_ms, out, cr_client_number(range, "last_commit") + 1, &later_ms);
-        is_found = *out >= first && later_ms != UINT64_MAX;
+        if (!bisect(s, first, cr_client_number(range, "last_commit") + 1))
+            found = CR_FAILED;
+        else if (s->commit >= first && s->has_next)
+            found = CR_FOUND;
+        cr_read_free(&s->read);
     }
     json_decref(status);
-    if (code != CR_EXIT_OK || is_found) return code;
+    return found;
+}
+
+/* A status only says where to look, so each node's is tried until the times are confirmed. */
+static int find_before_gap(struct search *s, const char *moment, uint64_t *out)
+{
+    bool is_found = false, is_absent = false, has_ranges = false;
+    for (uint32_t node = 0; node < s->urls->count; node++) {
+        const enum cr_found found = search_ranges(s, node, &has_ranges);
+        is_absent |= found == CR_ABSENT;
+        if (found != CR_FOUND) continue;
+        is_found = true;
+        *out = s->commit;
+        if (!s->is_unconfirmed) break;
+    }
+    if (is_found) return CR_EXIT_OK;
+    if (!is_absent) return cr_cli_unknown("which commit --at names", &s->read);
     return cr_cli_fail(CR_EXIT_UNKNOWN, "the history of this node %s %s; ask an archive node",
-                       count > 0 ? "has a gap at" : "begins after", query->at);
+                       has_ranges ? "has a gap at" : "begins after", moment);
 }
 
 static int find_commit(struct cr_query *query, uint64_t unix_ms, uint64_t *out)
 {
     struct cr_client_chain chain;
-    uint64_t later_ms;
-    struct cr_read read;
-    if (cr_network_read_history(query->urls.client, &chain, &read) != CR_OK)
-        return cr_cli_read_failure(&read);
+    struct search s = {.urls = &query->urls, .unix_ms = unix_ms};
+    if (cr_network_read_history(query->urls.client, &chain, &s.read) != CR_OK)
+        return cr_cli_read_failure(&s.read);
     const uint64_t first = cr_max(chain.first_commit, 1);
-    uint64_t early = first - 1, late = chain.commit_index + 1000; /* the status is a moment old */
-    const int code = bisect(query, unix_ms, &early, late, &later_ms);
-    *out = early;
-    if (code != CR_EXIT_OK) return code;
-    if (early < first && first > 1) return find_before_gap(query, unix_ms, out);
-    if (later_ms != UINT64_MAX) return code;
-    return cr_cli_fail(code,
+    if (!bisect(&s, first, chain.commit_index + 1000)) /* the status is a moment old */
+        return cr_cli_read_failure(&s.read);
+    *out = s.commit;
+    if (s.commit < first && first > 1) return find_before_gap(&s, query->at, out);
+    if (s.has_next) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK,
                        "warning: no commit is later than %s yet, so this may still change; it is "
                        "as of commit %" PRIu64,
-                       query->at, early);
+                       query->at, s.commit);
 }
 
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes)

@@ -408,6 +408,53 @@ static void an_undone_write_does_not_follow_one_that_has_executed_since(void **s
     assert_string_equal(chain.written, "12");
 }
 
+/* Two operations get a transaction of their own. */
+static struct caller *send_own_write(void)
+{
+    return SEND("/v1/operations", .token = "writer", .type = "application/json",
+                .field = {"Idempotency-Key", "own"},
+                .body = "[{\"op\":\"put\",\"key\":\"a\",\"value\":\"2\"},"
+                        "{\"op\":\"put\",\"key\":\"other\",\"value\":\"\"}]");
+}
+
+/* The outcome does not name its era, and no request asks for a status meanwhile. */
+static void an_undone_write_does_not_follow_one_that_was_in_flight(void **state)
+{
+    (void)state;
+    for (int is_own = 0; is_own < 2; is_own++) {
+        start_anew(true);
+        expect_puts(200, "a1");
+        chain.held = 'a';
+        chain.excuse = "over-quota";
+        struct caller *later = is_own ? send_own_write() : send_puts("a2");
+        SERVE_UNTIL(chain.submissions > 1 && !gateway->signer->status);
+        chain.txs_count = 0;
+        chain.era = cr_era_start(UINT64_C(1) << 40);
+        chain.held = 0;
+        gateway->signer->chain_us = 0; /* a recovery takes its time */
+        assert_int_equal(await_status(later), 200);
+        restart(true);
+        expect_puts(200, "b3");
+        assert_string_equal(chain.written, "123");
+    }
+}
+
+static void an_own_transaction_withholds_older_writes_only_while_it_is_open(void **state)
+{
+    (void)state;
+    for (int is_open = 0; is_open < 2; is_open++) {
+        start_anew(true);
+        expect_puts(200, "a1");
+        expect_puts(200, "d4");
+        chain.held = is_open ? 'a' : 0;
+        chain.excuse = "fee-unpaid";
+        assert_int_equal(await_status(send_own_write()), is_open ? 503 : 200);
+        recover(0);
+        expect_puts(200, "d4");
+        assert_int_equal(strchr(chain.written, '1') == NULL, is_open);
+    }
+}
+
 static void a_recovery_revives_no_expired_write(void **state)
 {
     (void)state;
@@ -473,6 +520,8 @@ int main(void)
         GATEWAY_TEST(the_order_of_undone_writes_survives_a_kill),
         GATEWAY_TEST(an_undone_write_does_not_follow_one_that_was_open),
         GATEWAY_TEST(an_undone_write_does_not_follow_one_that_has_executed_since),
+        GATEWAY_TEST(an_undone_write_does_not_follow_one_that_was_in_flight),
+        GATEWAY_TEST(an_own_transaction_withholds_older_writes_only_while_it_is_open),
         GATEWAY_TEST(a_recovery_revives_no_expired_write),
         GATEWAY_TEST(a_shared_transaction_fits_the_quota),
         GATEWAY_TEST(writes_above_an_enforced_quota_are_not_signed),

@@ -5,9 +5,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/ask.h"
 #include "gateway/signer.h"
 
 enum { ROWS_MAX = 512 };
+enum { RECOVERY_US_LEAST = 1000 * 1000 }; /* all validators stop, sign and start again */
 
 struct pack {
     uint32_t count;
@@ -107,15 +109,13 @@ static const char *store_write(struct cr_journal *journal, const struct cr_signi
 
 static const char *store_shared(struct cr_gateway_signer *signer, struct pack *pack)
 {
-    const char *fault = cr_sequence_add(signer->journal, &signer->ended, signer->ends);
-    if (fault) return fault;
     drop_repetitions(signer->journal, pack);
     if (pack->count == 0) return cr_open_list_update(signer->journal, &signer->ended, NULL);
     struct cr_tx_builder builder;
     const uint64_t valid_until = choose_valid_until(signer);
     const struct cr_hash id = build_shared(signer, pack, valid_until, &builder);
     const struct cr_hash key = cr_shared_bytes_key(&id);
-    fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
+    const char *fault = cr_journal_put(signer->journal, &key, builder.bytes, builder.bytes_count);
     char hex[2 * CR_HASH_BYTES + 1];
     cr_hex_encode(id.bytes, CR_HASH_BYTES, hex);
     json_t *common = json_pack("{s:s, s:I}", "id", hex, "valid_until", (json_int_t)valid_until);
@@ -134,13 +134,46 @@ static const char *store_shared(struct cr_gateway_signer *signer, struct pack *p
 
 /* ---- the commit ---- */
 
-/* The requests of a shared transaction follow each other, and have one outcome together. */
-static void store_rows(struct cr_journal *journal, const struct cr_signings *group)
+/* An outcome need not name its era, but the sequence must know whether a recovery came before it.
+ * So if there was time for one, the commit waits for a new status. */
+static bool awaits_era(struct cr_gateway_signer *signer)
 {
+    if (signer->checks_era) return signer->status != NULL;
+    if (signer->client->pool.loop.now_us - signer->chain_us < RECOVERY_US_LEAST) return false;
+    if (signer->ended.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
+    if (cr_sequence_is_empty(signer->journal)) return false;
+    if (!signer->status) signer->status = cr_ask(signer->client, &cr_status_question);
+    signer->checks_era = true;
+    return signer->status != NULL;
+}
+
+static const char *store_ends(struct cr_gateway_signer *signer, bool has_checked_era)
+{
+    for (uint32_t i = 0; i < signer->ended.count && has_checked_era; i++)
+        if (signer->ends[i].commit > 0) signer->ends[i].era = cr_signer_era(signer);
+    return cr_sequence_add(signer->journal, &signer->ended, signer->ends);
+}
+
+/* Tells the sequence of a request's own transaction, or of the era by which that has ended. */
+static const char *place_own(struct cr_gateway_signer *signer, struct cr_signing *s)
+{
+    const uint64_t era = cr_signer_era(signer);
+    if (s->pay.action == CR_PAY_STORE) return cr_signing_add_to_sequence(signer, s, s->next);
+    if (era == s->chain.era) return NULL;
+    return json_object_set_new(s->next, "end_era", cr_json_number(era)) == 0 ? NULL
+                                                                             : "out of memory";
+}
+
+/* The requests of a shared transaction follow each other, and have one outcome together. */
+static void store_rows(struct cr_gateway_signer *signer, const struct cr_signings *group)
+{
+    struct cr_journal *journal = signer->journal;
+    const bool has_sequence = !cr_sequence_is_empty(journal);
     const json_t *last_outcome = NULL;
     for (struct cr_signing *s = TAILQ_FIRST(group); s; s = TAILQ_NEXT(s, in_queue)) {
         if (s->pay.action == CR_PAY_STORE || !s->is_shared) {
-            s->fault = cr_journal_replace(journal, &s->name, s->entry, s->next);
+            s->fault = has_sequence ? place_own(signer, s) : NULL;
+            if (!s->fault) s->fault = cr_journal_replace(journal, &s->name, s->entry, s->next);
         } else if (s->end.item != last_outcome) {
             json_t *row = cr_signing_add_outcome(s, json_object());
             s->fault = cr_journal_replace(journal, &s->shared_id, s->settled, row);
@@ -154,15 +187,21 @@ bool cr_group_commit(struct cr_gateway_signer *signer)
 {
     struct cr_signings group = TAILQ_HEAD_INITIALIZER(group);
     struct pack pack = {0};
+    if (awaits_era(signer)) return false;
+    const bool has_checked_era = signer->checks_era;
+    signer->checks_era = false;
     if (!cr_redo_is_due(signer)) choose_writes(signer, &pack);
     if (pack.count == 0 && signer->ended.count == 0 && TAILQ_EMPTY(&signer->storing)) return false;
     for (uint32_t i = 0; i < ROWS_MAX && !TAILQ_EMPTY(&signer->storing); i++)
         cr_signing_move(TAILQ_FIRST(&signer->storing), &group);
     const char *fault = cr_journal_begin_group(signer->journal);
-    if (!fault) store_rows(signer->journal, &group);
+    const bool has_begun = !fault;
+    if (!fault) fault = store_ends(signer, has_checked_era);
+    if (!fault) store_rows(signer, &group);
     for (uint32_t i = 0; i < pack.count; i++)
         cr_signing_move(pack.writes[i], &group);
-    if (!fault) fault = cr_journal_end_group(signer->journal, store_shared(signer, &pack));
+    if (!fault) fault = store_shared(signer, &pack);
+    if (has_begun) fault = cr_journal_end_group(signer->journal, fault);
     signer->ended.count = 0;
     cr_signings_resume(&group, fault);
     return true;

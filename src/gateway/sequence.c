@@ -13,7 +13,7 @@ static const struct cr_hash head_key = {.bytes[CR_HASH_BYTES - 1] = 3};
 static const struct cr_open_list no_ids;
 
 struct row {
-    struct cr_hash id;
+    struct cr_hash id; /* or the name of a request with its own transaction, if `commit` is 0 */
     uint64_t era, commit;
     uint64_t reach; /* the highest commit up to this row */
 };
@@ -41,6 +41,12 @@ const char *cr_sequence_read(struct cr_journal *journal, struct cr_sequence *out
                                 .end = cr_client_number(entry, "end")};
     json_decref(entry);
     return fault;
+}
+
+bool cr_sequence_is_empty(struct cr_journal *journal)
+{
+    struct cr_sequence head;
+    return cr_sequence_read(journal, &head) == NULL && head.count == 0;
 }
 
 static const char *write_head(struct cr_journal *journal, const struct cr_sequence *head)
@@ -74,13 +80,14 @@ static const char *read_row(struct cr_journal *journal, uint64_t number, struct 
     return fault;
 }
 
+/* `records` may be NULL. */
 static const char *append_row(struct cr_journal *journal, struct cr_sequence *head,
-                              const struct cr_hash *id, struct cr_height end)
+                              const struct cr_hash *id, struct cr_height end, json_t *records)
 {
     head->reach = cr_max(head->reach, end.commit);
-    json_t *entry =
-        json_pack("{s:o, s:I, s:I, s:I}", "id", cr_json_id(id), "era", (json_int_t)end.era,
-                  "commit_index", (json_int_t)end.commit, "reach", (json_int_t)head->reach);
+    json_t *entry = json_pack("{s:o, s:I, s:I, s:I, s:O*}", "id", cr_json_id(id), "era",
+                              (json_int_t)end.era, "commit_index", (json_int_t)end.commit, "reach",
+                              (json_int_t)head->reach, "records", records);
     const char *fault = store(journal, row_key(head->count++), entry);
     return fault ? fault : write_head(journal, head);
 }
@@ -122,9 +129,23 @@ const char *cr_sequence_add(struct cr_journal *journal, struct cr_open_list *end
         const struct cr_hash id = ended->ids[i];
         if (ends[i].era < head.era || !cr_open_list_has(&open, &id)) continue;
         ended->ids[ended->count++] = id;
-        fault = ends[i].commit > 0 ? append_row(journal, &head, &id, ends[i])
+        fault = ends[i].commit > 0 ? append_row(journal, &head, &id, ends[i], NULL)
                                    : cr_sequence_withhold(journal, &id, ends[i].era + 1);
     }
+    return fault;
+}
+
+const char *cr_sequence_add_own(struct cr_journal *journal, const struct cr_hash *name,
+                                uint64_t era, json_t *records)
+{
+    struct cr_sequence head;
+    const char *fault = records ? cr_sequence_read(journal, &head) : "out of memory";
+    if (!fault && json_array_size(records) > 0) {
+        fault = era < head.era && head.wave < head.end
+                    ? "the writes that a recovery has undone come first"
+                    : append_row(journal, &head, name, (struct cr_height){era, 0}, records);
+    }
+    json_decref(records);
     return fault;
 }
 
@@ -164,6 +185,25 @@ static const char *add_records(struct cr_journal *journal, const struct cr_hash 
     return fault;
 }
 
+static const char *add_own_records(struct cr_journal *journal, uint64_t number, struct records *set)
+{
+    const struct cr_hash key = row_key(number);
+    json_t *row;
+    const char *fault = cr_journal_find(journal, &key, &row);
+    if (fault) return fault;
+    const json_t *list = json_object_get(row, "records");
+    const size_t count = json_array_size(list);
+    uint64_t *grown = realloc(set->sorted, (set->count + count + 1) * sizeof *grown);
+    if (grown) {
+        set->sorted = grown;
+        for (size_t i = 0; i < count; i++)
+            grown[set->count++] = (uint64_t)json_integer_value(json_array_get(list, i));
+        qsort(grown, set->count, sizeof *grown, cr_shared_compare_records);
+    }
+    json_decref(row);
+    return grown ? NULL : "out of memory";
+}
+
 static const char *writes_any(struct cr_journal *journal, const struct cr_hash *id,
                               const struct records *set, bool *out)
 {
@@ -181,6 +221,17 @@ static const char *writes_any(struct cr_journal *journal, const struct cr_hash *
 
 /* ---- after a recovery ---- */
 
+/* For the row of a request's own transaction. A damaged entry counts as an open one. */
+static bool has_ended_before(struct cr_journal *journal, const struct row *row, uint64_t era)
+{
+    json_t *entry;
+    (void)cr_journal_find(journal, &row->id, &entry);
+    const uint64_t end = cr_max(cr_client_number(entry, "era"), cr_client_number(entry, "end_era"));
+    const bool has_ended = json_object_get(entry, "outcome") && row->era <= end && end < era;
+    json_decref(entry);
+    return has_ended;
+}
+
 /* Moves head->next back to the first undone row. A transaction that was open during the recovery
  * may have executed since, so no older write of its records may follow. */
 static const char *find_undone(struct cr_journal *journal, struct cr_sequence *head)
@@ -195,7 +246,9 @@ static const char *find_undone(struct cr_journal *journal, struct cr_sequence *h
         bool is_overtaken = false;
         fault = read_row(journal, head->next - 1, &row);
         if (fault || row.reach <= head->kept) break;
-        if (row.era >= head->era)
+        if (row.commit == 0 && !has_ended_before(journal, &row, head->era))
+            fault = add_own_records(journal, head->next - 1, &newer);
+        else if (row.era >= head->era)
             fault = add_records(journal, &row.id, &newer);
         else if (row.commit > head->kept)
             fault = writes_any(journal, &row.id, &newer, &is_overtaken);

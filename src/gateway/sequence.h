@@ -3,9 +3,10 @@
  *
  * Those that write one record are in the order of their writes. What a recovery has undone returns
  * to the open list in that order. A transaction that cannot have its place again is *withheld*: it
- * is not sent while it could execute.
+ * is not sent while it could execute. A request that writes with a transaction of its own has a
+ * row, too. It is never sent from here, but can withhold older ones.
  *
- * All functions return NULL, or why they have failed. Those that write need a group. */
+ * A text that a function returns says why it has failed. Those that write need a group. */
 #ifndef CR_GATEWAY_SEQUENCE_H
 #define CR_GATEWAY_SEQUENCE_H
 
@@ -21,10 +22,16 @@ struct cr_sequence {
 };
 
 const char *cr_sequence_read(struct cr_journal *journal, struct cr_sequence *out);
+/* False also if that cannot be read. */
+bool cr_sequence_is_empty(struct cr_journal *journal);
 /* Precedes cr_open_list_update. `ends` has a height for each id, with the commit 0 if it has not
  * executed. An end from before the last recovery does not count, and is removed from `ended`. */
 const char *cr_sequence_add(struct cr_journal *journal, struct cr_open_list *ended,
                             const struct cr_height *ends);
+/* Precedes the sending of a request's own transaction in this era. Takes `records`, an array with
+ * cr_shared_record_of for its writes; NULL stands for "out of memory". */
+const char *cr_sequence_add_own(struct cr_journal *journal, const struct cr_hash *name,
+                                uint64_t era, json_t *records);
 /* Finds what the recovery has undone, unless another process has done so. */
 const char *cr_sequence_rewind(struct cr_journal *journal, uint64_t era, uint64_t kept);
 /* If the last wave has ended, opens the next undone transactions that have no record in common. */

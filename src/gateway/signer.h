@@ -31,6 +31,7 @@ struct cr_gateway_signer {
     struct cr_call *status;       /* NULL: none is under way */
     struct cr_client_chain chain; /* by the last usable status */
     uint64_t chain_us;            /* when that came */
+    bool checks_era;              /* the next commit has asked for a status */
     /* These wait for the status, for a complete journal, for a place in a shared transaction, for a
      * commit of the journal, and for a flight. */
     struct cr_signings asking, completing, packing, storing, sending;
@@ -153,6 +154,9 @@ json_t *cr_signing_new_entry(struct cr_gateway_signer *signer, const struct cr_s
 CR_MUST_CHECK enum cr_err cr_signing_entry_of(struct cr_gateway_signer *signer,
                                               const struct cr_signing *s, const json_t *finding,
                                               json_t **out);
+/* cr_sequence_add_own for the transaction of `entry`. */
+const char *cr_signing_add_to_sequence(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                                       const json_t *entry);
 /* Of the record that --once writes. Returns `out`. */
 const char *cr_signing_record_key(const struct cr_signing *s, const char *prefix,
                                   char out[CR_STATE_KEY_BYTES_MAX]);

@@ -458,6 +458,16 @@ static void take_answer(struct cr_forward *forward)
         advance(forward);
 }
 
+/* A request that is repeated after a recovery follows the shared writes that were sent again. */
+static const char *renew_place(struct cr_gateway_signer *signer, const struct cr_signing *s)
+{
+    struct cr_journal *journal = signer->journal;
+    if (cr_sequence_is_empty(journal)) return NULL;
+    const char *fault = cr_journal_begin_group(journal);
+    if (fault) return fault;
+    return cr_journal_end_group(journal, cr_signing_add_to_sequence(signer, s, s->entry));
+}
+
 static void send_entry(struct cr_forward *forward)
 {
     struct cr_signing *s = forward->signing;
@@ -466,6 +476,7 @@ static void send_entry(struct cr_forward *forward)
     bool is_withheld = false;
     if (s->is_shared && !s->pay.has_signed && s->chain.commit_index <= s->pay.entry.valid_until)
         fault = cr_sequence_is_withheld(signer->journal, &s->shared_id, s->chain.era, &is_withheld);
+    if (!s->is_shared && cr_pay_is_reopened(&s->pay)) fault = renew_place(signer, s);
     if (fault)
         refuse_for_journal(forward, fault);
     else if (is_withheld)

@@ -94,6 +94,34 @@ json_t *cr_signing_new_entry(struct cr_gateway_signer *signer, const struct cr_s
     return make_entry(signer, s, cr_signing_valid_until(s), fuel, signer->once);
 }
 
+static json_t *records_of(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                          const json_t *entry)
+{
+    struct cr_tx_builder builder;
+    struct cr_tx tx;
+    struct cr_op op;
+    json_t *records = json_array();
+    struct cr_hash id = build(signer, s, entry, &builder);
+    if (cr_tx_end(&builder, &id) != CR_OK ||
+        cr_tx_decode_unsigned(builder.bytes, builder.bytes_count, &tx) != CR_OK)
+        return records; /* signing reports a failure */
+    for (size_t position = 0; cr_tx_op_next(&tx, &position, &op);) {
+        if (op.type != CR_OP_PUT && op.type != CR_OP_DELETE) continue;
+        json_t *record = json_integer((json_int_t)cr_shared_record_of(&op));
+        if (json_array_append_new(records, record) == 0) continue;
+        json_decref(records);
+        return NULL;
+    }
+    return records;
+}
+
+const char *cr_signing_add_to_sequence(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                                       const json_t *entry)
+{
+    return cr_sequence_add_own(signer->journal, &s->name, s->chain.era,
+                               records_of(signer, s, entry));
+}
+
 /* Of the fuel of all operations, the amounts that the request leaves out. NULL: out of memory. */
 static json_t *missing_fuel_of(const struct cr_signing *s, const json_t *all)
 {

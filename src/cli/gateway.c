@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto gateway */
+#include <limits.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/signalfd.h>
@@ -117,6 +118,13 @@ static int check_signing_options(const struct cr_gateway_options *options)
     return CR_EXIT_OK;
 }
 
+/* NULL: it cannot be made. */
+static const char *make_stamps_folder(void)
+{
+    static char path[PATH_MAX];
+    return cr_cli_data_folder("stamps", path) && cr_cli_make_folder(path) == CR_OK ? path : NULL;
+}
+
 static int run_gateway(const struct cr_command *command, int words, char **word)
 {
     static struct cr_urls urls;
@@ -159,6 +167,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK && given.key) code = cr_cli_secret_key_load(given.key, &key);
     if (code == CR_EXIT_OK && given.account) code = cr_cli_account_of(given.account, &account);
     options.key = key;
+    if (code == CR_EXIT_OK && key) options.stamps_folder = make_stamps_folder();
     options.account = given.account ? &account : NULL;
     cr_progress_end();
     if (code == CR_EXIT_OK) {

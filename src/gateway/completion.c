@@ -273,7 +273,7 @@ static void pass_gap(struct cr_completion *c)
               c->pass.gap_first, c->pass.gap_last);
 }
 
-static void end_pass(struct cr_completion *c)
+static void settle_pass(struct cr_completion *c)
 {
     const enum cr_completeness state = judge_pass(c);
     c->pause_us = cr_min(2 * cr_max(c->pause_us, PAUSE_US_MIN), PAUSE_US_MAX);
@@ -282,6 +282,7 @@ static void end_pass(struct cr_completion *c)
     c->state = state;
     if (state != CR_JOURNAL_HAS_GAP && has_gap(c)) pass_gap(c);
     if (state == CR_JOURNAL_COMPLETE) {
+        if (c->mark.has_loss) cr_stamp_clear(c->stamp);
         c->mark.has_loss = false;
         if (c->mark.unchecked <= c->accepted_gap) c->mark.unchecked = 0;
         cr_report(CR_LOG_LEVEL_INFO, "gateway", "journal-completed", "after_commit=%" PRIu64,
@@ -292,6 +293,51 @@ static void end_pass(struct cr_completion *c)
                       ? c->why
                       : "too few nodes confirm the transactions of the account");
     }
+}
+
+static const char *note_loss(struct cr_completion *c)
+{
+    c->mark.has_loss = true;
+    return cr_mark_write(c->journal, &c->mark);
+}
+
+/* After a kill, the mark of a whole journal can be older than its last shared transaction. */
+static const char *judge_manifest(struct cr_completion *c, const json_t *record)
+{
+    const uint64_t version = cr_client_number(record, "version");
+    struct cr_sequence sequence;
+    struct cr_open_list open;
+    if (!cr_journal_has_hash(record, "owner", &c->account) || version < c->pass.gap_first ||
+        version > c->pass.gap_last || version <= c->accepted_gap)
+        return NULL;
+    const char *fault = cr_sequence_read(c->journal, &sequence);
+    if (!fault) fault = cr_open_list_read(c->journal, &(struct cr_open_list){0}, &open);
+    return fault || open.count > 0 || version <= sequence.reach ? fault : note_loss(c);
+}
+
+static void take_manifest(struct cr_completion *c, const struct cr_call *call, const json_t *record)
+{
+    const char *fault = NULL;
+    if (cr_call_status(call) == 200)
+        fault = judge_manifest(c, record);
+    else if (strcmp(cr_client_result(record), "no-such-key") != 0)
+        fault = cr_call_error(call);
+    if (fault)
+        fail_pass(c, fault);
+    else
+        settle_pass(c);
+}
+
+/* The manifest of the last shared transaction is in the state, so it outlasts its commit. */
+static void end_pass(struct cr_completion *c)
+{
+    char account[2 * CR_HASH_BYTES + 1], path[96];
+    cr_hex_encode(c->account.bytes, CR_HASH_BYTES, account);
+    (void)snprintf(path, sizeof path, "/v1/state/" CR_MANIFEST_PREFIX "%s", account);
+    if (has_gap(c) && judge_pass(c) != CR_JOURNAL_HAS_GAP)
+        ask(c, path, take_manifest);
+    else
+        settle_pass(c);
 }
 
 /* ---- the log, for what the nodes do not list ---- */
@@ -500,6 +546,8 @@ static void read_list_before(struct cr_completion *c, struct cr_place before)
 static void begin_pass(struct cr_completion *c, const struct cr_client_chain *chain)
 {
     const char *fault = cr_mark_read(c->journal, &c->mark);
+    if (!fault && cr_stamp_shows_loss(c->stamp, &chain->genesis_id, c->journal))
+        fault = note_loss(c);
     c->chain = *chain;
     json_decref(c->pass.page);
     c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms(), .had_mark = c->mark.commit > 0};
@@ -597,6 +645,7 @@ void cr_completion_close(struct cr_completion *c)
 {
     json_decref(c->pass.page);
     cr_call_free(c->call);
+    cr_stamp_close(c->stamp);
     cr_timer_stop(&c->client->pool.loop, &c->idling);
     if (c->marking.at_us == 0) return;
     cr_timer_stop(&c->client->pool.loop, &c->marking);

@@ -10,6 +10,7 @@
 
 #include "client/call.h"
 #include "gateway/mark.h"
+#include "gateway/stamp.h"
 #include "wire/place.h"
 
 enum cr_completeness {
@@ -19,11 +20,12 @@ enum cr_completeness {
     CR_JOURNAL_COMPLETE,
 };
 
-/* Its owner sets the first four members, and zeroes the rest. */
+/* Its owner sets the first five members, and zeroes the rest. */
 struct cr_completion {
     struct cr_client *client;
     struct cr_journal *journal;
     struct cr_hash account;
+    int stamp;             /* it closes this */
     uint64_t accepted_gap; /* commits up to this one may be pruned */
 
     enum cr_completeness state;

@@ -26,6 +26,7 @@ struct cr_gateway_options {
     const struct cr_secret_key *key;
     const struct cr_hash *account; /* NULL: the account that the key has made */
     const char *journal_file;
+    const char *stamps_folder; /* for stamp.h; NULL: none */
     const char *once; /* the prefix of a record for each Idempotency-Key, in ASCII; NULL: none */
     uint64_t accepted_gap;  /* it signs although commits up to this one are pruned; `once`: any */
     bool shares_signatures; /* among plain writes; not with `once` */

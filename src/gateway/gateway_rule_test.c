@@ -28,7 +28,18 @@ static struct script {
 } scripts[3];
 static uint32_t lists, submissions;
 static const char *first_log, *later_log; /* the same at all nodes */
-static int registered_at;
+static int registered_at, manifest_version;
+
+static const char *describe_manifest(const char *key)
+{
+    static char text[300];
+    if (manifest_version == 0)
+        return "{\"type\":\"urn:creto:problem:no-such-key\",\"outcome\":\"definite\"}";
+    (void)snprintf(text, sizeof text,
+                   "{\"key\":\"%.78s\",\"value\":\"\",\"owner\":\"%.64s\",\"version\":%d}", key,
+                   strchr(key, '/') + 1, manifest_version);
+    return text;
+}
 
 static const char *describe_account(const char *id)
 {
@@ -49,6 +60,7 @@ static void follow_script(struct mock *mock, const char *path)
     mock->answer = STATUS;
     if (strstr(path, "/v1/accounts/")) mock->answer = describe_account(strrchr(path, '/') + 1);
     if (strstr(path, "/v1/commits")) mock->answer = strstr(path, "from=1&") ? first_log : later_log;
+    if (strstr(path, "/v1/state/")) mock->answer = describe_manifest(strstr(path, "creto-"));
     if (is_list) mock->answer = strstr(path, "cursor=") ? script->older_list : script->list;
     if (strstr(path, "/v1/trials")) mock->answer = script->trial;
     if (strstr(path, "/v1/transactions")) mock->answer = script->outcome;
@@ -71,7 +83,7 @@ static void restart(void)
     while (mocks_count < CR_COUNT_OF(scripts))
         add((uint8_t)mocks_count, "")->prepare = follow_script;
     all_list(LIST(""), NULL);
-    registered_at = 0;
+    registered_at = manifest_version = 0;
     first_log = later_log = PRUNED_LOG;
     OPEN_GATEWAY(.callers_file = callers_file, .key = key, .journal_file = journal_file,
                  .calls_any = true);
@@ -314,6 +326,36 @@ static void a_first_start_passes_a_gap_until_a_key_proves_a_loss(void **state)
     assert_int_equal(request("newest", PUT), 503);
 }
 
+static void callers_are_told_of_an_unchecked_gap(void **state)
+{
+    (void)state;
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    assert_int_equal(request("new", NULL), 404);
+    assert_non_null(strstr(reply_field("Creto-Warning"), "pruned"));
+    restart();
+    assert_int_equal(request("new", PUT), 200);
+    assert_non_null(strstr(reply_field("Creto-Warning"), "pruned"));
+    assert_int_equal(request("new", PUT), 200);
+    assert_string_equal(reply_field("Creto-Warning"), "");
+    restart();
+    gateway->signer->completion.accepted_gap = 3;
+    assert_int_equal(request("newer", PUT), 200);
+    assert_string_equal(reply_field("Creto-Warning"), "");
+}
+
+static void a_manifest_from_the_gap_proves_a_loss(void **state)
+{
+    (void)state;
+    for (int version = 1; version <= 2; version++) {
+        restart();
+        assert_null(cr_mark_write(gateway->signer->journal, &(struct cr_mark){.commit = 1}));
+        all_list(PRUNED_LIST, NULL);
+        manifest_version = version;
+        assert_int_equal(request(version == 1 ? "a" : "b", PUT), version == 1 ? 200 : 503);
+    }
+}
+
 static void an_older_journal_without_a_mark_passes_a_gap(void **state)
 {
     (void)state;
@@ -360,6 +402,8 @@ int main(void)
         GATEWAY_TEST(a_later_outcome_closes_no_gap),
         GATEWAY_TEST(an_idle_gateway_gets_no_gap),
         GATEWAY_TEST(a_first_start_passes_a_gap_until_a_key_proves_a_loss),
+        GATEWAY_TEST(callers_are_told_of_an_unchecked_gap),
+        GATEWAY_TEST(a_manifest_from_the_gap_proves_a_loss),
         GATEWAY_TEST(an_older_journal_without_a_mark_passes_a_gap),
         GATEWAY_TEST(a_gap_after_the_mark_counts_if_transactions_are_missing),
         GATEWAY_TEST(a_missing_header_does_not_keep_the_floor_down),

@@ -183,6 +183,14 @@ static void store_rows(struct cr_gateway_signer *signer, const struct cr_signing
     }
 }
 
+static void stamp_newest(const struct cr_gateway_signer *signer, const struct cr_signings *group)
+{
+    const struct cr_signing *newest = NULL;
+    for (const struct cr_signing *s = TAILQ_FIRST(group); s; s = TAILQ_NEXT(s, in_queue))
+        if (!s->fault && !s->entry) newest = s;
+    if (newest) cr_stamp_write(signer->completion.stamp, &signer->chain.genesis_id, &newest->name);
+}
+
 bool cr_group_commit(struct cr_gateway_signer *signer)
 {
     struct cr_signings group = TAILQ_HEAD_INITIALIZER(group);
@@ -202,6 +210,7 @@ bool cr_group_commit(struct cr_gateway_signer *signer)
         cr_signing_move(pack.writes[i], &group);
     if (!fault) fault = store_shared(signer, &pack);
     if (has_begun) fault = cr_journal_end_group(signer->journal, fault);
+    if (!fault) stamp_newest(signer, &group);
     signer->ended.count = 0;
     cr_signings_resume(&group, fault);
     return true;

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#define MANIFEST_PREFIX "creto-gateway/"
-
 _Static_assert(CR_SHARED_WRITES_MAX <= CR_STATE_VALUE_BYTES_MAX / CR_TX_CLIENT_ID_BYTES,
                "the manifest is one value");
 
@@ -13,8 +11,8 @@ const uint8_t cr_shared_client_id[CR_TX_CLIENT_ID_BYTES] = "creto/gateway/1";
 void cr_shared_add_manifest(struct cr_tx_builder *builder, const struct cr_hash *account,
                             const uint8_t *names)
 {
-    char key[sizeof MANIFEST_PREFIX + 2 * sizeof account->bytes] = MANIFEST_PREFIX;
-    cr_hex_encode(account->bytes, CR_HASH_BYTES, key + strlen(MANIFEST_PREFIX));
+    char key[sizeof CR_MANIFEST_PREFIX + 2 * sizeof account->bytes] = CR_MANIFEST_PREFIX;
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, key + strlen(CR_MANIFEST_PREFIX));
     cr_tx_add(builder, &(struct cr_op){.type = CR_OP_PUT,
                                        .key = (const uint8_t *)key,
                                        .key_bytes = sizeof key - 1,

@@ -8,6 +8,8 @@
 
 #include "wire/tx.h"
 
+#define CR_MANIFEST_PREFIX "creto-gateway/"
+
 enum {
     CR_SHARED_WRITES_MAX = 256,
     CR_SHARED_BYTES_MAX = 45000, /* the receipt of a larger one leaves its contents out */

@@ -46,10 +46,13 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     TAILQ_INIT(&signer->flights);
     TAILQ_INIT(&signer->shared_flights);
     const enum cr_err err = open_journal(signer, why);
+    const int stamp =
+        err == CR_OK ? cr_stamp_open(options->stamps_folder, signer->path, &signer->account) : -1;
     signer->completion =
         (struct cr_completion){.client = client,
                                .journal = signer->journal,
                                .account = signer->account,
+                               .stamp = stamp,
                                .accepted_gap = options->once ? UINT64_MAX : options->accepted_gap};
     return err;
 }

@@ -610,6 +610,8 @@ static void begin_unsettled(struct cr_forward *forward)
         s->finding = json_incref(finding);
     json_decref(finding);
     if (s->finding) note_sharing(s, s->finding);
+    if (completion->mark.unchecked > 0 && !s->entry && !s->finding)
+        forward->warning = "if a journal was lost, this key may have executed in a pruned commit";
     if (completion->state == CR_JOURNAL_UNCONFIRMED)
         forward->warning = "too few nodes confirm that the journal has all keys";
     if (fault)

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=20
-export CRETO_STORAGE_INDEX=none
+export CRETO_STORAGE_INDEX=none XDG_DATA_HOME=$home/data
 must 'two nodes come up' up 2 --epoch-rounds 60 --set tx_ttl_max=100
 on() { works "$creto" "${@:2}" --home "node$1"; }
 "$creto" token new shop --right write --file callers 2>/dev/null | sed 's/^/Authorization: Bearer /' >header
@@ -34,6 +34,8 @@ for journal in restored new; do
     start 1 $journal
     check 'it finds keys in the log' equal "$(send b), $(send c "$failing")" '200 true, 422 true'
 done
+start 1 deleted
+must 'another journal gets a key' equal "$(send j)" 200
 
 # ---- without the history ----
 must 'these run out' wait_until 60 reached 0 $(($(commit_of 1) + 110))
@@ -47,6 +49,12 @@ must 'the nodes recover from the backup' eval 'on 0 backup restore saved && on 0
     on 0 recover sign m.json && on 1 recover sign m.json && on 0 recover apply m.json && on 1 recover apply m.json'
 CRETO_STORAGE_KEEP_BYTES=0 must 'and go on' start_network 2
 
+rm deleted deleted-lock
+start 1 deleted
+check 'the stamp shows that it is lost' equal "$(send j) $(grep -c accept-gap answer)" '503 1'
+start 1 elsewhere
+check 'on another machine the manifest does' equal "$(send j)" 503
+must 'which is deleted' works "$creto" delete --prefix creto-gateway/ --yes --key client.key --api "$(url 1)"
 start 1 first
 check 'a whole journal needs no history' equal "$(send e)" 200
 for journal in old lost; do

@@ -175,7 +175,7 @@ static bool correct_read(struct proving *p, const struct cr_receipt *r)
 static bool may_stay_unproven(const struct proving *p)
 {
     return p->call.client->pool.context == CR_CONTEXT_NONE && p->fetch->err == CR_OK &&
-           p->fetch->reply.status != 200;
+           p->fetch->reply.status != 200 && p->subject.route->name == CR_NAMED_KEY;
 }
 
 static void take_receipt(struct proving *p)

@@ -2,6 +2,7 @@
 #include "client/proven.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/vetted.h"
 #include "os/clock.h"
@@ -185,8 +186,11 @@ static void take_receipt(struct proving *p)
         cr_call_adopt(&p->call, p->read);
         cr_call_adopt_warning(&p->call, p->fetch);
     } else if (may_stay_unproven(p)) {
-        cr_call_warn(p->read, p->read->reply.node, "has no receipt, so its answer is not proven");
         cr_call_adopt(&p->call, p->read);
+        const size_t end = strlen(p->call.warning);
+        (void)snprintf(p->call.warning + end, sizeof p->call.warning - end,
+                       "%sthe nodes have no receipt, so the answer is not proven",
+                       end > 0 ? "; " : "");
     } else {
         (void)snprintf(p->call.reply.text, sizeof p->call.reply.text,
                        "no receipt proves the answer: %.360s",

@@ -54,7 +54,8 @@ start 1 deleted
 check 'the stamp shows that it is lost' equal "$(send j) $(grep -c accept-gap answer)" '503 1'
 start 1 elsewhere
 check 'on another machine the manifest does' equal "$(send j)" 503
-must 'which is deleted' works "$creto" delete --prefix creto-gateway/ --yes --key client.key --api "$(url 1)"
+as_client() { "$creto" "$@" --key client.key --api "$(url 1)"; }
+must 'which is deleted' works as_client delete "creto-gateway/$(as_client account show --json | jq -r .id)"
 start 1 first
 check 'a whole journal needs no history' equal "$(send e)" 200
 for journal in old lost; do

@@ -104,7 +104,7 @@ lie /state/ "$(get 0 /v1/state/licence | jq -c '.key = "none"')"
 check 'and so is an absence' fails_with 3 'no record' alone get none --trust trust.json
 lie /receipts/ @old.json
 check 'with a false receipt it fails' fails_with 5 'no receipt' alone get licence --trust trust.json
-lie /receipts/ '{type: "urn:creto:problem:no-proof", outcome: "unknown"}'
+jq -n '{type: "urn:creto:problem:no-proof", outcome: "unknown"}' >none.json && lie /receipts/ @none.json
 check 'without any it warns' fails_with 0 'no receipt' alone get licence --trust trust.json
 
 # ---- a narrow context ----

@@ -68,6 +68,7 @@ class Wait(NamedTuple):
     seconds: float
     sockets: Sequence[socket] = ()
     writes: bool = False
+    clock: "Clock | None" = None  # None: it has not begun
     is_late: bool = False
 
 
@@ -82,6 +83,7 @@ class Clock:
         self._due = now + request.wait + len(request.body or b"") / BYTES_PER_SECOND
         self._begun_at, self._late_by = now, self._due + (1 if request.is_brief else ARRIVING_SECONDS)
         self._deadline, self._stop = max(request.deadline, now + 0.1), request.stop
+        self._first_due, self._due_max = self._due, math.inf
         self._progress_at = math.inf
         self._connecting = 0.0  # seconds, which do not count against the node
 
@@ -89,8 +91,15 @@ class Clock:
         self._connecting = time.monotonic() - self._begun_at
 
     def note_progress(self, count: int) -> None:
-        self._due += count / BYTES_PER_SECOND
+        self._due = min(self._due + count / BYTES_PER_SECOND, self._due_max)
         self._progress_at = time.monotonic()
+
+    def hurry(self) -> None:
+        """Leaves it the time of a silent node. If that has passed, the link is slow, and it gets the excess again."""
+        now = time.monotonic()
+        excess = now - self._first_due
+        self._due_max = min(self._due_max, now + excess if excess > 0 else self._first_due)
+        self._due = min(self._due, self._due_max)
 
     def has_answer(self) -> bool:
         return self._progress_at < math.inf
@@ -106,4 +115,4 @@ class Clock:
         end = until or min(self._due + self._connecting, self._progress_at) + PATIENCE
         if (seconds := min(end, self._deadline) - time.monotonic()) <= 0:
             raise TimeoutError("no answer in time")
-        return Wait(min(seconds, 0.1), sockets, writes, self.is_late())
+        return Wait(min(seconds, 0.1), sockets, writes, self, self.is_late())

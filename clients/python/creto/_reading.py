@@ -137,6 +137,8 @@ class Reading:
                 due = [v for v in poll.having("asked") if not 0 < v.height[1] == self._at] or poll.having("asked")
                 for voice in (v for v in due if v not in flights.waits):
                     flights.start(voice, self._hear(voice))
+                if self.nodes.needed == 1 and poll.having("answer", "stale"):
+                    flights.hurry()
                 await flights.advance()
                 for voice in (v for v in due if v.state == "asked"):
                     late_at[voice] = min(late_at[voice], time.monotonic() + self.patience())

@@ -2,11 +2,13 @@
 """Proves records and their authors by receipts (docs/spec/sealed.md, rule 1)."""
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import NamedTuple, cast
 
 from ._bytes import demand, encode_id, to_bytes
 from ._contents import Proven, lacks_transaction
 from ._errors import NodeError
+from ._http import Steps
 from ._nodes import MALFORMED, Peer
 from ._operations import actor_of
 from ._present import find_present
@@ -92,8 +94,8 @@ class Proofs:
         path = path_of_key("/v1/state/", key)
         present = await self.source.receipts.retry(lambda: find_present(self.source.nodes, path), self.source.timeout)
 
-        async def attempt(peer: Peer) -> Proven:
-            receipt = await self.source.ask(peer, path_of_key("/v1/receipts/", key), bytes)
+        def attempt(peer: Peer) -> Steps[Proven]:
+            receipt = yield from self.source.ask(peer, path_of_key("/v1/receipts/", key), bytes)
             with judging(peer):
                 record = self._prove(receipt)
                 demand("key" in record and to_bytes(record["key"]) == key, "it is about something else")
@@ -105,12 +107,12 @@ class Proofs:
 
         return max(await self.source.gather(self.source.witnesses, attempt), key=lambda each: each["commit_index"])
 
-    async def _ask_evidence(self, peer: Peer, tx_id: str) -> Evidence:
+    def _ask_evidence(self, peer: Peer, tx_id: str) -> Steps[Evidence]:
         path, signed_part = "/v1/transactions/" + encode_id(tx_id).hex(), b""
-        receipt = await self.source.ask(peer, path + "/receipt", bytes)
+        receipt = yield from self.source.ask(peer, path + "/receipt", bytes)
         with judging(peer):
             if lacks_transaction(Receipt(receipt).extra):
-                signed_part = await self.source.ask(peer, path + "/contents", lambda b: read_signed_part(tx_id, b))
+                signed_part = yield from self.source.ask(peer, path + "/contents", partial(read_signed_part, tx_id))
             proven = self._prove(receipt, signed_part)
             demand(proven.get("id") == tx_id, "it is about something else")
         return Evidence(proven, receipt, signed_part)
@@ -118,11 +120,11 @@ class Proofs:
     async def transaction(self, tx_id: str) -> Evidence:
         return (await self.source.gather(1, lambda peer: self._ask_evidence(peer, tx_id)))[0]
 
-    async def _ask_id(self, peer: Peer, key: bytes, version: int) -> str:
+    def _ask_id(self, peer: Peer, key: bytes, version: int) -> Steps[str]:
         """Which transaction has made this version. A cursor must not lie beyond the newest commit."""
-        entries = await self.source.ask_page(peer, Versions(key, 0, 1))
+        entries = yield from self.source.ask_page(peer, Versions(key, 0, 1))
         if entries and entries[0]["version"] > version:
-            entries = await self.source.ask_page(peer, Versions(key, version + 1, 1))
+            entries = yield from self.source.ask_page(peer, Versions(key, version + 1, 1))
         if not entries or entries[0]["version"] != version:
             raise NodeError(f"{peer.url} does not have version {version}", 202, "behind")
         if "transaction" not in entries[0]:
@@ -131,8 +133,9 @@ class Proofs:
 
     async def _find_write(self, key: bytes, value: bytes, version: int) -> Evidence:
         """The transaction that has made this version, by a PUT of this value or by a GIVE."""
-        async def attempt(peer: Peer) -> Evidence:
-            found = await self._ask_evidence(peer, await self._ask_id(peer, key, version))
+        def attempt(peer: Peer) -> Steps[Evidence]:
+            tx_id = yield from self._ask_id(peer, key, version)
+            found = yield from self._ask_evidence(peer, tx_id)
             with judging(peer):
                 fits = found.author_of(key, value) or found.gives(key)
                 demand(fits and found.proven["commit_index"] == version, "it is another one")

@@ -4,21 +4,22 @@ nodes, and everything else needs nodes that agree."""
 import json
 import re
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import Any, TypeVar, cast
+from collections.abc import AsyncIterator, Callable
+from typing import Any, Generic, cast
 
 from ._bytes import demand, to_bytes
 from ._core import Core
 from ._errors import NodeError, most_telling
-from ._http import Request
-from ._nodes import Peer
+from ._http import Request, Steps, T
+from ._nodes import Nodes, Peer
 from ._reading import Reading
 from ._receipt_fetch import UPDATES_MAX
 from ._results import Record
 from ._steps import is_count, is_id, is_text
 from ._subject import Subject, path_of_key, percent, with_query
+from ._transport import Flights
 
-T = TypeVar("T")
+WAIT_SECONDS = 2
 SHORT_LIST_PAGES_MAX = 16
 EMPTY_PAGES_MAX = 256  # in a row
 AGREED_PAGE_ITEMS = 32  # a node ends a page after 20 ms, so nodes would disagree on long ones
@@ -116,6 +117,49 @@ class Versions(Cursor):
         return versions
 
 
+class Gathering(Generic[T]):
+    """Asks as many nodes at the same time as results are missing, and a further one for each that fails or is slow."""
+
+    def __init__(self, nodes: Nodes, count: int, attempt: Callable[[Peer], Steps[T]]) -> None:
+        self._nodes, self._count, self._attempt = nodes, count, attempt
+        self._results: list[T] = []
+        self._failures: dict[Peer, NodeError] = {}
+        self._slow_at: dict[Peer, float] = {}  # of the nodes that have yet to answer
+
+    def _ask(self, peer: Peer) -> Steps[None]:
+        try:
+            self._results.append((yield from self._attempt(peer)))
+        except NodeError as error:
+            self._failures[peer] = error
+        del self._slow_at[peer]
+
+    def _can_do_without_rest(self) -> bool:
+        """A slow node may be the only archive. If many are slow, the fast one may be a liar."""
+        nodes = self._nodes
+        declining = [peer for peer, error in self._failures.items() if error.status and error.result != "pruned"]
+        is_answered = bool(self._results) or nodes.are_enough(declining)
+        return is_answered and (nodes.needed == 1 or not nodes.are_enough(self._slow_at))
+
+    async def run(self) -> tuple[list[T], list[NodeError]]:
+        nodes, spare = self._nodes, self._nodes.in_turn()
+        async with Flights(nodes.transport, "waiting") as flights:
+            while (missing := self._count - len(self._results)) > 0:
+                prompt = sum(time.monotonic() < slow_at for slow_at in self._slow_at.values())
+                if spare and prompt < missing and not (nodes.is_avoided(spare[0]) and (self._results or prompt)):
+                    peer = spare.pop(0)
+                    self._slow_at[peer] = time.monotonic() + WAIT_SECONDS + 1
+                    flights.start(peer, self._ask(peer))
+                elif flights.waits:
+                    if all(map(nodes.is_avoided, spare)) and self._can_do_without_rest():
+                        flights.hurry()
+                    await flights.advance()
+                else:
+                    break
+        for peer in *self._failures, *self._slow_at:
+            peer.demote()
+        return self._results, list(self._failures.values())
+
+
 class Source:
     def __init__(self, core: Core) -> None:
         self.nodes, self.receipts, self.timeout = core.nodes, core.receipts, core.timeout
@@ -128,25 +172,12 @@ class Source:
 
     # ---- what proves itself ----
 
-    async def _ask_round(self, count: int, attempt: Callable[[Peer], Awaitable[T]]) -> tuple[list[T], list[NodeError]]:
-        results: list[T] = []
-        failures = []
-        for peer in self.nodes.in_turn():
-            if len(results) == count or (results and self.nodes.is_avoided(peer)):
-                break
-            try:
-                results.append(await attempt(peer))
-            except NodeError as error:
-                failures.append(error)
-                peer.demote()
-        return results, failures
-
-    async def gather(self, count: int, attempt: Callable[[Peer], Awaitable[T]]) -> list[T]:
+    async def gather(self, count: int, attempt: Callable[[Peer], Steps[T]]) -> list[T]:
         """The results of `count` nodes, or of fewer if the others fail. There is at least one."""
         deadline, updates = time.monotonic() + self.timeout, 0
         await self.receipts.update_old_trust()
         while True:
-            results, failures = await self._ask_round(count, attempt)
+            results, failures = await Gathering(self.nodes, count, attempt).run()
             if results:
                 return results
             pruned = [error for error in failures if error.result == "pruned"]
@@ -162,17 +193,17 @@ class Source:
             else:
                 raise most_telling(failures)
 
-    async def ask(self, peer: Peer, path: str, read: Callable[[bytes], T]) -> T:
-        return (await self.nodes.transport.complete(self.nodes.ask(peer, Request(path, 2), read))).value()
+    def ask(self, peer: Peer, path: str, read: Callable[[bytes], T]) -> Steps[T]:
+        return (yield from self.nodes.ask(peer, Request(path, WAIT_SECONDS), read)).value()
 
-    async def ask_page(self, peer: Peer, cursor: Cursor) -> list[Any]:
+    def ask_page(self, peer: Peer, cursor: Cursor) -> Steps[list[Any]]:
         def read(body: bytes) -> Any:
             page = json.loads(body)
             Subject(cursor.path).check(page)
             cursor.check(page)
             return page
 
-        return cursor.advance(await self.ask(peer, cursor.path, read))
+        return cursor.advance((yield from self.ask(peer, cursor.path, read)))
 
     async def lists(self, prefix: str, query: str = "") -> list[AsyncIterator[Record]]:
         """The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven. Strangers can
@@ -195,10 +226,11 @@ class Source:
 
     async def _short_lists(self, prefix: str, query: str) -> list[list[Record] | None]:
         """None: the list of that node is long."""
-        async def attempt(peer: Peer) -> list[Record] | None:
+        def attempt(peer: Peer) -> Steps[list[Record] | None]:
             cursor, records, deadline = Records(prefix.encode(), query, 1000), [], time.monotonic() + self.timeout
             for _ in range(SHORT_LIST_PAGES_MAX):
-                records += [record for record in await self.ask_page(peer, cursor) if "value" in record]
+                page = yield from self.ask_page(peer, cursor)
+                records += [record for record in page if "value" in record]
                 if cursor.has_ended:
                     return records
                 if time.monotonic() > deadline:
@@ -211,7 +243,7 @@ class Source:
     # ---- what nodes agree on ----
 
     async def _find_agreed(self, path: str, check: Callable[[Any], object]) -> Any:
-        return await Reading(self.nodes, path, 2, check).run("no-such-key")
+        return await Reading(self.nodes, path, WAIT_SECONDS, check).run("no-such-key")
 
     async def get(self, key: bytes, at: int | None = None) -> Record | None:
         path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")

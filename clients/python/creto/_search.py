@@ -53,6 +53,8 @@ async def ask_all(nodes: Nodes, ask: Callable[[Peer], Steps[None]]) -> None:
                 flights.start(peer, attempt(peer))
         while busy := [peer for peer in nodes.all if peer in flights.waits]:
             needed = max(nodes.needed, sum(peer.weight for peer in busy) + 1)
-            if sum(weights) >= min(needed, majority) and not any(map(flights.is_prompt, busy)):
-                break
+            if sum(weights) >= min(needed, majority):
+                flights.hurry()
+                if not any(map(flights.is_prompt, busy)):
+                    break
             await flights.advance()

@@ -72,18 +72,6 @@ class Transport:
                     selector.register(socket, selectors.EVENT_WRITE if wait.writes else selectors.EVENT_READ)
             selector.select(seconds)
 
-    async def complete(self, steps: Steps[T]) -> T:
-        results = []
-
-        def keep_result() -> Steps[None]:
-            results.append((yield from steps))
-
-        async with Flights(self, "waiting") as flights:
-            flights.start(None, keep_result())
-            while not results:
-                await flights.advance()
-        return results[0]
-
 
 class AsyncioTransport(Transport):
     @asynccontextmanager
@@ -138,6 +126,12 @@ class Flights:
 
     def is_prompt(self, key: Hashable) -> bool:
         return key in self.waits and not self.waits[key].is_late
+
+    def hurry(self) -> None:
+        """The call can do without the answers that are left, so a node gains no time by trickling."""
+        for wait in self.waits.values():
+            if wait.clock:
+                wait.clock.hurry()
 
     async def advance(self) -> None:
         waits = list(self.waits.values())

@@ -4,6 +4,7 @@ import asyncio
 import threading
 import time
 from itertools import islice
+from unittest.mock import patch
 
 from creto import AsyncClient, NodeError
 from mock_node import STALE, NodeTest, problem
@@ -46,6 +47,24 @@ class Events(NodeTest):
         for peer in client._core.nodes.all[2:]:
             peer.late_until = time.monotonic() + 60
         self.assertEqual(self.take(client, 1), [(3, "true")])
+
+    @patch("creto._events.WAIT_SECONDS", 0)
+    @patch("creto._http.PATIENCE", 2)
+    def test_one_of_two_nodes_that_trickles_is_dropped_like_one_that_hangs(self) -> None:
+        client = self.client(self.trickle, after_failures(1, ledger(height=1), ledger(3)))
+        self.assertEqual(self.take(client, 1), [(3, "true")])
+        self.assertFalse(self.has_trickled_to_the_end)
+        self.assertTrue(client._core.nodes.all[0].late_until)
+        self.assert_warned("too few")
+
+    @patch("creto._events.Round.patience", lambda self: 0)
+    def test_the_faster_of_two_nodes_cannot_hide_an_event(self) -> None:
+        def slow(request):
+            time.sleep(0.2)
+            return ledger(3, 5)(request)
+
+        self.assertEqual(self.take(self.client(ledger(5), slow), 2), [(3, "true"), (5, "true")])
+        self.assert_warned("too few")
 
     def test_agree_needs_more_nodes(self):
         client = self.client(*[ledger(2, 3)] * 2, *[ledger(3)] * 3, agree=3)

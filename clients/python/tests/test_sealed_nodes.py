@@ -5,10 +5,12 @@ from unittest.mock import patch
 
 from creto import NodeError, SealError
 from creto._age import encrypt, read_recipient
+from creto._http import Request
 from creto._transport import run
 from creto._seal_formats import Head, HeadReader, Pins
 from creto._seal_generations import Generations
 from creto._seal_source import Source
+from creto._search import ask_all
 from creto.sealed import Identity
 from mock_node import GENESIS, KEY, NodeTest, problem, sign
 
@@ -86,3 +88,25 @@ class SealedNodes(NodeTest):
         for answers in [grants_at(70)], [hides, grants_at(17), grants_at(17)], [endless, grants_at(0)]:
             generations = Generations(Source(self.client(*answers)._core), pins, [IDENTITY])
             self.assertEqual(len(run(generations.find(HEAD))), 1)
+
+
+@patch("creto._seal_source.WAIT_SECONDS", 0)
+class Trickling(NodeTest):
+    def count_lists(self, *answers: Any) -> int:
+        self.source = Source(self.client(self.trickle, *answers)._core)
+        lists = run(self.source.lists("keys/"))
+        self.assertFalse(self.has_trickled_to_the_end)
+        return len(lists)
+
+    def test_another_node_takes_the_place_of_one_that_trickles(self) -> None:
+        self.assertEqual(self.count_lists(*[says({"commit_index": 1, "records": []})] * 2), 2)
+        self.assertGreater(self.source.nodes.all[0].demoted_until, 0)
+
+    @patch("creto._http.PATIENCE", 2)
+    def test_one_of_two_nodes_that_trickles_is_dropped_like_one_that_hangs(self) -> None:
+        self.assertEqual(self.count_lists(says({"commit_index": 1, "records": []})), 1)
+
+    def test_the_keys_of_cosigners_do_not_wait_for_a_node_that_trickles(self) -> None:
+        nodes = self.client(self.trickle, *[says({"cosigners": []})] * 2)._core.nodes
+        run(ask_all(nodes, lambda peer: nodes.ask(peer, Request("/v1/cosigners"), len)))
+        self.assertFalse(self.has_trickled_to_the_end)

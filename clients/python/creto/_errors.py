@@ -33,6 +33,7 @@ class NodeError(Error):
     """
 
     _problem: dict[str, Any] = {}  # as a node has sent it, not checked
+    _is_confirmed = False  # enough nodes report this recovery
     _backing = 0  # the weight of the nodes that name this kept_commit
 
     def __init__(self, message: str, status: int = 0, result: str = "unavailable",

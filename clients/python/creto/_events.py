@@ -124,6 +124,14 @@ class Round(Reading):
     def recoveries(self) -> dict[Peer, NodeError]:
         return {peer: error for peer, error in self.failures.items() if error.result == "recovered"}
 
+    def explain_recovery(self) -> NodeError:
+        """The report whose kept commit has the most weight, and then the lowest one."""
+        recovered = self.recoveries()
+        for error in recovered.values():
+            error._is_confirmed = self.nodes.are_enough(recovered)
+            error._backing = sum(p.weight for p in recovered if recovered[p].kept_commit == error.kept_commit)
+        return min(recovered.values(), key=lambda e: (e.kept_commit is None, -e._backing, e.kept_commit or 0))
+
     def raise_if_over(self) -> None:
         """A node that has missed a recovery still answers, as a stale one."""
         is_strict, recovered = self.poll.rigour == "strict", self.recoveries()
@@ -131,19 +139,20 @@ class Round(Reading):
         if self.nodes.are_enough(later := [peer for peer in recovered if recovered[peer].status == 0]):
             raise recovered[later[0]]  # the context is outdated, so only a liar can have named a kept commit
         if sum(peer.weight for peer in recovered) >= (self.poll.needed if self.pages("answer") else needed):
-            for error in recovered.values():
-                error._backing = sum(p.weight for p in recovered if recovered[p].kept_commit == error.kept_commit)
-            raise min(recovered.values(), key=lambda e: (e.kept_commit is None, -e._backing, e.kept_commit or 0))
+            raise self.explain_recovery()
         refusals = {p: error for p, error in self.failures.items() if not error.is_transient and p not in recovered}
         is_hopeless = self.nodes.are_enough(refusals) if is_strict else not self.pages("answer", "stale")
         if is_hopeless and 2 * len(refusals) > len(self.peers):
             raise most_telling(list(refusals.values()))
+        if recovered and self._follower.checks_recoveries and not is_strict and not self.pages("answer"):
+            raise self.explain_recovery()
 
 
 class Follower:
     after: Place | None
     era: int | None
     is_unconfirmed = False  # too few nodes report the events of the last round
+    checks_recoveries = False  # its caller does so later, so an unconfirmed one ends it, too
 
     def __init__(self, nodes: Nodes, query: str, after: str | None, stop: Stop | None) -> None:
         self.nodes, self.query, self.stop, self.first = nodes, query, stop, nodes.first

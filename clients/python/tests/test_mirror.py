@@ -115,6 +115,18 @@ class Tables(unittest.TestCase):
         self.assertRaises(Overtaken, self.store.roll_back, old, 0)
         self.assertEqual(self.dump(), before)
 
+    def test_unconfirmed_rollbacks_can_be_taken_back(self):
+        position = self.add(commit(1, put("a", "1"), put("b", "1")), commit(2, {"op": "delete", "key": "a"}),
+                            commit(3, put("c", "3"), pay(BOB, 1)))
+        before = self.dump()
+        for kept in 2, 1, 2:
+            self.store.keep_undone(position)
+            self.store.roll_back(position, kept)
+            position = self.add(commit(kept + 1, put("b", "lie"), put("d", "lie"), pay(BOB, 9)))
+        self.store.restore_undone(position)
+        self.assertEqual(self.dump(), before)
+        self.assertIsNone(self.store.find_undone())
+
     def test_a_rollback_restores_every_table(self):
         self.add(commit(1, *(put(key, "1") for key in "abcd")), commit(2, put("a", "2"), {"op": "delete", "key": "d"}))
         before = self.dump()

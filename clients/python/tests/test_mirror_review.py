@@ -39,12 +39,12 @@ def ledger(values: str, pruned: int = 0, era: int = 0, **forged: Any) -> Any:
     return status(len(values), other=answer)
 
 
-def recovered(values: str, kept_commit: int) -> Any:
+def recovered(values: str, kept_commit: int, era: int = ERA_EPOCHS) -> Any:
     """A node of the next era. Its commits with a capital letter have new digests."""
     def answer(request: Any) -> Any:
         if request.query.get("after", "").count(".") == 2:
             return problem(409, "recovered", kept_commit=kept_commit)(request)
-        code, body, headers = ledger(values, era=ERA_EPOCHS)(request)
+        code, body, headers = ledger(values, era=era)(request)
         for each in body.get("commits", []):
             if values[each["index"] - 1].isupper():
                 each["digest"] = "ff" * 32
@@ -91,15 +91,43 @@ class Unconfirmed(NodeTest):
         self.assertEqual(self.mirror([ledger("aX", era=ERA_EPOCHS), down, down]), ("aX", [1, 2]))
         self.assertEqual(self.mirror([ledger("abc")] * 3), ("abc", []))
 
-    def test_one_node_cannot_undo_commits(self) -> None:
+    def dump(self) -> list[str]:
+        with closing(sqlite3.connect(self.path)) as database:
+            return sorted(line for line in database.iterdump() if "CREATE TABLE creto_unconfirmed" not in line)
+
+    def test_one_honest_node_leads_through_a_recovery(self) -> None:
+        self.mirror([ledger("abc")] * 3)
+        self.assertEqual(self.mirror([recovered("abCD", 2), down, down]), ("abCD", [3, 4]))
+        self.assertIn("recovery is unconfirmed", self.errors)
+        self.assertEqual(self.mirror([recovered("abCD", 2)] * 3), ("abCD", []))
+        self.assertEqual(self.errors, "")
+        self.assertNotIn("creto_undone", "".join(self.dump()))
+
+    def test_what_one_node_has_undone_returns_even_if_all_nodes_have_pruned_it(self) -> None:
         def has_no_digests(request: Any) -> Any:
             return None if "commits" in request.path else recovered("abc", 3)(request)
 
         self.mirror([ledger("abc")] * 3)
-        for liar, other in ((recovered("XYZ", 0), down), (recovered("aYZ", 3), down),
-                            (recovered("aYZ", 3), has_no_digests)):
-            self.assertEqual(self.mirror([liar, other, down], code=1), ("abc", []))
-            self.assertRegex(self.errors, "waits: .*409|too few nodes confirm")
+        settled = self.dump()
+        for lie, kept_commit, other in ("XYZ", 0, down), ("aYZ", 3, down), ("aYZ", 3, has_no_digests):
+            self.assertEqual(self.mirror([recovered(lie, kept_commit), other, down])[0], lie)
+            self.assertEqual(self.mirror([ledger("abc", pruned=3)] * 3), ("abc", []))
+            self.assertEqual(self.dump(), settled)
+
+    def test_rows_and_their_marks_return_after_two_invented_recoveries(self) -> None:
+        self.mirror([ledger("ab")] * 3)
+        self.mirror([ledger("abX"), down, down])
+        self.mirror([recovered("abYZ", 2), down, down])
+        self.assertEqual(self.mirror([recovered("TUVW", 0, 2 * ERA_EPOCHS), down, down]), ("TUVW", [1, 2, 3, 4]))
+        self.assertEqual(self.mirror([ledger("abc", pruned=2)] * 3), ("abc", []))
+
+    def test_a_false_kept_commit_of_a_true_recovery_is_corrected(self) -> None:
+        for lie, kept_commit in ("aXYZ", 1), ("abcZ", 3):
+            self.path += lie
+            self.mirror([ledger("abc")] * 3)
+            self.assertEqual(self.mirror([recovered(lie, kept_commit), down, down])[0], lie)
+            self.assertEqual(self.mirror([recovered("abCD", 2)] * 3), ("abCD", []))
+            self.assertIn("undid the commits 3 to 3", self.errors)
 
     def test_one_node_cannot_undo_more_than_a_recovery_has_abandoned(self) -> None:
         for kept_commit in 0, 2:

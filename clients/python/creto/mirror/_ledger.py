@@ -53,9 +53,10 @@ def read_confirmed_digest(client: Client, index: int) -> str:
     return str(commit["digest"])
 
 
-def get_confirmed_kept_commit(client: Client, recovery: NodeError) -> int | None:
-    """With one that is too low, a liar could have rows deleted of which the mirror has the last copy."""
-    return recovery.kept_commit if recovery._backing >= client._core.nodes.needed else None
+def get_kept_commit(client: Client, recovery: NodeError) -> int | None:
+    """After a confirmed recovery rows are deleted for good, so a liar must not name a commit that is too low."""
+    is_disputed = recovery._is_confirmed and recovery._backing < client._core.nodes.needed
+    return None if is_disputed else recovery.kept_commit
 
 
 def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = None) -> Iterator[list[Event]]:
@@ -63,6 +64,7 @@ def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = N
     Client.events would not tell when the next event has to be waited for.
     `unconfirmed` gets the commits with an event that too few nodes report."""
     follower = run(client._core.follow(f"{after.commit}.{LAST_POSITION}.{after.era}", FILTERS, None))
+    follower.checks_recoveries = True
     pending: list[Event] = []
     commit = after.commit + 1  # it is counted here, because a liar can name any
     while True:

@@ -10,12 +10,12 @@ from .._results import Event
 from .._trust import ERA_EPOCHS
 from ._errors import CONFLICT, DENIED, PRUNED, Failure, Overtaken, Unavailable, report
 from ._genesis import Genesis
-from ._ledger import Head, digest_commits, follow_commits, get_confirmed_kept_commit, read_confirmed_digest, read_head
+from ._ledger import Head, digest_commits, follow_commits, get_kept_commit, read_commit, read_head
 from ._recovery import find_last_kept
 from ._review import Review
 from ._rows import time_of
 from ._snapshot import copy_state
-from ._store import Position, Store, Unconfirmed
+from ._store import Position, Store, Unconfirmed, Undone
 
 RETRY_SECONDS = 0.5
 REVIEW_SECONDS = 30
@@ -45,6 +45,7 @@ class Mirror:
         self._has_begun = False
         self._review_at = 0.0
         self._has_warned = False  # of unconfirmed commits
+        self._reported_undone: Undone | None = None
 
     def run(self) -> int:
         """Returns only with `once`: the last commit that is mirrored."""
@@ -82,7 +83,7 @@ class Mirror:
 
     def _open(self, client: Client) -> None:
         self._position = self._store.open(self._chain)
-        if self._options.from_now and self._position.commit == 0:
+        if self._options.from_now and self._position.commit == 0 and not self._store.find_undone():
             self._position = copy_state(client, self._store, self._position)
             self._note_progress()
         elif self._options.from_now and self._position.start == 0 and not self._has_begun:
@@ -104,7 +105,7 @@ class Mirror:
                 if error.result != "recovered" or is_of_outdated_context(error):
                     raise
                 last = self._position.commit
-                self._roll_back(client, get_confirmed_kept_commit(client, error))
+                self._roll_back(client, error)
                 if self._position.commit < last:
                     report(f"the network was recovered: undid the commits {self._position.commit + 1} to {last}")
                 # Recoveries may skip numbers. The nodes report one until this is their era.
@@ -140,6 +141,7 @@ class Mirror:
     def _review_if_due(self, client: Client) -> None:
         if (begun := time.monotonic()) < self._review_at:
             return
+        self._review_recovery(client)
         if self._store.find_first_unconfirmed() and (kept := Review(client, self._store, self._position).run()):
             report(f"the nodes contradict what was unconfirmed: mirroring again after commit {kept.commit}")
             self._target = None
@@ -148,20 +150,56 @@ class Mirror:
         self._progress_at += time.monotonic() - begun
         self._review_at = time.monotonic() + REVIEW_SECONDS
 
+    def _review_recovery(self, client: Client) -> None:
+        if not (undone := self._store.find_undone()):
+            return
+        try:
+            is_true = Review(client, self._store, self._position).is_abandoned(undone)
+        except NodeError:
+            if undone != self._reported_undone:
+                report("warning: the recovery is unconfirmed; the tables creto_undone_* keep the rows that it has "
+                       "undone until enough nodes answer")
+            self._reported_undone = undone
+            return
+        if is_true:
+            self._store.drop_undone(self._position)
+        else:
+            self._store.restore_undone(self._position)
+            report(f"the nodes contradict an unconfirmed recovery: restored the tables as of commit {undone.commit}")
+        self._target = None
+        raise Overtaken
+
     def _warn_of(self, first: Unconfirmed | None) -> None:
         if first and not self._has_warned:
             report(f"warning: the tables are unconfirmed from commit {first.commit} on; the mirror checks them when "
                    "enough nodes serve the commits in creto_unconfirmed")
         self._has_warned = first is not None
 
-    def _roll_back(self, client: Client, kept_commit: int | None) -> None:
-        def is_on_chain(commit: int) -> bool:
-            return read_confirmed_digest(client, commit) == self._store.get_digest(self._position, commit)
+    def _roll_back(self, client: Client, recovery: NodeError) -> None:
+        """The mirror may have the last copy of its rows, so it keeps those that too few nodes call abandoned."""
+        nodes = client._core.nodes
+        unconfirmed_before = nodes.unconfirmed_reads
 
-        kept = find_last_kept(self._position, kept_commit, is_on_chain)
-        if kept < self._position.commit:
-            self._position = self._store.roll_back(self._position, kept)
-            self._note_progress()
+        def is_on_chain(commit: int) -> bool:
+            return bool(read_commit(client, commit)["digest"] == self._store.get_digest(self._position, commit))
+
+        def is_confirmed() -> bool:
+            return recovery._is_confirmed and nodes.unconfirmed_reads == unconfirmed_before
+
+        try:
+            kept = find_last_kept(self._position, get_kept_commit(client, recovery), is_on_chain)
+            if not is_confirmed():
+                self._store.keep_undone(self._position)
+                self._review_at = 0
+            if kept < self._position.commit:
+                self._position = self._store.roll_back(self._position, kept)
+                self._note_progress()
+        except Failure as failure:
+            if is_confirmed() or failure.code != CONFLICT:
+                raise
+            raise NodeError(f"too few nodes confirm a recovery that would end the mirror ({failure})") from None
+        if not is_confirmed():
+            self._check_timeout("too few nodes confirm a recovery")
 
     def _note_progress(self) -> None:
         if self._obstacle:

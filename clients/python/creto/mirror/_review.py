@@ -5,9 +5,9 @@ from contextlib import suppress
 
 from .._client import Client
 from .._errors import NodeError
-from ._ledger import Head, digest_commits, follow_commits, read_confirmed_head
+from ._ledger import Head, digest_commits, follow_commits, read_confirmed_digest, read_confirmed_head
 from ._snapshot import Snapshot
-from ._store import Position, Store, Unconfirmed
+from ._store import Position, Store, Unconfirmed, Undone
 
 COMMITS_MAX = 4096  # that are compared in one step
 PATIENCE_SECONDS = 10  # for one commit
@@ -34,6 +34,15 @@ class Review:
                     self._compare_snapshot(marks[0])
                 count = min(2 * count, COMMITS_MAX)
         return None if self._position is before else self._position
+
+    def is_abandoned(self, undone: Undone) -> bool:
+        """Whether a recovery has abandoned exactly these commits. Raises NodeError if too few nodes answer."""
+        client, kept = self._client, undone.kept
+        if read_confirmed_head(client).era <= undone.era:
+            return False
+        if kept > 0 and read_confirmed_digest(client, kept) != self._store.get_digest(self._position, kept):
+            return False
+        return undone.first_digest is None or read_confirmed_digest(client, kept + 1) != undone.first_digest
 
     def _compare_commits(self, marks: list[Unconfirmed]) -> None:
         after = marks[0].commit - 1

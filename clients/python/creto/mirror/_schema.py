@@ -67,6 +67,12 @@ UNCONFIRMED_COLUMNS = """
     era {integer} NOT NULL,
     previous_era {integer} NOT NULL"""
 
+# This table exists only while a recovery is unconfirmed. Its row has the position before that recovery.
+UNDONE_COLUMNS = """
+    kept_commit {integer} PRIMARY KEY,
+    undone_commit {integer} NOT NULL,
+    era {integer} NOT NULL"""
+
 INDEXES = {
     "creto_records_key": "creto_records (key)",
     "creto_records_owner": "creto_records (owner)",
@@ -103,6 +109,10 @@ def create_unconfirmed(database: Database) -> None:
     if "creto_unconfirmed" in database.list_names():
         raise Failure("the database has creto_unconfirmed, which creto-mirror did not create; rename it", CONFLICT)
     database.execute(f"CREATE TABLE creto_unconfirmed ({UNCONFIRMED_COLUMNS.format_map(database.types)})")
+
+
+def has_undone(database: Database) -> bool:
+    return {"kept_commit", "undone_commit"} <= database.list_columns("creto_undone")
 
 
 def create_mirror(database: Database, genesis_id: str) -> None:

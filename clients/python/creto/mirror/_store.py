@@ -8,7 +8,7 @@ from .._results import Event
 from ._database import Database, Row
 from ._errors import CONFLICT, Failure, Overtaken
 from ._rows import Rows, Version
-from ._schema import create_mirror, create_unconfirmed, has_mirror, has_unconfirmed
+from ._schema import UNDONE_COLUMNS, create_mirror, create_unconfirmed, has_mirror, has_unconfirmed, has_undone
 
 RECORD = "key, value, owner, version, time, transaction_id, key_bytes, value_bytes"
 COLUMNS = {  # by name, so that users can add columns of their own
@@ -20,6 +20,8 @@ COLUMNS = {  # by name, so that users can add columns of their own
     "creto_payments": "commit_index, position, number, time, transaction_id, kind, account, amount, counterparty",
     "creto_unconfirmed": "commit_index, contents_digest, era, previous_era",
 }
+# The tables from which a rollback deletes rows, and the tables that keep these rows while it is unconfirmed.
+UNDONE = {table: table.replace("creto_", "creto_undone_") for table in COLUMNS if table != "creto_records"}
 OR_UPDATE_RECORD = ("ON CONFLICT (key_bytes) DO UPDATE SET "
                     + ", ".join(f"{column} = excluded.{column}" for column in RECORD.split(", ")))
 KEYS_WRITTEN_AFTER = "SELECT key_bytes FROM creto_versions WHERE version > ?"
@@ -38,6 +40,19 @@ class Unconfirmed(NamedTuple):
     digest: str  # of what was reported
     era: int
     previous_era: int  # of the position before it
+
+
+class Undone(NamedTuple):
+    """An unconfirmed recovery has undone the commits after `kept`, up to `commit`."""
+
+    kept: int
+    commit: int
+    era: int  # before the recovery
+    first_digest: str | None  # None: it has undone no commit
+
+
+def commit_column_of(table: str) -> str:
+    return "version" if table == "creto_versions" else "commit_index"
 
 
 class Store:
@@ -94,6 +109,7 @@ class Store:
                      get_marks: Callable[[], Sequence[Unconfirmed]] = list) -> Position:
         """Replaces all rows by the records after `commit`, which is a row of creto_commits."""
         with self._transaction_at(position):
+            self._drop_undone()
             self._database.execute("DELETE FROM creto_records")
             self._delete_history_after(-1)  # opening balances would make the sums look complete
             self._insert("creto_commits", [commit])
@@ -121,16 +137,74 @@ class Store:
         """Undoes all commits after `kept`, and returns to `era` if that is given."""
         execute = self._database.execute
         with self._transaction_at(position):
-            execute(f"DELETE FROM creto_records WHERE key_bytes IN ({KEYS_WRITTEN_AFTER})", (kept,))
-            execute(f"""INSERT INTO creto_records ({RECORD}) SELECT {RECORD} FROM creto_versions AS v
-                        WHERE key_bytes IN ({KEYS_WRITTEN_AFTER}) AND NOT deleted AND version = (
-                            SELECT max(version) FROM creto_versions WHERE key_bytes = v.key_bytes AND version <= ?)""",
-                    (kept, kept))
+            if (undone := self._read_undone()) and kept < undone.kept:
+                for table, copy in UNDONE.items():
+                    execute(f"INSERT INTO {copy} SELECT {COLUMNS[table]} FROM {table} "
+                            f"WHERE {commit_column_of(table)} BETWEEN ? AND ?", (kept + 1, undone.kept))
+                execute("UPDATE creto_undone SET kept_commit = ?", (kept,))
+            self._rebuild_records(written_after=kept, as_of=kept)
             if position.start > 0 and execute("SELECT 1 FROM creto_records WHERE value_bytes IS NULL LIMIT 1"):
                 raise Failure("a recovery has brought back a value that was pruned before the mirror began; "
                               "mirror into a new database", CONFLICT)
             self._delete_history_after(kept)
             return self._write_position(Position(position.start, kept, position.era if era is None else era))
+
+    def keep_undone(self, position: Position) -> None:
+        """From now on, rollbacks keep what is needed to return to this position. An earlier call takes precedence."""
+        database = self._database
+        with self._transaction_at(position):
+            if has_undone(database):
+                return
+            if not has_unconfirmed(database):
+                create_unconfirmed(database)
+            database.execute(f"CREATE TABLE creto_undone ({UNDONE_COLUMNS.format_map(database.types)})")
+            database.execute("INSERT INTO creto_undone VALUES (?, ?, ?)",
+                             (position.commit, position.commit, position.era))
+            for table, copy in UNDONE.items():
+                database.execute(f"CREATE TABLE {copy} AS SELECT {COLUMNS[table]} FROM {table} LIMIT 0")
+
+    def find_undone(self) -> Undone | None:
+        with self._database.transaction():
+            return self._read_undone()
+
+    def restore_undone(self, position: Position) -> None:
+        """Returns to the position of `keep_undone`."""
+        with self._transaction_at(position):
+            if not (undone := self._read_undone()):
+                raise Overtaken
+            self._rebuild_records(written_after=undone.kept, as_of=undone.kept)
+            self._delete_history_after(undone.kept)
+            for table, copy in UNDONE.items():
+                self._database.execute(f"INSERT INTO {table} ({COLUMNS[table]}) SELECT {COLUMNS[table]} FROM {copy}")
+            self._rebuild_records(written_after=undone.kept, as_of=undone.commit)
+            self._drop_undone()
+            self._write_position(Position(position.start, undone.commit, undone.era))
+
+    def drop_undone(self, position: Position) -> None:
+        with self._transaction_at(position):
+            self._drop_undone()
+
+    def _read_undone(self) -> Undone | None:
+        """After a rollback by version 0.4.0, the mirror must first reach the kept commit again."""
+        if not has_undone(self._database):
+            return None
+        rows = self._database.execute("""SELECT kept_commit, undone_commit, era, digest FROM creto_undone
+                                         LEFT JOIN creto_undone_commits ON commit_index = kept_commit + 1
+                                         WHERE kept_commit <= ?""", (self._read_position().commit,))
+        return Undone(*rows[0]) if rows else None
+
+    def _drop_undone(self) -> None:
+        if has_undone(self._database):
+            for table in "creto_undone", *UNDONE.values():
+                self._database.execute(f"DROP TABLE {table}")
+
+    def _rebuild_records(self, written_after: int, as_of: int) -> None:
+        execute = self._database.execute
+        execute(f"DELETE FROM creto_records WHERE key_bytes IN ({KEYS_WRITTEN_AFTER})", (written_after,))
+        execute(f"""INSERT INTO creto_records ({RECORD}) SELECT {RECORD} FROM creto_versions AS v
+                    WHERE key_bytes IN ({KEYS_WRITTEN_AFTER}) AND NOT deleted AND version = (
+                        SELECT max(version) FROM creto_versions WHERE key_bytes = v.key_bytes AND version <= ?)""",
+                (written_after, as_of))
 
     def _delete_history_after(self, kept: int) -> None:
         self._database.execute("DELETE FROM creto_versions WHERE version > ?", (kept,))

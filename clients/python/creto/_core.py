@@ -17,7 +17,7 @@ from ._keeper import Keeper
 from ._key import Signer
 from ._nodes import Node, Nodes
 from ._operations import Operation
-from ._reading import OnGap, Pages, Reading
+from ._reading import ArchiveReading, OnGap, Pages, Reading
 from ._receipt_fetch import Receipts
 from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, QueryResult, Record
 from ._seal_guard import SealError, SealGuard, readers_of_heads
@@ -63,7 +63,7 @@ def approved_by(operations: Sequence[Operation]) -> list[str]:
             if op["op"] == "approve" and not op.get("withdraw")]
 
 
-class ProposalReading(Reading):
+class ProposalReading(ArchiveReading):
     """What the id proves needs no confirmation. Version 0.3.0 does not send the bytes for that."""
 
     def __init__(self, nodes: Nodes, proposal_id: str) -> None:
@@ -248,7 +248,7 @@ class Core:
     # ---- reading ----
 
     async def read(self, path: str) -> Any:
-        reading = Reading(self._nodes, path)
+        reading = ArchiveReading(self._nodes, path)
         if not reading.is_compared:
             await confirm_chain(self._nodes)
         return await reading.run()
@@ -259,7 +259,7 @@ class Core:
             record = {member: proven.get(member) for member in ("key", "value", "owner", "version")}
             return cast(Record, record) if proven["state"] == "present" else None
         path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")
-        return cast(Record | None, await Reading(self._nodes, path, 0 if at is None else 2).run("no-such-key"))
+        return cast(Record | None, await ArchiveReading(self._nodes, path, 0 if at is None else 2).run("no-such-key"))
 
     async def account(self, account: str) -> Account | None:
         found = await Reading(self._nodes, "/v1/accounts/" + percent(self.id_of(account))).run("unknown-account")

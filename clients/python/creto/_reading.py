@@ -9,13 +9,15 @@ from typing import Any
 from ._bytes import demand
 from ._errors import DENIALS, NodeError, most_telling, warn
 from ._http import Request, Steps
-from ._likeness import APART, CONTRARY, PART, likeness_of, number_of, result_of
+from ._likeness import APART, CONTRARY, PART, SAME, likeness_of, number_of, result_of
 from ._nodes import Nodes, Peer, Reply
 from ._rule import Poll, Ruling, Voice, Word
 from ._subject import Subject, percent, with_query
 from ._transport import Flights
 
 ROUNDS_MAX, PAUSE_SECONDS = 20, 0.05  # for nodes that cannot answer for a given commit
+DATED_ROUTES = ("/v1/state", "/v1/state/{key}", "/v1/transactions/{id}", "/v1/proposals", "/v1/proposals/{id}",
+                "/v1/offences")
 Check = Callable[[Any], object]
 
 
@@ -197,18 +199,24 @@ class Reading:
         return reply.content
 
 
-class PageReading(Reading):
-    """Versions that the agreeing nodes have pruned are like any other answer that only one archive has."""
+class ArchiveReading(Reading):
+    """What the agreeing nodes have pruned is like any other answer that only one archive has."""
+
+    def _count_added(self, agreed: Any, fuller: Any) -> int:
+        """The number of older versions in a history. Another answer counts 1 if it adds only times."""
+        if "versions" in agreed and number_of(agreed, "first_commit") > 1:
+            return len(fuller["versions"]) - len(agreed["versions"])
+        may_miss_times = self.subject.route.path in DATED_ROUTES and "timestamp_ms" not in agreed
+        return may_miss_times and likeness_of(agreed, fuller, "timestamp_ms") == SAME
 
     async def decide(self) -> Ruling:
         ruling = await super().decide()
-        is_pruned = ruling.step == "accept" and number_of(json_of(ruling.chosen.says), "first_commit") > 1
-        if is_pruned and self.poll.rigour == "lenient":
-            longest = max([ruling.chosen, *self.poll.fuller_than(ruling.chosen)],
-                          key=lambda voice: len(json_of(voice.says).get("versions", ())))
-            if longest is not ruling.chosen:
-                return Ruling("unconfirmed", [longest], longest)
-        return ruling
+        if ruling.step != "accept" or self.poll.rigour != "lenient" or not isinstance(ruling.chosen.says.content, dict):
+            return ruling
+        added = {voice: self._count_added(ruling.chosen.says.content, voice.says.content)
+                 for voice in self.poll.fuller_than(ruling.chosen)}
+        archive = max(added, key=lambda voice: added[voice], default=None)
+        return Ruling("unconfirmed", [archive], archive) if archive and added[archive] else ruling
 
 
 OnGap = Callable[[int, int], object]
@@ -245,7 +253,7 @@ class Pages:
         if self._gap:
             self._cross_gap()
             return []
-        reading = PageReading(self._nodes, with_query(self._route, self._query), check=self._check)
+        reading = ArchiveReading(self._nodes, with_query(self._route, self._query), check=self._check)
         reading.subject.prefix = self._prefix  # a node could put another one into its cursor
         try:
             page = await reading.run(self._absence or None)

@@ -43,6 +43,19 @@ class Reads(NodeTest):
             for _ in range(2):
                 self.assertEqual([each["version"] for each in client.history("a")], [7, 1])
 
+    @patch("creto._http.Clock.is_late", lambda self: False)
+    @patch("creto._reading.Reading.patience", lambda self: 60)
+    def test_one_archive_adds_the_time_of_a_record_and_nothing_else(self) -> None:
+        def node(value: str, **more: int) -> Any:
+            return lambda request: (200, {"key": "a", "value": value, "owner": GENESIS, "version": 1, **more}, {})
+
+        client = self.client(node("x", timestamp_ms=7), node("x"), node("x"))
+        self.assertEqual([each.get("timestamp_ms") for each in (client.get("a"), client.read("/v1/state/a"))], [7, 7])
+        self.assert_warned("not confirmed", "not confirmed")
+        for value, agree in ("lie", 1), ("x", 2):
+            client = self.client(node(value, timestamp_ms=7), node("x"), node("x"), agree=agree)
+            self.assertNotIn("timestamp_ms", client.get("a"))
+
     def test_a_history_passes_a_gap_only_on_request(self):
         gap = {"first_commit": 5, "last_commit": 6, "cursor": "5"}
         pruned = {"type": "urn:creto:problem:pruned", "status": 410, "gap": gap}

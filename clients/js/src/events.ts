@@ -116,7 +116,7 @@ export class Follower {
     const query = { path: this.#query, read: (_: string, json: Json) => readPage(json) };
     const hear = (asker: Nodes, node: Peer) => asker.hear(node, query);
     const most = nodes.with({ needed: 2n * nodes.needed - 1n });
-    const { replies, errors } = await poll(most, { hear });
+    const { replies, errors } = await poll(most, { hear, isPair: nodes.isPair });
     const pages = bestOf(replies).sort((a, b) => b.era - a.era || Number(b.next - a.next));
     const [present, isStrict] = [nodes.findReached(pages), nodes.rigour === "strict"];
     if (!present || (isStrict && !nodes.areEnough(pages))) return this.#noteOutage(replies, errors);
@@ -149,7 +149,8 @@ export class Follower {
   /** Undefined: there is nothing to do for now. */
   async #fetchEvents(): Promise<Body["events"] | undefined> {
     const nodes = this.#nodes;
-    const survey = { hear: this.#hear, compare: compareReplies, wait: WAIT_SECONDS };
+    const { isPair } = nodes;
+    const survey = { hear: this.#hear, compare: compareReplies, wait: WAIT_SECONDS, isPair };
     const { step, agreed, replies, failed, errors } = await poll(nodes, survey, this.#first);
     const mayBeAbandoned = this.#checkRecovery(failed, replies) && step !== "accept";
     if (agreed.length === 0 || mayBeAbandoned) return this.#noteOutage(replies, errors);

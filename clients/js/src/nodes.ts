@@ -66,9 +66,13 @@ export class Nodes {
     return this.rigour === "lenient" && !this.stakes ? this.with({ rigour: "agree" }) : this;
   }
 
+  get isPair(): boolean {
+    return this.all.length === 2 && !this.stakes;
+  }
+
   /** For calls that compare two URLs, too. */
   get paired(): Nodes {
-    return this.all.length === 2 && !this.stakes ? this.with({ needed: 2n }) : this;
+    return this.isPair ? this.with({ needed: 2n }) : this;
   }
 
   areEnough(some: OfNode[]): boolean {

@@ -5,6 +5,7 @@ import type { Nodes, Peer } from "./nodes.js";
 import type { Reply } from "./reply.js";
 import { fullerThan, NOWHERE, ruleEnd, ruleNext, type Voice } from "./rule.js";
 import { pause, Tasks } from "./tasks.js";
+import { GRACE_MS } from "./transport.js";
 
 const LATE_MS = 1000;
 const PAUSE_MS = 50; // before a node that cannot wait for a commit is asked again
@@ -25,6 +26,8 @@ export interface Survey<T> {
   isSingle?: boolean;
   /** Seconds for which a node may hold the request. */
   wait?: number;
+  /** Of two nodes, one that trickles holds up the other no longer than a silent one. */
+  isPair?: boolean;
 }
 
 export const plainWordOf = ({ stale }: Reply): Voice["word"] => (stale ? "stale" : "answer");
@@ -51,12 +54,32 @@ function tally<T>(nodes: Nodes, survey: Survey<T>, voices: Witness<T>[], round: 
 }
 
 function note<T>(survey: Survey<T>, voice: Witness<T>, at: number, reply?: Reply<T>): void {
+  if (survey.isPair && voice.state === "late" && reply?.error) voice.node.avoid();
   voice.state = "heard";
   if (!reply) return;
   const word = survey.wordOf ? survey.wordOf(reply) : !reply.error && plainWordOf(reply);
   const height = survey.heightOf?.(reply) ?? NOWHERE;
   Object.assign(voice, word ? { word, reply, height } : { state: "out", failure: reply });
   if (word) voice.pinned = at || undefined;
+}
+
+/**
+ * Gives up on `slow` a second after the other has answered, because they may share a slow link.
+ * Until then `slow` may be the only one that serves, so it goes on, and the other is asked again.
+ */
+function overtake<T>(tasks: Tasks, pair: Witness<T>[], slow: Witness<T>, hasEnded: () => boolean) {
+  if (hasEnded()) return;
+  const other = pair[1 - pair.indexOf(slow)];
+  const isIdle = other.state === "heard" || other.state === "out";
+  const hasAnswer = other.word === "answer" || other.failure?.error?.result === "recovered";
+  if (isIdle && !hasAnswer && !other.node.isAvoided())
+    Object.assign(other, { state: "unasked", failure: undefined });
+  tasks.after(LATE_MS, () => {
+    if (!isIdle || !hasAnswer) return overtake(tasks, pair, slow, hasEnded);
+    if (hasEnded()) return;
+    slow.state = "out";
+    slow.node.avoid();
+  });
 }
 
 /** Of its result, `replies` are those with a word, and `agreed` those that confirm `chosen`. */
@@ -76,9 +99,14 @@ export async function poll<T>(nodes: Nodes, survey: Survey<T>, first?: Peer) {
     });
   const ask = async (voice: Witness<T>, asked: Round) => {
     voice.state = "asked";
-    expect(voice, asked, LATE_MS + 1000 * (asked.number > 1 ? 1 : (survey.wait ?? 0)));
+    const waitMs = 1000 * (asked.number > 1 ? 1 : (survey.wait ?? 0));
+    let hasEnded = false;
+    expect(voice, asked, waitMs + LATE_MS);
+    const onOverdue = () => overtake(tasks, voices, voice, () => hasEnded);
+    if (survey.isPair) tasks.after(waitMs + GRACE_MS - LATE_MS, onOverdue);
     if (voice.word && !voice.node.namesCommits) await pause(PAUSE_MS);
     note(survey, voice, asked.at, await survey.hear(asker, voice.node, asked));
+    hasEnded = true;
     if (survey.wait && voice.word) for (const other of voices) expect(other, asked, LATE_MS);
   };
   const ruling = await tasks.run(async () => {

@@ -7,7 +7,7 @@ import { environment, importPackage, isNode } from "./platform.js";
 import { type HttpProxy, proxyFor } from "./proxy.js";
 import { onAbort, unlessAborted } from "./tasks.js";
 
-const GRACE_MS = 5000;
+export const GRACE_MS = 5000;
 const BYTES_PER_MS = 8;
 const ANSWER_BYTES_MAX = 8 << 20;
 /** For requests that do not wait at the node, those that wait briefly, and those of followers. */

@@ -1,9 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
+import { createServer } from "node:http";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client, Key, signTransaction } from "creto";
-import { GENESIS, hung, problem, proxy404, STALE, startClient, stopLongTimers } from "./mock.js";
+import {
+  GENESIS,
+  HEADERS,
+  hung,
+  listen,
+  problem,
+  proxy404,
+  STALE,
+  startClient,
+  startNode,
+  stopLongTimers,
+} from "./mock.js";
 
 /** A node that has searched up to `height`, and has one event in each of these commits. */
 const has =
@@ -122,5 +134,88 @@ describe("events", () => {
     const client = new Client("http://127.0.0.1:1");
     assert.throws(() => client.events({ account: [], after: "0" }), /empty list/);
     assert.throws(() => client.events({ after: "x" }), TypeError);
+  });
+});
+
+describe("a follower with two URLs", { timeout: 60_000 }, () => {
+  // The timers that make a node late, and those that end the time of a silent node.
+  const LATE = [1000, 6000];
+  const SILENT = [1000, 4000, 9000];
+
+  /** The first node begins each answer, and leaves the rest to the test. */
+  async function start(t, answer, after) {
+    const [endTimers, responses, warnings] = [stopLongTimers(t), [], []];
+    const trickler = createServer((_, response) => {
+      response.writeHead(200, HEADERS).write(" ".repeat(200_000));
+      responses.push(response);
+    });
+    const urls = [
+      `http://127.0.0.1:${await listen(t, trickler)}`,
+      (await startNode(t, answer)).url,
+    ];
+    const client = new Client(urls, { onWarning: (text) => warnings.push(text) });
+    const events = client.events({ after, signal: t.signal });
+    const next = async () => (await events.next()).value?.commit;
+    const first = next();
+    while (responses.length === 0) await pause(5);
+    function passTime(timers) {
+      const interval = setInterval(() => timers.forEach(endTimers), 5);
+      t.after(() => clearInterval(interval));
+    }
+    return { first, next, responses, warnings, passTime, endTimers };
+  }
+
+  const oneByOne = (request) =>
+    has([Number.parseInt(request.query.get("after"), 10) + 1], { height: 2 })(request);
+  const pageAfter = (id) => JSON.stringify(oneByOne({ query: new Map([["after", id]]) }).json);
+
+  for (const [when, after, ...troubles] of [
+    ["for events", "2.0"],
+    ["for the present", undefined],
+    ["while the other one restarts", "2.0", proxy404, has([], { height: 2, headers: STALE })],
+  ]) {
+    test(`waits once for a node that trickles: ${when}`, async (t) => {
+      const answer = (request) => (troubles.shift() ?? oneByOne)(request);
+      const { first, next, responses, warnings, passTime } = await start(t, answer, after);
+      passTime(SILENT);
+      assert.deepEqual([await first, await next()], [3, 4]);
+      assert.equal(responses.length, 1);
+      assert.match(warnings.join(), /too few other nodes confirm/);
+    });
+  }
+
+  test("waits once for a node that trickles, and then breaks off", async (t) => {
+    const { first, next, responses, endTimers } = await start(t, oneByOne, "2.0");
+    LATE.forEach(endTimers);
+    responses[0].destroy();
+    assert.deepEqual([await first, await next()], [3, 4]);
+    assert.equal(responses.length, 1);
+  });
+
+  test("learns of a recovery while a node trickles", async (t) => {
+    const { first, passTime } = await start(t, () => problem(409, "recovered"), "2.0.0");
+    passTime(SILENT);
+    await assert.rejects(first, { result: "recovered" });
+  });
+
+  test("waits for a long answer if the other node is stale", async (t) => {
+    const { first, responses, passTime } = await start(t, has([], { headers: STALE }), "2.0");
+    passTime(SILENT);
+    await pause(100);
+    responses[0].end(pageAfter(2));
+    assert.equal(await first, 3);
+  });
+
+  test("still compares the events of a node that is only late", async (t) => {
+    const { first, next, responses, warnings, passTime } = await start(t, oneByOne, "2.0");
+    passTime(LATE);
+    for (const i of [0, 1]) {
+      const commit = i === 0 ? first : next();
+      assert.equal(await Promise.race([commit, pause(100, "waits")]), "waits");
+      while (!responses[i]) await pause(5);
+      responses[i].end(pageAfter(2 + i));
+      assert.equal(await commit, 3 + i);
+    }
+    assert.deepEqual(warnings, []);
   });
 });

@@ -8,6 +8,7 @@ import { type Reply, resultOf } from "./reply.js";
 import { type Json, routeOf } from "./shape.js";
 
 export const NO_OUTCOME = ["received", "unknown-transaction"];
+const WITH_TIMES = /^\/v1\/(state|proposals|offences|transactions\/\w{64}(\?|$))/;
 
 export interface Question<T> extends Query<T> {
   /** Compares two successes in place of their JSON, unless it returns undefined. */
@@ -75,8 +76,11 @@ function surveyOf<T>(nodes: Nodes, question: Question<T>): Survey<T> {
   return { ...survey, hear: (...words) => hear(question, ...words) };
 }
 
-/** One archive may extend a history that the agreeing nodes have pruned, with a warning. */
-function findArchive<T>({ chosen, fuller }: { chosen?: Reply<T>; fuller: Reply<T>[] }) {
+/** One archive may add times or versions that the agreeing nodes have pruned, with a warning. */
+function findArchive<T>(path: string, chosen: Reply<T> | undefined, fuller: Reply<T>[]) {
+  const addsTimes = ({ json = {} }: Reply) =>
+    likenessOf(chosen?.json ?? {}, json, "timestamp_ms") === "same";
+  if (WITH_TIMES.test(path)) return fuller.find(addsTimes);
   const count = ({ json }: Reply) => (Array.isArray(json?.versions) ? json.versions.length : 0);
   if (!chosen || Number(chosen.json?.first_commit ?? 0) <= 1) return undefined;
   return fuller.sort((a, b) => count(b) - count(a)).find((reply) => count(reply) > count(chosen));
@@ -86,7 +90,8 @@ function findArchive<T>({ chosen, fuller }: { chosen?: Reply<T>; fuller: Reply<T
 export async function askNodes<T>(nodes: Nodes, question: Question<T>): Promise<T> {
   const survey = surveyOf(nodes, question);
   const polled = await poll(nodes, survey);
-  const archive = nodes.rigour === "lenient" && findArchive(polled);
+  const archive =
+    nodes.rigour === "lenient" && findArchive(question.path, polled.chosen, polled.fuller);
   if (archive) Object.assign(polled, { step: "unconfirmed", chosen: archive });
   const { step, chosen, agreed, replies, errors, height, overruled } = polled;
   if (step !== "accept" && new Set(replies.flatMap(({ node }) => node.chain ?? [])).size > 1)

@@ -216,3 +216,18 @@ test("one archive extends a pruned history, with a warning", async (t) => {
   assert.deepEqual(seen, [7, 1, 7, 1]);
   assert.match(warnings[0], /too few other nodes confirm/);
 });
+
+test("one archive adds the time of a record, with a warning, but not with agree", async (t) => {
+  const pruned = { key: "k", value: "v", owner: GENESIS, version: 1 };
+  const whole = { ...pruned, timestamp_ms: 9 };
+  for (const [first, options, expected] of [
+    [whole, {}, whole],
+    [whole, { agree: 2 }, pruned],
+    [{ ...whole, transaction: GENESIS }, {}, pruned],
+  ]) {
+    const answers = [says(first), says(pruned), says(pruned)];
+    const { client, warnings } = await startClient(t, answers, options);
+    assert.deepEqual(await client.get("k"), expected);
+    assert.equal(/too few other nodes confirm/.test(warnings.join()), expected === whole);
+  }
+});

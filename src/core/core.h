@@ -136,6 +136,7 @@ struct cr_peer_health {
     /* Without these the core takes what is late for lost (docs/spec/traffic.md). */
     bool is_arriving; /* a large frame from it */
     bool has_queue;   /* our vertices wait to be sent to it */
+    bool is_lossy;    /* its path loses packets, although it has room */
 };
 
 /* What START knows of what this key has signed (docs/spec/signing.md 4.8). */

@@ -146,6 +146,7 @@ static void health(struct codec *codec, struct cr_peer_health *health)
     u32(codec, &health->range_timeout_us);
     flag(codec, &health->is_arriving);
     flag(codec, &health->has_queue);
+    flag(codec, &health->is_lossy);
 }
 
 static void start(struct codec *codec, struct cr_event *event)

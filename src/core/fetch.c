@@ -18,9 +18,10 @@ enum {
     PUSH_AGAIN_US = 100 * 1000, /* a vertex that was sent since then may still be on its way */
     PUSH_REPEATS = 3,           /* of a STATUS, before it is believed on a busy connection */
     RELAY_ROUNDS = 32,
-    RELAY_REQUESTS = 4,     /* in different rounds, before heavy vertices are relayed */
-    RELAY_GAP_ROUNDS = 4,   /* a request so soon after its end renews a relay */
-    LIGHT_BYTES = 4 * 1024, /* of payload; a copy of such a vertex is worth a guess */
+    RELAY_REQUESTS = 4,            /* in different rounds, before heavy vertices are relayed */
+    RELAY_GAP_ROUNDS = 4,          /* a request so soon after its end renews a relay */
+    LIGHT_BYTES = 4 * 1024,        /* of payload; a copy of such a vertex is worth a guess */
+    LOSSY_LIGHT_BYTES = 16 * 1024, /* the same where packets get lost */
 };
 
 /* How long a message takes, approximately: as long as the vertices of a quorum after our own,
@@ -284,6 +285,12 @@ static bool has_room_for(const struct cr_core *core, uint32_t peer)
     return core->peers[peer].up && !core->peers[peer].health.has_queue;
 }
 
+static bool is_light(const struct cr_core *core, const struct cr_dag_vertex *v, uint32_t peer)
+{
+    return v->payload_bytes <=
+           (core->peers[peer].health.is_lossy ? LOSSY_LIGHT_BYTES : LIGHT_BYTES);
+}
+
 /* A correct author soon catches up with a peer. So each further request buys a little more. */
 static bool takes_heavy(const struct cr_relay *relay, uint32_t round)
 {
@@ -300,7 +307,7 @@ void cr_fetch_relay(struct cr_core *core, const struct cr_dag_vertex *v)
         const struct cr_relay *relay = &core->relays[p];
         if (dag->highest >= relay->end_round || !cr_authors_has(&relay->authors, v->author))
             continue;
-        if (v->payload_bytes > LIGHT_BYTES && !takes_heavy(relay, dag->highest)) continue;
+        if (!is_light(core, v, p) && !takes_heavy(relay, dag->highest)) continue;
         if (!has_room_for(core, p) || cr_authors_has(&v->backers, p)) continue;
         CR_COVER(vertex_relayed);
         core->helped++;
@@ -436,7 +443,7 @@ void cr_fetch_help(struct cr_core *core, const struct cr_dag_vertex *v)
         if ((core->self + n - (a + v->round) % n) % n >= CR_HELPERS) continue;
         if (a == core->self || a == v->author || cr_dag_is_equivocator(dag, a)) continue;
         if (y == NULL || y->state != CR_DAG_ACCEPTED || core->helped == CR_HELP_MAX) continue;
-        if (y->payload_bytes > LIGHT_BYTES) continue; /* it is probably just late */
+        if (!is_light(core, y, v->author)) continue; /* it is probably just late */
         CR_COVER(peer_helped);
         core->helped++;
         send(core, v->author, y);

@@ -217,8 +217,8 @@ static void hash_local(struct cr_hasher *hasher, const struct cr_core *core)
              sync_peer->commits_max, sync_peer->not_before_us, sync_peer->pause_us,
              sync_peer->exclusion_us, peer->health.suspected, peer->health.fails_fetches,
              peer->health.fails_ranges, peer->health.range_timeout_us, peer->suspected_round,
-             peer->health.is_arriving, peer->health.has_queue, peer->busy_us, peer->detours,
-             peer->ignored.round, peer->ignored.count, peer->ignored.last_us);
+             peer->health.is_arriving, peer->health.has_queue, peer->health.is_lossy, peer->busy_us,
+             peer->detours, peer->ignored.round, peer->ignored.count, peer->ignored.last_us);
         WHOLE(struct cr_relay, 32);
         HASH(hasher, core->relays[p].end_round, core->relays[p].requests,
              core->relays[p].request_round);

@@ -124,6 +124,27 @@ static void a_repeated_status_gets_vertices_during_a_download(void **state)
     }
 }
 
+static void only_a_lossy_path_gets_help_with_a_few_transactions(void **state)
+{
+    (void)state;
+    struct cr_core_config config = usual_config();
+    config.payload_bytes_max = 8000;
+    for (uint32_t is_lossy = 0; is_lossy <= 1; is_lossy++) {
+        start_configured(&config, (struct cr_event){0}, 0);
+        sign_own();
+        step(&(struct cr_event){
+            .kind = CR_EVENT_PEER_STATE, .peer = 1, .health.is_lossy = is_lossy});
+        struct cr_header *heavy = write_header(1, 2, ALL);
+        heavy->payload_count = 2;
+        heavy->payload_bytes = config.payload_bytes_max;
+        deliver(heavy);
+        deliver_round(1, 1 << 1 | 1 << SLOW, ALL);
+        deliver(write_header(2, 1, ALL & ~(1u << 2)));
+        assert_int_equal(count_effects(CR_EFFECT_SEND), is_lossy);
+        free_core();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +156,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_free_wait_ends_although_the_queues_stay, begin, end),
         cmocka_unit_test_setup_teardown(a_repeated_status_gets_vertices_during_a_download, begin,
                                         end),
+        cmocka_unit_test(only_a_lossy_path_gets_help_with_a_few_transactions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,7 +5,9 @@
 static bool is_same(const struct cr_peer_health *a, const struct cr_peer_health *b)
 {
     return a->suspected == b->suspected && a->fails_fetches == b->fails_fetches &&
-           a->fails_ranges == b->fails_ranges && a->range_timeout_us == b->range_timeout_us;
+           a->fails_ranges == b->fails_ranges && a->range_timeout_us == b->range_timeout_us &&
+           a->is_arriving == b->is_arriving && a->has_queue == b->has_queue &&
+           a->is_lossy == b->is_lossy;
 }
 
 /* A peer can raise its own timeout by answering just before it. So a range goes to another peer
@@ -38,12 +40,11 @@ void cr_host_watch_traffic(struct cr_host *host)
     for (uint32_t peer = 0; peer < host->view.committee.validators_count; peer++) {
         if (peer == host->view.self) continue;
         const struct cr_traffic traffic = host->io.traffic(host->io.context, peer);
-        const bool has_queue = traffic.unsent_bytes > CR_TRAFFIC_BULK_BYTES;
         struct cr_peer_health health = host->health_told[peer];
-        if (health.is_arriving == traffic.is_arriving && health.has_queue == has_queue) continue;
         health.is_arriving = traffic.is_arriving;
-        health.has_queue = has_queue;
-        if (!tell(host, peer, health)) return;
+        health.has_queue = traffic.unsent_bytes > CR_TRAFFIC_BULK_BYTES;
+        health.is_lossy = traffic.is_lossy;
+        if (!is_same(&health, &host->health_told[peer]) && !tell(host, peer, health)) return;
     }
 }
 
@@ -59,6 +60,7 @@ void cr_host_watch_peers(struct cr_host *host, uint64_t now_us)
         struct cr_peer_health health = health_of(peers, peer, median_us);
         health.is_arriving = told->is_arriving;
         health.has_queue = told->has_queue;
+        health.is_lossy = told->is_lossy;
         if (!cr_host_is_peer(host, peer) || is_same(&health, told) || tell(host, peer, health))
             continue;
         peers->changed = true; /* for the next run */

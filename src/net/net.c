@@ -631,6 +631,7 @@ struct cr_traffic cr_net_traffic(const struct cr_net *net, uint32_t peer)
     const struct cr_conn *conn = net->peers[peer].conn;
     return (struct cr_traffic){.is_arriving = conn->arriving_until_us > net->now_us,
                                .is_narrow = net->shared.rate > 0,
+                               .is_lossy = net->shared.stats[peer].is_lossy,
                                .unsent_bytes =
                                    cr_outbox_unwritten_bytes(&conn->outbox[CR_NET_CONSENSUS]),
                                .bytes_per_s = conn->bytes_per_s};

@@ -15,6 +15,7 @@ enum {
 struct cr_traffic {
     bool is_arriving;      /* bytes of a bulky frame have come from the peer, at most a pause ago */
     bool is_narrow;        /* our uplink has lately been the limit */
+    bool is_lossy;         /* the path loses packets, although it has room */
     uint64_t unsent_bytes; /* of our vertices */
     uint64_t bytes_per_s;  /* that the connection can send, roughly */
 };

@@ -255,7 +255,7 @@ static void put_events(struct cr_prng *prng)
     event = (struct cr_event){.kind = CR_EVENT_REFUTED};
     put_event("refuted", &event);
     event = (struct cr_event){.kind = CR_EVENT_PEER_STATE,
-                              .health = {true, false, true, 200000, true, false}};
+                              .health = {true, false, true, 200000, true, false, true}};
     put_event("peer_state", &event);
 }
 

@@ -52,7 +52,7 @@ struct cr_state_memory *cr_state_memory_init(struct cr_arena *arena,
     struct cr_state_memory *memory = cr_arena_take(arena, 1, sizeof *memory);
     struct node *nodes = cr_arena_take_raw(arena, nodes_max, sizeof *nodes);
     uint8_t *blocks = cr_arena_take_raw(arena, blocks_max, BLOCK_BYTES);
-    const struct cr_tree_source source = {memory, read_entry};
+    const struct cr_tree_source source = {.context = memory, .read = read_entry};
     struct cr_tree *tree = cr_tree_init(arena, cr_tree_bytes_for(limits->entries_max), &source);
     if (!memory) return NULL; /* the arena only measures */
     memory->tree = tree;

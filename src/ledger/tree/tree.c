@@ -22,7 +22,7 @@ static void start_empty(struct cr_tree *tree)
     tree->root = cr_tree_take(&tree->branches[CR_TREE_ROOT_BRANCH], 0);
     struct cr_tree_inner *root = cr_tree_at(tree, tree->root);
     memset(root, 0, sizeof *root);
-    root->version = tree->version;
+    root->version = 1;
 }
 
 struct cr_tree *cr_tree_init(struct cr_arena *arena, size_t bytes,
@@ -83,8 +83,7 @@ static struct cr_tree_inner *own_inner(struct cr_tree_branch *branch, uint64_t *
     if (node->version == branch->tree->version) return node;
     const uint64_t copy = cr_tree_take_copy(branch, depth);
     struct cr_tree_inner *own = cr_tree_at(branch->tree, copy);
-    memcpy(own, node, sizeof *own);
-    own->version = branch->tree->version;
+    cr_tree_copy_inner(own, node, branch->tree->version);
     const uint64_t age = branch->tree->version - node->version;
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint64_t below = node->children[child];
@@ -96,7 +95,12 @@ static struct cr_tree_inner *own_inner(struct cr_tree_branch *branch, uint64_t *
     return own;
 }
 
-static void drop_group(struct cr_tree_branch *branch, struct cr_tree_inner *parent, uint32_t child)
+struct cr_tree_inner *cr_tree_own_root(struct cr_tree *tree)
+{
+    return own_inner(&tree->branches[CR_TREE_ROOT_BRANCH], &tree->root, 0);
+}
+
+void cr_tree_drop_group(struct cr_tree_branch *branch, struct cr_tree_inner *parent, uint32_t child)
 {
     const uint64_t group = parent->children[child];
     if (group == 0) return;
@@ -122,9 +126,8 @@ static uint64_t divide(struct cr_tree_branch *branch, const struct cr_tree_sourc
 {
     const uint64_t reference = cr_tree_take(branch, 0);
     struct cr_tree_inner *node = cr_tree_at(branch->tree, reference);
-    memset(node, 0, sizeof *node);
-    node->version = branch->tree->version;
-    node->changed = 0xff;
+    static const struct cr_tree_inner empty = {.changed = 0xff, .loaded = 0xff};
+    cr_tree_copy_inner(node, &empty, branch->tree->version);
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         uint32_t share = 0;
         for (; share < count; share++) {
@@ -141,6 +144,93 @@ static uint64_t divide(struct cr_tree_branch *branch, const struct cr_tree_sourc
         count -= share;
     }
     return reference;
+}
+
+void cr_tree_follow(struct cr_tree_branch *branch, const struct cr_hash *key,
+                    struct cr_tree_path *path)
+{
+    uint64_t *link = &branch->tree->root;
+    uint32_t count = 0;
+    do {
+        const uint32_t depth = count * CR_TREE_LEVELS;
+        struct cr_tree_inner *node = own_inner(branch, link, depth);
+        const uint32_t child = cr_tree_child(key, depth);
+        path->nodes[count] = node;
+        path->children[count++] = child;
+        link = &node->children[child];
+    } while (cr_tree_is_inner(*link));
+    path->count = count;
+}
+
+/* ---- loading pages ---- */
+
+static bool load_groups(struct cr_tree_branch *branch, struct cr_tree_buffer *buffer,
+                        struct cr_tree_inner *node)
+{
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
+        if ((node->children[child] & CR_TREE_STORED_GROUP) == 0) continue;
+        const struct cr_tree_group group = cr_tree_stored_group(buffer, node, child);
+        if (buffer->has_failed) return false;
+        node->children[child] = 0;
+        node->loaded |= (uint8_t)(1u << child);
+        set_group(branch, node, child, group.leaves, group.count);
+    }
+    return true;
+}
+
+/* Like cr_tree_follow, and it loads the stored child in which the path ends. */
+static bool reach(struct cr_tree_branch *branch, struct cr_tree_buffer *buffer,
+                  const struct cr_hash *key, struct cr_tree_path *path)
+{
+    cr_tree_follow(branch, key, path);
+    struct cr_tree_inner *node = path->nodes[path->count - 1];
+    const uint32_t child = path->children[path->count - 1];
+    if (!cr_tree_is_stored(node->children[child])) return true;
+    if (node->children[child] & CR_TREE_STORED_GROUP) return load_groups(branch, buffer, node);
+    const struct cr_tree_inner *stored = cr_tree_stored_node(buffer, node, child);
+    if (buffer->has_failed) return false;
+    node->children[child] = cr_tree_take(branch, 0);
+    node = cr_tree_at(branch->tree, node->children[child]);
+    cr_tree_copy_inner(node, stored, branch->tree->version);
+    path->nodes[path->count] = node;
+    path->children[path->count] = cr_tree_child(key, path->count * CR_TREE_LEVELS);
+    path->count++;
+    return load_groups(branch, buffer, node);
+}
+
+/* Before a group of this node changes, comes or goes. */
+static bool own_page(struct cr_tree_branch *branch, struct cr_tree_buffer *buffer,
+                     struct cr_tree_inner *node)
+{
+    if (node->page == 0) return true;
+    if (!load_groups(branch, buffer, node)) return false;
+    atomic_store_explicit(&node->page, 0, memory_order_relaxed);
+    return true;
+}
+
+static bool load(struct cr_tree *tree, const struct cr_tree_source *source,
+                 const struct cr_hash *key, bool renews)
+{
+    struct cr_tree_branch *branch = &tree->branches[cr_tree_branch_of(key)];
+    struct cr_tree_buffer buffer __attribute__((uninitialized));
+    struct cr_tree_path path __attribute__((uninitialized));
+    cr_tree_buffer_init(&buffer, source);
+    (void)cr_tree_own_root(tree);
+    if (!reach(branch, &buffer, key, &path)) return false;
+    for (uint32_t i = 0; i < path.count; i++)
+        path.nodes[i]->loaded |= (uint8_t)(1u << path.children[i]);
+    return !renews || own_page(branch, &buffer, path.nodes[path.count - 1]);
+}
+
+bool cr_tree_load(struct cr_tree *tree, const struct cr_tree_source *source,
+                  const struct cr_hash *key)
+{
+    return load(tree, source, key, false);
+}
+
+bool cr_tree_renew(struct cr_tree *tree, const struct cr_hash *key)
+{
+    return load(tree, &tree->writer.source, key, true);
 }
 
 /* ---- changes ---- */
@@ -164,31 +254,9 @@ static uint32_t find_leaf(const struct cr_tree_source *source, const struct cr_t
     return at;
 }
 
-struct path {
-    uint32_t count;
-    struct cr_tree_inner *nodes[CR_TREE_PATH_MAX]; /* from the top on */
-    uint32_t children[CR_TREE_PATH_MAX];           /* where the path goes on */
-};
-
-/* Afterwards all nodes of the path may be changed in place. */
-static void follow(struct cr_tree_branch *branch, const struct cr_hash *key, struct path *path)
-{
-    uint64_t *link = &branch->tree->root;
-    path->count = 0;
-    do {
-        const uint32_t depth = path->count * CR_TREE_LEVELS;
-        struct cr_tree_inner *node = own_inner(branch, link, depth);
-        const uint32_t child = cr_tree_child(key, depth);
-        if (depth > 0) node->changed |= (uint8_t)(1u << child); /* threads share the root */
-        path->nodes[path->count] = node;
-        path->children[path->count] = child;
-        path->count++;
-        link = &node->children[child];
-    } while (cr_tree_is_inner(*link));
-}
-
 /* Makes one group of the last node of the path if it has only groups with few entries. */
-static bool merge_last(struct cr_tree_branch *branch, struct path *path)
+static bool merge_last(struct cr_tree_branch *branch, struct cr_tree_buffer *buffer,
+                       struct cr_tree_path *path)
 {
     struct cr_tree_leaf leaves[MERGE_MAX];
     struct cr_tree_inner *node = path->nodes[path->count - 1];
@@ -196,13 +264,14 @@ static bool merge_last(struct cr_tree_branch *branch, struct path *path)
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint64_t group = node->children[child];
         const uint32_t share = cr_tree_count(group);
-        if (cr_tree_is_inner(group) || count + share > MERGE_MAX) return false;
+        if (cr_tree_has_children(group) || count + share > MERGE_MAX) return false;
         if (share > 0)
             memcpy(&leaves[count], cr_tree_at(branch->tree, group), share * sizeof leaves[0]);
         count += share;
     }
+    if (!own_page(branch, buffer, path->nodes[path->count - 2])) return false;
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
-        drop_group(branch, node, child);
+        cr_tree_drop_group(branch, node, child);
 
     path->count--;
     struct cr_tree_inner *parent = path->nodes[path->count - 1];
@@ -229,11 +298,27 @@ static void write_splice(const struct splice *s, struct cr_tree_leaf *out)
     memcpy(out, s->old + rest, (s->count - rest) * sizeof *out);
 }
 
-static void change_entry(struct cr_tree_branch *branch, const struct cr_tree_source *source,
+/* False: a page cannot be read. */
+static bool open_path(struct cr_tree_branch *branch, struct cr_tree_buffer *buffer,
+                      const struct cr_hash *key, struct cr_tree_path *path)
+{
+    if (!reach(branch, buffer, key, path)) return false;
+    for (uint32_t i = 1; i < path->count; i++) { /* threads share the root */
+        path->nodes[i]->changed |= (uint8_t)(1u << path->children[i]);
+        path->nodes[i]->loaded |= (uint8_t)(1u << path->children[i]);
+    }
+    return own_page(branch, buffer, path->nodes[path->count - 1]);
+}
+
+static void change_entry(struct cr_tree_branch *branch, struct cr_tree_buffer *buffer,
                          struct cr_tree_change *change)
 {
-    struct path path __attribute__((uninitialized)); /* it is filled as far as it is read */
-    follow(branch, &change->key, &path);
+    const struct cr_tree_source *source = buffer->source;
+    struct cr_tree_path path __attribute__((uninitialized)); /* it is filled as far as it is read */
+    if (!open_path(branch, buffer, &change->key, &path)) {
+        change->place = 0;
+        return;
+    }
     struct cr_tree_inner *parent = path.nodes[path.count - 1];
     const uint32_t child = path.children[path.count - 1];
     const uint64_t old = parent->children[child], place = change->place;
@@ -266,11 +351,11 @@ static void change_entry(struct cr_tree_branch *branch, const struct cr_tree_sou
         group = cr_tree_take(branch, count);
         write_splice(&splice, cr_tree_at(branch->tree, group));
     }
-    drop_group(branch, parent, child);
+    cr_tree_drop_group(branch, parent, child);
     parent->children[child] = group;
     branch->entries += (uint64_t)count - splice.count;
     if (place != 0) return;
-    while (path.count > 1 && merge_last(branch, &path))
+    while (path.count > 1 && merge_last(branch, buffer, &path))
         ;
 }
 
@@ -289,6 +374,7 @@ static void fetch_paths(const struct cr_tree *tree, const struct cr_hash *keys, 
             if (!cr_tree_is_inner(nodes[i])) continue;
             const struct cr_tree_inner *node = cr_tree_at(tree, nodes[i]);
             nodes[i] = node->children[cr_tree_child(&keys[i], depth)];
+            if (cr_tree_is_stored(nodes[i])) continue;
             if (nodes[i] == 0 || (i > 0 && nodes[i] == nodes[i - 1])) continue;
             const bool is_inner = cr_tree_is_inner(nodes[i]);
             const size_t from = is_inner && !digests ? sizeof node->digests : 0;
@@ -306,34 +392,37 @@ static void change_entries(const struct cr_tree_writer *writer, struct cr_tree_c
     struct cr_hash keys[AHEAD] __attribute__((uninitialized)); /* `together` of them are in use */
     uint64_t groups[AHEAD] __attribute__((uninitialized));
     const bool digests = tree->version != 0; /* a start copies no node, and hashes at its end */
+    struct cr_tree_buffer buffer __attribute__((uninitialized));
+    cr_tree_buffer_init(&buffer, &writer->source);
     for (uint32_t at = 0; at < count; at += AHEAD) {
         const uint32_t together = count - at < AHEAD ? count - at : AHEAD;
         for (uint32_t i = 0; i < together; i++)
             keys[i] = changes[at + i].key;
         if (together > 1) fetch_paths(tree, keys, together, digests, groups);
         for (uint32_t i = 0; i < together; i++)
-            change_entry(&tree->branches[cr_tree_branch_of(&keys[i])], &writer->source,
-                         &changes[at + i]);
+            change_entry(&tree->branches[cr_tree_branch_of(&keys[i])], &buffer, &changes[at + i]);
     }
-}
-
-static struct cr_tree_inner *own_root(struct cr_tree *tree)
-{
-    return own_inner(&tree->branches[CR_TREE_ROOT_BRANCH], &tree->root, 0);
 }
 
 void cr_tree_apply(struct cr_tree *tree, struct cr_tree_change *changes, uint32_t count)
 {
-    for (uint32_t i = 0; i < count; i++)
-        own_root(tree)->changed |= 1u << cr_tree_branch_of(&changes[i].key);
+    for (uint32_t i = 0; i < count; i++) {
+        struct cr_tree_inner *root = cr_tree_own_root(tree);
+        root->changed |= (uint8_t)(1u << cr_tree_branch_of(&changes[i].key));
+        root->loaded |= root->changed;
+    }
     cr_tree_balance(tree);
     change_entries(&tree->writer, changes, count);
 }
 
-void cr_tree_share(struct cr_tree *tree)
+bool cr_tree_share(struct cr_tree *tree)
 {
-    (void)own_root(tree);
+    struct cr_tree_buffer buffer __attribute__((uninitialized));
+    struct cr_tree_inner *root = cr_tree_own_root(tree);
+    cr_tree_buffer_init(&buffer, &tree->writer.source);
     cr_tree_balance(tree);
+    root->loaded = 0xff;
+    return own_page(&tree->branches[CR_TREE_ROOT_BRANCH], &buffer, root);
 }
 
 void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_change *changes,
@@ -349,11 +438,13 @@ void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_ch
 static struct cr_tree_match match_in_group(struct cr_tree *tree, uint64_t group, uint64_t prefix,
                                            uint64_t place)
 {
+    if (cr_tree_is_stored(group)) return (struct cr_tree_match){.place = place, .is_unknown = true};
     struct cr_tree_leaf *leaves = cr_tree_at(tree, group);
     for (uint32_t i = 0; i < cr_tree_count(group); i++) {
         struct cr_tree_leaf *leaf = &leaves[i];
         if (leaf->prefix == prefix && (place == 0 || leaf->place == place))
-            return (struct cr_tree_match){leaf->place, leaf->fingerprint, leaf->digest, leaf};
+            return (struct cr_tree_match){leaf->place, leaf->fingerprint, leaf->digest, leaf,
+                                          false};
     }
     return (struct cr_tree_match){.place = 0};
 }
@@ -371,6 +462,24 @@ void cr_tree_match(struct cr_tree *tree, const struct cr_hash *keys, uint32_t co
     }
 }
 
+/* The last inner node in memory on the way to a key. */
+static struct cr_tree_inner *descend(const struct cr_tree *tree, uint64_t reference,
+                                     const struct cr_hash *key, uint32_t *depth)
+{
+    for (*depth = 0;; *depth += CR_TREE_LEVELS) {
+        struct cr_tree_inner *node = cr_tree_at(tree, reference);
+        reference = node->children[cr_tree_child(key, *depth)];
+        if (!cr_tree_is_inner(reference)) return node;
+    }
+}
+
+void cr_tree_prepare_move(struct cr_tree *tree, const struct cr_hash *key)
+{
+    struct cr_tree_inner *node = descend(tree, tree->root, key, &(uint32_t){0});
+    CR_ASSERT(cr_tree_has_loaded_group(node));
+    atomic_store_explicit(&node->page, 0, memory_order_relaxed);
+}
+
 void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place)
 {
     atomic_store_explicit(&leaf->place, place, memory_order_release);
@@ -383,24 +492,37 @@ struct cr_tree_view cr_tree_now(const struct cr_tree *tree)
     return (struct cr_tree_view){.tree = tree, .source = tree->writer.source, .root = tree->root};
 }
 
+uint64_t cr_tree_page_needed(const struct cr_tree_view *view, const struct cr_hash *key)
+{
+    uint32_t depth;
+    const struct cr_tree_inner *node = descend(view->tree, view->root, key, &depth);
+    const uint64_t below = node->children[cr_tree_child(key, depth)];
+    return cr_tree_is_stored(below) ? cr_tree_place(below) : 0;
+}
+
 uint64_t cr_tree_find(const struct cr_tree_view *view, const struct cr_hash *key,
                       struct cr_hash *digest)
 {
-    uint64_t node = view->root;
-    for (uint32_t depth = 0; cr_tree_is_inner(node); depth += CR_TREE_LEVELS) {
-        const struct cr_tree_inner *inner = cr_tree_at(view->tree, node);
-        node = inner->children[cr_tree_child(key, depth)];
-    }
-    if (node == 0) return 0;
-    const struct cr_tree_leaf *leaves = cr_tree_at(view->tree, node);
+    struct cr_tree_buffer buffer __attribute__((uninitialized));
+    uint32_t depth;
     bool found;
-    const uint32_t at = find_leaf(&view->source, leaves, cr_tree_count(node), key, false, &found);
+    cr_tree_buffer_init(&buffer, &view->source);
+    const struct cr_tree_inner *node = descend(view->tree, view->root, key, &depth);
+    uint32_t child = cr_tree_child(key, depth);
+    if (node->children[child] & CR_TREE_STORED_NODE) {
+        node = cr_tree_stored_node(&buffer, node, child);
+        child = cr_tree_child(key, depth + CR_TREE_LEVELS);
+    }
+    const struct cr_tree_group group = cr_tree_group_below(view->tree, &buffer, node, child);
+    const struct cr_tree_leaf *leaves = group.leaves;
+    const uint32_t at = find_leaf(&view->source, leaves, group.count, key, false, &found);
     if (found && digest != NULL) *digest = leaves[at].digest;
     return found ? leaves[at].place : 0;
 }
 
 struct scan {
     const struct cr_tree *tree;
+    struct cr_tree_buffer *buffer;
     const struct cr_hash *key;
     uint32_t bits;
     uint64_t prefix, mask; /* of the key; of its first `bits` bits */
@@ -408,23 +530,24 @@ struct scan {
     void *each_context;
 };
 
-static void scan_node(const struct scan *scan, uint64_t reference, uint32_t depth)
+static void scan_group(const struct scan *scan, struct cr_tree_group group)
 {
-    if (reference == 0) return;
-    const uint32_t count = cr_tree_count(reference);
-    if (count == 0) {
-        const struct cr_tree_inner *node = cr_tree_at(scan->tree, reference);
-        const bool one = depth + CR_TREE_LEVELS <= scan->bits;
-        const uint32_t first = one ? cr_tree_child(scan->key, depth) : 0;
-        const uint32_t last = one ? first : CR_TREE_FANOUT - 1;
-        for (uint32_t child = first; child <= last; child++)
-            scan_node(scan, node->children[child], depth + CR_TREE_LEVELS);
-        return;
+    for (uint32_t i = 0; i < group.count; i++)
+        if (((group.leaves[i].prefix ^ scan->prefix) & scan->mask) == 0)
+            scan->each(scan->each_context, group.leaves[i].place, &group.leaves[i].digest);
+}
+
+static void scan_node(const struct scan *scan, const struct cr_tree_inner *node, uint32_t depth)
+{
+    const uint32_t next = depth + CR_TREE_LEVELS;
+    const uint32_t free_bits = next - cr_max32(depth, (uint32_t)cr_min(scan->bits, next));
+    const uint32_t first = cr_tree_child(scan->key, depth) >> free_bits << free_bits;
+    for (uint32_t child = first; child < first + (1u << free_bits); child++) {
+        if (cr_tree_has_children(node->children[child]))
+            scan_node(scan, cr_tree_node_below(scan->tree, scan->buffer, node, child), next);
+        else
+            scan_group(scan, cr_tree_group_below(scan->tree, scan->buffer, node, child));
     }
-    const struct cr_tree_leaf *leaves = cr_tree_at(scan->tree, reference);
-    for (uint32_t i = 0; i < count; i++)
-        if (((leaves[i].prefix ^ scan->prefix) & scan->mask) == 0)
-            scan->each(scan->each_context, leaves[i].place, &leaves[i].digest);
 }
 
 void cr_tree_scan(const struct cr_tree_view *view, const struct cr_hash *key, uint32_t bits,
@@ -432,12 +555,15 @@ void cr_tree_scan(const struct cr_tree_view *view, const struct cr_hash *key, ui
 {
     CR_ASSERT(bits <= 64);
     const uint64_t mask = bits == 0 ? 0 : UINT64_MAX << (64 - bits);
+    struct cr_tree_buffer buffer __attribute__((uninitialized));
+    cr_tree_buffer_init(&buffer, &view->source);
     const struct scan scan = {.tree = view->tree,
+                              .buffer = &buffer,
                               .key = key,
                               .bits = bits,
                               .prefix = cr_tree_prefix(key),
                               .mask = mask,
                               .each = each,
                               .each_context = each_context};
-    scan_node(&scan, view->root, 0);
+    scan_node(&scan, cr_tree_at(view->tree, view->root), 0);
 }

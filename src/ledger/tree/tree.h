@@ -2,7 +2,7 @@
 /* tree.h: an index of all entries of the state that is also a Merkle tree. It maps entry keys to
  * places, which are numbers that the caller chooses. Its top digest depends only on the set of
  * entries (docs/spec/state-tree.md). The caller stores the entries; the tree reads them through a
- * callback.
+ * callback. It may also store most of the tree itself (tree_page.h).
  *
  * One thread changes the tree, or one for each branch. After cr_tree_publish, other threads read
  * the state of that moment without a lock, while changes go on: a published node is never changed,
@@ -18,6 +18,7 @@
 #include "ledger/state_proof.h"
 
 struct cr_tree; /* opaque, in the arena */
+struct cr_tree_page;
 
 struct cr_tree_entry {
     const struct cr_hash *key;
@@ -31,6 +32,10 @@ struct cr_tree_source {
     /* Valid until the next read. `digest`: the expected leaf digest; zeros: not known. Key NULL:
      * the entry cannot be read. Then the tree can only be cleared, or its changes discarded. */
     struct cr_tree_entry (*read)(void *context, uint64_t place, const struct cr_hash *digest);
+    /* Only if pages are stored. False: it cannot be read, or is not intact. Then its entries look
+     * absent, so the source must keep all results from being used. */
+    bool (*read_page)(void *context, uint64_t place, const struct cr_hash *digest,
+                      struct cr_tree_page *out);
 };
 
 /* `bytes`: for nodes; running out of them is a bug of the caller. */
@@ -82,27 +87,30 @@ struct cr_tree_writer {
     struct cr_tree_hashing *hashing; /* cr_tree_hashing_bytes() of scratch memory */
 };
 size_t cr_tree_hashing_bytes(void);
-/* Until the next cr_tree_top, different threads may change different branches. */
-void cr_tree_share(struct cr_tree *tree);
+/* Until the next cr_tree_top, different threads may change different branches. False: a page cannot be read. */
+CR_MUST_CHECK bool cr_tree_share(struct cr_tree *tree);
 /* Like cr_tree_apply, for keys of one branch, which it also hashes. */
 void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_change *changes,
                           uint32_t count);
 
 /* ---- looking up and moving ---- */
 
-struct cr_tree_leaf; /* opaque; valid until the next cr_tree_apply or cr_tree_discard */
+struct cr_tree_leaf; /* valid until the next cr_tree_apply, cr_tree_unload or cr_tree_discard */
 
 struct cr_tree_match {
     uint64_t place; /* in: only the entry at this place matches; 0: any. Out: 0 if none does */
     uint64_t fingerprint;
     struct cr_hash digest;
     struct cr_tree_leaf *leaf;
+    bool is_unknown; /* its page is not loaded, and `place` is as it was */
 };
 /* Looks many keys up together, so that their cache misses overlap. It reads no entry, so a match
  * may be that of another key with the same first 64 bits. */
 void cr_tree_match(struct cr_tree *tree, const struct cr_hash *keys, uint32_t count,
                    struct cr_tree_match *matches);
-/* Points a leaf at a copy of its entry. No node is replaced and no digest changes, so this cannot
+/* The loaded page of this key forgets its place. No save may be under way. */
+void cr_tree_prepare_move(struct cr_tree *tree, const struct cr_hash *key);
+/* Then points a leaf at a copy of its entry. No node is replaced and no digest changes, so this cannot
  * be discarded. Readers of older states may get either place; none of them may be saving. */
 void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place);
 

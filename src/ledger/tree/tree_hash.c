@@ -263,6 +263,7 @@ static void note_node(const struct cr_tree_writer *writer, uint64_t reference, u
                       struct cr_hash *out)
 {
     struct cr_tree_hashing *hashing = writer->hashing;
+    if (cr_tree_is_stored(reference)) return; /* its change has failed */
     if (!cr_tree_is_inner(reference)) {
         if (hashing->jobs_count > CR_TREE_JOBS_MAX - GROUP_JOBS_MAX) hash_jobs(hashing);
         note_group(writer, cr_tree_at(writer->tree, reference), cr_tree_count(reference), depth,
@@ -270,7 +271,7 @@ static void note_node(const struct cr_tree_writer *writer, uint64_t reference, u
         return;
     }
     struct cr_tree_inner *node = cr_tree_at(writer->tree, reference);
-    for (; node->changed != 0; node->changed &= node->changed - 1) {
+    for (; node->changed != 0; node->changed &= (uint8_t)(node->changed - 1)) {
         const uint32_t i = (uint32_t)__builtin_ctzll(node->changed);
         note_node(writer, node->children[i], depth + CR_TREE_LEVELS, &node->digests[i]);
     }

@@ -4,7 +4,8 @@
  * All nodes lie in one piece of memory, in blocks of whole units. A reference encodes a node's
  * position and type: offset / 8 in the low 40 bits, and the number of entries of a group in the
  * high 8, or 0 for an inner node. Reference 0 is an empty subtree. The 16 bits between are the age
- * of a group: how many versions older it is than its parent. */
+ * of a group: how many versions older it is than its parent. A reference to a child that is not
+ * loaded has one of the two highest bits, and the place of the page. */
 #ifndef CR_LEDGER_TREE_TREE_INTERNAL_H
 #define CR_LEDGER_TREE_TREE_INTERNAL_H
 
@@ -13,14 +14,14 @@
 #include "base/prefetch.h"
 #include "crypto/hash.h"
 #include "ledger/tree/subtree.h"
-#include "ledger/tree/tree.h"
+#include "ledger/tree/tree_save.h"
+
+#define CR_TREE_STORED_NODE  (UINT64_C(1) << 63)
+#define CR_TREE_STORED_GROUP (UINT64_C(1) << 62)
 
 enum {
     CR_TREE_UNIT_BYTES = 56,
     CR_TREE_ALIGN = 8,
-    CR_TREE_GROUP_MAX = 16, /* entries; one more, and an inner node divides them */
-    CR_TREE_LEVELS = 3,     /* bits of the key that an inner node tells apart */
-    CR_TREE_FANOUT = 1 << CR_TREE_LEVELS,
     CR_TREE_ROOT_BRANCH = CR_TREE_FANOUT - 1, /* its lists have the root: a save passes it last */
     CR_TREE_DEPTH_MAX = 8 * CR_HASH_BYTES,
     CR_TREE_PATH_MAX = CR_TREE_DEPTH_MAX / CR_TREE_LEVELS + 1, /* inner nodes on a path */
@@ -33,20 +34,14 @@ enum {
     CR_TREE_LEAF_BYTES_MAX = 3072, /* longer entries are hashed singly: BLAKE3 splits them */
 };
 
-/* An entry in a group: ascending by key. */
-struct cr_tree_leaf {
-    struct cr_hash digest;  /* its highest bit is set; all zero: not computed yet */
-    uint64_t prefix;        /* the first 8 bytes of the key as a big-endian number */
-    _Atomic uint64_t place; /* all that changes in a published node: cr_tree_move */
-    uint64_t fingerprint;
-};
-
 /* Three levels of the tree. The digests between it and its children are computed when needed: that
  * takes no longer than fetching and copying them. */
 struct cr_tree_inner {
     struct cr_hash digests[CR_TREE_FANOUT]; /* of the children */
-    uint64_t changed;                       /* bit c: the digest of child c must be computed */
-    uint64_t version;                       /* the node is mutable until this one is published */
+    _Atomic uint64_t page; /* its place; 0: none. A save sets it in a published node */
+    uint64_t changed : 8;  /* bit c: the digest of child c must be computed */
+    uint64_t loaded  : 8;  /* bit c: child c may be a loaded group, or have one below it */
+    uint64_t version : 48; /* the node is mutable until this one is published */
     uint64_t children[CR_TREE_FANOUT];
 };
 
@@ -101,7 +96,9 @@ struct cr_tree_branch {
     struct cr_tree_free free[CR_TREE_GROUP_MAX + 1]; /* the other blocks, by units */
     uint64_t retired_last;                           /* the newest list */
     uint64_t bytes_retired;
-    uint64_t entries; /* only the sum of all branches has a meaning */
+    /* Only the sums of all branches have a meaning. */
+    uint64_t entries;
+    uint64_t leaves, leaves_retired; /* in memory; those of them that are retired */
 };
 
 _Static_assert((int)CR_TREE_BRANCHES == CR_TREE_FANOUT, "a branch is a child of the root");
@@ -135,14 +132,62 @@ static inline void *cr_tree_at(const struct cr_tree *tree, uint64_t reference)
     return tree->memory + cr_tree_offset(reference);
 }
 
+/* Of a loaded group; else 0. */
 static inline uint32_t cr_tree_count(uint64_t reference)
 {
-    return (uint32_t)(reference >> 56);
+    return (uint32_t)(reference >> 56) & 0x3f;
 }
 
+/* Whether it is an inner node in memory. */
 static inline bool cr_tree_is_inner(uint64_t reference)
 {
-    return reference != 0 && cr_tree_count(reference) == 0;
+    return reference != 0 && reference >> 56 == 0;
+}
+
+/* The same, or a stored one. */
+static inline bool cr_tree_has_children(uint64_t reference)
+{
+    return cr_tree_is_inner(reference) || (reference & CR_TREE_STORED_NODE) != 0;
+}
+
+static inline bool cr_tree_is_stored(uint64_t reference)
+{
+    return (reference & (CR_TREE_STORED_NODE | CR_TREE_STORED_GROUP)) != 0;
+}
+
+static inline uint64_t cr_tree_place(uint64_t stored)
+{
+    return stored & ((UINT64_C(1) << CR_TREE_PLACE_BITS) - 1);
+}
+
+/* Whether its page has all of it. `digest`: in its parent; NULL for the root, which stays. */
+static inline bool cr_tree_is_bottom(const struct cr_tree_inner *node, const struct cr_hash *digest)
+{
+    bool is = digest != NULL;
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+        is &= !cr_tree_has_children(node->children[child]);
+    return is;
+}
+
+/* Then all its groups are loaded. */
+static inline bool cr_tree_has_loaded_group(const struct cr_tree_inner *node)
+{
+    bool has = false;
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+        has |= cr_tree_count(node->children[child]) > 0;
+    return has;
+}
+
+/* Not by memcpy, because a save may be setting its page. */
+static inline void cr_tree_copy_inner(struct cr_tree_inner *to, const struct cr_tree_inner *from,
+                                      uint64_t version)
+{
+    memcpy(to->digests, from->digests, sizeof to->digests);
+    atomic_init(&to->page, from->page);
+    to->changed = from->changed;
+    to->loaded = from->loaded;
+    to->version = version & ((UINT64_C(1) << 48) - 1);
+    memcpy(to->children, from->children, sizeof to->children);
 }
 
 static inline uint64_t cr_tree_node_bytes(uint64_t reference)
@@ -215,6 +260,90 @@ static inline void cr_tree_expand(const struct cr_tree_inner *node,
     memcpy(&digests[CR_TREE_FANOUT], node->digests, sizeof node->digests);
     cr_subtree_join(digests);
 }
+
+/* NULL: it cannot be read. */
+static inline const void *cr_tree_file_node(const struct cr_tree_file *file, uint64_t reference,
+                                            uint32_t depth)
+{
+    if (cr_tree_count(reference) > CR_TREE_GROUP_MAX || depth > UINT8_MAX) return NULL;
+    return file->read(file->source.context, depth, cr_tree_offset(reference),
+                      cr_tree_node_bytes(reference));
+}
+
+/* ---- tree_page.c ---- */
+
+/* By which the tree knows the page of this node. `digest`: as for cr_tree_is_bottom. */
+struct cr_hash cr_tree_page_digest(const struct cr_tree_inner *node, const struct cr_hash *digest);
+struct cr_tree_file cr_tree_as_file(const struct cr_tree *tree);
+/* Reads the groups of the node as if they had depth 0. False: that has failed. */
+CR_MUST_CHECK bool cr_tree_make_page(const struct cr_tree_file *file,
+                                     const struct cr_tree_inner *node, const struct cr_hash *digest,
+                                     struct cr_tree_page *out);
+
+/* The page that a walk has read last. One that cannot be read looks empty. */
+struct cr_tree_buffer {
+    const struct cr_tree_source *source;
+    bool has_failed; /* any read */
+    uint64_t place;
+    struct cr_tree_inner node;
+    struct cr_tree_page page;
+};
+
+/* The rest is large, and stays uninitialized. */
+static inline void cr_tree_buffer_init(struct cr_tree_buffer *buffer,
+                                       const struct cr_tree_source *source)
+{
+    buffer->source = source;
+    buffer->has_failed = false;
+    buffer->place = UINT64_MAX;
+}
+
+struct cr_tree_group {
+    const struct cr_tree_leaf *leaves;
+    uint32_t count;
+};
+
+/* Both are valid until the buffer reads another page. */
+const struct cr_tree_inner *cr_tree_stored_node(struct cr_tree_buffer *buffer,
+                                                const struct cr_tree_inner *parent, uint32_t child);
+struct cr_tree_group cr_tree_stored_group(struct cr_tree_buffer *buffer,
+                                          const struct cr_tree_inner *node, uint32_t child);
+
+/* A child that has children, wherever it is. */
+static inline const struct cr_tree_inner *cr_tree_node_below(const struct cr_tree *tree,
+                                                             struct cr_tree_buffer *buffer,
+                                                             const struct cr_tree_inner *node,
+                                                             uint32_t child)
+{
+    if (cr_tree_is_stored(node->children[child])) return cr_tree_stored_node(buffer, node, child);
+    return cr_tree_at(tree, node->children[child]);
+}
+
+/* Any other child. */
+static inline struct cr_tree_group cr_tree_group_below(const struct cr_tree *tree,
+                                                       struct cr_tree_buffer *buffer,
+                                                       const struct cr_tree_inner *node,
+                                                       uint32_t child)
+{
+    const uint64_t below = node->children[child];
+    if (cr_tree_is_stored(below)) return cr_tree_stored_group(buffer, node, child);
+    return (struct cr_tree_group){cr_tree_at(tree, below), cr_tree_count(below)};
+}
+
+/* ---- tree.c ---- */
+
+struct cr_tree_path {
+    uint32_t count;
+    struct cr_tree_inner *nodes[CR_TREE_PATH_MAX]; /* from the top on */
+    uint32_t children[CR_TREE_PATH_MAX];           /* where the path goes on */
+};
+
+struct cr_tree_inner *cr_tree_own_root(struct cr_tree *tree);
+/* After that: the inner nodes in memory on the way to a key, which may then be changed in place. */
+void cr_tree_follow(struct cr_tree_branch *branch, const struct cr_hash *key,
+                    struct cr_tree_path *path);
+void cr_tree_drop_group(struct cr_tree_branch *branch, struct cr_tree_inner *parent,
+                        uint32_t child);
 
 /* ---- tree_memory.c ---- */
 

@@ -71,6 +71,7 @@ static uint64_t block_take(struct cr_tree_branch *branch, uint32_t units)
 
 uint64_t cr_tree_take(struct cr_tree_branch *branch, uint32_t count)
 {
+    branch->leaves += count;
     return block_take(branch, count == 0 ? CR_TREE_INNER_UNITS : count) | (uint64_t)count << 56;
 }
 
@@ -92,6 +93,7 @@ void cr_tree_give(struct cr_tree_branch *branch, uint64_t reference)
     struct cr_tree *tree = branch->tree;
     const uint32_t count = cr_tree_count(reference);
     const uint32_t units = count == 0 ? CR_TREE_INNER_UNITS : count;
+    branch->leaves -= count;
     CR_STEP();
     const bool is_upper = cr_tree_offset(reference) >= tree->unused_to;
     push(tree, is_upper ? &branch->free_upper : &branch->free[units], units,

@@ -5,6 +5,7 @@
 struct proof {
     uint32_t count; /* of siblings, from the top down */
     struct cr_hash siblings[CR_TREE_DEPTH_MAX];
+    struct cr_tree_buffer buffer;
 };
 
 /* The digest of ascending entries that share `depth` bits. */
@@ -41,10 +42,10 @@ struct cr_hash cr_tree_group_digest(const struct cr_tree_source *source,
 struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_hash *key,
                               uint32_t bits)
 {
-    uint64_t reference = view->root;
-    uint32_t depth = 0;
-    for (; cr_tree_is_inner(reference); depth += CR_TREE_LEVELS) {
-        const struct cr_tree_inner *node = cr_tree_at(view->tree, reference);
+    struct cr_tree_buffer buffer __attribute__((uninitialized));
+    const struct cr_tree_inner *node = cr_tree_at(view->tree, view->root);
+    cr_tree_buffer_init(&buffer, &view->source);
+    for (uint32_t depth = 0;; depth += CR_TREE_LEVELS) {
         const uint32_t child = cr_tree_child(key, depth);
         if (bits == depth + CR_TREE_LEVELS) return node->digests[child];
         if (bits < depth + CR_TREE_LEVELS) {
@@ -52,10 +53,14 @@ struct cr_hash cr_tree_digest(const struct cr_tree_view *view, const struct cr_h
             cr_tree_expand(node, digests);
             return digests[(CR_TREE_FANOUT + child) >> (depth + CR_TREE_LEVELS - bits)];
         }
-        reference = node->children[child];
+        if (!cr_tree_has_children(node->children[child])) {
+            const struct cr_tree_group group =
+                cr_tree_group_below(view->tree, &buffer, node, child);
+            return cr_tree_group_digest(&view->source, group.leaves, group.count,
+                                        depth + CR_TREE_LEVELS, key, bits);
+        }
+        node = cr_tree_node_below(view->tree, &buffer, node, child);
     }
-    return cr_tree_group_digest(&view->source, cr_tree_at(view->tree, reference),
-                                cr_tree_count(reference), depth, key, bits);
 }
 
 /* Follows the key through a group; returns the entry where the path ends, NULL if there is none. */
@@ -78,14 +83,15 @@ static const struct cr_tree_leaf *end_in_group(const struct cr_tree_source *sour
 
 /* The only entry below subtree `i` of an inner node. */
 static const struct cr_tree_leaf *find_only(const struct cr_tree *tree,
+                                            struct cr_tree_buffer *buffer,
                                             const struct cr_tree_inner *node,
                                             const struct cr_hash *digests, uint32_t i)
 {
     while (i < CR_TREE_FANOUT)
         i = 2 * i + (cr_state_digest_is_leaf(&digests[2 * (size_t)i]) ? 0 : 1);
-    const uint64_t child = node->children[i - CR_TREE_FANOUT];
-    CR_ASSERT(cr_tree_count(child) == 1); /* inner nodes with so few entries are merged */
-    return cr_tree_at(tree, child);
+    const struct cr_tree_group group = cr_tree_group_below(tree, buffer, node, i - CR_TREE_FANOUT);
+    CR_ASSERT(group.count == 1 || buffer->has_failed); /* inner nodes with so few are merged */
+    return group.leaves;
 }
 
 static const struct cr_tree_leaf *follow(const struct cr_tree_view *view, const struct cr_hash *key,
@@ -94,16 +100,20 @@ static const struct cr_tree_leaf *follow(const struct cr_tree_view *view, const 
     const struct cr_tree_inner *node = cr_tree_at(view->tree, view->root);
     struct cr_hash digests[2 * CR_TREE_FANOUT];
     cr_tree_expand(node, digests);
+    struct cr_tree_buffer *buffer = &proof->buffer;
     uint32_t i = 1;
     for (;;) {
         if (cr_hash_is_zero(&digests[i])) return NULL;
-        if (cr_state_digest_is_leaf(&digests[i])) return find_only(view->tree, node, digests, i);
+        if (cr_state_digest_is_leaf(&digests[i]))
+            return find_only(view->tree, buffer, node, digests, i);
         if (i >= CR_TREE_FANOUT) {
-            const uint64_t child = node->children[i - CR_TREE_FANOUT];
-            if (!cr_tree_is_inner(child))
-                return end_in_group(&view->source, cr_tree_at(view->tree, child),
-                                    cr_tree_count(child), key, proof);
-            node = cr_tree_at(view->tree, child);
+            const uint32_t child = i - CR_TREE_FANOUT;
+            if (!cr_tree_has_children(node->children[child])) {
+                const struct cr_tree_group group =
+                    cr_tree_group_below(view->tree, buffer, node, child);
+                return end_in_group(&view->source, group.leaves, group.count, key, proof);
+            }
+            node = cr_tree_node_below(view->tree, buffer, node, child);
             cr_tree_expand(node, digests);
             i = 1;
         }
@@ -117,8 +127,9 @@ size_t cr_tree_prove(const struct cr_tree_view *view, const struct cr_hash *key,
 {
     struct proof proof;
     proof.count = 0;
+    cr_tree_buffer_init(&proof.buffer, &view->source);
     const struct cr_tree_leaf *leaf = follow(view, key, &proof);
-    if (proof.count > CR_STATE_PROOF_SIBLINGS_MAX) return 0;
+    if (proof.buffer.has_failed || proof.count > CR_STATE_PROOF_SIBLINGS_MAX) return 0;
 
     uint8_t *at = out + CR_STATE_PROOF_HEAD_BYTES;
     enum cr_state_proof_kind kind = CR_STATE_PROOF_EMPTY;

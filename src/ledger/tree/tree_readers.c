@@ -21,6 +21,13 @@ static void hold(struct cr_tree_branch *branch, uint64_t reference, uint64_t ver
     }
     last->nodes[last->count++] = reference;
     branch->bytes_retired += cr_tree_node_bytes(reference);
+    branch->leaves_retired += cr_tree_count(reference);
+}
+
+static void uncount(struct cr_tree_branch *branch, uint64_t reference)
+{
+    branch->bytes_retired -= cr_tree_node_bytes(reference);
+    branch->leaves_retired -= cr_tree_count(reference);
 }
 
 void cr_tree_retire(struct cr_tree_branch *branch, uint64_t reference, uint64_t age)
@@ -53,7 +60,7 @@ static void sweep_list(struct cr_tree_branch *branch, const struct cr_tree_retir
         const uint64_t node = list->nodes[i], age = cr_tree_age(node);
         const bool is_saved = branch - tree->branches < tree->saved_children_seen;
         const uint64_t read = is_saved ? by_others : by_all;
-        branch->bytes_retired -= cr_tree_node_bytes(node);
+        uncount(branch, node);
         /* + 1: a reader that begins during a publication may get the root of the next version. */
         if (read != 0 && (age == CR_TREE_AGE_MAX || list->version - age <= read + 1))
             hold(branch, list->nodes[i], list->version);
@@ -108,6 +115,7 @@ void cr_tree_publish(struct cr_tree *tree)
 /* Frees a child of an unpublished node, if it is unpublished too, and all such nodes below it. */
 static void give_unpublished(struct cr_tree_branch *branch, uint64_t reference)
 {
+    if (cr_tree_is_stored(reference)) return;
     const struct cr_tree_inner *node = cr_tree_at(branch->tree, reference);
     if (!cr_tree_is_inner(reference)) {
         if (reference != 0 && cr_tree_age(reference) == 0) cr_tree_give(branch, reference);
@@ -126,7 +134,7 @@ static void recall_retired(struct cr_tree_branch *branch)
     while ((last = last_retired(branch)) && last->version == branch->tree->version) {
         const uint64_t reference = branch->retired_last;
         for (uint64_t i = 0; i < last->count; i++)
-            branch->bytes_retired -= cr_tree_node_bytes(last->nodes[i]);
+            uncount(branch, last->nodes[i]);
         branch->retired_last = last->before;
         cr_tree_give(branch, reference);
     }

@@ -5,18 +5,20 @@
 #define CR_LEDGER_TREE_TREE_SAVE_H
 
 #include "ledger/tree/subtree.h"
-#include "ledger/tree/tree.h"
+#include "ledger/tree/tree_page.h"
 
 struct cr_tree_sink {
     void *context;
     bool (*write)(void *context, const void *bytes, size_t count);
-    uint64_t at; /* how many bytes were written before; a multiple of 8 */
+    uint64_t at;                /* how many bytes were written before; a multiple of 8 */
+    struct cr_tree_store store; /* for the pages that have no place */
+    void (*needs)(void *context, uint64_t place); /* each page of the saved tree */
 };
 
 /* Like cr_tree_reader_begin, for one save at a time. Only for the thread that changes the tree, and
  * only while it has no unpublished changes. */
 CR_MUST_CHECK bool cr_tree_save_begin(struct cr_tree *tree, struct cr_tree_view *out);
-/* Writes all nodes, children before their parent; on any thread. `root` names the top one. The tree
+/* Writes the nodes above the pages, children before their parent; on any thread. `root` names the top one. The tree
  * does not keep what has been written, so afterwards the view can only be ended. */
 CR_MUST_CHECK bool cr_tree_save(struct cr_tree *tree, const struct cr_tree_view *view,
                                 struct cr_tree_sink *sink, uint64_t *root);
@@ -36,6 +38,9 @@ struct cr_tree_file {
     uint64_t root;
 };
 enum { CR_TREE_NODE_BYTES_MAX = 896 };
+/* Like cr_tree_save, for a tree that was saved without pages. */
+CR_MUST_CHECK bool cr_tree_file_convert(const struct cr_tree_file *file, struct cr_tree_sink *sink,
+                                        uint64_t *root);
 /* Writes a subtree (ledger/tree/subtree.h) of up to CR_SUBTREE_BYTES_MAX. False: the file is
  * damaged, or no correct node requests this path. */
 CR_MUST_CHECK bool cr_tree_file_subtree(const struct cr_tree_file *file,

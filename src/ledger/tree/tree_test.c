@@ -60,7 +60,7 @@ static void start(uint32_t count, bool hostile, size_t tree_bytes)
         model.keys[i].bytes[30] = (uint8_t)(i >> 8);
     }
     model.entries.keys = model.keys;
-    const struct cr_tree_source source = {&model.entries, read_entry};
+    const struct cr_tree_source source = {.context = &model.entries, .read = read_entry};
     struct cr_arena arena;
     cr_arena_init_measure(&arena);
     assert_null(cr_tree_init(&arena, tree_bytes, &source));

@@ -30,12 +30,13 @@ static bool are_equal(const struct cr_backup *a, const struct cr_backup *b)
     return true;
 }
 
-/* Copies the entry files; the newest may still grow. A file that is deleted meanwhile has no entry
- * that the newest save refers to. */
-static enum cr_err copy_entries(struct cr_copy *copy)
+/* Copies the files of entries or pages. One that is deleted meanwhile has nothing that the newest
+ * save refers to. The newest file of entries may still grow. So may any file of pages, but a save
+ * that needs more of it has changed its time. */
+static enum cr_err copy_entries(struct cr_copy *copy, const char *end)
 {
     struct cr_backup entries = {0};
-    enum cr_err err = cr_copy_list(copy, "state", ".dat", &entries);
+    enum cr_err err = cr_copy_list(copy, "state", end, &entries);
     for (uint32_t i = 0; err == CR_OK && i < entries.files_count; i++) {
         err = cr_copy_file(copy, entries.files[i].name, i + 1 < entries.files_count);
         if (err == CR_ERR_NOT_FOUND) err = CR_OK;
@@ -59,7 +60,8 @@ static enum cr_err try_state(struct cr_copy *copy)
     const bool none = err == CR_OK && (saves.files_count == 0 || is_condemned);
     if (err == CR_OK && !none)
         err = cr_copy_file(copy, saves.files[saves.files_count - 1].name, true);
-    if (err == CR_OK && !none) err = copy_entries(copy);
+    if (err == CR_OK && !none) err = copy_entries(copy, ".dat");
+    if (err == CR_OK && !none) err = copy_entries(copy, ".pages");
     for (uint32_t i = 0; err == CR_OK && !none && i < others.files_count; i++)
         err = cr_copy_file(copy, others.files[i].name, true);
     if (err == CR_OK && !none) err = cr_copy_floor(copy);

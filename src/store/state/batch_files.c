@@ -434,17 +434,14 @@ enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, uint64_t place
 }
 
 /* O_DIRECT belongs to the open file, so the one that all readers share cannot be used. */
-enum cr_err cr_batch_files_read_disk(struct cr_batch_files *files, uint64_t place,
-                                     uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX])
+enum cr_err cr_place_read_disk(const struct cr_files *io, int folder, const char *name,
+                               uint64_t place, void *buffer)
 {
     enum { PAGE = CR_FILES_DIRECT_BYTES };
     _Alignas(PAGE) uint8_t pages[CR_BATCH_RECORD_BYTES_MAX + PAGE];
-    const struct cr_files *io = files->io;
     const uint32_t skipped = cr_place_offset(place) % PAGE, end = skipped + cr_place_bytes(place);
     const uint32_t count = (end + PAGE - 1) / PAGE * PAGE;
-    char name[NAME_BYTES];
-    name_of(cr_place_file(place), name);
-    const int fd = cr_files_open(io, files->folder, name, O_RDONLY);
+    const int fd = cr_files_open(io, folder, name, O_RDONLY);
     if (fd < 0) return cr_files_is_obstacle(errno) ? CR_ERR_UNAVAILABLE : CR_ERR_NOT_FOUND;
     io->direct(io->context, fd, true);
     const ssize_t got = io->read(io->context, fd, pages, count, cr_place_offset(place) - skipped);
@@ -453,6 +450,14 @@ enum cr_err cr_batch_files_read_disk(struct cr_batch_files *files, uint64_t plac
     if (got < (ssize_t)end) return CR_ERR_CORRUPT;
     memcpy(buffer, pages + skipped, cr_place_bytes(place));
     return CR_OK;
+}
+
+enum cr_err cr_batch_files_read_disk(struct cr_batch_files *files, uint64_t place,
+                                     uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX])
+{
+    char name[NAME_BYTES];
+    name_of(cr_place_file(place), name);
+    return cr_place_read_disk(files->io, files->folder, name, place, buffer);
 }
 
 bool cr_batch_files_rewrite(struct cr_batch_files *files, uint64_t place, const uint8_t *record)

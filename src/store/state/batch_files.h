@@ -101,6 +101,9 @@ CR_MUST_CHECK enum cr_err cr_batch_files_try_read(struct cr_batch_files *files, 
  * file was deleted. Other errors as for cr_files_read_all. */
 CR_MUST_CHECK enum cr_err cr_batch_files_read_disk(struct cr_batch_files *files, uint64_t place,
                                                    uint8_t buffer[CR_BATCH_RECORD_BYTES_MAX]);
+/* The same for any file. */
+CR_MUST_CHECK enum cr_err cr_place_read_disk(const struct cr_files *io, int folder,
+                                             const char *name, uint64_t place, void *buffer);
 /* Durably writes the same bytes to a place again; from any thread. */
 CR_MUST_CHECK bool cr_batch_files_rewrite(struct cr_batch_files *files, uint64_t place,
                                           const uint8_t *record);

@@ -141,6 +141,8 @@ struct reading {
     const struct cr_state_db *db;
     int fd;
     struct cr_state_entry entry;
+    uint64_t page_place; /* of the page that was read last; 0: none */
+    struct cr_tree_page page;
     /* The last node of each level: neighbouring paths share most of them. */
     struct cached {
         uint64_t offset;
@@ -167,6 +169,19 @@ static struct cr_tree_entry read_entry(void *context, uint64_t place, const stru
     return (struct cr_tree_entry){.key = &r->entry.key, .value = r->entry.value};
 }
 
+static bool read_page(void *context, uint64_t place, const struct cr_hash *digest,
+                      struct cr_tree_page *out)
+{
+    struct reading *r = context;
+    if (r->page_place != place) {
+        const enum cr_err err =
+            cr_page_files_read(r->db->pages.files, place, digest, true, &r->page);
+        r->page_place = err == CR_OK ? place : 0;
+    }
+    if (r->page_place != 0) memcpy(out, &r->page, cr_place_bytes(place));
+    return r->page_place != 0;
+}
+
 /* Returns the root of a snapshot, and keeps its files of entries. 0: there is none. */
 static uint64_t begin_reading(struct cr_state_db *db, uint64_t commit)
 {
@@ -186,9 +201,8 @@ bool cr_snapshot_read(struct cr_state_db *db, uint64_t commit, struct cr_reader 
 {
     struct reading *r = calloc(1, sizeof *r);
     if (r == NULL) return false;
-    const struct cr_tree_file file = {.source = {.context = r, .read = read_entry},
-                                      .read = read_node,
-                                      .root = begin_reading(db, commit)};
+    const struct cr_tree_file file = {
+        .source = {r, read_entry, read_page}, .read = read_node, .root = begin_reading(db, commit)};
     r->db = db;
     r->fd = cr_files_open(db->options.io, db->folder, cr_save_name(commit, CR_STATE_SNAPSHOT).text,
                           O_RDONLY);

@@ -14,7 +14,7 @@ enum {
     APPLIED_MAX = 64, /* changes whose nodes stay in the cache until they are hashed */
     SHARED_MIN = 512, /* for fewer changes, waking the workers costs what they gain */
     PART_MAX = 512,   /* changes in a part: a vertex may wait behind it for its verification */
-    STEP_BYTES_MAX = 2 * 1024 * 1024, /* of new nodes, for APPLIED_MAX changes */
+    STEP_BYTES_MAX = 3 * 1024 * 1024, /* of new nodes, for APPLIED_MAX changes */
 };
 
 struct member {
@@ -83,9 +83,22 @@ static struct cr_tree_entry read_as_member(void *context, uint64_t place,
     return read_for_tree(member->db, place, digest, &member->read);
 }
 
+static bool read_page_as_writer(void *db, uint64_t place, const struct cr_hash *digest,
+                                struct cr_tree_page *out)
+{
+    return cr_state_read_page(db, place, digest, true, out);
+}
+
+static bool read_page_as_member(void *context, uint64_t place, const struct cr_hash *digest,
+                                struct cr_tree_page *out)
+{
+    const struct member *member = context;
+    return cr_state_read_page(member->db, place, digest, true, out);
+}
+
 struct cr_tree_source cr_state_tree_source(struct cr_state_db *db)
 {
-    return (struct cr_tree_source){.context = db, .read = read_as_writer};
+    return (struct cr_tree_source){db, read_as_writer, read_page_as_writer};
 }
 
 /* ---- the three steps of a change ---- */
@@ -162,13 +175,9 @@ static void release_places(struct cr_state_db *db, const uint32_t *items, uint32
         change->written = false;
         cr_state_space_replace(db, places[i], 0);
     }
-}
-
-static bool may_go_on(struct cr_state_db *db, uint64_t others)
-{
-    if (db->failed.err == CR_OK && !cr_state_make_room(db, others * STEP_BYTES_MAX))
-        (void)cr_state_fail_memory(db, &db->failed);
-    return db->failed.err == CR_OK;
+    if (!cr_state_is_over_budget(db)) return;
+    for (uint32_t i = 0; i < count; i++)
+        (void)cr_state_unload(db, &db->changes.items[items[i]].key);
 }
 
 /* ---- alone, or with the team ---- */
@@ -176,7 +185,7 @@ static bool may_go_on(struct cr_state_db *db, uint64_t others)
 static void apply_alone(struct cr_state_db *db, const uint32_t *items, uint32_t count)
 {
     uint64_t places[APPLIED_MAX];
-    for (uint32_t at = 0; at < count && may_go_on(db, 0); at += APPLIED_MAX) {
+    for (uint32_t at = 0; at < count && cr_state_may_change(db, 0); at += APPLIED_MAX) {
         const uint32_t some = (uint32_t)cr_min(count - at, APPLIED_MAX);
         apply_some(db, NULL, items + at, some, places);
         release_places(db, items + at, some, places);
@@ -193,7 +202,8 @@ static void apply_part(void *job, uint32_t branch, uint32_t number)
     member->read.place = 0;
     for (uint32_t at = 0; at < part->count; at += APPLIED_MAX) {
         pthread_mutex_lock(&db->team->lock);
-        const bool has_room = may_go_on(db, CR_TREE_BRANCHES - 1);
+        const bool has_room =
+            cr_state_may_change(db, (CR_TREE_BRANCHES - 1) * (uint64_t)STEP_BYTES_MAX);
         pthread_mutex_unlock(&db->team->lock);
         if (!has_room) return;
         apply_some(db, member, part->items + at, (uint32_t)cr_min(part->count - at, APPLIED_MAX),
@@ -214,10 +224,14 @@ static void apply_shared(struct cr_state_db *db, const uint32_t *items, uint32_t
         parts[branch].left = at - first;
         most = cr_max32(most, at - first);
     }
-    for (uint32_t jobs = (most + PART_MAX - 1) / PART_MAX; jobs > 0 && may_go_on(db, 0); jobs--) {
+    for (uint32_t jobs = (most + PART_MAX - 1) / PART_MAX; jobs > 0 && cr_state_may_change(db, 0);
+         jobs--) {
         for (struct part *part = parts; part < end; part++)
             part->count = part->left / jobs;
-        cr_tree_share(db->tree);
+        if (!cr_tree_share(db->tree)) {
+            (void)cr_store_fail(&db->failed, CR_ERR_CORRUPT, "cannot read '%s'", db->path);
+            return;
+        }
         threads->run(threads, apply_part, db, CR_TREE_BRANCHES);
         for (struct part *part = parts; part < end && db->failed.err == CR_OK; part++) {
             release_places(db, part->items, part->count, part->places);
@@ -255,7 +269,8 @@ bool cr_state_db_use_team(struct cr_state_db *db, struct cr_team *threads)
     for (uint32_t i = 0; i < threads->size; i++) {
         struct member *member = &team->members[i];
         member->db = db;
-        member->writer.source = (struct cr_tree_source){.context = member, .read = read_as_member};
+        member->writer.source =
+            (struct cr_tree_source){member, read_as_member, read_page_as_member};
         member->writer.hashing = (void *)(hashing + i * hashing_bytes);
     }
     team->threads = threads;

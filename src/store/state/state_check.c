@@ -69,6 +69,17 @@ static struct cr_tree_entry read_entry(void *context, uint64_t place, const stru
     return (struct cr_tree_entry){.key = &c->entry.key, .value = c->entry.value};
 }
 
+static bool read_page(void *context, uint64_t place, const struct cr_hash *digest,
+                      struct cr_tree_page *out)
+{
+    const struct cr_saved_state *c = context;
+    const int fd =
+        cr_files_open(c->io, c->folder, cr_page_file_name(cr_place_file(place)).text, O_RDONLY);
+    const enum cr_err err = cr_page_read(c->io, fd, place, digest, out);
+    if (fd >= 0) cr_files_close(c->io, fd);
+    return err == CR_OK;
+}
+
 static const void *read_node(void *context, uint32_t depth, uint64_t offset, size_t count)
 {
     struct cr_saved_state *c = context;
@@ -104,7 +115,7 @@ static void add_leaf(void *context, uint64_t place, const struct cr_hash *digest
 static struct cr_tree_file file_of(struct cr_saved_state *c)
 {
     return (struct cr_tree_file){
-        .source = {.context = c, .read = read_entry}, .read = read_node, .root = c->save.root};
+        .source = {c, read_entry, read_page}, .read = read_node, .root = c->save.root};
 }
 
 static bool is_intact(struct cr_saved_state *c)

@@ -6,12 +6,13 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "os/machine.h"
 #include "os/report.h"
 #include "store/state/aside.h"
 #include "store/state/state_internal.h"
 #include "store/state/state_on.h"
 
-/* ---- the tree reads what it hashes ---- */
+enum { DEAD_SHARE = 16 }; /* of the budget, on top of it: for the bits of dead records */
 
 /* ---- throwing away ---- */
 
@@ -41,6 +42,8 @@ static void close_parts(struct cr_state_db *db)
     cr_past_clear(&db->past);
     cr_rows_close(db->rows);
     cr_batch_files_close(db->files);
+    cr_page_files_close(db->pages.files);
+    db->pages = (struct cr_state_pages){0};
     cr_expiries_free(db->expiries);
     cr_state_free_tree(db);
     db->rows = NULL;
@@ -61,6 +64,13 @@ static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *fa
     return cr_rows_open(path, &db->genesis_id, &rows, &db->rows, failure);
 }
 
+static enum cr_err open_pages(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    db->pages.files = cr_page_files_open(db->options.io, db->folder, db->options.file_bytes);
+    return db->pages.files != NULL ? CR_OK
+                                   : cr_store_fail_errno(failure, "open files in", db->path);
+}
+
 static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
                               struct cr_store_failure *failure)
 {
@@ -75,12 +85,15 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     memset(db->saved, 0, sizeof db->saved);
     memset(db->buckets.since, 0, sizeof db->buckets.since);
     memset(&db->space, 0, sizeof db->space);
+    db->space.dead_bytes_left = cr_state_budget(db) / DEAD_SHARE;
+    db->failed.err = CR_OK;
     db->expiries = cr_expiries_new();
     db->space.cursor.buffer = malloc(CR_BATCH_CURSOR_BYTES);
     if (db->expiries == NULL || db->space.cursor.buffer == NULL || !cr_state_make_tree(db, &source))
         return cr_state_fail_memory(db, failure);
     enum cr_err err = cr_batch_files_open(db->options.io, db->folder, db->path, &db->genesis_id,
                                           db->options.file_bytes, &db->files, failure);
+    if (err == CR_OK) err = open_pages(db, failure);
     if (err == CR_OK) err = open_rows(db, failure);
     if (err == CR_OK) err = cr_state_load(db, newest, failure);
     if (db->hindered.err != CR_OK) {
@@ -177,11 +190,6 @@ static void mark_as_converted(const struct cr_state_db *db)
     cr_files_close(io, fd);
 }
 
-static bool is_read_only(const struct cr_state_db *db)
-{
-    return db->options.file_bytes == CR_BATCH_FILES_READ_ONLY;
-}
-
 static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_store_failure *failure)
 {
     bool has_old = false, condemned = false;
@@ -189,9 +197,9 @@ static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_sto
     if (err == CR_OK) err = cr_state_has_file(db, "data.mdb", &has_old, failure);
     if (err == CR_OK) err = cr_state_has_file(db, CR_STATE_CONDEMNED, &condemned, failure);
     if (err != CR_OK) return err;
-    if (is_read_only(db) && condemned)
+    if (cr_state_is_read_only(db) && condemned)
         return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
-    if (is_read_only(db)) return open_parts(db, UINT64_MAX, failure);
+    if (cr_state_is_read_only(db)) return open_parts(db, UINT64_MAX, failure);
     (void)cr_files_remove(db->options.io, db->folder, CR_STATE_SAVING); /* left by a kill */
     if (has_old) {
         err = cr_aside_make(db, NULL, failure);
@@ -268,6 +276,7 @@ enum cr_err cr_state_db_open_on(const struct cr_files *io, const char *path,
                                        .file_bytes = CR_BATCH_FILE_BYTES,
                                        .rows_bytes = 64 * 1024 * 1024,
                                        .saved_bytes = UINT64_C(1) << 30,
+                                       .budget_bytes = cr_machine_memory_room() / 4,
                                        .sets_aside = true};
     if (getentropy(options.secret.bytes, sizeof options.secret.bytes) != 0)
         return cr_store_fail_errno(failure, "get random bytes for", path);
@@ -321,7 +330,7 @@ void cr_state_db_close(struct cr_state_db *db)
     if (db == NULL) return;
     CR_ASSERT(db->readers == 0);
     if (db->executing) cr_state_db_cancel(db);
-    if (db->files != NULL && !db->importing && !is_read_only(db) &&
+    if (db->files != NULL && !db->importing && !cr_state_is_read_only(db) &&
         !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         cr_rows_end_merges(db->rows);
         if (cr_state_save(db, &failure) != CR_OK) { /* the next start replays more */

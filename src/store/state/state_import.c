@@ -93,8 +93,8 @@ enum cr_err cr_import_end(struct cr_state_db *db, const struct cr_ledger_head *h
 {
     CR_ASSERT(!db->executing && head->index > db->head.index);
     const struct cr_hash top = cr_tree_top(db->tree);
+    if (!begin_batch(db)) return cr_import_flush(db, failure); /* a page may be damaged */
     CR_ASSERT(cr_hash_equal(&top, &head->state_root));
-    if (!begin_batch(db)) return cr_import_flush(db, failure);
     enum cr_err err = cr_state_db_end(db, head, failure);
     if (err != CR_OK) return err;
     cr_expiries_drop(db->expiries, head->index); /* no execution takes them */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_internal.h: the insides of the state: entries in files (batch_files.h), found by a Merkle
- * tree in memory (ledger/tree/tree.h); rows (rows.h); expiries. Internal to store/. */
+ * tree (ledger/tree/tree.h) with pages in files (page_files.h); rows (rows.h); expiries. Internal to store/. */
 #ifndef CR_STORE_STATE_STATE_INTERNAL_H
 #define CR_STORE_STATE_STATE_INTERNAL_H
 
@@ -13,6 +13,7 @@
 #include "store/state/changes.h"
 #include "store/state/expiries.h"
 #include "store/state/fingerprint.h"
+#include "store/state/page_files.h"
 #include "store/state/past.h"
 #include "store/state/snapshot.h"
 
@@ -108,12 +109,26 @@ struct cr_state_space {
     /* Records that are known to be dead, so that compaction need not look them up: a bit for each
      * 32 bytes of the file, which no two entries share. NULL: none is known. Owned. */
     uint8_t *dead[CR_STATE_FILES_MAX];
+    uint64_t dead_bytes_left; /* for more of them */
     /* Changes made by the current execution. */
     int64_t delta[CR_STATE_FILES_MAX];
     bool touched[CR_STATE_FILES_MAX];
     uint32_t touched_slots[CR_STATE_FILES_MAX], touched_count;
     struct cr_batch_cursor cursor; /* in the file that is compacted */
     bool compacting;
+};
+
+struct cr_state_pages {
+    struct cr_page_files *files;
+    struct cr_hash cursor; /* leads to the page that has left last */
+    /* By executions: in all, before this one, and before the newest save. */
+    uint64_t written_bytes, written_before, written_saved;
+    _Atomic uint64_t read_bytes; /* relaxed */
+    uint64_t read_before;
+    struct cr_page_file_set sparse; /* their pages move */
+    uint64_t slice, slices_left;    /* of the tree, to be searched for those pages */
+    uint32_t slice_bits;
+    bool may_remove; /* a save has ended since files were last deleted */
 };
 
 /* ---- the state ---- */
@@ -152,6 +167,7 @@ struct cr_state_options {
     uint64_t saved_bytes;  /* written between two saves */
     uint32_t files_max;    /* limit on the span of file numbers; 0: the default */
     uint64_t tree_bytes;   /* 0: as many as the system allows */
+    uint64_t budget_bytes; /* for loaded pages; 0: no limit; 1: none stays loaded */
     bool sets_aside;       /* before a state is replaced (aside.h) */
     bool no_threads;       /* a simulation calls cr_rows_work and cr_state_save_work instead */
     struct cr_hash secret; /* for fingerprints, unless the folder has one */
@@ -167,6 +183,8 @@ struct cr_state_saved {
     uint64_t execution; /* 0: there is no such save, or it is not known */
     uint64_t commit;    /* its name */
     uint32_t file;      /* in which the executions after the save begin */
+    struct cr_page_file_set page_files;
+    uint64_t page_clock; /* when it began */
 };
 
 struct cr_snapshot {
@@ -175,6 +193,7 @@ struct cr_snapshot {
     struct cr_batch_point point;
     uint32_t newest_run;                   /* of the rows at that time */
     uint8_t needs[CR_STATE_FILES_MAX / 8]; /* a bit for each file of entries, by its slot */
+    struct cr_page_file_set page_files;
 };
 
 struct cr_snapshots {
@@ -190,6 +209,15 @@ struct cr_snapshots {
     uint64_t granted_day;
     uint8_t granted[CR_VALIDATORS_MAX]; /* to each seat on that day */
 };
+
+/* Whether a peer is reading a snapshot that was just replaced. Its files are not known. */
+static inline bool cr_snapshots_reads_replaced(const struct cr_snapshots *snapshots)
+{
+    const uint64_t reading = atomic_load(&snapshots->reading);
+    for (uint32_t i = 0; i < snapshots->count; i++)
+        if (snapshots->items[i].head.index == reading) return false;
+    return reading != 0;
+}
 
 /* The commit number in the batches of an import. Replay never applies them: they take effect only
  * through a save. */
@@ -209,15 +237,17 @@ struct cr_state_db {
     struct cr_state_buckets buckets;
     struct cr_tree *tree;
     struct cr_state_memory memory;
+    struct cr_state_pages pages; /* the writer's, except for the files */
     struct cr_past past;
     _Atomic bool wants_save, wants_snapshot;
     _Atomic bool condemned; /* relaxed: it orders no other data */
     _Atomic uint32_t readers;
 
-    pthread_mutex_t publishing; /* protects the next three members and the tree */
+    pthread_mutex_t publishing; /* protects the next four members and the tree */
     struct cr_ledger_head head;
     bool has_head; /* something was executed: the genesis at least */
     uint64_t executions;
+    struct cr_batch_point point; /* behind these */
     struct cr_snapshots snapshots;
 
     /* Owned by the writer. */
@@ -253,6 +283,7 @@ struct cr_state_db {
     /* Relaxed: statistics. */
     _Atomic uint64_t index_bytes;  /* of the newest save */
     _Atomic uint64_t saving_bytes; /* that the save under way has written */
+    _Atomic uint64_t saving_page_bytes;
 };
 
 CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesis_id,
@@ -263,6 +294,11 @@ CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct c
 
 #define CR_STATE_CONDEMNED "condemned" /* this file marks the state as untrusted */
 #define CR_STATE_SAVING    "saving"    /* a save that is not complete */
+
+static inline bool cr_state_is_read_only(const struct cr_state_db *db)
+{
+    return db->options.file_bytes == CR_BATCH_FILES_READ_ONLY;
+}
 
 void cr_state_writer_init(struct cr_state_db *db);
 
@@ -290,8 +326,37 @@ void cr_state_apply(struct cr_state_db *db);
 CR_MUST_CHECK bool cr_state_make_tree(struct cr_state_db *db, const struct cr_tree_source *source);
 /* Before the tree gets up to 64 changes, and `more` bytes of nodes. False: it is full. */
 CR_MUST_CHECK bool cr_state_make_room(struct cr_state_db *db, uint64_t more);
+/* The same for the writer. False: db->failed has this or an earlier failure. */
+CR_MUST_CHECK bool cr_state_may_change(struct cr_state_db *db, uint64_t more);
 void cr_state_free_tree(struct cr_state_db *db);
 enum cr_err cr_state_fail_memory(const struct cr_state_db *db, struct cr_store_failure *failure);
+
+/* ---- state_pages.c: for the writer. Failures go to db->failed, or condemn the state ---- */
+
+uint64_t cr_state_budget(const struct cr_state_db *db);
+bool cr_state_is_over_budget(const struct cr_state_db *db);
+/* For its sources, also on the threads of its team. */
+bool cr_state_read_page(struct cr_state_db *db, uint64_t place, const struct cr_hash *digest,
+                        bool may_wait, struct cr_tree_page *out);
+/* Like cr_tree_find. It loads the page if there is room, and unloads none, so a scan may call it. */
+uint64_t cr_state_find(struct cr_state_db *db, const struct cr_hash *key, struct cr_hash *digest);
+/* Like cr_tree_match. The disk gets the requests for all pages before the first is waited for.
+ * `keeps`: they stay loaded beyond the budget, so that the leaves are valid. */
+CR_MUST_CHECK enum cr_err cr_state_match(struct cr_state_db *db, const struct cr_hash *keys,
+                                         uint32_t count, struct cr_tree_match *matches, bool keeps);
+bool cr_state_unload(struct cr_state_db *db, const struct cr_hash *key);
+/* After this key was used: unloads its page if the budget demands it. */
+void cr_state_release_page(struct cr_state_db *db, const struct cr_hash *key);
+/* At the end of an execution: makes room for the next one. */
+void cr_state_trim_pages(struct cr_state_db *db);
+
+/* ---- state_page_space.c ---- */
+
+/* db->saved[0] is a new save with these pages, which began at this time of their clock. */
+void cr_state_plan_pages(struct cr_state_db *db, const struct cr_page_use *use, uint64_t clock);
+/* Moves about as many bytes as the execution has written in pages. */
+void cr_state_compact_pages(struct cr_state_db *db);
+void cr_state_remove_page_files(struct cr_state_db *db);
 
 /* ---- state_scan.c ---- */
 
@@ -435,7 +500,7 @@ void cr_state_save_cancel(struct cr_state_db *db); /* waits for a save that is u
 /* What a save writes, as it was between two executions. */
 struct cr_state_capture {
     struct cr_tree_view view;
-    uint64_t entries, execution;
+    uint64_t entries, execution, page_clock;
     struct cr_ledger_head head;
     struct cr_batch_point point;
     uint32_t first_file, first_unsynced;
@@ -446,9 +511,10 @@ struct cr_state_capture {
 
 /* A save has two steps, so that it holds its state of the tree only during the first one. */
 struct cr_index_file;
-/* Writes the tree. NULL: `failure` says why. */
+/* Writes the tree, and counts its pages in `use`, which it borrows. NULL: `failure` says why. */
 struct cr_index_file *cr_state_index_begin(struct cr_state_db *db,
                                            const struct cr_state_capture *capture,
+                                           struct cr_page_use *use,
                                            struct cr_store_failure *failure);
 /* Writes the rest, and makes the file durable under its name. */
 CR_MUST_CHECK enum cr_err cr_state_index_end(struct cr_state_db *db,

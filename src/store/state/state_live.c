@@ -4,13 +4,16 @@
 
 #include "store/state/state_internal.h"
 
-enum { BYTES_PER_BIT = 32 };
+enum { BYTES_PER_BIT = 32, BITS_BYTES = CR_BATCH_FILE_BYTES / BYTES_PER_BIT / 8 };
 
 static void note_dead(struct cr_state_space *space, uint64_t place)
 {
     uint8_t **bits = &space->dead[cr_place_file(place) % CR_STATE_FILES_MAX];
     const uint32_t bit = cr_place_offset(place) / BYTES_PER_BIT;
-    if (*bits == NULL) *bits = calloc(CR_BATCH_FILE_BYTES / BYTES_PER_BIT / 8, 1);
+    if (*bits == NULL && space->dead_bytes_left >= BITS_BYTES) {
+        *bits = calloc(BITS_BYTES, 1);
+        if (*bits != NULL) space->dead_bytes_left -= BITS_BYTES;
+    }
     if (*bits != NULL) (*bits)[bit / 8] |= (uint8_t)(1u << bit % 8);
 }
 
@@ -32,6 +35,7 @@ void cr_state_forget_dead(struct cr_state_space *space, uint32_t slot)
     if (space->dead[slot] == NULL) return; /* leaves untouched pages of the array so */
     free(space->dead[slot]);
     space->dead[slot] = NULL;
+    space->dead_bytes_left += BITS_BYTES;
 }
 
 static void add_bytes(struct cr_state_space *space, uint64_t place, int64_t sign)

@@ -9,7 +9,7 @@
 #define TREE_BYTES_MAX (UINT64_C(1) << 38)
 #define TREE_BYTES_MIN (64 * MIB)
 #define STEP_BYTES     (16 * MIB)
-/* Enough for 64 changes, each with a new node on every level. */
+/* Enough for 64 changes, each with a page, and a new node on every level. */
 #define SPARE_BYTES (8 * MIB)
 /* It is used from both ends. Beyond this it has huge pages: a put touches ten nodes at random. */
 #define SMALL_TREE_BYTES (4 * MIB)
@@ -51,6 +51,13 @@ bool cr_state_make_room(struct cr_state_db *db, uint64_t more)
     const uint64_t spare = memory->head_bytes + SPARE_BYTES;
     return lower + upper + spare <= memory->bytes && open_end(memory, 0, lower + spare) &&
            open_end(memory, 1, upper + spare);
+}
+
+bool cr_state_may_change(struct cr_state_db *db, uint64_t more)
+{
+    if (db->failed.err == CR_OK && !cr_state_make_room(db, more))
+        (void)cr_state_fail_memory(db, &db->failed);
+    return db->failed.err == CR_OK;
 }
 
 bool cr_state_make_tree(struct cr_state_db *db, const struct cr_tree_source *source)

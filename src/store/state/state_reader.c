@@ -101,6 +101,15 @@ static struct cr_tree_entry read_for_tree(void *context, uint64_t place,
     return (struct cr_tree_entry){.key = &reader->read.key, .value = reader->read.value};
 }
 
+static bool read_page(void *context, uint64_t place, const struct cr_hash *digest,
+                      struct cr_tree_page *out)
+{
+    struct cr_state_reader *reader = context;
+    const enum cr_err err = cr_page_files_read(reader->db->pages.files, place, digest, true, out);
+    if (err != CR_OK) fail(reader, err);
+    return err == CR_OK;
+}
+
 static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state_value *out)
 {
     struct cr_state_reader *reader = context;
@@ -193,7 +202,7 @@ enum cr_err cr_state_reader_begin(struct cr_state_reader *reader)
     if (atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_ERR_CORRUPT;
     pthread_mutex_lock(&db->publishing);
     reader->is_active = cr_tree_reader_begin(db->tree, &reader->view);
-    reader->view.source = (struct cr_tree_source){.context = reader, .read = read_for_tree};
+    reader->view.source = (struct cr_tree_source){reader, read_for_tree, read_page};
     reader->head = db->head;
     reader->has_head = db->has_head;
     reader->execution = db->executions;

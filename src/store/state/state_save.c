@@ -14,6 +14,7 @@ struct cr_state_saver {
     _Atomic bool done;
     struct cr_store_failure failure, snapshot_failure;
     struct cr_state_capture capture;
+    struct cr_page_use page_use;
     bool is_snapshot;
     struct cr_snapshot snapshot;
 };
@@ -24,7 +25,8 @@ static void *work(void *context)
     struct cr_state_db *db = saver->db;
     const struct cr_state_capture *capture = &saver->capture;
     /* First the tree: the nodes that executions replace meanwhile take memory. */
-    struct cr_index_file *file = cr_state_index_begin(db, capture, &saver->failure);
+    struct cr_index_file *file =
+        cr_state_index_begin(db, capture, &saver->page_use, &saver->failure);
     cr_tree_reader_end(db->tree, &capture->view);
     atomic_store_explicit(&db->saving_tree, false, memory_order_release);
     /* Everything that the index refers to must be durable before it: start-up does not replay rows
@@ -56,6 +58,7 @@ static void capture_state(struct cr_state_db *db, struct cr_state_capture *out)
 {
     out->entries = cr_tree_entries(db->tree);
     out->execution = db->executions;
+    out->page_clock = cr_page_files_clock(db->pages.files);
     out->head = db->head;
     out->point = cr_batch_files_point(db->files);
     out->first_file = cr_batch_files_first(db->files);
@@ -83,6 +86,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         (db->options.no_threads || cr_thread_create(&saver->thread, "cr-save", work, saver))) {
         db->saver = saver;
         db->unsaved_bytes = 0;
+        db->pages.written_saved = db->pages.written_bytes;
         atomic_store(&db->wants_save, false);
         if (is_snapshot) atomic_store(&db->wants_snapshot, false);
         db->is_staggered = !is_snapshot;
@@ -129,6 +133,7 @@ static enum cr_err end_save(struct cr_state_db *db, struct cr_store_failure *fai
         db->saved[0] = (struct cr_state_saved){.execution = saver->capture.execution,
                                                .commit = saver->capture.head.index,
                                                .file = saver->capture.point.file};
+        cr_state_plan_pages(db, &saver->page_use, saver->capture.page_clock);
     } else {
         *failure = saver->failure;
     }
@@ -162,6 +167,14 @@ static void write_rows_early(struct cr_state_db *db)
     db->rows_commit = db->head.index;
 }
 
+/* Only saves free the files of old pages, and a start would have to write as many again. */
+static bool has_many_new_pages(const struct cr_state_db *db)
+{
+    const uint64_t index_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
+    return db->pages.written_bytes - db->pages.written_saved >=
+           cr_max(db->options.saved_bytes, 8 * index_bytes);
+}
+
 /* A snapshot that is due during another save is taken at the end of the next epoch. */
 void cr_state_save_now_and_then(struct cr_state_db *db)
 {
@@ -169,10 +182,11 @@ void cr_state_save_now_and_then(struct cr_state_db *db)
     write_rows_early(db);
     cr_snapshots_poll(db);
     cr_state_remove_files(db);
+    cr_state_remove_page_files(db);
     const uint64_t bytes = db->unsaved_bytes + (db->is_staggered ? 0 : db->early_bytes);
     if (db->saver != NULL || atomic_load_explicit(&db->condemned, memory_order_relaxed)) return;
-    const bool is_due =
-        bytes >= db->options.saved_bytes || cr_snapshot_is_due(db) || atomic_load(&db->wants_save);
+    const bool is_due = bytes >= db->options.saved_bytes || has_many_new_pages(db) ||
+                        cr_snapshot_is_due(db) || atomic_load(&db->wants_save);
     if (is_due && begin_save(db, &failure) != CR_OK) note_outcome(db, &failure);
 }
 

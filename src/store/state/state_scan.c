@@ -156,7 +156,8 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
         matches[i].place = 0;
         cr_changes_prefetch(&db->changes, &keys[i]);
     }
-    cr_tree_match(db->tree, keys, count, matches);
+    if (scan->err == CR_OK) scan->err = cr_state_match(db, keys, count, matches, false);
+    if (scan->err != CR_OK) return;
     if (beginning != NULL) recognize(db, keys, matches, count, beginning, known);
     for (uint32_t i = 0; i < count && scan->err == CR_OK; i++) {
         const uint64_t place = matches[i].place;
@@ -222,6 +223,10 @@ void cr_state_fetch(struct cr_state_scan *scan, const struct cr_state_db *db,
     struct fetch fetch = {.scan = scan, .kept = kept};
     CR_ASSERT(count <= CR_STATE_FETCHED_MAX);
     begin_scan(scan, db, keep_by_digest, &fetch);
+    for (uint32_t i = 0; i < count; i++) {
+        const uint64_t page = cr_tree_page_needed(view, &keys[i]);
+        if (page != 0) cr_page_files_prefetch(db->pages.files, page);
+    }
     for (uint32_t i = 0; i < count; i++)
         cr_tree_scan(view, &keys[i], 64, request_entry, &fetch);
     /* The last request ends last, so one wait is usually enough. */
@@ -277,12 +282,17 @@ void cr_state_replay_add(struct cr_state_db *db, uint64_t place,
 void cr_state_replay_flush(struct cr_state_db *db)
 {
     struct cr_state_scan *scan = &db->scan;
-    struct cr_hash digests[CR_STATE_SCANNED];
+    struct cr_hash digests[CR_STATE_SCANNED], keys[CR_STATE_SCANNED];
+    struct cr_tree_match matches[CR_STATE_SCANNED] = {0};
     cr_fingerprints_flush(&db->fingerprints);
     hash_entries(scan, digests);
-    for (uint32_t i = 0; i < scan->count; i++)
+    for (uint32_t i = 0; i < scan->count; i++) {
         scan->replayed[i].digest = digests[i];
+        keys[i] = scan->replayed[i].key;
+    }
+    if (cr_state_match(db, keys, scan->count, matches, true) != CR_OK) scan->count = 0;
     cr_tree_apply(db->tree, scan->replayed, scan->count);
+    cr_state_trim_pages(db);
     for (uint32_t i = 0; i < scan->count; i++)
         cr_state_space_replace(db, scan->replayed[i].place, 0);
     scan->count = 0;

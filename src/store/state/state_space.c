@@ -11,7 +11,7 @@ enum {
     TOGETHER = 64,    /* entries that are looked up in the tree at a time */
     READ_FACTOR = 16, /* an execution reads at most so many times what it may copy */
     SPARE_FILES_MAX = 16,
-    SAVED_ENTRY_BYTES = 80, /* in a save, rounded up */
+    SAVED_ENTRY_BYTES = 4, /* in a saved index, rounded up */
 };
 
 static uint32_t slot_of(uint32_t file)
@@ -37,12 +37,15 @@ uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes)
 {
     const uint64_t index = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
     const uint64_t written = atomic_load_explicit(&db->saving_bytes, memory_order_relaxed);
-    const uint64_t next = cr_max(index, cr_tree_entries(db->tree) * SAVED_ENTRY_BYTES);
-    *save_bytes = next - cr_min(next, written);
+    const uint64_t in_pages = atomic_load_explicit(&db->saving_page_bytes, memory_order_relaxed);
+    const uint64_t next = cr_max(index, cr_tree_entries(db->tree) * SAVED_ENTRY_BYTES) +
+                          cr_tree_bytes_loaded(db->tree, false);
+    *save_bytes = next - cr_min(next, written + in_pages);
     uint32_t saves = 2;
     for (uint32_t i = 0; i < db->snapshots.count; i++)
         saves += db->snapshots.items[i].head.index < db->saved[1].commit;
-    return bytes_of_files(db, true) + cr_rows_bytes(db->rows) + saves * index + written;
+    return bytes_of_files(db, true) + cr_page_files_bytes(db->pages.files) +
+           cr_rows_bytes(db->rows) + saves * index + written;
 }
 
 uint64_t cr_state_db_tree_bytes(const struct cr_state_db *db)
@@ -121,24 +124,47 @@ static bool make_room_for_moves(struct cr_state_db *db)
     return true;
 }
 
+/* Unlike a move in place, this takes effect at once, so the page can leave again. */
+static void replace_leaf(struct cr_state_db *db, const struct cr_hash *key,
+                         const struct cr_tree_match *match, uint64_t place)
+{
+    struct cr_tree_change change = {.key = *key,
+                                    .place = place,
+                                    .fingerprint = match->fingerprint,
+                                    .exists = true,
+                                    .digest = match->digest};
+    cr_tree_apply(db->tree, &change, 1);
+}
+
 /* Adds copies of those entries whose place is in the tree. They are checked first, because a start
  * takes the digest of a copy from its bytes. */
-static enum cr_err copy_live(struct cr_state_db *db, struct candidates *some, uint64_t *moved)
+static enum cr_err copy_live(struct cr_state_db *db, struct candidates *some, bool in_place,
+                             uint64_t *moved)
 {
-    cr_tree_match(db->tree, some->keys, some->count, some->matches);
-    const enum cr_err err = cr_state_check_records(db, some->records, some->matches, some->count);
+    const uint64_t read_before = db->pages.read_bytes;
+    enum cr_err err = cr_state_match(db, some->keys, some->count, some->matches, true);
+    if (err == CR_OK) err = cr_state_check_records(db, some->records, some->matches, some->count);
     if (err != CR_OK) return err;
-    if (!make_room_for_moves(db)) return CR_ERR_FULL;
+    if (!make_room_for_moves(db) || !cr_state_may_change(db, 0)) return CR_ERR_FULL;
     for (uint32_t i = 0; i < some->count; i++) {
         const struct cr_tree_match *match = &some->matches[i];
         if (match->place == 0) continue;
         const uint64_t place = cr_batch_files_add(db->files, &some->records[i]);
         if (place == 0) return CR_ERR_FULL;
-        db->moves[db->moves_count++] = (struct cr_state_move){match->leaf, place};
+        if (in_place) {
+            cr_tree_prepare_move(db->tree, &some->keys[i]);
+            db->moves[db->moves_count++] = (struct cr_state_move){match->leaf, place};
+        } else {
+            replace_leaf(db, &some->keys[i], match, place);
+        }
         cr_state_space_replace(db, match->place, place);
         *moved += cr_place_bytes(place);
     }
-    return CR_OK;
+    (void)cr_tree_top(db->tree);
+    for (uint32_t i = 0; !in_place && i < some->count; i++)
+        cr_state_release_page(db, &some->keys[i]);
+    *moved += db->pages.read_bytes - read_before;
+    return db->failed.err;
 }
 
 void cr_state_use_copies(struct cr_state_db *db)
@@ -163,14 +189,17 @@ enum cr_err cr_state_compact(struct cr_state_db *db)
     if (atomic_load_explicit(&db->saving_tree, memory_order_acquire)) return CR_OK;
     if (!is_sparse(db) && !is_oldest_due(db)) return CR_OK;
     if (!space->compacting && !choose_file(db)) return CR_OK;
-    const uint64_t budget = cr_batch_files_added_bytes(db->files) + CR_BATCH_RECORD_BYTES_MAX;
+    const uint64_t budget = cr_batch_files_added_bytes(db->files) + CR_BATCH_RECORD_BYTES_MAX +
+                            db->pages.read_bytes - db->pages.read_before;
+    const bool in_place = cr_tree_bytes_loaded(db->tree, true) < cr_state_budget(db) / 4 * 3;
     uint64_t read = 0, moved = 0;
     enum cr_err err = CR_OK;
     space->cursor.files = db->files;
     while (err == CR_OK && space->compacting && moved < budget && read < READ_FACTOR * budget) {
         struct candidates some __attribute__((uninitialized)); /* as far as it is counted */
         read += read_candidates(space, &some);
-        err = copy_live(db, &some, &moved);
+        err = copy_live(db, &some, in_place, &moved);
+        if (in_place && cr_state_is_over_budget(db)) break;
     }
     return err;
 }
@@ -179,13 +208,9 @@ enum cr_err cr_state_compact(struct cr_state_db *db)
 
 static bool is_in_snapshot(const struct cr_snapshots *snapshots, uint32_t slot)
 {
-    const uint64_t reading = atomic_load(&snapshots->reading);
-    bool reads_older = reading != 0; /* a peer may be reading a snapshot that was just replaced */
-    for (uint32_t i = 0; i < snapshots->count; i++) {
+    for (uint32_t i = 0; i < snapshots->count; i++)
         if (snapshots->items[i].needs[slot / 8] >> slot % 8 & 1) return true;
-        if (snapshots->items[i].head.index == reading) reads_older = false;
-    }
-    return reads_older;
+    return cr_snapshots_reads_replaced(snapshots);
 }
 
 void cr_state_remove_files(struct cr_state_db *db)

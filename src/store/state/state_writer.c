@@ -38,8 +38,7 @@ static struct cr_change *entry_at(struct cr_state_db *db, const struct cr_hash *
     }
     if (found && (may_be_unread || !change->unread)) return change;
     struct cr_hash digest;
-    const struct cr_tree_view now = cr_tree_now(db->tree);
-    const uint64_t place = cr_tree_find(&now, key, &digest);
+    const uint64_t place = cr_state_find(db, key, &digest);
     if (place == 0) return change;
     const enum cr_err err = cr_state_read_newest(db, place, &digest);
     const struct cr_state_value value = db->read.value;
@@ -422,6 +421,8 @@ enum cr_err cr_state_db_begin(struct cr_state_db *db, struct cr_store_failure *f
     if (err != CR_OK) return err;
     db->failed = (struct cr_store_failure){.err = CR_OK};
     db->executing = true;
+    db->pages.written_before = db->pages.written_bytes;
+    db->pages.read_before = db->pages.read_bytes;
     return CR_OK;
 }
 
@@ -471,6 +472,7 @@ static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
     db->head = *head;
     db->has_head = true;
     db->executions++;
+    db->point = cr_batch_files_point(db->files);
     pthread_mutex_unlock(&db->publishing);
     cr_state_space_end(db, true);
     cr_expiries_keep(db->expiries);
@@ -487,6 +489,8 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
     uint64_t place;
     CR_ASSERT(db->executing);
     cr_state_apply(db);
+    cr_state_trim_pages(db);
+    cr_state_compact_pages(db);
     const enum cr_err err = db->failed.err == CR_OK ? cr_state_compact(db) : CR_OK;
     if (err != CR_OK) fail(db, err, "cannot compact");
     for (uint32_t i = 0; db->failed.err == CR_OK && i < db->new_rows_count; i++)

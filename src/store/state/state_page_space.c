@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_page_space.c: reclaims the space of old pages (docs/spec/pages.md).
+ *
+ * A save passes all pages, so it counts what lives in each file. Executions then go round the tree,
+ * and move the pages out of sparse files. */
+#include <string.h>
+
+#include "store/state/state_internal.h"
+
+enum {
+    SPARSE_SHARE = 4,     /* less than a quarter of a sparse file lives */
+    SPARSE_FILES_MAX = 2, /* are left alone: each start begins a file */
+    SLICE_ENTRIES = 512,
+    SLICE_BYTES = 1024, /* that the search of a slice counts as */
+    STEP_BYTES = 32 * 1024,
+    TOGETHER = 64,
+};
+
+/* ---- compaction ---- */
+
+void cr_state_plan_pages(struct cr_state_db *db, const struct cr_page_use *use, uint64_t clock)
+{
+    struct cr_state_pages *pages = &db->pages;
+    struct cr_state_saved *saved = &db->saved[0];
+    uint32_t sparse = 0;
+    pages->sparse = saved->page_files = (struct cr_page_file_set){0};
+    saved->page_clock = clock;
+    for (uint32_t number = 0; number < use->end; number++) {
+        const uint32_t live = use->files[number].live;
+        if (live == 0) continue;
+        cr_page_file_set_add(&saved->page_files, number);
+        if (live >= db->options.file_bytes / SPARSE_SHARE) continue;
+        if (cr_page_files_is_newer(pages->files, number, clock)) continue;
+        cr_page_file_set_add(&pages->sparse, number);
+        sparse++;
+    }
+    pages->slice_bits = 1;
+    while (cr_tree_entries(db->tree) >> pages->slice_bits > SLICE_ENTRIES)
+        pages->slice_bits++;
+    pages->slices_left = sparse > SPARSE_FILES_MAX ? UINT64_C(1) << pages->slice_bits : 0;
+    pages->may_remove = true;
+}
+
+struct slice {
+    const struct cr_state_pages *pages;
+    uint32_t count;
+    struct cr_tree_stored leaving[TOGETHER];
+};
+
+static void note_page(void *context, const struct cr_tree_stored *page)
+{
+    struct slice *slice = context;
+    if (!cr_page_file_set_has(&slice->pages->sparse, cr_place_file(page->place))) return;
+    if (slice->count == TOGETHER) return;
+    if (page->loaded == NULL) cr_page_files_prefetch(slice->pages->files, page->place);
+    slice->leaving[slice->count++] = *page;
+}
+
+void cr_state_compact_pages(struct cr_state_db *db)
+{
+    struct cr_state_pages *pages = &db->pages;
+    const uint64_t most = STEP_BYTES + pages->written_bytes - pages->written_before;
+    for (uint64_t bytes = 0; pages->slices_left > 0 && bytes < most; bytes += SLICE_BYTES) {
+        const struct cr_tree_view now = cr_tree_now(db->tree);
+        struct slice slice = {.pages = pages};
+        cr_tree_scan_pages(&now, pages->slice, pages->slice_bits, note_page, &slice);
+        for (uint32_t i = 0; i < slice.count; i++) {
+            const struct cr_tree_stored *page = &slice.leaving[i];
+            if (!cr_state_may_change(db, 0) || !cr_tree_renew(db->tree, &page->key)) return;
+            if (page->loaded == NULL) (void)cr_state_unload(db, &page->key);
+            bytes += cr_place_bytes(page->place);
+        }
+        if (slice.count == TOGETHER) continue; /* it may have more */
+        pages->slice++;
+        pages->slices_left--;
+    }
+}
+
+/* ---- removal ---- */
+
+/* Since the newest save began, the tree has only had pages of that save, and newer ones. */
+void cr_state_remove_page_files(struct cr_state_db *db)
+{
+    const struct cr_snapshots *snapshots = &db->snapshots;
+    if (!db->pages.may_remove || db->saver != NULL || db->saved[1].execution == 0) return;
+    if (cr_tree_oldest_read(db->tree) < db->saved[0].execution) return;
+    if (cr_snapshots_reads_replaced(snapshots)) return;
+    struct cr_page_file_set needed = db->saved[0].page_files;
+    cr_page_file_set_join(&needed, &db->saved[1].page_files);
+    for (uint32_t i = 0; i < snapshots->count; i++)
+        cr_page_file_set_join(&needed, &snapshots->items[i].page_files);
+    cr_page_files_remove(db->pages.files, &needed, db->saved[0].page_clock);
+    db->pages.may_remove = false;
+}

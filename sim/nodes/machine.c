@@ -134,10 +134,11 @@ static enum cr_err try_log(const struct cr_files *io, const char *path,
 CR_REPLACE(cr_log_try_open, try_log);
 
 static enum cr_err open_state(const struct cr_files *io, const char *path,
-                              const struct cr_hash *genesis_id, struct cr_state_db **out,
-                              struct cr_ledger_head *head, bool *rebuilt,
+                              const struct cr_hash *genesis_id, uint64_t memory_bytes,
+                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
                               struct cr_store_failure *failure)
 {
+    (void)memory_bytes; /* no simulated state would reach it */
     const struct cr_state_options options = {.io = io,
                                              .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
                                              .rows_bytes = ROWS_BYTES,
@@ -369,6 +370,11 @@ void cr_machine_set(struct cr_machine *machine, const char *key, const char *val
     cr_world_note(machine->number, "--- %s = %s", key, value);
     if (cr_config_set(&machine->config, key, value, &failure) != CR_OK)
         cr_world_fail("%s", failure.text);
+}
+
+uint64_t cr_machine_memory_bytes(void)
+{
+    return UINT64_C(8) << 30;
 }
 
 uint64_t cr_machine_memory_room(void)

@@ -88,6 +88,10 @@ static const struct cr_config_key keys[] = {
     {"storage.path", CR_CONFIG_PATH, "HOME/data", "folder of log and state", 0, 0, FIELD(data)},
     {"storage.map_bytes", CR_CONFIG_SIZE, "8GiB", "without effect: the state has no maximum size",
      16 * CR_MIB, 1024 * CR_GIB, FIELD(state_map_bytes)},
+    {"storage.memory_bytes", CR_CONFIG_SIZE, "0",
+     "budget for the loaded pages of the state; 0: a quarter of the memory of the machine or "
+     "control group",
+     16 * CR_MIB, 1024 * CR_GIB, FIELD(memory_bytes)},
     {"storage.index", CR_CONFIG_INDEX, INDEX_ON,
      "what can be searched: history and lists of records, transactions of accounts; or none", 0, 0,
      FIELD(storage_index)},
@@ -268,7 +272,8 @@ static enum cr_err set_number(struct cr_config *config, const struct cr_config_k
     const char *form = read_number(key, value, &number);
     if (form != NULL)
         return fail(failure, "%s%s: '%s' is not %s", from->where, key->name, value, form);
-    if (number < key->least || number > key->most) {
+    const bool is_automatic = number == 0 && strcmp(key->preset, "0") == 0;
+    if (!is_automatic && (number < key->least || number > key->most)) {
         char least[32], most[32];
         print_number(key, key->least, least, sizeof least);
         print_number(key, key->most, most, sizeof most);

@@ -43,6 +43,7 @@ struct cr_config {
     char api_client_ca[CR_PATH_BYTES_MAX], api_tokens[CR_PATH_BYTES_MAX];
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */
     uint64_t state_map_bytes;              /* [storage] map_bytes   = 8GiB; without effect */
+    uint64_t memory_bytes;                 /* [storage] memory_bytes = 0: by the memory */
     bool storage_index;                    /* [storage] index       = records,accounts */
     uint32_t log_days;                     /* [storage] log_days    = 7 */
     uint64_t log_bytes;                    /* [storage] log_bytes   = 16GiB */

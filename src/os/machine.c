@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -53,22 +54,64 @@ static uint64_t read_number(const char *folder, const char *name, const char *be
     return find_line(path, beginning, line) ? strtoull(line + strlen(beginning), NULL, 10) : 0;
 }
 
+struct cr_group_memory cr_machine_memory_of_group(char *folder)
+{
+    /* Above memory.high a process is slowed down until it stands. The last name is of version 1. */
+    static const char *const limits[] = {"memory.max", "memory.high", "memory.limit_in_bytes"};
+    struct cr_group_memory least = {UINT64_MAX, UINT64_MAX};
+    for (char *slash; (slash = strrchr(folder, '/')) != NULL; *slash = 0) {
+        for (uint32_t i = 0; i < CR_COUNT_OF(limits); i++) {
+            const uint64_t limit = read_number(folder, limits[i], "");
+            if (limit == 0) continue;
+            const uint64_t used = read_number(folder, "memory.stat", "anon ") +
+                                  read_number(folder, "memory.stat", "total_rss ");
+            least.bytes = cr_min(least.bytes, limit);
+            least.room = cr_min(least.room, limit - cr_min(limit, used));
+        }
+    }
+    return least;
+}
+
+/* In version 1 of control groups, memory has a hierarchy of its own. */
+static struct cr_group_memory memory_of_own_group(void)
+{
+    static const char controller[] = ":memory:";
+    char folder[LINE_BYTES + 32], line[LINE_BYTES];
+    find_group(folder);
+    FILE *file = fopen("/proc/self/cgroup", "re");
+    while (file && fgets(line, sizeof line, file)) {
+        line[strcspn(line, "\n")] = 0;
+        const char *at = line + strcspn(line, ":");
+        if (strncmp(at, controller, strlen(controller)) != 0) continue;
+        (void)snprintf(folder, sizeof folder, "/sys/fs/cgroup/memory%s", at + strlen(controller));
+    }
+    if (file) (void)fclose(file);
+    return cr_machine_memory_of_group(folder);
+}
+
+static uint64_t physical_bytes(void)
+{
+    return (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+uint64_t cr_machine_memory_bytes(void)
+{
+    struct rlimit limit;
+    uint64_t bytes = cr_min(physical_bytes(), memory_of_own_group().bytes);
+    if (getrlimit(RLIMIT_AS, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
+    if (getrlimit(RLIMIT_DATA, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
+    return bytes;
+}
+
 uint64_t cr_machine_memory_room(void)
 {
-    char folder[LINE_BYTES + 16];
     uint64_t room = read_number("/proc", "meminfo", "MemAvailable:") * 1024;
     /* The service hides that file. */
     if (room == 0) {
-        const uint64_t all = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+        const uint64_t all = physical_bytes();
         room = all - cr_min(all, read_number("/proc/self", "status", "RssAnon:") * 1024);
     }
-    find_group(folder);
-    for (char *slash; (slash = strrchr(folder, '/')) != NULL; *slash = 0) {
-        const uint64_t limit = read_number(folder, "memory.max", "");
-        if (limit > 0)
-            room = cr_min(room, limit - cr_min(limit, read_number(folder, "memory.stat", "anon ")));
-    }
-    return room;
+    return cr_min(room, memory_of_own_group().room);
 }
 
 uint32_t cr_machine_cores(void)

@@ -11,8 +11,15 @@ uint32_t cr_machine_cores(void);
  * shortens `folder`. UINT32_MAX: there is none. */
 uint32_t cr_machine_cores_of_group(char *folder);
 
+/* How much this process can use in all: by the machine, its control groups and its ulimits. */
+uint64_t cr_machine_memory_bytes(void);
 /* How much more this process can use, by the machine and by its control groups. */
 uint64_t cr_machine_memory_room(void);
+struct cr_group_memory {
+    uint64_t bytes, room; /* UINT64_MAX: there is no limit */
+};
+/* The least of a control group and of the folders above it. It shortens `folder`. */
+struct cr_group_memory cr_machine_memory_of_group(char *folder);
 
 enum { CR_UDP_BUFFER_BYTES = 8 * 1024 * 1024 };
 /* Asks for buffers of that size, and returns that of the smaller one. */

@@ -5,10 +5,15 @@
 
 #include "store/state/state.h"
 
-/* Like cr_state_db_open. */
+/* The budget for loaded pages that a value of storage.memory_bytes gives: that value, or for 0 a
+ * quarter of the machine. Other buffers of the store take their sizes from it. */
+uint64_t cr_state_memory_budget(uint64_t memory_bytes);
+
+/* Like cr_state_db_open, which passes 0 as `memory_bytes`. */
 CR_MUST_CHECK enum cr_err cr_state_db_open_on(const struct cr_files *io, const char *path,
                                               const struct cr_hash *genesis_id,
-                                              struct cr_state_db **out, struct cr_ledger_head *head,
-                                              bool *rebuilt, struct cr_store_failure *failure);
+                                              uint64_t memory_bytes, struct cr_state_db **out,
+                                              struct cr_ledger_head *head, bool *rebuilt,
+                                              struct cr_store_failure *failure);
 
 #endif

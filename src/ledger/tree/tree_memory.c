@@ -2,8 +2,9 @@
 /* tree_memory.c: blocks for nodes.
  *
  * There is a list of free blocks for each size and branch. A missing size is cut from a larger free
- * block, else from unused memory. Blocks are never coalesced. Each size uses at most its own peak,
- * so repeated growing and shrinking does not increase memory use.
+ * block, else from unused memory. Each size uses at most its own peak, so repeated growing and
+ * shrinking does not increase memory use. But the usual size of a group changes as a tree grows, so
+ * one with a budget joins its free blocks now and then.
  *
  * The upper nodes are few, and every change copies some of them. They have blocks of their own at
  * the end of the memory. Mixed with the others, each would need its own entry in the TLB. */
@@ -123,4 +124,42 @@ void cr_tree_balance(struct cr_tree *tree)
     for (uint32_t units = 1; units <= CR_TREE_GROUP_MAX; units++)
         while (move_list(tree, units))
             continue;
+}
+
+/* ---- joining ---- */
+
+size_t cr_tree_join_bytes(const struct cr_tree *tree)
+{
+    return tree->unused_from / CR_TREE_UNIT_BYTES / 8 + 1;
+}
+
+static void mark_free(struct cr_tree_branch *branch, uint8_t *bits)
+{
+    for (uint32_t units = 1; units <= CR_TREE_GROUP_MAX; units++) {
+        while (branch->free[units].first != 0) {
+            const uint64_t block = pop(branch->tree, &branch->free[units], 0);
+            const uint64_t first = cr_tree_offset(block) / CR_TREE_UNIT_BYTES;
+            for (uint64_t unit = first; unit < first + units; unit++)
+                bits[unit / 8] |= (uint8_t)(1u << unit % 8);
+        }
+    }
+}
+
+void cr_tree_join_free(struct cr_tree *tree, uint8_t *bits)
+{
+    const uint64_t end = tree->unused_from / CR_TREE_UNIT_BYTES;
+    const uint64_t shift = tree->unused_from % CR_TREE_UNIT_BYTES; /* by the header of a save */
+    uint32_t turns[CR_TREE_GROUP_MAX + 1] = {0}, units = 0;
+    for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
+        mark_free(&tree->branches[i], bits);
+    for (uint64_t unit = 0; unit <= end; unit++) {
+        const bool is_free = bits[unit / 8] >> unit % 8 & 1;
+        if (units == CR_TREE_GROUP_MAX || (units > 0 && !is_free)) {
+            struct cr_tree_branch *branch = &tree->branches[turns[units]++ % CR_TREE_BRANCHES];
+            const uint64_t offset = (unit - units) * CR_TREE_UNIT_BYTES + shift;
+            push(tree, &branch->free[units], units, offset / CR_TREE_ALIGN);
+            units = 0;
+        }
+        units += is_free;
+    }
 }

@@ -24,10 +24,19 @@ uint32_t cr_tree_page_bytes(const struct cr_tree_page *page)
     return HEAD_BYTES + cr_tree_page_leaves(page) * CR_TREE_UNIT_BYTES;
 }
 
+/* In parts, which the processor hashes side by side. */
 static struct cr_hash check_of(const struct cr_tree_page *page, const struct cr_hash *digest)
 {
-    return cr_hash_keyed(digest->bytes, (const uint8_t *)page + sizeof page->check,
-                         cr_tree_page_bytes(page) - sizeof page->check);
+    enum { PARTS = 8 };
+    const size_t bytes = (cr_tree_page_bytes(page) - sizeof page->check) / PARTS;
+    struct cr_hash_input parts[PARTS];
+    struct cr_hash hashes[PARTS];
+    _Static_assert(HEAD_BYTES % PARTS == 0 && CR_TREE_UNIT_BYTES % PARTS == 0, "none is left out");
+    for (size_t i = 0; i < PARTS; i++)
+        parts[i] =
+            (struct cr_hash_input){(const uint8_t *)page + sizeof page->check + i * bytes, bytes};
+    cr_hash_many(parts, PARTS, hashes);
+    return cr_hash_keyed(digest->bytes, hashes, sizeof hashes);
 }
 
 bool cr_tree_page_is_intact(const struct cr_tree_page *page, size_t bytes,

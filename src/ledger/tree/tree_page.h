@@ -59,6 +59,9 @@ CR_MUST_CHECK bool cr_tree_unload(struct cr_tree *tree, const struct cr_tree_sto
                                   const struct cr_hash *key);
 /* Moves a key on to the next path that may have a loaded page, round and round. False: none has. */
 bool cr_tree_next_loaded(const struct cr_tree *tree, struct cr_hash *cursor);
+/* Joins free blocks of memory with their neighbours. `bits`: cr_tree_join_bytes zeros, as scratch. */
+void cr_tree_join_free(struct cr_tree *tree, uint8_t *bits);
+size_t cr_tree_join_bytes(const struct cr_tree *tree);
 
 /* ---- for any reader ---- */
 

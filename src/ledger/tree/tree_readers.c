@@ -109,6 +109,7 @@ void cr_tree_publish(struct cr_tree *tree)
     tree->saved_children_seen = saved;
     for (uint32_t i = 0; i < CR_TREE_BRANCHES; i++)
         sweep(&tree->branches[i], unread);
+    cr_tree_balance(tree);
     tree->version++;
 }
 

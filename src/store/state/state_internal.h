@@ -125,6 +125,7 @@ struct cr_state_pages {
     uint64_t written_bytes, written_before, written_saved;
     _Atomic uint64_t read_bytes; /* relaxed */
     uint64_t read_before;
+    uint64_t joined_at;             /* bytes read and written when free memory was last joined */
     struct cr_page_file_set sparse; /* their pages move */
     uint64_t slice, slices_left;    /* of the tree, to be searched for those pages */
     uint32_t slice_bits;

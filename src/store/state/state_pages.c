@@ -3,9 +3,14 @@
  *
  * Each execution leaves an eighth of the budget free for the next one. If that is not enough, a
  * page leaves again as soon as it has been used. */
+#include <stdlib.h>
+
 #include "store/state/state_internal.h"
 
-enum { FREE_SHARE = 8 };
+enum {
+    FREE_SHARE = 8,
+    JOIN_SHARE = 2, /* of the tree's memory is read or written between two joins */
+};
 
 uint64_t cr_state_budget(const struct cr_state_db *db)
 {
@@ -40,11 +45,24 @@ void cr_state_release_page(struct cr_state_db *db, const struct cr_hash *key)
     if (cr_state_is_over_budget(db)) (void)cr_state_unload(db, key);
 }
 
+static void join_free_memory(struct cr_state_db *db)
+{
+    struct cr_state_pages *pages = &db->pages;
+    const uint64_t passed = pages->read_bytes + pages->written_bytes;
+    const uint64_t used = cr_tree_bytes_used(db->tree);
+    if (used < cr_state_budget(db) || passed - pages->joined_at < used / JOIN_SHARE) return;
+    uint8_t *bits = calloc(cr_tree_join_bytes(db->tree), 1);
+    if (bits != NULL) cr_tree_join_free(db->tree, bits);
+    free(bits);
+    pages->joined_at = passed;
+}
+
 void cr_state_trim_pages(struct cr_state_db *db)
 {
     const uint64_t budget = cr_state_budget(db);
     struct cr_hash *cursor = &db->pages.cursor;
     if (budget == UINT64_MAX) return;
+    join_free_memory(db);
     while (cr_tree_bytes_loaded(db->tree, false) > budget - budget / FREE_SHARE) {
         const bool has_page = cr_tree_next_loaded(db->tree, cursor);
         CR_ASSERT(has_page);

@@ -39,6 +39,14 @@ struct cr_page_file_name cr_page_file_name(uint32_t number)
     return name;
 }
 
+void cr_page_use_add(struct cr_page_use *use, uint64_t place)
+{
+    const uint32_t number = cr_place_file(place) % CR_PAGE_FILES_MAX, bytes = cr_place_bytes(place);
+    use->files[number].live += bytes;
+    use->files[number].end = cr_max32(use->files[number].end, cr_place_offset(place) + bytes);
+    use->end = cr_max32(use->end, number + 1);
+}
+
 static int fd_of(const struct cr_page_files *files, uint32_t number)
 {
     return number < CR_PAGE_FILES_MAX ? files->items[number].fd - 1 : -1;

@@ -42,6 +42,7 @@ struct cr_page_use {
         uint32_t live, end; /* the bytes of its pages; where the last one ends */
     } files[CR_PAGE_FILES_MAX];
 };
+void cr_page_use_add(struct cr_page_use *use, uint64_t place);
 
 /* Reads a page from its open file, and checks it. Errors as for cr_files_read_all. */
 CR_MUST_CHECK enum cr_err cr_page_read(const struct cr_files *io, int fd, uint64_t place,

@@ -44,6 +44,7 @@ static bool apply_record(void *context, uint64_t place, const struct cr_batch_re
     case CR_BATCH_HEAD:
         cr_state_replay_flush(db);
         cr_state_space_end(db, true);
+        cr_state_tidy_pages(db);
         db->has_head = cr_row_decode_head(&value, &db->head);
         return db->has_head;
     case CR_BATCH_KINDS: break;

@@ -161,11 +161,8 @@ static uint64_t put_page(void *context, const struct cr_tree_page *page)
 
 static void count_page(void *context, uint64_t place)
 {
-    struct cr_page_use *use = ((struct cr_index_file *)context)->use;
-    const uint32_t number = cr_place_file(place) % CR_PAGE_FILES_MAX, bytes = cr_place_bytes(place);
-    use->files[number].live += bytes;
-    use->files[number].end = cr_max32(use->files[number].end, cr_place_offset(place) + bytes);
-    use->end = cr_max32(use->end, number + 1);
+    const struct cr_index_file *save = context;
+    cr_page_use_add(save->use, place);
 }
 
 static bool write_page_use(struct cr_index_file *save)

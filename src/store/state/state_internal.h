@@ -121,8 +121,8 @@ struct cr_state_space {
 struct cr_state_pages {
     struct cr_page_files *files;
     struct cr_hash cursor; /* leads to the page that has left last */
-    /* By executions: in all, before this one, and before the newest save. */
-    uint64_t written_bytes, written_before, written_saved;
+    /* By executions: in all, before this one, and before the live ones were last counted. */
+    uint64_t written_bytes, written_before, written_counted;
     _Atomic uint64_t read_bytes; /* relaxed */
     uint64_t read_before;
     uint64_t joined_at;             /* bytes read and written when free memory was last joined */
@@ -358,6 +358,10 @@ void cr_state_plan_pages(struct cr_state_db *db, const struct cr_page_use *use, 
 /* Moves about as many bytes as the execution has written in pages. */
 void cr_state_compact_pages(struct cr_state_db *db);
 void cr_state_remove_page_files(struct cr_state_db *db);
+/* Then a save is due: it frees the old ones, and spares a start from writing as many again. */
+bool cr_state_has_many_new_pages(const struct cr_state_db *db);
+/* During a replay, which has no saves and no readers: frees old pages that it has written. */
+void cr_state_tidy_pages(struct cr_state_db *db);
 
 /* ---- state_scan.c ---- */
 

@@ -3,7 +3,7 @@
  *
  * A save passes all pages, so it counts what lives in each file. Executions then go round the tree,
  * and move the pages out of sparse files. */
-#include <string.h>
+#include <stdlib.h>
 
 #include "store/state/state_internal.h"
 
@@ -18,17 +18,18 @@ enum {
 
 /* ---- compaction ---- */
 
-void cr_state_plan_pages(struct cr_state_db *db, const struct cr_page_use *use, uint64_t clock)
+/* Returns the files that are in use. */
+static struct cr_page_file_set plan(struct cr_state_db *db, const struct cr_page_use *use,
+                                    uint64_t clock)
 {
     struct cr_state_pages *pages = &db->pages;
-    struct cr_state_saved *saved = &db->saved[0];
+    struct cr_page_file_set used = {0};
     uint32_t sparse = 0;
-    pages->sparse = saved->page_files = (struct cr_page_file_set){0};
-    saved->page_clock = clock;
+    pages->sparse = (struct cr_page_file_set){0};
     for (uint32_t number = 0; number < use->end; number++) {
         const uint32_t live = use->files[number].live;
         if (live == 0) continue;
-        cr_page_file_set_add(&saved->page_files, number);
+        cr_page_file_set_add(&used, number);
         if (live >= db->options.file_bytes / SPARSE_SHARE) continue;
         if (cr_page_files_is_newer(pages->files, number, clock)) continue;
         cr_page_file_set_add(&pages->sparse, number);
@@ -38,7 +39,14 @@ void cr_state_plan_pages(struct cr_state_db *db, const struct cr_page_use *use, 
     while (cr_tree_entries(db->tree) >> pages->slice_bits > SLICE_ENTRIES)
         pages->slice_bits++;
     pages->slices_left = sparse > SPARSE_FILES_MAX ? UINT64_C(1) << pages->slice_bits : 0;
-    pages->may_remove = true;
+    return used;
+}
+
+void cr_state_plan_pages(struct cr_state_db *db, const struct cr_page_use *use, uint64_t clock)
+{
+    db->saved[0].page_files = plan(db, use, clock);
+    db->saved[0].page_clock = clock;
+    db->pages.may_remove = true;
 }
 
 struct slice {
@@ -91,4 +99,39 @@ void cr_state_remove_page_files(struct cr_state_db *db)
         cr_page_file_set_join(&needed, &snapshots->items[i].page_files);
     cr_page_files_remove(db->pages.files, &needed, db->saved[0].page_clock);
     db->pages.may_remove = false;
+}
+
+/* ---- without a save ---- */
+
+bool cr_state_has_many_new_pages(const struct cr_state_db *db)
+{
+    const uint64_t index_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
+    return db->pages.written_bytes - db->pages.written_counted >
+           cr_max(db->options.saved_bytes, 8 * index_bytes);
+}
+
+static void count_page(void *use, const struct cr_tree_stored *page)
+{
+    cr_page_use_add(use, page->place);
+}
+
+void cr_state_tidy_pages(struct cr_state_db *db)
+{
+    struct cr_state_pages *pages = &db->pages;
+    struct cr_page_use *use = cr_state_has_many_new_pages(db) ? calloc(1, sizeof *use) : NULL;
+    if (use == NULL) return;
+    (void)cr_tree_top(db->tree);
+    const struct cr_tree_view now = cr_tree_now(db->tree);
+    const uint64_t clock = cr_page_files_clock(pages->files);
+    for (uint64_t half = 0; half < 2; half++)
+        cr_tree_scan_pages(&now, half, 1, count_page, use);
+    struct cr_page_file_set needed = plan(db, use, clock);
+    free(use);
+    cr_page_file_set_join(&needed, &db->saved[0].page_files); /* it may have been converted */
+    for (uint32_t number = 0; number < CR_PAGE_FILES_MAX; number++)
+        if (!cr_page_files_is_newer(pages->files, number, 0)) cr_page_file_set_add(&needed, number);
+    cr_page_files_remove(pages->files, &needed, clock);
+    cr_state_compact_pages(db);
+    pages->written_counted = pages->written_bytes;
+    atomic_store(&db->wants_save, true); /* so that no start does this work again */
 }

@@ -86,7 +86,7 @@ static enum cr_err begin_save(struct cr_state_db *db, struct cr_store_failure *f
         (db->options.no_threads || cr_thread_create(&saver->thread, "cr-save", work, saver))) {
         db->saver = saver;
         db->unsaved_bytes = 0;
-        db->pages.written_saved = db->pages.written_bytes;
+        db->pages.written_counted = db->pages.written_bytes;
         atomic_store(&db->wants_save, false);
         if (is_snapshot) atomic_store(&db->wants_snapshot, false);
         db->is_staggered = !is_snapshot;
@@ -167,14 +167,6 @@ static void write_rows_early(struct cr_state_db *db)
     db->rows_commit = db->head.index;
 }
 
-/* Only saves free the files of old pages, and a start would have to write as many again. */
-static bool has_many_new_pages(const struct cr_state_db *db)
-{
-    const uint64_t index_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
-    return db->pages.written_bytes - db->pages.written_saved >=
-           cr_max(db->options.saved_bytes, 8 * index_bytes);
-}
-
 /* A snapshot that is due during another save is taken at the end of the next epoch. */
 void cr_state_save_now_and_then(struct cr_state_db *db)
 {
@@ -185,7 +177,7 @@ void cr_state_save_now_and_then(struct cr_state_db *db)
     cr_state_remove_page_files(db);
     const uint64_t bytes = db->unsaved_bytes + (db->is_staggered ? 0 : db->early_bytes);
     if (db->saver != NULL || atomic_load_explicit(&db->condemned, memory_order_relaxed)) return;
-    const bool is_due = bytes >= db->options.saved_bytes || has_many_new_pages(db) ||
+    const bool is_due = bytes >= db->options.saved_bytes || cr_state_has_many_new_pages(db) ||
                         cr_snapshot_is_due(db) || atomic_load(&db->wants_save);
     if (is_due && begin_save(db, &failure) != CR_OK) note_outcome(db, &failure);
 }

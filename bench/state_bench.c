@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_bench.c: how fast is the store of the state, compared with LMDB and RocksDB?
  *
- *   state_bench FOLDER STORE MILLIONS [quick]
+ *   state_bench FOLDER STORE MILLIONS [quick | CACHE_MB SECONDS]
  *
  * An empty folder, whose files stay; creto, lmdb or rocksdb. A quick run ends before a save.
+ * With a size for the store's cache, each kind of work runs for so many seconds.
  *
  * A process loads the entries in the order of their keys, which is quick in every store. A second
  * one measures gets and three kinds of puts, all with random keys, and is killed. Two more measure
- * the start after that, and the start after a stop. */
+ * the start after that, a stop, the start after it, and the save of one commit. */
 #include "state_bench.h"
 
 #include <dirent.h>
@@ -30,11 +31,13 @@ enum {
     OTHERS_US = 5 * MILLION, /* for each kind of puts in the other stores */
     QUICK_PUTS = 200000,
     GETS = 300000,
+    OWNER = 1, /* each byte of the beginning of an entry */
 };
 
 static const struct cr_bench_store *store = cr_bench_stores;
 static const char *folder;
 static uint64_t loaded, entries, puts_count = SAVE_PUTS;
+static uint64_t cache_bytes, work_us; /* 0: not given */
 static struct cr_prng prng = {1};
 
 _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
@@ -67,7 +70,7 @@ static void commit(enum put put)
     struct cr_hash keys[CR_BENCH_COMMIT_PUTS];
     uint8_t entry[CR_BENCH_ENTRY_BYTES];
     memset(entry, (uint8_t)cr_prng_next(&prng), sizeof entry);
-    memset(entry, 1, sizeof(struct cr_state_beginning)); /* the owner stays */
+    memset(entry, OWNER, sizeof(struct cr_state_beginning));
     for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++)
         keys[i] = key_of(updates ? cr_prng_below(&prng, entries) : entries++);
     const uint32_t found = store->commit(keys, entry, put == CHANGE);
@@ -102,12 +105,13 @@ static void print(const char *name, struct use begin, double count)
 {
     const struct use end = read_use();
     const double seconds = (end.wall_us - begin.wall_us) / 1e6;
-    printf(
-        "{\"bench\":\"state_%s\",\"store\":\"%s\",\"millions\":%" PRIu64 ",\"seconds\":%.2f,"
-        "\"per_second\":%.0f,\"cpu_us\":%.2f,\"bytes_written\":%.0f,\"memory_per_entry\":%.0f}\n",
-        name, store->name, loaded / MILLION, seconds, count / seconds,
-        (end.cpu_us - begin.cpu_us) / count, (end.written - begin.written) / count,
-        read_figure("/proc/self/status", "VmRSS:") * 1024 / (double)entries);
+    printf("{\"bench\":\"state_%s\",\"store\":\"%s\",\"millions\":%" PRIu64 ",\"seconds\":%.3f,"
+           "\"per_second\":%.0f,\"cpu_us\":%.2f,\"bytes_written\":%.0f,\"memory_per_entry\":%.0f,"
+           "\"entries\":%" PRIu64 ",\"memory_peak\":%.0f}\n",
+           name, store->name, loaded / MILLION, seconds, count / seconds,
+           (end.cpu_us - begin.cpu_us) / count, (end.written - begin.written) / count,
+           read_figure("/proc/self/status", "VmRSS:") * 1024 / (double)entries, entries,
+           read_figure("/proc/self/status", "VmHWM:") * 1024);
     fflush(stdout);
 }
 
@@ -134,7 +138,7 @@ static void get_some(uint32_t count)
 
 static void load(void)
 {
-    store->open(folder);
+    store->open(folder, cache_bytes);
     for (entries = 0; entries < loaded;)
         commit(INSERT);
     store->close();
@@ -164,19 +168,40 @@ static void warm_up(void)
     closedir(names);
 }
 
-/* Creto's updates and changes are each measured from shortly before a save to shortly before the
- * next one. Without compaction, a kill then gives the slowest start. */
-static void work_until_killed(void)
+static void bench_gets(const char *name)
 {
-    const uint64_t inserts = cr_min(loaded / 4, cr_min(puts_count, MILLION));
-    store->open(folder);
-    warm_up();
     const struct cr_prng same = prng;
     get_some(GETS); /* so that LMDB has mapped their pages */
     prng = same;
     const struct use begin = read_use();
     get_some(GETS);
-    print("get", begin, GETS);
+    print(name, begin, GETS);
+}
+
+static void load_index(void)
+{
+    struct cr_hash keys[CR_BENCH_COMMIT_PUTS];
+    uint8_t entry[CR_BENCH_ENTRY_BYTES];
+    memset(entry, OWNER, sizeof entry);
+    for (uint64_t number = 0; number < loaded;) {
+        for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++)
+            keys[i] = key_of(number++);
+        store->load_index(keys, entry);
+    }
+}
+
+/* Creto's updates and changes are each measured from shortly before a save to shortly before the
+ * next one. Without compaction, a kill then gives the slowest start. */
+static void work_until_killed(void)
+{
+    const uint64_t inserts = cr_min(loaded / 4, cr_min(puts_count, MILLION));
+    store->open(folder, cache_bytes);
+    warm_up();
+    if (store->load_index != NULL) {
+        bench_gets("first_get");
+        load_index();
+    }
+    bench_gets("get");
     bench_puts(INSERT, inserts);
     for (uint64_t i = inserts + MILLION / 10; store == cr_bench_stores && i < puts_count;
          i += CR_BENCH_COMMIT_PUTS)
@@ -188,10 +213,42 @@ static void work_until_killed(void)
     (void)raise(SIGKILL);
 }
 
+static void bench_timed_puts(const char *name, enum put put)
+{
+    const struct use begin = read_use();
+    uint64_t count = 0;
+    for (const uint64_t end_us = cr_now_us() + work_us; cr_now_us() < end_us; count++)
+        commit(put);
+    sync();
+    print(name, begin, (double)(count * CR_BENCH_COMMIT_PUTS));
+}
+
+static void work_timed_until_killed(void)
+{
+    store->open(folder, cache_bytes);
+    bench_timed_puts("fill_cache", CHANGE);
+    const struct use begin = read_use();
+    uint64_t count = 0;
+    for (const uint64_t end_us = cr_now_us() + work_us; cr_now_us() < end_us; count += 100)
+        get_some(100);
+    print("get", begin, (double)count);
+    bench_timed_puts("update", UPDATE);
+    bench_timed_puts("change", CHANGE);
+    bench_timed_puts("insert", INSERT);
+    (void)raise(SIGKILL);
+}
+
+static void bench_stop(const char *name)
+{
+    const struct use begin = read_use();
+    store->close();
+    print(name, begin, 1);
+}
+
 static void bench_start(const char *name)
 {
     const struct use begin = read_use();
-    store->open(folder);
+    store->open(folder, cache_bytes);
     print(name, begin, 1);
     get_some(1000);
 }
@@ -199,12 +256,14 @@ static void bench_start(const char *name)
 static void start_after_kill(void)
 {
     bench_start("start_after_kill");
-    store->close();
+    bench_stop("stop");
 }
 
 static void start_after_stop(void)
 {
     bench_start("start_after_stop");
+    commit(CHANGE);
+    bench_stop("save");
 }
 
 static int run_process(void (*work)(void))
@@ -223,18 +282,24 @@ int main(int argc, char **argv)
     if (argc == 5 && strcmp(argv[4], "quick") == 0) {
         puts_count = QUICK_PUTS;
         argc--;
+    } else if (argc == 6) {
+        cache_bytes = strtoull(argv[4], NULL, 10) * MILLION;
+        work_us = strtoull(argv[5], NULL, 10) * MILLION;
+        if (cache_bytes > 0 && work_us > 0) argc -= 2;
     }
     while (argc == 4 && store->name != NULL && strcmp(store->name, argv[2]) != 0)
         store++;
     if (argc == 4) loaded = entries = strtoull(argv[3], NULL, 10) * MILLION;
     if (loaded == 0 || store->name == NULL) {
-        fputs(
-            "usage: state_bench FOLDER creto|lmdb|rocksdb MILLIONS (rocksdb: if it is built in)\n",
-            stderr);
+        fputs("usage: state_bench FOLDER creto|lmdb|rocksdb MILLIONS [quick | CACHE_MB SECONDS]\n"
+              "(rocksdb: if it is built in)\n",
+              stderr);
         return EXIT_FAILURE;
     }
     folder = argv[1];
-    const bool good = run_process(load) == 0 && run_process(work_until_killed) == SIGKILL &&
-                      run_process(start_after_kill) == 0 && run_process(start_after_stop) == 0;
+    const bool good =
+        run_process(load) == 0 &&
+        run_process(work_us > 0 ? work_timed_until_killed : work_until_killed) == SIGKILL &&
+        run_process(start_after_kill) == 0 && run_process(start_after_stop) == 0;
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -8,7 +8,7 @@
 #endif
 
 #include "state_bench.h"
-#include "store/state/state.h"
+#include "store/state/state_on.h"
 
 static void must(bool good, const char *text)
 {
@@ -24,11 +24,13 @@ static struct cr_state_reader *reader;
 static struct cr_ledger_head head;
 static struct cr_store_failure failure;
 
-static void creto_open(const char *folder)
+static void creto_open(const char *folder, uint64_t cache_bytes)
 {
     static const struct cr_hash genesis = {{1}};
     bool rebuilt;
-    must(cr_state_db_open(folder, &genesis, &db, &head, &rebuilt, &failure) == CR_OK, failure.text);
+    must(cr_state_db_open_on(&cr_files_system, folder, &genesis, cache_bytes, &db, &head, &rebuilt,
+                             &failure) == CR_OK,
+         failure.text);
     must(cr_state_reader_open(db, &reader) == CR_OK, "out of memory");
 }
 
@@ -50,6 +52,18 @@ static uint32_t creto_commit(const struct cr_hash *keys, const uint8_t *entry, b
     cr_state_db_mark_commit(db, &head);
     must(cr_state_db_end(db, &head, &failure) == CR_OK, failure.text);
     return found;
+}
+
+static void creto_load_index(const struct cr_hash *keys, const uint8_t *entry)
+{
+    const struct cr_state *state = cr_state_db_writer(db);
+    struct cr_state_beginning own;
+    bool is_own[CR_BENCH_COMMIT_PUTS] = {false};
+    memcpy(own.bytes, entry, sizeof own.bytes);
+    must(cr_state_db_begin(db, &failure) == CR_OK, failure.text);
+    state->read_ahead(state->context, keys, CR_BENCH_COMMIT_PUTS, &own, is_own);
+    head.index++;
+    must(cr_state_db_end(db, &head, &failure) == CR_OK, failure.text);
 }
 
 static bool creto_get(const struct cr_hash *key)
@@ -77,9 +91,10 @@ static void lmdb_must(int code)
     must(code == 0, mdb_strerror(code));
 }
 
-static void lmdb_open(const char *folder)
+static void lmdb_open(const char *folder, uint64_t cache_bytes)
 {
     MDB_txn *txn;
+    (void)cache_bytes; /* it uses only the page cache */
     lmdb_must(mdb_env_create(&env));
     lmdb_must(mdb_env_set_mapsize(env, (size_t)1 << 36));
     lmdb_must(mdb_env_open(env, folder, MDB_NOSYNC | MDB_WRITEMAP | MDB_NORDAHEAD, 0600));
@@ -121,21 +136,24 @@ static void lmdb_close(void)
     mdb_env_close(env);
 }
 
-/* ---- RocksDB: Bloom filters, a cache of 256 MiB, no compression ---- */
+/* ---- RocksDB: Bloom filters, by default a cache of 256 MiB, no compression ---- */
 #ifdef CR_ROCKSDB
 
 static rocksdb_t *rocks;
+static rocksdb_column_family_handle_t *family;
 static rocksdb_readoptions_t *reading;
 static rocksdb_writeoptions_t *writing;
 static char *error;
 
-static void rocks_open(const char *folder)
+static void rocks_open(const char *folder, uint64_t cache_bytes)
 {
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_options_set_create_if_missing(options, 1);
-    rocksdb_options_optimize_for_point_lookup(options, 256);
+    rocksdb_options_optimize_for_point_lookup(options, cache_bytes > 0 ? cache_bytes >> 20 : 256);
+    if (cache_bytes > 0) rocksdb_options_set_write_buffer_size(options, cache_bytes / 2); /* two */
     rocksdb_options_set_compression(options, rocksdb_no_compression);
-    rocks = rocksdb_open(options, folder, &error);
+    rocks = rocksdb_open_column_families(options, folder, 1, (const char *[]){"default"},
+                                         (const rocksdb_options_t *[]){options}, &family, &error);
     must(error == NULL, error);
     rocksdb_options_destroy(options);
     reading = rocksdb_readoptions_create();
@@ -151,13 +169,34 @@ static bool rocks_get(const struct cr_hash *key)
     return found;
 }
 
+static uint32_t rocks_get_all(const struct cr_hash *keys)
+{
+    enum { COUNT = CR_BENCH_COMMIT_PUTS };
+    const char *names[COUNT];
+    size_t sizes[COUNT];
+    rocksdb_pinnableslice_t *values[COUNT];
+    char *errors[COUNT];
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < COUNT; i++) {
+        names[i] = (const char *)&keys[i];
+        sizes[i] = sizeof keys[i];
+    }
+    rocksdb_batched_multi_get_cf(rocks, reading, family, COUNT, names, sizes, values, errors,
+                                 false);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        must(errors[i] == NULL, errors[i]);
+        found += values[i] != NULL;
+        rocksdb_pinnableslice_destroy(values[i]);
+    }
+    return found;
+}
+
 static uint32_t rocks_commit(const struct cr_hash *keys, const uint8_t *entry, bool reads)
 {
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    uint32_t found = 0;
+    const uint32_t found = rocks_get_all(keys);
     (void)reads; /* only the entry tells its owner */
     for (uint32_t i = 0; i < CR_BENCH_COMMIT_PUTS; i++) {
-        found += rocks_get(&keys[i]);
         rocksdb_writebatch_put(batch, (const char *)&keys[i], sizeof keys[i], (const char *)entry,
                                CR_BENCH_ENTRY_BYTES);
     }
@@ -169,16 +208,17 @@ static uint32_t rocks_commit(const struct cr_hash *keys, const uint8_t *entry, b
 
 static void rocks_close(void)
 {
+    rocksdb_column_family_handle_destroy(family);
     rocksdb_close(rocks);
 }
 
 #endif
 
 const struct cr_bench_store cr_bench_stores[] = {
-    {"creto", creto_open, creto_commit, creto_get, creto_close},
-    {"lmdb", lmdb_open, lmdb_commit, lmdb_get, lmdb_close},
+    {"creto", creto_open, creto_commit, creto_get, creto_close, creto_load_index},
+    {"lmdb", lmdb_open, lmdb_commit, lmdb_get, lmdb_close, NULL},
 #ifdef CR_ROCKSDB
-    {"rocksdb", rocks_open, rocks_commit, rocks_get, rocks_close},
+    {"rocksdb", rocks_open, rocks_commit, rocks_get, rocks_close, NULL},
 #endif
     {.name = NULL},
 };

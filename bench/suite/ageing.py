@@ -16,15 +16,20 @@ OPEN_ORDERS = 100
 SHORT_LOG = {"CRETO_STORAGE_LOG_BYTES": "0", "CRETO_STORAGE_SNAPSHOT_SECONDS": "2"}
 
 
-def found(net: Network) -> None:
-    """Node 0 has a quorum alone, and its epochs take a few milliseconds."""
-    net.found(2, 0, "127.0.0.1", "--profile lan --epoch-rounds 8 --epoch-time 0 --set absent_epochs=0")
+def found_unequal_pair(net: Network, options: str, **parameters: int) -> None:
+    """Node 0 has a quorum alone."""
+    net.found(2, 0, "127.0.0.1", f"--profile lan {options} --set absent_epochs=0")
     path = net.home / "genesis.json"
     genesis = json.loads(path.read_text())
-    genesis["parameters"] |= {"round_delay_us": 500, "idle_delay_us": 1000}
+    genesis["parameters"] |= parameters
     for validator in genesis["validators"]:
         validator["stake"] = 1000 if validator["name"] == "node0" else 1
     path.write_text(json.dumps(genesis, separators=(",", ":")) + "\n")
+
+
+def found(net: Network) -> None:
+    """Epochs take a few milliseconds."""
+    found_unequal_pair(net, "--epoch-rounds 8 --epoch-time 0", round_delay_us=500, idle_delay_us=1000)
 
 
 def submit(net: Network, operations: list[dict[str, str]]) -> None:
@@ -127,7 +132,8 @@ def old_age() -> Rows:
 
 def backup_parts(folder: Path) -> dict[str, int]:
     files = json.loads((folder / "manifest.json").read_text())["files"]
-    kinds = {"log": "log/*", "certificates": "epochs", "rows": "*.run", "entries": "*.dat", "saved index": "*.tree"}
+    kinds = {"log": "log/*", "certificates": "epochs", "rows": "*.run", "entries": "*.dat", "pages": "*.pages",
+             "saved index": "*.tree"}
     parts = {kind: sum(file["bytes"] for file in files if fnmatch(file["name"], name)) for kind, name in kinds.items()}
     return parts | {"history": sum(file.stat().st_size for file in folder.glob("history/*.piece"))}
 

@@ -24,7 +24,8 @@ def entries() -> Rows:
     """The store of the state alone: one thread, entries of 150 bytes, random keys, commits of 250 puts without a sync,
     files in the page cache. A *change* reads the old entry, as a transfer does; an *update* need not. Creto computes a
     root digest for each commit, and verifies each read. The quick form ends before a save of the index. The full form
-    includes saves, 50 million entries, and 5 s of LMDB and RocksDB, which leaves out part of their writeback."""
+    includes saves, 50 million entries, and 5 s of LMDB and RocksDB, which leaves out part of their writeback.
+    Creto's whole tree is loaded first."""
     form = "" if FULL else "quick"
     for millions in (1, 10, 50) if FULL else (1, 10):
         if shutil.disk_usage(".").free < millions * 500e6:
@@ -42,6 +43,7 @@ def entries() -> Rows:
             of = {line["bench"].removeprefix("state_"): line for line in lines}
             yield f"{store}, {millions} million", {
                 **{f"{kind}s/s": of[kind]["per_second"] for kind in ("insert", "update", "change", "get")},
+                **({"before the tree is loaded, gets/s": of["first_get"]["per_second"]} if "first_get" in of else {}),
                 "memory for an entry, bytes": of["update"]["memory_per_entry"],
                 "start after a crash, s": of["start_after_kill"]["seconds"]}
 

@@ -42,6 +42,7 @@ class Servers:
     def __init__(self) -> None:
         self.home = Path(Path(tempfile.mkdtemp(dir=".")).name)
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.groups: dict[str, Path] = {}  # the control groups of those processes that have one
 
     def __enter__(self) -> Self:
         return self
@@ -51,8 +52,10 @@ class Servers:
         shutil.rmtree(self.home)
 
     def start(self, name: str, command: str, **environment: str) -> None:
+        group = self.groups.get(name)
+        enter = ["sh", "-ec", 'echo 0 >"$0/cgroup.procs"; exec "$@"', str(group)] if group else []
         with open(self.home / f"{name}.log", "w") as log:
-            self.processes[name] = subprocess.Popen(words(command), stdout=log, stderr=log,
+            self.processes[name] = subprocess.Popen(enter + words(command), stdout=log, stderr=log,
                                                     env=os.environ | environment)
 
     def kill(self, *names: str) -> None:

@@ -26,8 +26,8 @@ def usage(node: Node) -> Counter[str]:
     return used
 
 
-def drop_entries_from_cache(node: Node) -> None:
-    for path in node.home.glob("data/state/**/*.dat"):
+def drop_state_from_cache(node: Node) -> None:
+    for path in (*node.home.glob("data/state/*.dat"), *node.home.glob("data/state/*.pages")):
         with suppress(FileNotFoundError), open(path, "rb") as file:
             os.fdatasync(file)
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
@@ -69,5 +69,5 @@ def payers() -> Rows:
             pay(net, accounts, PAYMENTS // 2)  # sets the accounts up, and warms the caches
             yield f"{accounts:,}", pay(net, accounts, PAYMENTS)
         for node in net.nodes:
-            drop_entries_from_cache(node)
+            drop_state_from_cache(node)
         yield "100,000, on disk", pay(net, 100000, 2000)

@@ -59,6 +59,7 @@ def run_once(name: str, programs: Path, **environment: str) -> Run:
     # No setting of the user's reaches a node.
     environment |= {"PATH": os.environ["PATH"] + ":/usr/sbin", "HOME": str(WORK), "FULL": str(int(FULL)),
                     "PYTHONPATH": str(ROOT / "bench"), "LC_ALL": "C.UTF-8"}
+    environment |= {key: os.environ[key] for key in ("RECORDS", "MEMORY_GROUP") if key in os.environ}
     try:
         done = subprocess.run([*ISOLATE, sys.executable, "-Bm", "suite.runner", name], cwd=WORK, env=environment,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, start_new_session=True)
@@ -80,7 +81,7 @@ def run_inside(name: str) -> Run:
     rows, failure = {}, ""
     begin, accounted = time.monotonic(), idle_seconds() + sum(os.times()[:4])
     signal.signal(signal.SIGALRM, lambda *_: require(False, "the run does not end"))
-    signal.alarm(7200 if FULL else 1200 if EXPERIMENTS[name].on_request else 600)
+    signal.alarm(7200 if FULL or "RECORDS" in os.environ else 1200 if EXPERIMENTS[name].on_request else 600)
     try:
         run("ip link set lo up")
         for row, figures in EXPERIMENTS[name].measure():

@@ -110,6 +110,18 @@ PROMISES = [
     Promise("puts 3 times slower in a flood of calls", "their p50, while one validator spends 10 million fuel a second "
             "on the slowest instructions",
             "contracts", "puts, flooded", "against calm, ratio", 3),
+    Promise("10 bytes of memory for an entry", "the peak of the store's process beyond its budget",
+            "budget", None, "beyond the budget for an entry, bytes", 10),
+    Promise("a save of 5 bytes for an entry", "all that a save writes after 250 changes",
+            "budget", None, "saved for an entry, bytes", 5),
+    Promise("a change in 40 µs beyond the budget", "the CPU of the store, with a tenth of its leaves in memory",
+            "budget", None, "CPU for a change, µs", 40),
+    Promise("a growing state keeps 0.64 of its rate", "four validators take new records at full load; "
+            "for two minutes only in the full form",
+            "growing", None, "last against first, times", 0.64),
+    Promise("a node in 512 MB", "it serves, proves, takes snapshots and syncs a peer; its section has the number of "
+            "records, which is 20 million in the full form",
+            "small_machine", None, "memory, MB", 512),
 ]
 
 

@@ -377,6 +377,11 @@ uint64_t cr_machine_memory_bytes(void)
     return UINT64_C(8) << 30;
 }
 
+bool cr_machine_is_small(void)
+{
+    return false;
+}
+
 uint64_t cr_machine_memory_room(void)
 {
     return UINT64_C(1) << 30;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/shares.h"
 
+#include "os/machine.h"
+
 enum {
     /* Up to this size a body always has room, so that large batches never keep a payment out. */
     SMALL_BYTES = 64 * 1024,
@@ -25,7 +27,7 @@ bool cr_shares_grow(struct cr_shares *shares, uint32_t client, bool submits, siz
     const size_t own = atomic_fetch_add(share_of(shares, client), more) + more;
     const size_t all = atomic_fetch_add(&shares->bytes, more) + more;
     /* Readers cannot keep submissions out. */
-    const size_t max = CR_BODIES_BYTES_MAX / (submits ? 1u : 2u);
+    const size_t max = cr_machine_fit(CR_BODIES_BYTES_MAX) / (submits ? 1u : 2u);
     if (more == 0 || all <= (own <= MODEST_BYTES ? max : max - max / 4)) return true;
     atomic_fetch_sub(share_of(shares, client), more);
     atomic_fetch_sub(&shares->bytes, more);

@@ -16,6 +16,7 @@
 #include "config/quantity.h"
 #include "config/text_file.h"
 #include "ledger/epochs/protocol.h"
+#include "os/machine.h"
 #include "os/protocol.h"
 
 enum { FILE_BYTES_MAX = 1024 * 1024 };
@@ -74,7 +75,8 @@ static const struct cr_config_key keys[] = {
      "UDP address for HTTP/3; auto: that of api.tls, else of api.listen; empty: off", 0, 0,
      FIELD(api_quic)},
     {"api.connections_max", CR_CONFIG_INTEGER, "1024",
-     "HTTP connections at the same time, on each port", 4, 65536, FIELD(api_connections_max)},
+     "HTTP connections at the same time, on each port; a quarter of the default below 896 MiB of memory",
+     4, 65536, FIELD(api_connections_max)},
     {"api.streams_max", CR_CONFIG_INTEGER, "256",
      "clients that follow events at the same time; on one port, a quarter of its connections", 0,
      65536, FIELD(api_streams_max)},
@@ -115,8 +117,9 @@ static const struct cr_config_key keys[] = {
      FIELD(scrub_days)},
     {"recorder.bytes", CR_CONFIG_SIZE, "64MiB", "size of the recording for creto replay; 0: none",
      0, 64 * CR_GIB, FIELD(recorder_bytes)},
-    {"mempool.bytes", CR_CONFIG_SIZE, "32MiB", "bytes of transactions without a result", CR_MIB,
-     4 * CR_GIB, FIELD(mempool_bytes)},
+    {"mempool.bytes", CR_CONFIG_SIZE, "32MiB",
+     "bytes of transactions without a result; a quarter of the default below 896 MiB of memory",
+     CR_MIB, 4 * CR_GIB, FIELD(mempool_bytes)},
     {"mempool.transactions", CR_CONFIG_INTEGER, "16384", "transactions without a result", 64,
      1048576, FIELD(mempool_txs)},
     {"mempool.per_account", CR_CONFIG_INTEGER, "4096", "the same for one account", 1, 1048576,
@@ -667,6 +670,8 @@ static enum cr_err set_presets(struct cr_config *config, struct cr_config_failur
         const enum cr_err err = set_key(config, &keys[i], preset, &from, failure);
         if (err != CR_OK) return err;
     }
+    config->mempool_bytes = cr_machine_fit(config->mempool_bytes);
+    config->api_connections_max = (uint32_t)cr_machine_fit(config->api_connections_max);
     return CR_OK;
 }
 

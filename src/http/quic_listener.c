@@ -11,6 +11,7 @@
 
 #include "http/quic_conn.h"
 #include "net/gate.h"
+#include "os/machine.h"
 
 enum {
     HANDSHAKES_PER_S = 50,
@@ -190,7 +191,7 @@ static void on_datagram(void *context, const struct cr_udp_address *from, const 
     }
     if (!quic) return;
     cr_quic_read(quic, from, bytes, count);
-    if (listener->bytes > ALL_BYTES_MAX && quic->bytes > ONE_BYTES_MAX)
+    if (listener->bytes > cr_machine_fit(ALL_BYTES_MAX) && quic->bytes > ONE_BYTES_MAX)
         cr_h3_fail(&quic->h3, CR_HTTP_END_BROKEN, NGHTTP3_H3_EXCESSIVE_LOAD,
                    "it takes too much memory");
 }

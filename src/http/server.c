@@ -10,6 +10,7 @@
 #include <sys/queue.h>
 
 #include "os/clock.h"
+#include "os/machine.h"
 #include "os/report.h"
 
 enum {
@@ -212,7 +213,7 @@ void cr_http_answer(struct cr_http_stream *stream, const struct cr_http_message 
         fields[1 + i] = answer->fields[i];
     dated.fields = fields;
     dated.fields_count++;
-    while (server->large_bytes > LARGE_ANSWERS_BYTES)
+    while (server->large_bytes > cr_machine_fit(LARGE_ANSWERS_BYTES))
         evict(server, LARGE);
     place->is_answered = true;
     place->answer_bytes = answer->body_count;

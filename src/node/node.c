@@ -23,6 +23,7 @@
 #include "os/log_lines.h"
 #include "os/machine.h"
 #include "os/supervisor.h"
+#include "store/state/state_on.h"
 
 enum {
     STATUS_PERIOD_US = 100 * 1000,
@@ -411,10 +412,21 @@ static void check_buffers(void)
               "bytes=%u text=\"under load packets are lost; %s\"", bytes, CR_UDP_BUFFER_ADVICE);
 }
 
+static void check_memory(const struct cr_config *config)
+{
+    const uint64_t bytes = cr_machine_memory_bytes();
+    const uint64_t budget = cr_state_memory_budget(config->memory_bytes);
+    const char *advice = cr_shortage_of_memory(bytes, budget);
+    if (advice == NULL) return;
+    cr_report(CR_LOG_LEVEL_WARN, "node", "little-memory",
+              "bytes=%" PRIu64 " budget_bytes=%" PRIu64 " text=\"%s\"", bytes, budget, advice);
+}
+
 /* By default, glibc returns the memory of large vertices to the kernel, which clears it again for
- * the next round. */
+ * the next round. Each arena keeps its own, so a small machine has few of them. */
 static void keep_freed_memory(void)
 {
+    if (cr_machine_is_small()) (void)mallopt(M_ARENA_MAX, 2);
     (void)mallopt(M_MMAP_THRESHOLD, 2 * CR_FRAME_BYTES_MAX);
     (void)mallopt(M_TRIM_THRESHOLD, 8 * CR_FRAME_BYTES_MAX);
 }
@@ -425,6 +437,7 @@ static int run(const struct cr_config *config, bool has_new_data)
     enum cr_phase phase = CR_PHASE_FIRST;
     uint64_t repaired = 0;
     check_buffers();
+    check_memory(config);
     for (uint32_t i = 0; code == CR_EXIT_OK && phase != CR_PHASE_NONE; i++)
         code = run_phase(config, i, has_new_data, &phase, &repaired);
     if (code == CR_EXIT_OK) cr_report(CR_LOG_LEVEL_INFO, "node", "stopped", "code=0");

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,6 +21,7 @@
 #include "os/clock.h"
 #include "os/machine.h"
 #include "os/protocol.h"
+#include "os/supervisor.h"
 #include "store/backup/backup.h"
 #include "store/epochs_internal.h"
 #include "store/history/merge.h"
@@ -223,6 +223,17 @@ static void note_log_length(const struct cr_node *node)
         cr_log_note_length(node->log, cr_log_durable(node->log));
 }
 
+/* A signal ends a conversion, and that is no failure of the node. */
+static int on_unopened_state(struct cr_node *node, const struct cr_store_failure *failure)
+{
+    if (failure->err != CR_ERR_UNAVAILABLE || node->phase == CR_PHASE_STOPPED ||
+        !cr_supervisor_wants_stop())
+        return cr_node_refuse_store(failure);
+    while (!node->stopping)
+        cr_node_read_signals(node);
+    return CR_EXIT_OK;
+}
+
 static int open_storage(struct cr_node *node)
 {
     struct cr_store_failure failure = {0};
@@ -240,7 +251,7 @@ static int open_storage(struct cr_node *node)
     note_log_length(node);
     report_map_bytes(node->config);
     if (cr_node_open_state(node, &cr_files_system, &rebuilt, &failure) != CR_OK)
-        return cr_node_refuse_store(&failure);
+        return on_unopened_state(node, &failure);
     cr_crash_watch(node->db);
     cr_snapshots_schedule(node->db, node->genesis->timestamp_ms,
                           node->config->snapshot_seconds * UINT64_C(1000));
@@ -275,7 +286,8 @@ static bool open_host(struct cr_node *node)
                                           .guard = node->guard_record,
                                           .signer = &node->signed_by_signer,
                                           .trusted = node->config->trusted_epoch,
-                                          .vertex_bytes_min = CR_NODE_BODY_BYTES_MIN,
+                                          .vertex_bytes_min =
+                                              cr_machine_fit(CR_NODE_BODY_BYTES_MIN),
                                           .vertex_bytes_max = CR_NODE_BODY_BYTES_MAX,
                                           .record_bytes_max = CR_SYNC_RECORD_BYTES_MAX,
                                           .twin_expected = CR_BYZ_TWIN_EXPECTED};
@@ -293,10 +305,8 @@ static bool open_host(struct cr_node *node)
 
 static uint64_t key_cache_bytes(const struct cr_config *config)
 {
-    struct rlimit space;
     if (config->key_cache_bytes > 0) return config->key_cache_bytes;
-    uint64_t room = cr_machine_memory_room();
-    if (getrlimit(RLIMIT_AS, &space) == 0) room = cr_min(room, space.rlim_cur);
+    const uint64_t room = cr_min(cr_machine_memory_room(), cr_machine_memory_bytes());
     return cr_min(room / 16, KEY_CACHE_AUTO_BYTES_MAX);
 }
 
@@ -308,7 +318,8 @@ static int open_parts(struct cr_node *node)
         .txs_per_account_max = node->config->mempool_txs_per_account,
         .bytes_max = node->config->mempool_bytes,
         .payload_bytes_max = node->genesis->params.payload_bytes_max};
-    if (!cr_bodies_init(&node->bodies, CR_HOST_BODIES_MAX, CR_NODE_BODY_BYTES_MIN, node->log))
+    if (!cr_bodies_init(&node->bodies, CR_HOST_BODIES_MAX, cr_machine_fit(CR_NODE_BODY_BYTES_MIN),
+                        node->log))
         return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory for vertices");
     node->payload_scratch = malloc(CR_PAYLOAD_BYTES_MAX);
     node->submitted = calloc(1, sizeof *node->submitted);
@@ -459,6 +470,7 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
     if (code == CR_EXIT_OK) code = refuse_halted(node);
     if (code == CR_EXIT_OK) code = open_storage(node);
+    if (node->stopping) return code;
     if (code == CR_EXIT_OK) code = open_parts(node);
     if (code == CR_EXIT_OK) code = open_threads(node);
     if (code == CR_EXIT_OK) code = cr_node_open_api(node);

@@ -86,7 +86,7 @@ static const char calls[] =
     /* threads, signals and time */
     "clock_gettime clock_nanosleep exit exit_group futex gettimeofday nanosleep restart_syscall "
     "rseq rt_sigaction rt_sigprocmask rt_sigreturn sched_getaffinity sched_yield set_robust_list "
-    "signalfd4 "
+    "rt_sigpending signalfd4 "
     /* the process */
     "getcwd getegid geteuid getgid getpid getrandom getrusage gettid getuid prctl "
     "sysinfo uname wait4 "

@@ -14,7 +14,7 @@ void cr_node_read_signals(struct cr_node *node)
     struct signalfd_siginfo info;
     if (read(node->signal_fd, &info, sizeof info) != (ssize_t)sizeof info) return;
     if (info.ssi_signo == SIGHUP) {
-        cr_access_reload(node->access);
+        if (node->access) cr_access_reload(node->access);
         return;
     }
     cr_report(CR_LOG_LEVEL_INFO, "node", "stopping", "signal=%u", info.ssi_signo);

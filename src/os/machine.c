@@ -2,6 +2,7 @@
 #include "os/machine.h"
 
 #include <sched.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { LINE_BYTES = 4096 };
+enum {
+    LINE_BYTES = 4096,
+    SMALL_BYTES = 896 * 1024 * 1024, /* the kernel leaves more than this of 1 GiB */
+};
 
 /* The first line that begins so, without its line feed. */
 static bool find_line(const char *path, const char *beginning, char out[LINE_BYTES])
@@ -101,6 +105,13 @@ uint64_t cr_machine_memory_bytes(void)
     if (getrlimit(RLIMIT_AS, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
     if (getrlimit(RLIMIT_DATA, &limit) == 0) bytes = cr_min(bytes, limit.rlim_cur);
     return bytes;
+}
+
+bool cr_machine_is_small(void)
+{
+    static _Atomic uint64_t bytes;
+    if (bytes == 0) bytes = cr_machine_memory_bytes();
+    return bytes < SMALL_BYTES;
 }
 
 uint64_t cr_machine_memory_room(void)

@@ -13,6 +13,13 @@ uint32_t cr_machine_cores_of_group(char *folder);
 
 /* How much this process can use in all: by the machine, its control groups and its ulimits. */
 uint64_t cr_machine_memory_bytes(void);
+/* Whether that is clearly less than 1 GiB. It is measured once, so any thread may ask often. */
+bool cr_machine_is_small(void);
+/* The limit of a buffer or queue on this machine (docs/internals/threads.md, Memory). */
+static inline uint64_t cr_machine_fit(uint64_t limit)
+{
+    return cr_machine_is_small() ? limit / 4 : limit;
+}
 /* How much more this process can use, by the machine and by its control groups. */
 uint64_t cr_machine_memory_room(void);
 struct cr_group_memory {

@@ -18,16 +18,33 @@ static void affinity_limits_the_cores(void **state)
     assert_int_equal(cr_machine_cores(), 1);
 }
 
+static char top[] = "/tmp/creto-machine.XXXXXX";
+
+/* Writes a file of the top group. NULL deletes it. */
+static void set_file(const char *name, const char *text)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "%s/%s", top, name);
+    if (text == NULL) {
+        assert_int_equal(unlink(path), 0);
+        return;
+    }
+    FILE *file = fopen(path, "we");
+    assert_true(file && fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+static char *own_group(void)
+{
+    static char group[64];
+    (void)snprintf(group, sizeof group, "%s/slice/service", top);
+    return group;
+}
+
 static uint32_t cores_below(const char *limit)
 {
-    char top[] = "/tmp/creto-machine.XXXXXX", path[64], group[64];
-    assert_non_null(mkdtemp(top));
-    (void)snprintf(path, sizeof path, "%s/cpu.max", top);
-    (void)snprintf(group, sizeof group, "%s/slice/service", top);
-    FILE *file = fopen(path, "we");
-    assert_true(file && fputs(limit, file) >= 0 && fclose(file) == 0);
-    const uint32_t cores = cr_machine_cores_of_group(group);
-    assert_true(unlink(path) == 0 && rmdir(top) == 0);
+    set_file("cpu.max", limit);
+    const uint32_t cores = cr_machine_cores_of_group(own_group());
+    set_file("cpu.max", NULL);
     return cores;
 }
 
@@ -40,11 +57,35 @@ static void so_does_a_group_above_ours(void **state)
     assert_int_equal(cores_below("5 0\n"), UINT32_MAX);
 }
 
+static struct cr_group_memory memory_below(const char *name, const char *limit, const char *stat)
+{
+    set_file(name, limit);
+    set_file("memory.stat", stat);
+    const struct cr_group_memory memory = cr_machine_memory_of_group(own_group());
+    set_file(name, NULL);
+    set_file("memory.stat", NULL);
+    return memory;
+}
+
+static void groups_of_both_versions_limit_the_memory(void **state)
+{
+    (void)state;
+    assert_int_equal(memory_below("memory.max", "500\n", "anon 100\n").bytes, 500);
+    assert_int_equal(memory_below("memory.max", "500\n", "file 7\nanon 100\n").room, 400);
+    assert_int_equal(memory_below("memory.max", "max\n", "anon 100\n").bytes, UINT64_MAX);
+    assert_int_equal(memory_below("memory.high", "500\n", "anon 600\n").room, 0);
+    assert_int_equal(memory_below("memory.limit_in_bytes", "500\n", "total_rss 50\n").room, 450);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(affinity_limits_the_cores),
         cmocka_unit_test(so_does_a_group_above_ours),
+        cmocka_unit_test(groups_of_both_versions_limit_the_memory),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    if (mkdtemp(top) == NULL) return 1;
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    (void)rmdir(top);
+    return failed;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "os/supervisor.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,4 +43,18 @@ void cr_supervisor_pause(void)
 {
     (void)tell("WATCHDOG_USEC=0");
     is_watched = false;
+}
+
+void cr_supervisor_show(const char *status)
+{
+    char text[128];
+    (void)snprintf(text, sizeof text, "STATUS=%.100s", status);
+    (void)tell(text);
+}
+
+bool cr_supervisor_wants_stop(void)
+{
+    sigset_t waiting;
+    if (sigpending(&waiting) != 0) return false;
+    return sigismember(&waiting, SIGTERM) == 1 || sigismember(&waiting, SIGINT) == 1;
 }

@@ -19,7 +19,8 @@ cr_layer(store
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
-        state/page_files.c state/state_pages.c state/state_page_space.c state/state_index_write.c
+        state/page_files.c state/state_pages.c
+        state/state_progress.c state/state_page_space.c state/state_index_write.c
         state/past.c state/state_check.c state/state_peek.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c

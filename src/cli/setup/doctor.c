@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto doctor: checks whether this machine is fit for a validator. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -18,6 +19,7 @@
 #include "os/clock.h"
 #include "os/machine.h"
 #include "os/protocol.h"
+#include "store/state/state_on.h"
 
 enum { SYNCS = 20, SYNC_US_MAX = 10 * 1000, FILES_MIN = 8192, DAYS_MIN = 30 };
 
@@ -61,20 +63,53 @@ static void check_shortage(const struct cr_config *config)
         "delete other files on that disk, or enlarge it");
 }
 
-static void check_system(void)
+/* 0 also if the node has no state yet. */
+static uint64_t count_state_files(const struct cr_config *config)
+{
+    char path[CR_PATH_BYTES_MAX];
+    uint64_t count = 0;
+    DIR *folder = cr_path_join(path, config->data, "state") ? opendir(path) : NULL;
+    if (folder == NULL) return 0;
+    while (readdir(folder) != NULL)
+        count++;
+    (void)closedir(folder);
+    return count;
+}
+
+/* The files of entries and pages stay open, and clients may take half of the limit. */
+static void check_files(const struct cr_config *config)
+{
+    const uint64_t needed = cr_max(FILES_MIN, 3 * count_state_files(config));
+    struct rlimit files = {0};
+    char advice[100];
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    (void)snprintf(advice, sizeof advice,
+                   "raise the hard limit to %" PRIu64 " or more, as the service does", needed);
+    add("files", files.rlim_max >= needed,
+        json_sprintf("%ju may be open", (uintmax_t)files.rlim_max), advice);
+}
+
+static void check_memory(const struct cr_config *config)
+{
+    const uint64_t bytes = cr_machine_memory_bytes();
+    const uint64_t budget = cr_state_memory_budget(config->memory_bytes);
+    const char *advice = cr_shortage_of_memory(bytes, budget);
+    add("memory", advice == NULL,
+        json_sprintf("%" PRIu64 " MiB, with a budget of %" PRIu64 " MiB for pages", bytes >> 20,
+                     budget >> 20),
+        advice);
+}
+
+static void check_system(const struct cr_config *config)
 {
     const uint32_t cores = cr_machine_cores(), buffer = cr_machine_udp_buffer_bytes();
     const int clock = adjtimex(&(struct timex){0});
     const bool is_synchronised = clock >= 0 && clock != TIME_ERROR;
-    struct rlimit files = {0};
-    (void)getrlimit(RLIMIT_NOFILE, &files);
     add("clock", is_synchronised,
         json_string(is_synchronised ? "synchronised" : "not synchronised"),
         "run an NTP service, such as chrony");
     add("cores", cores >= 2, json_sprintf("%u allowed", cores), "give the node two or more");
-    add("files", files.rlim_max >= FILES_MIN,
-        json_sprintf("%ju may be open", (uintmax_t)files.rlim_max),
-        "raise the hard limit to 8192 or more, as the service does");
+    check_files(config);
     add("udp", buffer >= CR_UDP_BUFFER_BYTES, json_sprintf("buffers of %u bytes", buffer),
         CR_UDP_BUFFER_ADVICE);
 }
@@ -213,7 +248,8 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     findings = json_array();
     check_disk(access(config.data, F_OK) == 0 ? config.data : dirname(config.data));
     check_shortage(&config);
-    check_system();
+    check_system(&config);
+    check_memory(&config);
     check_key(&config, "consensus.key");
     check_key(&config, "transport.key");
     check_signer(&config);

@@ -21,6 +21,7 @@ struct cr_node_counters {
     uint64_t shortage_bps, proofs_failing;
     uint64_t saves_failed, damage_found, scrubs;
     uint64_t records_repaired, records_lost; /* of the log */
+    struct cr_state_figures state;
     struct cr_forecast forecast;
     uint64_t forecast_us;
 };

@@ -14,6 +14,8 @@
 #include "node/crash.h"
 #include "node/node_internal.h"
 #include "os/clock.h"
+#include "os/machine.h"
+#include "store/state/state_on.h"
 
 enum { LAG_COMMITS_READY_MAX = 64 };
 
@@ -476,11 +478,12 @@ void cr_node_print_memory(const struct cr_node *node)
     const double mib = 1024 * 1024;
     cr_report(CR_LOG_LEVEL_INFO, "node", "memory-plan",
               "core_mib=%.1f verify_mib=%.1f mempool_mib_max=%.0f bodies_mib_max=%.0f "
-              "requests_mib_max=%.0f",
+              "requests_mib_max=%.0f pages_budget_bytes=%" PRIu64,
               (double)node->view->core_bytes / mib,
               (double)(CR_VERIFY_JOBS_MAX * sizeof(struct cr_verify_job)) / mib,
               (double)node->config->mempool_bytes / mib, (double)node->bodies.bytes_max / mib,
-              CR_BODIES_BYTES_MAX / mib);
+              (double)cr_machine_fit(CR_BODIES_BYTES_MAX) / mib,
+              cr_state_memory_budget(node->config->memory_bytes));
 }
 
 void cr_node_print_plan(const struct cr_node *node)

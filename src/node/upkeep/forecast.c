@@ -7,6 +7,9 @@ enum {
     VOTE_BYTES = 2500, /* of a certificate, for each member */
     /* A first load of records is no trend, so the state's size is spread over at least this. */
     STATE_DAYS_MIN = 30,
+    /* Memory for an entry (docs/spec/pages.md): above the pages, and in a loaded one. */
+    INNER_BYTES = 3,
+    LEAF_BYTES = 80,
 };
 
 static double per_day(uint64_t bytes, uint64_t ms, double days_min)
@@ -29,6 +32,19 @@ static bool may_fill_disk(const struct cr_node_usage *usage, double history_per_
            (double)usage->keep_ms / DAY_MS * history_per_day > full;
 }
 
+/* Loaded pages grow until they have their budget, and the nodes above them for ever. */
+static void forecast_memory(const struct cr_node_usage *usage, struct cr_forecast *out)
+{
+    const double entries = per_day(usage->entries, usage->age_ms, STATE_DAYS_MIN);
+    const double slow = entries * INNER_BYTES, fast = slow + entries * LEAF_BYTES;
+    const uint64_t unused = usage->budget_bytes - cr_min(usage->budget_bytes, usage->loaded_bytes);
+    const uint64_t beside_budget = usage->memory_room - cr_min(usage->memory_room, unused);
+    out->memory_per_day =
+        (uint64_t)(usage->entries * LEAF_BYTES < usage->budget_bytes ? fast : slow);
+    out->memory_full_s = cr_max(seconds_until_full((double)usage->memory_room, fast),
+                                seconds_until_full((double)beside_budget, slow));
+}
+
 struct cr_forecast cr_forecast_of(const struct cr_node_usage *usage)
 {
     const struct cr_history_growth *recent = &usage->recent;
@@ -39,10 +55,9 @@ struct cr_forecast cr_forecast_of(const struct cr_node_usage *usage)
     const double disk = (may_fill_disk(usage, history) ? history : 0) + certificates +
                         per_day(usage->unpruned_bytes, usage->age_ms, 1) +
                         per_day(usage->state_bytes, usage->age_ms, STATE_DAYS_MIN);
-    const double memory = per_day(usage->tree_bytes, usage->age_ms, STATE_DAYS_MIN);
-    return (struct cr_forecast){.disk_per_day = (uint64_t)disk,
-                                .memory_per_day = (uint64_t)memory,
-                                .disk_full_s = seconds_until_full((double)usage->disk_room, disk),
-                                .memory_full_s =
-                                    seconds_until_full((double)usage->memory_room, memory)};
+    struct cr_forecast forecast = {.disk_per_day = (uint64_t)disk,
+                                   .disk_full_s =
+                                       seconds_until_full((double)usage->disk_room, disk)};
+    forecast_memory(usage, &forecast);
+    return forecast;
 }

@@ -12,9 +12,10 @@ struct cr_node_usage {
     uint64_t age_ms;                 /* of the chain */
     struct cr_history_growth recent; /* of the last week */
     uint32_t members;
-    uint64_t history_bytes, state_bytes, tree_bytes;
-    uint64_t unpruned_bytes;      /* of a log that is kept whole; else 0 */
-    uint64_t keep_bytes, keep_ms; /* limits of the history */
+    uint64_t history_bytes, state_bytes;
+    uint64_t entries, loaded_bytes, budget_bytes; /* of the state and its pages */
+    uint64_t unpruned_bytes;                      /* of a log that is kept whole; else 0 */
+    uint64_t keep_bytes, keep_ms;                 /* limits of the history */
     uint64_t disk_room, memory_room;
 };
 

@@ -13,7 +13,8 @@ static const struct cr_node_usage year = {
     .members = 4,
     .history_bytes = 90000 * MB,
     .state_bytes = 7300 * MB,
-    .tree_bytes = 2920 * MB,
+    .entries = 35000000,
+    .budget_bytes = 8000 * MB,
     .keep_bytes = UINT64_MAX,
     .keep_ms = UINT64_MAX,
     .disk_room = 30000 * MB,
@@ -52,8 +53,21 @@ static void a_new_chain_has_no_trend(void **state)
     struct cr_node_usage usage = {.disk_room = 1000 * MB, .memory_room = 1000 * MB};
     assert_int_equal(cr_forecast_of(&usage).disk_full_s / CR_FORECAST_DAY_S, CR_FORECAST_DAYS_MAX);
     usage.age_ms = 1000;
-    usage.tree_bytes = 300 * MB;
+    usage.entries = 3600000;
+    usage.budget_bytes = 2000 * MB;
     assert_int_equal(cr_forecast_of(&usage).memory_full_s / CR_FORECAST_DAY_S, 100);
+}
+
+static void pages_count_only_up_to_their_budget(void **state)
+{
+    (void)state;
+    struct cr_node_usage usage = year;
+    usage.budget_bytes = usage.loaded_bytes = 100 * MB;
+    assert_int_equal(cr_forecast_of(&usage).memory_per_day / 1000, 287);
+    assert_int_equal(cr_forecast_of(&usage).memory_full_s / CR_FORECAST_DAY_S, 1390);
+    usage.loaded_bytes = 0; /* after a start */
+    usage.memory_room += 100 * MB;
+    assert_int_equal(cr_forecast_of(&usage).memory_full_s / CR_FORECAST_DAY_S, 1390);
 }
 
 int main(void)
@@ -62,6 +76,7 @@ int main(void)
         cmocka_unit_test(all_that_is_kept_counts),
         cmocka_unit_test(a_limit_counts_only_if_it_comes_first),
         cmocka_unit_test(a_new_chain_has_no_trend),
+        cmocka_unit_test(pages_count_only_up_to_their_budget),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@
 #include "store/log/log_internal.h"
 #include "store/rows/run.h"
 
-/* Part k: bucket k of the entries, and the files whose names have the hash k. Folders are listed
+/* Part k: bucket k of the entries and pages, and the files whose names have the hash k. Folders are listed
  * only for every LISTED-th part, because that of a log may have a million names. */
 enum { PARTS = CR_BUCKETS, LISTED = 16 };
 
@@ -215,7 +215,7 @@ static void scrub_part(struct cr_scrubber *s)
 {
     if (cr_state_db_scrub(s->config.db, s->part) > 0) {
         (void)snprintf(s->path, sizeof s->path, "%s/state", s->config.data);
-        report_damage(s, "entries are written again from memory; if that fails the node "
+        report_damage(s, "entries or pages are written again from memory; if that fails the node "
                          "ends, and its next start repairs the state");
     }
     for (uint32_t i = 0; s->part % LISTED == 0 && i < CR_COUNT_OF(kinds); i++)
@@ -228,10 +228,14 @@ static void scrub_part(struct cr_scrubber *s)
 static void *work(void *context)
 {
     struct cr_scrubber *s = context;
+    uint64_t pause_us = s->part_us;
     /* By the wall clock, so that a restart goes on near the part where the last process was. */
-    for (uint64_t turn = cr_wall_ms() * 1000 / s->part_us; pause_for(s, s->part_us); turn++) {
+    for (uint64_t turn = cr_wall_ms() * 1000 / s->part_us; pause_for(s, pause_us); turn++) {
+        const uint64_t began_us = cr_now_us();
         s->part = (uint32_t)(turn % PARTS);
         scrub_part(s);
+        /* A part of a large state takes long. That shortens the pause, but at most to half. */
+        pause_us = s->part_us - cr_min(cr_now_us() - began_us, s->part_us / 2);
     }
     return NULL;
 }

@@ -42,3 +42,12 @@ struct cr_shortage cr_shortage_find(const struct cr_config *config)
     measure_folder(&worst, config->keys, true);
     return worst;
 }
+
+const char *cr_shortage_of_memory(uint64_t bytes, uint64_t budget_bytes)
+{
+    const uint64_t least = UINT64_C(448) << 20; /* what the kernel leaves of 512 MB */
+    if (bytes < least) return "under load the node may be killed; give it 512 MB of memory or more";
+    if (budget_bytes <= bytes / 2) return NULL;
+    return "the node may be killed as its state grows; lower storage.memory_bytes to half of the "
+           "memory or less";
+}

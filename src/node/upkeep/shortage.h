@@ -20,4 +20,7 @@ struct cr_shortage {
 /* The worst one. Folders that cannot be measured are left out. */
 struct cr_shortage cr_shortage_find(const struct cr_config *config);
 
+/* What to do if `bytes` of memory are too few for a node with this budget for pages; else NULL. */
+const char *cr_shortage_of_memory(uint64_t bytes, uint64_t budget_bytes);
+
 #endif

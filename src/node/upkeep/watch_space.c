@@ -90,6 +90,7 @@ static void watch_state(struct cr_node *node)
         cr_report(CR_LOG_LEVEL_ERROR, "store", "not-saved", "text=%s",
                   cr_report_quote(failures->last.text, quoted, sizeof quoted));
     }
+    c->state = cr_state_db_figures(node->db);
     c->saves_failed = failures->count;
     node->save_failure = failures->last;
     const struct cr_log_repairer repairs = cr_backfiller_repairs(node->backfiller);
@@ -162,7 +163,7 @@ static void watch_proofs(struct cr_node *node)
 }
 
 /* A log that may be pruned gives way to the rest, so its growth does not count. */
-static void forecast(struct cr_node *node, uint64_t state_bytes, uint64_t tree_bytes)
+static void forecast(struct cr_node *node, uint64_t state_bytes)
 {
     struct cr_node_counters *c = &node->counters;
     struct cr_log_stats log;
@@ -179,7 +180,9 @@ static void forecast(struct cr_node *node, uint64_t state_bytes, uint64_t tree_b
         .members = cr_authors_count(&node->view->committee.members),
         .history_bytes = history.bytes,
         .state_bytes = state_bytes,
-        .tree_bytes = tree_bytes,
+        .entries = c->state.entries,
+        .loaded_bytes = c->state.loaded_bytes,
+        .budget_bytes = c->state.budget_bytes,
         .unpruned_bytes = prunes ? 0 : log.bytes,
         .keep_bytes = prunes ? node->config->keep_bytes : UINT64_MAX,
         .keep_ms = prunes ? node->config->keep_days * DAY_MS : UINT64_MAX,
@@ -206,5 +209,5 @@ void cr_node_watch_space(struct cr_node *node)
     if (measure_disks(node, save_bytes)) act(node);
     watch_shortage(node);
     watch_proofs(node);
-    forecast(node, state_bytes, cr_state_db_tree_bytes(node->db));
+    forecast(node, state_bytes);
 }

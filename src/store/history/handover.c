@@ -4,6 +4,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "os/machine.h"
+
 enum {
     SLOTS = 4096,
     COMMITS_MAX = SLOTS / 2, /* the other slots take what is executed until the next trim */
@@ -88,7 +90,7 @@ static bool has_room(struct cr_handover *h, uint64_t index)
     /* A reader that hangs keeps the oldest entry, and so all others. */
     const bool is_full =
         index - h->first >= SLOTS ||
-        (oldest && h->bytes_total - oldest->bytes_before > UINT64_C(2) * CR_HANDOVER_BYTES);
+        (oldest && h->bytes_total - oldest->bytes_before > 2 * cr_machine_fit(CR_HANDOVER_BYTES));
     pthread_mutex_unlock(&h->lock);
     return !is_full;
 }
@@ -201,7 +203,7 @@ static bool stays(const struct cr_handover *h, const struct entry *entry, uint64
     return entry->commit.index >=
                cr_min(h->next[CR_HANDOVER_HISTORY], h->next[CR_HANDOVER_INDEX]) &&
            h->end - entry->commit.index <= COMMITS_MAX &&
-           h->bytes_total - entry->bytes_before <= CR_HANDOVER_BYTES &&
+           h->bytes_total - entry->bytes_before <= cr_machine_fit(CR_HANDOVER_BYTES) &&
            now_us < entry->executed_us + CR_HANDOVER_US;
 }
 

@@ -24,7 +24,7 @@ struct cr_page_files {
     uint32_t file_bytes;
     int error;            /* while the files are opened */
     pthread_mutex_t lock; /* for all changes of what follows */
-    _Atomic uint64_t clock, bytes;
+    _Atomic uint64_t clock, bytes, added_bytes;
     uint32_t end;               /* above all numbers */
     _Atomic uint64_t buffer_at; /* a place in the current file; 0: there is none */
     uint32_t buffered;
@@ -114,6 +114,11 @@ uint64_t cr_page_files_bytes(struct cr_page_files *files)
     return files->bytes;
 }
 
+uint64_t cr_page_files_added_bytes(struct cr_page_files *files)
+{
+    return files->added_bytes;
+}
+
 uint64_t cr_page_files_clock(struct cr_page_files *files)
 {
     return files->clock;
@@ -181,6 +186,7 @@ uint64_t cr_page_files_add(struct cr_page_files *files, const struct cr_tree_pag
         files->bytes += bytes;
         file->bytes += bytes;
         file->clock = ++files->clock;
+        files->added_bytes += cr_tree_page_bytes(page);
     }
     pthread_mutex_unlock(&files->lock);
     return place;

@@ -56,7 +56,8 @@ struct cr_page_files *cr_page_files_open(const struct cr_files *io, int folder,
 void cr_page_files_close(struct cr_page_files *files); /* NULL is allowed */
 /* Of one file; 0 if it is missing. */
 uint64_t cr_page_files_size(struct cr_page_files *files, uint64_t number);
-uint64_t cr_page_files_bytes(struct cr_page_files *files); /* of all */
+uint64_t cr_page_files_added_bytes(struct cr_page_files *files); /* since they were opened */
+uint64_t cr_page_files_bytes(struct cr_page_files *files);       /* of all */
 
 /* Returns the place. 0: errno says why, and all earlier pages can still be read. */
 uint64_t cr_page_files_add(struct cr_page_files *files, const struct cr_tree_page *page);

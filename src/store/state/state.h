@@ -141,7 +141,11 @@ void cr_state_db_cancel(struct cr_state_db *db);
  * of its index that is under way, or else the next one, is written. For the writer's thread,
  * between two executions. */
 uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes);
-uint64_t cr_state_db_tree_bytes(const struct cr_state_db *db); /* in memory; likewise */
+struct cr_state_figures {
+    uint64_t entries;
+    uint64_t loaded_bytes, budget_bytes, read_bytes, written_bytes; /* of pages */
+};
+struct cr_state_figures cr_state_db_figures(const struct cr_state_db *db); /* likewise */
 
 struct cr_save_failures {
     uint64_t count;

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "store/state/state_internal.h"
+#include "store/state/state_progress.h"
 
 enum { TABLES = 7, CHECKSUM_BYTES = 8, ROWS_AT_ONCE = 20000, MARK_BYTES = 512 };
 
@@ -23,6 +24,8 @@ static const char *const names[TABLES] = {"meta",    "state", "buckets", "expiry
 #define CHECKSUM_SEED UINT64_C(0x31454c4156455243)
 
 struct conversion {
+    struct cr_state_progress progress;
+    uint64_t rows_done, rows_total; /* of all tables */
     struct cr_state_db *db;
     const struct cr_state *to; /* NULL: the rows are only read */
     struct cr_ledger_head head;
@@ -151,10 +154,21 @@ static enum cr_err convert_table(struct conversion *c, MDB_txn *txn, enum table 
             err = CR_ERR_CORRUPT;
         else if (++c->rows == ROWS_AT_ONCE)
             err = end_some(c);
+        if (!cr_state_progress_step(&c->progress, ++c->rows_done, c->rows_total))
+            err = CR_ERR_UNAVAILABLE;
     }
     mdb_cursor_close(cursor);
     if (err != CR_OK) return err;
     return code == MDB_NOTFOUND && count == stat.ms_entries ? CR_OK : judge(c, code);
+}
+
+/* Only for the progress: convert_table reports a failure. */
+static uint64_t count_rows(MDB_txn *txn, enum table table)
+{
+    MDB_dbi dbi;
+    MDB_stat stat;
+    if (mdb_dbi_open(txn, names[table], 0, &dbi) != MDB_SUCCESS) return 0;
+    return mdb_stat(txn, dbi, &stat) == MDB_SUCCESS ? stat.ms_entries : 0;
 }
 
 static enum cr_err convert_all(struct conversion *c, MDB_txn *txn)
@@ -162,6 +176,9 @@ static enum cr_err convert_all(struct conversion *c, MDB_txn *txn)
     /* Convert the head first, because each execution ends by writing it. Convert bucket digests
      * last, because writing an entry invalidates them. */
     static const enum table order[TABLES] = {META, STATE, EXPIRY, COMMITS, TXS, VERTICES, BUCKETS};
+    for (uint32_t i = 0; i < TABLES; i++)
+        c->rows_total += count_rows(txn, order[i]);
+    c->progress = cr_state_progress_begin(count_rows(txn, STATE));
     enum cr_err err = cr_state_db_begin(c->db, c->failure);
     for (uint32_t i = 0; err == CR_OK && i < TABLES; i++)
         err = convert_table(c, txn, order[i]);
@@ -251,5 +268,5 @@ enum cr_err cr_state_convert(struct cr_state_db *db, struct cr_store_failure *fa
     for (uint32_t i = 0; err == CR_OK && i < CR_COUNT_OF(files); i++)
         if (!cr_files_remove(db->options.io, db->folder, files[i]) && errno != ENOENT)
             err = cr_store_fail_errno(failure, "delete old files in", db->path);
-    return err;
+    return cr_state_progress_end(&conversion.progress, err, failure);
 }

@@ -4,6 +4,7 @@
 #include "store/testing.h"
 
 #include <lmdb.h>
+#include <signal.h>
 
 #include "store/state/state_internal.h"
 
@@ -90,8 +91,31 @@ static void damaged_pages_are_noticed(void **state)
     }
 }
 
+static void a_signal_ends_it_and_loses_nothing(void **state)
+{
+    (void)state;
+    struct cr_store_failure failure;
+    struct cr_ledger_head head;
+    struct cr_state_db *db;
+    bool rebuilt;
+    sigset_t term;
+    sigemptyset(&term);
+    sigaddset(&term, SIGTERM);
+    test_root_make();
+    write_old_state();
+    assert_true(pthread_sigmask(SIG_BLOCK, &term, NULL) == 0 && raise(SIGTERM) == 0);
+    assert_int_equal(cr_state_db_open(test_root, &genesis, &db, &head, &rebuilt, &failure),
+                     CR_ERR_UNAVAILABLE);
+    assert_true(sigwait(&term, &(int){0}) == 0 && pthread_sigmask(SIG_UNBLOCK, &term, NULL) == 0);
+    assert_int_equal(cr_state_db_open(test_root, &genesis, &db, &head, &rebuilt, &failure), CR_OK);
+    assert_int_equal(cr_tree_entries(db->tree), ENTRIES);
+    cr_state_db_close(db);
+    remove_tree(test_root);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(damaged_pages_are_noticed)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(damaged_pages_are_noticed),
+                                       cmocka_unit_test(a_signal_ends_it_and_loses_nothing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

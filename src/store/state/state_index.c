@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "ledger/summary.h"
+#include "os/supervisor.h"
 #include "store/state/aside.h"
 #include "wire/cursor.h"
 
@@ -307,6 +308,10 @@ enum cr_err cr_state_index_check(const struct cr_files *io, int fd,
     cr_hasher_init(&hasher);
     for (uint64_t at = 0; err == CR_OK && at < hashed; at += sizeof bytes) {
         const size_t count = cr_min(hashed - at, sizeof bytes);
+        if (cr_supervisor_wants_stop()) { /* an index without pages can take minutes */
+            errno = EINTR;
+            return CR_ERR_UNAVAILABLE;
+        }
         err = cr_files_read_all(io, fd, bytes, count, at);
         if (err == CR_OK) cr_hasher_add(&hasher, bytes, count);
     }
@@ -372,6 +377,21 @@ static void remove_unsaved_pages(struct cr_state_db *db)
         cr_page_files_remove(db->pages.files, &needed, 0);
 }
 
+static enum cr_err check_and_convert(struct cr_state_db *db, uint64_t commit, int fd,
+                                     const struct cr_index_end *end,
+                                     struct cr_store_failure *failure)
+{
+    struct cr_state_progress progress = cr_state_progress_begin(end->entries);
+    enum cr_err err =
+        cr_state_index_check(db->options.io, fd, &db->genesis_id, &(struct cr_snapshot){0});
+    err = explain(db, err, failure);
+    if (err == CR_OK) {
+        remove_unsaved_pages(db);
+        err = cr_index_convert(db, commit, fd, end, &progress, failure);
+    }
+    return cr_state_progress_end(&progress, err, failure);
+}
+
 /* Gives a save pages, if it has none. A state that is only read takes it as it is. */
 static enum cr_err convert_save(struct cr_state_db *db, uint64_t commit,
                                 struct cr_store_failure *failure)
@@ -386,12 +406,7 @@ static enum cr_err convert_save(struct cr_state_db *db, uint64_t commit,
     if (err == CR_OK)
         err = cr_files_read_all(io, fd, version, sizeof version, CR_INDEX_MAGIC_BYTES);
     const bool is_old = err == CR_OK && cr_load_le(version, 8) == CR_INDEX_VERSION_WITHOUT_PAGES;
-    if (is_old) err = cr_state_index_check(io, fd, &db->genesis_id, &(struct cr_snapshot){0});
-    err = explain(db, err, failure);
-    if (is_old && err == CR_OK) {
-        remove_unsaved_pages(db);
-        err = cr_index_convert(db, commit, fd, &end, failure);
-    }
+    err = is_old ? check_and_convert(db, commit, fd, &end, failure) : explain(db, err, failure);
     if (fd >= 0) cr_files_close(io, fd);
     return err;
 }

@@ -5,6 +5,7 @@
 
 #include "ledger/tree/tree_save.h"
 #include "store/state/state_internal.h"
+#include "store/state/state_progress.h"
 
 #define CR_INDEX_MAGIC "CRETOTRE"
 
@@ -32,6 +33,7 @@ static inline uint64_t cr_index_cached_bytes(const struct cr_state_db *db)
 /* Replaces the save of this commit, which is open, intact and without pages, by one with pages. */
 CR_MUST_CHECK enum cr_err cr_index_convert(struct cr_state_db *db, uint64_t commit, int fd,
                                            const struct cr_index_end *end,
+                                           struct cr_state_progress *progress,
                                            struct cr_store_failure *failure);
 
 #endif

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "os/report.h"
 #include "store/direct_buffer.h"
 #include "store/state/state_index.h"
 #include "wire/cursor.h"
@@ -312,22 +311,17 @@ enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_cap
 
 /* ---- a conversion ---- */
 
-enum { REPORT_BYTES = 256 * 1024 * 1024 };
+enum { PROGRESS_BYTES = 256 * 1024 };
 
 struct conversion {
     const struct cr_files *io;
     int fd;
     const struct cr_index_end *end;
+    struct cr_state_progress *progress;
     uint64_t read_bytes;
     uint64_t buffer[8192];
     struct cr_page_use use;
 };
-
-static void report_progress(const struct conversion *c)
-{
-    cr_report(CR_LOG_LEVEL_INFO, "store", "converting", "entries=%" PRIu64 " percent=%" PRIu64,
-              c->end->entries, 100 * c->read_bytes / c->end->records_at);
-}
 
 /* A tree has no node twice. */
 static const void *read_node(void *context, uint32_t depth, uint64_t offset, size_t count)
@@ -335,7 +329,9 @@ static const void *read_node(void *context, uint32_t depth, uint64_t offset, siz
     struct conversion *c = context;
     (void)depth; /* the conversion copies each node before it reads the next */
     c->read_bytes += count;
-    if (c->read_bytes % REPORT_BYTES < count) report_progress(c);
+    if (c->read_bytes % PROGRESS_BYTES < count &&
+        !cr_state_progress_step(c->progress, c->read_bytes, c->end->records_at))
+        return NULL;
     errno = EBADMSG;
     if (c->read_bytes > c->end->records_at) return NULL;
     return cr_files_read_all(c->io, c->fd, c->buffer, count, offset) == CR_OK ? c->buffer : NULL;
@@ -356,14 +352,15 @@ static bool convert(struct conversion *c, struct cr_index_file *file)
 }
 
 enum cr_err cr_index_convert(struct cr_state_db *db, uint64_t commit, int fd,
-                             const struct cr_index_end *end, struct cr_store_failure *failure)
+                             const struct cr_index_end *end, struct cr_state_progress *progress,
+                             struct cr_store_failure *failure)
 {
     struct conversion *c = calloc(1, sizeof *c);
     if (c == NULL) return cr_state_fail_memory(db, failure);
     c->io = db->options.io;
     c->fd = fd;
     c->end = end;
-    report_progress(c);
+    c->progress = progress;
     struct cr_index_file *file = begin_file(db, &c->use, failure);
     enum cr_err err = file != NULL ? CR_OK : failure->err;
     if (file != NULL && !(convert(c, file) && give_name(file, commit)))

@@ -89,6 +89,6 @@ enum cr_err cr_state_fail_memory(const struct cr_state_db *db, struct cr_store_f
     return cr_store_fail(
         failure, CR_ERR_FULL,
         "out of memory for the state in '%s', which is intact: add memory, or raise "
-        "'ulimit -v' or LimitAS, and start again",
+        "'ulimit -v' or LimitAS, or lower storage.memory_bytes, and start again",
         db->path);
 }

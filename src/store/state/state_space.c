@@ -48,9 +48,14 @@ uint64_t cr_state_db_bytes(struct cr_state_db *db, uint64_t *save_bytes)
            cr_rows_bytes(db->rows) + saves * index + written;
 }
 
-uint64_t cr_state_db_tree_bytes(const struct cr_state_db *db)
+struct cr_state_figures cr_state_db_figures(const struct cr_state_db *db)
 {
-    return cr_tree_bytes_used(db->tree);
+    return (struct cr_state_figures){
+        .entries = cr_tree_entries(db->tree),
+        .loaded_bytes = cr_tree_bytes_loaded(db->tree, true),
+        .budget_bytes = cr_state_budget(db),
+        .read_bytes = atomic_load_explicit(&db->pages.read_bytes, memory_order_relaxed),
+        .written_bytes = cr_page_files_added_bytes(db->pages.files)};
 }
 
 /* Slots are reused, so the oldest file must go in time, even if all its entries are live. */

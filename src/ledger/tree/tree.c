@@ -126,7 +126,7 @@ static uint64_t divide(struct cr_tree_branch *branch, const struct cr_tree_sourc
 {
     const uint64_t reference = cr_tree_take(branch, 0);
     struct cr_tree_inner *node = cr_tree_at(branch->tree, reference);
-    static const struct cr_tree_inner empty = {.changed = 0xff, .loaded = 0xff};
+    static const struct cr_tree_inner empty = {.changed = 0xff};
     cr_tree_copy_inner(node, &empty, branch->tree->version);
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         uint32_t share = 0;
@@ -136,6 +136,7 @@ static uint64_t divide(struct cr_tree_branch *branch, const struct cr_tree_sourc
                 bits = bits << 1 | cr_tree_leaf_bit(source, &leaves[share], depth + i);
             if (bits != child) break;
         }
+        if (share > 0) node->loaded |= (uint8_t)(1u << child);
         if (share > CR_TREE_GROUP_MAX)
             node->children[child] = divide(branch, source, leaves, share, depth + CR_TREE_LEVELS);
         else

@@ -305,6 +305,7 @@ size_t cr_tree_hashing_bytes(void)
 void cr_tree_hash_branch(const struct cr_tree_writer *writer, uint32_t branch)
 {
     struct cr_tree_inner *root = cr_tree_at(writer->tree, writer->tree->root);
+    if (cr_tree_is_stored(root->children[branch])) return; /* its changes have failed */
     root->digests[branch] = hash_node(writer, root->children[branch], CR_TREE_LEVELS);
 }
 

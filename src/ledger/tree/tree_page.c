@@ -70,6 +70,15 @@ struct cr_tree_file cr_tree_as_file(const struct cr_tree *tree)
     return (struct cr_tree_file){.source.context = tree->writer.tree, .read = read_memory};
 }
 
+/* Not by memcpy, because its entry may be moving. */
+static void copy_leaf(struct cr_tree_leaf *to, const struct cr_tree_leaf *from)
+{
+    to->digest = from->digest;
+    to->prefix = from->prefix;
+    atomic_init(&to->place, atomic_load_explicit(&from->place, memory_order_relaxed));
+    to->fingerprint = from->fingerprint;
+}
+
 bool cr_tree_make_page(const struct cr_tree_file *file, const struct cr_tree_inner *node,
                        const struct cr_hash *digest, struct cr_tree_page *out)
 {
@@ -78,12 +87,12 @@ bool cr_tree_make_page(const struct cr_tree_file *file, const struct cr_tree_inn
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint32_t count = cr_tree_count(node->children[child]);
         if (count == 0) continue;
-        const void *group = cr_tree_file_node(file, node->children[child], 0);
+        const struct cr_tree_leaf *group = cr_tree_file_node(file, node->children[child], 0);
         if (!group) return false;
         out->counts[child] = (uint8_t)count;
         out->digests[child] = node->digests[child];
-        memcpy(next, group, count * sizeof *next);
-        next += count;
+        for (uint32_t i = 0; i < count; i++)
+            copy_leaf(next++, &group[i]);
     }
     memcpy(out->check, check_of(out, digest).bytes, sizeof out->check);
     return true;

@@ -41,6 +41,15 @@ static bool save_page(struct save *save, uint64_t reference, struct cr_tree_inne
     return place != 0;
 }
 
+/* Whether a tree without pages can have this node. Only its root may be empty. */
+static bool can_convert(const struct cr_tree_inner *node, uint32_t depth)
+{
+    uint64_t all = 0;
+    for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+        all |= node->children[child];
+    return node->page == 0 && !cr_tree_is_stored(all) && (all != 0 || depth == 0);
+}
+
 /* Replaces `reference` by that of the saved node. `digest`: in its parent; NULL for the root. */
 static bool save_node(struct save *save, uint64_t *reference, const struct cr_hash *digest,
                       uint32_t depth)
@@ -48,7 +57,7 @@ static bool save_node(struct save *save, uint64_t *reference, const struct cr_ha
     struct cr_tree_sink *sink = save->sink;
     const struct cr_tree_inner *node = cr_tree_file_node(&save->from, *reference, depth);
     struct cr_tree_inner copy;
-    if (!node) return false;
+    if (!node || (!save->tree && !can_convert(node, depth))) return false;
     cr_tree_copy_inner(&copy, node, 0); /* older than all new nodes */
     copy.loaded = 0;
     if (!save_page(save, *reference, &copy, digest)) return false;

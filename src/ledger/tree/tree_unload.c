@@ -95,32 +95,41 @@ struct scan {
     void *context;
 };
 
-/* A page belongs to the slice with the least key of its first child. */
+static void show_own_page(const struct scan *scan, const struct cr_tree_inner *node,
+                          const struct cr_hash *digest, struct cr_hash key, uint32_t depth)
+{
+    const uint64_t place = node->page;
+    for (uint32_t child = 0; place != 0 && child < CR_TREE_FANOUT; child++) {
+        const uint64_t below = node->children[child];
+        if (below == 0 || cr_tree_has_children(below)) continue;
+        set_child(&key, depth, child);
+        const struct cr_tree_stored page = {place, cr_tree_page_digest(node, digest), key,
+                                            cr_tree_is_stored(below) ? NULL : node};
+        scan->each(scan->context, &page);
+        return;
+    }
+}
+
+/* A page belongs to the slice with the least key of its node, whether that is loaded or not. */
 static void scan_node(const struct scan *scan, const struct cr_tree_inner *node,
                       const struct cr_hash *digest, struct cr_hash key, uint32_t depth)
 {
-    uint32_t groups = 0;
+    if (cr_tree_prefix(&key) >= scan->first) show_own_page(scan, node, digest, key, depth);
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
         const uint64_t below = node->children[child];
         const uint32_t bits = depth + CR_TREE_LEVELS;
-        if (below == 0) continue;
+        if (!cr_tree_has_children(below)) continue;
         set_child(&key, depth, child);
         const uint64_t least = cr_tree_prefix(&key);
         const uint64_t most = least | (bits < 64 ? UINT64_MAX >> bits : 0);
-        struct cr_tree_stored page = {.key = key};
-        groups += !cr_tree_has_children(below);
         if (least > scan->last || most < scan->first) continue;
         if (cr_tree_is_inner(below)) {
             scan_node(scan, cr_tree_at(scan->tree, below), &node->digests[child], key, bits);
-        } else if (below & CR_TREE_STORED_NODE) {
-            page.place = cr_tree_place(below);
-            page.digest = node->digests[child];
-        } else if (groups == 1) {
-            page.place = node->page;
-            page.digest = cr_tree_page_digest(node, digest);
-            page.loaded = cr_tree_count(below) > 0 ? node : NULL;
+        } else if (least >= scan->first) {
+            const struct cr_tree_stored page = {cr_tree_place(below), node->digests[child], key,
+                                                NULL};
+            scan->each(scan->context, &page);
         }
-        if (page.place != 0 && least >= scan->first) scan->each(scan->context, &page);
     }
 }
 

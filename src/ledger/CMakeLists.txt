@@ -30,7 +30,7 @@ cr_layer(ledger
         governance/rule_cost_test.c governance/seats_test.c
         staking/economy_oracle_test.c staking/invariants_test.c staking/quorum_test.c staking/replacement_test.c
         staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
-        tree/subtree_test.c tree/tree_memory_test.c tree/tree_test.c
+        tree/subtree_test.c tree/tree_memory_test.c tree/tree_page_test.c tree/tree_test.c
     USES base crypto wire wasm)
 cr_long(unit.ledger.draft_digests)
 target_link_libraries(calls_test PRIVATE cr_crypto_ossl)

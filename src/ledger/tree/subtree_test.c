@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: the subtrees of a saved tree lead from its top digest to each entry exactly once, and no
- * changed subtree passes for another. Method: small trees whose keys share up to 240 bits. */
+ * changed subtree passes for another. Method: small trees whose keys share up to 240 bits, in
+ * each form. */
 #include "base/testing/unit.h"
 
 #include "base/prng.h"
-#include "ledger/tree/tree_save.h"
+#include "ledger/testing/tree_disk.h"
 
 enum { KEYS_MAX = 100 };
+enum form { ALL_LOADED, NONE_LOADED, SOME_LOADED, WITHOUT_PAGES, CONVERTED, FORMS };
 
 static struct cr_hash keys[KEYS_MAX]; /* an entry is the end of its key; place: index + 1 */
-static _Alignas(64) uint8_t memory[4 << 20], saved[1 << 20];
-static struct cr_tree_sink sink;
+static _Alignas(64) uint8_t memory[4 << 20];
 static struct cr_tree_file file;
 static struct cr_tree_view view;
 
@@ -20,35 +21,38 @@ static struct cr_tree_entry read_entry(void *context, uint64_t place, const stru
     return (struct cr_tree_entry){&keys[place - 1], {keys[place - 1].bytes + 28, 4}};
 }
 
-static bool write_saved(void *context, const void *bytes, size_t count)
+static void save(struct cr_tree *tree, enum form form)
 {
-    (void)context;
-    memcpy(saved + sink.at - count, bytes, count);
-    return true;
+    if (form != WITHOUT_PAGES && form != CONVERTED) {
+        assert_true(disk_save(tree, &file));
+        return;
+    }
+    const struct cr_tree_file old = disk_save_without_pages(tree);
+    struct cr_tree_sink sink = disk_sink(disk.saved_bytes);
+    file = old;
+    if (form == CONVERTED) assert_true(cr_tree_file_convert(&old, &sink, &file.root));
 }
 
-static const void *read_saved(void *context, uint32_t depth, uint64_t offset, size_t count)
-{
-    (void)context, (void)depth, (void)count;
-    return saved + offset;
-}
-
-static struct cr_subtree_ref make_tree(struct cr_prng *prng, uint32_t count, uint32_t shared_bytes)
+static struct cr_subtree_ref make_tree(struct cr_prng *prng, uint32_t count, uint32_t shared_bytes,
+                                       enum form form)
 {
     struct cr_arena arena;
     cr_arena_init(&arena, memory, sizeof memory);
-    file = (struct cr_tree_file){.source.read = read_entry, .read = read_saved};
-    sink = (struct cr_tree_sink){.write = write_saved, .at = 16};
-    struct cr_tree *tree = cr_tree_init(&arena, sizeof saved, &file.source);
+    disk_clear();
+    const struct cr_tree_source source = {.read = read_entry, .read_page = disk_read_page};
+    struct cr_tree *tree = cr_tree_init(&arena, 1 << 20, &source);
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t at = 0; at < CR_HASH_BYTES; at++)
             keys[i].bytes[at] = at < shared_bytes && i % 8 > 0 ? 0x5a : (uint8_t)cr_prng_next(prng);
         keys[i].bytes[CR_HASH_BYTES - 1] = (uint8_t)i;
         cr_tree_apply(tree, &(struct cr_tree_change){.key = keys[i], .place = i + 1}, 1);
+        if (form == NONE_LOADED) assert_true(disk_unload_all(tree));
+        if (form == SOME_LOADED)
+            assert_true(cr_tree_unload(tree, &disk_store, &keys[cr_prng_below(prng, i + 1)]));
     }
     cr_tree_publish(tree);
     view = cr_tree_now(tree);
-    assert_true(cr_tree_save(tree, &view, &sink, &file.root));
+    save(tree, form);
     return (struct cr_subtree_ref){.digest = cr_tree_top(tree)};
 }
 
@@ -98,10 +102,10 @@ static uint32_t count_entries(const struct cr_subtree_ref *wanted, struct cr_prn
 static void subtrees_lead_to_every_entry(void **state)
 {
     (void)state;
-    for (uint32_t seed = 0; seed < 200; seed++) {
+    for (uint32_t seed = 0; seed < 2 * 31 * FORMS; seed++) {
         struct cr_prng prng = cr_prng_stream(seed, 1, 0);
         const uint32_t count = 2 + (uint32_t)cr_prng_below(&prng, KEYS_MAX - 1);
-        struct cr_subtree_ref top = make_tree(&prng, count, seed % 31);
+        struct cr_subtree_ref top = make_tree(&prng, count, seed % 31, (enum form)(seed % FORMS));
         top.path.divide = seed % 2 == 1;
         assert_int_equal(count_entries(&top, &prng), count);
     }

@@ -1,167 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Each test runs three times: with all pages loaded, with none, and with random ones. */
 #include "ledger/tree/tree.h"
 
 #include <pthread.h>
-#include <stdatomic.h>
+#include <sched.h>
 
-#include "base/prng.h"
-#include "base/testing/unit.h"
-#include "crypto/hash.h"
-#include "ledger/testing/naive_tree.h"
-#include "ledger/tree/tree_internal.h"
-#include "ledger/tree/tree_save.h"
-
-enum {
-    KEYS_MAX = 2000,
-    ENOUGH = 16 * 1024 * 1024, /* bytes for nodes, with readers, too */
-    NUMBER_BITS = 20,          /* of a place; the bits above tell versions of an entry apart */
-};
-
-/* The entry at a place is the place itself, in 8 bytes. */
-struct entries {
-    const struct cr_hash *keys;
-    uint64_t value;
-};
-
-struct model {
-    uint32_t count;
-    struct cr_hash keys[KEYS_MAX];
-    uint64_t places[KEYS_MAX]; /* 0: not in the tree */
-    uint64_t version;
-    struct entries entries;
-    struct cr_tree *tree;
-    void *memory;
-};
-
-static struct model model;
-
-static struct cr_tree_entry read_entry(void *context, uint64_t place, const struct cr_hash *digest)
-{
-    (void)digest;
-    struct entries *entries = context;
-    entries->value = place;
-    const uint64_t number = place & ((1u << NUMBER_BITS) - 1);
-    return (struct cr_tree_entry){
-        &entries->keys[number],
-        {.bytes = (const uint8_t *)&entries->value, .count = sizeof entries->value}};
-}
-
-/* Keys as in the ledger. `hostile`: each shares up to 29 bytes with the one before. */
-static void start(uint32_t count, bool hostile, size_t tree_bytes)
-{
-    struct cr_prng prng = {count};
-    memset(&model, 0, sizeof model);
-    model.count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        model.keys[i] = cr_hash_of(&i, sizeof i);
-        if (!hostile || i == 0) continue;
-        memcpy(model.keys[i].bytes, model.keys[i - 1].bytes, cr_prng_below(&prng, 30));
-        model.keys[i].bytes[31] = (uint8_t)i; /* their ends differ */
-        model.keys[i].bytes[30] = (uint8_t)(i >> 8);
-    }
-    model.entries.keys = model.keys;
-    const struct cr_tree_source source = {.context = &model.entries, .read = read_entry};
-    struct cr_arena arena;
-    cr_arena_init_measure(&arena);
-    assert_null(cr_tree_init(&arena, tree_bytes, &source));
-    const size_t bytes = arena.bytes_used;
-    model.memory = aligned_alloc(64, bytes);
-    assert_non_null(model.memory);
-    cr_arena_init(&arena, model.memory, bytes);
-    model.tree = cr_tree_init(&arena, tree_bytes, &source);
-}
-
-static void end(void)
-{
-    free(model.memory);
-}
-
-/* Puts or erases random entries, some of them twice. */
-static void change_some(struct cr_prng *prng, uint32_t count, uint32_t puts_of_8)
-{
-    enum { BATCH_MAX = 200 };
-    struct cr_tree_change changes[BATCH_MAX];
-    uint64_t before[BATCH_MAX];
-    assert_in_range(count, 1, BATCH_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        const uint64_t number = cr_prng_below(prng, model.count);
-        const bool put = cr_prng_below(prng, 8) < puts_of_8;
-        before[i] = model.places[number];
-        model.places[number] = put ? ++model.version << NUMBER_BITS | number : 0;
-        changes[i] = (struct cr_tree_change){.key = model.keys[number],
-                                             .place = model.places[number],
-                                             .exists = i % 2 && before[i] != 0};
-    }
-    cr_tree_apply(model.tree, changes, count);
-    for (uint32_t i = 0; i < count; i++)
-        assert_int_equal(changes[i].place, before[i]);
-}
-
-static void change_one(uint32_t number, uint64_t place)
-{
-    struct cr_tree_change change = {.key = model.keys[number], .place = place};
-    model.places[number] = place;
-    cr_tree_apply(model.tree, &change, 1);
-}
-
-static struct cr_hash top_of(const uint64_t *places)
-{
-    static struct naive_entry entries[KEYS_MAX];
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < model.count; i++) {
-        if (places[i] == 0) continue;
-        entries[count++] = naive_entry(&model.keys[i], &places[i], sizeof places[i]);
-    }
-    return naive_top(entries, count);
-}
-
-static void assert_top(const uint64_t *places, struct cr_hash top)
-{
-    const struct cr_hash expected = top_of(places);
-    assert_memory_equal(&top, &expected, sizeof top);
-}
+#include "ledger/testing/tree_model.h"
 
 /* ---- the map ---- */
-
-struct seen {
-    const uint64_t *places;
-    uint32_t bits, count;
-    struct cr_hash last;
-};
-
-static bool shares_bits(const struct cr_hash *a, const struct cr_hash *b, uint32_t bits)
-{
-    for (uint32_t bit = 0; bit < bits; bit++)
-        if (cr_state_key_bit(a, bit) != cr_state_key_bit(b, bit)) return false;
-    return true;
-}
-
-static void see(void *context, uint64_t place, const struct cr_hash *digest)
-{
-    (void)digest;
-    struct seen *seen = context;
-    const uint64_t number = place & ((1u << NUMBER_BITS) - 1);
-    const struct cr_hash *key = &model.keys[number];
-    assert_int_equal(place, seen->places[number]);
-    assert_true(seen->count == 0 || cr_hash_compare(&seen->last, key) < 0);
-    assert_true(shares_bits(key, &model.keys[1], seen->bits));
-    seen->last = *key;
-    seen->count++;
-}
-
-static void assert_map(const struct cr_tree_view *view, const uint64_t *places)
-{
-    for (uint32_t i = 0; i < model.count; i++)
-        assert_int_equal(cr_tree_find(view, &model.keys[i], NULL), places[i]);
-    for (uint32_t bits = 0; bits <= 64; bits += 4) {
-        uint32_t expected = 0;
-        for (uint32_t i = 0; i < model.count; i++)
-            expected += places[i] != 0 && shares_bits(&model.keys[i], &model.keys[1], bits);
-        struct seen seen = {.places = places, .bits = bits};
-        cr_tree_scan(view, &model.keys[1], bits, see, &seen);
-        assert_int_equal(seen.count, expected);
-    }
-}
 
 /* Goal: the tree is a sorted map, and its top digest is the one that docs/spec/state-tree.md
  * defines. Method: random changes in batches, so that it grows and shrinks twice, then nothing is
@@ -233,7 +79,9 @@ static void computed_keys_fit(void **unused)
         for (uint32_t k = 0; i % SET == SET - 1 && k < ERASED; k++)
             change_one(i - k, 0);
     }
-    assert_in_range(cr_tree_bytes_used(model.tree), 600 * cr_tree_entries(model.tree), UINT64_MAX);
+    const uint64_t least = paging == ALL_LOADED ? 600 : 500;
+    assert_in_range(cr_tree_bytes_used(model.tree), least * cr_tree_entries(model.tree),
+                    UINT64_MAX);
     assert_top(model.places, cr_tree_top(model.tree));
     end();
 }
@@ -287,7 +135,7 @@ static void assert_proof(const struct cr_tree_view *view, const uint64_t *places
     assert_int_equal(cr_state_proof_check(&top, &model.keys[i], entry, proof, bytes + 1),
                      CR_ERR_TRAILING);
     if (entry) assert_not_absent(&top, i, places[i], proof, bytes);
-    const size_t step = bytes > 1000 ? 173 : 1; /* sample long proofs to save time */
+    const size_t step = bytes > 1000 || paging != ALL_LOADED ? 173 : 1; /* a sample saves time */
     for (size_t at = 0; at < bytes; at += step) {
         assert_int_equal(cr_state_proof_check(&top, &model.keys[i], entry, proof, at),
                          CR_ERR_TRUNCATED);
@@ -359,7 +207,9 @@ static void branches_share_their_free_memory(void **unused)
             change_one(i, 0);
         if (branch == 0) bytes = cr_tree_bytes_used(model.tree);
     }
-    assert_in_range(cr_tree_bytes_used(model.tree), bytes, 5 * bytes); /* each keeps a few */
+    /* Each keeps a few blocks of each size, also if few pages are loaded. */
+    assert_in_range(cr_tree_bytes_used(model.tree), bytes,
+                    paging == ALL_LOADED ? 5 * bytes : 1 << 20);
     end();
 }
 
@@ -401,7 +251,8 @@ static void readers_keep_their_state(void **unused)
         change_some(&prng, 50, 5);
         cr_tree_publish(model.tree);
     }
-    assert_in_range(cr_tree_bytes_used(model.tree), bytes, bytes + bytes / 20);
+    assert_in_range(cr_tree_bytes_used(model.tree), bytes,
+                    bytes + bytes / (paging == ALL_LOADED ? 20 : 4));
     end();
 }
 
@@ -419,8 +270,10 @@ static void upper_nodes_lie_together(void **unused)
         if (step < 10) continue;
         const struct cr_tree_inner *root = cr_tree_at(model.tree, model.tree->root);
         assert_in_range(cr_tree_offset(model.tree->root), ENOUGH - 2 * (sizeof *root + 64), ENOUGH);
-        for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
+        for (uint32_t child = 0; child < CR_TREE_FANOUT; child++) {
+            if (cr_tree_is_stored(root->children[child])) continue;
             assert_in_range(cr_tree_offset(root->children[child]), 1, ENOUGH / 2);
+        }
     }
     assert_top(model.places, cr_tree_top(model.tree));
     end();
@@ -456,7 +309,7 @@ static void a_reader_holds_only_its_state(void **unused)
 }
 
 /* Goal: unpublished changes can be discarded, also while there are readers. Method: discard some
- * batches; then the published state is there again, and little memory was lost. */
+ * batches; then the published state is there again, and no memory was lost. */
 static void changes_can_be_discarded(void **unused)
 {
     (void)unused;
@@ -476,6 +329,7 @@ static void changes_can_be_discarded(void **unused)
         if (step % 3 == 0) (void)cr_tree_top(model.tree);
         change_some(&prng, 100, 4);
         cr_tree_discard(model.tree);
+        audit_tree(model.tree);
         memcpy(model.places, published, sizeof published);
         if (step % 10 == 0) assert_top(published, cr_tree_top(model.tree));
         change_some(&prng, 50, step % 60 < 30 ? 7 : 1);
@@ -500,18 +354,12 @@ static void *read_on(void *seed)
     struct cr_prng prng = *(const struct cr_prng *)seed;
     struct entries entries = {.keys = model.keys};
     while (!atomic_load(&stop)) {
-        uint8_t proof[CR_STATE_PROOF_BYTES_MAX];
         struct cr_tree_view view;
         if (!cr_tree_reader_begin(model.tree, &view)) continue;
         view.source.context = &entries;
-        const struct cr_hash top = cr_tree_view_top(&view);
         for (uint32_t i = 0; i < 20; i++) {
             const struct cr_hash *key = &model.keys[cr_prng_below(&prng, model.count)];
-            const uint64_t place = cr_tree_find(&view, key, NULL);
-            const struct cr_state_value value = {(const uint8_t *)&place, sizeof place};
-            const size_t bytes = cr_tree_prove(&view, key, proof);
-            if (cr_state_proof_check(&top, key, place == 0 ? NULL : &value, proof, bytes) != CR_OK)
-                atomic_fetch_add(&failures, 1);
+            if (!is_proven(&view, key)) atomic_fetch_add(&failures, 1);
             atomic_fetch_add(&proofs, 1);
         }
         cr_tree_reader_end(model.tree, &view);
@@ -527,10 +375,14 @@ static void readers_need_no_lock(void **unused)
     pthread_t threads[2];
     struct cr_prng seeds[2] = {{1}, {2}};
     struct cr_prng prng = {6};
+    atomic_store(&stop, false);
+    atomic_store(&proofs, 0);
     start(1000, false, ENOUGH);
     for (uint32_t i = 0; i < CR_COUNT_OF(threads); i++)
         assert_int_equal(pthread_create(&threads[i], NULL, read_on, &seeds[i]), 0);
-    while (atomic_load(&proofs) < 2000) {
+    for (uint32_t step = 0; atomic_load(&proofs) < 2000; step++) {
+        while (step > 100 + atomic_load(&proofs)) /* or the disk could fill up */
+            sched_yield();
         change_some(&prng, 50, 5);
         cr_tree_publish(model.tree);
     }
@@ -543,41 +395,54 @@ static void readers_need_no_lock(void **unused)
 
 /* ---- saves ---- */
 
-struct saved {
-    struct cr_hasher hasher;
-    struct cr_prng *prng; /* NULL: the tree does not change meanwhile */
+/* What the writer does whenever a save stores a page or comes to one. */
+struct meanwhile {
+    void (*step)(struct meanwhile *meanwhile);
+    struct cr_prng *prng;
     uint32_t puts_of_8;
 };
 
-static bool change_and_write(void *context, const void *bytes, size_t count)
+static uint64_t step_and_put(void *context, const struct cr_tree_page *page)
 {
-    struct saved *saved = context;
-    if (saved->prng != NULL) {
-        change_some(saved->prng, 1 + (uint32_t)cr_prng_below(saved->prng, 32), saved->puts_of_8);
-        cr_tree_publish(model.tree);
-    }
-    cr_hasher_add(&saved->hasher, bytes, count);
-    return true;
+    struct meanwhile *meanwhile = context;
+    meanwhile->step(meanwhile);
+    return disk_put_page(NULL, page);
 }
 
-/* The hash of the saved bytes. `held`: what the tree holds for the save at its end. */
-static struct cr_hash save(bool (*write)(void *, const void *, size_t), struct cr_prng *prng,
-                           uint32_t puts_of_8, uint64_t *held)
+static void step_and_need(void *context, uint64_t place)
 {
-    struct saved saved = {.prng = prng, .puts_of_8 = puts_of_8};
-    struct cr_tree_sink sink = {.context = &saved, .write = write, .at = 16};
+    struct meanwhile *meanwhile = context;
+    meanwhile->step(meanwhile);
+    disk_needs(NULL, place);
+}
+
+/* The file must have the state in which the save began. Returns what the tree holds at its end. */
+static uint64_t save(struct meanwhile *meanwhile)
+{
+    static uint64_t places[KEYS_MAX];
+    struct cr_tree_sink sink = disk_sink(DISK_HEADER_BYTES);
     struct cr_tree_view view;
-    uint64_t root;
-    cr_hasher_init(&saved.hasher);
+    sink.context = meanwhile;
+    sink.store = (struct cr_tree_store){meanwhile, step_and_put};
+    sink.needs = step_and_need;
+    memcpy(places, model.places, sizeof places);
     assert_true(cr_tree_save_begin(model.tree, &view));
-    for (uint32_t i = 0; prng != NULL && i < 2; i++) { /* before its thread has started */
-        change_some(prng, 8, puts_of_8);
-        cr_tree_publish(model.tree);
-    }
-    assert_true(cr_tree_save(model.tree, &view, &sink, &root));
-    *held = cr_tree_bytes_held(model.tree);
+    struct cr_tree_file file = {.source = view.source, .read = disk_read};
+    for (uint32_t i = 0; i < 2; i++) /* before its thread has started */
+        meanwhile->step(meanwhile);
+    assert_true(cr_tree_save(model.tree, &view, &sink, &file.root));
+    cr_tree_publish(model.tree);
+    const uint64_t held = cr_tree_bytes_held(model.tree);
     cr_tree_reader_end(model.tree, &view);
-    return cr_hasher_end(&saved.hasher);
+    assert_true(check_file(&file, places));
+    return held;
+}
+
+static void change_and_publish(struct meanwhile *meanwhile)
+{
+    const uint32_t count = 1 + (uint32_t)cr_prng_below(meanwhile->prng, 32);
+    change_some(meanwhile->prng, count, meanwhile->puts_of_8);
+    cr_tree_publish(model.tree);
 }
 
 /* Set up: the tree grows or shrinks while it is saved, with or without a reader of the same state.
@@ -587,58 +452,54 @@ static void a_save_holds_only_what_it_has_not_written(void **state)
 {
     (void)state;
     static uint64_t places[KEYS_MAX];
-    uint64_t held, held_sums[2] = {0};
-    for (uint32_t seed = 0; seed < 100; seed++) {
+    uint64_t held_sums[2] = {0};
+    for (uint32_t seed = 0; seed < 100; seed += paging == ALL_LOADED ? 1 : 7) {
         for (uint32_t has_reader = 0; has_reader < 2; has_reader++) {
             struct cr_prng prng = {seed};
             struct cr_tree_view view;
+            struct cr_tree_file earlier;
             start(150 + 3 * seed, seed % 5 == 4, ENOUGH);
+            assert_true(disk_save(model.tree, &earlier));
             for (uint32_t i = 0; i < 10; i++)
                 change_some(&prng, 200, 7);
             cr_tree_publish(model.tree);
             memcpy(places, model.places, sizeof places);
             assert_true(!has_reader || cr_tree_reader_begin(model.tree, &view));
-            const struct cr_hash still = save(change_and_write, NULL, 0, &held);
-            const struct cr_hash changing = save(change_and_write, &prng, seed % 2 * 6, &held);
-            held_sums[has_reader] += held;
-            assert_true(cr_hash_equal(&still, &changing));
+            held_sums[has_reader] +=
+                save(&(struct meanwhile){change_and_publish, &prng, seed % 2 * 6});
             for (uint32_t i = 0; has_reader && i < model.count; i++)
                 assert_int_equal(cr_tree_find(&view, &model.keys[i], NULL), places[i]);
             end();
         }
     }
-    assert_in_range(held_sums[0], 1, held_sums[1] / 4);
+    assert_in_range(held_sums[0], 1, held_sums[1] / (paging == ALL_LOADED ? 4 : 3));
 }
 
-/* Merges the first inner node while its second group is written, and fills the freed memory. */
-static bool merge_and_write(void *context, const void *bytes, size_t count)
+/* When the save has passed branch 0, merges the node of branch 2, and fills the freed memory. */
+static void merge_ahead(struct meanwhile *meanwhile)
 {
-    static uint32_t writes;
-    if (++writes == 2) {
-        change_one(16, 0);
-        cr_tree_publish(model.tree);
-        for (uint32_t i = 17; i < model.count; i++)
-            change_one(i, 1 << NUMBER_BITS | i);
-        cr_tree_publish(model.tree);
-    }
-    return change_and_write(context, bytes, count);
+    (void)meanwhile;
+    if (model.tree->saved_children != 1 || model.places[16] == 0) return;
+    change_one(16, 0);
+    cr_tree_publish(model.tree);
+    for (uint32_t i = 34; i < model.count; i++)
+        change_one(i, 1 << NUMBER_BITS | i);
+    cr_tree_publish(model.tree);
 }
 
 static void a_merge_leaves_a_save_its_groups(void **state)
 {
     (void)state;
-    uint64_t held;
     start(500, false, ENOUGH);
-    for (uint32_t i = 0; i < model.count; i++)
-        model.keys[i].bytes[0] = (uint8_t)(i < 17 ? i % 8 << 2 : i | 0x80);
-    for (uint32_t i = 0; i < 17; i++)
+    for (uint32_t i = 0; i < 34; i++) {
+        model.keys[i].bytes[0] = (uint8_t)((i < 17 ? 2u : 1u) << 5 | i % 8 << 2);
         change_one(i, 1 << NUMBER_BITS | i);
+    }
     for (uint32_t i = 8; i < 16; i++)
         change_one(i, 0);
     cr_tree_publish(model.tree);
-    const struct cr_hash still = save(change_and_write, NULL, 0, &held);
-    const struct cr_hash merged = save(merge_and_write, NULL, 0, &held);
-    assert_true(cr_hash_equal(&still, &merged));
+    (void)save(&(struct meanwhile){.step = merge_ahead});
+    assert_int_equal(model.places[16], 0);
     end();
 }
 
@@ -659,5 +520,9 @@ int main(void)
         cmocka_unit_test(a_save_holds_only_what_it_has_not_written),
         cmocka_unit_test(a_merge_leaves_a_save_its_groups),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests_name("all pages loaded", tests, NULL, NULL);
+    paging = NONE_LOADED;
+    failed += cmocka_run_group_tests_name("no page loaded", tests, NULL, NULL);
+    paging = SOME_LOADED;
+    return failed + cmocka_run_group_tests_name("some pages loaded", tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ struct cr_page_files {
     const struct cr_files *io;
     int folder; /* borrowed */
     uint32_t file_bytes;
-    int error;            /* while the files are opened */
+    int error;            /* of opening the files, or of a sync */
     pthread_mutex_t lock; /* for all changes of what follows */
     _Atomic uint64_t clock, bytes, added_bytes;
     uint32_t end;               /* above all numbers */
@@ -200,7 +200,7 @@ bool cr_page_files_flush(struct cr_page_files *files)
     return is_flushed;
 }
 
-bool cr_page_files_sync(struct cr_page_files *files)
+static bool sync_files(struct cr_page_files *files, bool forgets)
 {
     bool has_new = false;
     pthread_mutex_lock(&files->lock);
@@ -210,10 +210,19 @@ bool cr_page_files_sync(struct cr_page_files *files)
         has_new = true;
         pthread_mutex_unlock(&files->lock);
         if (!cr_files_sync(files->io, fd_of(files, number))) return false;
+        if (forgets) files->io->forget(files->io->context, fd_of(files, number), 0);
         pthread_mutex_lock(&files->lock);
     }
     pthread_mutex_unlock(&files->lock);
     return !has_new || cr_files_sync_folder(files->io, files->folder);
+}
+
+/* The kernel reports lost writes only once. */
+bool cr_page_files_sync(struct cr_page_files *files, bool forgets)
+{
+    if (files->error == 0 && !sync_files(files, forgets)) files->error = errno;
+    errno = files->error;
+    return files->error == 0;
 }
 
 void cr_page_files_remove(struct cr_page_files *files, const struct cr_page_file_set *needed,

@@ -63,8 +63,9 @@ uint64_t cr_page_files_bytes(struct cr_page_files *files);       /* of all */
 uint64_t cr_page_files_add(struct cr_page_files *files, const struct cr_tree_page *page);
 /* Hands all pages to the system. False: as above. */
 CR_MUST_CHECK bool cr_page_files_flush(struct cr_page_files *files);
-/* Makes those durable; one thread at a time. False: errno says why, and pages may be lost. */
-CR_MUST_CHECK bool cr_page_files_sync(struct cr_page_files *files);
+/* Makes those durable; one thread at a time. `forgets`: their files leave the page cache. False:
+ * errno says why, pages may be lost, and all later calls fail, too. */
+CR_MUST_CHECK bool cr_page_files_sync(struct cr_page_files *files, bool forgets);
 
 /* Grows with each page that is added, from 0. */
 uint64_t cr_page_files_clock(struct cr_page_files *files);

@@ -211,6 +211,14 @@ static void apply_part(void *job, uint32_t branch, uint32_t number)
     }
 }
 
+/* No page leaves during a job, so its changes may load at most a quarter of the budget. */
+static uint32_t count_jobs(const struct cr_state_db *db, uint32_t changes_of_branch)
+{
+    const uint64_t pages = cr_state_budget(db) / 4 / sizeof(struct cr_tree_page);
+    const uint32_t part = (uint32_t)cr_min(pages / CR_TREE_BRANCHES + 1, PART_MAX);
+    return (changes_of_branch + part - 1) / part;
+}
+
 static void apply_shared(struct cr_state_db *db, const uint32_t *items, uint32_t count)
 {
     struct cr_team *threads = db->team->threads;
@@ -224,8 +232,7 @@ static void apply_shared(struct cr_state_db *db, const uint32_t *items, uint32_t
         parts[branch].left = at - first;
         most = cr_max32(most, at - first);
     }
-    for (uint32_t jobs = (most + PART_MAX - 1) / PART_MAX; jobs > 0 && cr_state_may_change(db, 0);
-         jobs--) {
+    for (uint32_t jobs = count_jobs(db, most); jobs > 0 && cr_state_may_change(db, 0); jobs--) {
         for (struct part *part = parts; part < end; part++)
             part->count = part->left / jobs;
         if (!cr_tree_share(db->tree)) {

@@ -200,6 +200,7 @@ static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_
         *point = end.point;
         db->saved[0] =
             (struct cr_state_saved){.execution = 1, .commit = db->head.index, .file = point->file};
+        db->pages.slice = db->head.index; /* or short runs would all move the same pages */
         cr_state_plan_pages(db, use, cr_page_files_clock(db->pages.files));
     } else {
         cr_tree_clear(db->tree);

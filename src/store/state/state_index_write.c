@@ -139,10 +139,10 @@ static bool write_newest_run(struct cr_index_file *save, struct cr_rows *rows)
 
 /* The kernel reports lost writes once, and the tree has their places. So executions must end. But no
  * file is marked: the next start uses a save that does not have these pages. */
-static bool sync_pages(struct cr_state_db *db)
+static bool sync_pages(struct cr_state_db *db, bool forgets)
 {
     if (!cr_page_files_flush(db->pages.files)) return false;
-    if (cr_page_files_sync(db->pages.files)) return true;
+    if (cr_page_files_sync(db->pages.files, forgets)) return true;
     atomic_store(&db->condemned, true);
     return false;
 }
@@ -154,7 +154,7 @@ static uint64_t put_page(void *context, const struct cr_tree_page *page)
     const uint64_t before =
         atomic_fetch_add_explicit(&db->saving_page_bytes, bytes, memory_order_relaxed);
     const bool ends_step = before % CR_INDEX_STEP_BYTES + bytes >= CR_INDEX_STEP_BYTES;
-    if (ends_step && before >= cr_index_cached_bytes(db) && !sync_pages(db)) return 0;
+    if (ends_step && before >= cr_index_cached_bytes(db) && !sync_pages(db, true)) return 0;
     return cr_page_files_add(db->pages.files, page);
 }
 
@@ -237,7 +237,7 @@ static bool give_name(struct cr_index_file *file, uint64_t commit)
 {
     const struct cr_files *io = file->io;
     const struct cr_save_name name = cr_save_name(commit, CR_STATE_SAVE);
-    file->has_name = sync_pages(file->db) && cr_files_sync(io, file->fd) &&
+    file->has_name = sync_pages(file->db, false) && cr_files_sync(io, file->fd) &&
                      io->rename(io->context, file->folder, CR_STATE_SAVING, name.text) == 0 &&
                      cr_files_sync_folder(io, file->folder);
     return file->has_name;
@@ -365,6 +365,7 @@ enum cr_err cr_index_convert(struct cr_state_db *db, uint64_t commit, int fd,
     enum cr_err err = file != NULL ? CR_OK : failure->err;
     if (file != NULL && !(convert(c, file) && give_name(file, commit)))
         err = cr_store_fail_errno(failure, "convert the index of the state in", db->path);
+    if (err != CR_OK) db->hindered = *failure; /* the old index is intact */
     cr_state_index_close(file);
     free(c);
     return err;

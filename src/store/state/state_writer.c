@@ -234,6 +234,7 @@ static void keeper_scan(void *context, uint32_t bucket, cr_state_each *each, voi
     CR_ASSERT(db->executing && bucket < CR_BUCKETS);
     cr_state_apply(db);
     const struct cr_hash first = cr_state_bucket_first(bucket);
+    (void)cr_state_find(db, &first, NULL); /* loads its page, which many buckets may share */
     const struct cr_tree_view now = cr_tree_now(db->tree);
     cr_tree_scan(&now, &first, CR_BUCKETS_LOG2, scan_entry, &scan);
 }
@@ -514,6 +515,8 @@ enum cr_err cr_state_db_end(struct cr_state_db *db, const struct cr_ledger_head 
         /* Compaction pauses while a save reads the tree, so it needs the time between two. */
         if (!atomic_load_explicit(&db->saving_tree, memory_order_relaxed))
             db->unsaved_bytes += bytes_added;
+        else
+            db->pages.written_counted = db->pages.written_bytes;
         if (!db->importing) cr_state_save_now_and_then(db);
         return CR_OK;
     }

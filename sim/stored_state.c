@@ -27,6 +27,7 @@ struct cr_stored_state {
     struct cr_ledger *ledger; /* NULL: not started, or it has failed */
     void *memory;
     size_t memory_bytes;
+    uint32_t starts;
     uint64_t written, saved; /* commits that must survive a kill, and a power failure */
 };
 
@@ -204,6 +205,13 @@ static uint64_t newest_in_log(const struct cr_stored_state *stored)
     return index;
 }
 
+/* No limit, no loaded page, and a few pages take turns. */
+static uint64_t next_budget(struct cr_stored_state *stored)
+{
+    static const uint64_t budgets[] = {0, 1, 4096};
+    return budgets[(stored->node->sim->seed + stored->starts++) % CR_COUNT_OF(budgets)];
+}
+
 uint64_t cr_stored_state_open(struct cr_stored_state *stored)
 {
     const struct cr_genesis *genesis = stored->node->sim->genesis;
@@ -212,6 +220,7 @@ uint64_t cr_stored_state_open(struct cr_stored_state *stored)
                                              .rows_bytes = ROWS_BYTES,
                                              .saved_bytes = SAVED_BYTES,
                                              .files_max = FILES_MAX,
+                                             .budget_bytes = next_budget(stored),
                                              .no_threads = true};
     struct cr_ledger_head *head = &stored->opened;
     struct cr_store_failure failure;

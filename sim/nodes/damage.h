@@ -35,7 +35,7 @@ struct cr_target {
     bool is_checked; /* `creto repair` or `creto backup verify` must find each changed byte */
 };
 
-enum { CR_TARGETS = 32 };
+enum { CR_TARGETS = 33 };
 extern const struct cr_target cr_targets[CR_TARGETS];
 
 struct cr_injury {

@@ -138,11 +138,13 @@ static enum cr_err open_state(const struct cr_files *io, const char *path,
                               struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
                               struct cr_store_failure *failure)
 {
-    (void)memory_bytes; /* no simulated state would reach it */
+    static const uint64_t budgets[] = {0, 1, 2048}; /* no limit, no loaded page, and a few */
+    (void)memory_bytes;                             /* no simulated state would reach it */
     const struct cr_state_options options = {.io = io,
                                              .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
                                              .rows_bytes = ROWS_BYTES,
                                              .saved_bytes = SAVED_BYTES,
+                                             .budget_bytes = budgets[cr_draw(CR_COUNT_OF(budgets))],
                                              .sets_aside = true,
                                              .secret = cr_world.trace};
     return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);

@@ -12,6 +12,7 @@
 #include "node/peers/snapshot_server.h"
 #include "store/epochs_internal.h"
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum { PEERS = 4, SECOND_US = 1000 * 1000, ROTATIONS = 4 };
 
@@ -59,6 +60,7 @@ static void open_state(struct replica *r)
     const struct cr_state_options options = {.io = cr_memory_disk_files(r->disk),
                                              .file_bytes = 32 * 1024,
                                              .rows_bytes = 64 * 1024,
+                                             .budget_bytes = test_budget,
                                              .saved_bytes = UINT64_C(24) * 1024};
     struct cr_ledger_head head;
     bool rebuilt;
@@ -788,6 +790,7 @@ static void an_interrupted_sync_leaves_the_old_state_or_the_new(void **state)
     uint32_t seen[2] = {0};
     (void)state;
     connect_to(&provider, &receiver, 0);
+    images_count = 0;
     cr_memory_disk_faults(receiver.disk)->after = keep_image;
     assert_int_equal(sync_state(), CR_OK);
     cr_memory_disk_faults(receiver.disk)->after = NULL;
@@ -964,5 +967,13 @@ int main(void)
         cmocka_unit_test(a_damaged_state_goes_back_only_as_far_as_it_must),
         cmocka_unit_test(indexes_that_may_not_be_read_are_not_deleted),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest paged[] = {
+        cmocka_unit_test(only_differences_travel_and_stragglers_are_passed),
+        cmocka_unit_test(an_interrupted_sync_leaves_the_old_state_or_the_new),
+        cmocka_unit_test(a_full_disk_ends_the_sync_and_keeps_the_state),
+        cmocka_unit_test(a_snapshot_outlives_compaction),
+        cmocka_unit_test(a_damaged_state_goes_back_only_as_far_as_it_must),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(paged, CR_COUNT_OF(paged), 10000);
 }

@@ -7,6 +7,7 @@
 #include "store/epochs.h"
 #include "store/keys/guard.h"
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 static const struct cr_hash genesis_id = {{7}};
 static const uint8_t value[] = "an entry that nobody reads";
@@ -126,14 +127,33 @@ static void a_damaged_record_is_found_until_it_is_pruned(void **state)
     close_chain();
 }
 
-static void a_damaged_entry_condemns_the_state(void **state)
+static void open_with_entry(void)
 {
-    (void)state;
     open_chain();
+    db->options.budget_bytes = test_budget;
     const struct cr_state *writer = cr_state_db_writer(db);
     assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
     writer->put(writer->context, &refs[FIRST].digest, value, sizeof value);
     assert_int_equal(cr_state_db_end(db, &(struct cr_ledger_head){.index = 2}, &failure), CR_OK);
+}
+
+static void a_damaged_page_is_repaired_if_it_is_loaded(void **state)
+{
+    (void)state;
+    open_with_entry();
+    assert_int_equal(cr_state_save(db, &failure), CR_OK);
+    assert_int_equal(scrub(), 0);
+    flip_bit("state/00000001.pages");
+    assert_true(scrub() > 0);
+    assert_int_equal(is_condemned(), test_budget == TEST_NO_PAGES);
+    if (!is_condemned()) assert_int_equal(scrub(), 0);
+    close_chain();
+}
+
+static void a_damaged_entry_condemns_the_state(void **state)
+{
+    (void)state;
+    open_with_entry();
     const struct cr_tree_view now = cr_tree_now(db->tree);
     const uint64_t place = cr_tree_find(&now, &refs[FIRST].digest, NULL);
     assert_int_equal(cr_batch_files_read_disk(db->files, place, record), CR_OK); /* O_DIRECT */
@@ -149,7 +169,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_of_file_is_read),
         cmocka_unit_test(a_damaged_record_is_found_until_it_is_pruned),
+        cmocka_unit_test(a_damaged_page_is_repaired_if_it_is_loaded),
         cmocka_unit_test(a_damaged_entry_condemns_the_state),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest paged[] = {
+        cmocka_unit_test(a_damaged_page_is_repaired_if_it_is_loaded),
+        cmocka_unit_test(a_damaged_entry_condemns_the_state),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(paged, CR_COUNT_OF(paged), 1000);
 }

@@ -5,6 +5,7 @@
 
 #include "ledger/testing.h"
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum { SNAPSHOT = 6, LAST = 8 };
 
@@ -62,6 +63,7 @@ static enum cr_err open_db(const char *path)
                                              .rows_bytes = 1 << 20,
                                              .saved_bytes = UINT64_MAX,
                                              .tree_bytes = tree_bytes,
+                                             .budget_bytes = test_budget,
                                              .sets_aside = true,
                                              .no_threads = true};
     bool rebuilt;
@@ -228,7 +230,7 @@ static enum cr_err put_many(uint64_t count)
 {
     assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
     for (uint64_t i = 0; i < count; i++) {
-        const struct cr_hash key = cr_hash_of(&i, sizeof i);
+        const struct cr_hash key = test_deep_key(i);
         db->keeper.put(db, &key, key.bytes, 1);
     }
     return cr_state_db_end(db, &head, &failure);
@@ -295,5 +297,10 @@ int main(void)
         STATE_TEST(an_entry_is_repaired_from_the_page_cache),
         STATE_TEST(snapshots_go_on_while_the_time_stands_still),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest paged[] = {
+        STATE_TEST(undone_commits_stay_aside),
+        STATE_TEST(a_damaged_state_stays_until_it_is_replaced),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(paged, CR_COUNT_OF(paged), 400);
 }

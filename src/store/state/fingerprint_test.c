@@ -10,7 +10,7 @@ enum { WHOLE = sizeof(struct cr_state_beginning), ENTRY_BYTES = 100 };
 static const struct cr_hash genesis = {{1, 2, 3}};
 static struct cr_store_failure failure;
 static struct cr_ledger_head head;
-static uint64_t reads;
+static uint64_t reads, read_bytes;
 
 static void flip(uint8_t *bytes, size_t bit)
 {
@@ -78,6 +78,7 @@ static void secrets_are_random(void **state)
 static ssize_t count_read(void *context, int fd, void *bytes, size_t count, uint64_t offset)
 {
     reads++;
+    read_bytes += count;
     return test_files->read(context, fd, bytes, count, offset);
 }
 
@@ -150,10 +151,10 @@ static void random_step(struct cr_state_db *db, struct model *model, struct cr_p
 static void expect_owners_without_reads(struct cr_state_db *db, const struct model *model)
 {
     assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
-    reads = 0;
+    read_bytes = db->pages.read_bytes;
     for (uint32_t i = ALIKE; i < KEYS; i++)
         assert_int_equal(is_known(db, &model->keys[i], model->owners[i]), model->owners[i] != 0);
-    assert_int_equal(reads, 0);
+    assert_int_equal(read_bytes, db->pages.read_bytes); /* only pages were read */
     cr_state_db_cancel(db);
 }
 

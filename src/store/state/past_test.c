@@ -5,6 +5,7 @@
 #include "base/prng.h"
 #include "base/team.h"
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum { KEYS = 900, HOT_KEYS = 12, COMMITS = 2 * CR_PAST_COMMITS_MAX, VALUE_BYTES_MAX = 61 };
 
@@ -30,11 +31,13 @@ static void end(uint64_t commit)
 /* The files are small, and the oldest one is always compacted. */
 static void open_db(uint64_t seed, uint64_t ms)
 {
+    static const uint64_t budgets[] = {10000, TEST_NO_LIMIT, TEST_NO_PAGES};
     const struct cr_state_options options = {.io = test_files,
                                              .file_bytes = 32 * 1024,
                                              .files_max = 1,
                                              .rows_bytes = 1 << 20,
                                              .saved_bytes = UINT64_MAX,
+                                             .budget_bytes = budgets[seed % CR_COUNT_OF(budgets)],
                                              .no_threads = true};
     struct cr_ledger_head head;
     bool rebuilt;

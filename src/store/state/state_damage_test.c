@@ -4,6 +4,7 @@
 #include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum {
     KEYS = 120,
@@ -23,8 +24,11 @@ static bool rebuilt;
 static struct cr_state_db *open_db(void)
 {
     /* So small that every execution fills files, and that runs are merged. */
-    const struct cr_state_options options = {
-        .io = test_files, .file_bytes = 8 * 1024, .rows_bytes = 1024, .saved_bytes = 65536};
+    const struct cr_state_options options = {.io = test_files,
+                                             .file_bytes = 8 * 1024,
+                                             .rows_bytes = 1024,
+                                             .budget_bytes = test_budget,
+                                             .saved_bytes = 65536};
     struct cr_state_db *db;
     assert_int_equal(
         cr_state_db_open_with("state", &genesis, &options, &db, &head, &rebuilt, &failure), CR_OK);
@@ -182,13 +186,13 @@ static void damaged_files(void **state)
 {
     (void)state;
     static const char *const files[][2] = {
-        {"state", ".dat"}, {"state", ".tree"}, {"state/history", ".run"}};
+        {"state", ".dat"}, {"state", ".tree"}, {"state", ".pages"}, {"state/history", ".run"}};
     struct cr_prng prng = cr_prng_stream(14, 9, 2);
     for (uint32_t turn = 0; turn < TURNS; turn++) {
         const char *const *file = files[turn % CR_COUNT_OF(files)];
         (void)make_state(&prng);
         damage_any(file[0], file[1], &prng);
-        expect_recovery(turn % 2 == 0);
+        expect_recovery(turn / CR_COUNT_OF(files) % 2 == 0);
     }
 }
 
@@ -260,8 +264,11 @@ static void expect_entries(const struct cr_state *view, uint64_t index)
 static void saves_survive_a_power_loss(void **state)
 {
     (void)state;
-    const struct cr_state_options one_file = {
-        .io = test_files, .file_bytes = 1 << 20, .rows_bytes = 1 << 20, .saved_bytes = UINT64_MAX};
+    const struct cr_state_options one_file = {.io = test_files,
+                                              .file_bytes = 1 << 20,
+                                              .rows_bytes = 1 << 20,
+                                              .budget_bytes = test_budget,
+                                              .saved_bytes = UINT64_MAX};
     struct cr_state_db *written;
     const enum cr_err err =
         cr_state_db_open_with("state", &genesis, &one_file, &written, &head, &rebuilt, &failure);
@@ -422,5 +429,6 @@ int main(void)
                                        DISK_TEST(similar_keys_stay_apart),
                                        DISK_TEST(old_bucket_digests_are_dropped),
                                        DISK_TEST(expiries_are_taken_once)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(tests, CR_COUNT_OF(tests), 5000);
 }

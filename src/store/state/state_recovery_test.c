@@ -3,6 +3,7 @@
 #include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum { KEYS = 30, COMMITS = 40 };
 
@@ -18,6 +19,7 @@ static enum cr_err open_for(const char *path, const struct cr_hash *genesis_id,
     const struct cr_state_options options = {.io = test_files,
                                              .file_bytes = 16 * 1024,
                                              .rows_bytes = 16 * 1024,
+                                             .budget_bytes = test_budget,
                                              .saved_bytes = UINT64_MAX};
     failure = (struct cr_store_failure){.err = CR_OK};
     return cr_state_db_open_with(path, genesis_id, &options, out, &head, &rebuilt, &failure);
@@ -165,7 +167,7 @@ static void goes_back(void **state)
 static void flipped_bits(void **state)
 {
     (void)state;
-    enum { ROUNDS = 300 };
+    const uint32_t rounds = test_budget == TEST_NO_LIMIT || test_is_exhaustive() ? 300 : 40;
     static const char path[] = "state";
     static const char *const folders[] = {"state", "state/history"};
     struct cr_prng prng = cr_prng_stream(3, 1, 4);
@@ -178,7 +180,7 @@ static void flipped_bits(void **state)
             names[count++] = path_in(folders[i], found.names[k]);
     }
     CR_ASSERT(count >= 5); /* an analyser does not know that assert_true ends the test */
-    for (uint32_t round = 0; round < ROUNDS; round++) {
+    for (uint32_t round = 0; round < rounds; round++) {
         struct cr_memory_disk *original = begin_copy();
         const char *name = names[round % count].text;
         const uint64_t at = cr_prng_below(&prng, (uint64_t)file_bytes(name));
@@ -197,7 +199,7 @@ static void flipped_bits(void **state)
         cr_state_db_close(db);
         end_copy(original);
     }
-    printf("%u of %u were older, %u made again\n", older, ROUNDS, again);
+    printf("%u of %u were older, %u made again\n", older, rounds, again);
     assert_true(older > 0 && again > 0);
 }
 
@@ -247,5 +249,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {DISK_TEST(goes_back), DISK_TEST(flipped_bits),
                                        DISK_TEST(refusals)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(tests, CR_COUNT_OF(tests), 1500);
 }

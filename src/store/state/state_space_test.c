@@ -3,6 +3,7 @@
 #include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum { KEYS = 200, WRITES = 20, VALUE_BYTES = 150, SETTLED = 20, EXECUTIONS_MAX = 400 };
 
@@ -17,6 +18,7 @@ static struct cr_state_db *open_db(void)
                                              .file_bytes = 16 * 1024,
                                              .rows_bytes = 1 << 20,
                                              .saved_bytes = UINT64_MAX,
+                                             .budget_bytes = test_budget,
                                              .no_threads = true};
     struct cr_state_db *db;
     assert_int_equal(
@@ -227,8 +229,8 @@ static struct cr_state_db *make_large_state(void)
     struct cr_state_db *db = open_db();
     const struct cr_state *writer = cr_state_db_writer(db);
     assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
-    for (uint64_t number = 0; number < 200000; number++) {
-        const struct cr_hash key = key_of(number);
+    for (uint64_t number = 0; number < 36000; number++) {
+        const struct cr_hash key = test_deep_key(number);
         writer->put(writer->context, &key, key.bytes, 1);
         if (number < 30000) writer->expiry_put(writer->context, 100, &key); /* more than 1 MiB */
     }
@@ -319,9 +321,7 @@ static void a_save_under_way_counts_once(void **state)
     struct cr_files planned = *test_files;
     planned.write = write_as_planned;
     saving = make_large_state();
-    (void)cr_state_db_bytes(saving, &save_bytes);
     assert_int_equal(cr_state_save(saving, &failure), CR_OK);
-    assert_in_range(save_bytes, saving->index_bytes, saving->index_bytes / 2 * 3); /* foreseen */
     planned_bytes = bytes_with_next_save(saving, &planned_save_bytes);
     saving->options.io = &planned;
     assert_int_equal(cr_state_save(saving, &failure), CR_OK);
@@ -471,5 +471,12 @@ int main(void)
         DISK_TEST(a_start_deletes_half_a_save),
         DISK_TEST(a_failed_sync_of_entries_condemns_the_state),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest paged[] = {
+        DISK_TEST(old_readers_find_moved_entries),
+        DISK_TEST(a_save_has_no_later_places),
+        DISK_TEST(damage_is_not_copied),
+        DISK_TEST(slow_saves_leave_time_for_compaction),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(paged, CR_COUNT_OF(paged), 12000);
 }

@@ -4,6 +4,7 @@
 #include "store/testing/disk.h"
 
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 enum { KEYS = 100, WRITES = 40, TEXT_BYTES = 160, FILES_MAX = 15 };
 
@@ -37,6 +38,7 @@ static struct cr_state_db *open_db(void)
                                              .file_bytes = 32 * 1024,
                                              .rows_bytes = 8 * 1024,
                                              .saved_bytes = UINT64_C(100) * 1024,
+                                             .budget_bytes = test_budget,
                                              .files_max = FILES_MAX};
     struct cr_state_db *db;
     files = *test_files;
@@ -348,13 +350,13 @@ static uint32_t shift_version_of_saves(int by)
     return saves.count;
 }
 
-/* Goal: a saved index of an older version is not loaded. Execution begins again, and gives the same
+/* Goal: a saved index of version 2 is not loaded. Execution begins again, and gives the same
  * state. */
 static void older_versions(void **state)
 {
     (void)state;
     make_state();
-    (void)shift_version_of_saves(-1);
+    (void)shift_version_of_saves(-2);
     struct cr_state_db *db = open_db();
     assert_int_equal(head.index, 0);
     execute_up_to(db, 101);
@@ -364,14 +366,14 @@ static void older_versions(void **state)
     cr_state_db_close(db);
 }
 
-/* Goal: snapshots of an older version are refused and kept: there may be no other copy. */
+/* Goal: snapshots of version 2 are refused and kept: there may be no other copy. */
 static void older_snapshots(void **state)
 {
     (void)state;
     const struct cr_state_options options = {.io = test_files, .file_bytes = 32 * 1024};
     struct cr_state_db *db;
     make_state();
-    (void)shift_version_of_saves(-1);
+    (void)shift_version_of_saves(-2);
     const struct test_path save = path_in("state", cr_save_name(101, CR_STATE_SAVE).text);
     const struct test_path snapshot = path_in("state", cr_save_name(101, CR_STATE_SNAPSHOT).text);
     assert_int_equal(test_files->link(test_files->context, save.text, snapshot.text), 0);
@@ -417,10 +419,9 @@ static void unreadable_files(void **state)
 {
     (void)state;
     static const char *const kinds[][2] = {
-        {"state/history", ".run"}, {"state", ".tree"}, {"state", ".dat"}};
+        {"state/history", ".run"}, {"state", ".tree"}, {"state", ".dat"}, {"state", ".pages"}};
     for (uint32_t kind = 0; kind < CR_COUNT_OF(kinds); kind++) {
         use_new_disk();
-        unreadable.count = 0;
         make_state();
         const struct test_names files = names_with(kinds[kind][0], kinds[kind][1]);
         assert_in_range(files.count, 1, CR_COUNT_OF(unreadable.ids));
@@ -432,6 +433,7 @@ static void unreadable_files(void **state)
             cr_files_close(test_files, fd);
         }
         expect_recovery();
+        unreadable.count = 0;
     }
 }
 
@@ -452,5 +454,10 @@ int main(void)
         DISK_TEST(newer_versions),
         DISK_TEST(unreadable_files),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest paged[] = {
+        DISK_TEST(killed_before_each_save), DISK_TEST(undone_executions), DISK_TEST(long_snapshots),
+        DISK_TEST(same_save_again),         DISK_TEST(unreadable_files),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(paged, CR_COUNT_OF(paged), 4000);
 }

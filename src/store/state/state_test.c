@@ -9,6 +9,7 @@
 #include "base/prng.h"
 #include "ledger/testing.h"
 #include "store/state/state_internal.h"
+#include "store/testing/budgets.h"
 
 static const struct cr_hash genesis = {{1, 2, 3}};
 static struct cr_store_failure failure;
@@ -18,17 +19,21 @@ static bool rebuilt;
 /* ---- opening ---- */
 
 /* Small, so that files fill and runs merge. */
-static const struct cr_state_options options = {.io = &cr_files_system,
-                                                .file_bytes = 64 * 1024,
-                                                .rows_bytes = 32 * 1024,
-                                                .saved_bytes = 200000};
+static enum cr_err try_open(const char *path, struct cr_state_db **out)
+{
+    const struct cr_state_options options = {.io = &cr_files_system,
+                                             .file_bytes = 64 * 1024,
+                                             .rows_bytes = 32 * 1024,
+                                             .budget_bytes = test_budget,
+                                             .saved_bytes = 200000};
+    return cr_state_db_open_with(path, &genesis, &options, out, &head, &rebuilt, &failure);
+}
 
 static struct cr_state_db *open_db(const char *path)
 {
     struct cr_state_db *db;
     memset(&failure, 0, sizeof failure);
-    const enum cr_err err =
-        cr_state_db_open_with(path, &genesis, &options, &db, &head, &rebuilt, &failure);
+    const enum cr_err err = try_open(path, &db);
     if (err != CR_OK) printf("%s\n", failure.text);
     assert_int_equal(err, CR_OK);
     return db;
@@ -602,6 +607,7 @@ static void every_call_may_fail(void **state)
         const struct cr_state_options alone = {.io = &noting,
                                                .file_bytes = 16 * 1024,
                                                .rows_bytes = 1 << 20,
+                                               .budget_bytes = test_budget,
                                                .saved_bytes = UINT64_MAX};
         fault->fail_at = fail_at;
         fault->error = fail_at % 2 == 0 ? ENOSPC : EIO;
@@ -638,8 +644,7 @@ static void every_call_may_fail(void **state)
 static _Noreturn void execute_until_killed(const char *path, int tell)
 {
     struct cr_state_db *db;
-    if (cr_state_db_open_with(path, &genesis, &options, &db, &head, &rebuilt, &failure) != CR_OK)
-        _exit(1);
+    if (try_open(path, &db) != CR_OK) _exit(1);
     for (uint64_t index = head.index + 1;; index++) {
         char text[32];
         const struct cr_commit_row row = {.index = index};
@@ -761,5 +766,11 @@ int main(void)
         STORE_TEST(killed_at_any_moment),
         STORE_TEST(readers_beside_the_writer),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest paged[] = {
+        STORE_TEST(same_as_in_memory),         STORE_TEST(ledger_over_both),
+        DISK_TEST(every_call_may_fail),        STORE_TEST(killed_at_any_moment),
+        STORE_TEST(readers_beside_the_writer),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + run_with_budgets(paged, CR_COUNT_OF(paged), 2000);
 }

@@ -25,3 +25,9 @@ foreach(script clients libraries rules mirror)
     cr_long(interop.${script})
     set_tests_properties(interop.${script} PROPERTIES RUN_SERIAL ON)
 endforeach()
+
+# Today's only test here: nodes of both versions in one network. It builds the release's program.
+cr_test(e2e.mixed COMMAND ${CMAKE_SOURCE_DIR}/mixed.sh TIMEOUT 3600)
+set_property(TEST e2e.mixed PROPERTY ENVIRONMENT CRETO_BIN_DIR=${BIN_DIR} CRETO_ROOT=${CMAKE_SOURCE_DIR}/../..)
+set_tests_properties(e2e.mixed PROPERTIES RUN_SERIAL ON)
+cr_long(e2e.mixed)

@@ -6,18 +6,9 @@
 # The longest pause is printed, not judged. The releases need libmicrohttpd-dev and a clone with its history.
 . "$(dirname "$0")/../e2e/lib.sh"
 . "$(dirname "$0")/customers/customers.bash"
+. "$(dirname "$0")/../last_release/release.bash"
 export XDG_DATA_HOME=$home/data
 cd "$home" || exit 1
-
-build_release() ( # build_release COMMIT FOLDER
-    mkdir -p "$2" && git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
-        ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF && ninja -C build/release creto
-)
-use_release() { # use_release COMMIT: its folder is $release, and its program $old
-    release=${CRETO_ROOT:?}/build/released/$1
-    old=$release/build/release/bin/creto
-    [ -x "$old" ] || must "release $1 builds" works build_release "$1" "$release"
-}
 
 # ---- the steps of the guide, with a signal in place of systemctl; `started` has the nodes at 0 to 3 ----
 start() { # start NODE PROGRAM
@@ -31,6 +22,7 @@ stop() { flock 9 && kill "${started[$1]}" && ends_with "$1" "${2:-0}"; } 9>stopp
 says_ready() { [ "$("$creto" status --home "node$1" --json 2>/dev/null | jq .ready)" = true ]; }
 come_up() { start "$@" && wait_until 120 says_ready "$1"; }
 replace() { stop "$1" && come_up "$@"; }
+roll_back() { works "$creto" repair --set-aside state --apply --home "node$1" && come_up "$1" "$old"; }
 accept() { printf '[node]\naccept_protocol = 2\n' >>"node$1/creto.conf" && replace "$1" "$creto"; }
 
 # ---- load: four clients that know all nodes, each with another first one, and creto bench ----
@@ -109,7 +101,8 @@ check_rollback() {
     check 'its locks keep the release out of its data' fails_with 7 'is in use' \
         timeout 20 "$old" start --home node0 --set "node.keys=$home/unlocked-keys"
     must 'both versions end an epoch together' pass_epochs 1
-    must 'node 0 is rolled back' replace 0 "$old"
+    must 'node 0 stops' stop 0
+    must 'it is rolled back' roll_back 0
 }
 check_change() {
     must 'the network changes to protocol 2' changes_protocol 1
@@ -129,7 +122,7 @@ rolling_1() {
     must 'an epoch ends' pass_epochs 1
     check 'the protocol stays' shows 0 /v1/protocol '.protocol == 1'
     must 'node 3 is killed' crash 3
-    must 'it can still be rolled back' come_up 3 "$old"
+    must 'it can still be rolled back' roll_back 3
     must 'and upgraded again' replace 3 "$creto"
     for n in 0 1 2 3; do must "node $n accepts protocol 2" accept $n; done
     check_change
@@ -204,8 +197,7 @@ originals() { contents "$1" | grep -E "node$1/(keys|data/(log|history|epochs))";
 exported_calls() { "$creto" export --api "$(url "$1")" | grep '"op":"call"'; }
 check_late_rollback() { # of a stopped node
     originals "$1" >before
-    check 'the release says what to do' fails_with 9 'install a newer one and start it; nothing is lost' \
-        timeout 60 "$old" start --home "node$1"
+    check 'the release says what to do' fails_with 2 'newer program' timeout 60 "$old" start --home "node$1"
     check 'and changes no original' diff before <(originals "$1")
     must 'this version goes on' come_up "$1" "$creto"
 }

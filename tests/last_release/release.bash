@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+# release.bash: builds the program of a release from git, once. Sourced after e2e/lib.sh.
+build_release() ( # build_release COMMIT FOLDER
+    mkdir -p "$2" && git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
+        ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF && ninja -C build/release creto
+)
+use_release() { # use_release COMMIT: its folder is $release, and its program $old
+    release=${CRETO_ROOT:?}/build/released/$1
+    old=$release/build/release/bin/creto
+    [ -x "$old" ] || must "release $1 builds" works build_release "$1" "$release"
+}

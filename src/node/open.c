@@ -28,6 +28,7 @@
 #include "store/log/hole.h"
 #include "store/log/length.h"
 #include "store/repair/parts.h"
+#include "store/state/state_on.h"
 #include "wasm/wasm.h"
 
 #define DAY_US (UINT64_C(24) * 60 * 60 * 1000 * 1000)
@@ -189,11 +190,13 @@ static enum cr_err open_history(struct cr_node *node, const struct cr_files *io,
 {
     node->handover = cr_handover_new(node->config->storage_index, give_block);
     if (!node->handover) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
-    const struct cr_history_options options = {.io = io,
-                                               .piece_bytes = CR_PIECE_BYTES,
-                                               .memory_bytes = 4 * 1024 * 1024,
-                                               .merge_commits = CR_MERGE_COMMITS,
-                                               .handover = node->handover};
+    const struct cr_history_options options = {
+        .io = io,
+        .piece_bytes = CR_PIECE_BYTES,
+        .memory_bytes = 4 * 1024 * 1024,
+        .merge_commits = CR_MERGE_COMMITS,
+        .budget_bytes = cr_state_memory_budget(node->config->memory_bytes),
+        .handover = node->handover};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/history", node->config->data);
     const enum cr_err err =
@@ -203,8 +206,11 @@ static enum cr_err open_history(struct cr_node *node, const struct cr_files *io,
 
 static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *failure)
 {
-    const struct cr_index_options options = {
-        .io = &cr_files_system, .memory_bytes = 32 * 1024 * 1024, .handover = node->handover};
+    const struct cr_index_options options = {.io = &cr_files_system,
+                                             .memory_bytes = 32 * 1024 * 1024,
+                                             .budget_bytes =
+                                                 cr_state_memory_budget(node->config->memory_bytes),
+                                             .handover = node->handover};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/index", node->config->data);
     const bool syncs = node->phase == CR_PHASE_STATE_SYNC;

@@ -319,7 +319,7 @@ static enum cr_err find_record(uint32_t tries, struct cr_version *out)
     assert_int_equal(
         cr_index_open(data_path("index").text, &world->genesis.id, &options, 0, &index, &failure),
         CR_OK);
-    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20, 1 << 20, NULL};
+    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20, 1 << 20, 0, NULL};
     struct cr_history *history;
     assert_int_equal(cr_history_open(data_path("history").text, &world->genesis, &kept, node.log,
                                      &history, &failure),

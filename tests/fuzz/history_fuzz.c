@@ -92,7 +92,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     static struct cr_log *log;
     struct cr_memory_disk *disk = cr_memory_disk_new();
     struct cr_reader input = cr_reader_of(bytes, bytes_count);
-    const struct cr_history_options options = {cr_memory_disk_files(disk), 1024, 1024, 1024, NULL};
+    const struct cr_history_options options = {
+        cr_memory_disk_files(disk), 1024, 1024, 1024, 0, NULL};
     const struct cr_backfill_io io = {&input,      request, await,    peers,
                                       has_correct, verify,  on_forged};
     struct cr_history_cursor cursor = {0};

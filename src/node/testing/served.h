@@ -36,7 +36,7 @@ static inline void start(void)
     assert_int_equal(cr_index_open(path_of("index").text, &world->genesis.id, &options,
                                    world_head(world)->index, &node.index, &failure),
                      CR_OK);
-    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20, 1 << 20, NULL};
+    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20, 1 << 20, 0, NULL};
     assert_int_equal(cr_history_open(path_of("history").text, &world->genesis, &kept, node.log,
                                      &node.history, &failure),
                      CR_OK);

@@ -16,6 +16,7 @@ struct cr_history_options {
     uint32_t piece_bytes;   /* a piece ends with the commit that reaches this, or with its epoch */
     uint32_t memory_bytes;  /* of new ids, before they become a file */
     uint32_t merge_commits; /* `commits` of struct cr_merge */
+    uint64_t budget_bytes;  /* of which it takes shares (store/budget.h); 0: no limit */
     struct cr_handover *handover; /* borrowed; NULL: all commits are read from the log */
 };
 

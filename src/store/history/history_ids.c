@@ -3,6 +3,7 @@
  * filter, so that memory does not grow with them. A row is only a hint: the piece has the whole
  * id. */
 #include "os/report.h"
+#include "store/budget.h"
 #include "store/history/history_internal.h"
 
 /* A key is a prefix of the id, the commit and the position, all big-endian. A row with a prefix of
@@ -129,8 +130,12 @@ static void close_rows(struct cr_history *h)
 
 static enum cr_err open_rows(struct cr_history *h, struct cr_store_failure *failure)
 {
+    const uint64_t budget = h->options.budget_bytes;
     const struct cr_rows_options options = {
-        .io = h->options.io, .memory_bytes = h->options.memory_bytes, .age = age_of};
+        .io = h->options.io,
+        .memory_bytes = cr_budget_limit(budget, CR_SHARE_NEW_IDS, h->options.memory_bytes),
+        .budget_bytes = budget,
+        .age = age_of};
     enum cr_err err = cr_rows_open(h->ids_path, &h->genesis->id, &options, &h->ids, failure);
     if (err != CR_OK) return err;
     err = mark_pieces(h);

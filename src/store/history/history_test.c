@@ -21,8 +21,8 @@
 /* Takes `disk`. */
 static void start(struct side *side, struct cr_memory_disk *disk)
 {
-    const struct cr_history_options options = {cr_memory_disk_files(disk), side->piece_bytes,
-                                               1 << 20, COMMITS, NULL};
+    const struct cr_history_options options = {
+        cr_memory_disk_files(disk), side->piece_bytes, 1 << 20, COMMITS, 0, NULL};
     cr_history_close(side->history);
     if (disk != side->disk) cr_memory_disk_free(side->disk);
     side->disk = disk;

@@ -10,6 +10,7 @@
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
+#include "store/budget.h"
 #include "store/history/history_internal.h"
 #include "store/index/index_keys.h"
 #include "wire/applied.h"
@@ -330,10 +331,14 @@ static enum cr_err read_extent(struct cr_index *index, uint64_t *commit)
 static enum cr_err open_rows(struct cr_index *index, uint64_t newest,
                              struct cr_store_failure *failure)
 {
-    const struct cr_rows_options options = {.io = index->options.io,
-                                            .memory_bytes = index->options.memory_bytes,
-                                            .age = age_of,
-                                            .end = end_of};
+    const uint64_t budget = index->options.budget_bytes;
+    const struct cr_rows_options options = {
+        .io = index->options.io,
+        .memory_bytes =
+            cr_budget_limit(budget, CR_SHARE_NEW_INDEX_ROWS, index->options.memory_bytes),
+        .budget_bytes = budget,
+        .age = age_of,
+        .end = end_of};
     enum cr_err err =
         cr_rows_open(index->path, &index->genesis_id, &options, &index->rows, failure);
     if (err != CR_OK) {

@@ -15,6 +15,7 @@ struct cr_index;
 struct cr_index_options {
     const struct cr_files *io;
     uint32_t memory_bytes;        /* of new rows, before they become a file */
+    uint64_t budget_bytes;        /* of which it takes shares (store/budget.h); 0: no limit */
     struct cr_handover *handover; /* borrowed; NULL: all commits are read from the log */
 };
 

@@ -413,7 +413,7 @@ static void a_failing_disk_stops_only_the_index(void **state)
     struct cr_log *log;
     assert_int_equal(cr_log_open(path_of("log").text, &genesis, 0, &log, &failure), CR_OK);
     static const struct cr_genesis chain;
-    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20, 1 << 20, NULL};
+    const struct cr_history_options kept = {&cr_files_system, 1 << 20, 1 << 20, 1 << 20, 0, NULL};
     struct cr_history *history;
     assert_int_equal(
         cr_history_open(path_of("history").text, &chain, &kept, log, &history, &failure), CR_OK);

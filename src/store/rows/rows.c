@@ -9,13 +9,14 @@
 
 #include "base/prefetch.h"
 #include "os/thread.h"
+#include "store/budget.h"
+#include "store/rows/gain.h"
 #include "store/rows/merge.h"
 #include "store/rows/run_name.h"
 
 enum {
     RUNS_MAX = 256,
     MERGED = CR_MERGED_RUNS_MAX, /* neighbouring runs that become one */
-    SAMPLED_BLOCKS = 16,         /* of a run, to estimate how much of it is old */
     ROWS_FOR_A_STEP = 16,     /* a merge of so many takes about as long as one step of a search */
     FORESEEN_STEPS_MIN = 256, /* of a new run; fewer are not worth a merge in advance */
     MERGED_BETWEEN_LOOKS = 4096, /* rows; then the thread looks for more urgent work */
@@ -127,9 +128,19 @@ static bool freeze(struct cr_rows *rows)
     return true;
 }
 
+/* With the lock: whether rows come so much faster than they are written that they must wait. */
+static bool is_piling_up(const struct cr_rows *rows)
+{
+    if (rows->frozen == NULL || rows->failure.err != CR_OK || rows->options.no_thread) return false;
+    return cr_memtable_bytes(rows->newest->table) >=
+           cr_budget_share(rows->options.budget_bytes, CR_SHARE_PILED_ROWS);
+}
+
 bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row)
 {
     cr_thread_lock(&rows->thread);
+    while (is_piling_up(rows))
+        cr_thread_wait(&rows->thread);
     const bool done = cr_memtable_put(rows->newest->table, row);
     if (cr_memtable_bytes(rows->newest->table) >= rows->options.memory_bytes)
         (void)freeze(rows); /* else the next row tries again */
@@ -362,6 +373,20 @@ static enum cr_err create_run(struct cr_rows *rows, const char *name,
     return err;
 }
 
+/* Its tail gets at most half of what the first `others` runs have left of their share, because the
+ * newer and smaller runs that follow are searched more often. */
+static enum cr_err open_piece(const struct cr_rows *rows, uint32_t others, struct piece *piece,
+                              struct cr_store_failure *failure)
+{
+    char name[CR_RUN_NAME_BYTES];
+    uint64_t left = cr_budget_share(rows->options.budget_bytes, CR_SHARE_TAILS);
+    for (uint32_t i = 0; i < others; i++)
+        left -= cr_run_kept_bytes(rows->pieces[i]->run);
+    cr_run_name(piece->from, piece->to, name);
+    return cr_run_open_with(rows->options.io, rows->folder, name, &rows->genesis_id, left / 2,
+                            &piece->run, failure);
+}
+
 /* Renames a run that was written, and opens it. */
 static enum cr_err name_run(struct cr_rows *rows, const char *written, uint32_t from, uint32_t to,
                             struct piece **out, struct cr_store_failure *failure)
@@ -377,22 +402,12 @@ static enum cr_err name_run(struct cr_rows *rows, const char *written, uint32_t 
     if (io->rename(io->context, rows->folder, written, name) != 0 ||
         !cr_files_sync_folder(io, rows->folder))
         err = cr_store_fail_errno(failure, "name a new file in", rows->path);
-    if (err == CR_OK)
-        err = cr_run_open(io, rows->folder, name, &rows->genesis_id, &piece->run, failure);
+    if (err == CR_OK) err = open_piece(rows, rows->pieces_count, piece, failure);
     if (err == CR_OK)
         *out = piece;
     else
         free(piece);
     return err;
-}
-
-/* Whether `previous` is a deletion, and `row` is not what it deletes: that is in an older run. */
-static bool deletes_in_older_run(cr_end_of_row *end_of, const struct cr_batch_record *previous,
-                                 const struct cr_batch_record *row)
-{
-    static const struct cr_batch_record unknown;
-    if (end_of == NULL || previous->kind == 0 || end_of(previous, &unknown) != 0) return false;
-    return end_of(row, previous) == end_of(row, &unknown);
 }
 
 /* The frozen memory does not change, so it is read without the lock. `foreseen_steps`: what a
@@ -415,7 +430,7 @@ static enum cr_err write_frozen(struct cr_rows *rows, struct piece **out, uint32
             cr_prefetch(sorted[cr_min(i + 8, count - 1)], 128);
             const struct cr_batch_record row = cr_memtable_row(sorted[i]);
             good = cr_run_add(writer, &row);
-            *foreseen_steps += deletes_in_older_run(rows->options.end, &previous, &row);
+            *foreseen_steps += cr_row_deletes_in_older_run(rows->options.end, &previous, &row);
             previous = row;
         }
         err = cr_run_finish(writer, failure);
@@ -552,19 +567,22 @@ static enum cr_err merge(struct cr_rows *rows, const struct merge *plan, struct 
 
 /* With the lock: finds MERGED adjacent runs of which none is larger than the others together, and
  * returns the index of the first. Failing that, if there are many files, picks the smallest
- * group. */
+ * group. A merge has its tail in memory, so a large one waits while there are few files. */
 static uint32_t find_merge(const struct cr_rows *rows)
 {
+    const uint64_t tail_max = cr_budget_share(rows->options.budget_bytes, CR_SHARE_MERGE);
     uint64_t least = UINT64_MAX;
     uint32_t smallest = RUNS_MAX;
     for (uint32_t end = rows->pieces_count; end >= MERGED; end--) {
-        uint64_t sum = 0, most = 0;
+        uint64_t sum = 0, most = 0, tail = 0;
         for (uint32_t i = end - MERGED; i < end; i++) {
             const uint64_t bytes = cr_run_bytes(rows->pieces[i]->run);
             sum += bytes;
+            tail += cr_run_tail_bytes(rows->pieces[i]->run);
             most = bytes > most ? bytes : most;
         }
-        if (sum <= MERGED_BYTES_MAX && most <= sum - most) return end - MERGED;
+        const bool fits = tail <= tail_max || rows->pieces_count > RUNS_MAX / 4;
+        if (fits && sum <= MERGED_BYTES_MAX && most <= sum - most) return end - MERGED;
         if (sum >= least) continue;
         least = sum;
         smallest = end - MERGED;
@@ -628,30 +646,6 @@ static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t cou
     return CR_OK;
 }
 
-/* Estimates how many rows of a run have at least this age. Merges report damage. */
-static uint64_t estimate_rows(const struct cr_rows *rows, const struct cr_run *run, uint64_t floor,
-                              enum cr_row_age age)
-{
-    const uint64_t blocks = cr_run_blocks(run), samples = cr_min(blocks, SAMPLED_BLOCKS);
-    uint8_t *buffer = malloc(CR_RUN_BLOCK_BYTES_MAX);
-    uint8_t key[CR_ROW_KEY_BYTES_MAX];
-    uint64_t seen = 0, old = 0;
-    for (uint64_t i = 0; buffer != NULL && i < samples; i++) {
-        struct cr_run_cursor cursor = {
-            .run = run, .buffer = buffer, .block = (uint32_t)(i * blocks / samples)};
-        struct cr_batch_record previous = {.key = key};
-        while (cr_run_next(&cursor) == CR_OK) {
-            seen++;
-            old += rows->options.age(&cursor.row, &previous, floor) >= age;
-            previous.key_bytes = cursor.row.key_bytes;
-            memcpy(key, cursor.row.key, previous.key_bytes);
-            if (cursor.at == cursor.bytes) break;
-        }
-    }
-    free(buffer);
-    return seen == 0 ? 0 : cr_run_counts(run).rows * old / seen;
-}
-
 /* With the lock, but releases it. Rewrites the oldest runs if that can delete a third of their
  * rows, so the work is proportional to what was put. Old rows of the first run do not count: there
  * is nothing that they make obsolete. */
@@ -665,7 +659,8 @@ static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *fai
     while (3 * old <= all && count < cr_min(rows->pieces_count, MERGED)) {
         const struct cr_run *run = rows->pieces[count]->run;
         all += cr_run_counts(run).rows;
-        old += estimate_rows(rows, run, floor, count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
+        old += cr_run_estimate_rows(run, rows->options.age, floor,
+                                    count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
         count++;
     }
     cr_thread_lock(&rows->thread);
@@ -909,15 +904,11 @@ static enum cr_err open_runs(struct cr_rows *rows, struct cr_store_failure *fail
     qsort(rows->pieces, rows->pieces_count, sizeof(struct piece *), compare_pieces);
     for (uint32_t i = 0; i < rows->pieces_count; i++) {
         struct piece *piece = rows->pieces[i];
-        char name[CR_RUN_NAME_BYTES];
-        cr_run_name(piece->from, piece->to, name);
         if (err == CR_OK && kept > 0 && piece->to <= rows->pieces[kept - 1]->to) {
             delete_piece(rows, piece);
             continue;
         }
-        if (err == CR_OK)
-            err = cr_run_open(rows->options.io, rows->folder, name, &rows->genesis_id, &piece->run,
-                              failure);
+        if (err == CR_OK) err = open_piece(rows, kept, piece, failure);
         if (err == CR_OK && piece->from > (kept == 0 ? 0 : rows->pieces[kept - 1]->to) + 1)
             err = cr_store_fail(failure, CR_ERR_CORRUPT, "a file in '%s' is missing", rows->path);
         rows->pieces[kept++] = piece;

@@ -24,6 +24,7 @@ typedef enum cr_row_age cr_age_of_row(const struct cr_batch_record *row,
 struct cr_rows_options {
     const struct cr_files *io;
     uint32_t memory_bytes; /* of new rows, before they become a run */
+    uint64_t budget_bytes; /* of which it takes shares (store/budget.h); 0: no limit */
     cr_weigh_row *weigh;   /* NULL: rows are ordered, all plain, and found with cursors */
     cr_age_of_row *age;    /* for cr_rows_prune */
     cr_end_of_row *end;    /* for cr_rows_cursor_seek_current */
@@ -38,7 +39,7 @@ bool cr_rows_is_foreign(const char *name);
 /* Forgets what is only in memory. NULL is allowed. */
 void cr_rows_close(struct cr_rows *rows);
 
-/* False: out of memory. */
+/* It waits for the thread if the rows in memory have used up their share. False: out of memory. */
 CR_MUST_CHECK bool cr_rows_put(struct cr_rows *rows, const struct cr_batch_record *row);
 /* Unordered rows only. `buffer` has CR_RUN_BLOCK_BYTES_MAX bytes, and `out` points into it.
  * CR_ERR_NOT_FOUND: no such row. */

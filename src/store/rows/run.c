@@ -7,6 +7,7 @@
 
 #include "crypto/crc32c.h"
 #include "store/direct_buffer.h"
+#include "store/rows/tail.h"
 #include "wire/cursor.h"
 
 /* File: header, blocks, index (one entry for each block), filter, end. */
@@ -21,6 +22,8 @@ enum {
     BUFFER_BYTES = 1024 * 1024,
     OVERHANG_BYTES = CR_RUN_BLOCK_BYTES_MAX + CR_FILES_DIRECT_BYTES, /* for a block and its check */
     WINDOW_BYTES = 512 * 1024,
+    SMALL_TAIL_BYTES = 64 * 1024, /* what cr_run_open keeps in memory */
+    ENDS_AT_ONCE = 128,
     PASSED_ROWS_MAX = 1024, /* in one search for a current row */
 };
 
@@ -64,15 +67,6 @@ static void filter_add(uint8_t *filter, uint64_t bytes, uint64_t hash)
         const uint64_t bit = filter_bit(hash, probe, bytes);
         filter[bit / 8] |= (uint8_t)(1u << bit % 8);
     }
-}
-
-static bool filter_may_have(const uint8_t *filter, uint64_t bytes, uint64_t hash)
-{
-    for (uint32_t probe = 0; probe < FILTER_PROBES; probe++) {
-        const uint64_t bit = filter_bit(hash, probe, bytes);
-        if (!(filter[bit / 8] >> bit % 8 & 1)) return false;
-    }
-    return true;
 }
 
 /* ---- checks ---- */
@@ -335,10 +329,20 @@ struct cr_run {
     struct cr_hash genesis_id;
     uint64_t bytes, rows;
     uint32_t blocks;
-    uint8_t *index;
-    uint8_t *filter; /* behind the index, in the same memory */
+    struct cr_tail tail;
     uint64_t filter_bytes;
+    bool has_ends; /* in place of the filter */
 };
+
+static enum cr_err read_entry(const struct cr_run *run, uint32_t block, uint8_t out[ENTRY_BYTES])
+{
+    return cr_tail_read(&run->tail, (uint64_t)block * ENTRY_BYTES, out, ENTRY_BYTES);
+}
+
+static enum cr_err read_filter(const struct cr_run *run, uint64_t at, uint8_t *out, size_t count)
+{
+    return cr_tail_read(&run->tail, (uint64_t)run->blocks * ENTRY_BYTES + at, out, count);
+}
 
 static enum cr_err check_header(const struct cr_run *run)
 {
@@ -356,7 +360,7 @@ static enum cr_err check_header(const struct cr_run *run)
 }
 
 /* The end of the file says where the index begins. */
-static enum cr_err load_index(struct cr_run *run)
+static enum cr_err load_index(struct cr_run *run, uint64_t kept_bytes_max)
 {
     uint8_t end[END_BYTES];
     enum { FIELDS = 40 };
@@ -371,24 +375,37 @@ static enum cr_err load_index(struct cr_run *run)
     if (offset > end_at || blocks > (end_at - offset) / ENTRY_BYTES ||
         run->filter_bytes != end_at - offset - blocks * ENTRY_BYTES || run->filter_bytes == 0)
         return CR_ERR_CORRUPT;
-    const size_t bytes = end_at - offset;
     run->blocks = (uint32_t)blocks;
-    run->index = malloc(bytes);
-    if (run->index == NULL) return CR_ERR_FULL;
-    run->filter = run->index + blocks * ENTRY_BYTES;
-    err = cr_files_read_all(run->io, run->fd, run->index, bytes, offset);
-    if (err != CR_OK) return err;
+    run->tail =
+        (struct cr_tail){.io = run->io, .fd = run->fd, .offset = offset, .bytes = end_at - offset};
     struct cr_hasher hasher;
     cr_hasher_init(&hasher);
     cr_hasher_add(&hasher, end, FIELDS);
-    cr_hasher_add(&hasher, run->index, bytes);
+    err = cr_tail_open(&run->tail, run->tail.bytes <= kept_bytes_max, &hasher);
+    if (err != CR_OK) return err;
     const struct cr_hash check = cr_hasher_end(&hasher);
     return memcmp(check.bytes, end + FIELDS, CR_BATCH_CHECK_BYTES) == 0 ? CR_OK : CR_ERR_CORRUPT;
+}
+
+static enum cr_err detect_ends(struct cr_run *run)
+{
+    uint8_t found[sizeof ends_magic];
+    if (run->filter_bytes != sizeof ends_magic + (uint64_t)run->blocks * 8) return CR_OK;
+    const enum cr_err err = read_filter(run, 0, found, sizeof found);
+    run->has_ends = err == CR_OK && memcmp(found, ends_magic, sizeof found) == 0;
+    return err;
 }
 
 enum cr_err cr_run_open(const struct cr_files *io, int folder, const char *name,
                         const struct cr_hash *genesis_id, struct cr_run **out,
                         struct cr_store_failure *failure)
+{
+    return cr_run_open_with(io, folder, name, genesis_id, SMALL_TAIL_BYTES, out, failure);
+}
+
+enum cr_err cr_run_open_with(const struct cr_files *io, int folder, const char *name,
+                             const struct cr_hash *genesis_id, uint64_t kept_bytes_max,
+                             struct cr_run **out, struct cr_store_failure *failure)
 {
     struct cr_run *run = calloc(1, sizeof *run);
     if (run == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
@@ -400,7 +417,8 @@ enum cr_err cr_run_open(const struct cr_files *io, int folder, const char *name,
     if (err == CR_OK) {
         run->bytes = (uint64_t)bytes;
         err = check_header(run);
-        if (err == CR_OK) err = load_index(run);
+        if (err == CR_OK) err = load_index(run, kept_bytes_max);
+        if (err == CR_OK) err = detect_ends(run);
         if (err != CR_OK)
             (void)cr_store_fail(failure, err, "'%s' cannot be used: %s", name, cr_err_text(err));
     }
@@ -415,7 +433,7 @@ void cr_run_close(struct cr_run *run)
 {
     if (run == NULL) return;
     if (run->fd >= 0) cr_files_close(run->io, run->fd);
-    free(run->index);
+    cr_tail_close(&run->tail);
     free(run);
 }
 
@@ -429,43 +447,44 @@ uint32_t cr_run_blocks(const struct cr_run *run)
     return run->blocks;
 }
 
-static bool has_ends(const struct cr_run *run)
+uint64_t cr_run_tail_bytes(const struct cr_run *run)
 {
-    return run->filter_bytes == sizeof ends_magic + (uint64_t)run->blocks * 8 &&
-           memcmp(run->filter, ends_magic, sizeof ends_magic) == 0;
+    return run->tail.bytes;
+}
+
+uint64_t cr_run_kept_bytes(const struct cr_run *run)
+{
+    return run->tail.kept != NULL ? run->tail.bytes : 0;
 }
 
 struct cr_run_counts cr_run_counts(const struct cr_run *run)
 {
-    if (has_ends(run)) return (struct cr_run_counts){.rows = run->rows};
+    if (run->has_ends) return (struct cr_run_counts){.rows = run->rows};
     /* The file does not record how many rows are in the filter, but its size bounds that. */
     return (struct cr_run_counts){
         .rows = run->rows,
         .filtered = cr_min(run->rows, run->filter_bytes * 8 / FILTER_BITS_PER_ROW)};
 }
 
-static const uint8_t *entry_of(const struct cr_run *run, uint32_t block)
-{
-    return run->index + (size_t)block * ENTRY_BYTES;
-}
-
 static bool is_intact(const struct cr_run *run, uint64_t offset, const uint8_t *block,
                       uint32_t bytes, const uint8_t found[CR_BATCH_CHECK_BYTES])
 {
     uint8_t check[CR_BATCH_CHECK_BYTES];
-    check_of_block(&run->genesis_id, has_ends(run), offset, block, bytes, check);
+    check_of_block(&run->genesis_id, run->has_ends, offset, block, bytes, check);
     return memcmp(check, found, sizeof check) == 0;
 }
 
 static enum cr_err read_block(const struct cr_run *run, uint32_t block, uint8_t *buffer,
                               uint32_t *bytes)
 {
-    const uint8_t *entry = entry_of(run, block);
+    uint8_t entry[ENTRY_BYTES];
+    enum cr_err err = read_entry(run, block, entry);
+    if (err != CR_OK) return err;
     const uint64_t offset = cr_load_le(entry, 8);
     uint8_t found[CR_BATCH_CHECK_BYTES];
     *bytes = (uint32_t)cr_load_le(entry + 8, 4);
     if (*bytes > CR_RUN_BLOCK_BYTES_MAX || *bytes % 8 != 0) return CR_ERR_CORRUPT;
-    enum cr_err err = cr_files_read_all(run->io, run->fd, buffer, *bytes, offset);
+    err = cr_files_read_all(run->io, run->fd, buffer, *bytes, offset);
     if (err == CR_OK)
         err = cr_files_read_all(run->io, run->fd, found, sizeof found, offset + *bytes);
     if (err != CR_OK) return err;
@@ -490,7 +509,7 @@ enum cr_err cr_run_stream_open(const struct cr_run *run, int folder, const char 
     window->at = window->count = 0;
     window->fd = cr_files_open(run->io, folder, name, O_RDONLY);
     if (window->fd < 0) return cr_files_is_obstacle(errno) ? CR_ERR_UNAVAILABLE : CR_ERR_CORRUPT;
-    if (has_ends(run)) run->io->direct(run->io->context, window->fd, true);
+    if (run->has_ends) run->io->direct(run->io->context, window->fd, true);
     return CR_OK;
 }
 
@@ -518,7 +537,9 @@ static enum cr_err find_in_window(struct cr_run_cursor *cursor)
 {
     const struct cr_run *run = cursor->run;
     struct cr_run_window *w = cursor->window;
-    const uint8_t *entry = entry_of(run, cursor->block);
+    uint8_t entry[ENTRY_BYTES];
+    enum cr_err err = read_entry(run, cursor->block, entry);
+    if (err != CR_OK) return err;
     const uint64_t offset = cr_load_le(entry, 8);
     const uint32_t bytes = (uint32_t)cr_load_le(entry + 8, 4);
     if (bytes > CR_RUN_BLOCK_BYTES_MAX || bytes % 8 != 0 || offset > run->bytes)
@@ -526,7 +547,7 @@ static enum cr_err find_in_window(struct cr_run_cursor *cursor)
     const uint64_t end = offset + bytes + CR_BATCH_CHECK_BYTES;
     if (end > run->bytes) return CR_ERR_CORRUPT;
     const bool is_there = offset >= w->at && end <= w->at + w->count;
-    const enum cr_err err = is_there ? CR_OK : move_window(run, w, offset);
+    err = is_there ? CR_OK : move_window(run, w, offset);
     if (err != CR_OK) return err;
     cursor->buffer = w->bytes + (offset - w->at);
     cursor->bytes = bytes;
@@ -541,7 +562,9 @@ static enum cr_err find_in_window(struct cr_run_cursor *cursor)
 static enum cr_err begins_up_to(const struct cr_run *run, uint32_t block, const uint8_t *key,
                                 uint32_t key_bytes, uint8_t *buffer, bool *out)
 {
-    const uint8_t *entry = entry_of(run, block);
+    uint8_t entry[ENTRY_BYTES];
+    enum cr_err err = read_entry(run, block, entry);
+    if (err != CR_OK) return err;
     const uint32_t first_bytes = (uint32_t)cr_load_le(entry + 12, 4);
     if (first_bytes <= INDEX_KEY_BYTES || key_bytes <= INDEX_KEY_BYTES ||
         memcmp(entry + 16, key, INDEX_KEY_BYTES) != 0) {
@@ -552,7 +575,7 @@ static enum cr_err begins_up_to(const struct cr_run *run, uint32_t block, const 
     }
     uint32_t bytes;
     struct cr_batch_record first;
-    const enum cr_err err = read_block(run, block, buffer, &bytes);
+    err = read_block(run, block, buffer, &bytes);
     if (err != CR_OK) return err;
     if (cr_batch_record_read(buffer, bytes, &first) == 0) return CR_ERR_CORRUPT;
     *out = cr_row_compare(first.key, first.key_bytes, key, key_bytes) <= 0;
@@ -579,13 +602,26 @@ static enum cr_err find_block(const struct cr_run *run, const uint8_t *key, uint
     return CR_OK;
 }
 
+/* CR_ERR_NOT_FOUND: the run has no key with this hash. */
+static enum cr_err probe_filter(const struct cr_run *run, uint64_t hash)
+{
+    for (uint32_t probe = 0; probe < FILTER_PROBES; probe++) {
+        const uint64_t bit = filter_bit(hash, probe, run->filter_bytes);
+        uint8_t byte;
+        const enum cr_err err = read_filter(run, bit / 8, &byte, 1);
+        if (err != CR_OK) return err;
+        if (!(byte >> bit % 8 & 1)) return CR_ERR_NOT_FOUND;
+    }
+    return CR_OK;
+}
+
 enum cr_err cr_run_find(const struct cr_run *run, const uint8_t *key, uint32_t key_bytes,
                         uint8_t *buffer, struct cr_batch_record *out)
 {
     uint32_t bytes, block;
-    if (!filter_may_have(run->filter, run->filter_bytes, spread(key, key_bytes)))
-        return CR_ERR_NOT_FOUND;
-    enum cr_err err = find_block(run, key, key_bytes, buffer, &block);
+    enum cr_err err = probe_filter(run, spread(key, key_bytes));
+    if (err != CR_OK) return err;
+    err = find_block(run, key, key_bytes, buffer, &block);
     if (err != CR_OK) return err;
     if (block == run->blocks) return CR_ERR_NOT_FOUND;
     err = read_block(run, block, buffer, &bytes);
@@ -660,16 +696,20 @@ enum cr_err cr_run_seek(struct cr_run_cursor *cursor, const uint8_t *key, uint32
     return err;
 }
 
-/* Between two blocks. Returns whether it has moved. */
-static bool skip_ended_blocks(struct cr_run_cursor *cursor, uint64_t commit)
+/* Between two blocks. */
+static enum cr_err skip_ended_blocks(struct cr_run_cursor *cursor, uint64_t commit)
 {
     const struct cr_run *run = cursor->run;
-    const uint32_t from = cursor->block;
-    if (!has_ends(run)) return false;
-    const uint8_t *ends = run->filter + sizeof ends_magic;
-    while (cursor->block < run->blocks && cr_load_le(ends + (size_t)cursor->block * 8, 8) <= commit)
-        cursor->block++;
-    return cursor->block > from;
+    while (run->has_ends && cursor->block < run->blocks) {
+        uint8_t ends[ENDS_AT_ONCE * 8];
+        const size_t count = cr_min(run->blocks - cursor->block, ENDS_AT_ONCE);
+        const enum cr_err err =
+            read_filter(run, sizeof ends_magic + (uint64_t)cursor->block * 8, ends, count * 8);
+        if (err != CR_OK) return err;
+        for (size_t i = 0; i < count; i++, cursor->block++)
+            if (cr_load_le(ends + i * 8, 8) > commit) return CR_OK;
+    }
+    return CR_OK;
 }
 
 enum cr_err cr_run_seek_current(struct cr_run_cursor *cursor, const uint8_t *key,
@@ -683,9 +723,10 @@ enum cr_err cr_run_seek_current(struct cr_run_cursor *cursor, const uint8_t *key
         if (end_of(&cursor->row, &previous) > commit) break;
         previous.key_bytes = (uint32_t)cr_min(cursor->row.key_bytes, sizeof previous_key);
         memcpy(previous_key, cursor->row.key, previous.key_bytes);
-        if (cursor->at == cursor->bytes && skip_ended_blocks(cursor, commit))
-            previous.key_bytes = 0;
-        err = cr_run_next(cursor);
+        const uint32_t block = cursor->block;
+        if (cursor->at == cursor->bytes) err = skip_ended_blocks(cursor, commit);
+        if (cursor->block > block) previous.key_bytes = 0;
+        if (err == CR_OK) err = cr_run_next(cursor);
     }
     if (err == CR_ERR_NOT_FOUND) cursor->row.kind = (enum cr_batch_kind)0;
     return err;

@@ -53,12 +53,19 @@ struct cr_run;
 CR_MUST_CHECK enum cr_err cr_run_open(const struct cr_files *io, int folder, const char *name,
                                       const struct cr_hash *genesis_id, struct cr_run **out,
                                       struct cr_store_failure *failure);
+/* The same for many searches: its tail (tail.h) stays in memory if it has at most so many bytes. */
+CR_MUST_CHECK enum cr_err cr_run_open_with(const struct cr_files *io, int folder, const char *name,
+                                           const struct cr_hash *genesis_id,
+                                           uint64_t kept_bytes_max, struct cr_run **out,
+                                           struct cr_store_failure *failure);
 void cr_run_close(struct cr_run *run);
 /* Opens a run, and reads all of it. The same errors. */
 CR_MUST_CHECK enum cr_err cr_run_verify(const struct cr_files *io, int folder, const char *name,
                                         const struct cr_hash *genesis_id,
                                         struct cr_store_failure *failure);
 uint64_t cr_run_bytes(const struct cr_run *run);
+uint64_t cr_run_tail_bytes(const struct cr_run *run);
+uint64_t cr_run_kept_bytes(const struct cr_run *run); /* of its tail: all or none */
 uint32_t cr_run_blocks(const struct cr_run *run);
 struct cr_run_counts cr_run_counts(const struct cr_run *run);
 

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/state/spill.h"
+
 /* The keys of one commit. The first `taken` are taken out, but stay until that is final and no
  * save reads them. */
 struct list {
@@ -15,6 +17,8 @@ struct list {
     bool changed;                        /* since the last cr_expiries_keep: it is in `changes` */
     uint32_t count_before, taken_before; /* their values at the last cr_expiries_keep */
     struct cr_hash *before;              /* the keys as they were, if they were sorted since */
+    struct cr_spill_chunk *chunks;       /* more keys; none of a list with chunks is taken */
+    uint32_t chunks_count;
 };
 
 struct cr_expiries {
@@ -26,11 +30,13 @@ struct cr_expiries {
     uint64_t count, count_before;
     struct list **saved; /* the lists that a save reads; NULL: there is none */
     uint32_t saved_count;
+    struct cr_spill spill;
+    uint64_t keys_max; /* in memory */
 };
 
 enum { LISTS_MIN = 1024, KEYS_MIN = 4 };
 
-struct cr_expiries *cr_expiries_new(void)
+struct cr_expiries *cr_expiries_new(const struct cr_files *io, int folder, uint64_t bytes_max)
 {
     struct cr_expiries *expiries = calloc(1, sizeof *expiries);
     if (expiries == NULL) return NULL;
@@ -40,12 +46,28 @@ struct cr_expiries *cr_expiries_new(void)
         return NULL;
     }
     expiries->lists_max = LISTS_MIN;
+    expiries->spill = (struct cr_spill){.io = io, .folder = folder};
+    expiries->keys_max = bytes_max / sizeof(struct cr_hash);
     pthread_mutex_init(&expiries->lock, NULL);
     return expiries;
 }
 
-static void free_list(struct list *list)
+static void release_chunks(struct cr_expiries *expiries, struct list *list)
 {
+    while (list->chunks_count > 0)
+        cr_spill_release(&expiries->spill, list->chunks[--list->chunks_count]);
+    free(list->chunks);
+    list->chunks = NULL;
+}
+
+static uint32_t count_keys(const struct list *list)
+{
+    return list->count + list->chunks_count * CR_SPILL_KEYS;
+}
+
+static void free_list(struct cr_expiries *expiries, struct list *list)
+{
+    release_chunks(expiries, list);
     free(list->before);
     free(list->keys);
     free(list);
@@ -55,7 +77,7 @@ void cr_expiries_free(struct cr_expiries *expiries)
 {
     if (expiries == NULL) return;
     for (uint32_t i = 0; i < expiries->lists_max; i++)
-        if (expiries->lists[i] != NULL) free_list(expiries->lists[i]);
+        if (expiries->lists[i] != NULL) free_list(expiries, expiries->lists[i]);
     pthread_mutex_destroy(&expiries->lock);
     free(expiries->lists);
     free(expiries->changes);
@@ -104,7 +126,7 @@ static void remove_list(struct cr_expiries *expiries, struct list *gone)
         expiries->lists[at] = NULL;
         expiries->lists[slot_of(expiries, list->commit)] = list;
     }
-    free_list(gone);
+    free_list(expiries, gone);
 }
 
 static struct list *list_for(struct cr_expiries *expiries, uint64_t commit)
@@ -138,6 +160,59 @@ static bool note_change(struct cr_expiries *expiries, struct list *list)
     list->count_before = list->count;
     list->taken_before = list->taken;
     return true;
+}
+
+/* ---- keys in the file ---- */
+
+static bool is_spill_due(const struct cr_expiries *expiries, const struct list *list)
+{
+    const uint64_t spilled = (uint64_t)expiries->spill.chunks * CR_SPILL_KEYS;
+    return list->taken == 0 && list->count >= CR_SPILL_KEYS &&
+           expiries->count - spilled > expiries->keys_max;
+}
+
+/* What cannot be written stays in memory. */
+static void spill_keys(struct cr_expiries *expiries, struct list *list)
+{
+    CR_ASSERT(!list->changed);
+    struct cr_spill_chunk *chunks =
+        realloc(list->chunks, count_keys(list) / CR_SPILL_KEYS * sizeof *chunks);
+    if (chunks == NULL) return;
+    list->chunks = chunks;
+    list->sorted = false;
+    for (; list->count >= CR_SPILL_KEYS; list->count -= CR_SPILL_KEYS, list->chunks_count++) {
+        const struct cr_hash *last = list->keys + list->count - CR_SPILL_KEYS;
+        if (!cr_spill_write(&expiries->spill, last, &chunks[list->chunks_count])) return;
+    }
+    /* A block that shrinks in its place would leave a hole that is too small for the next list. */
+    struct cr_hash *rest = malloc(list->count * sizeof *rest + 1);
+    if (rest == NULL) return;
+    memcpy(rest, list->keys, list->count * sizeof *rest);
+    free(list->keys);
+    list->keys = rest;
+    list->max = list->count;
+}
+
+/* They come before the keys in memory, of which an undo cuts off the last ones. */
+static enum cr_err load_keys(struct cr_expiries *expiries, struct list *list)
+{
+    const uint32_t count = count_keys(list), spilled = count - list->count;
+    if (spilled == 0) return CR_OK;
+    CR_ASSERT(list->taken == 0 && list->before == NULL);
+    struct cr_hash *keys = malloc(count * sizeof *keys);
+    if (keys == NULL) return CR_ERR_FULL;
+    for (size_t i = 0; i < list->chunks_count; i++) {
+        if (cr_spill_read(&expiries->spill, list->chunks[i], keys + i * CR_SPILL_KEYS)) continue;
+        free(keys);
+        return CR_ERR_UNAVAILABLE;
+    }
+    memcpy(keys + spilled, list->keys, list->count * sizeof *keys);
+    release_chunks(expiries, list);
+    free(list->keys);
+    list->keys = keys;
+    list->count = list->max = count;
+    list->count_before += spilled;
+    return CR_OK;
 }
 
 /* ---- changes ---- */
@@ -194,27 +269,36 @@ static bool sort_keys(struct cr_expiries *expiries, struct list *list)
     return true;
 }
 
-bool cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_hash *keys,
-                      uint32_t max, uint32_t *count)
+static enum cr_err prepare_taking(struct cr_expiries *expiries, struct list *list)
+{
+    if (!note_change(expiries, list)) return CR_ERR_FULL;
+    const enum cr_err err = load_keys(expiries, list);
+    if (err != CR_OK) return err;
+    return sort_keys(expiries, list) ? CR_OK : CR_ERR_FULL;
+}
+
+enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_hash *keys,
+                             uint32_t max, uint32_t *count)
 {
     pthread_mutex_lock(&expiries->lock);
     struct list *list = expiries->lists[slot_of(expiries, commit)];
     *count = 0;
-    const bool done = list == NULL || (note_change(expiries, list) && sort_keys(expiries, list));
-    while (done && list != NULL && *count < max && list->taken < list->count)
+    const enum cr_err err = list != NULL ? prepare_taking(expiries, list) : CR_OK;
+    while (err == CR_OK && list != NULL && *count < max && list->taken < list->count)
         keys[(*count)++] = list->keys[list->taken++];
     expiries->count -= *count;
     pthread_mutex_unlock(&expiries->lock);
-    return done;
+    return err;
 }
 
-void cr_expiries_drop(struct cr_expiries *expiries, uint64_t commit)
+void cr_expiries_drop(struct cr_expiries *expiries, uint64_t first, uint64_t end)
 {
     CR_ASSERT(expiries->saved == NULL && expiries->changes_count == 0);
     for (uint32_t i = 0; i < expiries->lists_max; i++) {
         /* Another list may take the place of a removed one. */
-        while (expiries->lists[i] != NULL && expiries->lists[i]->commit < commit) {
-            expiries->count -= expiries->lists[i]->count;
+        while (expiries->lists[i] != NULL && expiries->lists[i]->commit >= first &&
+               expiries->lists[i]->commit < end) {
+            expiries->count -= count_keys(expiries->lists[i]);
             remove_list(expiries, expiries->lists[i]);
         }
     }
@@ -234,7 +318,7 @@ static bool forget_taken(struct cr_expiries *expiries, struct list *list)
     list->count -= list->taken;
     memmove(list->keys, list->keys + list->taken, list->count * sizeof list->keys[0]);
     list->taken = 0;
-    if (list->count > 0) return false;
+    if (count_keys(list) > 0) return false;
     remove_list(expiries, list);
     return true;
 }
@@ -247,6 +331,7 @@ void cr_expiries_keep(struct cr_expiries *expiries)
         list->changed = false;
         free(list->before);
         list->before = NULL;
+        if (is_spill_due(expiries, list)) spill_keys(expiries, list);
         if (expiries->saved == NULL) (void)forget_taken(expiries, list);
     }
     expiries->changes_count = 0;
@@ -269,7 +354,7 @@ void cr_expiries_undo(struct cr_expiries *expiries)
         list->taken = list->taken_before;
         list->sorted = false;
         list->changed = false;
-        if (list->count == 0 && expiries->saved == NULL) remove_list(expiries, list);
+        if (count_keys(list) == 0 && expiries->saved == NULL) remove_list(expiries, list);
     }
     expiries->changes_count = 0;
     expiries->count = expiries->count_before;
@@ -298,6 +383,12 @@ bool cr_expiries_save(struct cr_expiries *expiries, cr_expiries_each *each, void
         const struct list *list = expiries->saved[i];
         for (uint32_t key = 0; good && key < list->count; key++)
             good = each(context, list->commit, &list->keys[key]);
+        for (uint32_t chunk = 0; good && chunk < list->chunks_count; chunk++) {
+            struct cr_hash keys[CR_SPILL_KEYS];
+            good = cr_spill_read(&expiries->spill, list->chunks[chunk], keys);
+            for (uint32_t key = 0; good && key < CR_SPILL_KEYS; key++)
+                good = each(context, list->commit, &keys[key]);
+        }
         pthread_mutex_unlock(&expiries->lock);
     }
     return good;

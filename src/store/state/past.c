@@ -43,10 +43,10 @@ static void free_before(struct cr_past *past, const struct cr_past_layer *kept)
     if (past->first == NULL) past->last = NULL;
 }
 
-void cr_past_init(struct cr_past *past)
+void cr_past_init(struct cr_past *past, uint64_t bytes_max)
 {
     memset(past, 0, sizeof *past);
-    past->bytes_max = CR_PAST_BYTES_MAX;
+    past->bytes_max = bytes_max;
     pthread_mutex_init(&past->lock, NULL);
 }
 

@@ -50,7 +50,7 @@ struct cr_past {
     bool is_lost; /* an undo of the execution is missing */
 };
 
-void cr_past_init(struct cr_past *past);
+void cr_past_init(struct cr_past *past, uint64_t bytes_max);
 void cr_past_clear(struct cr_past *past); /* there must be no readers */
 void cr_past_deinit(struct cr_past *past);
 

@@ -8,6 +8,7 @@
 
 #include "os/machine.h"
 #include "os/report.h"
+#include "store/budget.h"
 #include "store/state/aside.h"
 #include "store/state/state_internal.h"
 #include "store/state/state_on.h"
@@ -51,13 +52,22 @@ static void close_parts(struct cr_state_db *db)
     db->expiries = NULL;
 }
 
+/* For what leaves the memory only by being written. */
+static uint64_t writing_budget(const struct cr_state_db *db)
+{
+    return cr_state_is_read_only(db) ? 0 : db->options.budget_bytes;
+}
+
 static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *failure)
 {
-    const struct cr_rows_options rows = {.io = db->options.io,
-                                         .memory_bytes = db->options.rows_bytes,
-                                         .weigh = cr_row_weigh,
-                                         .age = cr_row_age,
-                                         .no_thread = db->options.no_threads};
+    const struct cr_rows_options rows = {
+        .io = db->options.io,
+        .memory_bytes =
+            cr_budget_limit(writing_budget(db), CR_SHARE_NEW_ROWS, db->options.rows_bytes),
+        .budget_bytes = db->options.budget_bytes,
+        .weigh = cr_row_weigh,
+        .age = cr_row_age,
+        .no_thread = db->options.no_threads};
     char path[4096];
     if (snprintf(path, sizeof path, "%s/history", db->path) >= (int)sizeof path)
         return cr_store_fail(failure, CR_ERR_CONFIG, "the path '%s' is too long", db->path);
@@ -87,7 +97,8 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     memset(&db->space, 0, sizeof db->space);
     db->space.dead_bytes_left = cr_state_budget(db) / DEAD_SHARE;
     db->failed.err = CR_OK;
-    db->expiries = cr_expiries_new();
+    db->expiries = cr_expiries_new(db->options.io, db->folder,
+                                   cr_budget_share(writing_budget(db), CR_SHARE_EXPIRIES));
     db->space.cursor.buffer = malloc(CR_BATCH_CURSOR_BYTES);
     if (db->expiries == NULL || db->space.cursor.buffer == NULL || !cr_state_make_tree(db, &source))
         return cr_state_fail_memory(db, failure);
@@ -245,7 +256,8 @@ enum cr_err cr_state_db_open_with(const char *path, const struct cr_hash *genesi
     db->folder = -1;
     pthread_mutex_init(&db->buckets.lock, NULL);
     pthread_mutex_init(&db->publishing, NULL);
-    cr_past_init(&db->past);
+    cr_past_init(&db->past,
+                 cr_budget_limit(options->budget_bytes, CR_SHARE_PAST, CR_PAST_BYTES_MAX));
     cr_state_writer_init(db);
     bool was_rebuilt = false;
     enum cr_err err = cr_files_open_folder(options->io, path, &db->folder, failure);

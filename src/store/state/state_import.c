@@ -97,13 +97,15 @@ enum cr_err cr_import_end(struct cr_state_db *db, const struct cr_ledger_head *h
     CR_ASSERT(cr_hash_equal(&top, &head->state_root));
     enum cr_err err = cr_state_db_end(db, head, failure);
     if (err != CR_OK) return err;
-    cr_expiries_drop(db->expiries, head->index); /* no execution takes them */
+    cr_expiries_drop(db->expiries, 0, head->index); /* no execution takes them */
     err = cr_state_save(db, failure);
     db->importing = err != CR_OK;
     return err;
 }
 
 /* ---- this node's own snapshots ---- */
+
+enum { ROWS_AT_ONCE = 16 * 1024 }; /* an execution has its rows in memory */
 
 /* The runs may have been deleted. If not, these rows change nothing (cr_row_weigh). */
 static void put_result_of_entry(void *context, const struct cr_hash *key,
@@ -118,9 +120,13 @@ static void put_result_of_entry(void *context, const struct cr_hash *key,
 enum cr_err cr_state_verify(struct cr_state_db *db, struct cr_store_failure *failure)
 {
     const struct cr_ledger_head head = db->head;
-    const enum cr_err err = cr_state_db_begin(db, failure);
-    if (err != CR_OK) return err;
-    for (uint32_t bucket = 0; bucket < CR_BUCKETS; bucket++)
-        db->keeper.scan(db, bucket, put_result_of_entry, db);
-    return cr_state_db_end(db, &head, failure);
+    enum cr_err err = CR_OK;
+    for (uint32_t bucket = 0; err == CR_OK && bucket < CR_BUCKETS;) {
+        err = cr_state_db_begin(db, failure);
+        if (err != CR_OK) return err;
+        for (; bucket < CR_BUCKETS && db->new_rows_count < ROWS_AT_ONCE; bucket++)
+            db->keeper.scan(db, bucket, put_result_of_entry, db);
+        err = cr_state_db_end(db, &head, failure);
+    }
+    return err;
 }

@@ -39,6 +39,7 @@ static bool apply_record(void *context, uint64_t place, const struct cr_batch_re
         db->buckets.since[cr_state_bucket(&key)] = 0;
         return true;
     case CR_BATCH_EXPIRY:
+        cr_expiries_keep(db->expiries); /* so that the earlier ones can leave the memory */
         return has_key && value.count == 8 &&
                has_memory(db, cr_expiries_put(db->expiries, cr_load_le(value.bytes, 8), &key));
     case CR_BATCH_ROW: return has_memory(db, cr_rows_put(db->rows, record));
@@ -209,20 +210,6 @@ static enum cr_err load_save(struct cr_state_db *db, uint64_t commit, struct cr_
     free(rest);
     if (fd >= 0) cr_files_close(io, fd);
     return err;
-}
-
-/* Commit n has taken out the expiries of commit n - 1. */
-static bool drop_expired(struct cr_state_db *db, uint64_t since)
-{
-    struct cr_hash keys[64];
-    for (uint64_t commit = since; commit < db->head.index; commit++) {
-        uint32_t count = 1;
-        while (count > 0)
-            if (!cr_expiries_take(db->expiries, commit, keys, CR_COUNT_OF(keys), &count))
-                return false;
-    }
-    cr_expiries_keep(db->expiries);
-    return true;
 }
 
 static enum cr_err explain(const struct cr_state_db *db, enum cr_err err,
@@ -460,7 +447,9 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
     db->point = end;
     db->unsaved_bytes =
         (uint64_t)(end.file - point.file) * db->options.file_bytes + end.offset - point.offset;
-    if (!drop_expired(db, since)) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
+    cr_expiries_keep(db->expiries);
+    /* Commit n has taken out the expiries of commit n - 1. */
+    cr_expiries_drop(db->expiries, since, db->head.index);
     (void)cr_tree_top(db->tree);
     cr_tree_publish(db->tree);
     if (!atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_OK;

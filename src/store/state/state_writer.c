@@ -260,8 +260,9 @@ static uint32_t keeper_expiry_take(void *context, uint64_t commit, struct cr_has
     struct cr_state_db *db = context;
     CR_ASSERT(db->executing);
     uint32_t count = 0;
-    if (db->failed.err == CR_OK && !cr_expiries_take(db->expiries, commit, keys, max, &count))
-        fail(db, CR_ERR_FULL, "no memory for");
+    if (db->failed.err != CR_OK) return 0;
+    const enum cr_err err = cr_expiries_take(db->expiries, commit, keys, max, &count);
+    if (err != CR_OK) fail(db, err, err == CR_ERR_FULL ? "no memory for" : "cannot read");
     return count;
 }
 

@@ -11,7 +11,14 @@
 #include "store/backup/backup_internal.h"
 #include "json/members.h"
 
-enum { FORMAT = 2 };
+/* The second one has the same members. Its number keeps a program without pages from restoring a
+ * state that it cannot open. */
+enum { FORMAT = 2, FORMAT_WITH_PAGES = 21 };
+
+static bool is_newer(json_int_t format)
+{
+    return format > FORMAT && format != FORMAT_WITH_PAGES;
+}
 
 struct name {
     char text[64];
@@ -126,7 +133,7 @@ static enum cr_err read_manifest(struct reading *reading, json_t *json, struct c
     if (!cr_json_read_hex(json_object_get(json, "digest"), expected.bytes, CR_HASH_BYTES) ||
         !cr_hash_equal(&found, &expected))
         return fail(reading, CR_ERR_CHECKSUM, "its digest does not match");
-    if (reading->format > FORMAT) return CR_ERR_VERSION;
+    if (is_newer(reading->format)) return CR_ERR_VERSION;
     const bool good = cr_json_has(json, "", members, CR_COUNT_OF(members), reading->why) &&
                       read_lists(json, out, reading->why);
     return good ? CR_OK : CR_ERR_CHECKSUM;
@@ -166,7 +173,7 @@ static enum cr_err refuse(struct cr_backup_job *job, uint64_t until, const struc
         return cr_store_fail(&job->failure, CR_ERR_NOT_FOUND, "there is no backup%s in %s",
                              until != 0 ? " that ends with this commit" : "", job->folder);
     }
-    if (reading->format > FORMAT) {
+    if (is_newer(reading->format)) {
         return cr_store_fail(&job->failure, CR_ERR_VERSION,
                              "%s was written by a newer program: use that one, or another folder",
                              reading->path);
@@ -290,6 +297,13 @@ static json_t *json_of_home(const struct cr_backup *backup)
     return home;
 }
 
+static int format_of(const struct cr_backup *backup)
+{
+    for (uint32_t i = 0; i < backup->files_count; i++)
+        if (cr_backup_file_is(&backup->files[i], ".pages")) return FORMAT_WITH_PAGES;
+    return FORMAT;
+}
+
 /* NULL: out of memory. */
 static char *text_of(const struct cr_backup *backup)
 {
@@ -303,7 +317,7 @@ static char *text_of(const struct cr_backup *backup)
     for (uint32_t i = 0; i < backup->files_count; i++)
         (void)json_array_append_new(files, json_of_file(&backup->files[i]));
     json_t *json =
-        json_pack("{s:i,s:o,s:I,s:o,s:o,s:b,s:I,s:o}", "format", FORMAT, "genesis_id",
+        json_pack("{s:i,s:o,s:I,s:o,s:o,s:b,s:I,s:o}", "format", format_of(backup), "genesis_id",
                   hex(&backup->genesis_id), "commit", (json_int_t)cr_backup_commit(backup), "files",
                   files, "history", history, "archive", backup->is_archive, "number",
                   (json_int_t)backup->number, "home", json_of_home(backup));

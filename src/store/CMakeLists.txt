@@ -2,7 +2,7 @@
 find_package(Threads REQUIRED)
 cr_layer(store
     SOURCES batch.c cosigned.c direct_buffer.c endorsements.c epochs.c epochs_places.c files.c testing/memory_disk.c
-        backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_verify.c backup/chunks.c
+        backup/backup.c backup/backup_create.c backup/backup_restore.c backup/backup_state.c backup/backup_verify.c backup/chunks.c
         backup/copy_epochs.c backup/copy_file.c backup/copy_floor.c backup/copy_history.c backup/copy_log.c
         backup/backup_merge.c backup/backup_signatures.c backup/pieces.c backup/segments.c backup/view.c
         history/backfill.c history/block.c history/commit_walk.c history/history.c history/history_ids.c
@@ -26,7 +26,7 @@ cr_layer(store
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
     TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c
-        backup/backup_test.c backup/backup_history_test.c
+        backup/backup_test.c backup/backup_history_test.c backup/backup_state_test.c
         history/commit_walk_test.c history/handover_test.c history/history_test.c history/commit_set_test.c
         index/index_given_test.c index/index_test.c
         keys/guard_test.c keys/key_folder_test.c

@@ -2,6 +2,8 @@
 /* tree_file.c: reads a saved tree in place. Its groups are in pages, or among its inner nodes. */
 #include "ledger/tree/tree_internal.h"
 
+static const struct cr_tree_inner empty;
+
 /* A walk from the root. What cannot be read looks empty, and the buffer has failed. */
 struct walk {
     const struct cr_tree_file *file;
@@ -10,7 +12,6 @@ struct walk {
 
 static const struct cr_tree_inner *read_inner(struct walk *walk, uint64_t reference, uint32_t depth)
 {
-    static const struct cr_tree_inner empty;
     const struct cr_tree_inner *node =
         cr_tree_is_inner(reference) ? cr_tree_file_node(walk->file, reference, depth) : NULL;
     walk->buffer.has_failed |= !node;
@@ -160,29 +161,63 @@ static bool are_in_order(const struct cr_tree_source *source, const struct cr_tr
     return false;
 }
 
-static bool check_group(const struct cr_tree_source *source, cr_tree_each *each,
-                        struct cr_tree_group group, uint32_t depth, struct cr_hash *out)
+/* It walks a tree and its basis side by side. Without a basis, all old nodes are empty. */
+struct check {
+    struct walk walk, old_walk;
+    const struct cr_tree_basis *basis;
+    cr_tree_each *each;
+};
+
+static bool has_leaf(struct cr_tree_group group, const struct cr_tree_leaf *leaf)
 {
     for (uint32_t i = 0; i < group.count; i++) {
-        if (i > 0 && !are_in_order(source, &group.leaves[i - 1], depth)) return false;
-        each(source->context, group.leaves[i].place, &group.leaves[i].digest);
+        if (group.leaves[i].place == leaf->place)
+            return cr_hash_equal(&group.leaves[i].digest, &leaf->digest);
+    }
+    return false;
+}
+
+static bool check_group(const struct check *check, struct cr_tree_group group,
+                        struct cr_tree_group old, uint32_t depth, struct cr_hash *out)
+{
+    const struct cr_tree_source *source = &check->walk.file->source;
+    for (uint32_t i = 0; i < group.count; i++) {
+        const struct cr_tree_leaf *leaf = &group.leaves[i];
+        if (i > 0 && !are_in_order(source, leaf - 1, depth)) return false;
+        if (!has_leaf(old, leaf)) check->each(source->context, leaf->place, &leaf->digest);
     }
     *out = cr_tree_group_digest(source, group.leaves, group.count, depth, NULL, 0);
     return true;
 }
 
-/* `depth`: of the node's children. */
-static bool check_node(struct walk *walk, cr_tree_each *each, const struct cr_tree_inner *node,
-                       uint32_t depth, struct cr_hash *out)
+static bool is_unchanged(const struct check *check, const struct cr_tree_inner *node,
+                         const struct cr_tree_inner *old, uint32_t child)
 {
-    const struct cr_tree_source *source = &walk->file->source;
+    const uint64_t below = node->children[child];
+    return check->basis && cr_tree_is_stored(below) && below == old->children[child] &&
+           cr_hash_equal(&node->digests[child], &old->digests[child]) &&
+           check->basis->is_shared(check->walk.file->source.context, cr_tree_place(below));
+}
+
+/* `depth`: of the node's children. */
+static bool check_node(struct check *check, const struct cr_tree_inner *node,
+                       const struct cr_tree_inner *old, uint32_t depth, struct cr_hash *out)
+{
+    struct walk *walk = &check->walk, *old_walk = &check->old_walk;
     struct cr_hash digests[2 * CR_TREE_FANOUT], found;
     for (uint32_t i = 0; i < CR_TREE_FANOUT; i++) {
+        const bool had_children = cr_tree_has_children(old->children[i]);
+        if (is_unchanged(check, node, old, i)) continue;
         if (cr_tree_has_children(node->children[i])) {
             const struct cr_tree_inner *below = node_below(walk, node, i, depth);
-            if (!check_node(walk, each, below, depth + CR_TREE_LEVELS, &found)) return false;
-        } else if (!check_group(source, each, group_below(walk, node, i, depth), depth, &found)) {
-            return false;
+            const struct cr_tree_inner *old_below =
+                had_children ? node_below(old_walk, old, i, depth) : &empty;
+            if (!check_node(check, below, old_below, depth + CR_TREE_LEVELS, &found)) return false;
+        } else {
+            const struct cr_tree_group group = group_below(walk, node, i, depth);
+            const struct cr_tree_group old_group =
+                group_below(old_walk, had_children ? &empty : old, i, depth);
+            if (!check_group(check, group, old_group, depth, &found)) return false;
         }
         if (walk->buffer.has_failed || !cr_hash_equal(&found, &node->digests[i])) return false;
     }
@@ -191,8 +226,15 @@ static bool check_node(struct walk *walk, cr_tree_each *each, const struct cr_tr
     return true;
 }
 
+bool cr_tree_file_check_changes(const struct cr_tree_file *file, const struct cr_tree_basis *basis,
+                                cr_tree_each *each, struct cr_hash *top)
+{
+    struct check check = {.basis = basis, .each = each};
+    const struct cr_tree_inner *old = basis ? begin_walk(&check.old_walk, &basis->file) : &empty;
+    return check_node(&check, begin_walk(&check.walk, file), old, CR_TREE_LEVELS, top);
+}
+
 bool cr_tree_file_check(const struct cr_tree_file *file, cr_tree_each *each, struct cr_hash *top)
 {
-    struct walk walk __attribute__((uninitialized));
-    return check_node(&walk, each, begin_walk(&walk, file), CR_TREE_LEVELS, top);
+    return cr_tree_file_check_changes(file, NULL, each, top);
 }

@@ -52,4 +52,15 @@ struct cr_tree_entry cr_tree_file_find(const struct cr_tree_file *file, const st
 CR_MUST_CHECK bool cr_tree_file_check(const struct cr_tree_file *file, cr_tree_each *each,
                                       struct cr_hash *top);
 
+/* A saved tree that has passed that check. */
+struct cr_tree_basis {
+    struct cr_tree_file file;
+    /* Whether its page at this place has the same bytes in the source with this context. */
+    bool (*is_shared)(void *context, uint64_t place);
+};
+/* Like cr_tree_file_check, but it leaves out the pages and leaves that `basis` has, too. */
+CR_MUST_CHECK bool cr_tree_file_check_changes(const struct cr_tree_file *file,
+                                              const struct cr_tree_basis *basis, cr_tree_each *each,
+                                              struct cr_hash *top);
+
 #endif

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "store/backup/copy.h"
+#include "store/state/state_check.h"
 
 /* ---- the state ---- */
 
@@ -30,18 +31,55 @@ static bool are_equal(const struct cr_backup *a, const struct cr_backup *b)
     return true;
 }
 
-/* Copies the files of entries or pages. One that is deleted meanwhile has nothing that the newest
- * save refers to. The newest file of entries may still grow. So may any file of pages, but a save
- * that needs more of it has changed its time. */
-static enum cr_err copy_entries(struct cr_copy *copy, const char *end)
+/* Copies the files of entries. One that is deleted meanwhile has nothing that the newest save
+ * refers to. The newest one may still grow. */
+static enum cr_err copy_entries(struct cr_copy *copy)
 {
     struct cr_backup entries = {0};
-    enum cr_err err = cr_copy_list(copy, "state", end, &entries);
+    enum cr_err err = cr_copy_list(copy, "state", ".dat", &entries);
     for (uint32_t i = 0; err == CR_OK && i < entries.files_count; i++) {
         err = cr_copy_file(copy, entries.files[i].name, i + 1 < entries.files_count);
         if (err == CR_ERR_NOT_FOUND) err = CR_OK;
     }
     cr_backup_free(&entries);
+    return err;
+}
+
+/* Adds the files of pages that a saved index needs; all, if it cannot be read. No others are
+ * copied, because a node beyond its budget writes many pages that no save gets. */
+static enum cr_err copy_pages(struct cr_copy *copy, const char *save, struct cr_backup *left)
+{
+    struct cr_saved_state *saved = NULL;
+    enum cr_err err = CR_OK;
+    (void)!cr_saved_state_open(copy->job->io, copy->data, save, &copy->out->genesis_id, &saved);
+    for (uint32_t i = 0; err == CR_OK && i < left->files_count; i++) {
+        char *name = left->files[i].name;
+        if (name[0] == 0) continue;
+        const uint32_t number = (uint32_t)strtoul(name + strlen("state/"), NULL, 10);
+        if (saved != NULL && !cr_saved_state_needs_pages(saved, number)) continue;
+        err = cr_copy_file(copy, name, true);
+        name[0] = 0; /* it is not left for the next index */
+    }
+    cr_saved_state_close(saved);
+    return err;
+}
+
+/* `others`: of list_index. */
+static enum cr_err copy_state(struct cr_copy *copy, const char *save,
+                              const struct cr_backup *others)
+{
+    struct cr_backup pages = {0};
+    enum cr_err err = cr_copy_file(copy, save, true);
+    if (err == CR_OK) err = copy_entries(copy);
+    if (err == CR_OK) err = cr_copy_list(copy, "state", ".pages", &pages);
+    if (err == CR_OK) err = copy_pages(copy, save, &pages);
+    for (uint32_t i = 0; err == CR_OK && i < others->files_count; i++) {
+        const struct cr_backup_file *file = &others->files[i];
+        err = cr_copy_file(copy, file->name, true);
+        if (err == CR_OK && cr_backup_file_is(file, ".snapshot"))
+            err = copy_pages(copy, file->name, &pages);
+    }
+    cr_backup_free(&pages);
     return err;
 }
 
@@ -59,11 +97,7 @@ static enum cr_err try_state(struct cr_copy *copy)
     const bool is_condemned = faccessat(copy->data, "state/condemned", F_OK, 0) == 0;
     const bool none = err == CR_OK && (saves.files_count == 0 || is_condemned);
     if (err == CR_OK && !none)
-        err = cr_copy_file(copy, saves.files[saves.files_count - 1].name, true);
-    if (err == CR_OK && !none) err = copy_entries(copy, ".dat");
-    if (err == CR_OK && !none) err = copy_entries(copy, ".pages");
-    for (uint32_t i = 0; err == CR_OK && !none && i < others.files_count; i++)
-        err = cr_copy_file(copy, others.files[i].name, true);
+        err = copy_state(copy, saves.files[saves.files_count - 1].name, &others);
     if (err == CR_OK && !none) err = cr_copy_floor(copy);
     if (err == CR_OK && !none) err = list_index(copy, &saves_after, &others_after);
     if (err == CR_ERR_NOT_FOUND ||
@@ -127,8 +161,9 @@ static enum cr_err copy_files(struct cr_copy *copy)
 
 static enum cr_err check_state(struct cr_copy *copy)
 {
-    const char *bad = "";
-    const enum cr_err err = cr_backup_check_state(copy->job, copy->out, &copy->head, &bad);
+    const struct cr_backup *older = cr_copy_relies_on_older(copy) ? copy->older : NULL;
+    char bad[CR_BACKUP_NAME_BYTES] = "";
+    const enum cr_err err = cr_backup_check_state(copy->job, copy->out, older, &copy->head, bad);
     if (err != CR_ERR_CORRUPT) return err;
     return cr_store_fail(&copy->job->failure, err,
                          "'%s/%s', or something that it refers to, is damaged: back up another "
@@ -144,7 +179,7 @@ static enum cr_err copy_and_check(struct cr_copy *copy)
     if (err != CR_OK) return err;
     err = check_state(copy);
     if (err != CR_ERR_CORRUPT || copy->rereads_state || copy->older->files_count == 0) return err;
-    /* The damage may be in a file that was taken over: format 1 copied the state unchecked. */
+    /* The damage may be in a file that was taken over. */
     copy->rereads_state = true;
     return copy_and_check(copy);
 }

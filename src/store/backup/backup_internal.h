@@ -61,8 +61,11 @@ struct cr_backup_view {
     const struct cr_backup *backup;
     const char *prefix; /* of all names, in place of a folder */
     int obstacle;       /* an errno that is no damage */
-    int fd;             /* of the chunk that was read last */
-    const struct cr_hash *digest;
+    /* A walk of the tree alternates between the pages of many saves. */
+    struct cr_open_chunk {
+        const struct cr_hash *digest; /* NULL: none is open */
+        int fd;
+    } chunks[64];
 };
 void cr_backup_view_open(struct cr_backup_view *view, struct cr_backup_job *job,
                          const struct cr_backup *backup, const char *prefix);
@@ -175,12 +178,15 @@ void cr_backup_signatures_add_tx(void *context, const struct cr_history_item *it
 CR_MUST_CHECK enum cr_err cr_backup_signatures_end(struct cr_backup_signatures *signatures,
                                                    enum cr_err err);
 
-/* ---- backup_verify.c ---- */
+/* ---- backup_state.c ---- */
 
-/* Checks runs, saved indexes and their entries. *head: of the newest index; zeros if there is none.
- * CR_ERR_CORRUPT: *bad names the file. */
+/* Checks runs, saved indexes, and their pages and entries, except what `older` has, too: a backup
+ * in the same folder that has passed this check, or NULL. *head: of the newest index; zeros if there
+ * is none. CR_ERR_CORRUPT: `bad` names the file. */
 CR_MUST_CHECK enum cr_err cr_backup_check_state(struct cr_backup_job *job,
                                                 const struct cr_backup *backup,
-                                                struct cr_ledger_head *head, const char **bad);
+                                                const struct cr_backup *older,
+                                                struct cr_ledger_head *head,
+                                                char bad[CR_BACKUP_NAME_BYTES]);
 
 #endif

@@ -5,66 +5,6 @@
 
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
-#include "store/rows/run.h"
-#include "store/state/state_check.h"
-
-/* ---- the state ---- */
-
-static enum cr_err check_run(struct cr_backup_job *job, const struct cr_backup *backup,
-                             const char *name)
-{
-    struct cr_backup_view view;
-    cr_backup_view_open(&view, job, backup, "");
-    return cr_backup_view_close(
-        &view, cr_run_verify(&view.io, CR_NO_FOLDER, name, &backup->genesis_id, &job->failure));
-}
-
-static enum cr_err check_save(struct cr_backup_job *job, const struct cr_backup *backup,
-                              const char *name, struct cr_checked_save *out)
-{
-    struct cr_backup_view view;
-    struct cr_backup_commit commit = {0};
-    cr_backup_view_open(&view, job, backup, "state/");
-    enum cr_err err = cr_state_check_save(&view.io, CR_NO_FOLDER, strchr(name, '/') + 1,
-                                          &backup->genesis_id, out);
-    err = cr_backup_view_close(&view, err);
-    if (err == CR_OK) err = cr_backup_find_commit(job, backup, out->head.index, &commit);
-    return cr_digests_conflict(&commit.digest, &out->head.commit_digest) ? CR_ERR_CORRUPT : err;
-}
-
-static bool have_same_bytes(const struct cr_backup_file *a, const struct cr_backup_file *b)
-{
-    return a->bytes == b->bytes &&
-           memcmp(a->chunks, b->chunks, cr_backup_chunks(a) * sizeof *a->chunks) == 0;
-}
-
-enum cr_err cr_backup_check_state(struct cr_backup_job *job, const struct cr_backup *backup,
-                                  struct cr_ledger_head *head, const char **bad)
-{
-    struct cr_checked_save save = {0};
-    const struct cr_backup_file *checked = NULL;
-    uint64_t newest_run = 0;
-    bool has_gap = false; /* among the runs: a node would discard the state */
-    enum cr_err err = CR_OK;
-    for (uint32_t i = 0; err == CR_OK && i < backup->files_count; i++) {
-        const struct cr_backup_file *file = &backup->files[i];
-        const char *dash = strchr(file->name, '-');
-        *bad = file->name;
-        if (cr_backup_file_is(file, ".run") && dash != NULL) {
-            err = check_run(job, backup, file->name);
-            has_gap |= strtoull(strrchr(file->name, '/') + 1, NULL, 10) > newest_run + 1;
-            newest_run = cr_max(newest_run, strtoull(dash + 1, NULL, 10));
-        }
-        if (!cr_backup_file_is(file, ".tree") && !cr_backup_file_is(file, ".snapshot")) continue;
-        if (checked == NULL || !have_same_bytes(checked, file))
-            err = check_save(job, backup, file->name, &save);
-        checked = file;
-    }
-    *head = save.head;
-    if (err != CR_OK || (!has_gap && newest_run >= save.newest_run)) return err;
-    *bad = "state/history";
-    return CR_ERR_CORRUPT;
-}
 
 /* ---- the log ---- */
 
@@ -228,12 +168,12 @@ enum cr_err cr_backup_verify(struct cr_backup_job *job, const struct cr_backup *
     struct cr_ledger_head head = {0};
     struct cr_pieces pieces = {0};
     struct cr_backup_signatures *signatures = NULL;
-    const char *bad = "";
+    char bad[CR_BACKUP_NAME_BYTES] = "";
     enum cr_err err = cr_backup_begin(job, false);
     if (err == CR_OK) err = cr_backup_signatures_begin(job, backup, &signatures);
     if (err == CR_OK) err = check_chunks_and_log(job, backup, signatures);
     if (err == CR_OK) err = check_epochs(job, backup, signatures);
-    if (err == CR_OK) err = cr_backup_check_state(job, backup, &head, &bad);
+    if (err == CR_OK) err = cr_backup_check_state(job, backup, NULL, &head, bad);
     if (err == CR_ERR_CORRUPT) {
         cr_backup_report(job, true, "%s in the backup, or something that it refers to, is damaged",
                          bad);

@@ -35,12 +35,15 @@ static inline uint64_t cr_modified_ns(const struct stat *status)
 enum cr_err cr_copy_cannot_read(const struct cr_copy *copy); /* the node; errno says why */
 /* Whether this backup reads a chunk or piece that it takes over. All of that kind have `bytes`. */
 bool cr_copy_rereads(const struct cr_copy *copy, const struct cr_hash *id, uint64_t bytes);
+/* Whether the state is checked only as far as it differs from that of `older`. */
+bool cr_copy_relies_on_older(const struct cr_copy *copy);
 /* Whether the chunks of a file of `older` are there, and intact as far as they are read. */
 bool cr_copy_has_chunks(const struct cr_copy *copy, const struct cr_backup_file *file,
                         bool reads_all);
 /* Reuses a file that was copied before and has not changed since. False: copy it. */
 bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat *status);
-/* Copies as many bytes as the file has when it is opened. `is_final`: it never changes again.
+/* Copies as many bytes as the file has when it is opened. `is_final`: its time or its size
+ * shows any later change.
  * CR_ERR_NOT_FOUND: the node has deleted it. */
 CR_MUST_CHECK enum cr_err cr_copy_file(struct cr_copy *copy, const char *name, bool is_final);
 /* Lists the files of the node in `folder` whose names have the suffix `end`. */

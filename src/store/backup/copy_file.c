@@ -26,6 +26,14 @@ bool cr_copy_rereads(const struct cr_copy *copy, const struct cr_hash *id, uint6
     return is_due;
 }
 
+/* A backup without a number may be of format 1, which copied the state unchecked. */
+bool cr_copy_relies_on_older(const struct cr_copy *copy)
+{
+    const struct cr_backup_job *job = copy->job;
+    if (job->repairs || copy->rereads_state || copy->older->number == 0) return false;
+    return job->reread_bytes > 0 && copy->older_bytes > job->reread_bytes;
+}
+
 bool cr_copy_has_chunks(const struct cr_copy *copy, const struct cr_backup_file *file,
                         bool reads_all)
 {
@@ -53,11 +61,14 @@ bool cr_copy_take_over(struct cr_copy *copy, const char *name, const struct stat
     if (old == NULL || old->modified_ns == 0 || old->modified_ns != cr_modified_ns(status))
         return false;
     const bool is_state = !cr_backup_file_is(old, ".seg");
+    /* A file of pages can grow within one tick of the clock. */
+    if (is_state && old->bytes != (uint64_t)status->st_size) return false;
     if (repeated == NULL && is_state && copy->rereads_state) return false;
     /* Without a state, a restored node needs the whole log. The saved index is copied first. */
     const bool has_state =
         copy->out->files_count > 0 && cr_backup_file_is(&copy->out->files[0], ".tree");
-    if (repeated == NULL && !cr_copy_has_chunks(copy, old, is_state || !has_state)) return false;
+    const bool reads_all = is_state ? !cr_copy_relies_on_older(copy) : !has_state;
+    if (repeated == NULL && !cr_copy_has_chunks(copy, old, reads_all)) return false;
     struct cr_backup_file *file = cr_backup_add(copy->out, name, old->bytes);
     if (file == NULL) return false;
     memcpy(file->chunks, old->chunks, cr_backup_chunks(old) * sizeof *old->chunks);

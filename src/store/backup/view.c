@@ -28,6 +28,24 @@ static int64_t size_of_file(void *context, int file)
     return (int64_t)view->backup->files[file].bytes;
 }
 
+static void close_chunk(const struct cr_backup_view *view, struct cr_open_chunk *chunk)
+{
+    if (chunk->digest != NULL) cr_files_close(view->job->io, chunk->fd);
+    chunk->digest = NULL;
+}
+
+/* -1: errno says why. */
+static int open_chunk(struct cr_backup_view *view, const struct cr_hash *digest)
+{
+    const struct cr_backup_job *job = view->job;
+    struct cr_open_chunk *chunk = &view->chunks[digest->bytes[0] % CR_COUNT_OF(view->chunks)];
+    if (chunk->digest == digest) return chunk->fd;
+    close_chunk(view, chunk);
+    chunk->fd = cr_files_open(job->io, job->chunks, cr_chunk_name(digest).text, O_RDONLY);
+    if (chunk->fd >= 0) chunk->digest = digest;
+    return chunk->fd;
+}
+
 /* What a damaged chunk does not have is zeros, so that a reader finds what follows it. */
 static ssize_t read_file(void *context, int index, void *bytes, size_t count, uint64_t offset)
 {
@@ -37,12 +55,8 @@ static ssize_t read_file(void *context, int index, void *bytes, size_t count, ui
     const uint64_t chunk = offset / CR_BACKUP_CHUNK_BYTES, at = offset % CR_BACKUP_CHUNK_BYTES;
     if (offset >= file->bytes) return 0;
     count = cr_min(count, cr_backup_chunk_bytes(file, chunk) - at);
-    if (view->fd < 0 || view->digest != &file->chunks[chunk]) {
-        if (view->fd >= 0) cr_files_close(io, view->fd);
-        view->digest = &file->chunks[chunk];
-        view->fd = cr_files_open(io, view->job->chunks, cr_chunk_name(view->digest).text, O_RDONLY);
-    }
-    const ssize_t got = view->fd < 0 ? -1 : cr_backup_read(io, view->fd, bytes, count, at);
+    const int fd = open_chunk(view, &file->chunks[chunk]);
+    const ssize_t got = fd < 0 ? -1 : cr_backup_read(io, fd, bytes, count, at);
     if (got > 0) return got;
     if (got < 0 && cr_files_is_obstacle(errno)) {
         view->obstacle = errno;
@@ -55,7 +69,7 @@ static ssize_t read_file(void *context, int index, void *bytes, size_t count, ui
 void cr_backup_view_open(struct cr_backup_view *view, struct cr_backup_job *job,
                          const struct cr_backup *backup, const char *prefix)
 {
-    *view = (struct cr_backup_view){.job = job, .backup = backup, .prefix = prefix, .fd = -1};
+    *view = (struct cr_backup_view){.job = job, .backup = backup, .prefix = prefix};
     view->io = (struct cr_files){.context = view,
                                  .open = open_file,
                                  .close = close_file,
@@ -65,7 +79,8 @@ void cr_backup_view_open(struct cr_backup_view *view, struct cr_backup_job *job,
 
 enum cr_err cr_backup_view_close(struct cr_backup_view *view, enum cr_err err)
 {
-    if (view->fd >= 0) cr_files_close(view->job->io, view->fd);
+    for (uint32_t i = 0; i < CR_COUNT_OF(view->chunks); i++)
+        close_chunk(view, &view->chunks[i]);
     errno = view->obstacle;
     if (view->obstacle != 0) return cr_backup_cannot_read(view->job);
     if (err == CR_ERR_VERSION) {

@@ -21,6 +21,8 @@ struct inspector {
     enum cr_err err;
     uint8_t *image;                       /* of a segment */
     char newest_save[CR_PART_NAME_BYTES]; /* a start needs no older one */
+    int state_folder;
+    struct cr_saved_basis intact; /* the first saved index that is */
     uint32_t segments_begin, segments_end;
     bool has_log;
     struct cr_log_position floor; /* no node reads or repairs the records before it */
@@ -145,11 +147,16 @@ static void find_missing_run(struct inspector *in, enum cr_part part, const char
 
 static enum cr_err check_save(struct inspector *in, const char *name, struct cr_checked_save *out)
 {
-    const int folder = open_folder(in, "state");
-    if (folder < 0) return CR_ERR_IO;
-    const enum cr_err err =
-        cr_state_check_save(in->of->io, folder, strchr(name, '/') + 1, &in->of->genesis_id, out);
-    cr_files_close(in->of->io, folder);
+    struct cr_saved_state *saved = NULL;
+    if (in->state_folder < 0) in->state_folder = open_folder(in, "state");
+    if (in->state_folder < 0) return CR_ERR_IO;
+    enum cr_err err = cr_saved_state_open(in->of->io, in->state_folder, strchr(name, '/') + 1,
+                                          &in->of->genesis_id, &saved);
+    if (err == CR_OK) err = cr_saved_state_check(saved, &in->intact, out);
+    if (err == CR_OK && in->intact.state == NULL)
+        in->intact.state = saved;
+    else
+        cr_saved_state_close(saved);
     return err;
 }
 
@@ -167,11 +174,19 @@ static bool check_state_file(void *argument, const char *name)
 static void check_state(struct inspector *in)
 {
     struct cr_checked_save save = {0};
+    char cause[CR_PART_NAME_BYTES];
+    in->state_folder = -1;
     if (in->err == CR_OK && in->newest_save[0] != 0) {
         const enum cr_err err = check_save(in, in->newest_save, &save);
         (void)judge(in, err, CR_DAMAGE_STATE, in->newest_save);
     }
+    if (in->err == CR_OK && save.damaged[0] != 0) {
+        (void)snprintf(cause, sizeof cause, "state/%s", save.damaged);
+        (void)judge(in, CR_ERR_CORRUPT, CR_DAMAGE_STATE, cause);
+    }
     visit(in, CR_PART_STATE, check_state_file);
+    cr_saved_state_close(in->intact.state);
+    if (in->state_folder >= 0) cr_files_close(in->of->io, in->state_folder);
     find_missing_run(in, CR_PART_STATE, "state/history/", save.newest_run, CR_DAMAGE_STATE);
 }
 

@@ -10,11 +10,11 @@
 #include "repair/members.h"
 #include "repair/reach.h"
 #include "repair/replay.h"
+#include "repair/rescue.h"
 #include "repair/take_back.h"
 #include "store/repair/inspect.h"
 #include "store/repair/patient_disk.h"
 #include "store/repair/records.h"
-#include "store/repair/rescue.h"
 #include "store/repair/supply.h"
 
 void cr_repair_init(struct cr_repair *r, struct cr_repair_job *job,

@@ -13,7 +13,7 @@ cr_layer(store
         index/index.c index/index_builder.c index/index_earlier.c
         keys/guard.c keys/key_folder.c
         log/hole.c log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c
-        repair/inspect.c repair/parts.c repair/patient_disk.c repair/rescue.c repair/supply.c
+        repair/inspect.c repair/parts.c repair/patient_disk.c repair/supply.c
         repair/packing.c repair/records.c repair/records_executed.c repair/records_fetch.c
         repair/records_pending.c repair/records_serve.c repair/genuine.c repair/supply_log.c
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c rows/gain.c rows/tail.c state/spill.c

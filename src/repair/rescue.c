@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/repair/rescue.h"
+#include "repair/rescue.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rescue.h: completes the history of a stopped node before its log and its state are parted. A
  * piece needs the transactions of the one and the results of the other (docs/spec/repairs.md). */
-#ifndef CR_STORE_REPAIR_RESCUE_H
-#define CR_STORE_REPAIR_RESCUE_H
+#ifndef CR_REPAIR_RESCUE_H
+#define CR_REPAIR_RESCUE_H
 
 #include "ledger/genesis.h"
 #include "store/files.h"

@@ -5,6 +5,7 @@
 #include <lmdb.h>
 
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +13,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "os/report.h"
 #include "store/state/state_internal.h"
 #include "store/state/state_progress.h"
 
-enum { TABLES = 7, CHECKSUM_BYTES = 8, ROWS_AT_ONCE = 20000, MARK_BYTES = 512 };
+enum { TABLES = 7, CHECKSUM_BYTES = 8, MARK_BYTES = 512 };
+enum { BYTES_AT_ONCE = 1024 * 1024, REPORT_ROWS = 1000 * 1000 };
 
 enum table { META = 0, STATE, BUCKETS, EXPIRY, COMMITS, TXS, VERTICES };
 static const char *const names[TABLES] = {"meta",    "state", "buckets", "expiry",
@@ -29,7 +32,7 @@ struct conversion {
     struct cr_state_db *db;
     const struct cr_state *to; /* NULL: the rows are only read */
     struct cr_ledger_head head;
-    uint32_t rows; /* imported in the current batch, up to ROWS_AT_ONCE */
+    uint64_t bytes; /* imported in the current execution, which keeps them in memory */
     struct cr_store_failure *failure;
 };
 
@@ -117,7 +120,7 @@ static bool take_row(struct conversion *c, enum table table, const MDB_val *key,
 
 static enum cr_err end_some(struct conversion *c)
 {
-    c->rows = 0;
+    c->bytes = 0;
     const enum cr_err err = cr_state_db_end(c->db, &c->head, c->failure);
     return err == CR_OK ? cr_state_db_begin(c->db, c->failure) : err;
 }
@@ -128,6 +131,13 @@ static enum cr_err judge(const struct conversion *c, int code)
     if (code <= 0 || code == EINVAL || !cr_files_is_obstacle(code)) return CR_ERR_CORRUPT;
     errno = code;
     return cr_store_fail_errno(c->failure, "convert the state in", c->db->path);
+}
+
+static void report_progress(enum table table, uint64_t done, uint64_t all)
+{
+    cr_report(CR_LOG_LEVEL_INFO, "store", "converting",
+              "table=%s entries=%" PRIu64 " percent=%" PRIu64, names[table], all,
+              100 * done / cr_max(all, 1));
 }
 
 /* Only values have checksums. A damaged page shows in the order or the number of the keys. */
@@ -150,9 +160,11 @@ static enum cr_err convert_table(struct conversion *c, MDB_txn *txn, enum table 
         previous = key;
         if (!is_next || !open_value(table, &key, &stored, &value)) err = CR_ERR_CORRUPT;
         if (err != CR_OK || c->to == NULL) continue;
+        if (count % REPORT_ROWS == 1) report_progress(table, count - 1, stat.ms_entries);
+        c->bytes += key.mv_size + stored.mv_size;
         if (!take_row(c, table, &key, &value))
             err = CR_ERR_CORRUPT;
-        else if (++c->rows == ROWS_AT_ONCE)
+        else if (c->bytes >= BYTES_AT_ONCE)
             err = end_some(c);
         if (!cr_state_progress_step(&c->progress, ++c->rows_done, c->rows_total))
             err = CR_ERR_UNAVAILABLE;

@@ -7,11 +7,12 @@
 #include <signal.h>
 
 #include "store/state/state_internal.h"
+#include "store/state/state_on.h"
 
-enum { ENTRIES = 3000, PAGE_COUNT_AT = 12, PAGE_POINTERS_AT = 16 };
+enum { ENTRIES = 3000, VALUE_BYTES_MAX = 1200, PAGE_COUNT_AT = 12, PAGE_POINTERS_AT = 16 };
 static const struct cr_hash genesis;
 
-static void write_old_state(void)
+static void write_old_state(uint32_t value_bytes)
 {
     static const char *const tables[] = {"meta", "buckets",  "expiry", "commits",
                                          "txs",  "vertices", "state"};
@@ -20,19 +21,21 @@ static void write_old_state(void)
     MDB_dbi dbi;
     assert_int_equal(mdb_env_create(&env), 0);
     assert_int_equal(mdb_env_set_maxdbs(env, CR_COUNT_OF(tables)), 0);
+    assert_int_equal(mdb_env_set_mapsize(env, 1 << 24), 0);
     assert_int_equal(mdb_env_open(env, test_root, MDB_NOSYNC, 0600), 0);
     assert_int_equal(mdb_txn_begin(env, NULL, 0, &txn), 0);
     for (uint32_t i = 0; i < CR_COUNT_OF(tables); i++)
         assert_int_equal(mdb_dbi_open(txn, tables[i], MDB_CREATE, &dbi), 0);
     for (uint32_t i = 0; i < ENTRIES; i++) {
-        uint8_t key[32] = {(uint8_t)(i >> 8), (uint8_t)i}, value[16];
+        uint8_t key[32] = {(uint8_t)(i >> 8), (uint8_t)i}, value[VALUE_BYTES_MAX + 8] = {0};
         memcpy(value, i == ENTRIES / 2 ? "halfway" : "another", 8);
-        cr_store_le(value + 8,
+        cr_store_le(value + value_bytes,
                     cr_state_old_checksum(1, (struct cr_state_value){key, 32},
-                                          (struct cr_state_value){value, 8}),
+                                          (struct cr_state_value){value, value_bytes}),
                     8);
-        assert_int_equal(mdb_put(txn, dbi, &(MDB_val){32, key}, &(MDB_val){16, value}, MDB_APPEND),
-                         0);
+        assert_int_equal(
+            mdb_put(txn, dbi, &(MDB_val){32, key}, &(MDB_val){value_bytes + 8, value}, MDB_APPEND),
+            0);
     }
     assert_int_equal(mdb_txn_commit(txn), 0);
     mdb_env_close(env);
@@ -77,7 +80,7 @@ static void damaged_pages_are_noticed(void **state)
         struct cr_state_db *db;
         bool rebuilt;
         test_root_make();
-        write_old_state();
+        write_old_state(8);
         damage_page(damage);
         assert_int_equal(cr_state_db_open(test_root, &genesis, &db, &head, &rebuilt, &failure),
                          CR_OK);
@@ -102,7 +105,7 @@ static void a_signal_ends_it_and_loses_nothing(void **state)
     sigemptyset(&term);
     sigaddset(&term, SIGTERM);
     test_root_make();
-    write_old_state();
+    write_old_state(8);
     assert_true(pthread_sigmask(SIG_BLOCK, &term, NULL) == 0 && raise(SIGTERM) == 0);
     assert_int_equal(cr_state_db_open(test_root, &genesis, &db, &head, &rebuilt, &failure),
                      CR_ERR_UNAVAILABLE);
@@ -113,9 +116,30 @@ static void a_signal_ends_it_and_loses_nothing(void **state)
     remove_tree(test_root);
 }
 
+/* An execution keeps its entries in memory, so these few large ones need several. */
+static void a_conversion_stays_within_the_budget(void **state)
+{
+    (void)state;
+    struct cr_store_failure failure;
+    struct cr_ledger_head head;
+    struct cr_state_db *db;
+    bool rebuilt;
+    test_root_make();
+    write_old_state(VALUE_BYTES_MAX);
+    assert_int_equal(cr_state_db_open_on(&cr_files_system, test_root, &genesis, 1, &db, &head,
+                                         &rebuilt, &failure),
+                     CR_OK);
+    assert_int_equal(cr_tree_entries(db->tree), ENTRIES);
+    assert_int_equal(cr_tree_bytes_loaded(db->tree, false), 0);
+    assert_true(db->executions > 4);
+    cr_state_db_close(db);
+    remove_tree(test_root);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(damaged_pages_are_noticed),
-                                       cmocka_unit_test(a_signal_ends_it_and_loses_nothing)};
+                                       cmocka_unit_test(a_signal_ends_it_and_loses_nothing),
+                                       cmocka_unit_test(a_conversion_stays_within_the_budget)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

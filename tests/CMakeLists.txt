@@ -59,7 +59,7 @@ endif()
 cr_e2e(SCRIPTS contract_scripts)
 cr_e2e(LONG SCRIPTS contract_kits)
 
-cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors stranded_log)
+cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors pages_repair stranded_log)
 cr_e2e(LONG SCRIPTS discard)
 
 cr_e2e(LONG SCRIPTS gateway_log)

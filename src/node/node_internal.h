@@ -262,8 +262,9 @@ struct cr_node {
  * one sentence. CR_EXIT_OK with `stopping` set: a signal has ended the start, and the node is only
  * partly open. */
 CR_MUST_CHECK int cr_node_open(struct cr_node *node);
-/* The same without threads, sockets and core, also after a halt. */
-CR_MUST_CHECK int cr_node_open_stopped(struct cr_node *node, bool with_data);
+/* The same without threads, sockets and core, also after a halt. `state_io` has the state; NULL:
+ * no data is opened. */
+CR_MUST_CHECK int cr_node_open_stopped(struct cr_node *node, const struct cr_files *state_io);
 /* The same with data on the disk `io`, but without secret keys, guard and index. */
 CR_MUST_CHECK int cr_node_open_copy(struct cr_node *node, const struct cr_files *io);
 int cr_node_open_api(struct cr_node *node); /* open_api.c, like the next */

@@ -240,7 +240,7 @@ static int on_unopened_state(struct cr_node *node, const struct cr_store_failure
     return CR_EXIT_OK;
 }
 
-static int open_storage(struct cr_node *node)
+static int open_storage(struct cr_node *node, const struct cr_files *state_io)
 {
     struct cr_store_failure failure = {0};
     char path[CR_PATH_BYTES_MAX + 32];
@@ -256,9 +256,9 @@ static int open_storage(struct cr_node *node)
     if (code != CR_EXIT_OK) return code;
     note_log_length(node);
     report_map_bytes(node->config);
-    if (cr_node_open_state(node, &cr_files_system, &rebuilt, &failure) != CR_OK)
+    if (cr_node_open_state(node, state_io, &rebuilt, &failure) != CR_OK)
         return on_unopened_state(node, &failure);
-    cr_crash_watch(node->db);
+    if (state_io == &cr_files_system) cr_crash_watch(node->db);
     cr_snapshots_schedule(node->db, node->genesis->timestamp_ms,
                           node->config->snapshot_seconds * UINT64_C(1000));
     if (cr_node_is_below_floor(node)) {
@@ -475,7 +475,7 @@ int cr_node_open(struct cr_node *node)
     if (code == CR_EXIT_OK) code = cr_node_read_epochs_file(node);
     if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
     if (code == CR_EXIT_OK) code = refuse_halted(node);
-    if (code == CR_EXIT_OK) code = open_storage(node);
+    if (code == CR_EXIT_OK) code = open_storage(node, &cr_files_system);
     if (node->stopping) return code;
     if (code == CR_EXIT_OK) code = open_parts(node);
     if (code == CR_EXIT_OK) code = open_threads(node);
@@ -487,15 +487,15 @@ int cr_node_open(struct cr_node *node)
     return code;
 }
 
-int cr_node_open_stopped(struct cr_node *node, bool with_data)
+int cr_node_open_stopped(struct cr_node *node, const struct cr_files *state_io)
 {
     node->data_lock = -1;
     cr_node_raise_files_limit();
     int code = open_loop(node);
     if (code == CR_EXIT_OK) code = open_genesis(node);
     if (code == CR_EXIT_OK) code = cr_node_open_keys(node);
-    if (code == CR_EXIT_OK && with_data) code = open_storage(node);
-    if (code == CR_EXIT_OK && with_data) code = open_parts(node);
+    if (code == CR_EXIT_OK && state_io) code = open_storage(node, state_io);
+    if (code == CR_EXIT_OK && state_io) code = open_parts(node);
     return code;
 }
 

@@ -155,7 +155,9 @@ static void mend_log(struct cr_repair *r, const char *name)
 
 static void mend_state(struct cr_repair *r, const char *name)
 {
-    add(r, name, has_in_data(r, name) ? "is damaged, or refers to damaged entries" : "is missing",
+    const bool is_cause = strstr(name, ".pages") != NULL || strstr(name, ".dat") != NULL;
+    const char *damage = is_cause ? "is damaged" : "is damaged, or refers to damaged entries";
+    add(r, name, has_in_data(r, name) ? damage : "is missing",
         "the node makes its state again from a snapshot and the log, or fetches it");
     if (r->condemns_state) return;
     r->condemns_state = true;

@@ -446,7 +446,7 @@ static void rescue_history(const struct cr_repair *r)
         return;
     const struct cr_reach reach = cr_reach_find(&job, &r->genesis->id, 0);
     if (cr_repair_ok(&job) && (reach.log.commit == 0 || reach.state.commit == 0)) return;
-    if (cr_rescue_history(job.config->data, r->genesis, &failure) == CR_OK) return;
+    if (cr_rescue_history(r->job, r->genesis, &failure) == CR_OK) return;
     cr_repair_warn(&job,
                    "warning: the newest commits did not reach the history, so the node needs a "
                    "peer or a backup that has them: %s",

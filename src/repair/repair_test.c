@@ -14,6 +14,7 @@
 #include "wire/commit_record.h"
 
 #define SEGMENT  "data/log/00000000.seg"
+#define PAGES    "data/state/00000001.pages"
 #define PIECE(n) "/history/00000000000" #n "-00000000000" #n ".piece"
 
 static struct cr_genesis genesis;
@@ -100,6 +101,7 @@ static void put_state(uint64_t index, uint32_t members)
                                              .rows_bytes = 1 << 20,
                                              .saved_bytes = 1 << 30,
                                              .tree_bytes = 1 << 26,
+                                             .budget_bytes = 1,
                                              .no_threads = true};
     const struct cr_commit commit = commit_of(index, 0);
     struct cr_entry_committee committee = {.epoch = 1, .count = members};
@@ -418,6 +420,10 @@ static void the_newest_state_is_not_discarded(void **state)
     drop("data/state/00000001.dat");
     check_refused_once("a state");
     end_copy(original);
+    original = begin_copy();
+    drop("data/state/00000002.pages");
+    check_refused_once("a state");
+    end_copy(original);
     assert_int_equal(run(discard), CR_OK);
 }
 
@@ -590,6 +596,26 @@ static void a_failed_read_is_no_damage(void **state)
     SWEEP(mend);
     check_equal(&swept.before, NULL);
     assert_int_equal(warnings, 0);
+}
+
+/* The file is damaged, cut short, and missing. The snapshot shares its page. */
+static void damaged_pages_condemn_the_state(void **state)
+{
+    (void)state;
+    put_state(3, 4);
+    for (uint32_t harm = 0; harm < 3; harm++) {
+        struct cr_memory_disk *original = begin_copy();
+        if (harm == 0) file_write(PAGES, 300, "damage", 6);
+        if (harm == 1) put(PAGES, "short");
+        if (harm == 2) drop(PAGES);
+        if (harm == 0 || test_is_exhaustive())
+            SWEEP(mend);
+        else
+            assert_int_equal(run(mend), CR_OK);
+        assert_true(has("data/state/condemned"));
+        assert_false(has(path_of_save(3, ".snapshot").text));
+        end_copy(original);
+    }
 }
 
 static void damaged_records_of_the_keys_are_kept(void **state)
@@ -771,6 +797,7 @@ int main(void)
         REPAIR_TEST(the_validators_are_those_of_the_newest_state),
         REPAIR_TEST(a_discard_needs_all_disks_and_follows_no_link),
         REPAIR_TEST(a_failed_read_is_no_damage),
+        REPAIR_TEST(damaged_pages_condemn_the_state),
         REPAIR_TEST(damaged_records_of_the_keys_are_kept),
         REPAIR_TEST(a_failed_read_hides_no_finding),
         REPAIR_TEST(only_what_peers_have_is_given_up),

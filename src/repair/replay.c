@@ -6,12 +6,11 @@
 
 #include "node/recovery/stopped_node.h"
 #include "repair/reach.h"
+#include "repair/state_overlay.h"
 #include "store/log/hole.h"
 #include "store/log/log_internal.h"
 
 #define NOT_TAKEN "the last commits of the backup were not taken"
-
-enum { OVERLAY_MEMORY_BYTES = 256 * 1024 * 1024 };
 
 uint64_t cr_replay_history_end(const struct cr_backup *backup)
 {
@@ -261,7 +260,7 @@ void cr_replay_run(struct cr_replay *replay, struct cr_repair_job *job,
         cr_repair_fail(job, CR_ERR_TOO_BIG, "storage.path is too long");
     check_source(replay, cr_backup_begin(&replay->source, false));
     cr_backup_view_open(&replay->view, &replay->source, backup, "");
-    replay->overlay = cr_overlay_new(OVERLAY_MEMORY_BYTES, job->io, config->data);
+    replay->overlay = cr_overlay_new(cr_state_overlay_memory_bytes(config), job->io, config->data);
     if (replay->overlay == NULL) cr_repair_fail(job, CR_ERR_FULL, "out of memory");
     if (cr_repair_ok(job)) show_backup(replay, backup);
     if (cr_repair_ok(job)) extend_log(replay, backup);

@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
-#include <sys/random.h>
 
+#include "repair/state_overlay.h"
 #include "store/history/merge.h"
 #include "store/history/transcriber.h"
 #include "store/log/hole.h"
-#include "store/state/state_internal.h"
+#include "store/state/state_on.h"
 
 /* ---- a disk that changes nothing ---- */
 
@@ -63,10 +63,11 @@ static struct cr_files make_read_only_disk(void)
 /* ---- the three parts ---- */
 
 struct rescue {
-    const char *data;
+    struct cr_repair_job job; /* a copy, because a failure does not end the repair */
     const struct cr_genesis *genesis;
     struct cr_files read_only;
     struct cr_log *log;
+    struct cr_overlay *overlay;
     struct cr_state_db *db;
     struct cr_history *history;
     char path[PATH_MAX];
@@ -74,21 +75,25 @@ struct rescue {
 
 static const char *path_of(struct rescue *r, const char *part)
 {
-    (void)snprintf(r->path, sizeof r->path, "%s/%s", r->data, part);
+    (void)snprintf(r->path, sizeof r->path, "%s/%s", r->job.config->data, part);
     return r->path;
 }
 
+/* A state that goes back to a snapshot does not have the newest commits. */
 static enum cr_err open_state(struct rescue *r, struct cr_store_failure *failure)
 {
+    bool is_damaged = cr_repair_has(&r->job, path_of(r, "state/condemned"));
     const char *path = path_of(r, "state");
-    struct cr_state_options options = {.io = &r->read_only,
-                                       .file_bytes = CR_BATCH_FILES_READ_ONLY,
-                                       .rows_bytes = 1 << 30, /* no run can be written */
-                                       .no_threads = true};
-    if (getentropy(options.secret.bytes, sizeof options.secret.bytes) != 0)
-        return cr_store_fail_errno(failure, "get random bytes for", path);
-    return cr_state_db_open_with(path, &r->genesis->id, &options, &r->db,
-                                 &(struct cr_ledger_head){0}, &(bool){false}, failure);
+    r->overlay = cr_state_overlay_new(&r->job);
+    *failure = r->job.failure;
+    enum cr_err err = failure->err;
+    if (err == CR_OK && !is_damaged) {
+        err = cr_state_db_open_on(cr_overlay_files(r->overlay), path, &r->genesis->id,
+                                  r->job.config->memory_bytes, &r->db, &(struct cr_ledger_head){0},
+                                  &is_damaged, failure);
+    }
+    if (err != CR_OK || !is_damaged) return err;
+    return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", path);
 }
 
 static enum cr_err write_pieces(struct rescue *r, struct cr_store_failure *failure)
@@ -107,16 +112,18 @@ static enum cr_err write_pieces(struct rescue *r, struct cr_store_failure *failu
     return err;
 }
 
-enum cr_err cr_rescue_history(const char *data, const struct cr_genesis *genesis,
+enum cr_err cr_rescue_history(const struct cr_repair_job *job, const struct cr_genesis *genesis,
                               struct cr_store_failure *failure)
 {
-    struct rescue r = {.data = data, .genesis = genesis, .read_only = make_read_only_disk()};
+    struct rescue r = {.job = *job, .genesis = genesis, .read_only = make_read_only_disk()};
     enum cr_err err =
         cr_log_open_to_read(&r.read_only, path_of(&r, "log"), &genesis->id, &r.log, failure);
     if (err == CR_OK) err = open_state(&r, failure);
     if (err == CR_OK) err = write_pieces(&r, failure);
     cr_history_close(r.history);
+    if (r.db != NULL) cr_state_db_condemn(r.db); /* so that closing saves no index */
     cr_state_db_close(r.db);
+    cr_overlay_free(r.overlay);
     cr_log_close(r.log);
     return err;
 }

@@ -5,10 +5,11 @@
 #define CR_REPAIR_RESCUE_H
 
 #include "ledger/genesis.h"
-#include "store/files.h"
+#include "repair/job.h"
 
-/* The caller has locked the folder `data`. Log and state may be damaged, and are only read. */
-CR_MUST_CHECK enum cr_err cr_rescue_history(const char *data, const struct cr_genesis *genesis,
+/* The caller has locked the data folder. Log and state may be damaged, and are only read. */
+CR_MUST_CHECK enum cr_err cr_rescue_history(const struct cr_repair_job *job,
+                                            const struct cr_genesis *genesis,
                                             struct cr_store_failure *failure);
 
 #endif

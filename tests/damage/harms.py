@@ -24,6 +24,7 @@ KINDS = {
     "vertex": ("data/log/*.seg", ("flip",)),  # that of the last write but one
     "state": ("data/state", ("remove", *OF_DISK)),
     "entries": ("data/state/*.dat", OF_FILE),
+    "pages": ("data/state/*.pages", OF_FILE),
     "tree": ("data/state/*.tree", OF_FILE),
     "snapshot": ("data/state/*.snapshot", OF_FILE),
     "results": ("data/state/history/*.run", OF_FILE),

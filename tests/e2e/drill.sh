@@ -9,7 +9,8 @@ export XDG_DATA_HOME=$home
 cd "$home" || exit
 
 if [ $# = 0 ] && [ "${CR_EXHAUSTIVE:-}" = 1 ]; then
-    set -- '*/vertex/flip' '*/nothing/none' 'one/backup*' limits/data/set-aside grown/machine/replace
+    set -- '*/vertex/flip' '*/nothing/none' 'one/backup*' {one,four}'/pages/*' limits/data/set-aside \
+        grown/machine/replace
 elif [ $# = 0 ]; then
     set -- --patience 120 one/{nothing/none,state/remove,backup-genesis/flip,backup/no-inodes} \
         three/{vertex/flip,transport-key/cut,state/no-space}

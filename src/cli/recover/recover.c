@@ -13,6 +13,7 @@
 #include "repair/abandon.h"
 #include "repair/authorship.h"
 #include "repair/plan.h"
+#include "repair/state_overlay.h"
 #include "store/keys/key_folder.h"
 #include "wire/features.h"
 
@@ -434,7 +435,7 @@ static int abandon_branch(struct recovery *r)
     r->node = (struct cr_stopped_node){0};
     r->repair_number = cr_abandon_branch(r->job, &key, &r->losses);
     const int code = cr_cli_job_result(r->job);
-    return code == CR_EXIT_OK ? cr_stopped_node_open(&r->config, &r->node) : code;
+    return code == CR_EXIT_OK ? cr_stopped_node_open(&r->config, r->job->io, &r->node) : code;
 }
 
 static int complete_interrupted(const struct recovery *r)
@@ -479,6 +480,21 @@ static int apply(struct recovery *r)
     return code == CR_EXIT_OK ? cr_stopped_node_apply(&r->node, m) : code;
 }
 
+/* After `show`, the version that has written the state can still open it. */
+static int run_at_node(struct recovery *r, int (*step)(struct recovery *))
+{
+    const bool keeps_state = step == show && cr_state_overlay_is_needed(r->job);
+    struct cr_overlay *overlay = keeps_state ? cr_state_overlay_new(r->job) : NULL;
+    const struct cr_files *state_io = overlay ? cr_overlay_files(overlay) : r->job->io;
+    int code = cr_cli_job_result(r->job);
+    if (code == CR_EXIT_OK) code = cr_stopped_node_open(&r->config, state_io, &r->node);
+    if (code == CR_EXIT_OK) code = step(r);
+    if (code != CR_EXIT_OK) cr_state_overlay_keep_verdict(r->job, overlay);
+    cr_stopped_node_close(&r->node);
+    cr_overlay_free(overlay);
+    return code;
+}
+
 static int run(const struct cr_command *command, int words, char **word,
                int (*step)(struct recovery *))
 {
@@ -519,10 +535,7 @@ static int run(const struct cr_command *command, int words, char **word,
     cr_secret_key_unlock_by(cr_passphrase_ask);
     r.job = cr_cli_job_init(&job, &r.config);
     if (step == apply) code = complete_interrupted(&r);
-    if (code != CR_EXIT_OK) return code;
-    code = cr_stopped_node_open(&r.config, &r.node);
-    if (code == CR_EXIT_OK) code = step(&r);
-    cr_stopped_node_close(&r.node);
+    if (code == CR_EXIT_OK) code = run_at_node(&r, step);
     if (code == CR_EXIT_OK) print_report(&r);
     json_decref(r.json);
     return code;

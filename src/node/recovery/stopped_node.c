@@ -103,12 +103,13 @@ static struct cr_node *new_node(const struct cr_config *config)
     return node;
 }
 
-int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out)
+int cr_stopped_node_open(const struct cr_config *config, const struct cr_files *state_io,
+                         struct cr_stopped_node *out)
 {
     struct cr_node *node = new_node(config);
     *out = (struct cr_stopped_node){.node = node};
     if (!node) return cr_node_refuse(CR_EXIT_FAILED, "memory", "out of memory");
-    int code = cr_node_open_stopped(node, has_data(config));
+    int code = cr_node_open_stopped(node, has_data(config) ? state_io : NULL);
     if (code == CR_EXIT_OK) code = node->executor ? execute_log(node) : open_guard(node);
     if (code == CR_EXIT_OK && node->executor) code = describe_data(node, out);
     if (code != CR_EXIT_OK) return code;

@@ -22,8 +22,11 @@ struct cr_stopped_node {
     uint64_t logged_commit; /* the last one behind these, perhaps not executed; set by the caller */
 };
 
-/* Locks the node and executes its log. Call cr_stopped_node_close also after a failure. */
-CR_MUST_CHECK int cr_stopped_node_open(const struct cr_config *config, struct cr_stopped_node *out);
+/* Locks the node and executes its log on the state that `state_io` has.
+ * Call cr_stopped_node_close also after a failure. */
+CR_MUST_CHECK int cr_stopped_node_open(const struct cr_config *config,
+                                       const struct cr_files *state_io,
+                                       struct cr_stopped_node *out);
 void cr_stopped_node_close(struct cr_stopped_node *stopped);
 /* Executes the log of a temporary copy of some data, and writes all commits into its history. It
  * reads no secret key, and leaves a state that cannot be used again. */

@@ -67,10 +67,9 @@ static bool open_listed(void *argument, const char *name)
 {
     struct cr_page_files *files = argument;
     const uint32_t number = (uint32_t)(strtoul(name, NULL, 10) % CR_PAGE_FILES_MAX);
-    const int flags = files->file_bytes == CR_BATCH_FILES_READ_ONLY ? O_RDONLY : O_RDWR;
     if (strcmp(name, cr_page_file_name(number).text) != 0) return true;
     const int64_t bytes =
-        open_file(files, number, flags) ? cr_files_size(files->io, fd_of(files, number)) : -1;
+        open_file(files, number, O_RDWR) ? cr_files_size(files->io, fd_of(files, number)) : -1;
     if (bytes < 0) {
         files->error = errno;
         return false;

@@ -52,18 +52,12 @@ static void close_parts(struct cr_state_db *db)
     db->expiries = NULL;
 }
 
-/* For what leaves the memory only by being written. */
-static uint64_t writing_budget(const struct cr_state_db *db)
-{
-    return cr_state_is_read_only(db) ? 0 : db->options.budget_bytes;
-}
-
 static enum cr_err open_rows(struct cr_state_db *db, struct cr_store_failure *failure)
 {
     const struct cr_rows_options rows = {
         .io = db->options.io,
         .memory_bytes =
-            cr_budget_limit(writing_budget(db), CR_SHARE_NEW_ROWS, db->options.rows_bytes),
+            cr_budget_limit(db->options.budget_bytes, CR_SHARE_NEW_ROWS, db->options.rows_bytes),
         .budget_bytes = db->options.budget_bytes,
         .weigh = cr_row_weigh,
         .age = cr_row_age,
@@ -98,7 +92,7 @@ static enum cr_err open_parts(struct cr_state_db *db, uint64_t newest,
     db->space.dead_bytes_left = cr_state_budget(db) / DEAD_SHARE;
     db->failed.err = CR_OK;
     db->expiries = cr_expiries_new(db->options.io, db->folder,
-                                   cr_budget_share(writing_budget(db), CR_SHARE_EXPIRIES));
+                                   cr_budget_share(db->options.budget_bytes, CR_SHARE_EXPIRIES));
     db->space.cursor.buffer = malloc(CR_BATCH_CURSOR_BYTES);
     if (db->expiries == NULL || db->space.cursor.buffer == NULL || !cr_state_make_tree(db, &source))
         return cr_state_fail_memory(db, failure);
@@ -208,9 +202,6 @@ static enum cr_err open_all(struct cr_state_db *db, bool *rebuilt, struct cr_sto
     if (err == CR_OK) err = cr_state_has_file(db, "data.mdb", &has_old, failure);
     if (err == CR_OK) err = cr_state_has_file(db, CR_STATE_CONDEMNED, &condemned, failure);
     if (err != CR_OK) return err;
-    if (cr_state_is_read_only(db) && condemned)
-        return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
-    if (cr_state_is_read_only(db)) return open_parts(db, UINT64_MAX, failure);
     (void)cr_files_remove(db->options.io, db->folder, CR_STATE_SAVING); /* left by a kill */
     if (has_old) {
         err = cr_aside_make(db, NULL, failure);
@@ -347,7 +338,7 @@ void cr_state_db_close(struct cr_state_db *db)
     if (db == NULL) return;
     CR_ASSERT(db->readers == 0);
     if (db->executing) cr_state_db_cancel(db);
-    if (db->files != NULL && !db->importing && !cr_state_is_read_only(db) &&
+    if (db->files != NULL && !db->importing &&
         !atomic_load_explicit(&db->condemned, memory_order_relaxed)) {
         cr_rows_end_merges(db->rows);
         if (cr_state_save(db, &failure) != CR_OK) { /* the next start replays more */

@@ -359,7 +359,7 @@ static bool add_page_files(const struct cr_state_db *db, const char *kind,
 static void remove_unsaved_pages(struct cr_state_db *db)
 {
     struct cr_page_file_set needed = {0};
-    if (cr_state_is_read_only(db) || cr_page_files_bytes(db->pages.files) == 0) return;
+    if (cr_page_files_bytes(db->pages.files) == 0) return;
     if (add_page_files(db, CR_STATE_SAVE, &needed) &&
         add_page_files(db, CR_STATE_SNAPSHOT, &needed))
         cr_page_files_remove(db->pages.files, &needed, 0);
@@ -380,14 +380,13 @@ static enum cr_err check_and_convert(struct cr_state_db *db, uint64_t commit, in
     return cr_state_progress_end(&progress, err, failure);
 }
 
-/* Gives a save pages, if it has none. A state that is only read takes it as it is. */
+/* Gives a save pages, if it has none. */
 static enum cr_err convert_save(struct cr_state_db *db, uint64_t commit,
                                 struct cr_store_failure *failure)
 {
     const struct cr_files *io = db->options.io;
     struct cr_index_end end = {0};
     uint8_t version[8];
-    if (cr_state_is_read_only(db)) return CR_OK;
     const int fd =
         cr_files_open(io, db->folder, cr_save_name(commit, CR_STATE_SAVE).text, O_RDONLY);
     enum cr_err err = read_end(io, fd, &end);

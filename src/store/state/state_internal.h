@@ -296,11 +296,6 @@ CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct c
 #define CR_STATE_CONDEMNED "condemned" /* this file marks the state as untrusted */
 #define CR_STATE_SAVING    "saving"    /* a save that is not complete */
 
-static inline bool cr_state_is_read_only(const struct cr_state_db *state)
-{
-    return state->options.file_bytes == CR_BATCH_FILES_READ_ONLY;
-}
-
 void cr_state_writer_init(struct cr_state_db *db);
 
 /* Reads an entry, unless `entry` has it already, and compares it with `digest` from the tree. A

@@ -14,7 +14,7 @@ enum {
 
 uint64_t cr_state_budget(const struct cr_state_db *db)
 {
-    if (cr_state_is_read_only(db) || db->options.budget_bytes == 0) return UINT64_MAX;
+    if (db->options.budget_bytes == 0) return UINT64_MAX;
     return db->options.budget_bytes;
 }
 

@@ -21,8 +21,8 @@ CR_MUST_CHECK bool cr_expiries_put(struct cr_expiries *expiries, uint64_t commit
  * CR_ERR_UNAVAILABLE: errno says why the file cannot be read; the next start does not need it. */
 CR_MUST_CHECK enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit,
                                            struct cr_hash *keys, uint32_t max, uint32_t *count);
-/* Forgets the keys of the commits from `first` to before `end`, for good. No change or save may be in
- * progress. */
+/* Forgets the keys of the commits from `first` to before `end`, for good. No change or save may be
+ * in progress. */
 void cr_expiries_drop(struct cr_expiries *expiries, uint64_t first, uint64_t end);
 uint64_t cr_expiries_count(const struct cr_expiries *expiries);
 

@@ -5,7 +5,6 @@
 #include <lmdb.h>
 
 #include <errno.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +12,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "os/report.h"
 #include "store/state/state_internal.h"
 #include "store/state/state_progress.h"
 
 enum { TABLES = 7, CHECKSUM_BYTES = 8, MARK_BYTES = 512 };
-enum { BYTES_AT_ONCE = 1024 * 1024, REPORT_ROWS = 1000 * 1000 };
+enum { BYTES_AT_ONCE = 1024 * 1024 };
 
 enum table { META = 0, STATE, BUCKETS, EXPIRY, COMMITS, TXS, VERTICES };
 static const char *const names[TABLES] = {"meta",    "state", "buckets", "expiry",
@@ -133,13 +131,6 @@ static enum cr_err judge(const struct conversion *c, int code)
     return cr_store_fail_errno(c->failure, "convert the state in", c->db->path);
 }
 
-static void report_progress(enum table table, uint64_t done, uint64_t all)
-{
-    cr_report(CR_LOG_LEVEL_INFO, "store", "converting",
-              "table=%s entries=%" PRIu64 " percent=%" PRIu64, names[table], all,
-              100 * done / cr_max(all, 1));
-}
-
 /* Only values have checksums. A damaged page shows in the order or the number of the keys. */
 static enum cr_err convert_table(struct conversion *c, MDB_txn *txn, enum table table)
 {
@@ -160,7 +151,6 @@ static enum cr_err convert_table(struct conversion *c, MDB_txn *txn, enum table 
         previous = key;
         if (!is_next || !open_value(table, &key, &stored, &value)) err = CR_ERR_CORRUPT;
         if (err != CR_OK || c->to == NULL) continue;
-        if (count % REPORT_ROWS == 1) report_progress(table, count - 1, stat.ms_entries);
         c->bytes += key.mv_size + stored.mv_size;
         if (!take_row(c, table, &key, &value))
             err = CR_ERR_CORRUPT;

@@ -35,9 +35,12 @@ static void scrub_entry(void *context, uint64_t place, const struct cr_hash *dig
 static bool read_page(void *context, uint64_t place, const struct cr_hash *digest,
                       struct cr_tree_page *out)
 {
-    const struct scrub *s = context;
+    struct scrub *s = context;
     const enum cr_err err = cr_page_files_read(s->db->pages.files, place, digest, true, out);
-    if (err == CR_ERR_CORRUPT) cr_state_db_condemn(s->db);
+    if (err == CR_ERR_CORRUPT) {
+        s->damaged = cr_max32(s->damaged, 1); /* also if the page begins in another bucket */
+        cr_state_db_condemn(s->db);
+    }
     return err == CR_OK;
 }
 

@@ -50,6 +50,9 @@ def fuel() -> Rows:
         if line["bench"] == "wasm_program":
             wabt = {"against wabt, times": line["times_wabt"]} if "times_wabt" in line else {}
             yield f"C kernel {line['module'].removesuffix('.wasm')}", figures(line) | wabt
+    for line in ledger:
+        if line["kind"] == "cold":  # it waits for the disk, so it is not compared with processor time
+            yield f"records on disk, {line['case']}", {"real time of a unit, ns": line["ns_per_fuel"]}
     yield "instructions", figures(*(line for line in engine if line["bench"] == "wasm_pattern"))
     for row, kind in ("host functions", "host"), ("storing a module", "store"), ("loading a module", "load"):
         yield row, figures(*(line for line in ledger if line["kind"] == kind))

@@ -45,7 +45,8 @@ class Promise:
     limit: float
 
     def value(self, run: Run) -> float | None:
-        values = [figures[self.column] for row, figures in run["rows"].items() if self.row in (row, None)]
+        values = [figures[self.column] for row, figures in run["rows"].items()
+                  if self.row in (row, None) and self.column in figures]
         if not values:
             return None
         if self.column == "violations":

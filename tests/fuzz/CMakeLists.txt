@@ -41,6 +41,8 @@ cr_fuzz(wasm_load_fuzz wasm)
 cr_fuzz(wasm_run_fuzz wasm RUNS 4000) # each may clear pages and run twice
 cr_fuzz(entry_fuzz ledger)
 cr_fuzz(state_proof_fuzz ledger)
+cr_fuzz(tree_page_fuzz ledger)
+cr_fuzz(tree_file_fuzz ledger)
 cr_fuzz(trial_fuzz ledger RUNS 4000) # each reads 128 seats
 cr_fuzz(contract_fuzz ledger RUNS 1000) # each starts a chain
 cr_fuzz(trace_fuzz json)
@@ -97,4 +99,5 @@ set(contracts ${CMAKE_SOURCE_DIR}/contracts)
 set_source_files_properties(link_fuzz.c PROPERTIES
     COMPILE_OPTIONS "-isystem${contracts};-isystem${contracts}/kits/c;-idirafter${CMAKE_SOURCE_DIR}/src")
 
-cr_program(fuzz_seeds SOURCES seeds.c contract_seeds.c operation_seeds.c USES wire consensus core json receipt store)
+cr_program(fuzz_seeds SOURCES seeds.c contract_seeds.c operation_seeds.c tree_seeds.c
+    USES wire consensus core json receipt store)

@@ -13,6 +13,7 @@
 #include "core/testing/range_sample.h"
 #include "crypto/hash.h"
 #include "seeds.h"
+#include "state_sample.h"
 #include "store/history/piece.h"
 #include "store/keys/guard_internal.h"
 #include "store/log/record.h"
@@ -410,34 +411,13 @@ static size_t take_file(const char *folder, const char *name)
     return count;
 }
 
-/* The files that one execution and a clean stop leave. */
+/* The seeds index-1 and index-3 are from programs that wrote those versions. */
 static void put_state_files(void)
 {
-    static const struct cr_hash genesis_id = {{1}}, key = {{2}}, other = {{3}};
-    static const struct cr_state_options options = {.io = &cr_files_system,
-                                                    .file_bytes = CR_BATCH_FILE_BYTES,
-                                                    .rows_bytes = 1024,
-                                                    .saved_bytes = UINT64_MAX};
-    const struct cr_ledger_head next = {.index = 9};
-    const struct cr_commit_row row = {.index = 9};
     char folder[] = "/tmp/creto-seeds.XXXXXX", history[sizeof folder + 8];
-    struct cr_state_db *db;
-    struct cr_ledger_head head;
-    struct cr_store_failure failure;
-    bool rebuilt;
-    if (!mkdtemp(folder) || cr_state_db_open_with(folder, &genesis_id, &options, &db, &head,
-                                                  &rebuilt, &failure) != CR_OK)
-        exit(EXIT_FAILURE);
-    const struct cr_state *state = cr_state_db_writer(db);
-    if (cr_state_db_begin(db, &failure) != CR_OK) exit(EXIT_FAILURE);
-    state->put(state->context, &key, key.bytes, 20);
-    state->put(state->context, &other, key.bytes, 3);
-    state->expiry_put(state->context, 12, &key);
-    state->bucket_put(state->context, 5, &other);
-    cr_state_db_put_commit(db, &row);
-    if (cr_state_db_end(db, &next, &failure) != CR_OK) exit(EXIT_FAILURE);
-    cr_state_db_close(db);
-
+    if (!mkdtemp(folder)) exit(EXIT_FAILURE);
+    write_sample_state(&cr_files_system, folder);
+    put("state_open_fuzz", "pages", take_file(folder, "00000001.pages"));
     size_t count = take_file(folder, "00000001.dat");
     put("state_open_fuzz", "entries", count);
     count -= CR_BATCH_FILE_HEADER_BYTES;
@@ -581,5 +561,6 @@ int main(int argc, char **argv)
     put_histories();
     cr_seeds_write_contracts();
     cr_seeds_write_operations();
+    cr_seeds_write_trees();
     return EXIT_SUCCESS;
 }

@@ -13,5 +13,7 @@ void cr_seeds_write_operations(void);
  * with each action. */
 void cr_seeds_write_contracts(void);
 struct cr_ledger_tx_result cr_seeds_contract_result(void);
+/* tree_seeds.c: pages, and saved trees of both forms. */
+void cr_seeds_write_trees(void);
 
 #endif

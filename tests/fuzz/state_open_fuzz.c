@@ -3,42 +3,70 @@
 
 #include <string.h>
 
+#include "state_sample.h"
 #include "store/state/state_check.h"
 #include "store/state/state_internal.h"
 #include "store/testing/memory_disk.h"
 
+static bool begins_with(const uint8_t *bytes, size_t count, const char *magic)
+{
+    return count >= strlen(magic) && memcmp(bytes, magic, strlen(magic)) == 0;
+}
+
 /* The first bytes of a file tell which one it is. */
 static const char *name_for(const uint8_t *bytes, size_t count)
 {
-    if (count >= 8 && memcmp(bytes, "CRETOTRE", 8) == 0) return "state/0000000000000009.tree";
-    if (count >= 8 && memcmp(bytes, "CRETORUN", 8) == 0)
-        return "state/history/00000001-00000001.run";
+    if (begins_with(bytes, count, "CRETOTRE")) return "state/0000000000000009.tree";
+    if (begins_with(bytes, count, "CRETORUN")) return "state/history/00000001-00000001.run";
     return "state/00000001.dat";
 }
 
-static void write_file(const struct cr_files *io, const uint8_t *bytes, size_t count)
+static void write_file(const struct cr_files *io, const char *path, const uint8_t *bytes,
+                       size_t count)
 {
-    CR_ASSERT(io->make_folder(io->context, "state") == 0);
-    CR_ASSERT(io->make_folder(io->context, "state/history") == 0);
-    const int fd = cr_files_open(io, CR_NO_FOLDER, name_for(bytes, count), O_WRONLY | O_CREAT);
+    const int fd = cr_files_open(io, CR_NO_FOLDER, path, O_WRONLY | O_CREAT | O_TRUNC);
     CR_ASSERT(cr_files_write(io, fd, bytes, count, 0));
     cr_files_close(io, fd);
 }
 
 /* Checks it as a backup does, with a corrected hash so that the tree is read. */
-static void check_save(const struct cr_files *io, const struct cr_hash *genesis_id,
-                       const uint8_t *bytes, size_t count)
+static void check_save(const struct cr_files *io, const uint8_t *bytes, size_t count)
 {
     struct cr_checked_save save;
     if (count < CR_HASH_BYTES) return;
     count -= CR_HASH_BYTES;
     const struct cr_hash hash = cr_hash_of(bytes, count);
-    const int fd = cr_files_open(io, CR_NO_FOLDER, "save", O_WRONLY | O_CREAT);
+    write_sample_state(io, "sample");
+    const int folder = cr_files_open(io, CR_NO_FOLDER, "sample", O_RDONLY | O_DIRECTORY);
+    const int fd = cr_files_open(io, folder, "save", O_WRONLY | O_CREAT);
     CR_ASSERT(cr_files_write(io, fd, bytes, count, 0));
     CR_ASSERT(cr_files_write(io, fd, hash.bytes, CR_HASH_BYTES, count));
     cr_files_close(io, fd);
-    /* There is no file of entries beside it. */
-    CR_ASSERT(cr_state_check_save(io, CR_NO_FOLDER, "save", genesis_id, &save) != CR_OK);
+    if (cr_state_check_save(io, folder, "save", &sample_genesis_id, &save) == CR_OK) {
+        CR_ASSERT(io->remove(io->context, folder, "00000001.dat") == 0);
+        CR_ASSERT(cr_state_check_save(io, folder, "save", &sample_genesis_id, &save) != CR_OK);
+    }
+    cr_files_close(io, folder);
+}
+
+/* Replaces the pages of the sample. An execution must find its entry, or fail. */
+static void check_pages(const struct cr_state_options *options, const uint8_t *bytes, size_t count)
+{
+    struct cr_state_db *db;
+    struct cr_ledger_head head;
+    struct cr_store_failure failure;
+    struct cr_state_value value;
+    bool rebuilt;
+    write_sample_state(options->io, "sample");
+    write_file(options->io, "sample/00000001.pages", bytes, count);
+    CR_ASSERT(cr_state_db_open_with("sample", &sample_genesis_id, options, &db, &head, &rebuilt,
+                                    &failure) == CR_OK);
+    const struct cr_state *state = cr_state_db_writer(db);
+    CR_ASSERT(head.index == 9 && cr_state_db_begin(db, &failure) == CR_OK);
+    const bool is_found = state->get(state->context, &sample_state_key, &value);
+    head.index++;
+    CR_ASSERT(is_found == (cr_state_db_end(db, &head, &failure) == CR_OK));
+    cr_state_db_close(db);
 }
 
 /* An entry that is written can be read. */
@@ -61,7 +89,6 @@ static void use(struct cr_state_db *db, const struct cr_ledger_head *head)
  * it is refused as belonging to another chain or a later version. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
-    static const struct cr_hash genesis_id = {{1}};
     struct cr_memory_disk *disk = cr_memory_disk_new();
     const struct cr_files *io = cr_memory_disk_files(disk);
     const struct cr_state_options options = {
@@ -70,10 +97,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_ledger_head head;
     struct cr_store_failure failure;
     bool rebuilt;
-    check_save(io, &genesis_id, bytes, bytes_count);
-    write_file(io, bytes, bytes_count);
-    const enum cr_err err =
-        cr_state_db_open_with("state", &genesis_id, &options, &db, &head, &rebuilt, &failure);
+    if (begins_with(bytes, bytes_count, "CRETOTRE")) check_save(io, bytes, bytes_count);
+    if (!begins_with(bytes, bytes_count, "CRETO")) check_pages(&options, bytes, bytes_count);
+    CR_ASSERT(io->make_folder(io->context, "state") == 0);
+    CR_ASSERT(io->make_folder(io->context, "state/history") == 0);
+    write_file(io, name_for(bytes, bytes_count), bytes, bytes_count);
+    const enum cr_err err = cr_state_db_open_with("state", &sample_genesis_id, &options, &db, &head,
+                                                  &rebuilt, &failure);
     if (err == CR_OK) {
         uint8_t index[8]; /* any: the fuzzer learns checksums from their comparison */
         cr_store_le(index, head.index, sizeof index);

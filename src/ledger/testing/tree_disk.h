@@ -31,7 +31,11 @@ static inline void disk_clear(void)
 {
     for (uint32_t i = 0; i < disk.pages_count; i++)
         free(disk.pages[i].bytes);
-    disk.pages_count = disk.reads = disk.calls = disk.failing_call = disk.mismatches = 0;
+    disk.pages_count = 0;
+    disk.reads = 0;
+    disk.calls = 0;
+    disk.failing_call = 0;
+    disk.mismatches = 0;
 }
 
 /* Relaxed, so that the disk hides no race of the tree from a sanitizer. */

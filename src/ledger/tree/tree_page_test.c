@@ -39,7 +39,7 @@ static void unload_all(void)
     publish();
 }
 
-/* Has each kind of page: of the root, of bottom nodes, and of a node with groups and inner nodes. */
+/* Has each kind of page: of the root, of bottom nodes, and of a node between them. */
 static void start_mixed(void)
 {
     start(64, false, ENOUGH);
@@ -650,7 +650,7 @@ static void a_tree_without_pages_is_read_and_converted(void **state)
     }
 }
 
-/* Set up: a node names a page, has a stored child, or is empty. The sink would get a wrong place. */
+/* Set up: a node names a page, has a stored child, or is empty. */
 static void a_malformed_tree_is_not_converted(void **state)
 {
     (void)state;

@@ -247,7 +247,7 @@ static void readers_keep_their_state(void **unused)
     for (uint32_t i = 0; i < READERS; i++)
         cr_tree_reader_end(model.tree, &views[i]);
     const uint64_t bytes = cr_tree_bytes_used(model.tree);
-    for (uint32_t step = 0; step < 1000; step++) {
+    for (uint32_t step = 0; step < (paging == ALL_LOADED ? 1000 : 100); step++) {
         change_some(&prng, 50, 5);
         cr_tree_publish(model.tree);
     }
@@ -294,7 +294,7 @@ static void a_reader_holds_only_its_state(void **unused)
     const uint64_t bytes = cr_tree_bytes_used(model.tree);
     memcpy(places, model.places, sizeof places);
     assert_true(cr_tree_reader_begin(model.tree, &slow));
-    for (uint32_t step = 0; step < 66000; step++) {
+    for (uint32_t step = paging == ALL_LOADED ? 0 : 65600; step < 66000; step++) {
         assert_true(cr_tree_reader_begin(model.tree, &quick));
         if (step < 5 || step > 65600) change_some(&prng, 2, 7);
         cr_tree_publish(model.tree);

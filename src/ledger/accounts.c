@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ledger/entry.h"
+#include "ledger/named_entry.h"
 
 static struct cr_hash key_of(const struct cr_hash *id)
 {
@@ -17,17 +18,32 @@ bool cr_accounts_has(const struct cr_state *state, const struct cr_hash *id)
     return state->get(state->context, &key, &value);
 }
 
-void cr_accounts_read_ahead(const struct cr_state *state, const struct cr_hash *const *ids,
-                            uint32_t count)
+uint32_t cr_accounts_list_keys(const struct cr_hash *id, struct cr_account_parts parts,
+                               struct cr_hash out[CR_ACCOUNT_ENTRIES_MAX])
 {
-    struct cr_hash keys[CR_TX_MANY] __attribute__((uninitialized));
-    bool known[CR_TX_MANY] = {0};
-    uint32_t different = 0;
+    uint32_t count = 0;
+    if (parts.account) out[count++] = key_of(id);
+    if (parts.keys) out[count++] = cr_named_key(cr_named_by(CR_ENTRY_ACCOUNT_KEYS, id));
+    if (parts.quota) out[count++] = cr_named_key(cr_named_by(CR_ENTRY_ENROLMENT, id));
+    if (parts.quota) out[count++] = cr_named_key(cr_named_by(CR_ENTRY_ORGANISATION, id));
+    if (parts.used_key) out[count++] = cr_named_key(cr_named_by(CR_ENTRY_USED_KEY, id));
+    return count;
+}
+
+void cr_accounts_read_ahead(const struct cr_state *state, const struct cr_hash *const *ids,
+                            uint32_t count, struct cr_account_parts parts)
+{
+    struct cr_hash keys[CR_TX_MANY * CR_ACCOUNT_ENTRIES_MAX] __attribute__((uninitialized));
+    bool known[CR_COUNT_OF(keys)] = {0};
+    uint32_t different = 0, keys_count = 0;
     CR_ASSERT(count <= CR_TX_MANY);
-    for (uint32_t i = 0; i < count; i++)
-        if (i == 0 || !cr_hash_equal(ids[i], ids[i - 1])) keys[different++] = key_of(ids[i]);
-    if (different > 1 && state->read_ahead)
-        state->read_ahead(state->context, keys, different, NULL, known);
+    for (uint32_t i = 0; i < count; i++) {
+        if (i > 0 && cr_hash_equal(ids[i], ids[i - 1])) continue;
+        different++;
+        keys_count += cr_accounts_list_keys(ids[i], parts, keys + keys_count);
+    }
+    if (different > 1 && keys_count > 0 && state->read_ahead)
+        state->read_ahead(state->context, keys, keys_count, NULL, known);
 }
 
 static void put_entry(const struct cr_state *state, const struct cr_hash *key,

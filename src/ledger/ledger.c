@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ledger/accounts.h"
+#include "ledger/ahead.h"
 #include "ledger/check.h"
 #include "ledger/contracts/budgets.h"
 #include "ledger/effects.h"
@@ -40,6 +41,7 @@ struct cr_ledger {
     const struct cr_genesis *genesis;  /* borrowed */
     const struct cr_ledger_host *host; /* borrowed */
     struct cr_team *team;              /* borrowed; may be NULL */
+    struct cr_ahead *ahead;            /* the same */
     struct cr_prepared *prepared;      /* those of the team, or `part` */
     struct cr_prepared part;
     struct cr_ledger_head head;
@@ -98,6 +100,11 @@ void cr_ledger_use_team(struct cr_ledger *ledger, struct cr_team *team, struct c
 {
     ledger->team = team;
     ledger->prepared = team ? parts : &ledger->part;
+}
+
+void cr_ledger_use_ahead(struct cr_ledger *ledger, struct cr_ahead *ahead)
+{
+    ledger->ahead = ahead;
 }
 
 /* ---- checkpoints ---- */
@@ -633,6 +640,17 @@ static void execute_tx(struct cr_ledger *ledger, const struct cr_tx *tx,
     report_movements(ledger, ledger->position, ledger->movements.count);
 }
 
+static void execute_watched(struct cr_ledger *ledger, const struct cr_tx *tx,
+                            const struct cr_tx_keys *keys, enum cr_sig_verdict verdict)
+{
+    const bool may_call = tx->needs_budget || tx->needs_protocol_2; /* by a proposal */
+    const uint64_t spent = ledger->fuel_spent;
+    if (may_call) cr_ahead_begin_call(ledger->ahead);
+    execute_tx(ledger, tx, keys, verdict);
+    if (ledger->fuel_spent > spent)
+        cr_ahead_end_call(ledger->ahead, &tx->id, ledger->author, ledger->fuel_spent - spent);
+}
+
 static void read_ahead(const struct cr_state *state, const struct cr_hash *keys, uint32_t count)
 {
     bool known[EXPIRIES_AT_ONCE] = {0};
@@ -661,11 +679,12 @@ static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *par
 {
     static const struct cr_hash no_id;
     const struct cr_tx *txs = part->txs;
+    cr_ahead_fetch_part(ledger->ahead, &ledger->context, ledger->commit, ledger->author, part);
     read_part_ahead(ledger, part);
     for (uint32_t i = 0; i < part->count; i++, ledger->position++) {
         const uint8_t verdict = verdicts ? verdicts[i] : CR_SIG_UNKNOWN;
         if (part->good[i] && cr_tx_fits_protocol(&txs[i], ledger->protocol))
-            execute_tx(ledger, &txs[i], &part->keys[i], (enum cr_sig_verdict)verdict);
+            execute_watched(ledger, &txs[i], &part->keys[i], (enum cr_sig_verdict)verdict);
         else
             count(ledger, &no_id, CR_RESULT_MALFORMED, NULL, 0);
     }

@@ -142,15 +142,26 @@ static void check_signatures(struct cr_node *node, struct cr_submission *list, u
     }
 }
 
-/* Reads the accounts of the next CR_TX_MANY transactions together. */
-static void read_payers_ahead(const struct cr_state *state, const struct cr_submission *list,
+/* Reads together what the rules need of the senders of the next CR_TX_MANY transactions. */
+static void read_payers_ahead(const struct cr_context *context, const struct cr_submission *list,
                               uint32_t count)
 {
     const struct cr_hash *payers[CR_TX_MANY];
     uint32_t payers_count = 0;
-    for (uint32_t i = 0; i < count && i < CR_TX_MANY; i++)
-        if (list[i].answer == CR_SUBMIT_RECEIVED) payers[payers_count++] = &list[i].tx->account;
-    cr_accounts_read_ahead(state, payers, payers_count);
+    bool has_call = false;
+    for (uint32_t i = 0; i < count && i < CR_TX_MANY; i++) {
+        if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
+        payers[payers_count++] = &list[i].tx->account;
+        has_call |= list[i].tx->needs_budget;
+    }
+    if (payers_count < 2) return;
+    struct cr_rule_cache *cache = context->cache;
+    const struct cr_account_parts parts = {
+        .account = context->settings->economy,
+        .keys = cr_rule_cache_is_used(context, &cache->locks, CR_ENTRY_ACCOUNT_KEYS),
+        .quota = has_call || cr_rule_cache_is_used(context, &cache->enrolments, CR_ENTRY_ENROLMENT),
+        .used_key = context->settings->admission};
+    cr_accounts_read_ahead(context->state, payers, payers_count, parts);
 }
 
 /* Refuses what the next commit would refuse for its account. The caller holds the lock of the
@@ -167,8 +178,7 @@ static void check_accounts(struct cr_node *node, struct cr_submission *list, uin
     view.context.cache = &node->submitted->cache;
     cr_rule_cache_expire(view.context.cache);
     for (uint32_t i = 0; has_rules && i < count; i++) {
-        if (i % CR_TX_MANY == 0 && view.context.settings->economy)
-            read_payers_ahead(view.context.state, list + i, count - i);
+        if (i % CR_TX_MANY == 0) read_payers_ahead(&view.context, list + i, count - i);
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
         view.context.tx = list[i].tx;
         const enum cr_result result = cr_rules_judge(&view.context);

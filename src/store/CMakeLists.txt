@@ -19,7 +19,7 @@ cr_layer(store
         rows/memtable.c rows/merge.c rows/rows.c rows/run.c rows/run_name.c rows/gain.c rows/tail.c state/spill.c
         state/aside.c state/state_memory.c state/state_scrub.c
         state/batch_files.c state/changes.c state/expiries.c state/fingerprint.c state/snapshot.c
-        state/page_files.c state/state_pages.c
+        state/page_files.c state/state_pages.c state/state_fetcher.c
         state/state_progress.c state/state_page_space.c state/state_index_write.c
         state/past.c state/state_check.c state/state_peek.c
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
@@ -36,6 +36,7 @@ cr_layer(store
         state/state_recovery_test.c state/state_rows_test.c state/state_space_test.c state/state_start_test.c
         state/state_test.c state/aside_test.c state/state_convert_test.c state/past_test.c
         state/state_pages_test.c state/state_page_damage_test.c state/state_old_index_test.c
+        state/state_fetcher_test.c
     USES base crypto wire ledger os receipt LIBS cr_dep_lmdb Threads::Threads)
 target_link_options(expiries_test PRIVATE LINKER:--wrap=malloc)
 target_link_libraries(state_convert_test PRIVATE cr_dep_lmdb)

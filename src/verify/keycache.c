@@ -485,7 +485,8 @@ static void read_signers_ahead(struct cr_keycache *c, struct cr_state_reader *re
             missing[missing_count++] = &txs[i].account;
     }
     if (missing_count < 2 || !reader || cr_state_reader_begin(reader) != CR_OK) return;
-    cr_accounts_read_ahead(cr_state_reader_state(reader), missing, missing_count);
+    const struct cr_account_parts parts = {.account = true, .keys = true};
+    cr_accounts_read_ahead(cr_state_reader_state(reader), missing, missing_count, parts);
     (void)!cr_state_reader_end(reader); /* advice does not fail */
 }
 

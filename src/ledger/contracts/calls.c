@@ -15,6 +15,7 @@ _Static_assert((int)CR_TRAP_UNREACHABLE == (int)CR_WASM_UNREACHABLE &&
 void cr_calls_begin_tx(struct cr_runner *runner, const struct cr_ledger_commit *commit)
 {
     runner->commit = commit;
+    runner->is_rehearsal = false;
     cr_steps_begin(&runner->steps);
 }
 

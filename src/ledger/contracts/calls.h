@@ -49,6 +49,7 @@ struct cr_runner {
     /* Of the transaction. */
     const struct cr_ledger_commit *commit;
     struct cr_steps steps;
+    bool is_rehearsal; /* ledger/ahead.h */
     /* Of the operation. */
     const struct cr_context *context;
     uint32_t depth;

@@ -265,6 +265,8 @@ HOST_FUNCTION(host_read)
     uint8_t bytes[READ_HEAD_BYTES + CR_STATE_VALUE_BYTES_MAX] __attribute__((uninitialized));
     struct cr_writer answer = cr_writer_of(bytes, sizeof bytes);
     struct cr_record record;
+    if (is_good(&r) && r.runner->is_rehearsal) /* the record may only look absent */
+        cr_writers_touch(r.context->state, key.bytes, key.count);
     if (!is_good(&r) || !cr_ledger_find_record(r.context->state, key.bytes, key.count, &record))
         return end_with(&r, NOTHING);
     const struct cr_hash writer = cr_writers_find(r.context->state, key.bytes, key.count, &record);

@@ -25,6 +25,12 @@ struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key,
     return is_old ? (struct cr_hash){{0}} : record->owner;
 }
 
+void cr_writers_touch(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes)
+{
+    struct cr_reader body;
+    (void)cr_named_find(state, name_of(key, key_bytes), &body);
+}
+
 void cr_writers_keep(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes)
 {
     uint8_t bytes[2 * CR_HASH_BYTES + 8];

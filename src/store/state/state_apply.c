@@ -40,10 +40,21 @@ struct cr_state_team {
 
 /* ---- reading ---- */
 
-static enum cr_err read_newest(const struct cr_state_db *db, uint64_t place,
-                               const struct cr_hash *digest, struct cr_state_entry *read)
+/* Like cr_state_read, and it notices when the entry is not in the page cache. */
+static enum cr_err read_stored(struct cr_state_db *db, uint64_t place, const struct cr_hash *digest,
+                               struct cr_state_entry *read)
 {
-    if (!cr_batch_files_is_added(db->files, place)) return cr_state_read(db, place, digest, read);
+    const enum cr_err err =
+        read->place == place ? CR_OK : cr_state_read_record(db, place, false, read);
+    if (err != CR_OK && err != CR_ERR_BUSY) return err;
+    if (err == CR_ERR_BUSY) cr_state_count_slow_read(db, true);
+    return cr_state_read(db, place, digest, read);
+}
+
+static enum cr_err read_newest(struct cr_state_db *db, uint64_t place, const struct cr_hash *digest,
+                               struct cr_state_entry *read)
+{
+    if (!cr_batch_files_is_added(db->files, place)) return read_stored(db, place, digest, read);
     const struct cr_batch_record record = cr_batch_files_added(db->files, place);
     memcpy(read->key.bytes, record.key, sizeof read->key.bytes);
     read->value = (struct cr_state_value){.bytes = record.value, .count = record.value_bytes};

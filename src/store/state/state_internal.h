@@ -282,8 +282,9 @@ struct cr_state_db {
     struct cr_state_saver *saver;   /* NULL: no save is under way */
     _Atomic bool saving_tree;       /* that save still reads the tree */
     /* Relaxed: statistics. */
-    _Atomic uint64_t index_bytes;  /* of the newest save */
-    _Atomic uint64_t saving_bytes; /* that the save under way has written */
+    _Atomic uint64_t slow_reads, cold_until; /* state_fetcher.h; the latter is an execution */
+    _Atomic uint64_t index_bytes;            /* of the newest save */
+    _Atomic uint64_t saving_bytes;           /* that the save under way has written */
     _Atomic uint64_t saving_page_bytes;
 };
 
@@ -296,8 +297,21 @@ CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct c
 #define CR_STATE_CONDEMNED "condemned" /* this file marks the state as untrusted */
 #define CR_STATE_SAVING    "saving"    /* a save that is not complete */
 
+enum { CR_STATE_COLD_EXECUTIONS = 256 };
+
+/* The writer or its team has read a page, or has missed the page cache. */
+static inline void cr_state_count_slow_read(struct cr_state_db *db, bool is_miss)
+{
+    const uint64_t until = db->executions + CR_STATE_COLD_EXECUTIONS;
+    atomic_fetch_add_explicit(&db->slow_reads, 1, memory_order_relaxed);
+    if (is_miss) atomic_store_explicit(&db->cold_until, until, memory_order_relaxed);
+}
+
 void cr_state_writer_init(struct cr_state_db *db);
 
+/* Reads an entry without checking it. CR_ERR_BUSY: it would have to wait for the disk. */
+CR_MUST_CHECK enum cr_err cr_state_read_record(const struct cr_state_db *db, uint64_t place,
+                                               bool may_wait, struct cr_state_entry *entry);
 /* Reads an entry, unless `entry` has it already, and compares it with `digest` from the tree. A
  * digest of zeros is unknown. */
 CR_MUST_CHECK enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
@@ -340,6 +354,9 @@ uint64_t cr_state_find(struct cr_state_db *db, const struct cr_hash *key, struct
  * `keeps`: they stay loaded beyond the budget, so that the leaves are valid. */
 CR_MUST_CHECK enum cr_err cr_state_match(struct cr_state_db *db, const struct cr_hash *keys,
                                          uint32_t count, struct cr_tree_match *matches, bool keeps);
+/* The same for one key, without waiting. False: its page is not at hand. */
+bool cr_state_try_match(struct cr_state_db *db, const struct cr_hash *key,
+                        struct cr_tree_match *match);
 bool cr_state_unload(struct cr_state_db *db, const struct cr_hash *key);
 /* After this key was used: unloads its page if the budget demands it. */
 void cr_state_release_page(struct cr_state_db *db, const struct cr_hash *key);
@@ -369,7 +386,7 @@ CR_MUST_CHECK enum cr_err cr_state_scan_bucket(struct cr_state_scan *scan,
 /* Reads the entries of up to CR_STATE_FETCHED_MAX keys together, checks them, and adds them to
  * `kept`: under the digest of its leaf, each has its key and then its value. It leaves out what it
  * cannot read. */
-enum { CR_STATE_FETCHED_MAX = 64 };
+enum { CR_STATE_FETCHED_MAX = 5 * CR_TX_MANY };
 void cr_state_fetch(struct cr_state_scan *scan, const struct cr_state_db *db,
                     const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count,
                     struct cr_changes *kept);
@@ -379,6 +396,11 @@ CR_MUST_CHECK enum cr_err cr_state_read_ahead(struct cr_state_db *db, const stru
                                               uint32_t count,
                                               const struct cr_state_beginning *beginning,
                                               bool *known);
+
+/* `fetch` and `try_fetch` of ledger/fetcher.h. They leave out an entry that they cannot read: its
+ * own read reports that. */
+void cr_state_read_guesses(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count);
+bool cr_state_try_guess(struct cr_state_db *db, const struct cr_hash *key);
 
 /* Compares the records that have a match with its digest. An error is damage. */
 CR_MUST_CHECK enum cr_err cr_state_check_records(struct cr_state_db *db,

@@ -75,7 +75,10 @@ void cr_state_trim_pages(struct cr_state_db *db)
 bool cr_state_read_page(struct cr_state_db *db, uint64_t place, const struct cr_hash *digest,
                         bool may_wait, struct cr_tree_page *out)
 {
-    const enum cr_err err = cr_page_files_read(db->pages.files, place, digest, may_wait, out);
+    enum cr_err err = cr_page_files_read(db->pages.files, place, digest, false, out);
+    cr_state_count_slow_read(db, err == CR_ERR_BUSY);
+    if (err == CR_ERR_BUSY && may_wait)
+        err = cr_page_files_read(db->pages.files, place, digest, true, out);
     if (err == CR_ERR_BUSY) return false;
     if (err == CR_ERR_UNAVAILABLE) cr_state_hinder(db, err);
     if (err != CR_OK) cr_state_db_condemn(db);
@@ -116,6 +119,14 @@ enum cr_err cr_state_match(struct cr_state_db *db, const struct cr_hash *keys, u
     if (match_unknown(db, &cache, keys, count, matches, keeps) == 0) return CR_OK;
     if (match_unknown(db, &disk, keys, count, matches, keeps) == 0) return CR_OK;
     return db->failed.err != CR_OK ? db->failed.err : CR_ERR_CORRUPT;
+}
+
+bool cr_state_try_match(struct cr_state_db *db, const struct cr_hash *key,
+                        struct cr_tree_match *match)
+{
+    const struct cr_tree_source cache = {.context = db, .read_page = read_if_cached};
+    cr_tree_match(db->tree, key, 1, match);
+    return match_unknown(db, &cache, key, 1, match, false) == 0;
 }
 
 uint64_t cr_state_find(struct cr_state_db *db, const struct cr_hash *key, struct cr_hash *digest)

@@ -23,13 +23,15 @@ struct cr_state_reader {
     struct cr_state_scan scan;
 };
 
-static enum cr_err read_record(const struct cr_state_db *db, uint64_t place,
-                               struct cr_state_entry *entry)
+enum cr_err cr_state_read_record(const struct cr_state_db *db, uint64_t place, bool may_wait,
+                                 struct cr_state_entry *entry)
 {
     struct cr_batch_record record;
     entry->place = 0;
     entry->is_checked = false;
-    const enum cr_err err = cr_batch_files_read(db->files, place, entry->buffer, &record);
+    const enum cr_err err = may_wait
+                                ? cr_batch_files_read(db->files, place, entry->buffer, &record)
+                                : cr_batch_files_try_read(db->files, place, entry->buffer, &record);
     if (err != CR_OK) return err;
     if (record.kind != CR_BATCH_ENTRY || record.key_bytes != CR_HASH_BYTES) return CR_ERR_CORRUPT;
     memcpy(entry->key.bytes, record.key, CR_HASH_BYTES);
@@ -42,7 +44,8 @@ enum cr_err cr_state_read(const struct cr_state_db *db, uint64_t place,
                           const struct cr_hash *digest, struct cr_state_entry *entry)
 {
     static const struct cr_hash zeros;
-    const enum cr_err err = entry->place == place ? CR_OK : read_record(db, place, entry);
+    const enum cr_err err =
+        entry->place == place ? CR_OK : cr_state_read_record(db, place, true, entry);
     if (err != CR_OK || entry->is_checked || cr_hash_equal(digest, &zeros)) return err;
     const struct cr_hash pair[2] = {entry->key, cr_state_digest_value(&entry->value)};
     const uint8_t *const pairs[] = {pair[0].bytes};
@@ -82,7 +85,7 @@ static void keeper_read_ahead(void *context, const struct cr_hash *keys, uint32_
     struct cr_state_reader *reader = context;
     (void)beginning, (void)known;
     CR_ASSERT(reader->is_active);
-    if (reader->ahead.count > 2 * CR_STATE_FETCHED_MAX) cr_changes_clear(&reader->ahead);
+    if (reader->ahead.count > 2 * CR_TX_MANY) cr_changes_clear(&reader->ahead);
     cr_state_fetch(&reader->scan, reader->db, &reader->view, keys,
                    (uint32_t)cr_min(count, CR_STATE_FETCHED_MAX), &reader->ahead);
 }

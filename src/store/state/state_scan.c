@@ -5,7 +5,10 @@
 
 #include "store/state/state_internal.h"
 
-enum { READS_MAX = 256 }; /* that the disk works on together */
+enum {
+    READS_MAX = 256,        /* that the disk works on together */
+    GUESS_BYTES_MAX = 2048, /* a larger entry may not be needed, so only the page cache keeps it */
+};
 
 /* The tag is written over the end of the key, which lies before the value and was copied. */
 static struct cr_hash_input tagged(struct cr_state_scan *scan, uint32_t i)
@@ -143,6 +146,15 @@ static void recognize(struct cr_state_db *db, const struct cr_hash *keys,
     }
 }
 
+static void wait_for_entries(struct cr_state_db *db, const struct cr_tree_match *matches,
+                             uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        cr_state_count_slow_read(db, true);
+        read_entry(&db->scan, matches[i].place, &matches[i].digest);
+    }
+}
+
 /* The disk gets all requests before the first one is waited for. An entry that this execution has
  * written is not in the files yet, but among its changes. */
 static void read_together(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count,
@@ -168,8 +180,7 @@ static void read_together(struct cr_state_db *db, const struct cr_hash *keys, ui
         if (!cr_changes_has(&db->changes, &keys[i]) && !try_entry(scan, &matches[i]))
             matches[waiting++] = matches[i];
     }
-    for (uint32_t i = 0; i < waiting; i++)
-        read_entry(scan, matches[i].place, &matches[i].digest);
+    wait_for_entries(db, matches, waiting);
 }
 
 enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count,
@@ -182,13 +193,64 @@ enum cr_err cr_state_read_ahead(struct cr_state_db *db, const struct cr_hash *ke
     return end_scan(&db->scan);
 }
 
+/* False: the disk has begun to fetch an entry that is to be kept. */
+static bool try_guess(struct cr_state_db *db, const struct cr_hash *key,
+                      const struct cr_tree_match *match)
+{
+    bool found;
+    if (match->place == 0) (void)cr_changes_at(&db->changes, key, &found);
+    if (match->place == 0 || cr_changes_has(&db->changes, key)) return true;
+    return cr_batch_files_is_added(db->files, match->place) || try_entry(&db->scan, match);
+}
+
+bool cr_state_try_guess(struct cr_state_db *db, const struct cr_hash *key)
+{
+    struct cr_tree_match match = {.place = 0};
+    if (cr_changes_has(&db->changes, key)) return true;
+    if (!cr_state_try_match(db, key, &match)) return false;
+    begin_scan(&db->scan, db, keep_entry, db);
+    const bool is_at_hand = try_guess(db, key, &match);
+    (void)end_scan(&db->scan);
+    if (!is_at_hand) cr_state_count_slow_read(db, true);
+    return is_at_hand;
+}
+
+static void read_some_guesses(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
+{
+    struct cr_tree_match matches[READS_MAX] __attribute__((uninitialized)); /* `count` of them */
+    uint32_t waiting = 0;
+    for (uint32_t i = 0; i < count; i++)
+        matches[i].place = 0;
+    db->scan.err = cr_state_match(db, keys, count, matches, false);
+    for (uint32_t i = 0; i < count && db->scan.err == CR_OK; i++) {
+        const uint64_t place = matches[i].place;
+        if (cr_place_bytes(place) <= GUESS_BYTES_MAX) {
+            if (!try_guess(db, &keys[i], &matches[i])) matches[waiting++] = matches[i];
+        } else if (!cr_changes_has(&db->changes, &keys[i]) &&
+                   !cr_batch_files_is_added(db->files, place)) {
+            struct cr_batch_record unused;
+            (void)!cr_batch_files_try_read(db->files, place, db->scan.buffers[db->scan.count],
+                                           &unused);
+        }
+    }
+    wait_for_entries(db, matches, waiting);
+}
+
+void cr_state_read_guesses(struct cr_state_db *db, const struct cr_hash *keys, uint32_t count)
+{
+    begin_scan(&db->scan, db, keep_entry, db);
+    for (uint32_t at = 0; at < count && db->scan.err == CR_OK; at += READS_MAX)
+        read_some_guesses(db, keys + at, (uint32_t)cr_min(count - at, READS_MAX));
+    (void)end_scan(&db->scan);
+}
+
 /* ---- for a reader ---- */
 
 struct fetch {
     struct cr_state_scan *scan;
     struct cr_changes *kept;
     uint32_t waiting_count;
-    struct cr_tree_match waiting[CR_STATE_FETCHED_MAX];
+    struct cr_tree_match *waiting;
 };
 
 static void keep_by_digest(void *context, const struct cr_hash *key,
@@ -220,7 +282,8 @@ void cr_state_fetch(struct cr_state_scan *scan, const struct cr_state_db *db,
                     const struct cr_tree_view *view, const struct cr_hash *keys, uint32_t count,
                     struct cr_changes *kept)
 {
-    struct fetch fetch = {.scan = scan, .kept = kept};
+    struct cr_tree_match waiting[CR_STATE_FETCHED_MAX] __attribute__((uninitialized));
+    struct fetch fetch = {.scan = scan, .kept = kept, .waiting = waiting};
     CR_ASSERT(count <= CR_STATE_FETCHED_MAX);
     begin_scan(scan, db, keep_by_digest, &fetch);
     for (uint32_t i = 0; i < count; i++) {

@@ -4,18 +4,22 @@
  *
  * A figure is of one transaction in a commit of its own, on the state of a node in FOLDER: it
  * includes the state tree and the rows, and no signature. It is the least processor time of TRIALS,
- * in which all cases take turns. The fuel for loading a module counts only where it is loaded. */
+ * in which all cases take turns. The fuel for loading a module counts only where it is loaded.
+ *
+ * Figures of the kind `cold` are real time instead. The state then has a million more
+ * entries, no page is loaded, and its files have left the page cache. */
 #include <stdio.h>
 
 #include "crypto/hash.h"
 #include "crypto/keys.h"
 #include "crypto/verifier.h"
+#include "ledger/ahead.h"
 #include "ledger/contracts/budgets.h"
 #include "ledger/contracts/calls.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/groups.h"
 #include "os/clock.h"
-#include "store/state/state.h"
+#include "store/state/state_fetcher.h"
 #include "wasm/patterns.h"
 
 enum {
@@ -26,6 +30,9 @@ enum {
     LARGE_RECORDS = TRIALS * ACTIONS,
     LARGE = CR_CALL_BYTES_MAX,
     MESSAGE = 400 * 1000,
+    COLD_TRIALS = 3,
+    COLD_READS = 1000,
+    COLD_FILLERS = 1000 * 1000,
     FIGURES_MAX = 128,
 };
 
@@ -310,7 +317,14 @@ enum address {
     FREE = LARGE,
 };
 
-enum key_bytes { SMALL_KEY = 4, LARGE_KEY, NEW_SMALL_KEY, NEW_LARGE_KEY, MISSING_KEY = 191 };
+enum key_bytes {
+    SMALL_KEY = 4,
+    LARGE_KEY,
+    NEW_SMALL_KEY,
+    NEW_LARGE_KEY,
+    COLD_KEY,
+    MISSING_KEY = 191
+};
 
 static const struct loop {
     const char *name, *function;
@@ -503,6 +517,83 @@ static void load_again(const struct contract *contract)
     (void)execute_tx(CR_RESULT_NO_SUCH_FUNCTION);
 }
 
+/* ---- cold records ---- */
+
+static void add_fillers(void)
+{
+    struct cr_store_failure failure;
+    for (uint64_t number = 0; number < COLD_FILLERS;) {
+        need(cr_state_db_begin(bench.db, &failure));
+        for (const uint64_t end = number + COLD_FILLERS / 20; number < end; number++) {
+            const struct cr_hash key = cr_hash_of(&number, sizeof number);
+            bench.host.state.put(bench.db, &key, key.bytes, 1);
+        }
+        need(cr_state_db_end(bench.db, cr_ledger_head(bench.ledger), &failure));
+    }
+}
+
+/* Each lies among many others, so that no two share a block of the disk. */
+static void add_cold_records(void)
+{
+    const struct loop one = {"", "put", .repeats = 1, {KEY, COLD_KEY, FREE, 1}};
+    const struct loop gap = {"", "put", .repeats = 3, {KEY, NEW_LARGE_KEY, FREE, LARGE}};
+    for (uint32_t i = 0; i < COLD_READS; i++) {
+        (void)run_loop(&one, i * 7919 % COLD_READS);
+        (void)run_loop(&gap, 0);
+    }
+}
+
+static bool forget_file(void *folder, const char *name)
+{
+    const int file = cr_files_open(&cr_files_system, *(int *)folder, name, O_RDONLY);
+    if (file < 0) return true;
+    (void)!cr_files_settle(&cr_files_system, file);
+    cr_files_close(&cr_files_system, file);
+    return true;
+}
+
+static void make_cold(const char *path, bool rehearses)
+{
+    _Alignas(64) static uint8_t memory[1 << 20];
+    struct cr_store_failure failure;
+    struct cr_ledger_head head;
+    struct cr_arena arena;
+    bool rebuilt;
+    cr_state_db_close(bench.db);
+    need(cr_state_db_open(path, &bench.genesis.id, &bench.db, &head, &rebuilt, &failure));
+    bench.host.state = *cr_state_db_writer(bench.db);
+    cr_arena_init(&arena, memory, sizeof memory);
+    struct cr_ahead *ahead =
+        cr_ahead_init(&arena, cr_state_db_fetcher(bench.db), (struct cr_call_watch){0});
+    cr_ledger_use_ahead(bench.ledger, rehearses ? ahead : NULL);
+    int folder = cr_files_open(&cr_files_system, CR_NO_FOLDER, path, O_RDONLY);
+    CR_ASSERT(cr_files_list(&cr_files_system, folder, forget_file, &folder));
+    cr_files_close(&cr_files_system, folder);
+    load_again(&bench.looper);
+}
+
+/* Without a rehearsal the reads wait one by one, as they do if each key depends on the last. */
+static void time_cold_reads(const char *path)
+{
+    static const struct {
+        const char *name;
+        uint32_t key_bytes;
+        bool rehearses;
+    } cases[] = {{"present, together", COLD_KEY, true},
+                 {"absent, together", COLD_KEY + 1, true},
+                 {"present, one by one", COLD_KEY, false},
+                 {"absent, one by one", COLD_KEY + 1, false}};
+    for (size_t i = 0; i < CR_COUNT_OF(cases); i++) {
+        const struct loop loop = {
+            "", "get", .repeats = COLD_READS, {KEY, cases[i].key_bytes, FREE, 1}};
+        make_cold(path, cases[i].rehearses);
+        const uint64_t begin_us = cr_now_us();
+        struct cost cost = run_loop(&loop, 0);
+        cost.ns = 1e3 * (double)(cr_now_us() - begin_us);
+        note("cold", cases[i].name, cost);
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 3) {
@@ -527,6 +618,10 @@ int main(int argc, char **argv)
         load_again(&bench.token);
         load_again(&bench.looper);
     }
+    add_fillers();
+    add_cold_records();
+    for (uint32_t trial = 0; trial < COLD_TRIALS; trial++)
+        time_cold_reads(argv[1]);
     for (uint32_t i = 0; bench.figures[i].name[0] != 0; i++) {
         const struct cost best = bench.figures[i].best;
         printf("{\"bench\": \"contracts\", \"kind\": %s, \"us\": %.0f, \"fuel\": %.0f, "

@@ -3,4 +3,4 @@
 # Each adds experiments.
 from . import speed, applications, daily_use, kernels, growth, ageing, faults, narrow, services, contracts  # noqa: F401
 from . import answers, payers, large_state, small_machine  # noqa: F401
-from . import clients, reading, recovery, endurance, tables  # noqa: F401 (these run only on request)
+from . import clients, cold_calls, reading, recovery, endurance, tables  # noqa: F401 (these run only on request)

@@ -13,6 +13,7 @@
 enum {
     CLIENT_FUEL_PER_US = 50,
     ALL_FUEL_PER_US = 2 * CLIENT_FUEL_PER_US,
+    CLIENT_TIME_PARTS = 2, /* a client gets one of them, however long its reads wait for the disk */
     BURST_US = 1000 * 1000,
     CLIENTS = 256, /* others share the fuel of one of these */
     LOG_LINES_MAX = 64,
@@ -86,14 +87,17 @@ bool cr_dry_run_admit(struct cr_request *request, enum cr_served *served)
     return false;
 }
 
-static void charge(struct cr_request *request, const struct cr_ledger_tx_result *outcome)
+static void charge(struct cr_request *request, const struct cr_ledger_tx_result *outcome,
+                   uint64_t began_us)
 {
     struct cr_dry_runs *runs = request->api->dry_runs;
     uint64_t *client_us = &runs->client_paid_us[request->client % CLIENTS];
     const uint64_t used =
         outcome->result == CR_RESULT_TOO_MANY ? outcome->tx->fuel : cr_trace_fuel(outcome->trace);
     const uint64_t fuel = cr_fuel_spent(outcome->tx, used), now_us = cr_now_us();
-    *client_us = cr_max(*client_us, now_us) + fuel / CLIENT_FUEL_PER_US;
+    const uint64_t took_us = now_us - began_us;
+    *client_us =
+        cr_max(*client_us, now_us) + cr_max(fuel / CLIENT_FUEL_PER_US, took_us * CLIENT_TIME_PARTS);
     runs->all_paid_us = cr_max(runs->all_paid_us, now_us) + fuel / ALL_FUEL_PER_US;
 }
 
@@ -139,9 +143,10 @@ json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struc
     view->context.tx = tx;
     cr_arena_init(&arena, runs->trial_memory, runs->trial_bytes);
     struct cr_trial *trial = cr_trial_init(&arena);
+    const uint64_t began_us = cr_now_us();
     cr_trial_run(trial, view, &outcome);
     view->context.host = NULL;
-    charge(request, &outcome);
+    charge(request, &outcome, began_us);
 
     json_t *json = outcome_json(view, &outcome), *trace = json_object_get(json, "trace");
     for (size_t i = 0; i < json_array_size(trace); i++)

@@ -10,7 +10,7 @@ cr_layer(node
         peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/roll_caller.c peers/snapshot_server.c
         pipeline/background.c
-        pipeline/body.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
+        pipeline/body.c pipeline/call_timer.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
         pipeline/vertex_signer.c
         signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
         upkeep/degraded_mode.c upkeep/degraded_text.c upkeep/forecast.c
@@ -21,7 +21,8 @@ cr_layer(node
         trusted_epoch_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
-        pipeline/body_test.c pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
+        pipeline/body_test.c pipeline/call_timer_test.c
+        pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
         receipts/collector_test.c receipts/key_exchange_test.c signer/keyring_test.c
         upkeep/forecast_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c

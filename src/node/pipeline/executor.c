@@ -12,6 +12,7 @@
 #include "ledger/epochs/validators.h"
 #include "ledger/prepare.h"
 #include "node/pipeline/background.h"
+#include "node/pipeline/call_timer.h"
 #include "node/pipeline/checkpoint.h"
 #include "os/clock.h"
 #include "verify/verify.h"
@@ -26,8 +27,9 @@ enum {
     LARGE_RUN_BYTES = 128 * 1024, /* of payloads; less is not worth waking the thread */
     LARGE_RUN_FUEL = 500 * 1000,  /* about a millisecond */
     RUN_BYTES = 4 * 1024 * 1024, /* a run takes no further commit: its payloads cannot be evicted */
-    HANG_US =
-        1000 * 1000, /* then the main loop waits, so that its watchdog sees a disk that hangs */
+    COLD_FACTOR = 8,             /* so much earlier a run is large if it may wait for the disk */
+    /* After so long without a read the main loop waits, so that its watchdog sees a hung disk. */
+    HANG_US = 1000 * 1000,
 };
 
 struct pending {
@@ -59,6 +61,7 @@ struct running {
 struct run {
     bool is_in_background, takes_checkpoint;
     uint64_t start_us;
+    uint64_t reads, read_us; /* the slow reads of the state, and when the main loop saw them grow */
     uint64_t planned, count; /* commits from `first` on; of these, the executed ones */
     uint32_t seat;
     struct cr_meter *meter;
@@ -79,6 +82,7 @@ struct cr_executor {
     void *arena_memory;
     struct cr_ledger *ledger;
     struct cr_ledger_host host;
+    struct cr_call_timer timer;
     struct cr_checkpoint *checkpoint;
     uint64_t first, end; /* pending commits, modulo CR_EXECUTOR_COMMITS_MAX */
     uint64_t due;        /* those from here on are put off */
@@ -266,7 +270,11 @@ static struct cr_ledger *init_ledger(struct cr_executor *e, struct cr_arena *are
     if (cr_protocol_has(e->config.newest_protocol, CR_FEATURE_CONTRACTS) ||
         cr_protocol_has(e->config.genesis->protocol, CR_FEATURE_CONTRACTS))
         e->host.runner = cr_runner_init(arena);
-    return cr_ledger_init(arena, e->config.genesis, &e->host);
+    struct cr_ahead *ahead =
+        cr_ahead_init(arena, cr_state_db_fetcher(e->config.db), cr_call_timer_watch(&e->timer));
+    struct cr_ledger *ledger = cr_ledger_init(arena, e->config.genesis, &e->host);
+    if (ledger) cr_ledger_use_ahead(ledger, ahead);
+    return ledger;
 }
 
 static struct cr_ledger *make_ledger(struct cr_executor *e)
@@ -344,6 +352,8 @@ struct cr_executor *cr_executor_new(const struct cr_executor_config *config,
                                       .verify_digest = verify_digest,
                                       .on_key_change = on_key_change};
     e->host.state = *cr_state_db_writer(config->db);
+    e->timer =
+        (struct cr_call_timer){.db = config->db, .mempool = config->mempool, .now_us = cr_now_us};
     e->ledger = make_ledger(e);
     e->checkpoint = cr_checkpoint_new(config->db, config->wake_fd);
     *failure = (struct cr_store_failure){.err = CR_ERR_FULL, .text = "out of memory"};
@@ -628,7 +638,9 @@ static void measure_fuel(struct cr_executor *e)
         !cr_mempool_wants_fuel(e->config.mempool))
         return;
     const int64_t available = cr_ledger_fuel_available(e->ledger, e->run.seat);
-    cr_mempool_set_fuel(e->config.mempool, available);
+    /* A call's time for the disk is known only afterwards, so less is under way at once. */
+    const bool is_limited = available > CR_FUEL_MAX && cr_state_db_is_cold(e->config.db);
+    cr_mempool_set_fuel(e->config.mempool, is_limited ? CR_FUEL_MAX : available);
     e->stats.fuel_available = available == INT64_MIN ? 0 : available;
 }
 
@@ -750,7 +762,9 @@ static bool plan_run(struct cr_executor *e)
         if (bytes < LARGE_RUN_BYTES) has_fuel = may_use_much_fuel(e, p, &fuel);
         closes = p->commit.closing;
     }
-    return e->background != NULL && (bytes >= LARGE_RUN_BYTES || has_fuel) && !closes;
+    const uint64_t factor = cr_state_db_is_cold(e->config.db) ? COLD_FACTOR : 1;
+    const bool is_large = bytes * factor >= LARGE_RUN_BYTES || fuel * factor >= LARGE_RUN_FUEL;
+    return e->background != NULL && is_large && !closes;
 }
 
 static void execute_run(void *context)
@@ -786,12 +800,20 @@ static enum cr_err end_run(struct cr_executor *e, bool *executed, struct cr_stor
     return has_new_checkpoint(e) ? cr_checkpoint_begin(e->checkpoint, e->ledger, failure) : CR_OK;
 }
 
+static bool seems_to_hang(struct cr_executor *e)
+{
+    const uint64_t reads = cr_state_db_slow_reads(e->config.db), now_us = cr_now_us();
+    if (reads != e->run.reads) e->run.read_us = now_us;
+    e->run.reads = reads;
+    return now_us - cr_max(e->run.start_us, e->run.read_us) >= HANG_US;
+}
+
 enum cr_err cr_executor_run(struct cr_executor *e, bool *executed, struct cr_store_failure *failure)
 {
     struct run *run = &e->run;
     *executed = false;
     if (run->is_in_background) {
-        const bool waits = cr_now_us() - run->start_us >= HANG_US;
+        const bool waits = seems_to_hang(e);
         if (e->background && !cr_background_end(e->background, waits)) return CR_OK;
         return end_run(e, executed, failure);
     }

@@ -16,6 +16,12 @@ enum {
     SHARE = 3,         /* a queue grows up to so many times the room that is left for calls */
 };
 
+/* Calls may take one part of the time for the disk, and can save up a burst. */
+struct pace {
+    uint64_t parts, burst_us;
+};
+static const struct pace pace_of_all = {2, 2000000}, pace_of_party = {4, 100000};
+
 /* An account that has entries. */
 struct sender {
     struct cr_hash account;
@@ -43,6 +49,7 @@ struct queue {
     uint32_t count;  /* of its calls, waiting or carried */
     uint64_t bytes;  /* the same */
     uint64_t served; /* fuel. The queue of calls with the least goes next */
+    int64_t held_until_us;
 };
 
 struct calls {
@@ -53,6 +60,7 @@ struct calls {
     uint64_t served; /* of the queue that went last: one that was empty has saved nothing */
     uint64_t seed;   /* senders cannot choose their queue */
     bool go_first;   /* the last payload had no room for one */
+    int64_t held_until_us;
 };
 
 struct cr_mempool {
@@ -93,8 +101,8 @@ struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits)
     m->buckets_mask = buckets - 1;
     m->oldest = m->newest = NONE;
     for (size_t i = 0; i < CR_COUNT_OF(m->queues); i++)
-        m->queues[i].first = m->queues[i].last = NONE;
-    m->calls = (struct calls){.available = 1, .seed = cr_now_us()};
+        m->queues[i] = (struct queue){.first = NONE, .last = NONE, .held_until_us = INT64_MIN};
+    m->calls = (struct calls){.available = 1, .seed = cr_now_us(), .held_until_us = INT64_MIN};
     m->oldest_valid_until = UINT64_MAX;
     pthread_mutex_init(&m->lock, NULL);
     m->entries = calloc(limits->txs_max, sizeof m->entries[0]);
@@ -386,12 +394,15 @@ static bool carry(struct cr_mempool *m, const struct queue *queue, struct fillin
     return true;
 }
 
-static struct queue *next_in_turn(struct cr_mempool *m)
+/* NULL: all waiting calls are held back at this time. */
+static struct queue *next_in_turn(struct cr_mempool *m, int64_t now_us)
 {
     struct queue *next = NULL;
-    for (struct queue *queue = m->queues + 1; queue <= m->queues + CALL_QUEUES; queue++)
-        if (queue->first != NONE && (next == NULL || queue->served < next->served)) next = queue;
-    CR_ASSERT(next != NULL);
+    if (m->calls.held_until_us > now_us) return NULL;
+    for (struct queue *queue = m->queues + 1; queue <= m->queues + CALL_QUEUES; queue++) {
+        if (queue->first == NONE || queue->held_until_us > now_us) continue;
+        if (next == NULL || queue->served < next->served) next = queue;
+    }
     return next;
 }
 
@@ -399,10 +410,12 @@ static struct queue *next_in_turn(struct cr_mempool *m)
 static bool carry_calls(struct cr_mempool *m, struct filling *f)
 {
     while (m->calls.waiting > 0 && m->calls.available > (int64_t)m->calls.carried_fuel) {
-        struct queue *queue = next_in_turn(m);
+        struct queue *queue = next_in_turn(m, (int64_t)f->now_us);
+        if (queue == NULL) break;
         const uint32_t fuel = m->entries[queue->first].fuel;
         if (!carry(m, queue, f)) return false;
-        m->calls.served = queue->served;
+        /* A queue saves nothing while it is held. */
+        m->calls.served = queue->served = cr_max(queue->served, m->calls.served);
         queue->served += fuel;
     }
     return true;
@@ -488,11 +501,34 @@ void cr_mempool_retry(struct cr_mempool *m, const struct cr_hash *id)
     pthread_mutex_unlock(&m->lock);
 }
 
+/* A time in the past stands for savings. The call itself has taken one of the parts. */
+static void hold_back(int64_t *until_us, struct pace pace, uint64_t disk_us, uint32_t seats,
+                      uint64_t now_us)
+{
+    const uint64_t parts = pace.parts * seats;
+    const int64_t earliest_us = (int64_t)now_us - (int64_t)(disk_us + pace.burst_us * parts);
+    if (*until_us < earliest_us) *until_us = earliest_us;
+    *until_us += (int64_t)(disk_us * parts);
+}
+
+void cr_mempool_charge_disk(struct cr_mempool *m, const struct cr_hash *id, uint64_t disk_us,
+                            uint32_t seats, uint64_t now_us)
+{
+    pthread_mutex_lock(&m->lock);
+    const uint32_t i = find(m, id);
+    if (i != NONE && m->entries[i].queue != PLAIN && m->entries[i].carrier != NONE) {
+        struct queue *queue = &m->queues[m->entries[i].queue];
+        hold_back(&queue->held_until_us, pace_of_party, disk_us, seats, now_us);
+        hold_back(&m->calls.held_until_us, pace_of_all, disk_us, seats, now_us);
+    }
+    pthread_mutex_unlock(&m->lock);
+}
+
 void cr_mempool_drop_calls(struct cr_mempool *m)
 {
     pthread_mutex_lock(&m->lock);
-    while (m->calls.waiting > 0)
-        discard(m, next_in_turn(m)->first);
+    for (const struct queue *queue; (queue = next_in_turn(m, INT64_MAX)) != NULL;)
+        discard(m, queue->first);
     pthread_mutex_unlock(&m->lock);
 }
 

@@ -75,6 +75,11 @@ void cr_mempool_set_fuel(struct cr_mempool *mempool, int64_t available);
 bool cr_mempool_wants_fuel(struct cr_mempool *mempool);
 /* A call that a vertex of this node has carried got `over-fuel`: it waits again. */
 void cr_mempool_retry(struct cr_mempool *mempool, const struct cr_hash *id);
+/* A carried call has taken so long for the disk, while so many seats propose such calls. Later
+ * ones wait, until all have taken a half of this seat's share of the time, and those of its party a
+ * quarter. Other ids are ignored. */
+void cr_mempool_charge_disk(struct cr_mempool *mempool, const struct cr_hash *id, uint64_t disk_us,
+                            uint32_t seats, uint64_t now_us);
 /* Forgets the waiting ones, so that their clients turn to another node. */
 void cr_mempool_drop_calls(struct cr_mempool *mempool);
 

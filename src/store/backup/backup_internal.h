@@ -181,8 +181,8 @@ CR_MUST_CHECK enum cr_err cr_backup_signatures_end(struct cr_backup_signatures *
 /* ---- backup_state.c ---- */
 
 /* Checks runs, saved indexes, and their pages and entries, except what `older` has, too: a backup
- * in the same folder that has passed this check, or NULL. *head: of the newest index; zeros if there
- * is none. CR_ERR_CORRUPT: `bad` names the file. */
+ * in the same folder that has passed this check, or NULL. *head: of the newest index; zeros if
+ * there is none. CR_ERR_CORRUPT: `bad` names the file. */
 CR_MUST_CHECK enum cr_err cr_backup_check_state(struct cr_backup_job *job,
                                                 const struct cr_backup *backup,
                                                 const struct cr_backup *older,

@@ -191,7 +191,8 @@ bool cr_saved_state_needs_pages(const struct cr_saved_state *saved, uint32_t num
 
 /* ---- the entries of a check ---- */
 
-/* In place, unlike qsort. Each step divides them at the highest bit in which their places differ. */
+/* In place, unlike qsort. Each step divides them at the highest bit in which their places
+ * differ. */
 static void sort_leaves(struct leaf *leaves, size_t count)
 {
     uint64_t differences = 0;

@@ -16,8 +16,8 @@ struct cr_checked_save {
 };
 
 /* Recomputes the tree of the saved index `name` from the pages and entries in its folder, and
- * compares it with the head. CR_ERR_CORRUPT: one of them is damaged or cannot be read; the caller's `io`
- * knows which. CR_ERR_VERSION, CR_ERR_FULL. */
+ * compares it with the head. CR_ERR_CORRUPT: one of them is damaged or cannot be read; the caller's
+ * `io` knows which. CR_ERR_VERSION, CR_ERR_FULL. */
 CR_MUST_CHECK enum cr_err cr_state_check_save(const struct cr_files *io, int folder,
                                               const char *name, const struct cr_hash *genesis_id,
                                               struct cr_checked_save *out);

@@ -221,7 +221,7 @@ static void a_part_waits_together(void **state)
     world_close(world);
 }
 
-/* A cached state has none. Calls that a validator proposes beyond its budget get only the credit. */
+/* A cached state has none. Calls beyond the budget of their seat get only the credit. */
 static void rehearsals_are_limited(void **state)
 {
     (void)state;

@@ -119,7 +119,7 @@ static void a_save_writes_only_what_has_changed(void **state)
 }
 
 static struct {
-    uint64_t written, synced, forgotten, pushed, unsynced_most, planned;
+    uint64_t written, synced, forgotten, pushed, unsynced_most, planned, planned_most;
 } seen;
 
 static ssize_t note_write(void *disk, int fd, const void *bytes, size_t count, uint64_t at)
@@ -128,7 +128,7 @@ static ssize_t note_write(void *disk, int fd, const void *bytes, size_t count, u
     if (has_pages(fd)) seen.written += count;
     seen.unsynced_most = cr_max(seen.unsynced_most, seen.written - seen.synced);
     (void)cr_state_db_bytes(db, &save_bytes);
-    assert_true(save_bytes + seen.written <= seen.planned);
+    seen.planned_most = cr_max(seen.planned_most, save_bytes + seen.written);
     return test_files->write(disk, fd, bytes, count, at);
 }
 
@@ -171,6 +171,7 @@ static void a_save_of_many_pages_is_planned_and_paced(void **state)
     calls.push = note_push;
     save();
     assert_in_range(seen.planned, seen.written + db->index_bytes, seen.written / 2 * 3);
+    assert_true(seen.planned_most <= seen.planned);
     assert_true(seen.written > 9 << 20 && seen.synced == seen.written);
     assert_in_range(seen.unsynced_most, 7 << 20, 8 << 20);
     assert_int_equal(seen.forgotten, seen.unsynced_most);

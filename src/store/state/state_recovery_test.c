@@ -203,6 +203,19 @@ static void flipped_bits(void **state)
     assert_true(older > 0 && again > 0);
 }
 
+/* Goal: only its hash covers most of a saved index. Method: a wrong digest in its first node. */
+static void a_damaged_save_is_passed_over(void **state)
+{
+    (void)state;
+    make_state("state");
+    const struct cr_save_name newest = cr_save_name(36, CR_STATE_SAVE);
+    cr_memory_disk_flip(test_disk, path_in("state", newest.text).text, UINT64_C(8) * 130);
+    struct cr_state_db *db = open_db("state");
+    assert_true(!rebuilt && db->saved[0].commit == 24);
+    assert_true(has_executed(db, COMMITS, COMMITS));
+    cr_state_db_close(db);
+}
+
 /* ---- refused files ---- */
 
 static void set_bytes(const char *name, size_t at, uint8_t byte, bool sealed)
@@ -248,6 +261,7 @@ static void refusals(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {DISK_TEST(goes_back), DISK_TEST(flipped_bits),
+                                       DISK_TEST(a_damaged_save_is_passed_over),
                                        DISK_TEST(refusals)};
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + run_with_budgets(tests, CR_COUNT_OF(tests), 1500);

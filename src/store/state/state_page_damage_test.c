@@ -238,6 +238,16 @@ static void a_page_is_repaired_from_the_page_cache(void **state)
     expect_entries(begin_reading(), &model);
 }
 
+/* A pass may begin in the middle of a page. */
+static void a_page_without_a_copy_is_reported(void **state)
+{
+    (void)state;
+    make_state(KEYS);
+    harm_page(FLIPPED);
+    assert_int_equal(cr_state_db_scrub(db, cr_state_bucket(&key) | 1), 1);
+    assert_true(is_marked());
+}
+
 /* The process can still read them, but its next start could not. */
 static void the_scrubber_finds_deleted_files(void **state)
 {
@@ -313,6 +323,7 @@ int main(void)
         PAGED_TEST(a_start_passes_over_a_save_without_its_pages),
         PAGED_TEST(a_page_is_repaired_from_memory),
         PAGED_TEST(a_page_is_repaired_from_the_page_cache),
+        PAGED_TEST(a_page_without_a_copy_is_reported),
         PAGED_TEST(the_scrubber_finds_deleted_files),
         PAGED_TEST(no_save_relies_on_pages_whose_sync_has_failed),
     };

@@ -186,13 +186,28 @@ static void damaged_files(void **state)
 {
     (void)state;
     static const char *const files[][2] = {
-        {"state", ".dat"}, {"state", ".tree"}, {"state", ".pages"}, {"state/history", ".run"}};
+        {"state", ".dat"}, {"state", ".tree"}, {"state/history", ".run"}};
     struct cr_prng prng = cr_prng_stream(14, 9, 2);
     for (uint32_t turn = 0; turn < TURNS; turn++) {
         const char *const *file = files[turn % CR_COUNT_OF(files)];
         (void)make_state(&prng);
         damage_any(file[0], file[1], &prng);
-        expect_recovery(turn / CR_COUNT_OF(files) % 2 == 0);
+        expect_recovery(turn % 2 == 0);
+    }
+}
+
+/* Damages a byte in each file of pages, because most of their bytes are dead. */
+static void damaged_pages(void **state)
+{
+    (void)state;
+    struct cr_prng prng = cr_prng_stream(14, 9, 6);
+    for (uint32_t turn = 0; turn < 4; turn++) {
+        (void)make_state(&prng);
+        const struct test_names files = names_with("state", ".pages");
+        assert_true(files.count > 0);
+        for (uint32_t i = 0; i < files.count; i++)
+            damage(path_in("state", files.names[i]).text, 0, 0, &prng);
+        expect_recovery(turn % 2 == 0);
     }
 }
 
@@ -422,6 +437,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {DISK_TEST(damaged_entries),
                                        DISK_TEST(damaged_files),
+                                       DISK_TEST(damaged_pages),
                                        DISK_TEST(lost_entries),
                                        DISK_TEST(entries_read_ahead_are_never_stale),
                                        DISK_TEST(lost_runs_are_noticed),

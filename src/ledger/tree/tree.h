@@ -87,7 +87,8 @@ struct cr_tree_writer {
     struct cr_tree_hashing *hashing; /* cr_tree_hashing_bytes() of scratch memory */
 };
 size_t cr_tree_hashing_bytes(void);
-/* Until the next cr_tree_top, different threads may change different branches. False: a page cannot be read. */
+/* Until the next cr_tree_top, different threads may change different branches. False: a page cannot
+ * be read. */
 CR_MUST_CHECK bool cr_tree_share(struct cr_tree *tree);
 /* Like cr_tree_apply, for keys of one branch, which it also hashes. */
 void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_change *changes,
@@ -95,7 +96,7 @@ void cr_tree_apply_shared(const struct cr_tree_writer *writer, struct cr_tree_ch
 
 /* ---- looking up and moving ---- */
 
-struct cr_tree_leaf; /* valid until the next cr_tree_apply, cr_tree_unload or cr_tree_discard */
+struct cr_tree_leaf; /* valid until the tree changes, other than by loading */
 
 struct cr_tree_match {
     uint64_t place; /* in: only the entry at this place matches; 0: any. Out: 0 if none does */
@@ -110,8 +111,8 @@ void cr_tree_match(struct cr_tree *tree, const struct cr_hash *keys, uint32_t co
                    struct cr_tree_match *matches);
 /* The loaded page of this key forgets its place. No save may be under way. */
 void cr_tree_prepare_move(struct cr_tree *tree, const struct cr_hash *key);
-/* Then points a leaf at a copy of its entry. No node is replaced and no digest changes, so this cannot
- * be discarded. Readers of older states may get either place; none of them may be saving. */
+/* Then points a leaf at a copy of its entry. No node is replaced and no digest changes, so this
+ * cannot be discarded. Readers of older states may get either place; none of them may be saving. */
 void cr_tree_move(struct cr_tree_leaf *leaf, uint64_t place);
 
 /* The oldest published version that has readers or can still get one. Versions start at 1. */

@@ -59,7 +59,8 @@ CR_MUST_CHECK bool cr_tree_unload(struct cr_tree *tree, const struct cr_tree_sto
                                   const struct cr_hash *key);
 /* Moves a key on to the next path that may have a loaded page, round and round. False: none has. */
 bool cr_tree_next_loaded(const struct cr_tree *tree, struct cr_hash *cursor);
-/* Joins free blocks of memory with their neighbours. `bits`: cr_tree_join_bytes zeros, as scratch. */
+/* Joins free blocks of memory with their neighbours. `bits`: cr_tree_join_bytes zeros, as
+ * scratch. */
 void cr_tree_join_free(struct cr_tree *tree, uint8_t *bits);
 size_t cr_tree_join_bytes(const struct cr_tree *tree);
 
@@ -78,7 +79,8 @@ typedef void cr_tree_each_page(void *context, const struct cr_tree_stored *page)
 /* The stored pages of one of 2^bits slices of a hashed tree. Each page is in one. It reads none. */
 void cr_tree_scan_pages(const struct cr_tree_view *view, uint64_t slice, uint32_t bits,
                         cr_tree_each_page *each, void *context);
-/* The bytes of a loaded one, as they were stored, unless an entry has moved since the view began. */
+/* The bytes of a loaded one, as they were stored, unless an entry has moved since the view
+ * began. */
 void cr_tree_copy_page(const struct cr_tree_view *view, const struct cr_tree_stored *page,
                        struct cr_tree_page *out);
 

@@ -22,8 +22,9 @@ struct save {
     struct cr_tree_page page;
 };
 
-/* Gives the copy of a node the place of its page. The node in the tree gets it, too: unless a change
- * has replaced that node, neither the next save nor cr_tree_unload will store the page again. */
+/* Gives the copy of a node the place of its page. The node in the tree gets it, too: unless a
+ * change has replaced that node, neither the next save nor cr_tree_unload will store the page
+ * again. */
 static bool save_page(struct save *save, uint64_t reference, struct cr_tree_inner *copy,
                       const struct cr_hash *node_digest)
 {

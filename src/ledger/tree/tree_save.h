@@ -18,8 +18,9 @@ struct cr_tree_sink {
 /* Like cr_tree_reader_begin, for one save at a time. Only for the thread that changes the tree, and
  * only while it has no unpublished changes. */
 CR_MUST_CHECK bool cr_tree_save_begin(struct cr_tree *tree, struct cr_tree_view *out);
-/* Writes the nodes above the pages, children before their parent; on any thread. `root` names the top one. The tree
- * does not keep what has been written, so afterwards the view can only be ended. */
+/* Writes the nodes above the pages, children before their parent; on any thread. `root` names the
+ * top one. The tree does not keep what has been written, so afterwards the view can only be
+ * ended. */
 CR_MUST_CHECK bool cr_tree_save(struct cr_tree *tree, const struct cr_tree_view *view,
                                 struct cr_tree_sink *sink, uint64_t *root);
 

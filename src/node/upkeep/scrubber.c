@@ -18,8 +18,8 @@
 #include "store/log/log_internal.h"
 #include "store/rows/run.h"
 
-/* Part k: bucket k of the entries and pages, and the files whose names have the hash k. Folders are listed
- * only for every LISTED-th part, because that of a log may have a million names. */
+/* Part k: bucket k of the entries and pages, and the files whose names have the hash k. Folders are
+ * listed only for every LISTED-th part, because that of a log may have a million names. */
 enum { PARTS = CR_BUCKETS, LISTED = 16 };
 
 static const struct cr_files *const io = &cr_files_system;

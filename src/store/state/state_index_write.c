@@ -137,8 +137,8 @@ static bool write_newest_run(struct cr_index_file *save, struct cr_rows *rows)
 
 /* ---- pages ---- */
 
-/* The kernel reports lost writes once, and the tree has their places. So executions must end. But no
- * file is marked: the next start uses a save that does not have these pages. */
+/* The kernel reports lost writes once, and the tree has their places. So executions must end. But
+ * no file is marked: the next start uses a save that does not have these pages. */
 static bool sync_pages(struct cr_state_db *db, bool forgets)
 {
     if (!cr_page_files_flush(db->pages.files)) return false;

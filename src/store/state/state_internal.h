@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_internal.h: the insides of the state: entries in files (batch_files.h), found by a Merkle
- * tree (ledger/tree/tree.h) with pages in files (page_files.h); rows (rows.h); expiries. Internal to store/. */
+ * tree (ledger/tree/tree.h) with pages in files (page_files.h); rows (rows.h); expiries. Internal
+ * to store/. */
 #ifndef CR_STORE_STATE_STATE_INTERNAL_H
 #define CR_STORE_STATE_STATE_INTERNAL_H
 
@@ -348,7 +349,8 @@ bool cr_state_is_over_budget(const struct cr_state_db *db);
 /* For its sources, also on the threads of its team. */
 bool cr_state_read_page(struct cr_state_db *db, uint64_t place, const struct cr_hash *digest,
                         bool may_wait, struct cr_tree_page *out);
-/* Like cr_tree_find. It loads the page if there is room, and unloads none, so a scan may call it. */
+/* Like cr_tree_find. It loads the page if there is room, and unloads none, so a scan may call
+ * it. */
 uint64_t cr_state_find(struct cr_state_db *db, const struct cr_hash *key, struct cr_hash *digest);
 /* Like cr_tree_match. The disk gets the requests for all pages before the first is waited for.
  * `keeps`: they stay loaded beyond the budget, so that the leaves are valid. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* state_scrub.c: compares the pages and entries on the disk with the tree. The node keeps them in the page
- * cache on purpose, so other reads would meet damage only after a reboot. */
+/* state_scrub.c: compares the pages and entries on the disk with the tree. The node keeps them in
+ * the page cache on purpose, so other reads would meet damage only after a reboot. */
 #include <string.h>
 
 #include "store/state/state_internal.h"

@@ -301,11 +301,11 @@ CR_MUST_CHECK enum cr_err cr_state_db_open_with(const char *path, const struct c
 enum { CR_STATE_COLD_EXECUTIONS = 256 };
 
 /* The writer or its team has read a page, or has missed the page cache. */
-static inline void cr_state_count_slow_read(struct cr_state_db *db, bool is_miss)
+static inline void cr_state_count_slow_read(struct cr_state_db *state, bool is_miss)
 {
-    const uint64_t until = db->executions + CR_STATE_COLD_EXECUTIONS;
-    atomic_fetch_add_explicit(&db->slow_reads, 1, memory_order_relaxed);
-    if (is_miss) atomic_store_explicit(&db->cold_until, until, memory_order_relaxed);
+    const uint64_t until = state->executions + CR_STATE_COLD_EXECUTIONS;
+    atomic_fetch_add_explicit(&state->slow_reads, 1, memory_order_relaxed);
+    if (is_miss) atomic_store_explicit(&state->cold_until, until, memory_order_relaxed);
 }
 
 void cr_state_writer_init(struct cr_state_db *db);

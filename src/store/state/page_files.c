@@ -224,6 +224,14 @@ bool cr_page_files_sync(struct cr_page_files *files, bool forgets)
     return files->error == 0;
 }
 
+void cr_page_files_abandon(struct cr_page_files *files)
+{
+    pthread_mutex_lock(&files->lock);
+    files->buffer_at = 0;
+    files->buffered = 0;
+    pthread_mutex_unlock(&files->lock);
+}
+
 void cr_page_files_remove(struct cr_page_files *files, const struct cr_page_file_set *needed,
                           uint64_t clock)
 {

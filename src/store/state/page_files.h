@@ -66,6 +66,8 @@ CR_MUST_CHECK bool cr_page_files_flush(struct cr_page_files *files);
 /* Makes those durable; one thread at a time. `forgets`: their files leave the page cache. False:
  * errno says why, pages may be lost, and all later calls fail, too. */
 CR_MUST_CHECK bool cr_page_files_sync(struct cr_page_files *files, bool forgets);
+/* The present file gets no more pages, and those that were not flushed are lost. */
+void cr_page_files_abandon(struct cr_page_files *files);
 
 /* Grows with each page that is added, from 0. */
 uint64_t cr_page_files_clock(struct cr_page_files *files);

@@ -355,14 +355,21 @@ static bool add_page_files(const struct cr_state_db *db, const char *kind,
     return true;
 }
 
-/* Before this start writes pages. Otherwise starts that are killed would fill the disk. */
+/* While the tree has only saved pages. Otherwise starts that are killed would fill the disk. */
 static void remove_unsaved_pages(struct cr_state_db *db)
 {
     struct cr_page_file_set needed = {0};
     if (cr_page_files_bytes(db->pages.files) == 0) return;
     if (add_page_files(db, CR_STATE_SAVE, &needed) &&
         add_page_files(db, CR_STATE_SNAPSHOT, &needed))
-        cr_page_files_remove(db->pages.files, &needed, 0);
+        cr_page_files_remove(db->pages.files, &needed, cr_page_files_clock(db->pages.files));
+}
+
+/* A start that has filled the disk gives that space back. */
+static void abandon_pages(struct cr_state_db *db)
+{
+    cr_page_files_abandon(db->pages.files);
+    remove_unsaved_pages(db);
 }
 
 static enum cr_err check_and_convert(struct cr_state_db *db, uint64_t commit, int fd,
@@ -376,6 +383,7 @@ static enum cr_err check_and_convert(struct cr_state_db *db, uint64_t commit, in
     if (err == CR_OK) {
         remove_unsaved_pages(db);
         err = cr_index_convert(db, commit, fd, end, &progress, failure);
+        abandon_pages(db); /* also on success, so that a replay has files of its own */
     }
     return cr_state_progress_end(&progress, err, failure);
 }
@@ -438,6 +446,7 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
                                 apply_record, db, failure);
     if (db->failed.err != CR_OK) {
         *failure = db->failed;
+        abandon_pages(db);
         return failure->err;
     }
     if (err != CR_OK) return err;

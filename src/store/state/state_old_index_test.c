@@ -130,13 +130,17 @@ static void fail_each_call(const struct model *expected)
         is_over = !fault->hit;
         assert_true(err == CR_OK || !is_over);
         fault_reset();
+        if (err != CR_OK && strstr(failure.text, "cannot convert") != NULL &&
+            version_of(snapshots[1].index, CR_STATE_SAVE) == CR_INDEX_VERSION_WITHOUT_PAGES) {
+            assert_int_equal(names_with("state", CR_STATE_PAGES).count, 0);
+        }
         kill_db();
         expect_converted(expected);
         end_copy(original);
     }
 }
 
-/* Also when a condemned state goes back to its snapshot. */
+/* It leaves no pages. Also when a condemned state goes back to its snapshot. */
 static void a_failed_conversion_is_no_damage(void **state)
 {
     (void)state;

@@ -14,6 +14,7 @@ enum {
     SLICE_BYTES = 1024, /* that the search of a slice counts as */
     STEP_BYTES = 32 * 1024,
     TOGETHER = 64,
+    LEAF_BYTES = 64, /* with its share of the rest of a page */
 };
 
 /* ---- compaction ---- */
@@ -103,11 +104,13 @@ void cr_state_remove_page_files(struct cr_state_db *db)
 
 /* ---- without a save ---- */
 
+/* Dead pages stay for about three saves, so a small state must not wait as long as a large one. */
 bool cr_state_has_many_new_pages(const struct cr_state_db *db)
 {
     const uint64_t index_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
+    const uint64_t live = cr_max(cr_tree_entries(db->tree) * LEAF_BYTES, CR_BATCH_FILE_BYTES);
     return db->pages.written_bytes - db->pages.written_counted >
-           cr_max(db->options.saved_bytes, 8 * index_bytes);
+           cr_max(cr_min(live, db->options.saved_bytes), 8 * index_bytes);
 }
 
 static void count_page(void *use, const struct cr_tree_stored *page)

@@ -201,6 +201,20 @@ static void dead_pages_cause_saves_and_are_deleted(void **state)
     expect_entries(begin_reading(), &model);
 }
 
+/* With the sizes of a real node. */
+static void a_small_state_is_saved_after_one_file_of_pages(void **state)
+{
+    (void)state;
+    options.file_bytes = CR_BATCH_FILE_BYTES;
+    options.saved_bytes = UINT64_C(1) << 30;
+    options.budget_bytes = TEST_NO_PAGES;
+    open_db();
+    add_entries(5000);
+    while (db->saver == NULL && db->pages.written_bytes < 66 << 20)
+        change_entries(50);
+    assert_in_range(db->pages.written_bytes, 64 << 20, 65 << 20);
+}
+
 /* Each run leaves a file with a few living pages, and ends long before compaction has gone round
  * the tree. */
 static void short_runs_leave_few_files(void **state)
@@ -232,6 +246,28 @@ static void killed_starts_leave_no_pages(void **state)
         open_db();
         assert_in_range(count_page_files(), 1, files + 2);
     }
+}
+
+static ssize_t fill_disk(void *disk, int fd, const void *bytes, size_t count, uint64_t at)
+{
+    errno = ENOSPC;
+    if (has_pages(fd) && count_page_files() == 3) return -1;
+    return test_files->write(disk, fd, bytes, count, at);
+}
+
+static void a_replay_that_fills_the_disk_leaves_no_pages(void **state)
+{
+    (void)state;
+    open_db();
+    add_entries(2000);
+    kill_db();
+    options.budget_bytes = TEST_NO_PAGES;
+    calls.write = fill_disk;
+    assert_int_not_equal(try_open("state"), CR_OK);
+    assert_int_equal(count_page_files(), 0);
+    calls.write = test_files->write;
+    open_db();
+    expect_entries(begin_reading(), &model);
 }
 
 /* The executions had no limit, so they wrote no page. */
@@ -328,8 +364,10 @@ int main(void)
         PAGED_TEST(a_save_writes_only_what_has_changed),
         PAGED_TEST(a_save_of_many_pages_is_planned_and_paced),
         PAGED_TEST(dead_pages_cause_saves_and_are_deleted),
+        PAGED_TEST(a_small_state_is_saved_after_one_file_of_pages),
         PAGED_TEST(short_runs_leave_few_files),
         PAGED_TEST(a_long_replay_deletes_its_dead_pages),
+        PAGED_TEST(a_replay_that_fills_the_disk_leaves_no_pages),
         PAGED_TEST(killed_starts_leave_no_pages),
         PAGED_TEST(snapshots_and_the_older_save_keep_their_pages),
     };

@@ -132,3 +132,16 @@ struct cr_reach cr_reach_find_aside(struct cr_repair_job *job, const struct cr_h
     json_decref(records);
     return newest;
 }
+
+uint64_t cr_reach_find_floor(struct cr_repair_job *job, const struct cr_hash *genesis_id)
+{
+    const struct cr_repair_path path = cr_repair_in_data(job, "log");
+    struct cr_log_floor floor = {0};
+    if (!cr_repair_has(job, path.text)) return 0;
+    const int folder = cr_files_open(job->io, CR_NO_FOLDER, path.text, O_RDONLY | O_DIRECTORY);
+    const enum cr_err err =
+        folder < 0 ? CR_ERR_IO : cr_log_floor_read(job->io, folder, genesis_id, &floor);
+    if (err == CR_ERR_IO) cr_repair_fail_disk(job, "read", path.text);
+    if (folder >= 0) cr_files_close(job->io, folder);
+    return err == CR_OK ? floor.commit : 0;
+}

@@ -29,5 +29,8 @@ struct cr_reached cr_reach_find_state(struct cr_repair_job *job, const struct cr
                                       uint64_t repair);
 /* The newest log and the newest state among all repairs. */
 struct cr_reach cr_reach_find_aside(struct cr_repair_job *job, const struct cr_hash *genesis_id);
+/* The node's log has the commits after this one. A log that is missing or has a damaged floor is
+ * dealt with first, so it counts as whole. */
+uint64_t cr_reach_find_floor(struct cr_repair_job *job, const struct cr_hash *genesis_id);
 
 #endif

@@ -115,6 +115,16 @@ static void foresee_loss_of_log(struct cr_repair *r)
         add_consequence(r, "this archive needs a peer or a backup that has the whole log");
 }
 
+static void foresee_loss_of_state(struct cr_repair *r)
+{
+    struct cr_repair_job asking = *r->job;
+    if (cr_reach_find_floor(&asking, &r->genesis->id) == 0) return;
+    const struct cr_members members = cr_members_find(&asking, r->genesis, &r->stopped->account);
+    if (!members.is_known || !members.is_alone) return;
+    add_consequence(r, "the log cannot rebuild this state, and no other validator has it: the "
+                       "chain stalls until you undo this, or restore a backup");
+}
+
 void cr_repair_plan_short_log(struct cr_repair *r)
 {
     if (r->forgets_log_end) return;
@@ -134,6 +144,7 @@ void cr_repair_plan_set_aside(struct cr_repair *r, enum cr_part part)
 {
     const bool is_all = part == CR_PARTS;
     if (takes(r, part, CR_PART_LOG)) foresee_loss_of_log(r);
+    if (!is_all && takes(r, part, CR_PART_STATE)) foresee_loss_of_state(r);
     if (takes(r, part, CR_PART_HISTORY))
         add_consequence(
             r, "the node fetches the history that its peers have; --from-repair gives it the rest");

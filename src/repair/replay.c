@@ -17,21 +17,6 @@ uint64_t cr_replay_history_end(const struct cr_backup *backup)
     return backup->history.count > 0 ? backup->history.list[backup->history.count - 1].last : 0;
 }
 
-/* The node's log has the commits after this one. A log that is missing or has a damaged floor is
- * dealt with first, so it counts as whole. */
-static uint64_t read_floor(struct cr_repair_job *job, const struct cr_hash *genesis_id)
-{
-    const struct cr_repair_path path = cr_repair_in_data(job, "log");
-    struct cr_log_floor floor = {0};
-    if (!cr_repair_has(job, path.text)) return 0;
-    const int folder = cr_files_open(job->io, CR_NO_FOLDER, path.text, O_RDONLY | O_DIRECTORY);
-    const enum cr_err err =
-        folder < 0 ? CR_ERR_IO : cr_log_floor_read(job->io, folder, genesis_id, &floor);
-    if (err == CR_ERR_IO) cr_repair_fail_disk(job, "read", path.text);
-    if (folder >= 0) cr_files_close(job->io, folder);
-    return err == CR_OK ? floor.commit : 0;
-}
-
 /* ---- the files of the overlay ---- */
 
 static void check_source(struct cr_replay *replay, enum cr_err err)
@@ -182,7 +167,7 @@ static struct stranded find_stranded(struct cr_repair_job *job, const struct cr_
 {
     uint32_t index = 0;
     const struct cr_backup_file *last = find_last_segment(backup, &index);
-    const uint64_t floor = read_floor(job, &backup->genesis_id);
+    const uint64_t floor = cr_reach_find_floor(job, &backup->genesis_id);
     if (floor == 0 || last == NULL) return (struct stranded){0};
     struct stranded found = {.first_segment = index, .last_segment = index, .end = last->bytes};
     const bool is_stateless = !has_state(job, backup, floor);
@@ -227,7 +212,7 @@ bool cr_replay_is_needed(struct cr_repair_job *job, struct cr_backup_job *source
     struct cr_pieces own;
     if (backup->files_count == 0) return false;
     uint64_t next = cr_max(cr_replay_history_end(backup), cr_backup_floor(backup)) + 1;
-    const uint64_t floor = read_floor(job, &backup->genesis_id);
+    const uint64_t floor = cr_reach_find_floor(job, &backup->genesis_id);
     const struct stranded stranded = find_stranded(job, backup);
     if (stranded.is_other_log)
         cr_repair_warn(job, "warning: the node's log does not continue that of the backup");

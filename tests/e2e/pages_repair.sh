@@ -45,3 +45,11 @@ for harm in spoil 'truncate -s 100' rm; do
     check "$harm: the node comes back" comes_back
 done
 check 'the backup is still intact' works "$creto" backup verify daily
+
+# ---- before a rollback ----
+warnings() { in_copy repair --set-aside state --json | jq '.consequences | length'; }
+recover() { for step in new sign apply; do works in_copy recover $step lone.json || return; done; }
+fresh_copy
+check 'a whole log can rebuild the state' equal "$(warnings)" 0
+must 'the node recovers without its log' eval 'works in_copy repair --set-aside log --apply && recover'
+check 'then its state is named as the last copy' contains "$(in_copy repair --set-aside state)" 'cannot rebuild'

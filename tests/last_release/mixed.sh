@@ -81,6 +81,9 @@ must 'node 0 stops again' stop 0
 check_refusal 0
 must 'its state is set aside' works "$creto" repair --set-aside state --apply --home node0
 must '0.4.0 makes it again' eval 'run_old 0 && executes_like 0 1'
+must 'the converted state is deleted' eval 'stop 0 && works "$creto" repair --discard 1 --apply --home node0'
+check 'so 0.4.0 can repair again' works "$old" repair --home node0
+must 'and goes on' run_old 0
 must 'node 1 stops' stop 1
 must 'its data is set aside' works "$creto" repair --set-aside data --apply --home node1
 must '0.4.0 restores its backup' works "$old" backup restore backup --home node1

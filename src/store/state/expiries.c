@@ -16,8 +16,9 @@ struct list {
     bool sorted;
     bool changed;                        /* since the last cr_expiries_keep: it is in `changes` */
     uint32_t count_before, taken_before; /* their values at the last cr_expiries_keep */
-    struct cr_hash *before;              /* the keys as they were, if they were sorted since */
-    struct cr_spill_chunk *chunks;       /* more keys; none of a list with chunks is taken */
+    struct cr_hash *added; /* keys that were put since then, and sorted among the older ones */
+    uint32_t added_count;
+    struct cr_spill_chunk *chunks; /* more keys; none of a list with chunks is taken */
     uint32_t chunks_count;
 };
 
@@ -68,7 +69,7 @@ static uint32_t count_keys(const struct list *list)
 static void free_list(struct cr_expiries *expiries, struct list *list)
 {
     release_chunks(expiries, list);
-    free(list->before);
+    free(list->added);
     free(list->keys);
     free(list);
 }
@@ -198,7 +199,7 @@ static enum cr_err load_keys(struct cr_expiries *expiries, struct list *list)
 {
     const uint32_t count = count_keys(list), spilled = count - list->count;
     if (spilled == 0) return CR_OK;
-    CR_ASSERT(list->taken == 0 && list->before == NULL);
+    CR_ASSERT(list->taken == 0 && list->added == NULL);
     struct cr_hash *keys = malloc(count * sizeof *keys);
     if (keys == NULL) return CR_ERR_FULL;
     for (size_t i = 0; i < list->chunks_count; i++) {
@@ -241,30 +242,45 @@ bool cr_expiries_put(struct cr_expiries *expiries, uint64_t commit, const struct
     return done;
 }
 
-static int compare(const void *a, const void *b)
+static int compare(const struct cr_hash *a, const struct cr_hash *b)
 {
     return memcmp(a, b, sizeof(struct cr_hash));
 }
 
-/* Drops duplicates, too. `before` keeps the old keys. */
-static bool sort_keys(struct cr_expiries *expiries, struct list *list)
+static void sift_down(struct cr_hash *heap, size_t at, size_t count, struct cr_hash key)
+{
+    for (size_t child; (child = 2 * at + 1) < count; at = child) {
+        if (child + 1 < count && compare(&heap[child], &heap[child + 1]) < 0) child++;
+        if (compare(&key, &heap[child]) >= 0) break;
+        heap[at] = heap[child];
+    }
+    heap[at] = key;
+}
+
+/* Heapsort, because qsort allocates a copy, and senders can let millions of ids expire together. */
+static void sort_in_place(struct cr_hash *keys, size_t count)
+{
+    for (size_t at = count / 2; at-- > 0;)
+        sift_down(keys, at, count, keys[at]);
+    for (; count > 1; count--) {
+        const struct cr_hash greatest = keys[0];
+        sift_down(keys, 0, count - 1, keys[count - 1]);
+        keys[count - 1] = greatest;
+    }
+}
+
+static bool sort_keys(struct list *list)
 {
     if (list->sorted) return true;
-    if (list->before == NULL) {
-        const size_t bytes = list->count_before * sizeof list->keys[0];
-        list->before = malloc(bytes + 1);
-        if (list->before == NULL) return false;
-        if (bytes > 0) memcpy(list->before, list->keys, bytes);
-    }
-    qsort(list->keys + list->taken, list->count - list->taken, sizeof list->keys[0], compare);
-    uint32_t kept = list->taken;
-    for (uint32_t i = list->taken; i < list->count; i++) {
-        const bool again =
-            kept > list->taken && cr_hash_equal(&list->keys[i], &list->keys[kept - 1]);
-        if (!again) list->keys[kept++] = list->keys[i];
-    }
-    expiries->count -= list->count - kept;
-    list->count = kept;
+    const uint32_t added_count = list->count - list->count_before;
+    struct cr_hash *added = malloc(added_count * sizeof *added + 1);
+    if (added == NULL) return false;
+    for (uint32_t i = 0; i < added_count; i++)
+        added[i] = i < list->added_count ? list->added[i] : list->keys[list->count_before + i];
+    free(list->added);
+    list->added = added;
+    list->added_count = added_count;
+    sort_in_place(list->keys + list->taken, list->count - list->taken);
     list->sorted = true;
     return true;
 }
@@ -274,7 +290,7 @@ static enum cr_err prepare_taking(struct cr_expiries *expiries, struct list *lis
     if (!note_change(expiries, list)) return CR_ERR_FULL;
     const enum cr_err err = load_keys(expiries, list);
     if (err != CR_OK) return err;
-    return sort_keys(expiries, list) ? CR_OK : CR_ERR_FULL;
+    return sort_keys(list) ? CR_OK : CR_ERR_FULL;
 }
 
 enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_hash *keys,
@@ -284,9 +300,12 @@ enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, stru
     struct list *list = expiries->lists[slot_of(expiries, commit)];
     *count = 0;
     const enum cr_err err = list != NULL ? prepare_taking(expiries, list) : CR_OK;
-    while (err == CR_OK && list != NULL && *count < max && list->taken < list->count)
-        keys[(*count)++] = list->keys[list->taken++];
-    expiries->count -= *count;
+    while (err == CR_OK && list != NULL && *count < max && list->taken < list->count) {
+        const struct cr_hash *key = &list->keys[list->taken++];
+        const bool comes_again = list->taken < list->count && cr_hash_equal(key, key + 1);
+        if (!comes_again) keys[(*count)++] = *key;
+        expiries->count--;
+    }
     pthread_mutex_unlock(&expiries->lock);
     return err;
 }
@@ -310,7 +329,38 @@ uint64_t cr_expiries_count(const struct cr_expiries *expiries)
     return expiries->count;
 }
 
+uint32_t cr_expiries_count_at(const struct cr_expiries *expiries, uint64_t commit)
+{
+    const struct list *list = expiries->lists[slot_of(expiries, commit)];
+    return list != NULL ? count_keys(list) - list->taken : 0;
+}
+
 /* ---- keep or undo ---- */
+
+static void end_change(struct list *list)
+{
+    free(list->added);
+    list->added = NULL;
+    list->added_count = 0;
+    list->changed = false;
+}
+
+/* Afterwards the first `count_before` keys are the older ones. */
+static void remove_added(struct list *list)
+{
+    struct cr_hash *keys = list->keys + list->taken_before;
+    const uint32_t count = list->count_before + list->added_count - list->taken_before;
+    uint32_t removed = 0;
+    sort_in_place(keys, count);
+    sort_in_place(list->added, list->added_count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (removed < list->added_count && cr_hash_equal(&keys[i], &list->added[removed]))
+            removed++;
+        else
+            keys[i - removed] = keys[i];
+    }
+    CR_ASSERT(removed == list->added_count);
+}
 
 /* Forgets the keys that were taken. True: none is left, and the list is gone. */
 static bool forget_taken(struct cr_expiries *expiries, struct list *list)
@@ -328,9 +378,7 @@ void cr_expiries_keep(struct cr_expiries *expiries)
     pthread_mutex_lock(&expiries->lock);
     for (uint32_t i = 0; i < expiries->changes_count; i++) {
         struct list *list = expiries->changes[i];
-        list->changed = false;
-        free(list->before);
-        list->before = NULL;
+        end_change(list);
         if (is_spill_due(expiries, list)) spill_keys(expiries, list);
         if (expiries->saved == NULL) (void)forget_taken(expiries, list);
     }
@@ -344,16 +392,11 @@ void cr_expiries_undo(struct cr_expiries *expiries)
     pthread_mutex_lock(&expiries->lock);
     for (uint32_t i = 0; i < expiries->changes_count; i++) {
         struct list *list = expiries->changes[i];
-        if (list->before != NULL) {
-            free(list->keys);
-            list->keys = list->before;
-            list->max = list->count_before;
-            list->before = NULL;
-        }
+        if (list->added_count > 0) remove_added(list);
         list->count = list->count_before;
         list->taken = list->taken_before;
         list->sorted = false;
-        list->changed = false;
+        end_change(list);
         if (count_keys(list) == 0 && expiries->saved == NULL) remove_list(expiries, list);
     }
     expiries->changes_count = 0;

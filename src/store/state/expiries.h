@@ -25,6 +25,7 @@ CR_MUST_CHECK enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_
  * in progress. */
 void cr_expiries_drop(struct cr_expiries *expiries, uint64_t first, uint64_t end);
 uint64_t cr_expiries_count(const struct cr_expiries *expiries);
+uint32_t cr_expiries_count_at(const struct cr_expiries *expiries, uint64_t commit);
 
 /* Keeps or undoes all changes since the last call of either. */
 void cr_expiries_keep(struct cr_expiries *expiries);

@@ -8,9 +8,11 @@ void *real_malloc(size_t bytes) __asm__("__real_malloc");
 void *wrap_malloc(size_t bytes) __asm__("__wrap_malloc");
 
 static bool no_memory;
+static size_t allocated;
 
 void *wrap_malloc(size_t bytes)
 {
+    allocated += bytes;
     return no_memory ? NULL : real_malloc(bytes);
 }
 
@@ -47,6 +49,31 @@ static void put_keys(struct cr_expiries *expiries, uint64_t commit, uint64_t fir
         const struct cr_hash key = cr_hash_of(&i, sizeof i);
         assert_true(cr_expiries_put(expiries, commit, &key));
     }
+}
+
+/* The keys are sorted without a copy, although an undo must find the newer ones among them. */
+static void taking_copies_only_new_keys(void **state)
+{
+    (void)state;
+    enum { OLD = 1000 };
+    static struct cr_hash expected[2 * OLD], keys[2 * OLD];
+    uint32_t count;
+    struct cr_expiries *expiries = cr_expiries_new(NULL, CR_NO_FOLDER, UINT64_MAX);
+    put_keys(expiries, 6, 0, OLD);
+    put_keys(expiries, 7, 0, OLD);
+    assert_int_equal(cr_expiries_take(expiries, 6, expected, OLD, &count), CR_OK);
+    cr_expiries_keep(expiries);
+    put_keys(expiries, 7, OLD - 5, 10);
+    allocated = 0;
+    assert_int_equal(cr_expiries_take(expiries, 7, keys, 2 * OLD, &count), CR_OK);
+    assert_true(count == OLD + 5 && allocated < 20 * sizeof keys[0]);
+    for (uint32_t i = 1; i < count; i++)
+        assert_true(memcmp(&keys[i - 1], &keys[i], sizeof keys[0]) < 0);
+    cr_expiries_undo(expiries);
+    assert_int_equal(cr_expiries_take(expiries, 7, keys, 2 * OLD, &count), CR_OK);
+    assert_int_equal(count, OLD);
+    assert_memory_equal(keys, expected, OLD * sizeof keys[0]);
+    cr_expiries_free(expiries);
 }
 
 static bool add_up(void *sum, uint64_t commit, const struct cr_hash *key)
@@ -156,9 +183,8 @@ static void a_damaged_file_gives_no_keys(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(out_of_memory),
-        DISK_TEST(the_file_changes_no_result),
-        DISK_TEST(keys_beyond_the_limit_leave_the_memory),
+        cmocka_unit_test(out_of_memory),         cmocka_unit_test(taking_copies_only_new_keys),
+        DISK_TEST(the_file_changes_no_result),   DISK_TEST(keys_beyond_the_limit_leave_the_memory),
         DISK_TEST(a_damaged_file_gives_no_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

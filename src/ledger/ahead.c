@@ -230,6 +230,11 @@ void cr_ahead_fetch_part(struct cr_ahead *ahead, const struct cr_context *contex
         rehearse_part(ahead, part, author);
 }
 
+void cr_ahead_make_room(const struct cr_ahead *ahead)
+{
+    if (ahead) ahead->fetcher.make_room(ahead->fetcher.context);
+}
+
 void cr_ahead_begin_call(const struct cr_ahead *ahead)
 {
     if (ahead && ahead->watch.begin) ahead->watch.begin(ahead->watch.context);

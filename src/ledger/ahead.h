@@ -33,6 +33,8 @@ void cr_ledger_use_ahead(struct cr_ledger *ledger, struct cr_ahead *ahead);
 void cr_ahead_fetch_part(struct cr_ahead *ahead, const struct cr_context *context,
                          const struct cr_ledger_commit *commit, uint32_t author,
                          const struct cr_prepared *part);
+/* Whenever the ledger holds no view of an entry. It bounds the memory of a commit. */
+void cr_ahead_make_room(const struct cr_ahead *ahead);
 /* Before a transaction that may run contracts, and after one that did. */
 void cr_ahead_begin_call(const struct cr_ahead *ahead);
 void cr_ahead_end_call(struct cr_ahead *ahead, const struct cr_hash *id, uint32_t author,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fetcher.h: advice to a state backend (state.h) whose entries lie on a disk. It changes no entry,
- * and the views of earlier reads stay valid. */
+ * and only `make_room` ends the views of earlier reads. */
 #ifndef CR_LEDGER_FETCHER_H
 #define CR_LEDGER_FETCHER_H
 
@@ -16,6 +16,8 @@ struct cr_fetcher {
     bool (*try_fetch)(void *context, const struct cr_hash *key);
     /* Asks the disk for these entries together. It waits for all but large ones. */
     void (*fetch)(void *context, const struct cr_hash *keys, uint32_t count);
+    /* The backend may move what the execution has read and written out of its memory. */
+    void (*make_room)(void *context);
 };
 
 #endif

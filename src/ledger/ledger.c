@@ -687,6 +687,7 @@ static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *par
             execute_watched(ledger, &txs[i], &part->keys[i], (enum cr_sig_verdict)verdict);
         else
             count(ledger, &no_id, CR_RESULT_MALFORMED, NULL, 0);
+        cr_ahead_make_room(ledger->ahead);
     }
 }
 
@@ -720,6 +721,7 @@ static void expire(struct cr_ledger *ledger, uint64_t commit_index)
         read_ahead(state, ledger->expired, taken);
         for (uint32_t i = 0; i < taken; i++)
             cr_ledger_effects_erase(&ledger->effects, &ledger->expired[i]);
+        cr_ahead_make_room(ledger->ahead);
     }
 }
 

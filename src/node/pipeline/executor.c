@@ -27,6 +27,7 @@ enum {
     LARGE_RUN_BYTES = 128 * 1024, /* of payloads; less is not worth waking the thread */
     LARGE_RUN_FUEL = 500 * 1000,  /* about a millisecond */
     RUN_BYTES = 4 * 1024 * 1024, /* a run takes no further commit: its payloads cannot be evicted */
+    EXPIRY_BYTES = 128,          /* of payloads, that an expiring id counts as */
     COLD_FACTOR = 8,             /* so much earlier a run is large if it may wait for the disk */
     /* After so long without a read the main loop waits, so that its watchdog sees a hung disk. */
     HANG_US = 1000 * 1000,
@@ -755,6 +756,7 @@ static bool plan_run(struct cr_executor *e)
         if (p->commit.closing && e->run.planned > 0 && (has_fuel || bytes >= LARGE_RUN_BYTES))
             break;
         e->run.planned++;
+        bytes += (uint64_t)cr_state_db_expiring(e->config.db, p->commit.index) * EXPIRY_BYTES;
         for (uint32_t i = 0; i < p->bodies_count; i++) {
             p->lent[i] = cr_body_lend(e->config.bodies, p->bodies[i]);
             bytes += p->lent[i].payload_bytes;

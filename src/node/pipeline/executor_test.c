@@ -241,6 +241,28 @@ static void threads_change_no_digest(void **state)
     execute_with(16);
 }
 
+static void many_expiring_ids_leave_the_main_loop(void **state)
+{
+    (void)state;
+    struct cr_workers *workers = cr_workers_start(1);
+    bool executed;
+    assert_true(cr_executor_use_team(executor, cr_workers_team(workers)));
+    assert_int_equal(cr_state_db_begin(config.db, &failure), CR_OK);
+    for (uint32_t i = 0; i < 2000; i++) {
+        const struct cr_hash key = cr_hash_of(&i, sizeof i);
+        cr_state_db_writer(config.db)->expiry_put(config.db, 0, &key);
+    }
+    assert_int_equal(cr_state_db_end(config.db, cr_executor_head(executor), &failure), CR_OK);
+    tx_raw(world, (const uint8_t *)"x", 1);
+    put_payload();
+    assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);
+    assert_true(cr_executor_is_busy(executor));
+    cr_executor_work_alone(executor);
+    assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);
+    assert_true(executed);
+    cr_workers_stop(workers);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +271,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(many_empty_commits_do_not_wait, begin, end),
         cmocka_unit_test_setup_teardown(a_duplicate_leaves_the_mempool, begin, end),
         cmocka_unit_test_setup_teardown(threads_change_no_digest, begin, end),
+        cmocka_unit_test_setup_teardown(many_expiring_ids_leave_the_main_loop, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

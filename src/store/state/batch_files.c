@@ -36,6 +36,10 @@ struct cr_batch_files {
     uint32_t first, count;       /* files that exist */
     struct part *parts;          /* of the execution under way */
     uint32_t parts_count, parts_max;
+    /* What that execution has flushed. The other two are valid if it has any bytes. */
+    uint64_t flushed_bytes;
+    struct cr_batch_chain flushed_chain;
+    struct cr_batch_point flushed_end;
     _Atomic int fds[FILES_MAX]; /* fd + 1 by number; 0: not open */
 };
 
@@ -181,6 +185,11 @@ void cr_batch_files_close(struct cr_batch_files *files)
 
 /* ---- adding ---- */
 
+static const struct cr_batch_point *written_end(const struct cr_batch_files *files)
+{
+    return files->flushed_bytes > 0 ? &files->flushed_end : &files->end;
+}
+
 static struct part *new_part(struct cr_batch_files *files, uint32_t file, uint32_t offset)
 {
     if (files->parts == NULL || files->parts_count == files->parts_max) {
@@ -205,7 +214,7 @@ static bool has_room(const struct cr_batch_files *files, uint64_t offset, uint32
 
 static struct part *part_for(struct cr_batch_files *files, uint32_t bytes)
 {
-    const struct cr_batch_point *end = &files->end;
+    const struct cr_batch_point *end = written_end(files);
     struct part *part = files->parts_count > 0 ? &files->parts[files->parts_count - 1] : NULL;
     if (part == NULL && has_room(files, end->offset + CR_BATCH_HEADER_BYTES, bytes))
         part = new_part(files, end->file, end->offset);
@@ -259,7 +268,7 @@ uint64_t cr_batch_files_add(struct cr_batch_files *files, const struct cr_batch_
 
 uint64_t cr_batch_files_added_bytes(const struct cr_batch_files *files)
 {
-    uint64_t bytes = 0;
+    uint64_t bytes = files->flushed_bytes;
     for (uint32_t i = 0; i < files->parts_count; i++)
         bytes += files->parts[i].count;
     return bytes;
@@ -272,7 +281,8 @@ bool cr_batch_files_has(const struct cr_batch_files *files, uint32_t number)
 
 bool cr_batch_files_is_added(const struct cr_batch_files *files, uint64_t place)
 {
-    return files->parts_count > 0 && place >= cr_place(files->end.file, files->end.offset, 0);
+    const struct cr_batch_point *end = written_end(files);
+    return files->parts_count > 0 && place >= cr_place(end->file, end->offset, 0);
 }
 
 struct cr_batch_record cr_batch_files_added(const struct cr_batch_files *files, uint64_t place)
@@ -285,6 +295,7 @@ struct cr_batch_record cr_batch_files_added(const struct cr_batch_files *files, 
 void cr_batch_files_cancel(struct cr_batch_files *files)
 {
     files->parts_count = 0;
+    files->flushed_bytes = 0;
 }
 
 /* ---- writing ---- */
@@ -335,20 +346,20 @@ static void push_piece(const struct cr_batch_files *files, const struct cr_batch
     if (to > from) files->io->push(files->io->context, fd_of(files, before->file), from, to - from);
 }
 
-enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
-                                 struct cr_store_failure *failure)
+static enum cr_err write_parts(struct cr_batch_files *files, uint64_t commit, bool is_end,
+                               struct cr_store_failure *failure)
 {
-    struct cr_batch_chain chain = files->chain;
-    struct cr_batch_point end = files->end;
-    CR_ASSERT(files->parts_count > 0);
+    struct cr_batch_chain chain = files->flushed_bytes > 0 ? files->flushed_chain : files->chain;
+    struct cr_batch_point end = *written_end(files);
     for (uint32_t i = 0; i < files->parts_count; i++) {
         const struct part *part = &files->parts[i];
         if (part->offset == CR_BATCH_FILE_HEADER_BYTES) {
             const enum cr_err err = begin_file(files, part->file, failure);
             if (err != CR_OK) return err;
         }
-        const struct cr_batch_header header = {
-            .bytes = (uint32_t)part->count, .last = i + 1 == files->parts_count, .commit = commit};
+        const struct cr_batch_header header = {.bytes = (uint32_t)part->count,
+                                               .last = is_end && i + 1 == files->parts_count,
+                                               .commit = commit};
         cr_batch_seal(&chain, &header, part->bytes);
         const int fd = fd_of(files, part->file);
         if (!begin_block(files, part) ||
@@ -360,9 +371,28 @@ enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
         push_piece(files, &before, &end);
     }
     memcpy(end.check, chain.newest, sizeof end.check);
-    files->chain = chain;
-    files->end = end;
+    files->flushed_chain = chain;
+    files->flushed_end = end;
+    files->flushed_bytes = cr_batch_files_added_bytes(files);
     files->parts_count = 0;
+    return CR_OK;
+}
+
+enum cr_err cr_batch_files_flush(struct cr_batch_files *files, uint64_t commit,
+                                 struct cr_store_failure *failure)
+{
+    return write_parts(files, commit, false, failure);
+}
+
+enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
+                                 struct cr_store_failure *failure)
+{
+    CR_ASSERT(files->parts_count > 0);
+    const enum cr_err err = write_parts(files, commit, true, failure);
+    if (err != CR_OK) return err;
+    files->chain = files->flushed_chain;
+    files->end = files->flushed_end;
+    files->flushed_bytes = 0;
     return CR_OK;
 }
 

@@ -2,8 +2,8 @@
 /* batch_files.h: the files with the entries of the state, "00000007.dat". One thread appends and
  * removes; any thread reads records by their places.
  *
- * What an execution adds stays in memory until cr_batch_files_write. That writes it atomically and
- * does not sync: the log can produce it again. Internal to store/. */
+ * What an execution adds counts from cr_batch_files_write on. That is atomic and does not sync: the
+ * log can produce it again. Internal to store/. */
 #ifndef CR_STORE_STATE_BATCH_FILES_H
 #define CR_STORE_STATE_BATCH_FILES_H
 
@@ -65,10 +65,13 @@ uint64_t cr_batch_files_add(struct cr_batch_files *files, const struct cr_batch_
 uint64_t cr_batch_files_reserve(struct cr_batch_files *files, const struct cr_batch_record *record);
 void cr_batch_files_fill(const struct cr_batch_files *files, uint64_t place,
                          const struct cr_batch_record *record);
-uint64_t cr_batch_files_added_bytes(const struct cr_batch_files *files);
+uint64_t cr_batch_files_added_bytes(const struct cr_batch_files *files); /* also flushed ones */
 bool cr_batch_files_is_added(const struct cr_batch_files *files, uint64_t place);
 /* A view of a record that was added and not written yet. */
 struct cr_batch_record cr_batch_files_added(const struct cr_batch_files *files, uint64_t place);
+/* Moves the added records from memory to the files. They can be read there, but do not count yet. */
+CR_MUST_CHECK enum cr_err cr_batch_files_flush(struct cr_batch_files *files, uint64_t commit,
+                                               struct cr_store_failure *failure);
 /* Writes all added records as one execution. On an error none takes effect. */
 CR_MUST_CHECK enum cr_err cr_batch_files_write(struct cr_batch_files *files, uint64_t commit,
                                                struct cr_store_failure *failure);

@@ -113,7 +113,14 @@ uint8_t *cr_changes_room(struct cr_changes *changes, uint32_t bytes)
     }
     uint8_t *room = chunk->data + chunk->bytes;
     chunk->bytes += bytes;
+    changes->room_bytes += bytes;
     return room;
+}
+
+uint64_t cr_changes_bytes(const struct cr_changes *changes)
+{
+    const uint64_t item_bytes = sizeof(struct cr_change) + (SLOTS_PER_ITEM + 2) * sizeof(uint32_t);
+    return changes->room_bytes + changes->count * item_bytes;
 }
 
 void cr_changes_clear(struct cr_changes *changes)
@@ -121,6 +128,7 @@ void cr_changes_clear(struct cr_changes *changes)
     for (uint32_t i = 0; i < changes->count; i++)
         changes->slots[changes->items[i].slot] = 0;
     changes->count = changes->written_count = 0;
+    changes->room_bytes = 0;
     while (changes->chunks != NULL) {
         struct cr_changes_chunk *chunk = changes->chunks;
         changes->chunks = chunk->next;

@@ -27,6 +27,7 @@ struct cr_changes {
     uint32_t *written; /* items that are not in the tree yet, in the order of their first write */
     uint32_t written_count;
     struct cr_changes_chunk *chunks, *unused;
+    uint64_t room_bytes; /* given out of the chunks */
 };
 
 /* NULL: out of memory. *found is false for a new item, of which only the key is set. */
@@ -40,6 +41,8 @@ void cr_changes_write(struct cr_changes *changes, struct cr_change *change);
 const uint32_t *cr_changes_sort(struct cr_changes *changes);
 /* Memory for an entry or other bytes, until cr_changes_clear. NULL: out of memory. */
 uint8_t *cr_changes_room(struct cr_changes *changes, uint32_t bytes);
+/* The memory that is in use for items and their entries. */
+uint64_t cr_changes_bytes(const struct cr_changes *changes);
 void cr_changes_clear(struct cr_changes *changes);
 void cr_changes_free(struct cr_changes *changes);
 

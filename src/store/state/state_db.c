@@ -224,6 +224,7 @@ static void free_db(struct cr_state_db *db)
     pthread_mutex_destroy(&db->publishing);
     cr_past_deinit(&db->past);
     cr_changes_free(&db->changes);
+    cr_changes_free(&db->row_room);
     free(db->new_rows);
     free(db->moves);
     (void)cr_state_db_use_team(db, NULL);

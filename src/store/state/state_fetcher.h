@@ -12,5 +12,7 @@ struct cr_fetcher cr_state_db_fetcher(struct cr_state_db *db);
 bool cr_state_db_is_cold(const struct cr_state_db *db);
 /* Counts the writer's reads of pages, and of entries that were not cached. From any thread. */
 uint64_t cr_state_db_slow_reads(const struct cr_state_db *db);
+/* How many ids the execution of this commit erases. For the writer's thread. */
+uint32_t cr_state_db_expiring(const struct cr_state_db *db, uint64_t commit);
 
 #endif

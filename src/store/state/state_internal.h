@@ -266,7 +266,8 @@ struct cr_state_db {
         struct cr_undo *undos; /* one for each; NULL: none are kept */
     } applying;
     struct cr_fingerprints fingerprints;
-    struct cr_batch_record *new_rows; /* of the execution; their bytes are in `changes` */
+    struct cr_batch_record *new_rows; /* of the execution; their bytes are in `row_room` */
+    struct cr_changes row_room;       /* it has no items, and lasts longer than `changes` */
     uint32_t new_rows_count, new_rows_max;
     struct cr_store_failure failed; /* since begin */
     struct cr_state_entry read;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_writer.c: the only writer. An execution collects its changes in memory, and writes each
- * changed entry once, at its end. After a failure it ignores further calls. */
+ * changed entry once, at its end or when they are too many (state_fetcher.c). After a failure it
+ * ignores further calls. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -305,7 +306,7 @@ void cr_state_put_row(struct cr_state_db *db, const struct cr_row_key *key, cons
         db->new_rows = rows;
         db->new_rows_max = max;
     }
-    uint8_t *copy = cr_changes_room(&db->changes, key->count + (uint32_t)count);
+    uint8_t *copy = cr_changes_room(&db->row_room, key->count + (uint32_t)count);
     if (copy == NULL) {
         fail(db, CR_ERR_FULL, "no memory for");
         return;
@@ -434,10 +435,12 @@ static void throw_away(struct cr_state_db *db)
     db->moves_count = 0;
     cr_state_space_end(db, false);
     cr_batch_files_cancel(db->files);
+    db->read.place = 0; /* other records will take the places of those that were flushed */
     cr_expiries_undo(db->expiries);
     keep_digests(&db->buckets, false);
     cr_past_cancel(&db->past);
     cr_changes_clear(&db->changes);
+    cr_changes_clear(&db->row_room);
     db->new_rows_count = 0;
     db->executing = false;
 }
@@ -480,6 +483,7 @@ static void publish(struct cr_state_db *db, const struct cr_ledger_head *head)
     cr_expiries_keep(db->expiries);
     keep_digests(&db->buckets, true);
     cr_changes_clear(&db->changes);
+    cr_changes_clear(&db->row_room);
     db->new_rows_count = 0;
     db->executing = false;
 }

@@ -52,7 +52,7 @@ cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_histo
 cr_e2e(LONG SCRIPTS same_answers)
 cr_e2e(LONG SCRIPTS drill)
 if(NOT CR_SANITIZE) # it measures and limits memory
-    cr_e2e(LONG SCRIPTS large_state)
+    cr_e2e(LONG SCRIPTS large_state many_approvals)
 endif()
 
 # The day of a contract's author, without a node. The kits need Rust and npm.

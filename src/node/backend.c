@@ -180,6 +180,7 @@ static void check_accounts(struct cr_node *node, struct cr_submission *list, uin
     for (uint32_t i = 0; has_rules && i < count; i++) {
         if (i % CR_TX_MANY == 0) read_payers_ahead(&view.context, list + i, count - i);
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
+        cr_state_reader_drop_values(reader); /* one transaction can name a MiB of proposals */
         view.context.tx = list[i].tx;
         const enum cr_result result = cr_rules_judge(&view.context);
         list[i].proposals_fuel = cr_fuel_of_proposals(&view.context);

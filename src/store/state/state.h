@@ -187,6 +187,8 @@ CR_MUST_CHECK enum cr_err cr_state_reader_end(struct cr_state_reader *reader);
 /* A state backend for the snapshot with get, scan, bucket_get and top; the others are NULL. Values
  * are valid until cr_state_reader_end. */
 const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader);
+/* Each `get` makes a copy. This ends the values so far early, so that their memory is reused. */
+void cr_state_reader_drop_values(struct cr_state_reader *reader);
 /* Proves to cr_state_proof_check that the snapshot has this entry, or none under `key`. `out` holds
  * CR_STATE_PROOF_BYTES_MAX; returns the bytes written. 0: the state is damaged. */
 size_t cr_state_reader_prove(struct cr_state_reader *reader, const struct cr_hash *key,

@@ -252,6 +252,11 @@ const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader)
     return &reader->keeper;
 }
 
+void cr_state_reader_drop_values(struct cr_state_reader *reader)
+{
+    cr_changes_clear(&reader->values);
+}
+
 size_t cr_state_reader_prove(struct cr_state_reader *reader, const struct cr_hash *key,
                              uint8_t *out)
 {

@@ -69,7 +69,7 @@ uint64_t cr_batch_files_added_bytes(const struct cr_batch_files *files); /* also
 bool cr_batch_files_is_added(const struct cr_batch_files *files, uint64_t place);
 /* A view of a record that was added and not written yet. */
 struct cr_batch_record cr_batch_files_added(const struct cr_batch_files *files, uint64_t place);
-/* Moves the added records from memory to the files. They can be read there, but do not count yet. */
+/* Moves the added records to the files. They can be read there, but do not count yet. */
 CR_MUST_CHECK enum cr_err cr_batch_files_flush(struct cr_batch_files *files, uint64_t commit,
                                                struct cr_store_failure *failure);
 /* Writes all added records as one execution. On an error none takes effect. */

@@ -75,7 +75,8 @@ static const struct cr_config_key keys[] = {
      "UDP address for HTTP/3; auto: that of api.tls, else of api.listen; empty: off", 0, 0,
      FIELD(api_quic)},
     {"api.connections_max", CR_CONFIG_INTEGER, "1024",
-     "HTTP connections at the same time, on each port; a quarter of the default below 896 MiB of memory",
+     "HTTP connections at the same time, on each port; a quarter of the default below 896 MiB "
+     "of memory",
      4, 65536, FIELD(api_connections_max)},
     {"api.streams_max", CR_CONFIG_INTEGER, "256",
      "clients that follow events at the same time; on one port, a quarter of its connections", 0,

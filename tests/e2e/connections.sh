@@ -55,6 +55,11 @@ check 'a token that cannot be printed is not kept' eval \
     '! "$creto" token new lost --right read --home node0 >/dev/full 2>/dev/null && ! grep -q lost node0/tokens'
 tokens=()
 for name in greedy other; do tokens+=("$("$creto" token new $name --right write --home node0 2>/dev/null)"); done
+# Clients are told apart by a few bits of their hashes, so these two must not begin alike.
+until awk 'seen[substr($3, 1, 2)]++ {exit 1}' <(grep -E '^(greedy|other) ' node0/tokens); do
+    "$creto" token remove other --home node0 2>/dev/null
+    tokens[1]=$("$creto" token new other --right write --home node0 2>/dev/null)
+done
 reload
 check 'one token leaves a stream' equal "$(python3 "$shares" streams "$api_port" "${tokens[@]}")" '429 200'
 check 'and memory for bodies' equal "$(python3 "$shares" uploads "$api_port" "${tokens[@]}")" '429 400'

@@ -7,6 +7,15 @@
 
 #include "store/state/spill.h"
 
+/* The next keys of a list that is too long to be loaded. Each pass over the list finds the least
+ * ones that are left, and the list does not change. */
+struct window {
+    bool has_last;
+    struct cr_hash last; /* that was taken */
+    uint32_t next, count, max;
+    struct cr_hash keys[]; /* a heap during a pass; then ascending */
+};
+
 /* The keys of one commit. The first `taken` are taken out, but stay until that is final and no
  * save reads them. */
 struct list {
@@ -20,6 +29,8 @@ struct list {
     uint32_t added_count;
     struct cr_spill_chunk *chunks; /* more keys; none of a list with chunks is taken */
     uint32_t chunks_count;
+    struct window *window; /* until the change ends; NULL: none */
+    bool is_drained;       /* all keys were taken through it */
 };
 
 struct cr_expiries {
@@ -35,7 +46,7 @@ struct cr_expiries {
     uint64_t keys_max; /* in memory */
 };
 
-enum { LISTS_MIN = 1024, KEYS_MIN = 4 };
+enum { LISTS_MIN = 1024, KEYS_MIN = 4, PASSES_MAX = 32 };
 
 struct cr_expiries *cr_expiries_new(const struct cr_files *io, int folder, uint64_t bytes_max)
 {
@@ -69,6 +80,7 @@ static uint32_t count_keys(const struct list *list)
 static void free_list(struct cr_expiries *expiries, struct list *list)
 {
     release_chunks(expiries, list);
+    free(list->window);
     free(list->added);
     free(list->keys);
     free(list);
@@ -169,7 +181,7 @@ static bool is_spill_due(const struct cr_expiries *expiries, const struct list *
 {
     const uint64_t spilled = (uint64_t)expiries->spill.chunks * CR_SPILL_KEYS;
     return list->taken == 0 && list->count >= CR_SPILL_KEYS &&
-           expiries->count - spilled > expiries->keys_max;
+           expiries->count - cr_min(expiries->count, spilled) > expiries->keys_max;
 }
 
 /* What cannot be written stays in memory. */
@@ -216,10 +228,26 @@ static enum cr_err load_keys(struct cr_expiries *expiries, struct list *list)
     return CR_OK;
 }
 
+static bool visit_keys(const struct cr_expiries *expiries, const struct list *list,
+                       cr_expiries_each *each, void *context)
+{
+    bool good = true;
+    for (uint32_t key = 0; good && key < list->count; key++)
+        good = each(context, list->commit, &list->keys[key]);
+    for (uint32_t chunk = 0; good && chunk < list->chunks_count; chunk++) {
+        struct cr_hash keys[CR_SPILL_KEYS];
+        good = cr_spill_read(&expiries->spill, list->chunks[chunk], keys);
+        for (uint32_t key = 0; good && key < CR_SPILL_KEYS; key++)
+            good = each(context, list->commit, &keys[key]);
+    }
+    return good;
+}
+
 /* ---- changes ---- */
 
 static bool add_key(struct list *list, const struct cr_hash *key)
 {
+    CR_ASSERT(list->window == NULL && !list->is_drained);
     if (list->count == list->max) {
         const uint32_t max = list->max == 0 ? KEYS_MIN : 2 * list->max;
         struct cr_hash *keys = realloc(list->keys, max * sizeof *keys);
@@ -257,11 +285,16 @@ static void sift_down(struct cr_hash *heap, size_t at, size_t count, struct cr_h
     heap[at] = key;
 }
 
-/* Heapsort, because qsort allocates a copy, and senders can let millions of ids expire together. */
-static void sort_in_place(struct cr_hash *keys, size_t count)
+static void make_heap(struct cr_hash *keys, size_t count)
 {
     for (size_t at = count / 2; at-- > 0;)
         sift_down(keys, at, count, keys[at]);
+}
+
+/* Heapsort, because qsort allocates a copy, and senders can let millions of ids expire together. */
+static void sort_in_place(struct cr_hash *keys, size_t count)
+{
+    make_heap(keys, count);
     for (; count > 1; count--) {
         const struct cr_hash greatest = keys[0];
         sift_down(keys, 0, count - 1, keys[count - 1]);
@@ -285,28 +318,86 @@ static bool sort_keys(struct list *list)
     return true;
 }
 
-static enum cr_err prepare_taking(struct cr_expiries *expiries, struct list *list)
+static enum cr_err take_loaded(struct cr_expiries *expiries, struct list *list,
+                               struct cr_hash *keys, uint32_t max, uint32_t *count)
 {
-    if (!note_change(expiries, list)) return CR_ERR_FULL;
     const enum cr_err err = load_keys(expiries, list);
     if (err != CR_OK) return err;
-    return sort_keys(list) ? CR_OK : CR_ERR_FULL;
-}
-
-enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_hash *keys,
-                             uint32_t max, uint32_t *count)
-{
-    pthread_mutex_lock(&expiries->lock);
-    struct list *list = expiries->lists[slot_of(expiries, commit)];
-    *count = 0;
-    const enum cr_err err = list != NULL ? prepare_taking(expiries, list) : CR_OK;
-    while (err == CR_OK && list != NULL && *count < max && list->taken < list->count) {
+    if (!sort_keys(list)) return CR_ERR_FULL;
+    while (*count < max && list->taken < list->count) {
         const struct cr_hash *key = &list->keys[list->taken++];
         const bool comes_again = list->taken < list->count && cr_hash_equal(key, key + 1);
         if (!comes_again) keys[(*count)++] = *key;
         expiries->count--;
     }
+    return CR_OK;
+}
+
+static bool is_left(const struct window *window, const struct cr_hash *key)
+{
+    return !window->has_last || compare(key, &window->last) > 0;
+}
+
+static bool offer_key(void *context, uint64_t commit, const struct cr_hash *key)
+{
+    struct window *window = context;
+    (void)commit;
+    if (!is_left(window, key)) return true;
+    if (window->count < window->max) {
+        window->keys[window->count++] = *key;
+        if (window->count == window->max) make_heap(window->keys, window->count);
+    } else if (compare(key, &window->keys[0]) < 0) {
+        sift_down(window->keys, 0, window->count, *key);
+    }
+    return true;
+}
+
+static enum cr_err take_in_passes(struct cr_expiries *expiries, struct list *list,
+                                  struct cr_hash *keys, uint32_t max, uint32_t *count)
+{
+    if (list->window == NULL) {
+        const uint32_t most = (uint32_t)cr_max(expiries->keys_max, count_keys(list) / PASSES_MAX);
+        list->window = malloc(sizeof *list->window + most * sizeof *keys);
+        if (list->window == NULL) return CR_ERR_FULL;
+        *list->window = (struct window){.max = most};
+    }
+    for (struct window *window = list->window; *count < max; window->next++) {
+        if (window->next == window->count) {
+            window->next = window->count = 0;
+            if (!visit_keys(expiries, list, offer_key, window)) return CR_ERR_UNAVAILABLE;
+            sort_in_place(window->keys, window->count);
+        }
+        if (window->count == 0) {
+            list->is_drained = true;
+            expiries->count -= count_keys(list);
+            break;
+        }
+        if (!is_left(window, &window->keys[window->next])) continue;
+        keys[(*count)++] = window->last = window->keys[window->next];
+        window->has_last = true;
+    }
+    return CR_OK;
+}
+
+static enum cr_err take(struct cr_expiries *expiries, struct list *list, struct cr_hash *keys,
+                        uint32_t max, uint32_t *count)
+{
+    if (list == NULL || list->is_drained) return CR_OK;
+    if (!note_change(expiries, list)) return CR_ERR_FULL;
+    if (count_keys(list) - list->count > cr_max(expiries->keys_max, CR_EXPIRIES_MANY))
+        return take_in_passes(expiries, list, keys, max, count);
+    return take_loaded(expiries, list, keys, max, count);
+}
+
+enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit, struct cr_hash *keys,
+                             uint32_t max, uint32_t *count)
+{
+    *count = 0;
+    pthread_mutex_lock(&expiries->lock);
+    const enum cr_err err =
+        take(expiries, expiries->lists[slot_of(expiries, commit)], keys, max, count);
     pthread_mutex_unlock(&expiries->lock);
+    if (err != CR_OK) *count = 0;
     return err;
 }
 
@@ -332,13 +423,15 @@ uint64_t cr_expiries_count(const struct cr_expiries *expiries)
 uint32_t cr_expiries_count_at(const struct cr_expiries *expiries, uint64_t commit)
 {
     const struct list *list = expiries->lists[slot_of(expiries, commit)];
-    return list != NULL ? count_keys(list) - list->taken : 0;
+    return list != NULL && !list->is_drained ? count_keys(list) - list->taken : 0;
 }
 
 /* ---- keep or undo ---- */
 
 static void end_change(struct list *list)
 {
+    free(list->window);
+    list->window = NULL;
     free(list->added);
     list->added = NULL;
     list->added_count = 0;
@@ -368,7 +461,7 @@ static bool forget_taken(struct cr_expiries *expiries, struct list *list)
     list->count -= list->taken;
     memmove(list->keys, list->keys + list->taken, list->count * sizeof list->keys[0]);
     list->taken = 0;
-    if (count_keys(list) > 0) return false;
+    if (count_keys(list) > 0 && !list->is_drained) return false;
     remove_list(expiries, list);
     return true;
 }
@@ -378,6 +471,7 @@ void cr_expiries_keep(struct cr_expiries *expiries)
     pthread_mutex_lock(&expiries->lock);
     for (uint32_t i = 0; i < expiries->changes_count; i++) {
         struct list *list = expiries->changes[i];
+        CR_ASSERT(list->window == NULL || list->is_drained);
         end_change(list);
         if (is_spill_due(expiries, list)) spill_keys(expiries, list);
         if (expiries->saved == NULL) (void)forget_taken(expiries, list);
@@ -395,7 +489,7 @@ void cr_expiries_undo(struct cr_expiries *expiries)
         if (list->added_count > 0) remove_added(list);
         list->count = list->count_before;
         list->taken = list->taken_before;
-        list->sorted = false;
+        list->sorted = list->is_drained = false;
         end_change(list);
         if (count_keys(list) == 0 && expiries->saved == NULL) remove_list(expiries, list);
     }
@@ -423,15 +517,7 @@ bool cr_expiries_save(struct cr_expiries *expiries, cr_expiries_each *each, void
     bool good = true;
     for (uint32_t i = 0; good && i < expiries->saved_count; i++) {
         pthread_mutex_lock(&expiries->lock);
-        const struct list *list = expiries->saved[i];
-        for (uint32_t key = 0; good && key < list->count; key++)
-            good = each(context, list->commit, &list->keys[key]);
-        for (uint32_t chunk = 0; good && chunk < list->chunks_count; chunk++) {
-            struct cr_hash keys[CR_SPILL_KEYS];
-            good = cr_spill_read(&expiries->spill, list->chunks[chunk], keys);
-            for (uint32_t key = 0; good && key < CR_SPILL_KEYS; key++)
-                good = each(context, list->commit, &keys[key]);
-        }
+        good = visit_keys(expiries, expiries->saved[i], each, context);
         pthread_mutex_unlock(&expiries->lock);
     }
     return good;

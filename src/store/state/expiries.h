@@ -17,6 +17,9 @@ void cr_expiries_free(struct cr_expiries *expiries);
 /* False: out of memory. */
 CR_MUST_CHECK bool cr_expiries_put(struct cr_expiries *expiries, uint64_t commit,
                                    const struct cr_hash *key);
+/* Once one of more keys than this is taken, their commit must get no others, and all must be taken
+ * before cr_expiries_keep. They are not loaded together. */
+enum { CR_EXPIRIES_MANY = 4096 };
 /* Takes out up to `max` keys of this commit, ascending. CR_ERR_FULL: out of memory.
  * CR_ERR_UNAVAILABLE: errno says why the file cannot be read; the next start does not need it. */
 CR_MUST_CHECK enum cr_err cr_expiries_take(struct cr_expiries *expiries, uint64_t commit,

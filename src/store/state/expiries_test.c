@@ -127,6 +127,39 @@ static void the_file_changes_no_result(void **state)
     assert_int_equal(play(0), expected);
 }
 
+/* Senders choose the commit. The first turn is undone, and the second is beside a save. */
+static void many_keys_of_one_commit_are_not_loaded(void **state)
+{
+    (void)state;
+    enum { KEYS = 2 * CR_EXPIRIES_MANY };
+    struct cr_expiries *expiries = cr_expiries_new(test_files, CR_NO_FOLDER, 0);
+    uint64_t before = 0, after = 0;
+    put_keys(expiries, 7, 0, KEYS);
+    put_keys(expiries, 7, 0, KEYS / 2);
+    cr_expiries_keep(expiries);
+    assert_true(cr_expiries_begin_save(expiries) && cr_expiries_save(expiries, add_up, &before));
+    for (uint32_t turn = 0; turn < 2; turn++) {
+        struct cr_hash keys[AT_ONCE], last = {{0}};
+        uint32_t count = 1, total = 0;
+        cr_expiries_undo(expiries);
+        put_keys(expiries, 7, KEYS, 1 - turn);
+        allocated = 0;
+        for (; count > 0; total += count) {
+            assert_int_equal(cr_expiries_take(expiries, 7, keys, AT_ONCE, &count), CR_OK);
+            for (uint32_t i = 0; i < count; last = keys[i++])
+                assert_true(memcmp(&last, &keys[i], sizeof last) < 0);
+        }
+        assert_int_equal(total, KEYS + 1 - turn);
+        assert_in_range(allocated, 1, 2 * KEYS);
+    }
+    cr_expiries_keep(expiries);
+    assert_true(cr_expiries_save(expiries, add_up, &after) && after == before);
+    cr_expiries_end_save(expiries);
+    assert_true(cr_expiries_begin_save(expiries) && cr_expiries_save(expiries, add_up, &after));
+    assert_true(after == before && cr_expiries_count(expiries) == 0);
+    cr_expiries_free(expiries);
+}
+
 static uint64_t written_end;
 
 static ssize_t note_write(void *context, int file, const void *bytes, size_t count, uint64_t offset)
@@ -185,7 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(out_of_memory),         cmocka_unit_test(taking_copies_only_new_keys),
         DISK_TEST(the_file_changes_no_result),   DISK_TEST(keys_beyond_the_limit_leave_the_memory),
-        DISK_TEST(a_damaged_file_gives_no_keys),
+        DISK_TEST(a_damaged_file_gives_no_keys), DISK_TEST(many_keys_of_one_commit_are_not_loaded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

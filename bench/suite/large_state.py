@@ -50,7 +50,7 @@ def budget() -> Rows:
 
 @experiment("Stores with little memory", "store", runs=(1, 1), plots=("changes/s", "gets/s"))
 def stores() -> Rows:
-    """The work of [Entries](#entries) in a control group, whose limit includes the page cache: 5 million entries in
+    """The work of [Entries](#entries) in a control group, whose limit includes the page cache: 3 million entries in
     128 MB, or 20 million in 512 MB in the full form. A quarter of that is Creto's budget. RocksDB gets a quarter for
     its block cache and another for its write buffers, and has Bloom filters and no compression. LMDB has a writable map
     without read-ahead. Creto and RocksDB are given all keys of a commit at once; LMDB has no call for that. Only Creto
@@ -58,8 +58,8 @@ def stores() -> Rows:
 
     Each kind of work runs for 2 s, or for 10 s in the full form. The time of puts includes a sync at their end, but
     not the compaction that Creto and RocksDB still owe then."""
-    millions, limit_mb = (20, 512) if FULL else (5, 128)
-    for store in ("Creto", "LMDB", "RocksDB") if FULL else ("Creto", "LMDB"):
+    millions, limit_mb = (20, 512) if FULL else (3, 128)
+    for store in "Creto", "LMDB", "RocksDB":
         try:
             with memory_limit("store", limit_mb) as group:
                 of = run_store(store, millions, limit_mb // 4, group)

@@ -21,7 +21,7 @@ BIN = ROOT / "build/release/bin"
 PEERS = ["etcd-server", "wrk", "nghttp2-client", "redis-server"]
 PACKAGES = {"transactions": PEERS, "batches": PEERS, "reads": PEERS, "breakers": ["linux-perf"],
             "entries": ["librocksdb-dev"] * FULL, "fuel": ["clang", "lld", "wabt"], "contracts": ["redis-server"],
-            "link": ["clang", "lld"], "applications": PEERS, "windows": PEERS, "stores": ["librocksdb-dev"] * FULL}
+            "link": ["clang", "lld"], "applications": PEERS, "windows": PEERS, "stores": ["librocksdb-dev"]}
 
 
 def prepare(names: list[str]) -> None:
@@ -31,7 +31,7 @@ def prepare(names: list[str]) -> None:
             print(f"report: going on without {package}", file=sys.stderr)
     need("tools/build", "release", *PROGRAMS)
     build_libraries(ROOT, names)
-    if FULL and {"entries", "stores"} & set(names):  # it looks for RocksDB again
+    if "stores" in names or (FULL and "entries" in names):  # it looks for RocksDB again
         need("tools/build", "release", "rebuild_cache")
         need("tools/build", "release", "state_bench")
     if {"fuel", "contracts"} & set(names):

@@ -75,12 +75,10 @@ uint64_t cr_tree_bytes_held(const struct cr_tree *tree)
 
 /* ---- nodes that may be changed ---- */
 
-/* The inner node at this link. If it was published, a copy replaces it first. */
-static struct cr_tree_inner *own_inner(struct cr_tree_branch *branch, uint64_t *link,
-                                       uint32_t depth)
+__attribute__((noinline)) static struct cr_tree_inner *replace_inner(struct cr_tree_branch *branch,
+                                                                     uint64_t *link, uint32_t depth)
 {
-    struct cr_tree_inner *node = cr_tree_at(branch->tree, *link);
-    if (node->version == branch->tree->version) return node;
+    const struct cr_tree_inner *node = cr_tree_at(branch->tree, *link);
     const uint64_t copy = cr_tree_take_copy(branch, depth);
     struct cr_tree_inner *own = cr_tree_at(branch->tree, copy);
     cr_tree_copy_inner(own, node, branch->tree->version);
@@ -93,6 +91,14 @@ static struct cr_tree_inner *own_inner(struct cr_tree_branch *branch, uint64_t *
     cr_tree_retire(branch, *link, age);
     *link = copy;
     return own;
+}
+
+/* The inner node at this link. If it was published, a copy replaces it first. */
+static struct cr_tree_inner *own_inner(struct cr_tree_branch *branch, uint64_t *link,
+                                       uint32_t depth)
+{
+    struct cr_tree_inner *node = cr_tree_at(branch->tree, *link);
+    return node->version == branch->tree->version ? node : replace_inner(branch, link, depth);
 }
 
 struct cr_tree_inner *cr_tree_own_root(struct cr_tree *tree)

@@ -107,10 +107,11 @@ def origins(results: Results) -> Iterator[str]:
     yield describe(results["about"])
     sections: dict[str, list[str]] = {}
     for name, about in results.get("measured_apart", {}).items():
-        sections.setdefault(describe(about), []).append(f"- {link(EXPERIMENTS[name].title, name)}")
+        machine = {key: value for key, value in about.items() if key not in ("date", "form", "commit")}
+        sections.setdefault(describe(machine), []).append(f"- {link(EXPERIMENTS[name].title, name)}")
     for description, links in sections.items():
-        yield from ("Another run has measured these sections, and the promises that rest on them:", "\n".join(links))
-        yield from ("That run had:", description)
+        yield from ("Other runs have measured these sections, and the promises that rest on them:", "\n".join(links))
+        yield from ("Each section names its date and commit. These runs had:", description)
 
 
 def section(results: Results, name: str) -> Iterator[str]:

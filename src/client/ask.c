@@ -203,7 +203,8 @@ static void accept_answer(struct asking *a, const struct cr_ruling *ruling)
     struct cr_height height = ruling->height;
     CR_FOR_EACH_VOICE (i, &ruling->voices)
         if (a->witnesses[i]->reply.height.commit == 0) height = (struct cr_height){0};
-    const uint32_t dated = find_dated(a, ruling->chosen);
+    const uint32_t dated =
+        a->question.ignores_times ? ruling->chosen : find_dated(a, ruling->chosen);
     adopt(a, dated);
     if (dated != ruling->chosen)
         cr_call_warn(&a->call, dated, "is not confirmed in its times, which others have pruned");

@@ -15,6 +15,7 @@ struct cr_question {
     bool needs_ready;               /* a status is useful only if its node is ready */
     bool is_dated;                  /* the nodes must agree on reply.height, too */
     bool compares_two;              /* a client with two URLs acts as with `agree` */
+    bool ignores_times;             /* so none is taken from a single archive, with its warning */
     bool is_raw;                    /* for cr_read: the answer is not JSON */
     bool is_pinned;                 /* only `node` is asked */
     uint32_t node;

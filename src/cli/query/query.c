@@ -146,9 +146,9 @@ static int read_record(struct cr_query *query, const char *path, json_t **out)
     int code = CR_EXIT_OK;
     if (is_proven && !cr_cli_trust_load(query->seal.trust, true, &trust, &code)) return code;
     if (!is_proven && query->collection == NULL) cr_options_warn_unused("trust", "with --at");
-    if (cr_cli_read(&query->urls, CR_GET(path, .trust = is_proven ? &trust : NULL), &read) !=
-        CR_FOUND)
-        return cr_cli_read_failure(&read);
+    const struct cr_question *question =
+        CR_GET(path, .trust = is_proven ? &trust : NULL, .ignores_times = query->shows_only_value);
+    if (cr_cli_read(&query->urls, question, &read) != CR_FOUND) return cr_cli_read_failure(&read);
     *out = cr_read_take(&read);
     return CR_EXIT_OK;
 }
@@ -193,6 +193,7 @@ static int run_get(const struct cr_command *command, int words, char **word)
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     json_t *record;
+    query.shows_only_value = !query.json && !details;
     code = cr_cli_fetch_record(&query, &record);
     if (code == CR_EXIT_OK) code = cr_cli_open_answer(&query, record);
     if (code == CR_EXIT_OK && query.collection != NULL && !json_object_get(record, "value"))

@@ -21,6 +21,7 @@ struct cr_query {
     bool json, hex;
     const char *contract;               /* the value of --contract */
     char contract_id[CR_ID_TEXT_BYTES]; /* if that is given; the contract exists */
+    bool shows_only_value;
 };
 
 #define CR_OPT_CONTRACT(query)                              \

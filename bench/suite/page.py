@@ -126,9 +126,9 @@ def section(results: Results, name: str) -> Iterator[str]:
             for row, figures in rows.items()])
     if rows and experiment.plots:
         yield f"![{experiment.title}: a plot of the table above](img/bench-{name}.svg)"
-    yield (f"`{'FULL=1 ' if about['form'] == 'full' else ''}tools/report {name}`; "
-           f"{f'{len(runs)} runs' if len(runs) > 1 else 'one run, so the spread is not known'}; "
-           f"other work took up to {100 * max(run['other_work'] for run in runs):.0f} % of the cores.")
+    yield from prose(f"`{'FULL=1 ' if about['form'] == 'full' else ''}tools/report {name}`; "
+                     f"{f'{len(runs)} runs' if len(runs) > 1 else 'one run, so the spread is not known'}; "
+                     f"other work took up to {100 * max(run['other_work'] for run in runs):.0f} % of the cores.")
     if results.get("measured_apart"):
         yield from prose(f"Measured on {about['date']} with commit {about['commit']}, on {about['cores']} cores of "
                          f"{about['processor']}.")

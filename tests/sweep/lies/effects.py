@@ -84,6 +84,8 @@ def describe_file(stage: Stage, path: Path) -> str:
         return "\n".join(describe_database(path))
     if content.startswith(b"\0asm"):
         return f"module {hashlib.sha256(content).hexdigest()[:12]}"
+    if path.parent.name == "stamps":  # it has a hash of the key, which is new in each run
+        return f"a stamp of {len(content)} bytes"
     if b"\0" in content:
         return "signed bytes"
     return describe_value(stage, content.decode())

@@ -28,8 +28,8 @@ static void creto_open(const char *folder, uint64_t cache_bytes)
 {
     static const struct cr_hash genesis = {{1}};
     bool rebuilt;
-    must(cr_state_db_open_on(&cr_files_system, folder, &genesis, cache_bytes, &db, &head, &rebuilt,
-                             &failure) == CR_OK,
+    const struct cr_state_machine machine = {&cr_files_system, cache_bytes};
+    must(cr_state_db_open_on(machine, folder, &genesis, &db, &head, &rebuilt, &failure) == CR_OK,
          failure.text);
     must(cr_state_reader_open(db, &reader) == CR_OK, "out of memory");
 }

@@ -133,14 +133,13 @@ static enum cr_err try_log(const struct cr_files *io, const char *path,
 }
 CR_REPLACE(cr_log_try_open, try_log);
 
-static enum cr_err open_state(const struct cr_files *io, const char *path,
-                              const struct cr_hash *genesis_id, uint64_t memory_bytes,
-                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
+static enum cr_err open_state(struct cr_state_machine machine, const char *path,
+                              const struct cr_hash *genesis_id, struct cr_state_db **out,
+                              struct cr_ledger_head *head, bool *rebuilt,
                               struct cr_store_failure *failure)
 {
     static const uint64_t budgets[] = {0, 1, 2048}; /* no limit, no loaded page, and a few */
-    (void)memory_bytes;                             /* no simulated state would reach it */
-    const struct cr_state_options options = {.io = io,
+    const struct cr_state_options options = {.io = machine.io,
                                              .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
                                              .rows_bytes = ROWS_BYTES,
                                              .saved_bytes = SAVED_BYTES,

@@ -231,8 +231,9 @@ uint32_t cr_node_halted_before_protocol(const struct cr_node *node, bool *is_sta
     bool rebuilt;
     uint32_t protocol = 0;
     (void)snprintf(path, sizeof path, "%s/state", node->config->data);
-    if (cr_state_db_open_on(&cr_files_system, path, &node->genesis->id, node->config->memory_bytes,
-                            &db, &head, &rebuilt, &failure) != CR_OK)
+    const struct cr_state_machine machine = {&cr_files_system, node->config->memory_bytes};
+    if (cr_state_db_open_on(machine, path, &node->genesis->id, &db, &head, &rebuilt, &failure) !=
+        CR_OK)
         return 0;
     if (cr_state_reader_open(db, &reader) == CR_OK) {
         if (cr_state_reader_begin(reader) == CR_OK) {

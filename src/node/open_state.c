@@ -200,8 +200,9 @@ enum cr_err cr_node_open_state(struct cr_node *node, const struct cr_files *io, 
 {
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/state", node->config->data);
-    enum cr_err err = cr_state_db_open_on(io, path, &node->genesis->id, node->config->memory_bytes,
-                                          &node->db, &node->recovered_head, rebuilt, failure);
+    const struct cr_state_machine machine = {io, node->config->memory_bytes};
+    enum cr_err err = cr_state_db_open_on(machine, path, &node->genesis->id, &node->db,
+                                          &node->recovered_head, rebuilt, failure);
     if (err == CR_OK) err = recall_state(node, failure);
     for (bool fits = false; err == CR_OK && !fits;)
         err = fit_to_log(node, &fits, rebuilt, failure);

@@ -88,9 +88,9 @@ static enum cr_err open_state(struct rescue *r, struct cr_store_failure *failure
     *failure = r->job.failure;
     enum cr_err err = failure->err;
     if (err == CR_OK && !is_damaged) {
-        err = cr_state_db_open_on(cr_overlay_files(r->overlay), path, &r->genesis->id,
-                                  r->job.config->memory_bytes, &r->db, &(struct cr_ledger_head){0},
-                                  &is_damaged, failure);
+        err = cr_state_db_open_on(
+            (struct cr_state_machine){cr_overlay_files(r->overlay), r->job.config->memory_bytes},
+            path, &r->genesis->id, &r->db, &(struct cr_ledger_head){0}, &is_damaged, failure);
     }
     if (err != CR_OK || !is_damaged) return err;
     return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", path);

@@ -229,7 +229,7 @@ static bool check_node(struct check *check, const struct cr_tree_inner *node,
 bool cr_tree_file_check_changes(const struct cr_tree_file *file, const struct cr_tree_basis *basis,
                                 cr_tree_each *each, struct cr_hash *top)
 {
-    struct check check = {.basis = basis, .each = each};
+    struct check check = {.basis = basis, .each = each, .old_walk.file = file};
     const struct cr_tree_inner *old = basis ? begin_walk(&check.old_walk, &basis->file) : &empty;
     return check_node(&check, begin_walk(&check.walk, file), old, CR_TREE_LEVELS, top);
 }

@@ -50,7 +50,7 @@ bool cr_tree_page_is_intact(const struct cr_tree_page *page, size_t bytes,
 
 struct cr_hash cr_tree_page_digest(const struct cr_tree_inner *node, const struct cr_hash *digest)
 {
-    if (cr_tree_is_bottom(node, digest)) return *digest;
+    if (digest && cr_tree_is_bottom(node, digest)) return *digest;
     struct cr_hash digests[CR_TREE_FANOUT] = {0};
     for (uint32_t child = 0; child < CR_TREE_FANOUT; child++)
         if (!cr_tree_has_children(node->children[child])) digests[child] = node->digests[child];

@@ -126,9 +126,9 @@ static void a_conversion_stays_within_the_budget(void **state)
     bool rebuilt;
     test_root_make();
     write_old_state(VALUE_BYTES_MAX);
-    assert_int_equal(cr_state_db_open_on(&cr_files_system, test_root, &genesis, 1, &db, &head,
-                                         &rebuilt, &failure),
-                     CR_OK);
+    const struct cr_state_machine machine = {&cr_files_system, 1};
+    assert_int_equal(
+        cr_state_db_open_on(machine, test_root, &genesis, &db, &head, &rebuilt, &failure), CR_OK);
     assert_int_equal(cr_tree_entries(db->tree), ENTRIES);
     assert_int_equal(cr_tree_bytes_loaded(db->tree, false), 0);
     assert_true(db->executions > 4);

@@ -268,7 +268,8 @@ enum cr_err cr_state_db_open(const char *path, const struct cr_hash *genesis_id,
                              struct cr_state_db **out, struct cr_ledger_head *head, bool *rebuilt,
                              struct cr_store_failure *failure)
 {
-    return cr_state_db_open_on(&cr_files_system, path, genesis_id, 0, out, head, rebuilt, failure);
+    const struct cr_state_machine machine = {&cr_files_system, 0};
+    return cr_state_db_open_on(machine, path, genesis_id, out, head, rebuilt, failure);
 }
 
 uint64_t cr_state_memory_budget(uint64_t memory_bytes)
@@ -276,16 +277,16 @@ uint64_t cr_state_memory_budget(uint64_t memory_bytes)
     return memory_bytes > 0 ? memory_bytes : cr_machine_memory_bytes() / 4;
 }
 
-enum cr_err cr_state_db_open_on(const struct cr_files *io, const char *path,
-                                const struct cr_hash *genesis_id, uint64_t memory_bytes,
-                                struct cr_state_db **out, struct cr_ledger_head *head,
-                                bool *rebuilt, struct cr_store_failure *failure)
+enum cr_err cr_state_db_open_on(struct cr_state_machine machine, const char *path,
+                                const struct cr_hash *genesis_id, struct cr_state_db **out,
+                                struct cr_ledger_head *head, bool *rebuilt,
+                                struct cr_store_failure *failure)
 {
-    struct cr_state_options options = {.io = io,
+    struct cr_state_options options = {.io = machine.io,
                                        .file_bytes = CR_BATCH_FILE_BYTES,
                                        .rows_bytes = 64 * 1024 * 1024,
                                        .saved_bytes = UINT64_C(1) << 30,
-                                       .budget_bytes = cr_state_memory_budget(memory_bytes),
+                                       .budget_bytes = cr_state_memory_budget(machine.memory_bytes),
                                        .sets_aside = true};
     if (getentropy(options.secret.bytes, sizeof options.secret.bytes) != 0)
         return cr_store_fail_errno(failure, "get random bytes for", path);

@@ -9,11 +9,15 @@
  * quarter of the machine. Other buffers of the store take their sizes from it. */
 uint64_t cr_state_memory_budget(uint64_t memory_bytes);
 
-/* Like cr_state_db_open, which passes 0 as `memory_bytes`. */
-CR_MUST_CHECK enum cr_err cr_state_db_open_on(const struct cr_files *io, const char *path,
+struct cr_state_machine {
+    const struct cr_files *io;
+    uint64_t memory_bytes; /* that setting */
+};
+
+/* Like cr_state_db_open, which has the disk of the system and the default budget. */
+CR_MUST_CHECK enum cr_err cr_state_db_open_on(struct cr_state_machine machine, const char *path,
                                               const struct cr_hash *genesis_id,
-                                              uint64_t memory_bytes, struct cr_state_db **out,
-                                              struct cr_ledger_head *head, bool *rebuilt,
-                                              struct cr_store_failure *failure);
+                                              struct cr_state_db **out, struct cr_ledger_head *head,
+                                              bool *rebuilt, struct cr_store_failure *failure);
 
 #endif

@@ -366,6 +366,17 @@ static inline void fail_call(const struct sweep *sweep, uint64_t call, int error
     end_copy(original);
 }
 
+/* The address sanitizer is slow, so it gets a sample of what other builds do. */
+static inline uint32_t stride(void)
+{
+#ifdef __has_feature
+#if __has_feature(address_sanitizer)
+    if (!test_is_exhaustive()) return 4;
+#endif
+#endif
+    return 1;
+}
+
 /* Afterwards the disk, `job` and `warnings` are those of an undisturbed run. */
 static inline void run_sweep(const struct sweep *sweep)
 {
@@ -385,10 +396,10 @@ static inline void run_sweep(const struct sweep *sweep)
     for (uint32_t i = 0; i < swept.moments_count; i++) {
         (void)snprintf(swept.disturbance, sizeof swept.disturbance, "power cut after change %u", i);
         use_disk(swept.moments[i]);
-        cut_power(sweep, i, 4, check_repetition);
+        cut_power(sweep, i, 4 / stride(), check_repetition);
         end_copy(original);
     }
-    for (uint64_t call = 1; call <= calls; call++) {
+    for (uint64_t call = 1; call <= calls; call += stride()) {
         fail_call(sweep, call, ESTALE, usual_warnings);
         fail_call(sweep, call, EIO, usual_warnings);
     }

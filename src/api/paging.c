@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/sha256.h"
 #include "os/clock.h"
 
 bool cr_paging_begin(struct cr_request *request, uint64_t limit, void *cursor, size_t cursor_bytes)
@@ -55,8 +56,19 @@ static int append_text(const char *text, size_t count, void *context)
     return 0;
 }
 
+static void hash_value(json_t *item)
+{
+    uint8_t value[CR_STATE_VALUE_BYTES_MAX];
+    size_t count;
+    if (!cr_json_read_bytes(json_object_get(item, "value"), value, sizeof value, &count)) return;
+    const struct cr_hash hash = cr_sha256(value, count);
+    if (json_object_set_new(item, "value_sha256", cr_json_id(&hash)) == 0)
+        json_object_del(item, "value");
+}
+
 void cr_paging_add(struct cr_paging *paging, json_t *item)
 {
+    if (paging->hashes_values) hash_value(item);
     if (paging->count++ > 0) (void)append_text(",", 1, paging);
     if (json_dump_callback(item, append_text, paging, JSON_COMPACT) != 0) paging->has_failed = true;
     json_decref(item);

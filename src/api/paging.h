@@ -23,6 +23,7 @@ struct cr_paging {
     uint64_t skipped;      /* routes add what they pass over, if that is equal at all nodes */
     bool is_paused;        /* the turn has ended before the page */
     bool has_failed;       /* out of memory */
+    bool hashes_values;    /* a route sets it: items get value_sha256 in place of value */
     uint32_t steps;        /* of this turn */
     uint64_t turn_end_us, end_us;
     uint64_t commit;

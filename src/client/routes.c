@@ -217,11 +217,13 @@ static const struct cr_shape_member account_transactions_shape[] = {
     {0}};
 static const struct cr_shape_member listed_record_shape[] = {
     NEEDS("key", BYTES),
+    MAY("value_sha256", HASH),
     MAY("value", BYTES),
     MAY("owner", HASH),
     NEEDS("version", COUNT),
     MAY("timestamp_ms", INTEGER),
     MAY("pruned", FLAG),
+    NEEDS("owner", ANY, IF(HAS("value_sha256"))),
     NEEDS("owner", ANY, IF(HAS("value"))),
     {0}};
 static const struct cr_shape_member records_shape[] = {
@@ -261,15 +263,17 @@ static const struct cr_shape_member proof_shape[] = {
     {0}};
 static const struct cr_shape_member version_shape[] = {
     NEEDS("version", COUNT),
+    MAY("value_sha256", HASH),
     MAY("value", BYTES),
     MAY("owner", HASH),
     MAY("transaction", HASH),
     MAY("timestamp_ms", INTEGER),
     MAY("deleted", FLAG),
     MAY("given", FLAG),
+    NEEDS("owner", ANY, IF(HAS("value_sha256"))),
     NEEDS("owner", ANY, IF(HAS("value"))),
     NEEDS("owner", ANY, IF(HAS("given"))),
-    NEEDS("value", ANY, IF(LACKS("deleted"), LACKS("given"))),
+    NEEDS("value", ANY, IF(LACKS("value_sha256"), LACKS("deleted"), LACKS("given"))),
     {0}};
 static const struct cr_shape_member history_shape[] = {
     NEEDS("key", BYTES),

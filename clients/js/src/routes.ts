@@ -164,7 +164,7 @@ export const SHAPES: Record<string, string[]> = {
     "transactions:[AccountTransaction] next?text gap?Gap first_commit?count",
   ],
   "ListedRecord": [
-    "key:bytes version?count timestamp_ms?integer pruned?flag",
+    "key:bytes value_sha256?hash version?count timestamp_ms?integer pruned?flag",
     "owner => value?bytes owner?hash version:any",
   ],
   "Records": [
@@ -185,11 +185,12 @@ export const SHAPES: Record<string, string[]> = {
     "proof:hex summary:hex",
   ],
   "Version": [
-    "version:count value?bytes owner?hash transaction?hash timestamp_ms?integer deleted?flag",
-    "given?flag",
+    "version:count value_sha256?hash value?bytes owner?hash transaction?hash",
+    "timestamp_ms?integer deleted?flag given?flag",
+    "value_sha256 => owner:any",
     "value => owner:any",
     "given => owner:any",
-    "!deleted !given => value:any",
+    "!value_sha256 !deleted !given => value:any",
   ],
   "History": [
     "key:bytes versions:[Version] next?text gap?Gap first_commit?count",

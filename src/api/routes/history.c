@@ -161,8 +161,9 @@ static enum cr_served answer_versions(struct cr_search *search, struct cr_state_
 enum cr_served cr_serve_history(struct cr_request *request)
 {
     struct cr_state_value key;
-    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "key"}};
-    uint64_t limit, cursor = INT64_MAX;
+    struct cr_param params[] = {
+        {.name = "limit"}, {.name = "cursor"}, {.name = "key"}, {.name = "hashes"}};
+    uint64_t limit, cursor = INT64_MAX, hashes = 0;
     enum cr_served result;
     if (!cr_param_key(request, "/v1/history/", &key))
         return cr_answer_malformed(request, CR_KEY_FORM);
@@ -170,12 +171,15 @@ enum cr_served cr_serve_history(struct cr_request *request)
         !cr_param_limit(&params[0], &limit))
         return cr_answer_malformed(request,
                                    "the parameters are 'limit', from 1 to 1000, and 'cursor'");
+    if (params[3].text && !cr_param_number(params[3].text, params[3].count, 1, &hashes))
+        return cr_answer_malformed(request, "'hashes' is 0 or 1");
     if (params[1].text != NULL &&
         (!cr_param_number(params[1].text, params[1].count, INT64_MAX, &cursor) || cursor == 0))
         return cr_answer_malformed(request, "'cursor' is not the 'next' of an answer");
     if (params[1].text && !request->moment.has_at && !cr_moment_await(request, cursor, &result))
         return result;
     if (!cr_paging_begin(request, limit, &cursor, sizeof cursor)) return CR_NOT_SERVED;
+    request->paging->hashes_values = hashes == 1;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
     result = answer_versions(search, key, cr_min(cursor - 1, search->newest));

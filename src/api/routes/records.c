@@ -15,6 +15,7 @@ struct list {
     struct cr_index_key key, prefix; /* the next key; what all keys begin with */
     bool has_cursor, has_owner, without_values;
     struct cr_hash owner;
+    uint64_t hashes;
 };
 
 enum { CURSOR_BYTES = 24 + 4 * (CR_STATE_KEY_BYTES_MAX + 1) + 2 * CR_HASH_BYTES + 4 };
@@ -63,17 +64,16 @@ static bool read_cursor(const char *text, size_t count, struct list *out)
 /* False: the request is malformed. */
 static bool read_list(struct cr_request *request, struct list *out, uint64_t *limit)
 {
-    struct cr_param params[] = {{.name = "limit"},
-                                {.name = "cursor"},
-                                {.name = "prefix"},
-                                {.name = "owner"},
-                                {.name = "values"}};
+    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "prefix"},
+                                {.name = "owner"}, {.name = "values"}, {.name = "hashes"}};
     uint64_t values = 1;
     const struct cr_param *cursor = &params[1], *prefix = &params[2], *owner = &params[3];
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], limit))
         return false;
     if (params[4].text && !cr_param_number(params[4].text, params[4].count, 1, &values))
+        return false;
+    if (params[5].text && !cr_param_number(params[5].text, params[5].count, 1, &out->hashes))
         return false;
     out->without_values = values == 0;
     out->has_cursor = cursor->text != NULL;
@@ -172,11 +172,12 @@ enum cr_served cr_serve_list(struct cr_request *request)
             request,
             "the parameters are 'prefix', 'owner' (an account id), 'at' (a commit) and 'limit', "
             "from 1 to 1000; or 'cursor', which is the 'next' of an answer, and 'limit'. Both may "
-            "have 'values=0'");
+            "have 'values=0' or 'hashes=1'");
     }
     if (!cr_moment_await(request, list.commit, &result)) return result;
     if (list.has_cursor) cr_moment_show(request, list.commit);
     if (!cr_paging_begin(request, limit, &list.key, sizeof list.key)) return CR_NOT_SERVED;
+    request->paging->hashes_values = list.hashes == 1;
     struct cr_search *search = cr_search_open(request, &result);
     if (!search) return result;
     result = answer_list(search, &list);

@@ -113,7 +113,8 @@ static bool check_object(const struct cr_shape_member *shape, const json_t *obje
                          struct fault *fault)
 {
     for (const struct cr_shape_member *member = shape; member->name != NULL; member++) {
-        if (!holds(&member->conditions[0], object) || !holds(&member->conditions[1], object))
+        if (!holds(&member->conditions[0], object) || !holds(&member->conditions[1], object) ||
+            !holds(&member->conditions[2], object))
             continue;
         if (check_member(member, json_object_get(object, member->name), fault)) continue;
         prepend_step(fault, ".", member->name);

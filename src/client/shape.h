@@ -36,7 +36,7 @@ struct cr_shape_member {
     enum cr_shape_type type;                 /* with `is_list`: of each item */
     enum cr_shape_type other_type;           /* that the member may have instead */
     const struct cr_shape_member *shape;     /* of an object; NULL: any */
-    struct cr_shape_condition conditions[2]; /* the row counts if both hold */
+    struct cr_shape_condition conditions[3]; /* the row counts if all hold */
 };
 
 /* `answer` may be NULL. False: `why` names the first member that is missing or mistyped. */

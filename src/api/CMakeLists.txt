@@ -3,7 +3,7 @@ cr_layer(api
     SOURCES access.c answer.c api.c dry_run.c shares.c moment.c news.c paging.c params.c prefer.c reader.c refusals.c search.c serve.c text.c
         tokens.c upload.c wait.c work.c
         routes/account_txs.c routes/accounts.c routes/committees.c routes/contracts.c routes/epochs.c routes/groups.c routes/history.c
-        routes/ids.c routes/latest.c routes/may_stop.c
+        routes/ids.c routes/latest.c routes/may_stop.c routes/statement.c
         routes/node.c routes/offences.c routes/proof.c routes/protocol.c routes/read.c routes/records.c
         routes/service.c routes/settings.c routes/submit.c routes/transactions.c routes/trial.c
         routes/event_filter.c routes/events.c routes/page.c routes/receipts.c routes/tlog.c routes/validators.c

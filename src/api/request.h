@@ -266,7 +266,7 @@ cr_serve cr_serve_query, cr_serve_tx, cr_serve_account, cr_serve_state, cr_serve
     cr_serve_protocol, cr_serve_settings, cr_serve_proof, cr_serve_proofs, cr_serve_list,
     cr_serve_account_txs;
 cr_serve cr_serve_rewards, cr_serve_service, cr_serve_trial, cr_serve_contents;
-cr_serve cr_serve_outcomes, cr_serve_latest, cr_serve_ids, cr_serve_may_stop;
+cr_serve cr_serve_outcomes, cr_serve_latest, cr_serve_ids, cr_serve_may_stop, cr_serve_statement;
 cr_serve cr_serve_contracts, cr_serve_contract, cr_serve_code, cr_serve_contract_query;
 cr_serve cr_serve_events, cr_serve_dag, cr_serve_page, cr_serve_tx_receipt, cr_serve_record_receipt,
     cr_serve_cosigners, cr_serve_committees, cr_serve_state_head, cr_serve_balance_receipt,

@@ -182,6 +182,12 @@ static uint32_t decimals(void)
     return (uint32_t)cr_min(setting("token_decimals"), DECIMALS_MAX);
 }
 
+bool cr_network_knows_decimals(void)
+{
+    (void)decimals();
+    return are_decimals_known();
+}
+
 struct cr_phrase cr_network_amount(uint64_t units)
 {
     struct cr_phrase phrase;
@@ -260,18 +266,17 @@ static struct cr_phrase name_by(const char *member, const char *id)
     return phrase;
 }
 
-static struct cr_phrase named(const char *id, const char *role, const char *name)
+static struct cr_phrase named(const char *id, const char *name)
 {
     struct cr_phrase phrase;
     const bool has_name = id[0] != 0 && name[0] != 0;
-    (void)snprintf(phrase.text, sizeof phrase.text, has_name ? "%.64s (%.20s%.70s)" : "%.64s", id,
-                   role, name);
+    (void)snprintf(phrase.text, sizeof phrase.text, has_name ? "%.64s (%.90s)" : "%.64s", id, name);
     return phrase;
 }
 
 struct cr_phrase cr_network_validator(const char *id)
 {
-    return named(id, "", name_by("validator", id).text);
+    return named(id, name_by("validator", id).text);
 }
 
 /* Only an id stands where the user's name would, so that no node can pass a text off as one. */
@@ -288,15 +293,28 @@ struct cr_phrase cr_network_id(const char *id)
     return phrase;
 }
 
+static struct cr_phrase role_name(const char *role, const char *name)
+{
+    struct cr_phrase phrase = {""};
+    if (name[0] != 0) (void)snprintf(phrase.text, sizeof phrase.text, "%.20s%.70s", role, name);
+    return phrase;
+}
+
+struct cr_phrase cr_network_name(const char *id)
+{
+    const char *own = cr_cli_own_name_of(id);
+    if (own != NULL) return role_name("", own);
+    const struct cr_phrase owned = name_by("owner", id);
+    if (cr_network_account_word(id) != id) return role_name("", CR_VALIDATORS_GROUP_NAME);
+    if (owned.text[0] != 0) return role_name("owner of ", owned.text);
+    if (strcmp(id, cr_client_text(validators(), "operator")) == 0) return role_name("", "decider");
+    return role_name("consensus key of ", name_by("signer", id).text);
+}
+
 struct cr_phrase cr_network_account(const char *id)
 {
     const struct cr_phrase plain = cr_network_id(id);
-    if (strcmp(plain.text, id) != 0) return plain;
-    const struct cr_phrase owned = name_by("owner", id);
-    if (cr_network_account_word(id) != id) return named(id, "", CR_VALIDATORS_GROUP_NAME);
-    if (owned.text[0] != 0) return named(id, "owner of ", owned.text);
-    if (strcmp(id, cr_client_text(validators(), "operator")) == 0) return named(id, "", "decider");
-    return named(id, "consensus key of ", name_by("signer", id).text);
+    return strcmp(plain.text, id) != 0 ? plain : named(id, cr_network_name(id).text);
 }
 
 /* ---- dates ---- */

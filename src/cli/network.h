@@ -50,6 +50,7 @@ struct cr_client *cr_network_client(void);
  * no such thing, or it has warned that `what` is not known. */
 json_t *cr_network_detail(const char *path, const char *what);
 
+bool cr_network_knows_decimals(void);
 /* "10.50", or "1050 units" if the decimals are unknown. */
 struct cr_phrase cr_network_amount(uint64_t units);
 /* The same for a member. */
@@ -62,6 +63,8 @@ int cr_network_read_amount(const char *word, bool or_units, uint64_t *units);
 struct cr_phrase cr_network_id(const char *id);
 /* The same, but "ID (owner of bank-a)" for an account without such a name that has a role. */
 struct cr_phrase cr_network_account(const char *id);
+/* Only that name or role; empty if it has neither. */
+struct cr_phrase cr_network_name(const char *id);
 /* "ID (bank-a)" */
 struct cr_phrase cr_network_validator(const char *id);
 /* "validators", or the id: what a command takes as ACCOUNT. */

@@ -215,6 +215,27 @@ static const struct cr_shape_member account_transactions_shape[] = {
     MAY("gap", OBJECT, .shape = gap_shape),
     MAY("first_commit", COUNT),
     {0}};
+static const struct cr_shape_member posting_shape[] = {
+    NEEDS("commit_index", COUNT),
+    MAY("position", COUNT),
+    NEEDS("timestamp_ms", COUNT),
+    MAY("transaction", HASH),
+    NEEDS("kind", TEXT),
+    MAY("party", HASH),
+    MAY("reference", BYTES),
+    NEEDS("amount", INTEGER),
+    NEEDS("balance", INTEGER),
+    {0}};
+static const struct cr_shape_member statement_shape[] = {
+    NEEDS("account", HASH),
+    NEEDS("from_commit", COUNT),
+    NEEDS("to_commit", COUNT),
+    NEEDS("opening", COUNT),
+    NEEDS("closing", COUNT),
+    MAY("open", FLAG),
+    NEEDS("rows", OBJECT, .shape = posting_shape, LIST),
+    MAY("next", TEXT),
+    {0}};
 static const struct cr_shape_member listed_record_shape[] = {
     NEEDS("key", BYTES),
     MAY("value_sha256", HASH),
@@ -773,6 +794,7 @@ const struct cr_route cr_routes[] = {
     ROUTE("/v1/transactions/latest", NONE, "", COMPARED, latest_transactions_shape, NULL, ""),
     ROUTE("/v1/ids/", WORD, "", COMPARED, ids_shape, NULL, ""),
     ROUTE("/v1/accounts/", ID, "/transactions", COMPARED, account_transactions_shape, NULL, ""),
+    ROUTE("/v1/accounts/", ID, "/statement", COMPARED, statement_shape, "account", ""),
     ROUTE("/v1/state", NONE, "", COMPARED, records_shape, NULL, ""),
     ROUTE("/v1/state/", KEY, "", COMPARED, record_shape, "key", ""),
     ROUTE("/v1/proofs", NONE, "", SINGLE, proofs_shape, NULL, ""),

@@ -14,6 +14,11 @@ static const struct {
     [CR_MOVEMENT_SLASH] = {"slash", -1},
 };
 
+const char *cr_movement_name(enum cr_movement_kind kind)
+{
+    return kinds[kind].name;
+}
+
 json_t *cr_json_movements(struct cr_movements list)
 {
     json_t *json = list.count > 0 ? json_array() : NULL;

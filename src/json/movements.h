@@ -7,6 +7,7 @@
 #include "wire/movement.h"
 #include "json/value.h"
 
+const char *cr_movement_name(enum cr_movement_kind kind);
 /* NULL: the list is empty. */
 json_t *cr_json_movements(struct cr_movements list);
 /* False: `json` is no movement. */

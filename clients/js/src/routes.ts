@@ -14,6 +14,7 @@ export const ROUTES: Record<string, [kind: string, shape: string, names: string,
   "/v1/transactions/latest": ["compared", "LatestTransactions", "", ""],
   "/v1/ids/{digits}": ["compared", "Ids", "", ""],
   "/v1/accounts/{id}/transactions": ["compared", "AccountTransactions", "", ""],
+  "/v1/accounts/{id}/statement": ["compared", "Statement", "account", ""],
   "/v1/state": ["compared", "Records", "", ""],
   "/v1/state/{key}": ["compared", "Record", "key", ""],
   "/v1/proofs": ["single", "Proofs", "", ""],
@@ -162,6 +163,14 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "AccountTransactions": [
     "transactions:[AccountTransaction] next?text gap?Gap first_commit?count",
+  ],
+  "Posting": [
+    "commit_index:count position?count timestamp_ms:count transaction?hash kind:text",
+    "party?hash reference?bytes amount:integer balance:integer",
+  ],
+  "Statement": [
+    "account:hash from_commit:count to_commit:count opening:count closing:count open?flag",
+    "rows:[Posting] next?text",
   ],
   "ListedRecord": [
     "key:bytes value_sha256?hash version?count timestamp_ms?integer pruned?flag",

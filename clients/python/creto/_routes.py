@@ -13,6 +13,7 @@ ROUTES: dict[str, list[str]] = {
     "/v1/transactions/latest": ["compared", "LatestTransactions", "", ""],
     "/v1/ids/{digits}": ["compared", "Ids", "", ""],
     "/v1/accounts/{id}/transactions": ["compared", "AccountTransactions", "", ""],
+    "/v1/accounts/{id}/statement": ["compared", "Statement", "account", ""],
     "/v1/state": ["compared", "Records", "", ""],
     "/v1/state/{key}": ["compared", "Record", "key", ""],
     "/v1/proofs": ["single", "Proofs", "", ""],
@@ -160,6 +161,14 @@ SHAPES: dict[str, list[str]] = {
     ],
     "AccountTransactions": [
         "transactions:[AccountTransaction] next?text gap?Gap first_commit?count",
+    ],
+    "Posting": [
+        "commit_index:count position?count timestamp_ms:count transaction?hash kind:text",
+        "party?hash reference?bytes amount:integer balance:integer",
+    ],
+    "Statement": [
+        "account:hash from_commit:count to_commit:count opening:count closing:count open?flag",
+        "rows:[Posting] next?text",
     ],
     "ListedRecord": [
         "key:bytes value_sha256?hash version?count timestamp_ms?integer pruned?flag",

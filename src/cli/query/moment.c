@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* moment.c: --at, which names a commit by its number or by a date. */
+/* moment.c: --at, --from and --to, which name a commit by its number or by a date. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
 
-#include "cli/query/query.h"
+#include "cli/query/period.h"
 #include "config/quantity.h"
 #include "store/history/commit_set.h"
 
@@ -89,27 +89,35 @@ static int find_before_gap(struct search *s, const char *moment, uint64_t *out)
         if (!s->is_unconfirmed) break;
     }
     if (is_found) return CR_EXIT_OK;
-    if (!is_absent) return cr_cli_unknown("which commit --at names", &s->read);
+    if (!is_absent) return cr_cli_unknown("which commit the date names", &s->read);
     return cr_cli_fail(CR_EXIT_UNKNOWN, "the history of this node %s %s; ask an archive node",
                        has_ranges ? "has a gap at" : "begins after", moment);
 }
 
-static int find_commit(struct cr_query *query, uint64_t unix_ms, uint64_t *out)
+static int find_commit(struct cr_urls *urls, const char *word, uint64_t unix_ms, uint64_t *out)
 {
     struct cr_client_chain chain;
-    struct search s = {.urls = &query->urls, .unix_ms = unix_ms};
-    if (cr_network_read_history(query->urls.client, &chain, &s.read) != CR_OK)
+    struct search s = {.urls = urls, .unix_ms = unix_ms};
+    if (cr_network_read_history(urls->client, &chain, &s.read) != CR_OK)
         return cr_cli_read_failure(&s.read);
     const uint64_t first = cr_max(chain.first_commit, 1);
     if (!bisect(&s, first, chain.commit_index + 1000)) /* the status is a moment old */
         return cr_cli_read_failure(&s.read);
     *out = s.commit;
-    if (s.commit < first && first > 1) return find_before_gap(&s, query->at, out);
+    if (s.commit < first && first > 1) return find_before_gap(&s, word, out);
     if (s.has_next) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK,
                        "warning: no commit is later than %s yet, so this may still change; it is "
                        "as of commit %" PRIu64,
-                       query->at, s.commit);
+                       word, s.commit);
+}
+
+static int refuse_word(const char *option, const char *word)
+{
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "--%s: '%s' is no number of a commit, no day such as 2026-12-31, and no "
+                       "time such as 2026-12-31T18:00:00+01:00",
+                       option, word);
 }
 
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes)
@@ -118,14 +126,47 @@ int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t pat
     int code = CR_EXIT_OK;
     if (query->at == NULL) return code;
     if (cr_moment_read(query->at, &unix_ms))
-        code = find_commit(query, unix_ms, &commit);
-    else if (!cr_quantity_read(query->at, strlen(query->at), 0, &commit) || commit > INT64_MAX) {
-        code = cr_cli_fail(CR_EXIT_USAGE,
-                           "--at: '%s' is no number of a commit, no day such as 2026-12-31, and no "
-                           "time such as 2026-12-31T18:00:00+01:00",
-                           query->at);
-    }
+        code = find_commit(&query->urls, query->at, unix_ms, &commit);
+    else if (!cr_quantity_read(query->at, strlen(query->at), 0, &commit) || commit > INT64_MAX)
+        code = refuse_word("at", query->at);
     const size_t end = strlen(path);
     (void)snprintf(path + end, path_bytes - end, "%cat=%" PRIu64, separator, commit);
+    return code;
+}
+
+/* ---- periods ---- */
+
+static bool read_bound(struct cr_bound *bound, uint64_t preset)
+{
+    bound->value = preset;
+    if (bound->word == NULL) return true;
+    bound->is_time = cr_moment_read(bound->word, &bound->value);
+    return bound->is_time ||
+           (cr_quantity_read(bound->word, strlen(bound->word), 0, &bound->value) &&
+            bound->value > 0 && bound->value <= INT64_MAX);
+}
+
+int cr_period_read(struct cr_period *period)
+{
+    enum { SECOND_MS = 1000, DAY_MS = 86400 * SECOND_MS };
+    struct cr_bound *from = &period->from, *to = &period->to;
+    if (!read_bound(from, 1)) return refuse_word("from", from->word);
+    if (!read_bound(to, INT64_MAX)) return refuse_word("to", to->word);
+    if (from->is_time) from->value -= from->value % (strchr(from->word, ':') ? SECOND_MS : DAY_MS);
+    if (from->is_time == to->is_time && to->value < from->value)
+        return cr_cli_fail(CR_EXIT_USAGE, "--to is before --from");
+    return CR_EXIT_OK;
+}
+
+int cr_period_find_commits(struct cr_urls *urls, struct cr_period *period)
+{
+    struct cr_bound *from = &period->from, *to = &period->to;
+    int code = CR_EXIT_OK;
+    if (from->is_time && from->value > 0)
+        code = find_commit(urls, from->word, from->value - 1, &from->value);
+    from->value += from->is_time;
+    if (code == CR_EXIT_OK && to->is_time)
+        code = find_commit(urls, to->word, to->value, &to->value);
+    from->is_time = to->is_time = false;
     return code;
 }

@@ -22,7 +22,7 @@ enum {
      * owner and the id of the transaction. */
     GIVEN_BYTES = VERSION_BYTES + CR_HASH_BYTES + 8 + 2 * CR_HASH_BYTES,
     ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
-    POSITION_BITS = 28,
+    MONEY_EXTENT_BYTES = 3 * 8,
     SEARCHED_GIVES_MAX = 4,     /* of a commit, for which all runs are searched */
     WAIT_US = 300 * 1000,       /* how long a search waits for new commits */
     IMPATIENT_US = 2000 * 1000, /* after a wait times out, searches do not wait for this long */
@@ -33,7 +33,9 @@ static enum cr_row_age age_of(const struct cr_batch_record *row,
                               const struct cr_batch_record *previous, uint64_t floor)
 {
     if (row->key[0] == ROWS_EXTENT) return CR_ROW_YOUNG;
-    if (row->key[0] == ROWS_ACCOUNTS)
+    if (row->key[0] == ROWS_CHANGES)
+        return ~read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    if (row->key[0] == ROWS_ACCOUNTS || row->key[0] == ROWS_SUMS)
         return read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
     if (read_order(row) > floor || row->value_bytes < VERSION_BYTES) return CR_ROW_YOUNG;
     const bool is_replaced = previous->key_bytes == row->key_bytes &&
@@ -56,16 +58,6 @@ static uint64_t end_of(const struct cr_batch_record *row, const struct cr_batch_
 }
 
 /* ---- reading ---- */
-
-struct cr_index_search {
-    struct cr_index *index;
-    struct cr_rows_cursor *cursor;
-    struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
-    struct cr_rows_cursor *scout;   /* ahead of a list, once that has met a deleted record */
-    uint32_t deleted;               /* records that the list has visited in vain */
-    uint64_t floor, complete_from;
-    struct cr_rows *rows; /* they stay open until the search ends */
-};
 
 /* The first row from `key` on, if it shares the first `shared` bytes and its value has
  * at least `value_bytes` bytes. */
@@ -275,10 +267,26 @@ static bool put_extent(struct cr_index *index, uint64_t commit)
     return put_row(index, &key, bytes, sizeof bytes);
 }
 
+static struct row_key money_key(void)
+{
+    return (struct row_key){{ROWS_EXTENT, 3}, 2};
+}
+
+static bool put_money_extent(struct cr_index *index)
+{
+    const struct row_key key = money_key();
+    uint8_t bytes[MONEY_EXTENT_BYTES];
+    cr_store_le(bytes, index->money.added.floor, 8);
+    cr_store_le(bytes + 8, index->money.added.newest, 8);
+    cr_store_le(bytes + 16, index->money.added.first_movement, 8);
+    return index->money.writer == NULL || put_row(index, &key, bytes, sizeof bytes);
+}
+
 bool cr_index_put_commit(struct cr_index *index, uint64_t commit)
 {
-    if (!put_extent(index, commit)) return false;
+    if (!put_extent(index, commit) || !put_money_extent(index)) return false;
     cr_thread_lock(&index->thread);
+    index->money.served = index->money.added;
     index->newest = commit;
     cr_thread_wake(&index->thread);
     cr_thread_unlock(&index->thread);
@@ -308,12 +316,27 @@ static enum cr_err read_floor(struct cr_index *index, struct cr_rows_cursor *cur
     return err;
 }
 
+/* Version 0.4.0 has no such row, and leaves it as it is. */
+static enum cr_err read_money_extent(struct cr_rows_cursor *cursor, struct cr_money_extent *out)
+{
+    const struct row_key key = money_key();
+    struct cr_batch_record row;
+    const enum cr_err err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
+    if (err != CR_OK || cr_row_compare(row.key, row.key_bytes, key.bytes, key.count) != 0)
+        return err;
+    if (row.value_bytes != MONEY_EXTENT_BYTES) return CR_ERR_CORRUPT;
+    *out = (struct cr_money_extent){cr_load_le(row.value, 8), cr_load_le(row.value + 8, 8),
+                                    cr_load_le(row.value + 16, 8)};
+    return CR_OK;
+}
+
 static enum cr_err read_extent(struct cr_index *index, uint64_t *commit)
 {
     const struct row_key key = begin_key(ROWS_EXTENT, NULL);
     struct cr_rows_cursor *cursor;
     struct cr_batch_record row;
     *commit = index->floor = index->complete_from = 0;
+    index->money.added = (struct cr_money_extent){0};
     enum cr_err err = cr_rows_cursor_open(index->rows, &cursor);
     if (err != CR_OK) return err;
     err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
@@ -322,6 +345,7 @@ static enum cr_err read_extent(struct cr_index *index, uint64_t *commit)
         *commit = cr_read_le(&reader, 8);
         if (row.value_bytes > 8) index->complete_from = cr_read_le(&reader, 8);
         err = cr_reader_end(&reader) == CR_OK ? read_floor(index, cursor, *commit) : CR_ERR_CORRUPT;
+        if (err == CR_OK) err = read_money_extent(cursor, &index->money.added);
     }
     cr_rows_cursor_close(cursor);
     return err == CR_ERR_NOT_FOUND ? CR_OK : err;
@@ -353,6 +377,8 @@ static enum cr_err open_rows(struct cr_index *index, uint64_t newest,
         err = put_extent(index, newest) ? cr_rows_flush(index->rows, failure)
                                         : cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     }
+    index->money.added.newest = cr_min(index->money.added.newest, index->newest);
+    index->money.served = index->money.added;
     return err;
 }
 
@@ -462,6 +488,7 @@ enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *fai
     if (err != CR_OK) return err;
     cr_thread_lock(&index->thread);
     index->rows = next.rows;
+    index->money.added = index->money.served = next.money.added;
     index->newest = next.newest;
     if (next.newest == 0) index->floor = 0; /* else it stays: the one on the disk may be older */
     index->complete_from = next.complete_from;
@@ -541,6 +568,7 @@ enum cr_err cr_index_begin(struct cr_index *index, uint64_t commit, struct cr_in
     index->searches += err == CR_OK;
     search->complete_from = index->complete_from;
     search->rows = index->rows;
+    search->money = index->money.served;
     search->floor = index->floor;
     cr_thread_unlock(&index->thread);
     if (err == CR_OK)

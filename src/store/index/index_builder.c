@@ -7,7 +7,7 @@
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
-#include "store/history/commit_walk.h"
+#include "store/history/replay.h"
 #include "store/index/index_internal.h"
 
 enum {
@@ -34,6 +34,7 @@ struct cr_index_builder {
         uint64_t us, commit, deletions;
     } written; /* when rows last left the memory early */
     uint64_t told_us;
+    uint64_t money_us;   /* when to try again to add older balances */
     uint64_t earlier_us; /* when to look for commits before a gap */
     bool earlier_failed; /* that has been reported */
     bool failed;         /* a failure has been reported */
@@ -54,7 +55,7 @@ static enum cr_err put_item(void *index, const struct cr_history_item *item,
                                                .trace = item->trace};
     const bool done = cr_index_put_tx(index, &result, place) &&
                       cr_index_put_movements(index, &result, item->movements);
-    return done ? CR_OK : CR_ERR_FULL;
+    return done ? cr_money_put(index, item) : CR_ERR_FULL;
 }
 
 /* Such a row has no place in the log, and the position as its number. */
@@ -202,6 +203,70 @@ static void add_earlier(struct cr_index_builder *b)
         b->earlier_us = cr_now_us() + (has_failed ? RETRY_US : LOOK_US);
 }
 
+/* ---- balances ---- */
+
+/* Puts the end of a commit whose transactions were put. If that fails, add_older_money goes on. */
+static void end_money(struct cr_index_builder *b, uint64_t commit)
+{
+    struct cr_history_item end = {.commit = commit};
+    struct cr_commit_row row;
+    if (b->index->money.added.newest + 1 != commit) return;
+    const bool has_row = cr_state_reader_commit(b->reader, commit, &row);
+    if (has_row) {
+        b->walk.reader = b->reader;
+        end.timestamp_ms = row.timestamp_ms;
+        end.movements = cr_commit_walk_closing_movements(&b->walk, &row);
+    }
+    if (!has_row || commit <= cr_log_floor(b->log).commit) {
+        const bool is_there = b->cursor.piece != NULL && b->cursor.has_item &&
+                              b->cursor.item.commit == commit && !b->cursor.item.is_tx;
+        if (!is_there) return;
+        end = b->cursor.item;
+    }
+    (void)!cr_money_put(b->index, &end);
+}
+
+static bool put_money(void *index, const struct cr_history_item *item)
+{
+    return cr_money_put(index, item) == CR_OK;
+}
+
+/* Adds the commits that have only the other rows, as version 0.4.0 leaves them. A commit that cannot
+ * be read delays nothing but statements. */
+static void add_older_money(struct cr_index_builder *b)
+{
+    struct cr_index *index = b->index;
+    struct cr_money_extent *added = &index->money.added;
+    const uint64_t end_us = cr_now_us() + PART_US;
+    added->floor = cr_max(added->floor, index->floor);
+    if (added->newest < index->newest)
+        added->floor = cr_max(added->floor, find_floor(index, added->newest));
+    added->newest = cr_max(added->newest, added->floor);
+    if (added->newest >= index->newest || cr_now_us() < b->money_us) return;
+    struct cr_replay *replay = calloc(1, sizeof *replay);
+    if (replay == NULL) return;
+    replay->cursor.history = index->history;
+    replay->walk.log = b->log;
+    replay->walk.reader = b->reader;
+    enum cr_err err;
+    do {
+        err = cr_replay_commit(replay, (struct cr_place){added->newest + 1, 0}, put_money, index);
+    } while (err == CR_OK && added->newest < index->newest && cr_now_us() < end_us);
+    cr_history_cursor_close(&replay->cursor);
+    free(replay);
+    if (err != CR_OK) b->money_us = cr_now_us() + RETRY_US;
+}
+
+/* Lets searches see what add_older_money has added, and the thread go on with it. */
+static bool serve_money(struct cr_index_builder *b)
+{
+    struct cr_index *index = b->index;
+    const uint64_t added = index->money.added.newest;
+    if (added < index->newest && cr_now_us() >= b->money_us) cr_index_wake(index);
+    return added == index->money.served.newest || index->newest == 0 ||
+           cr_index_put_commit(index, index->newest);
+}
+
 /* ---- the thread ---- */
 
 static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint64_t *newest)
@@ -209,7 +274,7 @@ static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint
     enum cr_err err = CR_OK;
     while (err == CR_OK && *newest < b->executed && cr_now_us() < end_us) {
         err = cr_rows_has_room(b->index->rows) ? add_commit(b, *newest + 1) : CR_ERR_BUSY;
-        *newest += err == CR_OK;
+        if (err == CR_OK) end_money(b, ++*newest);
     }
     cr_history_cursor_close(&b->cursor);
     return *newest < cr_history_floor(b->index->history) ? CR_OK
@@ -234,7 +299,6 @@ static void write_early(struct cr_index_builder *b)
 static enum cr_err add_some(struct cr_index_builder *b)
 {
     struct cr_index *index = b->index;
-    const uint64_t end_us = cr_now_us() + PART_US;
     struct cr_store_failure failure;
     struct cr_ledger_head head;
     if (index->rows == NULL) return CR_ERR_IO;
@@ -245,10 +309,13 @@ static enum cr_err add_some(struct cr_index_builder *b)
     if (err != CR_OK) return err;
     uint64_t newest = index->newest; /* only this thread changes it */
     if (cr_state_reader_head(b->reader, &head)) b->executed = head.index;
+    add_older_money(b);
+    const uint64_t end_us = cr_now_us() + PART_US;
     err = b->scan.floor > 0 ? add_buckets(b, end_us, &newest) : add_commits(b, end_us, &newest);
     const enum cr_err read = cr_state_reader_end(b->reader);
     if (read != CR_OK) return read;
     if (newest > index->newest && !cr_index_put_commit(index, newest)) return CR_ERR_FULL;
+    if (!serve_money(b)) return CR_ERR_FULL;
     write_early(b);
     return err;
 }
@@ -335,6 +402,14 @@ static void settle_floor(struct cr_index_builder *b)
         cr_index_condemn(index);
 }
 
+static void free_builder(struct cr_index_builder *b)
+{
+    free(b->index->money.writer);
+    b->index->money.writer = NULL;
+    cr_state_reader_close(b->reader);
+    free(b);
+}
+
 struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct cr_history *history,
                                                 struct cr_log *log, struct cr_state_db *db)
 {
@@ -346,11 +421,11 @@ struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct c
     b->cursor.history = index->history = history;
     settle_floor(b);
     index->executed = true;
-    if (cr_state_reader_open(db, &b->reader) == CR_OK &&
+    index->money.writer = cr_money_writer_new();
+    if (index->money.writer != NULL && cr_state_reader_open(db, &b->reader) == CR_OK &&
         cr_thread_start(&index->thread, "cr-index", work, b))
         return b;
-    cr_state_reader_close(b->reader);
-    free(b);
+    free_builder(b);
     return NULL;
 }
 
@@ -359,6 +434,5 @@ void cr_index_builder_stop(struct cr_index_builder *b)
     if (b == NULL) return;
     cr_thread_stop(&b->index->thread);
     cr_earlier_close(b->index);
-    cr_state_reader_close(b->reader);
-    free(b);
+    free_builder(b);
 }

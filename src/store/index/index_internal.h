@@ -9,6 +9,7 @@
 #include "os/thread.h"
 #include "store/history/commit_set.h"
 #include "store/index/index.h"
+#include "store/index/money.h"
 #include "store/rows/rows.h"
 
 #define CR_INDEX_NO_FLOOR UINT64_MAX
@@ -34,6 +35,11 @@ struct cr_index {
         uint32_t run;   /* the newest one before its first row */
         uint32_t gives; /* so far */
     } adding;           /* the commit whose rows the builder puts */
+    struct {
+        struct cr_money_writer *writer; /* NULL: this index gets no such rows */
+        struct cr_money_extent added;
+        struct cr_money_extent served; /* with the lock */
+    } money;
 
     struct cr_thread thread; /* of the builder; its lock protects the members below */
     struct cr_rows *rows;    /* NULL: they could not be opened again */
@@ -45,6 +51,17 @@ struct cr_index {
     bool damaged;         /* a search has found damage */
     bool executed;        /* for the builder: there may be new commits */
     uint64_t given_up_us; /* when the wait of a search last timed out */
+};
+
+struct cr_index_search {
+    struct cr_index *index;
+    struct cr_rows_cursor *cursor;
+    struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
+    struct cr_rows_cursor *scout;   /* ahead of a list, once that has met a deleted record */
+    uint32_t deleted;               /* records that the list has visited in vain */
+    uint64_t floor, complete_from;
+    struct cr_money_extent money;
+    struct cr_rows *rows; /* they stay open until the search ends */
 };
 
 /* Adds a transaction whose operations were executed. One thread only. False: out of memory. */

@@ -12,9 +12,11 @@ enum table {
     ROWS_RECORDS,    /* by key and commit */
     ROWS_OWNERS,     /* by owner, key and commit */
     ROWS_ACCOUNTS,   /* by account, commit and position */
+    ROWS_SUMS,       /* the same */
+    ROWS_CHANGES,    /* the same, but the oldest comes first */
 };
 
-enum { ORDER_BYTES = 8 };
+enum { ORDER_BYTES = 8, POSITION_BITS = 28 };
 
 struct row_key {
     uint8_t bytes[CR_ROW_KEY_BYTES_MAX];

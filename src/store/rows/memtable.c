@@ -11,7 +11,7 @@ enum {
     SLOTS_MIN = 4096,
     AHEAD = 8,  /* rows of each part that a merge prefetches */
     STREAK = 4, /* rows of one part in a row, after which a merge searches for the end of them */
-    TABLES = 5, /* by the first byte of the key; the last one has all higher ones */
+    TABLES = 7, /* by the first byte of the key; the last one has all higher ones */
     PARTS_MAX = 1024,      /* enough for the rows that come during the longest merge of runs */
     PART_ROWS = 32 * 1024, /* larger parts are not merged: that would take many milliseconds */
 };

@@ -189,6 +189,7 @@ for end in ("", "/contents", "/receipt"):
     route("GET /v1/transactions/{id}" + end, lambda w: w.payment)
 for end in ("", "/transactions", "/receipt"):
     route("GET /v1/accounts/{id}" + end, lambda w: w.saver_id)
+route("GET /v1/accounts/{id}/statement", lambda w: w.shop_id, query=lambda w: f"?to={commit_of_payment(w)}")
 for start in ("state", "history", "receipts"):
     route(f"GET /v1/{start}/{{key}}", lambda w: f"{w.invoices}1")
 for whole in ("validators", "offences", "protocol", "settings"):

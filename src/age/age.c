@@ -90,6 +90,15 @@ static struct cr_hash authenticate(const struct cr_age_file_key *key, const uint
 bool cr_age_encrypt(const struct cr_age_recipient *recipient, const uint8_t *plain, size_t count,
                     uint8_t *out)
 {
+    struct cr_age_nonce nonce;
+    cr_cipher_random(&nonce, sizeof nonce);
+    return cr_age_encrypt_with(recipient, &nonce, plain, count, out);
+}
+
+bool cr_age_encrypt_with(const struct cr_age_recipient *recipient,
+                         const struct cr_age_nonce *chosen, const uint8_t *plain, size_t count,
+                         uint8_t *out)
+{
     struct cr_age_file_key key;
     struct cr_age_stanza stanza;
     struct cr_hash mac = {{0}};
@@ -101,7 +110,7 @@ bool cr_age_encrypt(const struct cr_age_recipient *recipient, const uint8_t *pla
     mac = authenticate(&key, out);
     write_header(&stanza, &mac, out);
 
-    cr_cipher_random(nonce, NONCE_BYTES);
+    memcpy(nonce, chosen->bytes, NONCE_BYTES);
     struct cr_hash payload_key = derive(&key, nonce, "payload");
     cr_cipher_encrypt(&payload_key, last_chunk_nonce, plain, count, nonce + NONCE_BYTES);
     cr_cipher_wipe(&payload_key, sizeof payload_key);

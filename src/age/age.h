@@ -18,6 +18,13 @@ enum {
 /* Writes `count` + CR_AGE_ADDED_BYTES bytes. False: the recipient is no valid key. */
 CR_MUST_CHECK bool cr_age_encrypt(const struct cr_age_recipient *recipient, const uint8_t *plain,
                                   size_t count, uint8_t *out);
+/* The same with the caller's nonce, which must look random. It follows the header in the file. */
+struct cr_age_nonce {
+    uint8_t bytes[16];
+};
+CR_MUST_CHECK bool cr_age_encrypt_with(const struct cr_age_recipient *recipient,
+                                       const struct cr_age_nonce *chosen, const uint8_t *plain,
+                                       size_t count, uint8_t *out);
 
 /* A file of the right form. It borrows the bytes. */
 struct cr_age_file {

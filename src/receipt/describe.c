@@ -58,9 +58,9 @@ static json_t *record_json(const struct cr_receipt *r)
 static json_t *disclosed_json(const struct cr_receipt *r)
 {
     const struct cr_disclosed *d = &r->disclosed;
-    return json_pack("{s:o, s:o, s:o}", "key", cr_json_bytes(d->key.bytes, d->key.count), "value",
+    return json_pack("{s:o, s:o, s:o*}", "key", cr_json_bytes(d->key.bytes, d->key.count), "value",
                      cr_json_bytes(d->value.bytes, d->value.count), "sender",
-                     cr_json_id(&d->sender));
+                     r->kind == CR_TREE_OF_LOG ? cr_json_id(&d->sender) : NULL);
 }
 
 json_t *cr_receipt_json(const struct cr_receipt *r)
@@ -151,12 +151,20 @@ static void print_disclosed_action(const struct cr_receipt *r)
     json_decref(json);
 }
 
+/* A disclosed row of a table must not get lost among the other rows of its transaction. */
+static bool is_other_row(const struct cr_receipt *r, const struct cr_op *op, const json_t *shown)
+{
+    enum { SHORT_TX_OPS = 16 };
+    if (r->disclosed.key.count == 0 || r->tx.ops_count <= SHORT_TX_OPS) return false;
+    return op->type == CR_OP_CHECK || json_object_get(shown, "undisclosed_bytes") != NULL;
+}
+
 static void print_tx(const struct cr_receipt *r)
 {
     char id[2 * CR_HASH_BYTES + 1], when[CR_UTC_TIME_BYTES];
     json_t *operations = cr_json_operations(&r->tx);
     struct cr_op decoded;
-    size_t position = 0;
+    size_t position = 0, left_out = 0;
     cr_hex_encode(r->leaf.id.bytes, CR_HASH_BYTES, id);
     printf("%s  tx=%s  commit=%" PRIu64 " pos=%" PRIu32 "  %s\n", cr_receipt_state(r), id,
            r->leaf.commit_index, r->leaf.position, cr_utc_time(r->leaf.timestamp_ms, when));
@@ -165,6 +173,10 @@ static void print_tx(const struct cr_receipt *r)
         if (decoded.type == CR_OP_CODE) shorten_module(op, &decoded);
         if (decoded.type == CR_OP_PUT && r->disclosed.key.count > 0)
             open_value(&r->disclosed, op, &decoded);
+        if (r->results.bytes[i] == CR_RESULT_OK && is_other_row(r, &decoded, op)) {
+            left_out++;
+            continue;
+        }
         if (r->results.bytes[i] != CR_RESULT_OK)
             printf("  WITHOUT EFFECT (%s):", label_of(r->results.bytes[i]));
         print_operation("  ", op);
@@ -173,6 +185,8 @@ static void print_tx(const struct cr_receipt *r)
             puts("    only the proposal's own receipt shows that it has executed");
     }
     json_decref(operations);
+    if (left_out > 0)
+        printf("  checks and undisclosed values that only --json lists: %zu\n", left_out);
     for (uint32_t i = 0; r->tx.ops_count == 0 && i < r->results.count; i++)
         print_step(r, i);
     print_disclosed_action(r);
@@ -204,6 +218,11 @@ static void print_record(const struct cr_receipt *r)
     json_object_del(record, "state");
     json_object_del(record, "commit_index");
     json_object_del(record, "timestamp_ms");
+    if (r->disclosed.key.count > 0) {
+        json_object_del(record, "value");
+        json_object_set_new(record, "sealed",
+                            cr_json_bytes(r->disclosed.value.bytes, r->disclosed.value.count));
+    }
     print_members(record);
     json_decref(record);
     if (r->has_record) print_writer(r);

@@ -20,7 +20,8 @@ enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64, ALSO_MAX = 8 };
 static const char usage[] =
     "Check the receipt of a transaction, record or balance, offline.\n\n"
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
-    "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--json]\n\n"
+    "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--unproven]\n"
+    "                    [--json]\n\n"
     "  --trust FILE         made by 'creto trust new'\n"
     "  --context NAME|FILE  in its place; default: $CRETO_CONTEXT, or the current context\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, owner, receiver, amount\n"
@@ -30,6 +31,7 @@ static const char usage[] =
     "  --also RECEIPT       FILE.date proves by when it existed, FILE.put who wrote a record\n"
     "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
     "  --open FILE          the secret of 'creto seal disclose': also show that sealed value\n"
+    "  --unproven           let --open take the receipt of a record, which proves no sender\n"
     "  --json               print what is proven as JSON\n\n"
     "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
     "1: it proves something else than is expected. 4: the receipt is false.\n"
@@ -38,7 +40,7 @@ static const char usage[] =
 static struct {
     const char *receipt, *trust, *context, *transaction, *secret, *also[ALSO_MAX];
     uint32_t also_count;
-    bool json, expects, is_strict, is_transaction_used;
+    bool json, expects, is_strict, is_unproven, is_transaction_used;
     struct cr_expectation expected;
 } given;
 
@@ -164,17 +166,13 @@ static void set_switch(bool *out, const char *option)
 
 static void read_options(int count, char **word)
 {
-    static const struct option options[] = {{"trust", required_argument, NULL, 't'},
-                                            {"transaction", required_argument, NULL, 'x'},
-                                            {"json", no_argument, NULL, 'j'},
-                                            {"version", no_argument, NULL, 'v'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"expect", required_argument, NULL, 'e'},
-                                            {"strict", no_argument, NULL, 's'},
-                                            {"also", required_argument, NULL, 'a'},
-                                            {"open", required_argument, NULL, 'o'},
-                                            {"context", required_argument, NULL, 'c'},
-                                            {0}};
+    static const struct option options[] = {
+        {"trust", required_argument, NULL, 't'},   {"transaction", required_argument, NULL, 'x'},
+        {"json", no_argument, NULL, 'j'},          {"version", no_argument, NULL, 'v'},
+        {"help", no_argument, NULL, 'h'},          {"expect", required_argument, NULL, 'e'},
+        {"strict", no_argument, NULL, 's'},        {"also", required_argument, NULL, 'a'},
+        {"open", required_argument, NULL, 'o'},    {"unproven", no_argument, NULL, 'u'},
+        {"context", required_argument, NULL, 'c'}, {0}};
     char why[CR_JSON_WHY_BYTES];
     for (int option; (option = getopt_long(count, word, "h", options, NULL)) != -1;) {
         switch (option) {
@@ -193,6 +191,7 @@ static void read_options(int count, char **word)
             given.also[given.also_count++] = optarg;
             break;
         case 's': set_switch(&given.is_strict, "--strict"); break;
+        case 'u': set_switch(&given.is_unproven, "--unproven"); break;
         case 'j': set_switch(&given.json, "--json"); break;
         case 'v':
         case 'h':
@@ -205,6 +204,7 @@ static void read_options(int count, char **word)
     choose_context();
     if (optind + 1 != count || (!given.trust && !given.context))
         fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
+    if (given.is_unproven && !given.secret) fail(CR_EXIT_USAGE, "usage", "--unproven needs --open");
     if (!cr_expectation_end(&given.expected, why)) fail(CR_EXIT_USAGE, "--expect", why);
     given.is_strict |= given.expected.texts[CR_EXPECTED_AGE] != NULL; /* a thief writes any time */
     given.receipt = word[optind];
@@ -238,8 +238,15 @@ static void disclose(struct cr_receipt *receipt, const struct cr_trust *trust)
 {
     static struct cr_plaintext plaintext;
     const struct file secret = read_text(given.secret, 1);
-    if (!cr_receipt_disclose(receipt, &trust->genesis_id, (const char *)secret.bytes, &plaintext))
-        fail(CR_EXIT_VERIFICATION, given.secret, receipt->why);
+    const char *text = (const char *)secret.bytes;
+    const bool is_record = receipt->kind == CR_TREE_OF_STATE;
+    if (is_record && !given.is_unproven)
+        fail(CR_EXIT_VERIFICATION, given.secret,
+             "secret: it needs the receipt of a transaction; --unproven does without the sender");
+    const bool is_open =
+        is_record ? cr_receipt_disclose_record(receipt, &trust->genesis_id, text, &plaintext)
+                  : cr_receipt_disclose(receipt, &trust->genesis_id, text, &plaintext);
+    if (!is_open) fail(CR_EXIT_VERIFICATION, given.secret, receipt->why);
     free(secret.bytes);
 }
 

@@ -26,9 +26,11 @@ struct cr_plaintext {
 
 /* Writes CR_SEALED_ADDED_BYTES more than the value has. False: the recipient is no valid key. */
 CR_MUST_CHECK bool cr_sealed_write(const struct cr_age_recipient *recipient,
+                                   const struct cr_age_nonce *nonce,
                                    const struct cr_binding *binding, struct cr_state_value value,
                                    uint8_t *out);
-/* CR_ERR_SIGNATURE: the key does not open it. CR_ERR_MISMATCH: it has another binding. */
+/* CR_ERR_SIGNATURE: the key does not open it. CR_ERR_MISMATCH: it has another binding. Without
+ * `binding`, any is accepted. */
 CR_MUST_CHECK enum cr_err cr_sealed_open(const struct cr_age_file *file,
                                          const struct cr_age_file_key *key,
                                          const struct cr_binding *binding,
@@ -43,5 +45,10 @@ bool cr_receipt_find_put(const struct cr_receipt *receipt, struct cr_state_value
  * that value, and borrows `plaintext`. False: receipt->why says what is wrong. */
 CR_MUST_CHECK bool cr_receipt_disclose(struct cr_receipt *receipt, const struct cr_hash *genesis_id,
                                        const char *secret, struct cr_plaintext *plaintext);
+/* The same with the receipt of a record, which proves no sender. So the secret names the account of
+ * the binding, after the file key. */
+CR_MUST_CHECK bool cr_receipt_disclose_record(struct cr_receipt *receipt,
+                                              const struct cr_hash *genesis_id, const char *secret,
+                                              struct cr_plaintext *plaintext);
 
 #endif

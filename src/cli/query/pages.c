@@ -13,11 +13,12 @@ struct cr_option cr_cli_limit_option(struct cr_query *query)
 }
 
 /* The shape of a page allows records without values, for clients that ask for none. */
-static bool has_all_values(const json_t *page)
+static bool has_all_values(const struct cr_pages *pages)
 {
-    const json_t *records = json_object_get(page, "records");
+    const json_t *records = json_object_get(pages->page.json, "records");
     for (size_t i = 0; i < json_array_size(records); i++) {
         const json_t *record = json_array_get(records, i);
+        if (pages->parameters != NULL && json_object_get(record, "value_sha256")) continue;
         if (!json_object_get(record, "value") && !json_object_get(record, "pruned")) return false;
     }
     return true;
@@ -41,7 +42,7 @@ void cr_cli_count_row(struct cr_listing *listing, const json_t *origin, json_t *
 static int visit_page(struct cr_query *query, const struct cr_pages *pages,
                       struct cr_listing *listing, cr_item_visit *visit, void *context)
 {
-    if (!has_all_values(pages->page.json))
+    if (!has_all_values(pages))
         return cr_cli_fail(CR_EXIT_UNKNOWN,
                            "the node lists a record without its value; ask another one");
     int code = cr_cli_open_answer(query, pages->page.json);
@@ -78,11 +79,23 @@ static bool cross_gap(struct cr_pages *pages, const json_t *answer, uint64_t *cr
     return cr_pages_resume(pages, json_object_get(gap, "cursor"));
 }
 
+static enum cr_found read_page(struct cr_pages *pages)
+{
+    const enum cr_found found = cr_pages_next(pages);
+    if (pages->parameters == NULL || pages->page.status != 400) return found;
+    pages->parameters = NULL; /* nodes of version 0.4.0 list no hashes */
+    return cr_pages_next(pages);
+}
+
 int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *list,
                        cr_item_visit *visit, void *context)
 {
     struct cr_pages pages = {.client = query->urls.client, .question = *CR_GET(path), .list = list};
     pages.question.history = list;
+    /* Sealed values come with the transactions that prove their senders. */
+    if (query->collection != NULL && !query->collection->is_unproven &&
+        strcmp(list, "records") == 0)
+        pages.parameters = "&hashes=1";
     struct cr_listing listing = {0};
     int code = CR_EXIT_OK;
     uint64_t crossed = UINT64_MAX;
@@ -90,7 +103,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
     for (uint64_t left = query->limit; left > 0 && !pages.is_done && code == CR_EXIT_OK;) {
         pages.limit = (uint32_t)cr_min(left, PAGE_MAX);
         cr_progress("asking for %s", path);
-        if (cr_pages_next(&pages) != CR_FOUND) {
+        if (read_page(&pages) != CR_FOUND) {
             if (!cross_gap(&pages, pages.page.problem, &crossed))
                 return cr_cli_read_failure(&pages.page);
             is_newest_known = false;

@@ -41,10 +41,33 @@ static int name_account(json_t *root, struct cr_urls *urls, const struct cr_hash
     return CR_EXIT_OK;
 }
 
+/* A second secret is not one for a second collection: it replaces the first in all of them. */
+static int warn_of_former_key(const struct cr_tx_outcome *outcome, int code)
+{
+    char path[2 * CR_STATE_KEY_BYTES_MAX], owner[2 * CR_HASH_BYTES + 1];
+    struct cr_read keys;
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_hash key_hash = cr_seal_key_hash(&the.recipient);
+    const struct cr_seal_key own = cr_reader_key_record(outcome->sender, &key_hash);
+    cr_hex_encode(outcome->sender->bytes, CR_HASH_BYTES, owner);
+    (void)snprintf(path, sizeof path, "/v1/state?prefix=readers/%s/&owner=%s&values=0&limit=2",
+                   owner, owner);
+    bool may_have_other = cr_read(outcome->urls->client, CR_GET(path), &keys) != CR_FOUND;
+    const json_t *records = json_object_get(keys.json, "records");
+    for (size_t i = 0; i < json_array_size(records); i++)
+        may_have_other |= strcmp(cr_client_text(json_array_get(records, i), "key"), own.text) != 0;
+    cr_read_free(&keys);
+    if (!may_have_other) return code;
+    return cr_cli_fail(
+        code,
+        "warning: this secret replaces any earlier one of the account in all its collections, from their next change of readers. To read old and new values, append this file to the earlier one. To go back, run 'creto seal key' with the earlier file instead");
+}
+
 static int run_key(const struct cr_command *command, int words, char **word)
 {
-    return cr_tx_submit_with(command, words, word,
-                             &(struct cr_tx_command){.make = make_key, .complete = name_account});
+    const struct cr_tx_command own = {
+        .make = make_key, .complete = name_account, .conclude = warn_of_former_key};
+    return cr_tx_submit_with(command, words, word, &own);
 }
 
 /* ---- what the words say ---- */
@@ -321,7 +344,8 @@ static int run_grant(const struct cr_command *command, int words, char **word)
 const struct cr_command cr_seal_readers_commands[] = {
     {"seal key", "FILE", run_key, "Make the secret of a reader, and publish its public key",
      "  $ creto seal key b.age --key b.key\n"
-     "\nIf FILE exists, it publishes the key of its last identity. Keep a copy of FILE.\n",
+     "\nIf FILE exists, it publishes the key of its last identity. Keep a copy of FILE.\n"
+     "One secret serves all collections of an account, and a new one replaces it in all.\n",
      NULL},
     {"seal new", "NAME", run_new, "Begin a collection: the records below NAME/ are sealed",
      "  $ creto seal new deals/ab --reader a.json --reader b.json --out ab.json\n"

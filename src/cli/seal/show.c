@@ -61,29 +61,78 @@ static int run_show(const struct cr_command *command, int words, char **word)
 
 /* ---- disclose ---- */
 
+struct secret {
+    char text[2 * (sizeof(struct cr_age_file_key) + CR_HASH_BYTES) + 3];
+};
+
+/* The receipt of a record has no sender, so its secret names the account of the binding. */
+static struct secret write_secret(const struct cr_unsealed *opened)
+{
+    char key[2 * sizeof opened->file_key + 1], account[2 * CR_HASH_BYTES + 1];
+    struct secret secret;
+    cr_hex_encode(opened->file_key.bytes, sizeof opened->file_key, key);
+    cr_hex_encode(opened->sender.bytes, CR_HASH_BYTES, account);
+    if (query.seal.is_unproven)
+        (void)snprintf(secret.text, sizeof secret, "%s\n%s\n", key, account);
+    else
+        (void)snprintf(secret.text, sizeof secret, "%s\n", key);
+    return secret;
+}
+
+/* The value was read without proof, so the receipt may show another one. */
+static int fetch_record_receipt(struct cr_receipt_order *order, const char *secret)
+{
+    static struct cr_record_key key;
+    static struct cr_plaintext plaintext;
+    if (!cr_cli_read_key(&query, &key)) return CR_EXIT_USAGE;
+    order->key = &key;
+    const int code = cr_cli_receipt_fetch_dated(&query.urls, order);
+    if (code != CR_EXIT_OK ||
+        cr_receipt_disclose_record(&order->receipt, &query.collection->pin.genesis_id, secret,
+                                   &plaintext))
+        return code;
+    cr_cli_receipt_remove(order);
+    return cr_cli_fail(CR_EXIT_CONFLICT, "the record has changed meanwhile; run the command again");
+}
+
+static int report_disclosure(const char *name, const struct cr_unsealed *opened, bool is_large)
+{
+    char more[CR_PATH_BYTES_MAX + 32] = "";
+    if (query.json && query.seal.is_unproven) {
+        cr_cli_print_json(json_pack("{s:b}", "unproven", true));
+    } else if (query.json) {
+        cr_cli_print_json(json_pack("{s:o, s:o}", "transaction", cr_json_id(&opened->transaction),
+                                    "sender", cr_json_id(&opened->sender)));
+    }
+    if (is_large) (void)snprintf(more, sizeof more, " --transaction %s.tlog-proof.tx", name);
+    return cr_cli_fail(
+        CR_EXIT_OK, "an auditor runs: creto-verify %s.tlog-proof --open %s.secret%s --trust FILE",
+        name, name, query.seal.is_unproven ? " --unproven" : more);
+}
+
 static int save_disclosure(const char *name, const struct cr_unsealed *opened)
 {
     static struct cr_receipt_order order;
     static char receipt_path[CR_PATH_BYTES_MAX + 16];
-    char secret_path[CR_PATH_BYTES_MAX + 16], secret[2 * sizeof opened->file_key + 2];
+    char secret_path[CR_PATH_BYTES_MAX + 16];
+    if (opened->is_sender_unknown)
+        return cr_cli_fail(
+            CR_EXIT_VERIFICATION,
+            "a copy would disclose another record; ask an archive node, or let the owner write the value again");
+    const struct secret secret = write_secret(opened);
     (void)snprintf(receipt_path, sizeof receipt_path, "%s.tlog-proof", name);
     (void)snprintf(secret_path, sizeof secret_path, "%s.secret", name);
     order.path = receipt_path;
     order.trust = *query.collection->prover.trust;
-    order.id = &opened->transaction;
-    cr_hex_encode(opened->file_key.bytes, sizeof opened->file_key, secret);
-    memcpy(secret + sizeof secret - 2, "\n", 2);
+    order.id = query.seal.is_unproven ? NULL : &opened->transaction;
     int code = cr_cli_check_free(name, ".secret");
     if (code == CR_EXIT_OK) code = cr_cli_check_free(name, ".tlog-proof");
-    if (code == CR_EXIT_OK) code = cr_cli_receipt_fetch(&query.urls, &order);
-    if (code == CR_EXIT_OK)
-        code = cr_cli_check_written(secret_path, cr_cli_write_secret(secret_path, secret));
     if (code != CR_EXIT_OK) return code;
-    if (query.json)
-        cr_cli_print_json(json_pack("{s:o, s:o}", "transaction", cr_json_id(&opened->transaction),
-                                    "sender", cr_json_id(&opened->sender)));
-    return cr_cli_fail(code, "an auditor runs: creto-verify %s --open %s --trust FILE",
-                       receipt_path, secret_path);
+    code = order.id != NULL ? cr_cli_receipt_fetch(&query.urls, &order)
+                            : fetch_record_receipt(&order, secret.text);
+    if (code == CR_EXIT_OK)
+        code = cr_cli_check_written(secret_path, cr_cli_write_secret(secret_path, secret.text));
+    return code == CR_EXIT_OK ? report_disclosure(name, opened, order.is_large) : code;
 }
 
 static int run_disclose(const struct cr_command *command, int words, char **word)
@@ -96,6 +145,7 @@ static int run_disclose(const struct cr_command *command, int words, char **word
         CR_OPT_SEAL(&query.seal),
         CR_OPT_IDENTITY(&query.seal),
         CR_OPT_TRUST(&query.seal.trust),
+        CR_OPT_UNPROVEN(&query.seal),
         CR_OPT_AT(&query),
         CR_OPT_HEX(&query.hex)};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
@@ -103,6 +153,10 @@ static int run_disclose(const struct cr_command *command, int words, char **word
     if (out == NULL || query.collection == NULL)
         return cr_cli_fail(CR_EXIT_USAGE,
                            "name the collection and the files: --seal FILE --out NAME");
+    if (query.seal.is_unproven && query.at != NULL)
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--unproven discloses only the current value; for --at, ask an archive node");
     code = cr_cli_fetch_record(&query, &record);
     if (code == CR_EXIT_OK) {
         code = cr_cli_collection_check(
@@ -129,7 +183,8 @@ const struct cr_command cr_seal_show_commands[] = {
      "  $ creto seal show ab.json --trust trust.json\n", NULL},
     {"seal disclose", "KEY", run_disclose, "Let an auditor open one record, and verify it",
      "  $ creto seal disclose deals/ab/17 --seal ab.json --identity a.age --out 17\n"
-     "\nThe secret opens no other record.\n",
+     "\nThe secret opens no other record. With --unproven the auditor sees what the record holds\n"
+     "today, but not who sent it.\n",
      NULL},
     {"seal forget", "FILE", run_forget, "Drop what this user remembers of a collection",
      "  $ creto seal forget ab.json\n"

@@ -12,6 +12,7 @@ struct listed {
     bool is_unreadable, is_own;
     const char *owner;
     uint64_t version;
+    const json_t *item;
 };
 
 /* The views last until the next call. False: the node sends no key. */
@@ -29,13 +30,18 @@ static bool read_listed(const struct cr_import *import, const json_t *record, st
     out->is_own = !cr_json_read_hex(json_object_get(record, "owner"), owner.bytes, CR_HASH_BYTES) ||
                   cr_hash_equal(&owner, &import->account);
     out->is_unreadable = json_object_get(record, "unreadable") != NULL;
+    out->item = record;
     out->owner = cr_client_text(record, "owner");
     out->version = cr_client_number(record, "version");
     return key_count > 0;
 }
 
-static bool is_equal(const struct listed *record, struct cr_state_value value)
+static bool is_equal(const struct cr_import *import, const struct listed *record,
+                     struct cr_state_value value)
 {
+    if (record->is_unreadable)
+        return cr_seal_is_marked(import->query.collection, record->item, &import->account,
+                                 record->key, value);
     return record->has_value && record->value.count == value.count &&
            memcmp(record->value.bytes, value.bytes, value.count) == 0;
 }
@@ -141,7 +147,7 @@ static int compare(void *context, json_t *item)
     row->version = record.version;
     int code = row->deletes ? CR_EXIT_OK : cr_sheet_read(&import->source.rows, row, &bytes);
     if (code != CR_EXIT_OK) return code;
-    if (!row->deletes && is_equal(&record, bytes.value))
+    if (!row->deletes && is_equal(import, &record, bytes.value))
         row->state = CR_TABLE_UNCHANGED;
     else if (import->source.is_csv && !row->deletes && record.has_value)
         code = merge(import, &record, bytes.value, row);
@@ -178,7 +184,8 @@ static int compare_again(void *context, json_t *item)
     if (record.version <= row->version) return CR_EXIT_OK;
     const int code = cr_sheet_read(&import->source.rows, row, &bytes);
     const bool is_done = code == CR_EXIT_OK && record.is_own && !row->deletes;
-    row->state = is_done && is_equal(&record, bytes.value) ? CR_TABLE_WRITTEN : CR_TABLE_OVERTAKEN;
+    row->state =
+        is_done && is_equal(import, &record, bytes.value) ? CR_TABLE_WRITTEN : CR_TABLE_OVERTAKEN;
     return code;
 }
 

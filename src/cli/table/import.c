@@ -252,6 +252,7 @@ static int run_import(const struct cr_command *command, int words, char **word)
         return cr_cli_fail(CR_EXIT_USAGE, "--delete-missing needs --prefix");
     if (source->value_column != NULL && source->key_columns.count == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--value-column needs --key-column");
+    if (import.query.collection != NULL) import.query.collection->uses_marks = true;
     source->path = import.query.words.list[0];
     source->value_bytes_max = seal->file ? CR_SEALED_VALUE_BYTES_MAX : CR_STATE_VALUE_BYTES_MAX;
     code = cr_source_read(source);

@@ -248,7 +248,8 @@ static int run_file_compare(const struct cr_command *command, int words, char **
     if (!cr_json_read_hex(json_object_get(the.key_file, "hmac_key"), the.key.bytes, sizeof the.key))
         return cr_cli_fail(CR_EXIT_VERIFICATION, "the record is not one of 'creto file add'");
     code = check_unchanged(", or is another file");
-    cr_hex_encode(opened.sender.bytes, CR_HASH_BYTES, sender);
+    cr_hex_encode((query.seal.is_unproven ? &opened.owner : &opened.sender)->bytes, CR_HASH_BYTES,
+                  sender);
     const char *role = query.seal.is_unproven ? "owner" : "sender";
     if (code == CR_EXIT_OK && query.json)
         cr_cli_print_json(json_pack("{s:s}", role, sender));

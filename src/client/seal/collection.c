@@ -190,6 +190,7 @@ void cr_collection_close(struct cr_collection *c)
     if (c == NULL) return;
     cr_seal_forget_generations(c);
     cr_identities_free(&c->identities);
+    cr_write_cache_close(&c->prover.cache);
     free(c->memory_path);
     free(c);
 }

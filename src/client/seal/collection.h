@@ -5,6 +5,7 @@
  *   collection.c  its file, and what a client remembers of it
  *   current.c     proves the head
  *   write.c       seals values
+ *   mark.c        lets a writer recognise its values
  *   open.c        opens grants and values
  *   manage.c      changes readers
  *   library.c     the functions of client.h */
@@ -33,8 +34,10 @@ struct cr_seal_generation {
 
 struct cr_collection {
     struct cr_seal_pin pin;
-    bool is_unproven;  /* rule 9 */
-    char *memory_path; /* owned; NULL: nothing outlasts this object */
+    bool is_unproven;         /* rule 9 */
+    bool uses_marks;          /* see mark.c */
+    uint64_t unknown_senders; /* counts the values that were opened without a sender */
+    char *memory_path;        /* owned; NULL: nothing outlasts this object */
     struct cr_seal_proven remembered, current;
     struct cr_identities identities;
 
@@ -95,12 +98,26 @@ CR_MUST_CHECK enum cr_err cr_seal_add_put(struct cr_collection *c, const struct 
                                           struct cr_state_value key, struct cr_state_value value,
                                           json_t *operations);
 
+/* ---- mark.c ---- */
+
+/* It is random, unless the collection `uses_marks`. */
+struct cr_age_nonce cr_seal_make_nonce(const struct cr_collection *c, struct cr_state_value key,
+                                       struct cr_state_value value);
+/* Whether an unreadable item of cr_seal_open_answer is this value, as `sender` has sealed it with
+ * one of the identities. `c` may be NULL. */
+bool cr_seal_is_marked(const struct cr_collection *c, const json_t *item,
+                       const struct cr_hash *sender, struct cr_state_value key,
+                       struct cr_state_value value);
+
 /* ---- open.c ---- */
 
 struct cr_unsealed {
     struct cr_plaintext value;
     struct cr_hash sender, transaction; /* zero: not known */
+    struct cr_hash owner;               /* only of an unproven read */
     struct cr_age_file_key file_key;
+    struct cr_age_nonce nonce; /* also of an unreadable value */
+    bool is_sender_unknown;    /* rule 9: it may be a copy, so its file key is not given */
 };
 /* `record` is a node's JSON of a record or of a version, whose key is `key`. CR_ERR_MISMATCH: the
  * value is unreadable; other errors would be the same for the next record. */

@@ -109,7 +109,8 @@ enum cr_err cr_collection_get(struct cr_collection *c, const void *key, size_t k
     if (err == CR_OK) {
         out->count = unsealed.value.count;
         memcpy(out->value, unsealed.value.bytes, out->count);
-        cr_hex_encode(unsealed.file_key.bytes, sizeof unsealed.file_key, out->secret);
+        if (!unsealed.is_sender_unknown)
+            cr_hex_encode(unsealed.file_key.bytes, sizeof unsealed.file_key, out->secret);
     }
     cr_cipher_wipe(&unsealed, sizeof unsealed);
     return pass_on(c, err, why);

@@ -153,6 +153,9 @@ enum cr_err cr_seal_load_generations(struct cr_collection *c)
 struct opening {
     struct cr_collection *c;
     struct cr_written written;
+    struct cr_state_value value; /* if `written` needs it, it comes from `put` */
+    struct cr_proven_put put;
+    bool is_author_guessed;
     struct cr_age_file file;
     struct cr_unsealed *out;
 };
@@ -167,6 +170,14 @@ static bool unwrap(const struct opening *o)
     return false;
 }
 
+/* Whether the identities open earlier generations, but not the newest. */
+static bool is_outdated(const struct cr_collection *c)
+{
+    for (uint32_t i = 0; i < c->generations_count; i++)
+        if (c->generations[i].identity != NULL) return i > 0;
+    return false;
+}
+
 static enum cr_err unwrap_at_node(struct cr_prover *p, void *context)
 {
     const struct opening *o = context;
@@ -174,23 +185,35 @@ static enum cr_err unwrap_at_node(struct cr_prover *p, void *context)
     const enum cr_err err = read_grants(o->c);
     if (err != CR_OK || (is_new && unwrap(o))) return err;
     return cr_client_fail(p->why, CR_ERR_MISMATCH,
-                          "it is not sealed to a generation that this identity was granted");
+                          "it is not sealed to a generation that this identity was granted%s",
+                          is_outdated(o->c) ? "; if you have made a newer secret, use that one"
+                                            : "");
 }
 
 static enum cr_err prove_author_at_node(struct cr_prover *p, void *context)
 {
-    const struct opening *o = context;
-    const enum cr_err err = cr_prove_author(p, &o->written, &o->out->sender);
-    if (err == CR_OK) o->out->transaction = p->put.leaf.id;
-    return err;
+    struct opening *o = context;
+    const enum cr_err err = cr_prove_author(p, &o->written, &o->put);
+    if (err != CR_OK) return err;
+    o->out->sender = o->put.author;
+    o->out->transaction = o->put.transaction;
+    if (o->written.needs_value)
+        o->value = (struct cr_state_value){o->put.value, (uint32_t)o->put.value_bytes};
+    return CR_OK;
 }
 
 static enum cr_err find_author(struct opening *o, const json_t *record)
 {
     struct cr_prover *p = &o->c->prover;
     if (o->c->is_unproven) {
-        (void)cr_json_read_hex(json_object_get(record, "owner"), o->out->sender.bytes,
+        if (o->written.needs_value)
+            return cr_client_fail(p->why, CR_ERR_CONFIG,
+                                  "an unproven read needs the values: list without hashes=1");
+        (void)cr_json_read_hex(json_object_get(record, "owner"), o->out->owner.bytes,
                                CR_HASH_BYTES);
+        o->is_author_guessed = !cr_json_read_hex(json_object_get(record, "writer"),
+                                                 o->out->sender.bytes, CR_HASH_BYTES);
+        if (o->is_author_guessed) o->out->sender = o->out->owner;
         return CR_OK;
     }
     const enum cr_err err = cr_prove_with_any(p, prove_author_at_node, o);
@@ -207,14 +230,21 @@ static enum cr_err open_value(struct opening *o)
     struct cr_collection *c = o->c;
     const struct cr_binding binding = {&c->pin.genesis_id, &o->out->sender, o->written.key};
     enum cr_err err = CR_OK;
-    if (!cr_age_read(o->written.value.bytes, o->written.value.count, &o->file))
+    if (!cr_age_read(o->value.bytes, o->value.count, &o->file))
         return cr_client_fail(c->prover.why, CR_ERR_MISMATCH, "it is not a sealed value");
+    memcpy(&o->out->nonce, o->value.bytes + CR_AGE_HEADER_BYTES, sizeof o->out->nonce);
     if (!unwrap(o)) {
         err = follow_head(c);
         if (err == CR_OK) err = cr_prove_with_any(&c->prover, unwrap_at_node, o);
     }
     if (err != CR_OK) return err;
     err = cr_sealed_open(&o->file, &o->out->file_key, &binding, &o->out->value);
+    if (err == CR_ERR_MISMATCH && o->is_author_guessed) {
+        err = cr_sealed_open(&o->file, &o->out->file_key, NULL, &o->out->value);
+        cr_cipher_wipe(&o->out->file_key, sizeof o->out->file_key);
+        o->out->is_sender_unknown = err == CR_OK;
+        c->unknown_senders += o->out->is_sender_unknown;
+    }
     if (err == CR_OK) return err;
     return cr_client_fail(c->prover.why, CR_ERR_MISMATCH,
                           err == CR_ERR_MISMATCH ? "it was sealed for another sender, key or chain"
@@ -226,17 +256,23 @@ enum cr_err cr_seal_open_record(struct cr_collection *c, const json_t *key, cons
 {
     uint8_t key_bytes[CR_STATE_KEY_BYTES_MAX], value[CR_STATE_VALUE_BYTES_MAX];
     size_t key_count, value_count;
-    struct cr_hash transaction;
+    struct cr_hash transaction, hash;
     memset(out, 0, sizeof *out);
+    const bool has_value =
+        cr_json_read_bytes(json_object_get(record, "value"), value, sizeof value, &value_count);
+    const bool has_hash =
+        cr_json_read_hex(json_object_get(record, "value_sha256"), hash.bytes, sizeof hash);
     if (!cr_json_read_bytes(key, key_bytes, sizeof key_bytes, &key_count) ||
-        !cr_json_read_bytes(json_object_get(record, "value"), value, sizeof value, &value_count))
+        !(has_value || has_hash))
         return cr_client_fail(c->prover.why, CR_ERR_MISMATCH, "the node sends no value");
-    struct opening o = {.c = c,
-                        .written = {{key_bytes, (uint32_t)key_count},
-                                    {value, (uint32_t)value_count},
-                                    cr_client_number(record, "version"),
-                                    NULL},
-                        .out = out};
+    struct opening o = {
+        .c = c,
+        .written = {.key = {key_bytes, (uint32_t)key_count},
+                    .value_sha256 = has_value ? cr_sha256(value, value_count) : hash,
+                    .version = cr_client_number(record, "version"),
+                    .needs_value = !has_value},
+        .value = {value, has_value ? (uint32_t)value_count : 0},
+        .out = out};
     if (cr_json_read_hex(json_object_get(record, "transaction"), transaction.bytes, CR_HASH_BYTES))
         o.written.transaction = &transaction;
     enum cr_err err = cr_seal_check_record(c, o.written.key, 0);
@@ -305,9 +341,13 @@ static enum cr_err open_item(struct cr_collection *c, const json_t *key, const j
     struct cr_unsealed opened;
     json_object_del(item, "sender"); /* only we may say that */
     json_object_del(item, "unreadable");
-    if (place_of(c, key) != CR_SEAL_VALUE || json_object_get(item, "value") == NULL) return CR_OK;
+    json_object_del(item, "sender_unknown");
+    json_object_del(item, "mark");
+    const bool has_value = json_object_get(item, "value") || json_object_get(item, "value_sha256");
+    if (place_of(c, key) != CR_SEAL_VALUE || !has_value) return CR_OK;
     const enum cr_err err = cr_seal_open_record(c, key, record, &opened);
     if (err != CR_OK && err != CR_ERR_MISMATCH) return err;
+    json_object_del(item, "value_sha256");
     if (err == CR_OK) {
         json_object_set_new(item, "value", cr_json_bytes(opened.value.bytes, opened.value.count));
     } else {
@@ -317,6 +357,12 @@ static enum cr_err open_item(struct cr_collection *c, const json_t *key, const j
     }
     if (!c->is_unproven && !cr_hash_is_zero(&opened.sender))
         json_object_set_new(item, "sender", cr_json_id(&opened.sender));
+    if (opened.is_sender_unknown) json_object_set_new(item, "sender_unknown", json_true());
+    if (err != CR_OK && c->uses_marks) {
+        json_object_set_new(item, "mark",
+                            json_pack("{s:o, s:o}", "author", cr_json_id(&opened.sender), "nonce",
+                                      cr_json_hex(opened.nonce.bytes, sizeof opened.nonce)));
+    }
     cr_cipher_wipe(&opened, sizeof opened);
     return CR_OK;
 }
@@ -327,10 +373,30 @@ static enum cr_err open_operation(struct cr_collection *c, const json_t *event, 
     if (strcmp(cr_client_text(op, "op"), "put") != 0) return CR_OK;
     json_t *actor = json_object_get(json_object_get(op, "account") ? op : event, "account");
     json_t *record = json_pack("{s:O?, s:O?, s:O?, s:O?}", "value", json_object_get(op, "value"),
-                               "owner", actor, "version", json_object_get(event, "commit_index"),
+                               "writer", actor, "version", json_object_get(event, "commit_index"),
                                "transaction", json_object_get(event, "id"));
     const enum cr_err err = open_item(c, json_object_get(op, "key"), record, op, unreadable);
     json_decref(record);
+    return err;
+}
+
+static enum cr_err open_page(struct cr_collection *c, json_t *page, uint64_t *unreadable)
+{
+    json_t *records = json_object_get(page, "records");
+    const bool has_values = json_object_get(json_array_get(records, 0), "value") != NULL;
+    enum cr_err err = CR_OK;
+    cr_write_cache_open(&c->prover.cache, has_values ? 0 : CR_CACHED_VALUE_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(records) && err == CR_OK;) {
+        json_t *record = json_array_get(records, i);
+        const json_t *key = json_object_get(record, "key");
+        if (place_of(c, key) != CR_SEAL_VALUE) {
+            (void)json_array_remove(records, i);
+            continue;
+        }
+        err = open_item(c, key, record, record, unreadable);
+        i++;
+    }
+    if (json_object_get(page, "next") == NULL) cr_write_cache_close(&c->prover.cache);
     return err;
 }
 
@@ -339,22 +405,12 @@ enum cr_err cr_seal_open_answer(struct cr_collection *c, json_t *answer, uint64_
     const json_t *key = json_object_get(answer, "key");
     const json_t *versions = json_object_get(answer, "versions");
     const json_t *operations = json_object_get(answer, "operations");
-    json_t *records = json_object_get(answer, "records");
     enum cr_err err = open_item(c, key, answer, answer, unreadable);
     for (size_t i = 0; i < json_array_size(versions) && err == CR_OK; i++)
         err =
             open_item(c, key, json_array_get(versions, i), json_array_get(versions, i), unreadable);
     for (size_t i = 0; i < json_array_size(operations) && err == CR_OK; i++)
         err = open_operation(c, answer, json_array_get(operations, i), unreadable);
-    for (size_t i = 0; i < json_array_size(records) && err == CR_OK;) {
-        json_t *record = json_array_get(records, i);
-        key = json_object_get(record, "key");
-        if (place_of(c, key) != CR_SEAL_VALUE) {
-            (void)json_array_remove(records, i);
-            continue;
-        }
-        err = open_item(c, key, record, record, unreadable);
-        i++;
-    }
-    return err;
+    return err == CR_OK && json_object_get(answer, "records") ? open_page(c, answer, unreadable)
+                                                              : err;
 }

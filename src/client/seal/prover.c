@@ -5,6 +5,7 @@
 
 #include "client/contents.h"
 #include "client/read.h"
+#include "crypto/sha256.h"
 #include "os/clock.h"
 
 enum {
@@ -136,17 +137,31 @@ static enum cr_err prove_transaction(struct cr_prover *p, const struct cr_hash *
         err = blame(p, CR_ERR_SIGNATURE, "sends the receipt of something else");
     if (err == CR_OK && p->put.tx.ops_count == 0) err = attach_contents(p, text);
     p->has_put = err == CR_OK;
+    if (p->has_put) cr_write_cache_add(&p->cache, &p->put);
     return err;
 }
 
-static bool shows_put(const struct cr_prover *p, const struct cr_written *written,
-                      struct cr_hash *author)
+static bool is_value_of(const struct cr_written *written, const uint8_t *value, size_t count)
+{
+    const struct cr_hash hash = cr_sha256(value, count);
+    return cr_hash_equal(&hash, &written->value_sha256);
+}
+
+/* Looks among the transactions that are proven already. */
+static bool recall_put(struct cr_prover *p, const struct cr_written *written, uint64_t commit,
+                       struct cr_proven_put *out)
 {
     struct cr_applied put;
-    if (!cr_receipt_find_put(&p->put, written->key, &put) ||
-        !is_same(written->value, put.op.value, put.op.value_bytes))
-        return false;
-    *author = put.account;
+    const bool is_cached =
+        cr_write_cache_take_put(&p->cache, commit, written->key, &written->value_sha256, out);
+    if (is_cached && out->has_value) return true;
+    if (!p->has_put || p->put.leaf.commit_index != commit ||
+        !cr_receipt_find_put(&p->put, written->key, &put) ||
+        !is_value_of(written, put.op.value, put.op.value_bytes))
+        return is_cached;
+    *out = (struct cr_proven_put){put.account, p->put.leaf.id, commit, .has_value = true,
+                                  .value_bytes = put.op.value_bytes};
+    if (out->value_bytes > 0) memcpy(out->value, put.op.value, out->value_bytes);
     return true;
 }
 
@@ -165,15 +180,23 @@ struct version {
 };
 
 /* The newest version before a commit; with 0, the newest of all. */
-static enum cr_err find_version(struct cr_prover *p, struct cr_state_value key, uint64_t before,
-                                struct version *out)
+static enum cr_err find_version(struct cr_prover *p, const struct cr_written *written,
+                                uint64_t before, struct version *out)
 {
     char path[PATH_BYTES];
     struct cr_read read;
-    write_path("/v1/history/", key, path);
+    write_path("/v1/history/", written->key, path);
     (void)snprintf(path + strlen(path), 16, "?limit=1");
     if (before > 0) (void)snprintf(path + strlen(path), 32, "&cursor=%" PRIu64, before);
-    enum cr_err err = judge_read(p, cr_read(p->client, CR_GET_FROM(p->node, path), &read), &read);
+    char *hashes = path + strlen(path);
+    if (written->needs_value) (void)snprintf(hashes, 16, "&hashes=1");
+    enum cr_found found = cr_read(p->client, CR_GET_FROM(p->node, path), &read);
+    if (written->needs_value && read.status == 400) { /* this node has version 0.4.0 */
+        *hashes = 0;
+        cr_read_free(&read);
+        found = cr_read(p->client, CR_GET_FROM(p->node, path), &read);
+    }
+    enum cr_err err = judge_read(p, found, &read);
     json_t *answer = cr_read_take(&read);
     const json_t *version = json_array_get(json_object_get(answer, "versions"), 0);
     out->commit = cr_client_number(version, "version");
@@ -184,43 +207,69 @@ static enum cr_err find_version(struct cr_prover *p, struct cr_state_value key, 
     return err;
 }
 
-enum cr_err cr_prove_author(struct cr_prover *p, const struct cr_written *written,
-                            struct cr_hash *author)
+static enum cr_err find_put(struct cr_prover *p, const struct cr_written *written,
+                            struct cr_proven_put *out)
 {
     struct version version = {0};
     enum cr_err err = CR_OK;
-    /* The records of a list often come from one transaction. */
-    if (p->has_put && p->put.leaf.commit_index == written->version && shows_put(p, written, author))
-        return CR_OK;
+    if (recall_put(p, written, written->version, out)) return CR_OK;
     if (written->transaction != NULL)
         version = (struct version){written->version, *written->transaction};
     else
-        err = find_version(p, written->key, 0, &version);
+        err = find_version(p, written, 0, &version);
     if (err == CR_OK && version.commit > written->version)
-        err = find_version(p, written->key, written->version + 1, &version);
-    for (uint32_t gives = 0; err == CR_OK; gives++) {
-        err = prove_transaction(p, &version.transaction);
-        const uint64_t commit = p->put.leaf.commit_index;
-        const bool is_then = gives == 0 ? commit == written->version : commit < written->version;
-        if (err != CR_OK || (is_then && shows_put(p, written, author))) return err;
-        if (!is_then || !shows_give(&p->put, written->key) || gives == GIVES_MAX)
-            return blame(p, CR_ERR_SIGNATURE, "shows no transaction that has put this value");
-        err = find_version(p, written->key, version.commit, &version);
+        err = find_version(p, written, written->version + 1, &version);
+    for (uint32_t gives = 0; err == CR_OK && gives <= GIVES_MAX; gives++) {
+        const uint64_t commit = version.commit;
+        if (gives == 0 ? commit != written->version : commit >= written->version) break;
+        if (gives > 0 && recall_put(p, written, commit, out)) return CR_OK;
+        if (!cr_write_cache_take_give(&p->cache, commit, written->key, &version.transaction)) {
+            err = prove_transaction(p, &version.transaction);
+            if (err != CR_OK || recall_put(p, written, commit, out)) return err;
+            if (p->put.leaf.commit_index != commit || !shows_give(&p->put, written->key)) break;
+        }
+        err = find_version(p, written, commit, &version);
     }
-    return err;
+    if (err != CR_OK) return err;
+    return blame(p, CR_ERR_SIGNATURE, "shows no transaction that has put this value");
+}
+
+/* Fetches a value for which the cache had no room. */
+static enum cr_err fetch_value(struct cr_prover *p, const struct cr_written *written,
+                               struct cr_proven_put *put)
+{
+    char path[PATH_BYTES];
+    struct cr_read read;
+    write_path("/v1/state/", written->key, path);
+    (void)snprintf(path + strlen(path), 32, "?at=%" PRIu64, written->version);
+    const enum cr_err err =
+        judge_read(p, cr_read(p->client, CR_GET_FROM(p->node, path), &read), &read);
+    put->has_value = cr_json_read_bytes(json_object_get(read.json, "value"), put->value,
+                                        sizeof put->value, &put->value_bytes) &&
+                     is_value_of(written, put->value, put->value_bytes);
+    cr_read_free(&read);
+    if (err != CR_OK || put->has_value) return err;
+    return blame(p, CR_ERR_SIGNATURE, "sends another value than the transaction has");
+}
+
+enum cr_err cr_prove_author(struct cr_prover *p, const struct cr_written *written,
+                            struct cr_proven_put *out)
+{
+    const enum cr_err err = find_put(p, written, out);
+    if (err != CR_OK || out->has_value || !written->needs_value) return err;
+    return fetch_value(p, written, out);
 }
 
 enum cr_err cr_prove_writer(struct cr_prover *p, const struct cr_hash *account)
 {
-    const struct cr_entry_record *record = &p->record.record;
-    const struct cr_written written = {
-        p->record.key, {record->value, record->value_bytes}, record->version, NULL};
-    struct cr_hash author = record->owner;
     CR_ASSERT(p->record.has_record);
+    const struct cr_entry_record *record = &p->record.record;
+    const struct cr_written written = {p->record.key, cr_sha256(record->value, record->value_bytes),
+                                       .version = record->version};
+    struct cr_proven_put put = {.author = record->owner};
     const bool is_owner = cr_hash_equal(&record->owner, account);
-    const enum cr_err err = is_owner ? cr_prove_author(p, &written, &author) : CR_OK;
-    if (err != CR_OK ||
-        (cr_hash_equal(&author, account) && p->put.leaf.commit_index == record->version))
+    const enum cr_err err = is_owner ? cr_prove_author(p, &written, &put) : CR_OK;
+    if (err != CR_OK || (cr_hash_equal(&put.author, account) && put.commit == record->version))
         return err;
     return cr_client_fail(p->why, CR_ERR_SIGNATURE, "another account has written or given it");
 }

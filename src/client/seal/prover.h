@@ -9,7 +9,7 @@
 #define CR_CLIENT_SEAL_PROVER_H
 
 #include "client/ask.h"
-#include "receipt/sealed.h"
+#include "client/seal/write_cache.h"
 
 /* It has more than 300 KB. */
 struct cr_prover {
@@ -19,9 +19,10 @@ struct cr_prover {
     char why[CR_WHY_BYTES];       /* of the last error */
 
     struct cr_receipt record; /* of cr_prove_record */
-    struct cr_receipt put;    /* of cr_prove_author */
+    struct cr_receipt put;    /* the last one that cr_prove_author has fetched */
     bool has_put;
     uint8_t put_bytes[CR_TX_BYTES_MAX]; /* of a transaction that is too large for its receipt */
+    struct cr_write_cache cache;        /* it is open during a list */
 };
 
 static inline struct cr_state_value cr_text_value(const char *text)
@@ -41,14 +42,16 @@ CR_MUST_CHECK enum cr_err cr_prove_record(struct cr_prover *prover, struct cr_st
 bool cr_is_fresh(uint64_t timestamp_ms);
 
 struct cr_written {
-    struct cr_state_value key, value;
+    struct cr_state_value key;
+    struct cr_hash value_sha256;
     uint64_t version;
     const struct cr_hash *transaction; /* NULL: the node's history names it */
+    bool needs_value;                  /* the caller has only its hash */
 };
-/* Sets prover->put to the receipt of the PUT of this value: in that version, or before a GIVE in
- * it. */
+/* Proves the PUT of this value: in that version, or before a GIVE in it. */
 CR_MUST_CHECK enum cr_err cr_prove_author(struct cr_prover *prover,
-                                          const struct cr_written *written, struct cr_hash *author);
+                                          const struct cr_written *written,
+                                          struct cr_proven_put *out);
 /* After cr_prove_record: fails unless `account` has written this version. */
 CR_MUST_CHECK enum cr_err cr_prove_writer(struct cr_prover *prover, const struct cr_hash *account);
 

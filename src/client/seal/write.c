@@ -41,7 +41,8 @@ enum cr_err cr_seal_value(struct cr_collection *c, const struct cr_hash *sender,
 {
     const struct cr_binding binding = {&c->pin.genesis_id, sender, key};
     CR_ASSERT(c->current.timestamp_ms > 0);
-    if (cr_sealed_write(&c->current.head.recipient, &binding, value, out)) return CR_OK;
+    const struct cr_age_nonce nonce = cr_seal_make_nonce(c, key, value);
+    if (cr_sealed_write(&c->current.head.recipient, &nonce, &binding, value, out)) return CR_OK;
     return cr_client_fail(c->prover.why, CR_ERR_SIGNATURE,
                           "collection %s: its head has an invalid key", c->pin.name);
 }

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/seal/write_cache.h"
+
+#include "crypto/hash.h"
+#include "crypto/sha256.h"
+
+/* The entry of a PUT is a string with the used bytes of its struct. That of a GIVE is `true`. */
+enum { PUT_HEADER_BYTES = offsetof(struct cr_proven_put, value) };
+
+struct name {
+    char bytes[CR_HASH_BYTES];
+};
+
+/* `detail` tells apart the writes of one key in one commit. */
+static struct name name_entry(uint8_t op_type, uint64_t commit, struct cr_state_value key,
+                              const struct cr_hash *detail)
+{
+    uint8_t bytes[1 + sizeof commit + CR_HASH_BYTES + CR_STATE_KEY_BYTES_MAX];
+    struct cr_writer input = cr_writer_of(bytes, sizeof bytes);
+    struct name name;
+    cr_write_le(&input, op_type, 1);
+    cr_write_le(&input, commit, sizeof commit);
+    cr_write_hash(&input, detail);
+    cr_write_bytes(&input, key.bytes, key.count);
+    memcpy(name.bytes, cr_hash_of(bytes, input.position).bytes, sizeof name);
+    return name;
+}
+
+void cr_write_cache_open(struct cr_write_cache *cache, size_t value_bytes_max)
+{
+    if (cache->entries == NULL)
+        *cache = (struct cr_write_cache){json_object(), .value_bytes_max = value_bytes_max};
+}
+
+void cr_write_cache_close(struct cr_write_cache *cache)
+{
+    json_decref(cache->entries);
+    *cache = (struct cr_write_cache){0};
+}
+
+static void add_put(struct cr_write_cache *cache, const struct cr_receipt *r,
+                    const struct cr_applied *applied)
+{
+    const struct cr_op *op = &applied->op;
+    const struct cr_state_value key = {op->key, op->key_bytes};
+    struct cr_applied last;
+    if (!cr_receipt_find_put(r, key, &last) || last.number != applied->number) return;
+    const struct cr_hash hash = cr_sha256(op->value, op->value_bytes);
+    const struct name name = name_entry(CR_OP_PUT, r->leaf.commit_index, key, &hash);
+    if (json_object_getn(cache->entries, name.bytes, sizeof name) != NULL) return;
+
+    struct cr_proven_put put = {applied->account, r->leaf.id, .commit = r->leaf.commit_index};
+    put.has_value = cache->value_bytes + op->value_bytes <= cache->value_bytes_max;
+    put.value_bytes = put.has_value ? op->value_bytes : 0;
+    if (put.value_bytes > 0) memcpy(put.value, op->value, put.value_bytes);
+    json_t *entry = json_stringn_nocheck((const char *)&put, PUT_HEADER_BYTES + put.value_bytes);
+    if (json_object_setn_new_nocheck(cache->entries, name.bytes, sizeof name, entry) == 0)
+        cache->value_bytes += put.value_bytes;
+}
+
+void cr_write_cache_add(struct cr_write_cache *cache, const struct cr_receipt *r)
+{
+    struct cr_applied applied;
+    if (cache->entries == NULL) return;
+    if (json_object_size(cache->entries) >= CR_CACHED_WRITES_MAX) {
+        json_object_clear(cache->entries);
+        cache->value_bytes = 0;
+    }
+    for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
+         cr_applied_next(&applied);) {
+        if (applied.op.type == CR_OP_PUT) add_put(cache, r, &applied);
+        if (applied.op.type != CR_OP_GIVE) continue;
+        const struct cr_state_value key = {applied.op.key, applied.op.key_bytes};
+        const struct name name = name_entry(CR_OP_GIVE, r->leaf.commit_index, key, &r->leaf.id);
+        json_object_setn_new_nocheck(cache->entries, name.bytes, sizeof name, json_true());
+    }
+}
+
+bool cr_write_cache_take_put(struct cr_write_cache *cache, uint64_t commit,
+                             struct cr_state_value key, const struct cr_hash *value_sha256,
+                             struct cr_proven_put *out)
+{
+    const struct name name = name_entry(CR_OP_PUT, commit, key, value_sha256);
+    const json_t *entry = json_object_getn(cache->entries, name.bytes, sizeof name);
+    if (entry == NULL) return false;
+    memcpy(out, json_string_value(entry), json_string_length(entry));
+    CR_ASSERT(out->value_bytes <= cache->value_bytes);
+    cache->value_bytes -= out->value_bytes;
+    json_object_deln(cache->entries, name.bytes, sizeof name);
+    return true;
+}
+
+bool cr_write_cache_take_give(struct cr_write_cache *cache, uint64_t commit,
+                              struct cr_state_value key, const struct cr_hash *transaction)
+{
+    const struct name name = name_entry(CR_OP_GIVE, commit, key, transaction);
+    return json_object_deln(cache->entries, name.bytes, sizeof name) == 0;
+}

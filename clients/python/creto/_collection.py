@@ -31,7 +31,7 @@ class Collection:
     identities: the reader's own, also older ones. A writer needs none.
     on_head: gets a text, without secrets, whenever a new head is proven. Store it for `remembered`: then a restart
         does not let a writer go back, nor a recovery bring a removed reader back.
-    unproven: for a pruned history. Reads believe the nodes' head, and take the owner for the author. The manager
+    unproven: for a pruned history. Reads believe the nodes' head, and the writer that they name. The manager
         takes a head that it owns. `put` and `disclose` still need receipts.
 
     Raises ValueError for a wrong argument, or a file of another chain.

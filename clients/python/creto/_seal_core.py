@@ -91,7 +91,8 @@ class SealCore:
         return opened.result if opened else None
 
     def records(self, prefix: Text | bytes | None) -> Values:
-        return Values(self._new_opener(), Records(self._key_of(self._pins.name + "/" if prefix is None else prefix)))
+        start = self._key_of(self._pins.name + "/" if prefix is None else prefix)
+        return Values(self._new_opener(), Records(start, hashes=not self._heads.unproven))
 
     def history(self, key: Text | bytes) -> Values:
         data = self._key_of(key)

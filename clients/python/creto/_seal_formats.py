@@ -127,3 +127,9 @@ def binding_of(genesis_id: str, sender: str, key: bytes) -> bytes:
 def unbind(plaintext: bytes, binding: bytes) -> bytes | None:
     """The value after the binding, if the plaintext begins with that."""
     return plaintext[len(binding):] if plaintext.startswith(binding) else None
+
+
+def skip_binding(plaintext: bytes) -> bytes | None:
+    """The value after any binding."""
+    rest = unbind(plaintext, b"creto-sealed-1 ")
+    return rest[65:] if rest and len(rest) > 64 else None  # the digits and the line feed

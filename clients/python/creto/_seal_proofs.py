@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Proves records and their authors by receipts (docs/spec/sealed.md, rule 1)."""
-from collections.abc import Iterator
+import json
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
-from typing import NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
 from ._bytes import demand, encode_id, to_bytes
 from ._contents import Proven, lacks_transaction
@@ -15,8 +16,10 @@ from ._present import find_present
 from ._receipt import RETIRED, Receipt, ReceiptError, prove
 from ._receipt_fetch import is_fresh, read_signed_part
 from ._results import Event
+from ._seal_formats import hash_of
 from ._seal_source import Source, Versions
-from ._subject import path_of_key
+from ._seal_write_cache import WriteCache
+from ._subject import path_of_key, with_query
 from ._trust import Trust, era_of
 
 GIVES_MAX = 64
@@ -40,6 +43,26 @@ def last_puts(transaction: Proven | Event) -> list[Put]:
     return list(puts.values())
 
 
+class Wanted(NamedTuple):
+    """A version of a record whose PUT is to be proven."""
+
+    key: bytes
+    hash: str
+    version: int
+    value: bytes | None  # None: a list has given only the hash
+
+
+def value_hash_of(entry: Mapping[str, Any]) -> str | None:
+    """None: the value is deleted or pruned."""
+    return hash_of(to_bytes(entry["value"])) if "value" in entry else entry.get("value_sha256")
+
+
+class FoundPut(NamedTuple):
+    author: str
+    value: bytes | None  # None: the cache had no room for it
+    evidence: "Evidence | None" = None  # None: it is from the cache
+
+
 class Evidence(NamedTuple):
     """A transaction with its receipt. `signed_part` is there if the receipt has no room for it."""
 
@@ -47,11 +70,22 @@ class Evidence(NamedTuple):
     receipt: bytes
     signed_part: bytes
 
-    def author_of(self, key: bytes, value: bytes) -> str | None:
-        return next((put.author for put in last_puts(self.proven) if (put.key, put.value) == (key, value)), None)
+    def put_of(self, wanted: Wanted) -> FoundPut | None:
+        puts = last_puts(self.proven) if self.proven["commit_index"] == wanted.version else []
+        return next((FoundPut(put.author, put.value, self) for put in puts
+                     if put.key == wanted.key and hash_of(put.value) == wanted.hash), None)
 
-    def gives(self, key: bytes) -> bool:
-        return any(op["op"] == "give" and to_bytes(op["key"]) == key for op in self.proven["operations"])
+    def given_keys(self) -> list[bytes]:
+        return [to_bytes(op["key"]) for op in self.proven["operations"] if op["op"] == "give"]
+
+    def keep_later_writes(self, cache: WriteCache, reached: bytes) -> None:
+        """Keeps the writes of the keys that a list reaches after this one."""
+        for put in last_puts(self.proven):
+            if put.key > reached:
+                cache.add_put(self.proven["commit_index"], *put)
+        for key in self.given_keys():
+            if key > reached:
+                cache.add_give(self.proven["commit_index"], key, self.proven["id"])
 
 
 @contextmanager
@@ -67,7 +101,7 @@ def judging(peer: Peer) -> Iterator[None]:
 class Proofs:
     def __init__(self, source: Source) -> None:
         self.source = source
-        self._last: tuple[Evidence, Trust] | None = None  # the values of a list often come from one transaction
+        self._last: tuple[Evidence, Trust] | None = None  # successive reads often come from one transaction
 
     @property
     def trust(self) -> Trust:
@@ -120,54 +154,79 @@ class Proofs:
     async def transaction(self, tx_id: str) -> Evidence:
         return (await self.source.gather(1, lambda peer: self._ask_evidence(peer, tx_id)))[0]
 
-    def _ask_id(self, peer: Peer, key: bytes, version: int) -> Steps[str]:
+    def _ask_id(self, peer: Peer, wanted: Wanted) -> Steps[str]:
         """Which transaction has made this version. A cursor must not lie beyond the newest commit."""
-        entries = yield from self.source.ask_page(peer, Versions(key, 0, 1))
+        key, version, hashes = wanted.key, wanted.version, wanted.value is None
+        entries = yield from self.source.ask_page(peer, Versions(key, 0, 1, hashes))
         if entries and entries[0]["version"] > version:
-            entries = yield from self.source.ask_page(peer, Versions(key, version + 1, 1))
+            entries = yield from self.source.ask_page(peer, Versions(key, version + 1, 1, hashes))
         if not entries or entries[0]["version"] != version:
             raise NodeError(f"{peer.url} does not have version {version}", 202, "behind")
         if "transaction" not in entries[0]:
             raise NodeError(f"{peer.url} has pruned commit {version}", 410, "pruned")
         return str(entries[0]["transaction"])
 
-    async def _find_write(self, key: bytes, value: bytes, version: int) -> Evidence:
-        """The transaction that has made this version, by a PUT of this value or by a GIVE."""
-        def attempt(peer: Peer) -> Steps[Evidence]:
-            tx_id = yield from self._ask_id(peer, key, version)
+    def _recall_put(self, wanted: Wanted, cache: WriteCache | None) -> FoundPut | None:
+        if cache:
+            put = cache.take_put(wanted.version, wanted.key, wanted.hash)
+            return FoundPut(*put) if put else None
+        last = self._last
+        return last[0].put_of(wanted) if last and last[1] is self.trust else None
+
+    async def _find_write(self, wanted: Wanted, cache: WriteCache | None = None) -> FoundPut | None:
+        """Proves that a PUT of this value has made this version. None: a GIVE has made it."""
+        def attempt(peer: Peer) -> Steps[Evidence | None]:
+            tx_id = yield from self._ask_id(peer, wanted)
+            if cache and cache.take_give(wanted.version, wanted.key, tx_id):
+                return None
             found = yield from self._ask_evidence(peer, tx_id)
             with judging(peer):
-                fits = found.author_of(key, value) or found.gives(key)
-                demand(fits and found.proven["commit_index"] == version, "it is another one")
+                fits = found.put_of(wanted) or wanted.key in found.given_keys()
+                demand(fits and found.proven["commit_index"] == wanted.version, "it is another one")
             return found
 
-        last, trust = self._last, self.trust
-        if last and last[1] is trust and last[0].proven["commit_index"] == version and last[0].author_of(key, value):
-            return last[0]
+        if known := self._recall_put(wanted, cache):
+            return known
+        trust = self.trust
         evidence = (await self.source.gather(1, attempt))[0]
+        if not evidence:
+            return None
         self._last = evidence, trust
-        return evidence
+        if cache:
+            evidence.keep_later_writes(cache, wanted.key)
+        return evidence.put_of(wanted)
 
     async def is_written_by(self, record: Proven, account: str) -> bool:
         """Whether this account has written this version. Raises NodeError "pruned" if no node knows."""
         key, value = to_bytes(record["key"]), to_bytes(record["value"])
         if record["owner"] != account:
             return False
-        return (await self._find_write(key, value, record["version"])).author_of(key, value) == account
+        put = await self._find_write(Wanted(key, hash_of(value), record["version"], value))
+        return put is not None and put.author == account
 
-    async def find_put(self, key: bytes, value: bytes, version: int) -> Evidence | None:
-        """The transaction that has put the value of this version, perhaps before some GIVEs.
+    async def find_put(self, wanted: Wanted, cache: WriteCache | None) -> FoundPut | None:
+        """The PUT of the value of this version, perhaps before some GIVEs.
         None: the history does not name it, as when it shares its commit with a GIVE."""
-        evidence = await self._find_write(key, value, version)
-        if evidence.author_of(key, value):
-            return evidence
-        cursor, count = Versions(key, version), 0
+        if put := await self._find_write(wanted, cache):
+            return put
+        cursor, count = Versions(wanted.key, wanted.version, hashes=wanted.value is None), 0
         while not cursor.has_ended:
             for older in await self.source.fetch_page(cursor):
-                has_value = to_bytes(older["value"]) == value if "value" in older else older.get("given")
+                value_hash = value_hash_of(older)
+                has_value = value_hash == wanted.hash if value_hash else older.get("given")
                 if not has_value or count == GIVES_MAX:
                     return None
-                evidence, count = await self._find_write(key, value, older["version"]), count + 1
-                if evidence.author_of(key, value):
-                    return evidence
+                count += 1
+                if put := await self._find_write(wanted._replace(version=older["version"]), cache):
+                    return put
         return None
+
+    async def fetch_value(self, wanted: Wanted) -> bytes:
+        """Fetches a value for which the cache had no room."""
+        def read(body: bytes) -> bytes:
+            value = to_bytes(json.loads(body)["value"])
+            demand(hash_of(value) == wanted.hash, "it sends another value than the transaction has")
+            return value
+
+        path = with_query(path_of_key("/v1/state/", wanted.key), f"at={wanted.version}")
+        return (await self.source.gather(1, lambda peer: self.source.ask(peer, path, read)))[0]

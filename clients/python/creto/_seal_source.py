@@ -43,9 +43,20 @@ class Cursor:
     member: str
     path: str
 
-    def __init__(self) -> None:
+    def __init__(self, hashes: bool) -> None:
+        self.hashes = hashes  # an item may have value_sha256 in place of its value
         self.has_ended = False
         self._empty_pages = 0
+
+    @property
+    def full_path(self) -> str:
+        return self.path + ("&hashes=1" if self.hashes else "")
+
+    def give_up_hashes(self, error: NodeError) -> None:
+        """Nodes of version 0.4.0 refuse that parameter, and so differ from others. Raises any other error."""
+        if not self.hashes or error.status not in (0, 400):
+            raise error
+        self.hashes = False
 
     def check(self, page: Any) -> None:
         demand(isinstance(page[self.member], list) and len(page[self.member]) <= 1000
@@ -65,8 +76,8 @@ class Cursor:
 class Records(Cursor):
     member = "records"
 
-    def __init__(self, prefix: bytes, query: str = "", limit: int = AGREED_PAGE_ITEMS) -> None:
-        super().__init__()
+    def __init__(self, prefix: bytes, query: str = "", limit: int = AGREED_PAGE_ITEMS, hashes: bool = False) -> None:
+        super().__init__(hashes)
         self._route = f"/v1/state?limit={limit}"
         self.path = f"{self._route}&prefix={percent(prefix)}{query}"
         self._prefix, self._last = prefix, b""
@@ -93,8 +104,8 @@ class Versions(Cursor):
 
     member = "versions"
 
-    def __init__(self, key: bytes, below: int = 0, limit: int = AGREED_PAGE_ITEMS) -> None:
-        super().__init__()
+    def __init__(self, key: bytes, below: int = 0, limit: int = AGREED_PAGE_ITEMS, hashes: bool = False) -> None:
+        super().__init__(hashes)
         self._route = with_query(path_of_key("/v1/history/", key), f"limit={limit}")
         self._go_below(below)
 
@@ -203,7 +214,12 @@ class Source:
             cursor.check(page)
             return page
 
-        return cursor.advance((yield from self.ask(peer, cursor.path, read)))
+        try:
+            page = yield from self.ask(peer, cursor.full_path, read)
+        except NodeError as error:
+            cursor.give_up_hashes(error)
+            page = yield from self.ask(peer, cursor.path, read)
+        return cursor.advance(page)
 
     async def lists(self, prefix: str, query: str = "") -> list[AsyncIterator[Record]]:
         """The keys of a reader, links or grants, as each of two nodes lists them. Nothing is proven. Strangers can
@@ -250,4 +266,9 @@ class Source:
         return cast(Record | None, await self._find_agreed(path, check_entry))
 
     async def fetch_page(self, cursor: Cursor) -> list[Any]:
-        return cursor.advance(await self._find_agreed(cursor.path, cursor.check))
+        try:
+            page = await self._find_agreed(cursor.full_path, cursor.check)
+        except NodeError as error:
+            cursor.give_up_hashes(error)
+            page = await self._find_agreed(cursor.path, cursor.check)
+        return cursor.advance(page)

@@ -10,12 +10,13 @@ from ._bytes import Text, demand, to_bytes, to_text
 from ._errors import NodeError, warn
 from ._receipt_fetch import is_fresh
 from ._results import Event
-from ._seal_formats import binding_of, unbind
+from ._seal_formats import binding_of, skip_binding, unbind
 from ._seal_generations import Generation, Generations
 from ._seal_guard import AGE_HEADER
 from ._seal_heads import Heads
-from ._seal_proofs import Evidence, Put, last_puts
+from ._seal_proofs import Evidence, Put, Wanted, last_puts, value_hash_of
 from ._seal_source import Cursor
+from ._seal_write_cache import WriteCache
 
 Unreadable = Literal[
     "not-sealed",  # the value is not an age file of the right kind
@@ -36,6 +37,7 @@ class SealedValue(TypedDict):
     unreadable: NotRequired[Unreadable]
     deleted: NotRequired[Literal[True]]
     sender: NotRequired[str]  # who has put the value; with `unproven` it is only the word of the nodes
+    sender_unknown: NotRequired[Literal[True]]  # with `unproven`: the value may be a copy of another record
     unproven: NotRequired[Literal[True]]
 
 
@@ -81,29 +83,31 @@ class Opener:
         place = SealedValue(key=to_text(key), version=version)
         return {**place, "unproven": True} if self._unproven else place
 
-    async def open_version(self, key: bytes, entry: Mapping[str, Any]) -> Opened:
+    async def open_version(self, key: bytes, entry: Mapping[str, Any], cache: WriteCache | None = None) -> Opened:
         version = entry["version"]
         place = self._place_of(key, version)
         if entry.get("deleted"):
             return Opened({**place, "deleted": True})
-        if "value" not in entry or "owner" not in entry:
+        if not (value_hash := value_hash_of(entry)) or "owner" not in entry:
             return Opened({**place, "unreadable": "pruned"})
-        value = to_bytes(entry["value"])
-        if self._unproven:
-            return await self._open_put(Put(key, value, entry["owner"]), version)
+        value, writer = to_bytes(entry["value"]) if "value" in entry else None, entry.get("writer")
+        if self._unproven and value is not None:
+            return await self._open_put(Put(key, value, writer or entry["owner"]), version, is_guess=not writer)
+        proofs, wanted = self._heads.proofs, Wanted(key, value_hash, version, value)
         try:
-            evidence = await self._heads.proofs.find_put(key, value, version)
+            if not (put := await proofs.find_put(wanted, cache)):
+                return Opened({**place, "unreadable": "no-author"})
+            if value is None:
+                value = await proofs.fetch_value(wanted) if put.value is None else put.value
         except NodeError as error:
             if error.result != "pruned":
                 raise
             return Opened({**place, "unreadable": "pruned"})
-        author = evidence.author_of(key, value) if evidence else None
-        if not author:
-            return Opened({**place, "unreadable": "no-author"})
-        opened = await self._open_put(Put(key, value, author), version)
-        return Opened(opened.result, opened.file_key, evidence)
+        opened = await self._open_put(Put(key, value, put.author), version)
+        return Opened(opened.result, opened.file_key, put.evidence)
 
-    async def _open_put(self, put: Put, version: int) -> Opened:
+    async def _open_put(self, put: Put, version: int, is_guess: bool = False) -> Opened:
+        """is_guess: the author is only the owner, who may have been given the record."""
         place: SealedValue = {**self._place_of(put.key, version), "sender": put.author}
         if not AGE_HEADER.match(put.value):
             return Opened({**place, "unreadable": "not-sealed"})
@@ -111,9 +115,11 @@ class Opener:
             return Opened({**place, "unreadable": "no-key"})
         if (plaintext := decrypt(file_key, put.value)) is None:
             return Opened({**place, "unreadable": "damaged"})
-        if (value := unbind(plaintext, binding_of(self.pins.genesis_id, put.author, put.key))) is None:
-            return Opened({**place, "unreadable": "binding"})
-        return Opened({**place, "value": to_text(value)}, file_key)
+        if (value := unbind(plaintext, binding_of(self.pins.genesis_id, put.author, put.key))) is not None:
+            return Opened({**place, "value": to_text(value)}, file_key)
+        if is_guess and (value := skip_binding(plaintext)) is not None:
+            return Opened({**self._place_of(put.key, version), "sender_unknown": True, "value": to_text(value)})
+        return Opened({**place, "unreadable": "binding"})
 
     async def _find_file_key(self, file: bytes, version: int) -> bytes | None:
         tried = self._generations.newest
@@ -132,6 +138,7 @@ class Values:
     def __init__(self, opener: Opener, cursor: Cursor, key: bytes = b"") -> None:
         self._opener, self._cursor, self._key = opener, cursor, key
         self._waiting: deque[Any] = deque()
+        self._cache = None if key else WriteCache()
 
     async def fetch(self) -> SealedValue | None:
         """None at the end."""
@@ -141,7 +148,8 @@ class Values:
                 continue
             entry = self._waiting[0]
             key = self._key or to_bytes(entry["key"])
-            opened = await self._opener.open_version(key, entry) if self._opener.pins.is_key_of_value(key) else None
+            is_value = self._opener.pins.is_key_of_value(key)
+            opened = await self._opener.open_version(key, entry, self._cache) if is_value else None
             self._waiting.popleft()  # only now, so that a cancelled call loses nothing
             if opened:
                 return opened.result

@@ -18,6 +18,7 @@ import { Identity } from "./identity.js";
 import { lastPuts, Proofs } from "./proofs.js";
 import { Source } from "./source.js";
 import { type Opened, Opener, type SealedValue } from "./values.js";
+import { WriteCache } from "./write_cache.js";
 import { type Sender, Writes } from "./writes.js";
 
 export interface CollectionOptions {
@@ -30,7 +31,7 @@ export interface CollectionOptions {
   onHead?: (remembered: string) => unknown;
   remembered?: string | Uint8Array;
   /**
-   * For a pruned history. Reads believe the nodes' head, and take the owner for the author. The
+   * For a pruned history. Reads believe the nodes' head, and the writer that they name. The
    * manager takes a head that it owns. `put` and `disclose` still need receipts.
    */
   unproven?: boolean;
@@ -273,10 +274,11 @@ export class Collection {
    * @example for await (const { key, value, unreadable } of deals.list()) console.log(key);
    */
   async *list(prefix: Text | Uint8Array = `${this.#pins.name}/`): AsyncGenerator<SealedValue> {
-    const opener = this.#newOpener();
-    for await (const record of this.#source.list(this.#keyOf(prefix))) {
+    const [opener, cache] = [this.#newOpener(), new WriteCache()];
+    for await (const record of this.#source.list(this.#keyOf(prefix), "", !opener.unproven)) {
       const key = toBytes(record.key);
-      if (isKeyOfValue(this.#pins, key)) yield (await opener.openVersion(key, record)).result;
+      if (isKeyOfValue(this.#pins, key))
+        yield (await opener.openVersion(key, record, cache)).result;
     }
   }
 

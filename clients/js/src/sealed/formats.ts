@@ -139,3 +139,9 @@ export function unbind(plaintext: Uint8Array, binding: Uint8Array): Uint8Array |
   const fits = equal(plaintext.subarray(0, binding.length), binding);
   return fits ? plaintext.subarray(binding.length) : undefined;
 }
+
+/** The value after any binding. */
+export function skipBinding(plaintext: Uint8Array): Uint8Array | undefined {
+  const rest = unbind(plaintext, toBytes("creto-sealed-1 "));
+  return rest && rest.length > 64 ? rest.subarray(65) : undefined; // the digits and the line feed
+}

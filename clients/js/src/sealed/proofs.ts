@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proves records and their authors by receipts (docs/spec/sealed.md, rule 1).
 
-import { equal, type Text, toBytes } from "../bytes.js";
+import { equal, type Text, toBytes, toHex } from "../bytes.js";
 import { lacksTransaction } from "../contents.js";
 import { isFresh, makeCurrencyCheck } from "../currency.js";
 import { asFailure, demand, NodeError } from "../errors.js";
 import { actorOf, type Effect } from "../operations.js";
 import { type Proven, parseReceipt, prove, RETIRED, ReceiptError } from "../receipt.js";
 import { queryOfSignedPart } from "../receipt_source.js";
-import { pathOf, pathOfId, protectKey } from "../subject.js";
+import { pathOf, pathOfId, protectKey, questionOf } from "../subject.js";
 import { eraOf, type Trust } from "../trust.js";
-import { type Contact, questionOfVersions, type Source } from "./source.js";
+import { hashOf } from "./formats.js";
+import { askForHashes, type Contact, questionOfVersions, type Source } from "./source.js";
+import type { CachedPut, WriteCache } from "./write_cache.js";
 
 const GIVES_MAX = 64;
 
@@ -49,13 +51,40 @@ export function lastPuts({
   return [...puts.values()];
 }
 
-export function authorOf(evidence: Evidence, key: Uint8Array, value: Uint8Array) {
-  const puts = lastPuts(evidence.proven);
-  return puts.find((put) => equal(put.key, key) && equal(put.value, value))?.author;
+/** A version of a record whose PUT is to be proven. */
+export interface Wanted {
+  key: Uint8Array;
+  hash: string;
+  version: number;
+  /** Missing if a list has given only the hash. */
+  value?: Uint8Array;
 }
 
-const gives = ({ proven }: Evidence, key: Uint8Array) =>
-  proven.operations.some((op) => op.op === "give" && equal(toBytes(op.key as Text), key));
+/** A put from the cache has no `evidence`. */
+type FoundPut = CachedPut & { evidence?: Evidence };
+
+/** Undefined: the value is deleted or pruned. */
+export const valueHashOf = (entry: { value?: Text; value_sha256?: string }) =>
+  entry.value === undefined ? entry.value_sha256 : hashOf(toBytes(entry.value));
+
+function putIn(evidence: Evidence, { key, hash, version }: Wanted): FoundPut | undefined {
+  if (evidence.proven.commit_index !== version) return undefined;
+  const put = lastPuts(evidence.proven).find((each) => equal(each.key, key));
+  return put && hashOf(put.value) === hash ? { ...put, evidence } : undefined;
+}
+
+const givenKeys = ({ proven }: Evidence) =>
+  proven.operations.flatMap((op) => (op.op === "give" ? [toBytes(op.key as Text)] : []));
+
+/** Keeps the writes of a transaction for the keys that a list reaches after this one. */
+function keepLaterWrites(cache: WriteCache, evidence: Evidence, reached: Uint8Array): void {
+  const { proven } = evidence;
+  const isLater = (key: Uint8Array) => toHex(key) > toHex(reached);
+  for (const { key, value, author } of lastPuts(proven))
+    if (isLater(key)) cache.addPut(proven.commit_index, key, value, author);
+  for (const key of givenKeys(evidence).filter(isLater))
+    cache.addGive(proven.commit_index, key, proven.id);
+}
 
 /** What `check` throws is the fault of the node that has sent the receipt. */
 function judge<T>(node: Contact, check: () => T): T {
@@ -69,7 +98,7 @@ function judge<T>(node: Contact, check: () => T): T {
 }
 
 export class Proofs {
-  /** The values of a list often come from one transaction. */
+  /** Values that are read one after the other often come from one transaction. */
   #last?: { evidence: Evidence; trust: Trust };
 
   constructor(readonly source: Source) {}
@@ -141,9 +170,11 @@ export class Proofs {
   }
 
   /** Which transaction has made this version. A cursor must not lie beyond the newest commit. */
-  async #askId(node: Contact, key: Uint8Array, version: number): Promise<string> {
-    const ask = async (below?: number) =>
-      (await node.ask(questionOfVersions(key, below, 1))).items.at(0);
+  async #askId(node: Contact, { key, version, value }: Wanted): Promise<string> {
+    const ask = async (below?: number) => {
+      const question = questionOfVersions(key, below, 1);
+      return (await (value ? node.ask(question) : askForHashes(question, node.ask))).items.at(0);
+    };
     let entry = await ask();
     if (entry && entry.version > version) entry = await ask(version + 1);
     if (entry?.version !== version)
@@ -152,43 +183,67 @@ export class Proofs {
     throw new NodeError(`${node.url} has pruned commit ${version}`, 410, "pruned");
   }
 
-  /** The transaction that has made this version, by a PUT of this value or by a GIVE. */
-  async #findWrite(key: Uint8Array, value: Uint8Array, version: number): Promise<Evidence> {
+  /** Proves that a PUT of this value has made this version. Undefined: a GIVE has made it. */
+  async #findWrite(wanted: Wanted, cache?: WriteCache): Promise<FoundPut | undefined> {
+    const { key, hash, version } = wanted;
     const { trust } = this;
     const last = this.#last?.trust === trust ? this.#last.evidence : undefined;
-    if (last?.proven.commit_index === version && authorOf(last, key, value)) return last;
+    const known = cache ? cache.takePut(version, key, hash) : last && putIn(last, wanted);
+    if (known) return known;
     const [evidence] = await this.source.gather("one", async (node) => {
-      const found = await this.#askEvidence(node, await this.#askId(node, key, version));
-      const fits = authorOf(found, key, value) || gives(found, key);
+      const id = await this.#askId(node, wanted);
+      if (cache?.takeGive(version, key, id)) return "given";
+      const found = await this.#askEvidence(node, id);
+      const fits = putIn(found, wanted) || givenKeys(found).some((given) => equal(given, key));
       judge(node, () => demand(fits && found.proven.commit_index === version, "it is another one"));
       return found;
     });
+    if (evidence === "given") return undefined;
     this.#last = { evidence, trust };
-    return evidence;
+    if (cache) keepLaterWrites(cache, evidence, key);
+    return putIn(evidence, wanted);
   }
 
   /** Whether this account has written this version. Throws NodeError "pruned" if no node knows. */
-  async isWrittenBy({ key, value, owner, version }: PresentRecord, account: string) {
-    if (owner !== account) return false;
-    const evidence = await this.#findWrite(toBytes(key), toBytes(value), version);
-    return authorOf(evidence, toBytes(key), toBytes(value)) === account;
+  async isWrittenBy(record: PresentRecord, account: string) {
+    if (record.owner !== account) return false;
+    const [key, value] = [toBytes(record.key), toBytes(record.value)];
+    const put = await this.#findWrite({ key, value, hash: hashOf(value), version: record.version });
+    return put?.author === account;
+  }
+
+  async #findPutBeforeGives(wanted: Wanted, cache?: WriteCache) {
+    let count = 0;
+    for await (const older of this.source.history(wanted.key, wanted.version, !wanted.value)) {
+      const hash = valueHashOf(older);
+      const hasValue = hash === undefined ? older.given : hash === wanted.hash;
+      if (!hasValue || count++ === GIVES_MAX) break;
+      const put = await this.#findWrite({ ...wanted, version: older.version }, cache);
+      if (put) return put;
+    }
+    return undefined;
+  }
+
+  /** Fetches a value for which the cache had no room. */
+  async #fetchValue({ key, hash, version }: Wanted): Promise<Uint8Array> {
+    const check = (record: { value: Text }) => {
+      demand(valueHashOf(record) === hash, "it sends another value than the transaction has");
+      return record;
+    };
+    const question = questionOf(`${pathOf("state", key)}?at=${version}`, check);
+    return toBytes((await this.source.gather("one", (node) => node.ask(question)))[0].value);
   }
 
   /**
-   * The transaction that has put the value of this version, perhaps before some GIVEs.
+   * The PUT of the value of this version, perhaps before some GIVEs.
    * Undefined: the history does not name it, as when it shares its commit with a GIVE.
    */
-  async findPut(key: Uint8Array, value: Uint8Array, version: number) {
-    let evidence = await this.#findWrite(key, value, version);
-    if (authorOf(evidence, key, value)) return evidence;
-    let count = 0;
-    for await (const older of this.source.history(key, version)) {
-      const hasValue = older.value === undefined ? older.given : equal(toBytes(older.value), value);
-      if (!hasValue || count++ === GIVES_MAX) break;
-      evidence = await this.#findWrite(key, value, older.version);
-      if (authorOf(evidence, key, value)) return evidence;
-    }
-    return undefined;
+  async findPut(wanted: Wanted, cache?: WriteCache) {
+    const put =
+      (await this.#findWrite(wanted, cache)) ?? (await this.#findPutBeforeGives(wanted, cache));
+    if (!put) return undefined;
+    const value = put.value ?? wanted.value ?? (await this.#fetchValue(wanted));
+    return { ...put, key: wanted.key, value };
   }
 }
 

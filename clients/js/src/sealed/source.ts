@@ -90,6 +90,19 @@ export function questionOfVersions(key: Uint8Array, below: number | undefined, l
   );
 }
 
+/** Asks for the hashes of values. Nodes of version 0.4.0 refuse that, and so differ from others. */
+export async function askForHashes<T>(
+  question: Question<T>,
+  ask: (question: Question<T>) => Promise<T>,
+): Promise<T> {
+  try {
+    return await ask({ ...question, path: `${question.path}&hashes=1` });
+  } catch (error) {
+    if (!(error instanceof NodeError) || (error.status && error.status !== 400)) throw error;
+    return ask(question);
+  }
+}
+
 export class Source {
   constructor(
     readonly nodes: Nodes,
@@ -162,8 +175,9 @@ export class Source {
 
   // ---- what nodes agree on ----
 
-  #askAgreed<T>(question: Question<T>): Promise<T> {
-    return askNodes(this.nodes.careful, question);
+  #askAgreed<T>(question: Question<T>, hashes = false): Promise<T> {
+    const ask = (asked: Question<T>) => askNodes(this.nodes.careful, asked);
+    return hashes ? askForHashes(question, ask) : ask(question);
   }
 
   get(key: Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
@@ -180,11 +194,13 @@ export class Source {
     return askNodes(this.nodes, questionOf<LedgerRecord>(pathOf("state", key)));
   }
 
-  async *list(prefix: Uint8Array, filter = ""): AsyncGenerator<LedgerRecord> {
+  /** With `hashes`, a record may have `value_sha256` in place of its value. */
+  async *list(prefix: Uint8Array, filter = "", hashes = false): AsyncGenerator<LedgerRecord> {
     let [query, last]: [string, LedgerRecord?] = [`prefix=${percent(prefix)}${filter}`];
     for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
       const question = questionOfRecords(prefix, `limit=${AGREED_PAGE_ITEMS}&${query}`, last);
-      const { items, next }: Page<LedgerRecord> = await this.#askAgreed(question);
+      const { items, next }: Page<LedgerRecord> = await this.#askAgreed(question, hashes);
+      hashes &&= items.every(({ value }) => value === undefined);
       yield* items;
       if (!next) return;
       [query, last] = [`cursor=${percent(String(next))}`, items.at(-1) ?? last];
@@ -194,9 +210,9 @@ export class Source {
   }
 
   /** The versions before `below`, or all of them. */
-  async *history(key: Uint8Array, below?: number): AsyncGenerator<RecordVersion> {
+  async *history(key: Uint8Array, below?: number, hashes = false): AsyncGenerator<RecordVersion> {
     for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
-      const asked = this.#askAgreed(questionOfVersions(key, below, AGREED_PAGE_ITEMS));
+      const asked = this.#askAgreed(questionOfVersions(key, below, AGREED_PAGE_ITEMS), hashes);
       const page: Page<RecordVersion> | undefined = await orAbsent(asked, "no-such-key");
       yield* page?.items ?? [];
       if (!page?.next) return;

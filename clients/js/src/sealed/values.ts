@@ -4,10 +4,11 @@ import { type Text, toBytes, toText } from "../bytes.js";
 import { hasAgeHeader } from "../seal_guard.js";
 import type { LedgerRecord, RecordVersion } from "../types.js";
 import { decrypt } from "./age.js";
-import { bindingOf, unbind } from "./formats.js";
+import { bindingOf, skipBinding, unbind } from "./formats.js";
 import type { Generation, Generations } from "./generations.js";
 import type { Heads } from "./heads.js";
-import { asPruned, authorOf, type Evidence, type Put } from "./proofs.js";
+import { asPruned, type Evidence, type Put, valueHashOf } from "./proofs.js";
+import type { WriteCache } from "./write_cache.js";
 
 /**
  * - "not-sealed": the value is not an age file of the right kind.
@@ -29,6 +30,8 @@ export interface SealedValue {
   deleted?: true;
   /** Who has put the value. With `unproven` it is only the word of the nodes. */
   sender?: string;
+  /** With `unproven`: the nodes name no sender. The value may be a copy of another record. */
+  sender_unknown?: true;
   unproven?: true;
 }
 
@@ -50,22 +53,34 @@ export class Opener {
     readonly unproven: boolean,
   ) {}
 
-  async openVersion(key: Uint8Array, entry: RecordVersion | LedgerRecord): Promise<Opened> {
-    const { version, owner } = entry;
+  async openVersion(
+    key: Uint8Array,
+    entry: (RecordVersion | LedgerRecord) & { writer?: string },
+    cache?: WriteCache,
+  ): Promise<Opened> {
+    const { version, owner, writer } = entry;
     const place = { key: toText(key), version, ...(this.unproven && { unproven: true as const }) };
     const fail = (unreadable: Unreadable) => ({ result: { ...place, unreadable } });
     if ("deleted" in entry && entry.deleted) return { result: { ...place, deleted: true } };
-    if (entry.value === undefined || owner === undefined) return fail("pruned");
-    const value = toBytes(entry.value);
-    if (this.unproven) return this.openPut({ key, value, author: owner }, version);
-    const evidence = await this.heads.proofs.findPut(key, value, version).catch(asPruned);
-    if (evidence === "pruned") return fail("pruned");
-    const author = evidence && authorOf(evidence, key, value);
-    if (!author) return fail("no-author");
-    return { ...(await this.openPut({ key, value, author }, version)), evidence };
+    const hash = valueHashOf(entry);
+    if (hash === undefined || owner === undefined) return fail("pruned");
+    const value = entry.value === undefined ? undefined : toBytes(entry.value);
+    if (this.unproven && value)
+      return this.openPut({ key, value, author: writer ?? owner }, version, !writer);
+    const put = await this.heads.proofs
+      .findPut({ key, hash, version, value }, cache)
+      .catch(asPruned);
+    if (put === "pruned") return fail("pruned");
+    if (!put) return fail("no-author");
+    return { ...(await this.openPut(put, version)), evidence: put.evidence };
   }
 
-  async openPut({ key, value: file, author }: Put, version: number): Promise<Opened> {
+  /** `isGuess`: the author is only the owner, who may have been given the record. */
+  async openPut(
+    { key, value: file, author }: Put,
+    version: number,
+    isGuess = false,
+  ): Promise<Opened> {
     const unproven = this.unproven && { unproven: true as const };
     const place = { key: toText(key), version, sender: author, ...unproven };
     const fail = (unreadable: Unreadable) => ({ result: { ...place, unreadable } });
@@ -75,7 +90,18 @@ export class Opener {
     const plaintext = await decrypt(fileKey, file);
     if (!plaintext) return fail("damaged");
     const value = unbind(plaintext, bindingOf(this.heads.pins.genesis_id, author, key));
-    return value ? { result: { ...place, value: toText(value) }, fileKey } : fail("binding");
+    if (value) return { result: { ...place, value: toText(value) }, fileKey };
+    const unbound = isGuess && skipBinding(plaintext);
+    if (!unbound) return fail("binding");
+    return {
+      result: {
+        key: place.key,
+        version,
+        ...unproven,
+        sender_unknown: true,
+        value: toText(unbound),
+      },
+    };
   }
 
   async #findFileKey(file: Uint8Array, version: number): Promise<Uint8Array | undefined> {

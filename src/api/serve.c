@@ -45,6 +45,7 @@ static const struct route {
     {"GET", "/v1/prefixes/", true, true, SHORT, CR_REACH_RECENT, cr_serve_prefix},
     {"GET", "/v1/state", false, true, LONG, CR_REACH_ANY, cr_serve_list},
     {"GET", "/v1/state/", true, true, SHORT, CR_REACH_ANY, cr_serve_state},
+    {"GET", "/v1/seals", false, true, LONG, CR_REACH_RECENT, cr_serve_seals},
     {"GET", "/v1/proofs", false, true, LONG, CR_REACH_NONE, cr_serve_proofs},
     {"GET", "/v1/proofs/", true, true, SHORT, CR_REACH_NONE, cr_serve_proof},
     {"GET", "/v1/history/", true, true, LONG, CR_REACH_ANY, cr_serve_history},

@@ -25,7 +25,7 @@ cr_layer(cli
         query/may_stop.c query/statement.c query/status.c query/transaction.c query/watch.c
         recover/recover.c
         repair/job.c repair/repair.c
-        seal/collections.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
+        seal/collections.c seal/guarded.c seal/proposed.c seal/put.c seal/readers.c seal/show.c
         setup/backup.c setup/backup_home.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c

@@ -9,6 +9,7 @@
 #include "cli/contract/lookup.h"
 #include "cli/nodes.h"
 #include "cli/passphrase.h"
+#include "cli/seal/guarded.h"
 #include "gateway/gateway.h"
 #include "node/files.h"
 
@@ -103,6 +104,8 @@ static int check_signing_options(const struct cr_gateway_options *options)
         return cr_cli_fail(CR_EXIT_USAGE, "--accept-gap needs --key");
     if (!given.key && options->shares_signatures)
         return cr_cli_fail(CR_EXIT_USAGE, "--share-signatures needs --key");
+    if (!given.key && cr_cli_is_unguarded)
+        return cr_cli_fail(CR_EXIT_USAGE, "--unguarded needs --key");
     if (!options->once) return CR_EXIT_OK;
     if (options->shares_signatures) {
         return cr_cli_fail(CR_EXIT_USAGE, "--once needs a transaction for each request, so it "
@@ -154,6 +157,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
                       "put single puts and deletes that wait into one transaction"),
         CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
                     "also sign calls of this contract; 'any': of all, and deployments"),
+        CR_OPT_UNGUARDED,
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,
                     "pass over nodes that send a false receipt"),
         CR_OPT_HTTP3(&nodes),
@@ -173,6 +177,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) {
         cr_passphrase_warn_if_unused();
         cr_cli_warn_of_unused_certificates();
+        if (key) (void)cr_cli_guard(urls.client);
         code = serve(urls.client, &options, address);
     }
     cr_secret_key_free(key);

@@ -17,8 +17,7 @@ struct cr_client {
     uint64_t favourite_commit, favourite_until_us;
     struct cr_height floor; /* the newest that enough nodes have confirmed, on this chain: */
     char floor_chain[2 * CR_TX_CHAIN_BYTES + 1];
-    struct cr_seal_pin *sealed; /* owned: the collections that the program has opened */
-    size_t sealed_count;
+    struct cr_seal_guard *guard; /* owned */
     /* Is told the warning of each read or outcome for which cr_call_wait has waited. May be
      * NULL. */
     void (*on_warning)(const char *warning);

@@ -9,7 +9,7 @@
 #include "client/context/tracker.h"
 #include "client/deliver.h"
 #include "client/follow.h"
-#include "client/seal/plain.h"
+#include "client/seal/guard.h"
 #include "client/trace.h"
 #include "os/clock.h"
 
@@ -70,6 +70,8 @@ static enum cr_err open_with_urls(const struct cr_client_options *options, struc
     TAILQ_INIT(&client->open);
     TAILQ_INIT(&client->done);
     enum cr_err err = cr_pool_open(&client->pool, options, client->why);
+    client->guard = calloc(1, sizeof *client->guard);
+    if (!client->guard) err = cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
     for (const char *at = options->nodes; at && err == CR_OK;) {
         const size_t count = strcspn(at, ",");
         err = add_node(client, at, count);
@@ -125,7 +127,7 @@ void cr_client_close(struct cr_client *client)
         continue;
     cr_tracker_close(&client->pool);
     cr_pool_close(&client->pool);
-    free(client->sealed);
+    cr_seal_guard_free(client->guard);
     free(client);
 }
 
@@ -143,22 +145,29 @@ enum cr_err cr_client_check_nodes(struct cr_client *client, struct cr_call **out
     return cr_client_fail(client->why, CR_ERR_CONFIG, "the client has no node: add one");
 }
 
-static enum cr_err read_parcels(struct cr_client *client, const struct cr_bytes *transactions,
-                                uint32_t count, struct cr_parcel *out)
+void cr_client_set_unguarded(struct cr_client *client, bool is_unguarded)
 {
+    client->guard->is_off = is_unguarded;
+}
+
+static enum cr_err read_parcels(struct cr_client *client, const struct cr_bytes *transactions,
+                                uint32_t count, struct cr_parcel *out, struct cr_call **permit)
+{
+    struct cr_seal_check check = {.guard = client->guard};
     for (uint32_t i = 0; i < count; i++) {
         struct cr_tx tx;
         enum cr_err err = cr_tx_decode(transactions[i].bytes, transactions[i].count, &tx);
         if (err != CR_OK) {
+            cr_seal_check_drop_doubts(&check);
             return cr_client_fail(client->why, err,
                                   "transaction %u cannot be decoded, and none was sent: %s", i,
                                   cr_err_text(err));
         }
-        err = cr_seal_refuse_plain(client, &tx, client->why);
-        if (err != CR_OK) return err;
+        cr_seal_check_add_tx(&check, &tx);
         out[i] = cr_parcel_of(&tx, transactions[i].bytes, transactions[i].count);
     }
-    return CR_OK;
+    if (cr_seal_check_start(&check, client, true, permit) == CR_OK) return CR_OK;
+    return cr_client_fail(client->why, check.err, "%s", check.why);
 }
 
 enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *transactions,
@@ -169,11 +178,11 @@ enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *tr
     if (count == 0)
         return cr_client_fail(client->why, CR_ERR_MALFORMED, "there is no transaction to submit");
     struct cr_parcel *parcels = calloc(count, sizeof *parcels);
-    const struct cr_delivery_order order = {
+    struct cr_delivery_order order = {
         .parcels = parcels,
         .count = count,
         .deadline_us = timeout_ms > 0 ? cr_now_us() + timeout_ms * UINT64_C(1000) : UINT64_MAX};
-    if (parcels) err = read_parcels(client, transactions, count, parcels);
+    if (parcels) err = read_parcels(client, transactions, count, parcels, &order.permit);
     if (parcels && err == CR_OK) *out = cr_delivery_start(client, &order);
     free(parcels);
     return err != CR_OK || *out ? err : cr_client_fail(client->why, CR_ERR_FULL, "out of memory");

@@ -101,6 +101,10 @@ enum cr_err cr_client_sign(const struct cr_client_key *key, const struct cr_term
  * execute at most once, in any order. It copies them. `timeout_ms` 0: no limit. */
 enum cr_err cr_client_submit(struct cr_client *client, const struct cr_bytes *transactions,
                              uint32_t count, uint32_t timeout_ms, struct cr_call **out);
+/* Each function that sends operations refuses a plain value in a sealed collection, and damage to
+ * its own records (docs/spec/sealed-guard.md). It returns CR_ERR_MALFORMED, or its call ends with
+ * that, and nothing is sent. This turns the guard off for later calls, or on again. */
+void cr_client_set_unguarded(struct cr_client *client, bool is_unguarded);
 /* `path` is escaped, as in "/v1/state/a%20b" or "/v1/transactions/ID/receipt". A node is passed
  * over if it is stale, or its answer is about something else. Look at cr_call_warning
  * afterwards. */
@@ -332,8 +336,7 @@ struct cr_collection_options {
 /* For a new collection on the chain of the trust file. cr_collection_change gives it readers. */
 enum cr_err cr_collection_make_file(struct cr_client *client, const char *path, const char *name,
                                     const char *manager, char why[CR_WHY_BYTES]);
-/* From now on, cr_client_submit and cr_client_add_fuel of this client refuse a plain value below
- * the name of the collection, with CR_ERR_MALFORMED. */
+/* From now on, this collection binds every account that writes through this client. */
 enum cr_err cr_collection_open(struct cr_client *client,
                                const struct cr_collection_options *options,
                                struct cr_collection **out, char why[CR_WHY_BYTES]);

@@ -163,6 +163,9 @@ static void end_if_known(struct sending *s)
 static uint64_t plan(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
+    const struct cr_call *permit = s->order.permit;
+    if (permit && !permit->is_done) return CR_AFTER_PART;
+    if (permit && permit->err != CR_OK) return UINT64_MAX;
     if (cr_sending_take_receipts(s)) {
         cr_sending_settle_reported(s, false);
         end_if_known(s);
@@ -174,6 +177,8 @@ static uint64_t plan(struct cr_call *call)
 static void conclude(struct cr_call *call)
 {
     struct sending *s = (struct sending *)call;
+    if (s->order.permit && s->order.permit->err != CR_OK) cr_call_adopt(call, s->order.permit);
+    cr_call_free(s->order.permit);
     for (uint32_t i = 0; i < s->order.count; i++)
         cr_call_free(s->txs[i].fetch);
     cr_sending_settle_reported(s, true);
@@ -246,7 +251,10 @@ struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_deli
     for (uint32_t i = 0; i < order->count; i++)
         bytes += sizeof(struct tx) + order->parcels[i].count;
     struct sending *s = malloc(bytes);
-    if (!s) return NULL;
+    if (!s) {
+        cr_call_free(order->permit);
+        return NULL;
+    }
     *s = (struct sending){
         .call = {.kind = &kind,
                  .deadline_us = order->deadline_us,
@@ -255,6 +263,7 @@ struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_deli
                  .preferred = client->pool.options.keeps_warm ? CR_NO_NODE : client->favourite},
         .order = *order,
         .open = order->count};
+    s->order.permit = cr_call_add_part(&s->call, order->permit);
     s->order.trust = cr_client_proving_trust(client, order->trust);
     if (order->received_ok_us == 0) s->order.received_ok_us = UINT64_MAX;
     uint8_t *at = (uint8_t *)(s->txs + order->count);

@@ -33,6 +33,8 @@ struct cr_delivery_order {
     bool sent_before;        /* an earlier process has sent them, so a node may have them */
     /* Borrowed; receipts must prove the outcomes. May be NULL. */
     const struct cr_trust *trust;
+    /* Is taken over: nothing is sent unless this call ends without an error. May be NULL. */
+    struct cr_call *permit;
 };
 /* NULL: out of memory. */
 struct cr_call *cr_delivery_start(struct cr_client *client, const struct cr_delivery_order *order);

@@ -648,6 +648,9 @@ static const struct cr_shape_member organisation_shape[] = {
     NEEDS("commit_index", COUNT),
     NEEDS("window", OBJECT, .shape = window_shape),
     {0}};
+static const struct cr_shape_member seals_shape[] = {
+    NEEDS("present", INTEGER, LIST),
+    {0}};
 static const struct cr_shape_member prefix_shape[] = {
     MAY("prefix", BYTES),
     NEEDS("owner", HASH),
@@ -825,6 +828,7 @@ const struct cr_route cr_routes[] = {
     ROUTE("/v1/contracts/", ID, "/query/", COMPARED, query_shape, NULL, "commit_index"),
     ROUTE("/v1/code/", ID, "", MODULE, NULL, NULL, ""),
     ROUTE("/v1/organisations/", ID, "", COMPARED, organisation_shape, NULL, "commit_index"),
+    ROUTE("/v1/seals", NONE, "", COMPARED, seals_shape, NULL, ""),
     ROUTE("/v1/prefixes/", KEY, "", COMPARED, prefix_shape, NULL, ""),
     ROUTE("/v1/status", NONE, "", LOCAL, status_shape, NULL, ""),
     ROUTE("/v1/node/status", NONE, "", LOCAL, node_status_shape, NULL, ""),

@@ -7,7 +7,7 @@
 #include "client/credentials.h"
 #include "client/fuel.h"
 #include "client/read.h"
-#include "client/seal/plain.h"
+#include "client/seal/guard.h"
 #include "client/trace.h"
 
 struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret)
@@ -201,7 +201,7 @@ enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_
         err = cr_fuel_question(&file, &key->public, &builder, &question, why);
     }
     if (err == CR_OK && cr_tx_decode_unsigned(bytes, builder.bytes_count, &fields) == CR_OK)
-        err = cr_seal_refuse_plain(client, &fields, why);
+        err = cr_seal_guard_tx(client, &fields, why);
     if (err == CR_OK) err = ask_for_dry_run(client, &question, &answer, why);
     *out = err == CR_OK ? write_with_fuel(&file, json_object_get(answer, "trace")) : NULL;
     if (err == CR_OK && !*out) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");

@@ -8,7 +8,7 @@
 #include "client/fate.h"
 #include "client/fuel.h"
 #include "client/pending.h"
-#include "client/seal/plain.h"
+#include "client/seal/guard.h"
 #include "client/sign.h"
 #include "os/clock.h"
 
@@ -134,7 +134,7 @@ static enum cr_err sign_request(struct run *r)
     if (cr_tx_decode(r->bytes, built.count, &r->tx) != CR_OK)
         return cr_client_fail(r->why, CR_ERR_MALFORMED, "the operations do not make a transaction");
     r->pay.entry = cr_pending_entry(&r->tx, NULL);
-    return cr_seal_refuse_plain(r->client, &r->tx, r->why);
+    return cr_seal_guard_tx(r->client, &r->tx, r->why);
 }
 
 static enum cr_err store_entry(struct run *r)

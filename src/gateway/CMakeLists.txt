@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(gateway
-    SOURCES answers.c completion.c feeds.c flights.c followers.c forward.c gateway.c group_commit.c
+    SOURCES answers.c completion.c feeds.c flights.c followers.c forward.c gateway.c group_commit.c guarding.c
         journal.c mark.c open_list.c operations.c queue.c quota.c redo.c sequence.c shared.c
         signer.c signing.c stamp.c transaction.c
     TESTS callers_test.c feeds_test.c followers_test.c forward_test.c gateway_journal_test.c

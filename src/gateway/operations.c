@@ -43,7 +43,6 @@ static const char *find_objection(const struct cr_gateway_options *options, cons
                  "and with --contract also call, code and deploy";
 }
 
-/* Without memory for the copy, the write gets a transaction of its own. */
 static void keep_plain_write(struct cr_signing *s, const struct cr_tx *tx)
 {
     struct cr_op op;
@@ -52,8 +51,7 @@ static void keep_plain_write(struct cr_signing *s, const struct cr_tx *tx)
     s->record = cr_shared_record_of(&op);
     s->write_bytes = tx->ops_bytes;
     CR_ASSERT(s->write_bytes > 0);
-    s->write = malloc(s->write_bytes);
-    if (s->write) memcpy(s->write, tx->ops, s->write_bytes);
+    s->write = s->encoded;
 }
 
 bool cr_signing_read_operations(struct cr_forward *forward)
@@ -84,6 +82,14 @@ bool cr_signing_read_operations(struct cr_forward *forward)
         cr_gateway_refuse(forward, 400, "malformed", failure.text);
         return false;
     }
+    CR_ASSERT(tx.ops_bytes > 0);
+    s->encoded = malloc(tx.ops_bytes);
+    if (!s->encoded) {
+        cr_gateway_refuse(forward, 503, "unavailable", "out of memory");
+        return false;
+    }
+    s->encoded_bytes = tx.ops_bytes;
+    memcpy(s->encoded, tx.ops, tx.ops_bytes);
     if (cr_tx_file_find_overwritten(&s->file, &(size_t){0}, &(size_t){0}))
         forward->warning = "two operations put the same key; only the later value is kept";
     s->has_trace = tx.has_trace;

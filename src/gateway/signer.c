@@ -38,6 +38,7 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     signer->client = client;
     signer->quota = (struct cr_quota_watch){.client = client, .account = signer->account};
     TAILQ_INIT(&signer->asking);
+    TAILQ_INIT(&signer->guarding);
     TAILQ_INIT(&signer->completing);
     TAILQ_INIT(&signer->redoing);
     TAILQ_INIT(&signer->packing);

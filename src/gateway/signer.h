@@ -35,6 +35,7 @@ struct cr_gateway_signer {
     /* These wait for the status, for a complete journal, for a place in a shared transaction, for a
      * commit of the journal, and for a flight. */
     struct cr_signings asking, completing, packing, storing, sending;
+    struct cr_signings guarding; /* these wait for the guard of sealed collections */
     struct cr_flights flights, shared_flights;
     struct cr_open_list ended; /* the next commit takes these off the list of the journal */
     struct cr_height ends[CR_OPEN_LIST_MAX]; /* of those, for cr_sequence_add */
@@ -57,6 +58,9 @@ struct cr_signing {
     struct cr_hash request; /* of the account and the operations, in their binary form */
     json_t *root;
     struct cr_tx_file file;
+    uint8_t *encoded; /* its operations, without the fuel that they leave out */
+    uint32_t encoded_bytes;
+    bool is_in_doubt; /* the guard asks the nodes about them */
     struct cr_client_chain chain;
     json_t *entry;   /* as the journal has it, or NULL. After packing only `id` and `valid_until` */
     json_t *settled; /* has the stored outcome: the entry, or the row of a shared transaction */
@@ -71,7 +75,7 @@ struct cr_signing {
     void (*if_unpaid)(struct cr_forward *forward); /* follows if the key has no record */
     char warning[400];
 
-    uint8_t *write; /* its one operation, encoded, if that may share a signature; else NULL */
+    uint8_t *write; /* `encoded`, if that is one operation that may share a signature; else NULL */
     size_t write_bytes;
     uint64_t record; /* of that write */
     bool is_shared;  /* it has this operation of this transaction: */
@@ -101,6 +105,12 @@ void cr_signing_leave(struct cr_signing *s);
 void cr_signing_resume(struct cr_signing *s);
 /* Resumes those that wait now. `fault` may be NULL. */
 void cr_signings_resume(struct cr_signings *queue, const char *fault);
+
+/* ---- guarding.c ---- */
+/* Answers the request, or calls `then` when the guard has let its operations pass. */
+void cr_signing_guard(struct cr_forward *forward, void (*then)(struct cr_forward *forward));
+/* Serves `guarding`. */
+void cr_guarding_resume(struct cr_gateway_signer *signer);
 
 /* ---- group_commit.c ---- */
 /* Serves `storing` and `packing`. Their requests resume with `fault`. False: none could go on. */

@@ -539,7 +539,7 @@ static void report_verdict(struct cr_forward *forward)
 static void advance(struct cr_forward *forward)
 {
     switch (cr_pay_next(&forward->signing->pay)) {
-    case CR_PAY_SIGN: sign_request(forward); break;
+    case CR_PAY_SIGN: cr_signing_guard(forward, sign_request); break;
     case CR_PAY_STORE: store_entry(forward); break;
     case CR_PAY_SEND: send_entry(forward); break;
     case CR_PAY_ASK_KEPT: ask_for_kept_commit(forward); break;
@@ -764,6 +764,7 @@ bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_ca
 void cr_gateway_signer_flush(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
+    cr_guarding_resume(signer);
     cr_flights_send(signer);
     while (cr_group_commit(signer) || cr_redo_advance(signer))
         cr_flights_send(signer);
@@ -771,6 +772,8 @@ void cr_gateway_signer_flush(struct cr_gateway_signer *signer)
 
 void cr_gateway_signer_stop(struct cr_gateway_signer *signer)
 {
+    while (signer && !TAILQ_EMPTY(&signer->guarding))
+        on_timeout(TAILQ_FIRST(&signer->guarding));
     while (signer && !TAILQ_EMPTY(&signer->packing))
         on_timeout(TAILQ_FIRST(&signer->packing));
     while (signer && !TAILQ_EMPTY(&signer->redoing))
@@ -822,7 +825,7 @@ void cr_gateway_signing_free(struct cr_signing *signing)
 {
     if (!signing) return;
     cr_signing_leave(signing);
-    free(signing->write);
+    free(signing->encoded);
     json_decref(signing->root);
     json_decref(signing->entry);
     json_decref(signing->finding);

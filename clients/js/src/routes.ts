@@ -45,6 +45,7 @@ export const ROUTES: Record<string, [kind: string, shape: string, names: string,
   "/v1/contracts/{id}/query/{function}": ["compared", "Query", "", "commit_index"],
   "/v1/code/{id}": ["module", "", "", ""],
   "/v1/organisations/{id}": ["compared", "Organisation", "", "commit_index"],
+  "/v1/seals": ["compared", "Seals", "", ""],
   "/v1/prefixes/{key}": ["compared", "Prefix", "", ""],
   "/v1/status": ["local", "Status", "", ""],
   "/v1/node/status": ["local", "NodeStatus", "", ""],
@@ -371,6 +372,9 @@ export const SHAPES: Record<string, string[]> = {
   ],
   "Organisation": [
     "id:hash quota:Quota used:Quota commit_index:count window:Window",
+  ],
+  "Seals": [
+    "present:[integer]",
   ],
   "Prefix": [
     "prefix?bytes owner:hash",

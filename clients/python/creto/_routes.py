@@ -44,6 +44,7 @@ ROUTES: dict[str, list[str]] = {
     "/v1/contracts/{id}/query/{function}": ["compared", "Query", "", "commit_index"],
     "/v1/code/{id}": ["module", "", "", ""],
     "/v1/organisations/{id}": ["compared", "Organisation", "", "commit_index"],
+    "/v1/seals": ["compared", "Seals", "", ""],
     "/v1/prefixes/{key}": ["compared", "Prefix", "", ""],
     "/v1/status": ["local", "Status", "", ""],
     "/v1/node/status": ["local", "NodeStatus", "", ""],
@@ -369,6 +370,9 @@ SHAPES: dict[str, list[str]] = {
     ],
     "Organisation": [
         "id:hash quota:Quota used:Quota commit_index:count window:Window",
+    ],
+    "Seals": [
+        "present:[integer]",
     ],
     "Prefix": [
         "prefix?bytes owner:hash",

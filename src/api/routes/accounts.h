@@ -6,5 +6,6 @@
 #include "api/request.h"
 
 cr_serve cr_serve_organisation, cr_serve_prefix;
+cr_serve cr_serve_seals; /* seals.c */
 
 #endif

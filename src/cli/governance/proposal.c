@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/query/query.h"
+#include "cli/seal/guarded.h"
 #include "cli/seal/proposed.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
@@ -171,6 +172,19 @@ static int fetch_proposal(const struct cr_tx_check *check, const char *id, json_
                            : ", which this one would approve: propose it again without that");
 }
 
+/* Without its bytes there was a warning. */
+static int guard_proposal(const struct cr_tx_check *check, const json_t *proposal)
+{
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    const json_t *hex = json_object_get(proposal, "transaction");
+    const size_t count = json_string_length(hex) / 2;
+    struct cr_tx tx;
+    if (count > sizeof bytes || !cr_json_read_hex(hex, bytes, count) ||
+        cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK)
+        return CR_EXIT_OK;
+    return cr_cli_guard_tx(check->urls->client, &tx, check->signer);
+}
+
 /* Checks the proposal, and all that it approves through nested groups. */
 static int check_heads(const struct cr_tx_check *check)
 {
@@ -182,6 +196,7 @@ static int check_heads(const struct cr_tx_check *check)
         json_t *proposal = NULL;
         code = fetch_proposal(check, json_string_value(json_array_get(ids, i)), &proposal);
         if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, false);
+        if (code == CR_EXIT_OK) code = guard_proposal(check, proposal);
         if (code == CR_EXIT_OK) cr_cli_add_approved(proposal, ids);
         if (json_array_size(ids) > CHECKED_MAX)
             code = cr_cli_fail(CR_EXIT_FAILED, "it approves too many proposals to check them");

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/seal/guard.h"
+
 #define FOLDER "sealed"
 
 /* Each used collection has a file there, which is also its memory. */
@@ -51,7 +53,7 @@ int cr_cli_collection_open(struct cr_urls *urls, const struct cr_seal_words *wor
     if (remembers && access(memory, F_OK) != 0) cr_seal_remember(*out);
     if (!remembers || access(memory, F_OK) != 0) {
         (void)cr_cli_fail(CR_EXIT_OK,
-                          "warning: cannot write into %s, so a put without --seal will not be "
+                          "warning: cannot write into %s, so a put without --seal may not be "
                           "refused; set XDG_DATA_HOME to another folder",
                           folder);
     }
@@ -92,19 +94,10 @@ int cr_cli_collection_forget(const struct cr_seal_pin *pin)
     return cr_cli_fail(CR_EXIT_FAILED, "%s: %s", memory, strerror(errno));
 }
 
-/* ---- plain values that should have been sealed ---- */
-
-static struct {
-    bool is_loaded;
-    size_t count;
-    struct cr_seal_pin *list;
-} used;
-
-static void load_used(void)
+void cr_cli_protect_used(struct cr_seal_guard *guard)
 {
     char folder[CR_PATH_BYTES_MAX], path[CR_PATH_BYTES_MAX], why[CR_WHY_BYTES];
     DIR *files = cr_cli_data_folder(FOLDER, folder) ? opendir(folder) : NULL;
-    used.is_loaded = true;
     if (files == NULL) return;
     for (const struct dirent *file; (file = readdir(files)) != NULL;) {
         const char *ending = strrchr(file->d_name, '.');
@@ -112,49 +105,7 @@ static void load_used(void)
         if (ending == NULL || strcmp(ending, ".json") != 0 ||
             !cr_path_join(path, folder, file->d_name) || cr_seal_pin_load(path, &pin, why) != CR_OK)
             continue;
-        used.list = reallocarray(used.list, used.count + 1, sizeof pin);
-        CR_ASSERT(used.list != NULL);
-        used.list[used.count++] = pin;
+        CR_ASSERT(cr_seal_protect(guard, &pin, why) == CR_OK);
     }
     (void)closedir(files);
-}
-
-bool cr_cli_has_used_collections(void)
-{
-    if (!used.is_loaded) load_used();
-    return used.count > 0;
-}
-
-const char *cr_cli_find_collection(const struct cr_hash *genesis_id, struct cr_state_value key)
-{
-    if (!cr_cli_has_used_collections()) return NULL;
-    for (size_t i = 0; i < used.count; i++) {
-        /* A node could lie about the rest of the id, which no transaction names. */
-        if (memcmp(used.list[i].genesis_id.bytes, genesis_id->bytes, CR_TX_CHAIN_BYTES) == 0 &&
-            cr_seal_place_of(&used.list[i], key) == CR_SEAL_VALUE)
-            return used.list[i].name;
-    }
-    return NULL;
-}
-
-int cr_cli_check_sealed(const struct cr_hash *genesis_id, const struct cr_tx_file *file)
-{
-    static uint8_t key[CR_STATE_KEY_BYTES_MAX], value[CR_STATE_VALUE_BYTES_MAX];
-    const size_t intro = strlen(CR_AGE_INTRO);
-    for (size_t i = 0, key_count, count; i < cr_tx_file_count(file); i++) {
-        const json_t *op = cr_tx_file_at(file, i);
-        if (!cr_json_read_bytes(json_object_get(op, "key"), key, sizeof key, &key_count)) continue;
-        const char *name =
-            cr_cli_find_collection(genesis_id, (struct cr_state_value){key, (uint32_t)key_count});
-        if (name == NULL ||
-            !cr_json_read_bytes(json_object_get(op, "value"), value, sizeof value, &count) ||
-            (count >= intro && memcmp(value, CR_AGE_INTRO, intro) == 0))
-            continue;
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "'%.*s' is in the sealed collection %s, and every node would show this "
-                           "value for ever; nothing was sent. Write it by 'creto put --seal FILE', "
-                           "or end this protection by 'creto seal forget FILE'",
-                           (int)key_count, (const char *)key, name);
-    }
-    return CR_EXIT_OK;
 }

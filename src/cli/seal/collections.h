@@ -36,11 +36,7 @@ int cr_cli_collection_open_to_read(struct cr_urls *urls, const struct cr_seal_wo
                                    struct cr_collection **out);
 int cr_cli_collection_check(const struct cr_collection *collection, enum cr_err err);
 int cr_cli_collection_forget(const struct cr_seal_pin *pin);
-
-bool cr_cli_has_used_collections(void);
-/* The name of a used collection of this chain, among whose values this key is; else NULL. */
-const char *cr_cli_find_collection(const struct cr_hash *genesis_id, struct cr_state_value key);
-/* Refuses operations that would show the plaintext of a value of such a collection. */
-int cr_cli_check_sealed(const struct cr_hash *genesis_id, const struct cr_tx_file *file);
+/* Gives the guard each collection that this user has used. */
+void cr_cli_protect_used(struct cr_seal_guard *guard);
 
 #endif

@@ -188,7 +188,7 @@ const struct cr_command cr_seal_show_commands[] = {
      NULL},
     {"seal forget", "FILE", run_forget, "Drop what this user remembers of a collection",
      "  $ creto seal forget ab.json\n"
-     "\nUntil it is used again, plain values below its name are no longer refused.\n",
+     "\nUntil it is used again, only the ledger says whether plain values are refused there.\n",
      NULL},
     {0},
 };

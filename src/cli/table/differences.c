@@ -141,6 +141,7 @@ static int compare(void *context, json_t *item)
     struct cr_import *import = context;
     struct listed record;
     if (!read_listed(import, item, &record)) return CR_EXIT_OK;
+    import->has_listed_head |= is_key_of_collection(record.key, 1);
     struct cr_table_row *row = cr_sheet_find(&import->source.rows, record.key);
     if (row == NULL && record.is_own) check_lost_zeros(import, record.key);
     if (row == NULL) return note_missing(import, &record);

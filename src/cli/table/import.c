@@ -8,6 +8,7 @@
 
 #include "cli/account_word.h"
 #include "cli/passphrase.h"
+#include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "wire/features.h"
 
@@ -26,7 +27,7 @@ static struct {
             "key", "FILE", &given.key,                                                            \
             "the key that signs; default: $CRETO_KEY, or client.key of the local network"),       \
         CR_OPT_TEXT("account", "ACCOUNT", &given.account, "the account, if its key has changed"), \
-        CR_OPT_PASSPHRASE
+        CR_OPT_PASSPHRASE, CR_OPT_UNGUARDED
 
 static int prepare_signer(void)
 {
@@ -48,7 +49,7 @@ static int prepare_signer(void)
     return code;
 }
 
-/* With --seal all keys must be in its collection, and without it in none. */
+/* With --seal all keys must be in its collection. */
 static int check_collections(void)
 {
     static struct cr_row_bytes bytes;
@@ -56,21 +57,56 @@ static int check_collections(void)
     struct cr_collection *collection = import.query.collection;
     if (collection != NULL && !cr_hash_equal(&collection->pin.genesis_id, &import.chain.genesis_id))
         return cr_cli_fail(CR_EXIT_USAGE, "the collection is of another chain");
-    if (collection == NULL && !cr_cli_has_used_collections()) return CR_EXIT_OK;
+    if (collection == NULL) return CR_EXIT_OK;
     for (uint32_t i = 0; i < source->rows.count; i++) {
         const struct cr_table_row *row = &source->rows.list[i];
         const int code = cr_sheet_read(&source->rows, row, &bytes);
         if (code != CR_EXIT_OK) return code;
-        const char *name = cr_cli_find_collection(&import.chain.genesis_id, bytes.key);
-        if (collection != NULL && cr_seal_check_record(collection, bytes.key, 0) != CR_OK)
+        if (cr_seal_check_record(collection, bytes.key, 0) != CR_OK)
             (void)cr_source_refuse(source, row->line, "%s", collection->prover.why);
-        else if (collection == NULL && name != NULL && !row->deletes) {
-            (void)cr_source_refuse(source, row->line,
-                                   "'%s' is in the sealed collection %s: add --seal FILE",
-                                   bytes.key.bytes, name);
-        }
     }
     return cr_source_judge(source);
+}
+
+static void add_to_check(struct cr_seal_check *check, const struct cr_table_row *row,
+                         const struct cr_row_bytes *bytes)
+{
+    static struct cr_op op; /* it is too large to be cleared for each row */
+    const struct cr_collection *collection = import.query.collection;
+    if (collection != NULL && !row->deletes) {
+        cr_seal_check_add_sealed(check, bytes->key, (uint32_t)strlen(collection->pin.name),
+                                 &import.account);
+        return;
+    }
+    op.type = row->deletes ? CR_OP_DELETE : CR_OP_PUT;
+    op.key = bytes->key.bytes;
+    op.key_bytes = bytes->key.count;
+    op.value = bytes->value.bytes;
+    op.value_bytes = bytes->value.count;
+    cr_seal_check_add_op(check, &op, &import.account);
+}
+
+/* All rows pass the guard before the first is signed, so their transactions need not. */
+static int guard_rows(void)
+{
+    enum { DOUBTS_MAX = 4096 };
+    static struct cr_row_bytes bytes;
+    struct cr_sheet *rows = &import.source.rows;
+    struct cr_client *client = import.query.urls.client;
+    struct cr_seal_check check = {.guard = cr_cli_guard(client), .chain = import.chain.chain};
+    if (import.query.collection == NULL && !import.has_listed_head)
+        check.headless_from = (uint32_t)cr_max(rows->common.count, 1);
+    int code = CR_EXIT_OK;
+    for (uint32_t i = 0; i < rows->count && code == CR_EXIT_OK; i++) {
+        if (rows->list[i].state != CR_TABLE_PENDING) continue;
+        code = cr_sheet_read(rows, &rows->list[i], &bytes);
+        if (code == CR_EXIT_OK) add_to_check(&check, &rows->list[i], &bytes);
+        if (check.doubts_count >= DOUBTS_MAX) code = cr_cli_guard_decide(client, &check);
+    }
+    if (code == CR_EXIT_OK) code = cr_cli_guard_decide(client, &check);
+    cr_seal_check_drop_doubts(&check);
+    cr_client_set_unguarded(client, true);
+    return code;
 }
 
 /* ---- what would change ---- */
@@ -202,6 +238,7 @@ static int run(void)
     int code = prepare_signer();
     if (code == CR_EXIT_OK) code = check_collections();
     if (code == CR_EXIT_OK) code = cr_import_compare(&import);
+    if (code == CR_EXIT_OK) code = guard_rows();
     if (code == CR_EXIT_OK) code = show_changes(counts);
     if (code == CR_EXIT_OK && !given.is_dry) code = confirm(counts[DELETED]);
     if (code == CR_EXIT_OK) code = report(counts, given.is_dry ? code : write_rows());

@@ -28,7 +28,8 @@ struct cr_import {
     struct cr_secret_key *key;
     struct cr_hash account;
     struct cr_client_chain chain;
-    bool has_checks; /* protocol 1 has none */
+    bool has_checks;      /* protocol 1 has none */
+    bool has_listed_head; /* the compared records may include that of a sealed collection */
 
     uint32_t rows_max; /* in a transaction, after a quota has refused one; 0: no such limit */
 

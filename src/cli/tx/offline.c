@@ -6,6 +6,7 @@
 #include "cli/account_word.h"
 #include "cli/passphrase.h"
 #include "cli/query/query.h"
+#include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "client/sign.h"
 #include "json/tx.h"
@@ -36,7 +37,6 @@ static int build(const json_t *root)
     struct cr_public_key key = {0};
     enum cr_err err = cr_tx_file_read(root, &file, &failure);
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", the.words.list[0], failure.text);
-    if (cr_cli_check_sealed(&the.genesis.id, &file) != CR_EXIT_OK) return CR_EXIT_USAGE;
     if (registers(file.operations) && cr_cli_public_key_load(the.account, &key) != CR_EXIT_OK) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
@@ -51,8 +51,9 @@ static int build(const json_t *root)
     if (err == CR_OK) err = cr_tx_end(&the.builder, &the.tx.id);
     if (err == CR_OK) err = cr_tx_decode_unsigned(the.bytes, the.builder.bytes_count, &the.tx);
     if (err != CR_OK) return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", the.words.list[0], failure.text);
-    cr_cli_print_json(cr_tx_json(&the.tx));
-    return CR_EXIT_OK;
+    const int code = cr_cli_guard_tx(NULL, &the.tx, NULL);
+    if (code == CR_EXIT_OK) cr_cli_print_json(cr_tx_json(&the.tx));
+    return code;
 }
 
 static int run_tx_build(const struct cr_command *command, int words, char **word)
@@ -61,7 +62,8 @@ static int run_tx_build(const struct cr_command *command, int words, char **word
         CR_OPT_GENESIS(&the.genesis_path), CR_OPT_OFFLINE_CONTEXT(&the.nodes),
         CR_OPT_TEXT("account", "ACCOUNT", &the.account, "the sender"),
         CR_OPT_NUMBER("valid-until", "N", &the.tx.valid_until_commit, 1, INT64_MAX,
-                      "the last commit that may execute it")};
+                      "the last commit that may execute it"),
+        CR_OPT_UNGUARDED};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
     if (the.account == NULL || the.tx.valid_until_commit == 0) {
@@ -154,9 +156,12 @@ static int run_tx_sign(const struct cr_command *command, int words, char **word)
 {
     struct cr_secret_key *key = NULL;
     const struct cr_option list[] = {
-        CR_OPT_GENESIS(&the.genesis_path), CR_OPT_OFFLINE_CONTEXT(&the.nodes),
+        CR_OPT_GENESIS(&the.genesis_path),
+        CR_OPT_OFFLINE_CONTEXT(&the.nodes),
         CR_OPT_TEXT("key", "FILE", &the.key_path, "the key that signs; default: $CRETO_KEY"),
-        CR_OPT_PASSPHRASE, CR_OPT_SWITCH("yes", &the.yes, "do not ask")};
+        CR_OPT_PASSPHRASE,
+        CR_OPT_SWITCH("yes", &the.yes, "do not ask"),
+        CR_OPT_UNGUARDED};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &the.words);
     if (code >= 0) return code;
     const char *path = the.words.list[0], *signer = cr_cli_signer(the.key_path, &the.nodes, NULL);
@@ -166,6 +171,7 @@ static int run_tx_sign(const struct cr_command *command, int words, char **word)
     code = cr_cli_genesis_load(the.genesis_path, &the.nodes, &the.genesis);
     if (code == CR_EXIT_OK) code = read_transaction(path);
     if (code == CR_EXIT_OK) code = check_protocols(path);
+    if (code == CR_EXIT_OK) code = cr_cli_guard_tx(NULL, &the.tx, NULL);
     if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(signer, &key);
     if (code == CR_EXIT_OK) code = sign(path, key);
     cr_secret_key_free(key);

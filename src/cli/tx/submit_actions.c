@@ -49,8 +49,10 @@ static int check_new(struct cr_submit *s, bool may_have_executed)
     if (s->own->check_new == NULL) return CR_EXIT_OK;
     const enum cr_found found = may_have_executed ? find_outcome(s) : CR_ABSENT;
     if (found == CR_FOUND) return CR_EXIT_OK;
-    const int code = s->own->check_new(&(struct cr_tx_check){
-        .urls = &s->urls, .until_us = cr_submit_deadline_us(s), .json = s->json});
+    const int code = s->own->check_new(&(struct cr_tx_check){.urls = &s->urls,
+                                                             .signer = &s->fields.account,
+                                                             .until_us = cr_submit_deadline_us(s),
+                                                             .json = s->json});
     if (code != CR_EXIT_FAILED || found == CR_ABSENT) return code;
     return cr_cli_fail(CR_EXIT_UNKNOWN, "the nodes do not say whether an earlier run of this "
                                         "command was executed; run the same command again");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/contract/lookup.h"
+#include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "cli/tx/dry_run.h"
 #include "cli/tx/submit.h"
@@ -41,6 +42,26 @@ static int amend(struct cr_submit *s, bool is_proposal, json_t *operations)
     }
     json_decref(draft.code);
     return code;
+}
+
+/* Operations that make no transaction are left to the next step, which says why. */
+static int guard(struct cr_submit *s, const struct cr_tx *fields, bool is_proposal,
+                 const json_t *operations)
+{
+    struct cr_tx_file file = {operations, s->sender.file.independent};
+    struct cr_tx_file_failure failure;
+    struct cr_tx_builder builder;
+    struct cr_tx tx;
+    json_t *fuelled = cr_fuel_add(&file, NULL);
+    CR_ASSERT(fuelled != NULL);
+    file.operations = fuelled;
+    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, fields);
+    const bool is_built = cr_tx_file_add(&file, &s->public, &builder, &failure) == CR_OK &&
+                          cr_tx_end(&builder, &tx.id) == CR_OK;
+    json_decref(fuelled);
+    if (!is_built) return CR_EXIT_OK;
+    CR_ASSERT(cr_tx_decode_unsigned(s->bytes, builder.bytes_count, &tx) == CR_OK);
+    return cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
 }
 
 /* Makes a dry run if the user wants one, or has left out fuel. Replaces *operations. */
@@ -89,6 +110,7 @@ int cr_submit_sign(struct cr_submit *s)
     s->from = fields.account;
     json_t *operations = json_deep_copy(s->sender.file.operations);
     if (s->own->amend != NULL) code = amend(s, path.count > 0, operations);
+    if (code == CR_EXIT_OK) code = guard(s, &fields, path.count > 0, operations);
     if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &fields, path.count > 0, &operations);
     const struct cr_tx_file file = {operations, s->sender.file.independent};
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);

@@ -6,7 +6,7 @@
 
 #include "cli/account_word.h"
 #include "cli/passphrase.h"
-#include "cli/seal/collections.h"
+#include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "cli/tx/dry_run.h"
 #include "cli/tx/submit.h"
@@ -69,6 +69,7 @@ static int read_options(const struct cr_command *command, int words, char **word
                       .overridden_by = "dry-run"),
         CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails",
                       .overridden_by = "dry-run"),
+        CR_OPT_UNGUARDED,
         CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none",
                     .overridden_by = "dry-run"),
         CR_OPT_SECONDS("timeout", &s->timeout_s, 1, 86400, "how long to try; default 30s",
@@ -224,7 +225,6 @@ static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *roo
     code = cr_cli_chain(&s->urls, &s->chain);
     if (code != CR_EXIT_OK) return code == CR_EXIT_AUTH ? code : CR_EXIT_UNKNOWN;
     if (s->key_is_local) code = cr_cli_check_local_signer(&s->nodes, &s->chain.genesis_id);
-    if (code == CR_EXIT_OK) code = cr_cli_check_sealed(&s->chain.genesis_id, &s->sender.file);
     if (code == CR_EXIT_OK && needs_receipt(s)) code = prepare_receipt(s);
     if (code != CR_EXIT_OK) return code;
     uint64_t by_time = 0;

@@ -29,6 +29,7 @@ struct cr_tx_draft {
 
 struct cr_tx_check {
     struct cr_urls *urls;
+    const struct cr_hash *signer;
     uint64_t until_us; /* the end of --timeout */
     bool json;
 };

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/query/query.h"
+#include "cli/seal/guarded.h"
 #include "cli/shell.h"
 #include "cli/tx/submit.h"
 #include "client/pending.h"
@@ -181,6 +182,10 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     struct cr_client_chain chain;
     const int chain_code = check_chain(tx, urls, &chain);
     if (chain_code != CR_EXIT_OK) return chain_code;
+    /* A pending one has passed the guard before it was signed. */
+    const int guard_code =
+        kept->pending.fd < 0 ? cr_cli_guard_tx(urls->client, tx, NULL) : CR_EXIT_OK;
+    if (guard_code != CR_EXIT_OK) return guard_code;
     const struct cr_parcel parcel = cr_parcel_of(tx, kept->pending.bytes, tx->bytes_count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,
@@ -225,6 +230,7 @@ static int run_tx_send(const struct cr_command *command, int words, char **word)
         CR_OPT_NODES(&kept.nodes),
         CR_OPT_SECONDS("timeout", &kept.timeout_s, 1, 86400, "how long to try; default 30s"),
         CR_OPT_SWITCH("strict", &kept.is_strict, "end with 1 if any independent operation fails"),
+        CR_OPT_UNGUARDED,
         folder_option(&kept),
         CR_OPT_JSON(&kept.json),
     };

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "client/seal/collection.h"
-#include "client/seal/plain.h"
+#include "client/seal/guard.h"
 
 _Static_assert((int)CR_OPENED_BYTES_MAX == (int)CR_SEALED_VALUE_BYTES_MAX,
                "the header stands alone");
@@ -75,7 +75,7 @@ enum cr_err cr_collection_open(struct cr_client *client,
     *out = NULL;
     if (!options->file) return cr_client_fail(why, CR_ERR_CONFIG, "the collection has no file");
     enum cr_err err = cr_seal_pin_load(options->file, &pin, why);
-    if (err == CR_OK) err = cr_seal_protect(client, &pin, why);
+    if (err == CR_OK) err = cr_seal_protect(client->guard, &pin, why);
     if (err != CR_OK) return err;
     return cr_seal_open(client, &client->pool.credentials.trust, &pin, options, out, why);
 }

@@ -3,7 +3,7 @@
 #include "client/testing/mock_nodes.h"
 
 #include "client/seal/collection.h"
-#include "client/seal/plain.h"
+#include "client/seal/guard.h"
 #include "client/sign.h"
 #include "receipt/receipt.h"
 
@@ -326,7 +326,8 @@ static void a_bad_write_fails_no_other(void **state)
 {
     (void)state;
     const struct cr_call *good = put("a", 1);
-    assert_int_equal(cr_seal_protect(client, &(struct cr_seal_pin){.name = "hr"}, why), CR_OK);
+    assert_int_equal(cr_seal_protect(client->guard, &(struct cr_seal_pin){.name = "hr"}, why),
+                     CR_OK);
     expect_refused("hr/1", 4, 1, CR_ERR_MALFORMED);
     expect_refused("", 0, 1, CR_ERR_MALFORMED);
     expect_refused(text, CR_STATE_KEY_BYTES_MAX + 1, 1, CR_ERR_TOO_BIG);

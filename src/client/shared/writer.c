@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "client/deliver.h"
-#include "client/seal/plain.h"
+#include "client/seal/guard.h"
 #include "client/shared/bounds.h"
 #include "client/shared/records.h"
 #include "client/sign.h"
@@ -38,6 +38,7 @@ struct write {
     struct batch *batch;             /* NULL: it is in the queue */
     TAILQ_ENTRY(write) entry;        /* of the queue, or of its batch */
     struct cr_shared_record *record; /* its batch takes over the reference */
+    struct cr_call *permit;          /* of the guard of sealed collections; NULL: it needs none */
     enum cr_op_type type;
     uint32_t value_bytes;
     uint8_t value[];
@@ -67,6 +68,12 @@ struct cr_shared_writer {
     struct cr_shared_records records;
     struct cr_shared_bounds bounds;
 };
+
+/* Later writes wait behind one that is not, because they could be of the same record. */
+static bool is_permitted(const struct write *write)
+{
+    return !write->permit || (write->permit->is_done && write->permit->err == CR_OK);
+}
 
 /* ---- the end of a write ---- */
 
@@ -118,13 +125,17 @@ static void report_sent(struct write *write, enum cr_outcome outcome,
     }
 }
 
-/* The call has timed out or was freed, or its client closes. */
+/* The call is refused by the guard, has timed out or was freed, or its client closes. */
 static void report_abandoned(struct write *write)
 {
     const struct cr_shared_bounds *bounds = &write->writer->bounds;
     if (write->batch) {
         struct cr_call_result tx;
         report_sent(write, cr_call_outcome(write->batch->delivery, 0, &tx), &tx);
+        return;
+    }
+    if (!is_permitted(write)) {
+        report_unsent(write, write->permit->err, cr_call_error(write->permit));
         return;
     }
     const char *why = "no node has answered in time";
@@ -138,6 +149,8 @@ static void conclude_write(struct cr_call *call)
     struct cr_shared_writer *writer = write->writer;
     const bool is_reported = write->outcome != CR_OUTCOME_OPEN || write->result.id[0];
     if (!is_reported) report_abandoned(write);
+    if (!is_permitted(write)) cr_call_wake(&writer->call);
+    cr_call_free(write->permit);
     writer->calls--;
     writer->bytes -= write->record->key_bytes + write->value_bytes;
     struct writes *list = write->batch ? &write->batch->writes : &writer->queue;
@@ -179,6 +192,7 @@ static void fill_batch(struct batch *batch, struct write *write, struct cr_tx_bu
     for (struct write *next; write && batch->ops_count < CR_OPS_MAX; write = next) {
         struct cr_shared_record *record = write->record;
         next = TAILQ_NEXT(write, entry);
+        if (!is_permitted(write)) break;
         if (record->holder && record->holder != batch) continue;
         op.type = write->type;
         op.key = record->key;
@@ -197,7 +211,7 @@ static void fill_batch(struct batch *batch, struct write *write, struct cr_tx_bu
         record->holder = batch;
         batch->records[batch->ops_count++] = record;
     }
-    batch->is_full = write != NULL;
+    batch->is_full = write != NULL && is_permitted(write);
     CR_ASSERT(batch->ops_count > 0);
 }
 
@@ -319,9 +333,9 @@ static struct write *find_sendable(const struct cr_shared_writer *writer)
     }
     if (count == BATCHES_MAX || awaited == AWAITED_MAX || partial == PARTIAL_MAX) return NULL;
     struct write *write = TAILQ_FIRST(&writer->queue);
-    while (write && write->record->holder)
+    while (write && is_permitted(write) && write->record->holder)
         write = TAILQ_NEXT(write, entry);
-    return write;
+    return write && is_permitted(write) ? write : NULL;
 }
 
 static uint64_t plan_writer(struct cr_call *call)
@@ -354,10 +368,12 @@ static void conclude_writer(struct cr_call *call)
     CR_ASSERT(writer->records.root == NULL);
 }
 
-/* Only the writer or the deadline ends a write. */
+/* Only the guard, the writer or the deadline ends a write. */
 static uint64_t plan_write(struct cr_call *call)
 {
-    (void)call;
+    const struct write *write = (struct write *)call;
+    if (!is_permitted(write)) return write->permit->is_done ? UINT64_MAX : CR_AFTER_PART;
+    if (!write->batch) cr_call_wake(&write->writer->call);
     return CR_AFTER_PART;
 }
 
@@ -392,7 +408,8 @@ enum cr_err cr_shared_writer_open(struct cr_client *client, const struct cr_clie
     return CR_OK;
 }
 
-static enum cr_err admit_write(const struct cr_shared_writer *writer, const struct cr_op *op)
+static enum cr_err admit_write(const struct cr_shared_writer *writer, const struct cr_op *op,
+                               struct cr_call **permit)
 {
     struct cr_client *client = writer->call.client;
     if (op->key_bytes == 0)
@@ -406,7 +423,10 @@ static enum cr_err admit_write(const struct cr_shared_writer *writer, const stru
     if (writer->calls == writer->calls_max || (writer->calls > 0 && bytes > writer->bytes_max))
         return cr_client_fail(client->why, CR_ERR_FULL,
                               "the writer's queue is full; wait for an earlier call");
-    return cr_seal_refuse_plain_op(client, op, client->why);
+    struct cr_seal_check check = {.guard = client->guard};
+    cr_seal_check_add_op(&check, op, &writer->bounds.account);
+    if (cr_seal_check_start(&check, client, true, permit) == CR_OK) return CR_OK;
+    return cr_client_fail(client->why, check.err, "%s", check.why);
 }
 
 static enum cr_err begin_write(struct cr_shared_writer *writer, const struct cr_op *op,
@@ -414,18 +434,21 @@ static enum cr_err begin_write(struct cr_shared_writer *writer, const struct cr_
 {
     CR_ASSERT(!writer->call.is_done); /* its client is open */
     struct cr_client *client = writer->call.client;
+    struct cr_call *permit = NULL;
     enum cr_err err = cr_client_check_nodes(client, out);
-    if (err == CR_OK) err = admit_write(writer, op);
+    if (err == CR_OK) err = admit_write(writer, op, &permit);
     if (err != CR_OK) return err;
     struct write *write = calloc(1, sizeof *write + op->value_bytes);
     if (write) write->record = cr_shared_records_take(&writer->records, op->key, op->key_bytes);
     if (!write || !write->record) {
+        cr_call_free(permit);
         free(write);
         return cr_client_fail(client->why, CR_ERR_FULL, "out of memory");
     }
     write->call.kind = &write_kind;
     write->call.deadline_us = cr_now_us() + writer->timeout_ms * UINT64_C(1000);
     write->writer = writer;
+    write->permit = cr_call_add_part(&write->call, permit);
     write->type = op->type;
     write->value_bytes = op->value_bytes;
     if (op->value_bytes > 0) memcpy(write->value, op->value, op->value_bytes);

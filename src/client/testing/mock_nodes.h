@@ -180,8 +180,8 @@ static inline struct mock *add(uint8_t seat, const char *answer)
 
 static inline void stop(void)
 {
-    while (!TAILQ_EMPTY(&client->open))
-        cr_call_free(TAILQ_FIRST(&client->open));
+    for (struct cr_call *first; (first = TAILQ_FIRST(&client->open)) != NULL;)
+        cr_call_free(first->whole ? first->whole : first);
     while (!TAILQ_EMPTY(&client->done))
         cr_call_free(TAILQ_FIRST(&client->done));
     for (struct mock *mock = mocks; mock < mocks + mocks_count; mock++) {

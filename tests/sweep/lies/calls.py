@@ -208,6 +208,7 @@ route("GET /v1/contracts", query=lambda w: w.contract and "?limit=2")
 route("GET /v1/contracts/{id}", lambda w: w.contract)
 route("GET /v1/code/{hash}", lambda w: w.net.get(f"/v1/contracts/{w.contract}")["code"])
 route("GET /v1/organisations/{id}", lambda w: clients.key_of(organisation(w)).account)
+route("GET /v1/seals", query=lambda w: "?names=61.62")
 route("GET /v1/prefixes/{key}", reserved_prefix)
 
 

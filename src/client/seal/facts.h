@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* facts.h: what the guard has lately read of the ledger (docs/spec/sealed-guard.md#asking). Looking
+ * up an unknown fact makes it wanted, and all wanted facts are fetched together. */
+#ifndef CR_CLIENT_SEAL_FACTS_H
+#define CR_CLIENT_SEAL_FACTS_H
+
+#include "client/read.h"
+
+enum cr_seal_fact {
+    CR_FACT_HEAD,     /* false, or {"owner": ID, "writer": ID, "readers": [ID]} */
+    CR_FACT_RECORDS,  /* of an account below the name: [{"key": BYTES, "sealed": BOOLEAN}] */
+    CR_FACT_RESERVED, /* a boolean */
+};
+
+enum { CR_FACTS_READS_MAX = 16 };
+
+/* It begins as all zero. */
+struct cr_seal_facts {
+    json_t *known, *wanted;
+    uint64_t since_us; /* nothing was asked before */
+    bool has_no_filter;
+    struct cr_facts_read {
+        struct cr_call *call; /* NULL: this place is free */
+        json_t *subjects;     /* more than one: it asks the filter */
+    } reads[CR_FACTS_READS_MAX];
+    /* Of a read that has failed. Its fact is then JSON's null. */
+    enum cr_err err;
+    bool may_pass;
+    char why[CR_WHY_BYTES];
+};
+
+bool cr_seal_is_ciphertext(struct cr_state_value value);
+bool cr_seal_is_head(struct cr_state_value value);
+
+/* Borrowed. NULL: it is unknown. Only CR_FACT_RECORDS has an account. */
+const json_t *cr_seal_facts_find(const struct cr_seal_facts *facts, enum cr_seal_fact kind,
+                                 struct cr_state_value name, const struct cr_hash *account);
+void cr_seal_facts_want(struct cr_seal_facts *facts, enum cr_seal_fact kind,
+                        struct cr_state_value name, const struct cr_hash *account);
+/* Takes the answers that have come, and asks on, with parts of `whole`. False: no read is open. */
+bool cr_seal_facts_fetch(struct cr_seal_facts *facts, struct cr_call *whole);
+/* Ends the reads, and wants nothing. */
+void cr_seal_facts_cancel(struct cr_seal_facts *facts);
+/* The same, and it knows nothing. That frees all memory. */
+void cr_seal_facts_clear(struct cr_seal_facts *facts);
+
+#endif

@@ -74,6 +74,8 @@ endif()
 
 cr_e2e(LONG SCRIPTS audit_log founder key_files)
 
+cr_e2e(SCRIPTS writers)
+
 # Each request of each command fails.
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { WORD_BYTES = 16 }; /* longer words are neither `wait` nor a number that matters */
+enum { WORD_BYTES = 16 }; /* longer words are neither a name nor a number that matters */
 
 static const char *skip_blanks(const char *at)
 {
@@ -45,19 +45,31 @@ static uint32_t seconds_of(const char *word)
     return seconds;
 }
 
-bool cr_prefer_find_wait(const char *value, uint32_t *seconds)
+static bool find(const char *value, const char *wanted, char word[WORD_BYTES])
 {
     const char *at = value;
     while (*at != 0) {
-        char name[WORD_BYTES], word[WORD_BYTES] = "";
+        char name[WORD_BYTES];
+        word[0] = 0;
         at = skip_blanks(read_word(skip_blanks(at), name));
         if (*at == '=') at = read_word(skip_blanks(at + 1), word);
-        if (strcasecmp(name, "wait") == 0) {
-            *seconds = seconds_of(word);
-            return true;
-        }
+        if (strcasecmp(name, wanted) == 0) return true;
         at = skip_rest(at);
         if (*at == ',') at++;
     }
     return false;
+}
+
+bool cr_prefer_find_wait(const char *value, uint32_t *seconds)
+{
+    char word[WORD_BYTES];
+    if (!find(value, "wait", word)) return false;
+    *seconds = seconds_of(word);
+    return true;
+}
+
+bool cr_prefer_has(const char *value, const char *name)
+{
+    char word[WORD_BYTES];
+    return find(value, name, word);
 }

@@ -3,7 +3,10 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <strings.h>
 
+#include "api/prefer.h"
+#include "ledger/contracts/writers.h"
 #include "ledger/governance/proposals.h"
 #include "wire/applied.h"
 #include "wire/payload.h"
@@ -34,7 +37,33 @@ static enum cr_served refuse_late(struct cr_request *request, uint64_t newest)
                              stats.newest, newest);
 }
 
-static enum cr_err begin(struct cr_search *search)
+static bool look_for_writer(void *context, const struct cr_pair *header)
+{
+    bool *is_found = context;
+    *is_found = header->value && strcasecmp(header->name, "Prefer") == 0 &&
+                cr_prefer_has(header->value, "writer");
+    return !*is_found;
+}
+
+bool cr_request_prefers_writer(struct cr_request *request)
+{
+    bool is_found = false;
+    request->transport->visit(request, CR_HEADERS, look_for_writer, &is_found);
+    return is_found;
+}
+
+static struct cr_search *new_search(struct cr_request *request)
+{
+    struct cr_search *search = malloc(sizeof *search);
+    if (!search) return NULL;
+    memset(search, 0, offsetof(struct cr_search, record));
+    search->request = request;
+    search->needs_writers = cr_request_prefers_writer(request);
+    return search;
+}
+
+/* The index must have the commits of the snapshot, but none after `needed`. */
+static enum cr_err begin(struct cr_search *search, uint64_t needed)
 {
     const struct cr_api_backend *backend = &search->request->api->config.backend;
     struct cr_ledger_head head = {0};
@@ -44,7 +73,7 @@ static enum cr_err begin(struct cr_search *search)
     (void)cr_state_reader_head(search->reader, &head); /* else there is no commit yet */
     if (!cr_moment_enter(search->request, search->reader)) return CR_ERR_NOT_FOUND;
     search->newest = search->request->moment.commit;
-    err = cr_index_begin(backend->index, head.index, &search->index);
+    err = cr_index_begin(backend->index, cr_min(head.index, needed), &search->index);
     if (err != CR_OK) return err;
     /* From here on the search loses no rows. */
     search->floor = cr_max(cr_request_floor(search->request), cr_index_floor(search->index));
@@ -62,11 +91,9 @@ struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *res
         *result = refuse_unindexed(request);
         return NULL;
     }
-    struct cr_search *search = malloc(sizeof *search);
+    struct cr_search *search = new_search(request);
     if (!search) return NULL;
-    memset(search, 0, offsetof(struct cr_search, record));
-    search->request = request;
-    const enum cr_err err = begin(search);
+    const enum cr_err err = begin(search, UINT64_MAX);
     if (request->paging) cr_paging_begin_turn(request->paging);
     if (err == CR_OK) return search;
     if (err == CR_ERR_BUSY) *result = refuse_late(request, cr_request_span(request).newest);
@@ -87,13 +114,6 @@ enum cr_served cr_search_answer(struct cr_search *search, const char *name, json
     if (search->floor > 0)
         json_object_set_new(frame, "first_commit", json_integer((json_int_t)search->floor + 1));
     return cr_paging_answer(search->request, name, frame);
-}
-
-bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
-                       const struct cr_version *version, struct cr_record *out)
-{
-    return cr_ledger_find_record(cr_state_reader_state(search->reader), key, key_bytes, out) &&
-           out->version == version->commit;
 }
 
 json_t *cr_search_time_json(struct cr_search *search, uint64_t commit)
@@ -186,7 +206,8 @@ static bool load_write(const struct cr_history_item *item, const uint8_t *key, u
     const struct cr_op *op = &applied.op;
     cr_applied_begin(&applied, &item->tx, item->ops, item->trace);
     if (!cr_applied_seek(&applied, version->operation)) return false;
-    *out = (struct cr_write){item->tx.id, applied.account, {op->value, op->value_bytes}};
+    *out = (struct cr_write){
+        item->tx.id, applied.account, applied.account, {op->value, op->value_bytes}};
     return (op->type == CR_OP_PUT || op->type == CR_OP_DELETE) && op->key_bytes == key_bytes &&
            memcmp(op->key, key, key_bytes) == 0;
 }
@@ -231,7 +252,7 @@ static bool load_before_gap(struct cr_search *search, const uint8_t *key, uint32
                           version.commit == commit && version.value_commit >= range.first;
     cr_index_end(earlier);
     if (!is_found || !load_from_history(search, key, key_bytes, &version, out)) return false;
-    if (!cr_hash_is_zero(&version.given_to)) out->account = version.given_to;
+    if (!cr_hash_is_zero(&version.given_to)) out->owner = version.given_to;
     return true;
 }
 
@@ -249,4 +270,82 @@ bool cr_search_write(struct cr_search *search, const uint8_t *key, uint32_t key_
     if (!search->is_earlier)
         search->floor = cr_max(search->floor, cr_request_floor(search->request));
     return false;
+}
+
+/* ---- records and their writers ---- */
+
+/* Rows that were made from the state have no place, and do not tell a GIVE from a PUT. */
+static bool is_put(const struct cr_search *search, const struct cr_version *version)
+{
+    return cr_hash_is_zero(&version->given_to) &&
+           (version->commit > search->floor || version->place.vertex.sequence > 0);
+}
+
+static void complete_writer(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                            const struct cr_version *version, struct cr_written_record *found)
+{
+    struct cr_write write;
+    if (!cr_hash_is_zero(&found->writer)) return;
+    if (is_put(search, version))
+        found->writer = found->record.owner;
+    else if (cr_search_write(search, key, key_bytes, version, &write))
+        found->writer = write.account;
+}
+
+bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                       const struct cr_version *version, struct cr_written_record *out)
+{
+    const struct cr_genesis *genesis = search->request->api->config.backend.genesis;
+    const struct cr_state *state = cr_state_reader_state(search->reader);
+    cr_state_reader_drop_values(search->reader);
+    if (!cr_ledger_find_record(state, key, key_bytes, &out->record) ||
+        out->record.version != version->commit)
+        return false;
+    out->writer = (struct cr_hash){{0}};
+    if (!search->needs_writers) return true;
+    out->writer = cr_writers_read(genesis, state, key, key_bytes, &out->record);
+    if (cr_state_reader_has_failed(search->reader)) return false;
+    complete_writer(search, key, key_bytes, version, out);
+    return true;
+}
+
+/* The state usually still has the version, and is faster to read than the log. */
+bool cr_search_record(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                      const struct cr_version *version, struct cr_written_record *out)
+{
+    struct cr_write write;
+    if (cr_search_current(search, key, key_bytes, version, out)) return true;
+    if (cr_search_write(search, key, key_bytes, version, &write)) {
+        const bool is_given = !cr_hash_is_zero(&version->given_to);
+        out->record = (struct cr_record){.owner = is_given ? version->given_to : write.owner,
+                                         .version = version->commit,
+                                         .value = write.value.bytes,
+                                         .value_bytes = write.value.count};
+        out->writer = write.account;
+        return true;
+    }
+    if (cr_index_replaced(search->index, key, key_bytes, version->commit, out) != CR_OK)
+        return false;
+    complete_writer(search, key, key_bytes, version, out);
+    return true;
+}
+
+struct cr_hash cr_search_old_writer(struct cr_request *request, struct cr_state_value key,
+                                    uint64_t version)
+{
+    struct cr_search *search = request->api->config.backend.index ? new_search(request) : NULL;
+    struct cr_written_record found;
+    struct cr_version row;
+    if (!search) return (struct cr_hash){{0}};
+    const bool is_found =
+        begin(search, version) == CR_OK &&
+        cr_index_version(search->index, key.bytes, key.count, version, &row) == CR_OK &&
+        row.commit == version && cr_search_record(search, key.bytes, key.count, &row, &found);
+    cr_search_close(search);
+    return is_found ? found.writer : (struct cr_hash){{0}};
+}
+
+json_t *cr_search_writer_json(const struct cr_search *search, const struct cr_hash *writer)
+{
+    return search->needs_writers && !cr_hash_is_zero(writer) ? cr_json_id(writer) : NULL;
 }

@@ -18,6 +18,7 @@ struct cr_search {
     uint64_t complete_from; /* from this commit on it is known which records there were */
     uint64_t first_commit;  /* from which on the node has no gap */
     bool is_earlier;        /* `index`, `floor` and `complete_from` are those before a gap */
+    bool needs_writers;     /* otherwise it may leave them zero */
     uint64_t loaded;        /* the log record in `vertex`; 0: none */
     struct cr_history_cursor cursor;
     struct cr_vertex vertex;
@@ -28,8 +29,13 @@ struct cr_search {
 /* A PUT or DELETE, by the sender of a transaction or by a contract. */
 struct cr_write {
     struct cr_hash tx_id, account;
+    struct cr_hash owner; /* after the commit `value_commit` */
     struct cr_state_value value;
 };
+
+/* Whether it has "Prefer: writer". Clients of version 0.4.0 compare whole answers, so for them
+ * nodes of all versions must have the same members. */
+bool cr_request_prefers_writer(struct cr_request *request);
 
 /* NULL: the request was answered, with *result. */
 struct cr_search *cr_search_open(struct cr_request *request, enum cr_served *result);
@@ -52,7 +58,17 @@ bool cr_search_write(struct cr_search *search, const uint8_t *key, uint32_t key_
 json_t *cr_search_time_json(struct cr_search *search, uint64_t commit); /* NULL: not known */
 /* Whether the snapshot of the state has this version. */
 bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
-                       const struct cr_version *version, struct cr_record *out);
+                       const struct cr_version *version, struct cr_written_record *out);
+/* Reads a version that is no deletion from wherever the node has it, valid until the next call.
+ * Keys must ascend, and the versions of one key descend. False: as for cr_search_write. */
+bool cr_search_record(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                      const struct cr_version *version, struct cr_written_record *out);
+/* Searches for the writer of a version from before protocol 3, which the state does not have. It
+ * never answers the request. Zero: not known. */
+struct cr_hash cr_search_old_writer(struct cr_request *request, struct cr_state_value key,
+                                    uint64_t version);
+/* NULL if it is not known, or not needed. */
+json_t *cr_search_writer_json(const struct cr_search *search, const struct cr_hash *writer);
 /* Like cr_paging_answer. It also says where the history begins, if that is pruned. */
 enum cr_served cr_search_answer(struct cr_search *search, const char *name, json_t *frame);
 

@@ -260,19 +260,27 @@ void cr_attempt_repeat(struct cr_attempt *attempt)
     enqueue(attempt, true);
 }
 
+static bool is_about_records(const char *path)
+{
+    return strncmp(path, "/v1/state", 9) == 0 || strncmp(path, "/v1/history/", 12) == 0;
+}
+
 bool cr_attempt_send(struct cr_attempt *attempt, struct cr_http_conn *conn)
 {
     struct cr_pool_node *node = attempt->node;
     const struct cr_http_request *request = &attempt->request;
     struct cr_http_field fields[4] = {{"User-Agent", "creto/" CR_VERSION}};
-    char wait[32], bearer[8 + CR_TOKEN_BYTES_MAX], path[CR_HTTP_HEAD_BYTES_MAX];
+    const bool needs_writer = is_about_records(request->path);
+    char prefer[32], bearer[8 + CR_TOKEN_BYTES_MAX], path[CR_HTTP_HEAD_BYTES_MAX];
     uint32_t count = 1;
     if (node->url.path[0]) (void)snprintf(path, sizeof path, "%s%s", node->url.path, request->path);
-    (void)snprintf(wait, sizeof wait, "wait=%u", request->wait_seconds);
+    (void)snprintf(prefer, sizeof prefer, "wait=%u%s", request->wait_seconds,
+                   needs_writer ? ", writer" : "");
     (void)snprintf(bearer, sizeof bearer, "Bearer %s", node->token);
     if (request->content_type)
         fields[count++] = (struct cr_http_field){"Content-Type", request->content_type};
-    if (request->wait_seconds > 0) fields[count++] = (struct cr_http_field){"Prefer", wait};
+    if (request->wait_seconds > 0 || needs_writer)
+        fields[count++] = (struct cr_http_field){"Prefer", prefer};
     if (node->token[0]) fields[count++] = (struct cr_http_field){"Authorization", bearer};
     const struct cr_http_message message = {.method = request->method,
                                             .authority = node->url.authority,

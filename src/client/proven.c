@@ -42,7 +42,7 @@ static json_t *outcome_json(const struct cr_receipt *r)
                      cr_json_trace(r->trace, r->results.bytes, r->results.count));
 }
 
-/* No receipt of the state has the time of a version. That comes from `confirmed`, if any. */
+/* No receipt of the state has the time or the writer. They come from `confirmed`, if any. */
 static json_t *record_json(const struct cr_receipt *r, const json_t *confirmed)
 {
     if (!r->has_record) {
@@ -51,10 +51,12 @@ static json_t *record_json(const struct cr_receipt *r, const json_t *confirmed)
                          "there is no record under this key", "outcome", "definite");
     }
     const bool is_same = cr_client_number(confirmed, "version") == r->record.version;
-    return json_pack("{s:o, s:o, s:o, s:o, s:O*}", "key", cr_json_bytes(r->key.bytes, r->key.count),
-                     "value", cr_json_bytes(r->record.value, r->record.value_bytes), "owner",
+    return json_pack("{s:o, s:o, s:o, s:o, s:O*, s:O*}", "key",
+                     cr_json_bytes(r->key.bytes, r->key.count), "value",
+                     cr_json_bytes(r->record.value, r->record.value_bytes), "owner",
                      cr_json_id(&r->record.owner), "version", cr_json_number(r->record.version),
-                     "timestamp_ms", is_same ? json_object_get(confirmed, "timestamp_ms") : NULL);
+                     "timestamp_ms", is_same ? json_object_get(confirmed, "timestamp_ms") : NULL,
+                     "writer", is_same ? json_object_get(confirmed, "writer") : NULL);
 }
 
 /* Corrects the account that a node has `shown`. *is_whole: all of its members are proven. */

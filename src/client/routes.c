@@ -241,6 +241,7 @@ static const struct cr_shape_member listed_record_shape[] = {
     MAY("value_sha256", HASH),
     MAY("value", BYTES),
     MAY("owner", HASH),
+    MAY("writer", HASH),
     NEEDS("version", COUNT),
     MAY("timestamp_ms", INTEGER),
     MAY("pruned", FLAG),
@@ -257,6 +258,7 @@ static const struct cr_shape_member record_shape[] = {
     NEEDS("key", BYTES),
     NEEDS("value", BYTES),
     NEEDS("owner", HASH),
+    MAY("writer", HASH),
     NEEDS("version", COUNT),
     MAY("timestamp_ms", INTEGER),
     MAY("at", COUNT),
@@ -287,6 +289,7 @@ static const struct cr_shape_member version_shape[] = {
     MAY("value_sha256", HASH),
     MAY("value", BYTES),
     MAY("owner", HASH),
+    MAY("writer", HASH),
     MAY("transaction", HASH),
     MAY("timestamp_ms", INTEGER),
     MAY("deleted", FLAG),
@@ -863,7 +866,7 @@ const struct cr_classed_result cr_classed_results[] = {
     {0}};
 
 const char cr_prunable_members[] =
-    "timestamp_ms leader_round leaders state_root transaction ";
+    "timestamp_ms leader_round leaders state_root transaction writer ";
 
 const char cr_unsure_members[] =
     "first_commit gap detail ends_ms expires_ms from_ms until_ms may_leave_from_ms "

@@ -18,7 +18,7 @@ cr_layer(node
         upkeep/shortage.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c host_io_test.c limits_doc_test.c
         lists_test.c open_state_test.c pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c
-        statement_test.c trusted_epoch_test.c
+        statement_test.c trusted_epoch_test.c written_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/call_timer_test.c
@@ -37,4 +37,5 @@ target_link_options(peer_address_test PRIVATE LINKER:--wrap=getaddrinfo)
 target_link_options(lists_test PRIVATE LINKER:--wrap=cr_log_read)
 target_link_options(statement_test PRIVATE
     LINKER:--wrap=cr_log_read,--wrap=cr_rows_cursor_seek,--wrap=cr_replay_commit)
+target_link_options(written_test PRIVATE LINKER:--wrap=cr_log_read)
 target_link_options(pruned_test PRIVATE LINKER:--wrap=cr_log_read)

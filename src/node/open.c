@@ -206,11 +206,14 @@ static enum cr_err open_history(struct cr_node *node, const struct cr_files *io,
 
 static enum cr_err open_index(struct cr_node *node, struct cr_store_failure *failure)
 {
-    const struct cr_index_options options = {.io = &cr_files_system,
-                                             .memory_bytes = 32 * 1024 * 1024,
-                                             .budget_bytes =
-                                                 cr_state_memory_budget(node->config->memory_bytes),
-                                             .handover = node->handover};
+    const bool is_limited = cr_config_is_set(node->config, "storage.keep_days") ||
+                            cr_config_is_set(node->config, "storage.keep_bytes");
+    const struct cr_index_options options = {
+        .io = &cr_files_system,
+        .memory_bytes = 32 * 1024 * 1024,
+        .budget_bytes = cr_state_memory_budget(node->config->memory_bytes),
+        .handover = node->handover,
+        .keeps_replaced = is_limited && !node->config->archive};
     char path[CR_PATH_BYTES_MAX + 32];
     snprintf(path, sizeof path, "%s/index", node->config->data);
     const bool syncs = node->phase == CR_PHASE_STATE_SYNC;

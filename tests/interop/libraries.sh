@@ -34,6 +34,7 @@ check 'its vectors' works "$python" -m unittest discover "$py/tests"
 
 PYTHON=$python check 'every operation passes both libraries' works "$CRETO_ROOT/tests/e2e/operations.sh" --libraries
 PYTHON=$python check 'both write an audit log' works "$CRETO_ROOT/tests/e2e/audit_log.sh" --libraries
+PYTHON=$python check 'both name writers' works "$CRETO_ROOT/tests/e2e/writers.sh" --libraries
 check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
 check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
 PYTHON=$python check 'both cross a gap of certificates' works "$CRETO_ROOT/tests/e2e/gap.sh" --libraries

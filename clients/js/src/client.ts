@@ -297,13 +297,15 @@ export class Client {
   /**
    * Lists records.
    * @param prefix The beginning of their keys. Default: all records.
+   * @param filter With `writer`, only the records whose values this account has put.
    * @returns The records in the order of their keys, all as of one commit.
-   * @throws NodeError as `get` does.
+   * @throws NodeError as `get` does; with "pruned" if the filter meets an unknown writer.
    */
-  async *list(prefix: Text = ""): AsyncGenerator<LedgerRecord> {
+  async *list(prefix: Text = "", filter: { writer?: string } = {}): AsyncGenerator<LedgerRecord> {
+    const writer = filter.writer === undefined ? "" : `&writer=${this.idOf(filter.writer)}`;
     // A node could put another prefix into its cursor.
     const check = (page: Page<"records", LedgerRecord>) => checkPrefix(page, prefix);
-    for (let query = `prefix=${percent(prefix)}`; ; ) {
+    for (let query = `prefix=${percent(prefix)}${writer}`; ; ) {
       const { records, next } = await askNodes(
         this.#nodes,
         questionOf(`/v1/state?${query}`, check),

@@ -174,14 +174,14 @@ export const SHAPES: Record<string, string[]> = {
     "rows:[Posting] next?text",
   ],
   "ListedRecord": [
-    "key:bytes value_sha256?hash version?count timestamp_ms?integer pruned?flag",
+    "key:bytes value_sha256?hash writer?hash version?count timestamp_ms?integer pruned?flag",
     "owner => value?bytes owner?hash version:any",
   ],
   "Records": [
     "commit_index?count records:[ListedRecord] next?text first_commit?count",
   ],
   "Record": [
-    "key:bytes value:bytes version?count timestamp_ms?integer at?count",
+    "key:bytes value:bytes writer?hash version?count timestamp_ms?integer at?count",
     "timestamp_ms => owner:hash version:any",
   ],
   "KeyProof": [
@@ -195,7 +195,7 @@ export const SHAPES: Record<string, string[]> = {
     "proof:hex summary:hex",
   ],
   "Version": [
-    "version:count value_sha256?hash value?bytes owner?hash transaction?hash",
+    "version:count value_sha256?hash value?bytes owner?hash writer?hash transaction?hash",
     "timestamp_ms?integer deleted?flag given?flag",
     "value_sha256 => owner:any",
     "value => owner:any",
@@ -473,6 +473,7 @@ export const MEMBERS: Record<string, string> = {
   "leaders": "prunable",
   "state_root": "prunable",
   "transaction": "prunable",
+  "writer": "prunable",
   "first_commit": "unsure",
   "gap": "unsure",
   "detail": "unsure",

@@ -146,6 +146,7 @@ export class Transport {
       ...(body && { "Content-Type": "application/octet-stream" }),
       ...(token && { Authorization: `Bearer ${token}` }),
       ...(wait > 0 && { Prefer: `wait=${wait}` }),
+      ...(/^\/v1\/(state|history)/.test(path) && { Prefer: `wait=${wait}, writer` }),
     };
     let isAborted = false;
     let attempt: ReturnType<typeof send> | undefined;

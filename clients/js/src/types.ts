@@ -43,6 +43,8 @@ export interface LedgerRecord {
   key: Text;
   value: Text;
   owner: string;
+  /** The account that put the value; a record can be given to any owner. Absent if unknown. */
+  writer?: string;
   /** The commit that wrote it last. */
   version: number;
   timestamp_ms?: number;
@@ -54,6 +56,8 @@ export interface RecordVersion {
   /** Absent if the record was deleted, or if the node has pruned the value. */
   value?: Text;
   owner?: string;
+  /** The account that put the value, or deleted the record. Absent if unknown. */
+  writer?: string;
   deleted?: true;
   /** The record got a new owner. */
   given?: true;
@@ -148,6 +152,8 @@ export interface Proposal {
 export interface EventFilter {
   prefix?: string | string[];
   account?: string | string[];
+  /** Accounts that put or delete a record. */
+  writer?: string | string[];
   /** Names of operations, "transaction", "commit", "epoch" or "movement". Default: all transactions. */
   type?: string | string[];
   /** Names of events that a contract emits. Any contract can use any name, so give `account`, too. */

@@ -150,9 +150,9 @@ class AsyncClient:
         """See Client.account."""
         return await self._core.account(account)
 
-    def list(self, prefix: Text | bytes = "") -> AsyncIterator[Record]:
+    def list(self, prefix: Text | bytes = "", *, writer: str | None = None) -> AsyncIterator[Record]:
         """For `async for`. See Client.list."""
-        return items_of(self._core.records(prefix))
+        return items_of(self._core.records(prefix, writer))
 
     def history(self, key: Text | bytes, *, on_gap: OnGap | None = None) -> AsyncIterator[Version]:
         """For `async for`. See Client.history."""
@@ -227,8 +227,10 @@ class AsyncClient:
     async def events(self, *, after: str | None = None, prefix: str | Sequence[str] | None = None,
                      account: str | Sequence[str] | None = None, type: str | Sequence[str] | None = None,
                      result: Literal["ok", "all"] = "ok", stop: Stop | None = None,
-                     event: str | Sequence[str] | None = None) -> AsyncIterator[Event]:
+                     event: str | Sequence[str] | None = None,
+                     writer: str | Sequence[str] | None = None) -> AsyncIterator[Event]:
         """`events = await client.events()` takes the position; then use `async for`.
         `stop` may also be an asyncio.Event. See Client.events."""
-        filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result}
+        filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result,
+                   "writer": writer}
         return events_of(await self._core.follow(after, filters, stop))

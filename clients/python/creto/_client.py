@@ -177,10 +177,11 @@ class Client:
         """Returns the account or group with this id; None if there is none. Raises NodeError."""
         return run(self._core.account(account))
 
-    def list(self, prefix: Text | bytes = "") -> Iterator[Record]:
+    def list(self, prefix: Text | bytes = "", *, writer: str | None = None) -> Iterator[Record]:
         """Yields the records whose keys begin with `prefix`, in the order of their keys and all as of
-        one commit. The iterator raises NodeError."""
-        return items_of(self._core.records(prefix))
+        one commit. With `writer`, it yields only those whose values this account has put.
+        The iterator raises NodeError; with the result "pruned" if that filter meets an unknown writer."""
+        return items_of(self._core.records(prefix, writer))
 
     def history(self, key: Text | bytes, *, on_gap: OnGap | None = None) -> Iterator[Version]:
         """Yields all versions of the record `key`, the newest first; none if it was never written.
@@ -325,12 +326,14 @@ class Client:
     def events(self, *, after: str | None = None, prefix: str | Sequence[str] | None = None,
                account: str | Sequence[str] | None = None, type: str | Sequence[str] | None = None,
                result: Literal["ok", "all"] = "ok", stop: Stop | None = None,
-               event: str | Sequence[str] | None = None) -> Iterator[Event]:
+               event: str | Sequence[str] | None = None,
+               writer: str | Sequence[str] | None = None) -> Iterator[Event]:
         """Returns an iterator that yields each event once and in order, when enough nodes report it.
 
         after: an earlier event_id; "0.0" replays all. By default, events begin at this call.
         prefix, account, type: one value, or several of which any counts.
         event: likewise, names of events that a contract emits. Any contract can use any name, so give `account`, too.
+        writer: likewise, accounts that put or delete a record.
         result: "all" also takes transactions without an effect.
         stop: a threading.Event. When another thread sets it, the iterator ends.
 
@@ -338,5 +341,6 @@ class Client:
         `after`. The call and the iterator raise NodeError if most nodes refuse the token or the filter, or
         have "pruned" the next event; and "recovered", with `kept_commit`, after a recovery.
         """
-        filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result}
+        filters = {"prefix": prefix, "account": account, "type": type, "event": event, "result": result,
+                   "writer": writer}
         return events_of(run(self._core.follow(after, filters, stop)))

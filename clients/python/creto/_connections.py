@@ -150,6 +150,8 @@ class Connections:
     def request(self, request: Request, token: str, clock: Clock) -> Steps[Response]:
         """Raises OSError or ValueError if there is no whole answer."""
         headers = {"Host": self._authority, "Accept-Encoding": "identity", "Prefer": f"wait={request.wait}"}
+        if request.path.startswith(("/v1/state", "/v1/history/")):
+            headers["Prefer"] += ", writer"
         if request.body is not None:
             headers |= {"Content-Type": "application/octet-stream", "Content-Length": str(len(request.body))}
         if token:

@@ -273,8 +273,9 @@ class Core:
             warn("no node proves the contents of this proposal; ask a newer one before you approve")
         return cast(Proposal | None, found)
 
-    def records(self, prefix: Text | bytes) -> Pages:
-        return Pages(self._nodes, "/v1/state", "prefix=" + percent(prefix), "records")
+    def records(self, prefix: Text | bytes, writer: str | None = None) -> Pages:
+        query = "prefix=" + percent(prefix) + ("" if writer is None else "&writer=" + percent(self.id_of(writer)))
+        return Pages(self._nodes, "/v1/state", query, "records")
 
     def history(self, key: Text | bytes, on_gap: OnGap | None) -> Pages:
         return Pages(self._nodes, path_of_key("/v1/history/", key), "", "versions", absence="no-such-key",
@@ -285,8 +286,9 @@ class Core:
 
     async def follow(self, after: str | None, filters: Mapping[str, str | Sequence[str] | None],
                      stop: Stop | None) -> Follower:
-        if accounts := filters.get("account"):
-            filters = {**filters, "account": [*map(self.id_of, [accounts] if isinstance(accounts, str) else accounts)]}
+        for name in "account", "writer":
+            if accounts := filters.get(name):
+                filters = {**filters, name: [*map(self.id_of, [accounts] if isinstance(accounts, str) else accounts)]}
         follower = Follower(self._nodes, query_of(filters), after, stop)
         while not follower.after and not follower.has_ended:
             await follower.fetch()

@@ -109,6 +109,7 @@ class Record(TypedDict):
     key: Text
     value: Text
     owner: str
+    writer: NotRequired[str]  # the account that put the value; absent if unknown. Anybody can be made the owner
     version: int
     timestamp_ms: NotRequired[int]
     at: NotRequired[int]
@@ -120,6 +121,7 @@ class Version(TypedDict):
     version: int
     value: NotRequired[Text]
     owner: NotRequired[str]
+    writer: NotRequired[str]  # the account that put the value, or deleted the record; absent if unknown
     deleted: NotRequired[bool]
     given: NotRequired[bool]
     transaction: NotRequired[str]

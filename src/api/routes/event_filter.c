@@ -50,6 +50,12 @@ static bool add_account(struct cr_event_filter *f, const char *text, size_t coun
                CR_OK;
 }
 
+static bool add_writer(struct cr_event_filter *f, const char *text, size_t count)
+{
+    return f->writers_count < CR_FILTER_VALUES_MAX &&
+           cr_hex_decode(text, count, f->writers[f->writers_count++].bytes, CR_HASH_BYTES) == CR_OK;
+}
+
 static bool add_type(struct cr_event_filter *f, const char *text, size_t count)
 {
     if (f->types_count == CR_FILTER_VALUES_MAX || count >= sizeof f->types[0]) return false;
@@ -80,6 +86,7 @@ static const struct parameter {
     {"result", add_result, false, "'result' is ok or all"},
     {"prefix", add_prefix, false, "'prefix' has at most 256 bytes, and may come 8 times"},
     {"account", add_account, true, "'account' has up to 8 ids of 64 hexadecimal digits"},
+    {"writer", add_writer, true, "'writer' has up to 8 ids of 64 hexadecimal digits"},
     {"type", add_type, true,
      "'type' has up to 8 of: transaction, commit, epoch, movement, and names of operations, "
      "such as put"},
@@ -103,8 +110,8 @@ const char *cr_event_filter_add(struct cr_event_filter *filter, const struct cr_
                    ? NULL
                    : p->form;
     }
-    return "the parameters are 'after', 'ids', 'prefix', 'account', 'type', 'event', 'result' "
-           "and 'limit'";
+    return "the parameters are 'after', 'ids', 'prefix', 'account', 'writer', 'type', 'event', "
+           "'result' and 'limit'";
 }
 
 /* ---- matching ---- */
@@ -154,6 +161,14 @@ static bool has_account(const struct cr_event_filter *f, const struct cr_applied
     return f->accounts_count == 0;
 }
 
+static bool has_writer(const struct cr_event_filter *f, const struct cr_applied *applied)
+{
+    const bool writes = applied->op.type == CR_OP_PUT || applied->op.type == CR_OP_DELETE;
+    for (uint32_t i = 0; writes && i < f->writers_count; i++)
+        if (cr_hash_equal(&f->writers[i], &applied->account)) return true;
+    return f->writers_count == 0;
+}
+
 static bool has_movement(const struct cr_event_filter *f, struct cr_movements movements)
 {
     for (uint32_t i = 0; i < movements.count; i++) {
@@ -178,6 +193,7 @@ bool cr_event_filter_takes(const struct cr_event_filter *f, const struct cr_hist
     if (moves && cr_event_filter_names(f, "movement")) return true; /* a rejected one pays a fee */
     cr_applied_begin(&applied, &tx->tx, f->with_rejected ? NULL : tx->ops, tx->trace);
     while (cr_applied_next(&applied)) {
+        if (!has_writer(f, &applied)) continue;
         if (has_type(f, &applied.op) && has_prefix(f, &applied.op) && has_event(f, &applied.op) &&
             ((moves && f->events_count == 0) || has_account(f, &applied)))
             return true;

@@ -18,12 +18,12 @@ struct cr_event_filter {
     bool has_era; /* of `after` */
     uint64_t era;
     uint64_t limit; /* of a page */
-    uint32_t prefixes_count, accounts_count, types_count, events_count;
+    uint32_t prefixes_count, accounts_count, writers_count, types_count, events_count;
     struct {
         size_t count;
         uint8_t bytes[CR_STATE_KEY_BYTES_MAX];
     } prefixes[CR_FILTER_VALUES_MAX];
-    struct cr_hash accounts[CR_FILTER_VALUES_MAX];
+    struct cr_hash accounts[CR_FILTER_VALUES_MAX], writers[CR_FILTER_VALUES_MAX];
     char types[CR_FILTER_VALUES_MAX][24];
     char events[CR_FILTER_VALUES_MAX][CR_CALL_NAME_BYTES_MAX + 1];
 };

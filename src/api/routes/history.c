@@ -22,22 +22,18 @@ static bool is_lost(const struct cr_search *search, uint64_t commit)
 static json_t *given_json(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                           const struct cr_version *version)
 {
-    struct cr_write write;
-    struct cr_record record;
-    bool has_value = cr_search_write(search, key, key_bytes, version, &write);
+    struct cr_written_record found;
+    const bool has_value = cr_search_record(search, key, key_bytes, version, &found);
     if (!has_value && version->value_commit > search->floor &&
         !is_lost(search, version->value_commit))
         return NULL;
-    if (!has_value && search->is_earlier &&
-        cr_search_current(search, key, key_bytes, version, &record)) {
-        write.value = (struct cr_state_value){record.value, record.value_bytes};
-        has_value = true;
-    }
-    return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o}", "version", (json_int_t)version->commit,
-                     "timestamp_ms", cr_search_time_json(search, version->commit), "value",
-                     has_value ? cr_json_bytes(write.value.bytes, write.value.count) : NULL,
+    return json_pack("{s:I, s:o*, s:o*, s:o, s:b, s:o, s:o*}", "version",
+                     (json_int_t)version->commit, "timestamp_ms",
+                     cr_search_time_json(search, version->commit), "value",
+                     has_value ? cr_json_bytes(found.record.value, found.record.value_bytes) : NULL,
                      "owner", cr_json_id(&version->given_to), "given", true, "transaction",
-                     cr_json_id(&version->given_by_tx));
+                     cr_json_id(&version->given_by_tx), "writer",
+                     has_value ? cr_search_writer_json(search, &found.writer) : NULL);
 }
 
 /* NULL: the version is pruned, or the log cannot be read there. */
@@ -57,6 +53,7 @@ static json_t *version_json(struct cr_search *search, const uint8_t *key, uint32
         json_object_set_new(json, "owner", cr_json_id(&write.account));
     }
     json_object_set_new(json, "transaction", cr_json_id(&write.tx_id));
+    if (search->needs_writers) json_object_set_new(json, "writer", cr_json_id(&write.account));
     return json;
 }
 
@@ -64,13 +61,15 @@ static json_t *version_json(struct cr_search *search, const uint8_t *key, uint32
 static void add_if_current(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                            const struct cr_version *version)
 {
-    struct cr_record record;
-    if (!cr_search_current(search, key, key_bytes, version, &record)) return;
+    struct cr_written_record found;
+    if (!cr_search_current(search, key, key_bytes, version, &found)) return;
+    const struct cr_record record = found.record;
     cr_paging_add(search->request->paging,
-                  json_pack("{s:I, s:o*, s:o, s:o}", "version", (json_int_t)record.version,
+                  json_pack("{s:I, s:o*, s:o, s:o, s:o*}", "version", (json_int_t)record.version,
                             "timestamp_ms", cr_search_time_json(search, record.version), "value",
                             cr_json_bytes(record.value, record.value_bytes), "owner",
-                            cr_json_id(&record.owner)));
+                            cr_json_id(&record.owner), "writer",
+                            cr_search_writer_json(search, &found.writer)));
 }
 
 /* ---- GET /v1/history/{key} ---- */

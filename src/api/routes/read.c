@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/request.h"
+#include "api/search.h"
+#include "ledger/contracts/writers.h"
 #include "wire/commit_record.h"
 #include "json/movements.h"
 
@@ -34,8 +35,13 @@ enum cr_served cr_serve_state(struct cr_request *request)
         if (!cr_read_end(request)) return CR_NOT_SERVED;
         return cr_serve_record_at(request, key.bytes, key.count, moment->commit);
     }
-    const bool found = cr_ledger_find_record(cr_state_reader_state(request->reader), key.bytes,
-                                             key.count, &record);
+    const struct cr_genesis *genesis = request->api->config.backend.genesis;
+    const struct cr_state *state = cr_state_reader_state(request->reader);
+    const bool needs_writer = cr_request_prefers_writer(request);
+    struct cr_hash writer = {{0}};
+    const bool found = cr_ledger_find_record(state, key.bytes, key.count, &record);
+    if (found && needs_writer)
+        writer = cr_writers_read(genesis, state, key.bytes, key.count, &record);
     json_t *json =
         found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key.bytes, key.count),
                           "value", cr_json_bytes(record.value, record.value_bytes), "owner",
@@ -47,6 +53,9 @@ enum cr_served cr_serve_state(struct cr_request *request)
         return CR_NOT_SERVED;
     }
     if (!found) return cr_answer_no_record(request);
+    if (needs_writer && cr_hash_is_zero(&writer))
+        writer = cr_search_old_writer(request, key, record.version);
+    if (!cr_hash_is_zero(&writer)) json_object_set_new(json, "writer", cr_json_id(&writer));
     if (moment->has_at) json_object_set_new(json, "at", cr_json_number(moment->at));
     return cr_answer_json(request, CR_HTTP_OK, json);
 }

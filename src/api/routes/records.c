@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* records.c: records by prefix and owner, and records as they were after a commit. */
+/* records.c: records by prefix, owner and writer, and records as they were after a commit. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,17 +8,21 @@
 
 /* ---- GET /v1/state ---- */
 
-/* A list cursor, encoded as "COMMIT.KEY.PREFIX.OWNER" with hexadecimal bytes. It holds the commit
+/* A list cursor, encoded as "COMMIT.KEY.PREFIX.OWNER[.WRITER]" with hexadecimal bytes. It holds the commit
  * so that all pages show the same state. */
 struct list {
     uint64_t commit;
     struct cr_index_key key, prefix; /* the next key; what all keys begin with */
-    bool has_cursor, has_owner, without_values;
-    struct cr_hash owner;
+    bool has_cursor, has_owner, has_writer, without_values;
+    struct cr_hash owner, writer;
     uint64_t hashes;
+    bool is_writer_pruned; /* that of the next key, so the filter cannot go on */
 };
 
-enum { CURSOR_BYTES = 24 + 4 * (CR_STATE_KEY_BYTES_MAX + 1) + 2 * CR_HASH_BYTES + 4 };
+enum {
+    CURSOR_BYTES = 24 + 4 * (CR_STATE_KEY_BYTES_MAX + 1) + 4 * CR_HASH_BYTES + 5,
+    OTHER_WRITER_WEIGHT = CR_PAGE_SKIPPED_MAX / 10000, /* a page reads at most 10,000 in vain */
+};
 
 static json_t *cursor_json(const struct list *list)
 {
@@ -32,6 +36,11 @@ static json_t *cursor_json(const struct list *list)
     text[at++] = '.';
     text[at] = 0;
     if (list->has_owner) cr_hex_encode(list->owner.bytes, CR_HASH_BYTES, text + at);
+    if (list->has_writer) {
+        at = strlen(text);
+        text[at++] = '.';
+        cr_hex_encode(list->writer.bytes, CR_HASH_BYTES, text + at);
+    }
     return json_string(text);
 }
 
@@ -50,6 +59,21 @@ static bool read_owner(const char *text, size_t count, struct list *out)
     return cr_hex_decode(text, count, out->owner.bytes, CR_HASH_BYTES) == CR_OK;
 }
 
+static bool read_writer(const char *text, size_t count, struct list *out)
+{
+    out->has_writer = true;
+    return cr_hex_decode(text, count, out->writer.bytes, CR_HASH_BYTES) == CR_OK;
+}
+
+/* The end of a cursor. */
+static bool read_accounts(const char *text, size_t count, struct list *out)
+{
+    const char *dot = memchr(text, '.', count);
+    const size_t owner_count = dot ? (size_t)(dot - text) : count;
+    return (owner_count == 0 || read_owner(text, owner_count, out)) &&
+           (dot == NULL || read_writer(dot + 1, count - owner_count - 1, out));
+}
+
 static bool read_cursor(const char *text, size_t count, struct list *out)
 {
     const char *number;
@@ -58,16 +82,18 @@ static bool read_cursor(const char *text, size_t count, struct list *out)
            cr_param_number(number, number_count, INT64_MAX, &out->commit) &&
            take_key(&text, &count, CR_STATE_KEY_BYTES_MAX + 1, &out->key) &&
            take_key(&text, &count, CR_STATE_KEY_BYTES_MAX, &out->prefix) &&
-           (count == 0 || read_owner(text, count, out));
+           read_accounts(text, count, out);
 }
 
 /* False: the request is malformed. */
 static bool read_list(struct cr_request *request, struct list *out, uint64_t *limit)
 {
     struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "prefix"},
-                                {.name = "owner"}, {.name = "values"}, {.name = "hashes"}};
+                                {.name = "owner"}, {.name = "values"}, {.name = "hashes"},
+                                {.name = "writer"}};
     uint64_t values = 1;
     const struct cr_param *cursor = &params[1], *prefix = &params[2], *owner = &params[3];
+    const struct cr_param *writer = &params[6];
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], limit))
         return false;
@@ -78,8 +104,8 @@ static bool read_list(struct cr_request *request, struct list *out, uint64_t *li
     out->without_values = values == 0;
     out->has_cursor = cursor->text != NULL;
     if (out->has_cursor) {
-        return prefix->text == NULL && owner->text == NULL && !request->moment.has_at &&
-               read_cursor(cursor->text, cursor->count, out);
+        return prefix->text == NULL && owner->text == NULL && writer->text == NULL &&
+               !request->moment.has_at && read_cursor(cursor->text, cursor->count, out);
     }
     if (prefix->text != NULL) {
         if (prefix->count > CR_STATE_KEY_BYTES_MAX) return false;
@@ -87,27 +113,63 @@ static bool read_list(struct cr_request *request, struct list *out, uint64_t *li
         out->prefix.count = (uint32_t)prefix->count;
     }
     out->key = out->prefix;
+    if (writer->text != NULL && !read_writer(writer->text, writer->count, out)) return false;
     return owner->text == NULL || read_owner(owner->text, owner->count, out);
 }
 
-/* NULL: the version is pruned, or the log cannot be read there. */
 static json_t *record_json(struct cr_search *search, const struct cr_index_key *key,
-                           const struct cr_version *version)
+                           const struct cr_written_record *found)
 {
-    const uint32_t count = key->count;
-    struct cr_record record;
-    /* The state usually still has this version, and is faster to read than the log. */
-    if (!cr_search_current(search, key->bytes, count, version, &record)) {
-        struct cr_write write;
-        if (!cr_search_write(search, key->bytes, count, version, &write)) return NULL;
-        record = (struct cr_record){
-            .owner = write.account, .value = write.value.bytes, .value_bytes = write.value.count};
-        if (!cr_hash_is_zero(&version->given_to)) record.owner = version->given_to;
+    const struct cr_record *record = &found->record;
+    return json_pack("{s:o, s:o, s:o, s:I, s:o*, s:o*}", "key",
+                     cr_json_bytes(key->bytes, key->count), "value",
+                     cr_json_bytes(record->value, record->value_bytes), "owner",
+                     cr_json_id(&record->owner), "version", (json_int_t)record->version,
+                     "timestamp_ms", cr_search_time_json(search, record->version), "writer",
+                     cr_search_writer_json(search, &found->writer));
+}
+
+/* Adds the record unless another account has written it. False: the node cannot read it, or cannot
+ * tell whether it passes the filter. */
+static bool add_record(struct cr_search *search, struct list *list,
+                       const struct cr_version *version)
+{
+    struct cr_paging *paging = search->request->paging;
+    const struct cr_index_key *key = &list->key;
+    struct cr_written_record found;
+    const bool is_found = cr_search_record(search, key->bytes, key->count, version, &found);
+    const bool is_pruned = version->value_commit <= search->floor;
+    if (list->has_writer && (!is_found || cr_hash_is_zero(&found.writer))) {
+        list->is_writer_pruned = is_pruned;
+        return false;
     }
-    return json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key->bytes, count), "value",
-                     cr_json_bytes(record.value, record.value_bytes), "owner",
-                     cr_json_id(&record.owner), "version", (json_int_t)version->commit,
-                     "timestamp_ms", cr_search_time_json(search, version->commit));
+    if (!is_found && !is_pruned) return false;
+    if (list->has_writer && !cr_hash_equal(&found.writer, &list->writer)) {
+        paging->skipped += OTHER_WRITER_WEIGHT;
+        return true;
+    }
+    /* Mark a pruned value and go on: after a 410 the client would start again. */
+    json_t *item = is_found
+                       ? record_json(search, key, &found)
+                       : json_pack("{s:o, s:I, s:b}", "key", cr_json_bytes(key->bytes, key->count),
+                                   "version", (json_int_t)version->commit, "pruned", true);
+    if (!item) return false;
+    if (list->without_values) json_object_del(item, "value");
+    cr_paging_add(paging, item);
+    return true;
+}
+
+static enum cr_served refuse_unknown_writer(struct cr_search *search)
+{
+    const struct cr_problem problem = {.status = CR_HTTP_GONE,
+                                       .label = "pruned",
+                                       .title = "Not kept at this node",
+                                       .outcome = "unknown",
+                                       .first_commit = search->first_commit};
+    return cr_answer_problem(
+        search->request, &problem,
+        "this node does not know the writer of a record in this list; ask a node that has "
+        "more history, or list without the filter to see which record it is");
 }
 
 static bool has_prefix(const struct list *list)
@@ -116,8 +178,8 @@ static bool has_prefix(const struct list *list)
            memcmp(list->key.bytes, list->prefix.bytes, list->prefix.count) == 0;
 }
 
-/* CR_ERR_NOT_FOUND: the list is complete. CR_ERR_UNAVAILABLE: the log cannot be read.
- * Skipped keys do not end a page: their number depends on later commits, and on the merges of the
+/* CR_ERR_NOT_FOUND: the list is complete. CR_ERR_UNAVAILABLE: see add_record.
+ * Keys without a record do not end a page: their number depends on later commits, and on the merges of the
  * index. */
 static enum cr_err find_records(struct cr_search *search, struct list *list)
 {
@@ -129,19 +191,8 @@ static enum cr_err find_records(struct cr_search *search, struct list *list)
                                  list->commit, &version);
         if (err != CR_OK) return err;
         if (!has_prefix(list)) return CR_ERR_NOT_FOUND;
-        if (version.commit > 0 && !version.deleted) {
-            json_t *item = record_json(search, &list->key, &version);
-            /* The old value is pruned. Mark the record and go on: after a 410 the client would
-             * start again. */
-            if (!item && version.value_commit <= search->floor) {
-                item = json_pack("{s:o, s:I, s:b}", "key",
-                                 cr_json_bytes(list->key.bytes, list->key.count), "version",
-                                 (json_int_t)version.commit, "pruned", true);
-            }
-            if (!item) return CR_ERR_UNAVAILABLE;
-            if (list->without_values) json_object_del(item, "value");
-            cr_paging_add(paging, item);
-        }
+        if (version.commit > 0 && !version.deleted && !add_record(search, list, &version))
+            return CR_ERR_UNAVAILABLE;
         cr_index_key_succeed(&list->key);
     } while (cr_paging_step(paging));
     return CR_OK;
@@ -150,10 +201,12 @@ static enum cr_err find_records(struct cr_search *search, struct list *list)
 static enum cr_served answer_list(struct cr_search *search, struct list *list)
 {
     list->commit = search->newest;
+    search->needs_writers |= list->has_writer;
     if (list->commit < search->floor) (void)cr_search_move_to(search, list->commit);
     if (list->commit < search->complete_from)
         return cr_search_pruned(search, search->complete_from);
     const enum cr_err err = find_records(search, list);
+    if (list->is_writer_pruned) return refuse_unknown_writer(search);
     if (err != CR_OK && err != CR_ERR_NOT_FOUND)
         return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : CR_NOT_SERVED;
     if (cr_paging_yield(search->request, &list->key)) return CR_SERVED;
@@ -170,9 +223,9 @@ enum cr_served cr_serve_list(struct cr_request *request)
     if (!read_list(request, &list, &limit)) {
         return cr_answer_malformed(
             request,
-            "the parameters are 'prefix', 'owner' (an account id), 'at' (a commit) and 'limit', "
-            "from 1 to 1000; or 'cursor', which is the 'next' of an answer, and 'limit'. Both may "
-            "have 'values=0' or 'hashes=1'");
+            "the parameters are 'prefix', 'owner' and 'writer' (account ids), 'at' (a commit) and "
+            "'limit', from 1 to 1000; or 'cursor', which is the 'next' of an answer, and 'limit'. "
+            "Both may have 'values=0' or 'hashes=1'");
     }
     if (!cr_moment_await(request, list.commit, &result)) return result;
     if (list.has_cursor) cr_moment_show(request, list.commit);
@@ -201,10 +254,12 @@ static enum cr_served answer_record(struct cr_search *search, const struct cr_in
     if (err == CR_ERR_NOT_FOUND && commit < search->complete_from)
         return cr_search_pruned(search, search->complete_from);
     if (err == CR_ERR_NOT_FOUND || version.deleted) return cr_answer_no_record(search->request);
-    json_t *json = record_json(search, key, &version);
-    if (!json && version.value_commit <= search->floor)
+    struct cr_written_record found;
+    const bool is_found = cr_search_record(search, key->bytes, key->count, &version, &found);
+    if (!is_found && version.value_commit <= search->floor)
         return cr_search_pruned(search, search->floor);
-    if (!json) return cr_answer_unreadable(search->request);
+    if (!is_found) return cr_answer_unreadable(search->request);
+    json_t *json = record_json(search, key, &found);
     json_object_set_new(json, "at", json_integer((json_int_t)commit));
     return cr_answer_json(search->request, CR_HTTP_OK, json);
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/account_word.h"
 #include "cli/query/query.h"
@@ -20,6 +21,17 @@ static int print_value(const json_t *item)
     return width + (sender[0] != 0 ? printf("  sent by %s", cr_network_id(sender).text) : 0);
 }
 
+#define OPT_WITH_WRITER(query) \
+    CR_OPT_SWITCH("with-writer", &(query)->with_writer, "name the writers, as on a terminal")
+
+static bool shows_writers; /* in text. Scripts expect the lines without them */
+
+static void print_writer(const json_t *item)
+{
+    const char *writer = cr_cli_writer_of(item);
+    printf("  writer %s", writer[0] != 0 ? cr_network_id(writer).text : "unknown");
+}
+
 static void print_version(const json_t *version)
 {
     char when[CR_UTC_TIME_BYTES];
@@ -32,19 +44,27 @@ static void print_version(const json_t *version)
         width = printf("given to %s", cr_network_id(cr_client_text(version, "owner")).text);
     else
         width = print_value(version);
-    printf("%*s  %s\n", width < VALUE_COLUMNS ? VALUE_COLUMNS - width : 0, "",
+    printf("%*s  %s", width < VALUE_COLUMNS ? VALUE_COLUMNS - width : 0, "",
            cr_utc_time(cr_client_number(version, "timestamp_ms"), when));
+    if (shows_writers) print_writer(version);
+    putchar('\n');
 }
 
 static int run_history(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {cr_cli_limit_option(&query), CR_OPT_HEX(&query.hex),
-                                     CR_OPT_CONTRACT(&query), CR_OPT_READER(&query.seal)};
+    const struct cr_option more[] = {
+        cr_cli_limit_option(&query),
+        CR_OPT_HEX(&query.hex),
+        CR_OPT_WRITER(&query, "only versions that this account has written"),
+        OPT_WITH_WRITER(&query),
+        CR_OPT_CONTRACT(&query),
+        CR_OPT_READER(&query.seal)};
     const int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/history/";
+    shows_writers = query.with_writer || isatty(STDOUT_FILENO);
     if (!cr_cli_add_key(&query, path, sizeof path)) return CR_EXIT_USAGE;
     return cr_cli_print_pages(&query, path, "versions", print_version);
 }
@@ -59,6 +79,7 @@ static void print_record(const json_t *record)
         printf("(changed meanwhile; the earlier value is pruned)");
     else
         (void)print_value(record);
+    if (shows_writers) print_writer(record);
     putchar('\n');
 }
 
@@ -90,8 +111,11 @@ static int write_list_path(struct cr_query *query, char *path, size_t path_bytes
     if (!cr_cli_add_key(query, path, path_bytes) ||
         (query->owner != NULL && cr_cli_account_hex(query->owner, owner) != CR_EXIT_OK))
         return CR_EXIT_USAGE;
-    const size_t end = strlen(path);
+    size_t end = strlen(path);
     if (query->owner != NULL) (void)snprintf(path + end, path_bytes - end, "&owner=%s", owner);
+    end = strlen(path);
+    if (query->writer != NULL)
+        (void)snprintf(path + end, path_bytes - end, "&writer=%s", query->writer_id);
     return cr_cli_add_at(query, '&', path, path_bytes);
 }
 
@@ -100,17 +124,20 @@ static int run_list(const struct cr_command *command, int words, char **word)
     static struct cr_query query;
     static struct cr_csv_words csv;
     query.limit = INT64_MAX;
-    const struct cr_option more[] = {cr_cli_limit_option(&query),
-                                     CR_OPT_TEXT("owner", "ACCOUNT", &query.owner,
-                                                 "only records of this account",
-                                                 .repeat = CR_REPEAT_SAME),
-                                     CR_OPT_AT(&query),
-                                     CR_OPT_CSV(&csv),
-                                     CR_OPT_CONTRACT(&query),
-                                     CR_OPT_READER(&query.seal)};
+    const struct cr_option more[] = {
+        cr_cli_limit_option(&query),
+        CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "only records of this account",
+                    .repeat = CR_REPEAT_SAME),
+        CR_OPT_WRITER(&query, "only records whose values this account has written"),
+        OPT_WITH_WRITER(&query),
+        CR_OPT_AT(&query),
+        CR_OPT_CSV(&csv),
+        CR_OPT_CONTRACT(&query),
+        CR_OPT_READER(&query.seal)};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    char path[3 * CR_STATE_KEY_BYTES_MAX + 2 * CR_HASH_BYTES + 96];
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 4 * CR_HASH_BYTES + 96];
+    shows_writers = query.with_writer || isatty(STDOUT_FILENO);
     code = cr_csv_check_words(&csv, query.json);
     if (code == CR_EXIT_OK) code = write_list_path(&query, path, sizeof path);
     if (code != CR_EXIT_OK) return code;
@@ -147,9 +174,9 @@ const struct cr_command cr_history_commands[] = {
      "List what an account has signed or received, the newest first",
      "  $ creto tx list fc6a... --limit 10\n", NULL},
     {"list", "[PREFIX]", run_list, "List the records whose keys begin with PREFIX",
-     "  $ creto list invoice/ --owner fc6a...\n"
+     "  $ creto list invoice/ --writer fc6a...\n"
      "  $ creto list invoice/ --at 2026-12-31 --csv > invoices.csv\n"
-     "\nA day means its end in UTC.\n",
+     "\nA day means its end in UTC. A time may have milliseconds.\n",
      "record list"},
     {"history", "KEY", run_history, "List the versions of a record, the newest first",
      "  $ creto history invoice/42 --limit 10\n", "record history"},

@@ -8,16 +8,35 @@
 #include "config/quantity.h"
 #include "store/history/commit_set.h"
 
+#define DIGITS "0123456789"
+
+/* Such as "18:00:00.250+01:00". Returns what follows, or NULL. */
+static const char *read_time(const char *text, struct tm *time, uint32_t *ms)
+{
+    const char *rest = strptime(text, "%H:%M:%S", time);
+    if (rest == NULL) return NULL;
+    if (*rest == '.') {
+        const size_t digits = strspn(++rest, DIGITS);
+        if (digits == 0) return NULL;
+        *ms = 0;
+        for (size_t i = 0; i < 3; i++)
+            *ms = *ms * 10 + (i < digits ? (uint32_t)(rest[i] - '0') : 0);
+        rest += digits;
+    }
+    return strptime(rest, "%z", time);
+}
+
 bool cr_moment_read(const char *text, uint64_t *unix_ms)
 {
     struct tm time = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59};
+    uint32_t ms = 999;
     const char *rest = strptime(text, "%Y-%m-%d", &time);
     if (rest == NULL || rest - text != 10) return false;
-    if (*rest == 'T' || *rest == ' ') rest = strptime(rest + 1, "%H:%M:%S%z", &time);
+    if (*rest == 'T' || *rest == ' ') rest = read_time(rest + 1, &time, &ms);
     if (rest == NULL || *rest != 0) return false;
     const int day = time.tm_mday;
     const time_t offset = time.tm_gmtoff, seconds = timegm(&time) - offset;
-    *unix_ms = (uint64_t)seconds * 1000 + 999;
+    *unix_ms = (uint64_t)seconds * 1000 + ms;
     return seconds >= 0 && time.tm_mday == day; /* timegm moves 30 February on */
 }
 
@@ -120,11 +139,24 @@ static int refuse_word(const char *option, const char *word)
                        option, word);
 }
 
+/* 20261231 stays the number of a commit, because a busy chain reaches it within days. */
+static void warn_if_like_a_day(const char *at)
+{
+    char day[16];
+    uint64_t unix_ms;
+    if (strlen(at) != 8 || strspn(at, DIGITS) != 8 || strncmp(at, "20", 2) != 0) return;
+    (void)snprintf(day, sizeof day, "%.4s-%.2s-%.2s", at, at + 4, at + 6);
+    if (cr_moment_read(day, &unix_ms))
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: --at %s names a commit; for the day, write --at %s",
+                          at, day);
+}
+
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes)
 {
     uint64_t commit = 0, unix_ms;
     int code = CR_EXIT_OK;
     if (query->at == NULL) return code;
+    warn_if_like_a_day(query->at);
     if (cr_moment_read(query->at, &unix_ms))
         code = find_commit(&query->urls, query->at, unix_ms, &commit);
     else if (!cr_quantity_read(query->at, strlen(query->at), 0, &commit) || commit > INT64_MAX)

@@ -24,9 +24,8 @@ static bool has_all_values(const struct cr_pages *pages)
     return true;
 }
 
-void cr_cli_count_row(struct cr_listing *listing, const json_t *origin, json_t *row)
+static void note_origin(struct cr_listing *listing, const json_t *origin)
 {
-    listing->count++;
     if (!listing->is_unconfirmed && json_object_get(origin, "unconfirmed") != NULL) {
         listing->is_unconfirmed = true;
         (void)fflush(stdout);
@@ -34,8 +33,14 @@ void cr_cli_count_row(struct cr_listing *listing, const json_t *origin, json_t *
                           "warning: from item %" PRIu64
                           " on, this list is unconfirmed: too few nodes "
                           "have that history, so it may be invented",
-                          listing->count);
+                          listing->count + 1);
     }
+}
+
+void cr_cli_count_row(struct cr_listing *listing, const json_t *origin, json_t *row)
+{
+    note_origin(listing, origin);
+    listing->count++;
     if (listing->is_unconfirmed) json_object_set_new(row, "unconfirmed", json_true());
 }
 
@@ -49,6 +54,12 @@ static int visit_page(struct cr_query *query, const struct cr_pages *pages,
     const json_t *items = json_object_get(pages->page.json, pages->list);
     for (size_t i = 0; i < json_array_size(items) && code == CR_EXIT_OK; i++) {
         json_t *item = json_array_get(items, i);
+        bool matches;
+        code = cr_cli_match_writer(query, item, &matches);
+        if (!matches) {
+            note_origin(listing, item);
+            continue;
+        }
         cr_cli_count_row(listing, item, item);
         if (json_object_get(item, "value") != NULL)
             code = cr_cli_check_owner(query, cr_client_text(item, "owner"));
@@ -111,7 +122,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
         }
         cr_network_warn(pages.page.warning);
         code = visit_page(query, &pages, &listing, visit, context);
-        left -= json_array_size(json_object_get(pages.page.json, list)); /* opening drops some */
+        left = query->limit - cr_min(listing.count, query->limit);
         if (pages.is_done) (void)cross_gap(&pages, pages.page.json, &crossed);
     }
     cr_read_free(&pages.page);

@@ -32,6 +32,8 @@ int cr_cli_open_query(const struct cr_command *command, int words, char **word,
     if (code >= 0) return code;
     code = cr_cli_urls(&query->nodes, &query->urls);
     if (code == CR_EXIT_OK && query->contract != NULL) code = find_contract(query);
+    if (code == CR_EXIT_OK && query->writer != NULL)
+        code = cr_cli_account_hex(query->writer, query->writer_id);
     if (code == CR_EXIT_OK)
         code = cr_cli_collection_open_to_read(&query->urls, &query->seal, &query->collection);
     return code == CR_EXIT_OK ? -1 : code;
@@ -76,6 +78,12 @@ void cr_cli_print_value(const json_t *value)
     free(bytes);
 }
 
+/* A sealed record may come from a receipt, which has no writer. But its sender is proven. */
+const char *cr_cli_writer_of(const json_t *record)
+{
+    return cr_client_text(record, json_object_get(record, "sender") ? "sender" : "writer");
+}
+
 static void print_details(const json_t *record)
 {
     if (json_object_get(record, "sender") != NULL)
@@ -84,7 +92,8 @@ static void print_details(const json_t *record)
            cr_network_account(cr_client_text(record, "owner")).text,
            cr_client_number(record, "version"), cr_network_commit(record, "version").text);
     (void)cr_print_quoted(json_object_get(record, "value"));
-    putchar('\n');
+    const char *writer = cr_cli_writer_of(record);
+    printf("\nwriter   %s\n", writer[0] != 0 ? cr_network_account(writer).text : "unknown");
 }
 
 bool cr_cli_read_key(const struct cr_query *query, struct cr_record_key *out)
@@ -118,6 +127,26 @@ int cr_cli_check_owner(const struct cr_query *query, const char *owner)
     if (query->contract == NULL || strcmp(owner, query->contract_id) == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
                        "the record belongs to '%s', so the contract has not written it", owner);
+}
+
+int cr_cli_match_writer(const struct cr_query *query, const json_t *record, bool *matches)
+{
+    const char *writer = cr_cli_writer_of(record);
+    *matches = query->writer == NULL || strcasecmp(writer, query->writer_id) == 0;
+    if (*matches || writer[0] != 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_UNKNOWN,
+                       "the writer of version %" PRIu64 " is not known; ask nodes that have its "
+                       "history, and are newer than version 0.4.0",
+                       cr_client_number(record, "version"));
+}
+
+static int check_writer(const struct cr_query *query, const json_t *record)
+{
+    bool matches;
+    const int code = cr_cli_match_writer(query, record, &matches);
+    if (code != CR_EXIT_OK || matches) return code;
+    return cr_cli_fail(CR_EXIT_VERIFICATION, "the value was written by %s, not by %s",
+                       cr_network_account(cr_cli_writer_of(record)).text, query->writer);
 }
 
 int cr_cli_open_answer(struct cr_query *query, json_t *answer)
@@ -181,8 +210,9 @@ static int run_get(const struct cr_command *command, int words, char **word)
     bool details = false;
     const struct cr_option more[] = {
         CR_OPT_AT(&query),
-        CR_OPT_SWITCH("details", &details, "with its owner, version and time",
+        CR_OPT_SWITCH("details", &details, "with its owner, writer, version and time",
                       .overridden_by = "json"),
+        CR_OPT_WRITER(&query, "fail unless this account has written the value"),
         CR_OPT_HEX(&query.hex),
         CR_OPT_CONTRACT(&query),
         CR_OPT_SEAL(&query.seal),
@@ -198,6 +228,7 @@ static int run_get(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) code = cr_cli_open_answer(&query, record);
     if (code == CR_EXIT_OK && query.collection != NULL && !json_object_get(record, "value"))
         code = cr_cli_fail(CR_EXIT_VERIFICATION, "the value is %s", cr_cli_unreadable(record).text);
+    if (code == CR_EXIT_OK) code = check_writer(&query, record);
     if (code == CR_EXIT_OK && query.json)
         cr_cli_print_json(json_incref(record));
     else if (code == CR_EXIT_OK && details)

@@ -12,7 +12,9 @@ struct cr_query {
     struct cr_words words;
     struct cr_urls urls;
     struct cr_nodes nodes;
-    const char *key, *owner;
+    const char *key, *owner, *writer;
+    char writer_id[CR_ID_TEXT_BYTES]; /* if --writer is given */
+    bool with_writer;
     uint64_t from, limit;
     const char *at; /* a commit or a date */
     struct cr_seal_words seal;
@@ -30,6 +32,8 @@ struct cr_query {
 #define CR_OPT_AT(query)                      \
     CR_OPT_TEXT("at", "N|DATE", &(query)->at, \
                 "as it was after commit N, or at a time such as 2026-12-31T18:00:00Z")
+#define CR_OPT_WRITER(query, help) \
+    CR_OPT_TEXT("writer", "ACCOUNT", &(query)->writer, help, .repeat = CR_REPEAT_SAME)
 enum { CR_CONTRACT_PREFIX_BYTES = 2 * CR_HASH_BYTES + 1 };
 
 /* Reads the options in `more`, --json and those that name nodes. -1: go on; else the exit code. */
@@ -44,6 +48,11 @@ bool cr_cli_read_key(const struct cr_query *query, struct cr_record_key *out);
 bool cr_cli_add_key(const struct cr_query *query, char *path, size_t path_bytes);
 /* With --contract, fails unless that is the owner of a record. Returns the exit code. */
 int cr_cli_check_owner(const struct cr_query *query, const char *owner);
+/* The id of the writer of a record or version; empty if it is not known. */
+const char *cr_cli_writer_of(const json_t *record);
+/* Whether a record or version passes --writer. Fails if its writer is not known. Returns the exit
+ * code. */
+int cr_cli_match_writer(const struct cr_query *query, const json_t *record, bool *matches);
 /* The record of the first word, as of --at. A sealed value stays sealed. Returns the exit code. */
 int cr_cli_fetch_record(struct cr_query *query, json_t **out);
 /* With --seal, opens the values of an answer. Returns the exit code. */
@@ -59,7 +68,7 @@ void cr_cli_print_value(const json_t *value);
 /* ---- moment.c ---- */
 /* Appends "at=N" to a path, after `separator`, if --at is given. Returns the exit code. */
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes);
-/* The last millisecond of a day in UTC, or of a second as in RFC 3339. */
+/* The last millisecond of a day in UTC, or of a second as in RFC 3339, unless that has a fraction. */
 bool cr_moment_read(const char *text, uint64_t *unix_ms);
 
 /* ---- operations.c ---- */

@@ -21,7 +21,7 @@ static struct {
     struct cr_query query;
     struct cr_csv_words csv;
     struct cr_listing exported;
-    struct cr_words prefixes, accounts, types, events;
+    struct cr_words prefixes, accounts, writers, types, events;
     const char *after, *position;
     bool with_rejected, with_epoch_ends, has_place, is_cut_off;
     struct cr_event_id last; /* the position: all events up to here are printed and confirmed */
@@ -162,7 +162,8 @@ static int add_filter(const char *name, const struct cr_words *values)
 {
     char id[2 * CR_HASH_BYTES + 1];
     for (uint32_t i = 0; i < values->count; i++) {
-        const char *value = values == &the.accounts ? id : values->list[i];
+        const char *value =
+            values == &the.accounts || values == &the.writers ? id : values->list[i];
         const int code = value == id ? cr_cli_account_hex(values->list[i], id) : CR_EXIT_OK;
         if (code != CR_EXIT_OK) return code;
         const bool is_own = values == &the.prefixes && the.query.contract != NULL;
@@ -280,6 +281,7 @@ static int run_watch(const struct cr_command *command, int words, char **word)
         CR_OPT_LIST("prefix", "TEXT", &the.prefixes, "only if it writes a key that begins so"),
         CR_OPT_LIST("account", "ACCOUNT", &the.accounts,
                     "only if this one sends it, or is named in it"),
+        CR_OPT_LIST("writer", "ACCOUNT", &the.writers, "only if this one puts or deletes a record"),
         CR_OPT_LIST("type", "NAME", &the.types,
                     "an operation such as put; or transaction, commit, epoch, movement"),
         CR_OPT_LIST("event", "NAME", &the.events, "only if a contract emits this event"),
@@ -307,6 +309,7 @@ static int run_watch(const struct cr_command *command, int words, char **word)
     if (the.query.contract != NULL) the.accounts.list[the.accounts.count++] = the.query.contract_id;
     code = add_filter("prefix", &the.prefixes);
     if (code == CR_EXIT_OK) code = add_filter("account", &the.accounts);
+    if (code == CR_EXIT_OK) code = add_filter("writer", &the.writers);
     if (code == CR_EXIT_OK) code = add_filter("type", &the.types);
     if (code == CR_EXIT_OK) code = add_filter("event", &the.events);
     if (code == CR_EXIT_OK && the.position != NULL) code = open_position();

@@ -60,7 +60,8 @@ static int read_columns(struct cr_source *source, const json_t *object, const js
 static int read_record(struct cr_source *source, const json_t *object, const json_t *written)
 {
     static const char *const members[] = {"op",      "key",          "value",  "owner", "account",
-                                          "version", "timestamp_ms", "sender", "at",    NULL};
+                                          "version", "timestamp_ms", "sender", "at",    "writer",
+                                          NULL};
     const char *op = json_object_get(object, "op") ? cr_client_text(object, "op") : "put";
     const char *unknown = cr_json_find_unknown(object, members);
     const json_t *value = json_object_get(object, "value");

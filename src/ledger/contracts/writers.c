@@ -9,20 +9,40 @@ static struct cr_entry_name name_of(const uint8_t *key, uint32_t key_bytes)
 }
 
 /* A PUT leaves the entry as it is. The digest tells one in the commit of the GIVE. */
+static bool find_given(const struct cr_state *state, struct cr_entry_name name,
+                       const struct cr_record *record, struct cr_hash *writer)
+{
+    struct cr_reader body;
+    if (!cr_named_find(state, name, &body)) return false;
+    *writer = cr_read_hash(&body);
+    const uint64_t version = cr_read_le(&body, 8);
+    const struct cr_hash stored = cr_read_hash(&body);
+    const struct cr_hash value = cr_hash_of(record->value, record->value_bytes);
+    return version == record->version && cr_hash_equal(&stored, &value);
+}
+
 struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
                                const struct cr_record *record)
 {
     struct cr_reader body;
-    if (cr_named_find(state, name_of(key, key_bytes), &body)) {
-        const struct cr_hash writer = cr_read_hash(&body);
-        const uint64_t version = cr_read_le(&body, 8);
-        const struct cr_hash stored = cr_read_hash(&body);
-        const struct cr_hash value = cr_hash_of(record->value, record->value_bytes);
-        if (version == record->version && cr_hash_equal(&stored, &value)) return writer;
-    }
+    struct cr_hash writer;
+    if (find_given(state, name_of(key, key_bytes), record, &writer)) return writer;
     const bool is_old =
         cr_named_find(state, name_of(NULL, 0), &body) && record->version <= cr_read_le(&body, 8);
     return is_old ? (struct cr_hash){{0}} : record->owner;
+}
+
+struct cr_hash cr_writers_read(const struct cr_genesis *genesis, const struct cr_state *state,
+                               const uint8_t *key, uint32_t key_bytes,
+                               const struct cr_record *record)
+{
+    struct cr_reader body;
+    struct cr_hash writer;
+    const bool is_kept =
+        cr_protocol_has(genesis->protocol, CR_FEATURE_CONTRACTS) ||
+        (cr_named_find(state, name_of(NULL, 0), &body) && record->version > cr_read_le(&body, 8));
+    if (!is_kept) return (struct cr_hash){{0}};
+    return find_given(state, name_of(key, key_bytes), record, &writer) ? writer : record->owner;
 }
 
 void cr_writers_touch(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes)

@@ -14,6 +14,10 @@
 /* Of the record under this key. Zero: it is not known. */
 struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
                                const struct cr_record *record);
+/* The same for a state of any protocol. */
+struct cr_hash cr_writers_read(const struct cr_genesis *genesis, const struct cr_state *state,
+                               const uint8_t *key, uint32_t key_bytes,
+                               const struct cr_record *record);
 /* Only reads the entry that cr_writers_find needs for this key. */
 void cr_writers_touch(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes);
 /* Before a GIVE, and when a record is deleted. Both do nothing before protocol 3. */

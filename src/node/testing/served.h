@@ -22,7 +22,7 @@ static struct world *world;
 static struct cr_node node;
 static struct cr_store_failure failure;
 static struct sockaddr_in address;
-static bool skipping;
+static bool skipping, keeps_replaced;
 static uint32_t duplicates; /* in the next commit, whose row does not count them */
 static bool is_silent;      /* the builder of the index is not told of executions */
 static char answer[16384];  /* with ' in place of " */
@@ -31,7 +31,8 @@ static char answer[16384];  /* with ' in place of " */
 
 static inline void start(void)
 {
-    const struct cr_index_options options = {.io = &cr_files_system, .memory_bytes = 1 << 20};
+    const struct cr_index_options options = {
+        .io = &cr_files_system, .memory_bytes = 1 << 20, .keeps_replaced = keeps_replaced};
     struct cr_api_config config = {.listen = "127.0.0.1:0", .connections_max = 16, .version = ""};
     assert_int_equal(cr_index_open(path_of("index").text, &world->genesis.id, &options,
                                    world_head(world)->index, &node.index, &failure),
@@ -136,6 +137,7 @@ static inline void execute(void)
     assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
     if (!skipping) log_commit((uint32_t)world_head(world)->index + 1);
     world_commit(world);
+    if (keeps_replaced) cr_state_db_mark_commit(node.db, world_head(world));
     assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
     pthread_mutex_lock(&node.status_lock);
     node.figures.status.executed_index = world_head(world)->index;

@@ -13,6 +13,7 @@
 #include "store/budget.h"
 #include "store/history/history_internal.h"
 #include "store/index/index_keys.h"
+#include "store/index/replaced.h"
 #include "wire/applied.h"
 #include "wire/cursor.h"
 
@@ -37,6 +38,10 @@ static enum cr_row_age age_of(const struct cr_batch_record *row,
         return ~read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
     if (row->key[0] == ROWS_ACCOUNTS || row->key[0] == ROWS_SUMS)
         return read_order(row) >> POSITION_BITS <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    if (row->key[0] == ROWS_REPLACED) {
+        struct cr_written_record copy;
+        return cr_replaced_decode(row, &copy) <= floor ? CR_ROW_OBSOLETE : CR_ROW_YOUNG;
+    }
     if (read_order(row) > floor || row->value_bytes < VERSION_BYTES) return CR_ROW_YOUNG;
     const bool is_replaced = previous->key_bytes == row->key_bytes &&
                              memcmp(previous->key, row->key, row->key_bytes - ORDER_BYTES) == 0 &&
@@ -585,6 +590,7 @@ void cr_index_end(struct cr_index_search *search)
     cr_rows_cursor_close(search->cursor);
     cr_rows_cursor_close(search->records);
     cr_rows_cursor_close(search->scout);
+    cr_rows_cursor_close(search->copies);
     if (search->deleted > 1)
         cr_rows_note_waste(search->rows, search->deleted); /* one calls the scout */
     cr_thread_lock(&index->thread);
@@ -695,6 +701,17 @@ enum cr_err cr_index_next_record(struct cr_index_search *search, const struct cr
         err = cr_rows_cursor_open(search->rows, &search->scout);
     if (owner != NULL && !out->deleted) err = drop_if_given(search, key, newest, out);
     return err == CR_OK ? find_value(search, key->bytes, key->count, out) : err;
+}
+
+enum cr_err cr_index_replaced(struct cr_index_search *search, const uint8_t *key,
+                              uint32_t key_bytes, uint64_t version, struct cr_written_record *out)
+{
+    const struct row_key wanted = replaced_key(key, key_bytes, version);
+    struct cr_batch_record row;
+    enum cr_err err = search->copies ? CR_OK : cr_rows_cursor_open(search->rows, &search->copies);
+    struct cr_index_search beside = {.index = search->index, .cursor = search->copies};
+    if (err == CR_OK) err = seek(&beside, &wanted, wanted.count, 0, &row);
+    return err == CR_OK && cr_replaced_decode(&row, out) == 0 ? CR_ERR_CORRUPT : err;
 }
 
 void cr_index_key_succeed(struct cr_index_key *key)

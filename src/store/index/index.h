@@ -17,6 +17,7 @@ struct cr_index_options {
     uint32_t memory_bytes;        /* of new rows, before they become a file */
     uint64_t budget_bytes;        /* of which it takes shares (store/budget.h); 0: no limit */
     struct cr_handover *handover; /* borrowed; NULL: all commits are read from the log */
+    bool keeps_replaced;          /* the history is limited, so it copies what commits replace */
 };
 
 /* Opens or creates the folder `path`. `newest`: the last commit of the state. Later ones are added
@@ -98,6 +99,16 @@ CR_MUST_CHECK enum cr_err cr_index_next_record(struct cr_index_search *search,
                                                const struct cr_hash *owner,
                                                struct cr_index_key *key, uint64_t newest,
                                                struct cr_version *out);
+
+struct cr_written_record {
+    struct cr_record record;
+    struct cr_hash writer; /* the account whose PUT has written the value; zero: not known */
+};
+/* The copy of a version that a later commit has replaced, valid until the next call. Keys must
+ * ascend, and the versions of one key descend. CR_ERR_NOT_FOUND: there is no copy. */
+CR_MUST_CHECK enum cr_err cr_index_replaced(struct cr_index_search *search, const uint8_t *key,
+                                            uint32_t key_bytes, uint64_t version,
+                                            struct cr_written_record *out);
 /* Advances `key` to the smallest greater key. */
 void cr_index_key_succeed(struct cr_index_key *key);
 

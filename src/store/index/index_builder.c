@@ -7,8 +7,10 @@
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
+#include "store/history/history_internal.h"
 #include "store/history/replay.h"
 #include "store/index/index_internal.h"
+#include "store/index/replaced.h"
 
 enum {
     PART_US = 5 * 1000, /* of work under one snapshot of the state */
@@ -16,6 +18,7 @@ enum {
     PROGRESS_US = 10 * 1000 * 1000,
     LOOK_US = 100 * 1000, /* between two looks for commits before a gap */
     WRITE_US = 5 * 1000 * 1000,
+    UNWRITTEN_COPIES_US = 60 * 1000 * 1000,
     UNWRITTEN_COMMITS_MAX = 8192,
     UNWRITTEN_DELETIONS_MAX = 512,
 };
@@ -31,22 +34,24 @@ struct cr_index_builder {
         bool out_of_memory;
     } scan;
     struct {
-        uint64_t us, commit, deletions;
+        uint64_t us, commit, deletions, copies;
     } written; /* when rows last left the memory early */
     uint64_t told_us;
     uint64_t money_us;   /* when to try again to add older balances */
     uint64_t earlier_us; /* when to look for commits before a gap */
     bool earlier_failed; /* that has been reported */
     bool failed;         /* a failure has been reported */
+    struct cr_replaced replaced;
     struct cr_history_cursor cursor;
     struct cr_commit_walk walk;
 };
 
 /* ---- one commit ---- */
 
-static enum cr_err put_item(void *index, const struct cr_history_item *item,
+static enum cr_err put_item(void *context, const struct cr_history_item *item,
                             const struct cr_tx_place *place)
 {
+    struct cr_index *index = context;
     const struct cr_ledger_tx_result result = {.tx = &item->tx,
                                                .commit_index = item->commit,
                                                .position = item->position,
@@ -55,7 +60,8 @@ static enum cr_err put_item(void *index, const struct cr_history_item *item,
                                                .trace = item->trace};
     const bool done = cr_index_put_tx(index, &result, place) &&
                       cr_index_put_movements(index, &result, item->movements);
-    return done ? cr_money_put(index, item) : CR_ERR_FULL;
+    const enum cr_err err = done ? cr_money_put(index, item) : CR_ERR_FULL;
+    return err == CR_OK && index->replaced != NULL ? cr_replaced_add(index->replaced, item) : err;
 }
 
 /* Such a row has no place in the log, and the position as its number. */
@@ -273,7 +279,9 @@ static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint
 {
     enum cr_err err = CR_OK;
     while (err == CR_OK && *newest < b->executed && cr_now_us() < end_us) {
+        cr_replaced_begin(&b->replaced, b->index->rows, *newest + 1, b->index->floor);
         err = cr_rows_has_room(b->index->rows) ? add_commit(b, *newest + 1) : CR_ERR_BUSY;
+        cr_replaced_end(&b->replaced);
         if (err == CR_OK) end_money(b, ++*newest);
     }
     cr_history_cursor_close(&b->cursor);
@@ -282,17 +290,21 @@ static enum cr_err add_commits(struct cr_index_builder *b, uint64_t end_us, uint
 }
 
 /* At a small load the memory for rows lasts for years. But a list visits each record that is
- * deleted there, and a start after a crash adds all these commits again. */
+ * deleted there, and a start after a crash adds all these commits again. It can make copies
+ * again only while a snapshot has their versions. */
 static void write_early(struct cr_index_builder *b)
 {
     const struct cr_index *index = b->index;
     const bool is_due = index->newest >= b->written.commit + UNWRITTEN_COMMITS_MAX ||
-                        index->deletions >= b->written.deletions + UNWRITTEN_DELETIONS_MAX;
+                        index->deletions >= b->written.deletions + UNWRITTEN_DELETIONS_MAX ||
+                        (b->replaced.count > b->written.copies &&
+                         cr_now_us() >= b->written.us + UNWRITTEN_COPIES_US);
     if (!is_due || index->newest < b->executed || cr_now_us() < b->written.us + WRITE_US) return;
     cr_rows_write_soon(index->rows);
     b->written.us = cr_now_us();
     b->written.commit = index->newest;
     b->written.deletions = index->deletions;
+    b->written.copies = b->replaced.count;
 }
 
 /* Adds rows for a while. */
@@ -406,6 +418,8 @@ static void free_builder(struct cr_index_builder *b)
 {
     free(b->index->money.writer);
     b->index->money.writer = NULL;
+    b->index->replaced = NULL;
+    cr_state_reader_close(b->replaced.reader);
     cr_state_reader_close(b->reader);
     free(b);
 }
@@ -422,7 +436,10 @@ struct cr_index_builder *cr_index_builder_start(struct cr_index *index, struct c
     settle_floor(b);
     index->executed = true;
     index->money.writer = cr_money_writer_new();
+    b->replaced = (struct cr_replaced){.db = db, .genesis = history->genesis};
+    index->replaced = index->options.keeps_replaced ? &b->replaced : NULL;
     if (index->money.writer != NULL && cr_state_reader_open(db, &b->reader) == CR_OK &&
+        (index->replaced == NULL || cr_state_reader_open(db, &b->replaced.reader) == CR_OK) &&
         cr_thread_start(&index->thread, "cr-index", work, b))
         return b;
     free_builder(b);

@@ -28,8 +28,9 @@ struct cr_index {
     struct cr_hash genesis_id;
     char *path;
     struct cr_earlier earlier;
-    uint64_t unbroken_from; /* since this commit, all commits were put in their order */
-    uint64_t deletions;     /* of records, that the builder has put */
+    struct cr_replaced *replaced; /* the builder's, if it makes copies for this index */
+    uint64_t unbroken_from;       /* since this commit, all commits were put in their order */
+    uint64_t deletions;           /* of records, that the builder has put */
     struct {
         uint64_t commit;
         uint32_t run;   /* the newest one before its first row */
@@ -58,6 +59,7 @@ struct cr_index_search {
     struct cr_rows_cursor *cursor;
     struct cr_rows_cursor *records; /* beside a list by owner; NULL: not opened yet */
     struct cr_rows_cursor *scout;   /* ahead of a list, once that has met a deleted record */
+    struct cr_rows_cursor *copies;  /* of replaced versions; NULL: not opened yet */
     uint32_t deleted;               /* records that the list has visited in vain */
     uint64_t floor, complete_from;
     struct cr_money_extent money;

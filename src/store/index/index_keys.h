@@ -14,6 +14,7 @@ enum table {
     ROWS_ACCOUNTS,   /* by account, commit and position */
     ROWS_SUMS,       /* the same */
     ROWS_CHANGES,    /* the same, but the oldest comes first */
+    ROWS_REPLACED,   /* by key and version */
 };
 
 enum { ORDER_BYTES = 8, POSITION_BITS = 28 };
@@ -70,6 +71,13 @@ static inline struct row_key record_key(const struct cr_hash *owner, const uint8
     struct row_key key = begin_key(owner != NULL ? ROWS_OWNERS : ROWS_RECORDS, owner);
     add_name(&key, name, count);
     add_order(&key, commit);
+    return key;
+}
+
+static inline struct row_key replaced_key(const uint8_t *name, uint32_t count, uint64_t version)
+{
+    struct row_key key = record_key(NULL, name, count, version);
+    key.bytes[0] = ROWS_REPLACED;
     return key;
 }
 

@@ -6,8 +6,8 @@
 
 enum { SAMPLED_BLOCKS = 16 };
 
-uint64_t cr_run_estimate_rows(const struct cr_run *run, cr_age_of_row *age_of, uint64_t floor,
-                              enum cr_row_age age)
+uint64_t cr_run_estimate_bytes(const struct cr_run *run, cr_age_of_row *age_of, uint64_t floor,
+                               enum cr_row_age age)
 {
     const uint64_t blocks = cr_run_blocks(run), samples = cr_min(blocks, SAMPLED_BLOCKS);
     uint8_t *buffer = malloc(CR_RUN_BLOCK_BYTES_MAX);
@@ -18,15 +18,17 @@ uint64_t cr_run_estimate_rows(const struct cr_run *run, cr_age_of_row *age_of, u
             .run = run, .buffer = buffer, .block = (uint32_t)(i * blocks / samples)};
         struct cr_batch_record previous = {.key = key};
         while (cr_run_next(&cursor) == CR_OK) {
-            seen++;
-            old += age_of(&cursor.row, &previous, floor) >= age;
+            const uint32_t bytes =
+                cr_batch_record_bytes(cursor.row.key_bytes, cursor.row.value_bytes);
+            seen += bytes;
+            if (age_of(&cursor.row, &previous, floor) >= age) old += bytes;
             previous.key_bytes = cursor.row.key_bytes;
             memcpy(key, cursor.row.key, previous.key_bytes);
             if (cursor.at == cursor.bytes) break;
         }
     }
     free(buffer);
-    return seen == 0 ? 0 : cr_run_counts(run).rows * old / seen;
+    return seen == 0 ? 0 : (uint64_t)((cr_u128)cr_run_bytes(run) * old / seen);
 }
 
 bool cr_row_deletes_in_older_run(cr_end_of_row *end_of, const struct cr_batch_record *previous,

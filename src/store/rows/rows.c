@@ -647,7 +647,7 @@ static enum cr_err merge_some(struct cr_rows *rows, uint32_t first, uint32_t cou
 }
 
 /* With the lock, but releases it. Rewrites the oldest runs if that can delete a third of their
- * rows, so the work is proportional to what was put. Old rows of the first run do not count: there
+ * bytes, so the work is proportional to what was put. Old rows of the first run do not count: there
  * is nothing that they make obsolete. */
 static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *failure)
 {
@@ -658,9 +658,9 @@ static enum cr_err prune_some(struct cr_rows *rows, struct cr_store_failure *fai
     cr_thread_unlock(&rows->thread);
     while (3 * old <= all && count < cr_min(rows->pieces_count, MERGED)) {
         const struct cr_run *run = rows->pieces[count]->run;
-        all += cr_run_counts(run).rows;
-        old += cr_run_estimate_rows(run, rows->options.age, floor,
-                                    count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
+        all += cr_run_bytes(run);
+        old += cr_run_estimate_bytes(run, rows->options.age, floor,
+                                     count == 0 ? CR_ROW_OBSOLETE : CR_ROW_OLD);
         count++;
     }
     cr_thread_lock(&rows->thread);

@@ -247,6 +247,22 @@ static const struct cr_undo *find(const struct cr_past_layer *layer, const struc
     return first;
 }
 
+static struct cr_past_entry entry_of(const struct cr_past_layer *layer, const struct cr_undo *undo)
+{
+    const uint8_t *values = layer->values.items;
+    if (undo->size > 0)
+        return (struct cr_past_entry){.value = {values + undo->place, undo->size - 1u}};
+    return (struct cr_past_entry){.place = undo->place, .digest = undo->digest};
+}
+
+bool cr_past_find_next(const struct cr_past_view *view, const struct cr_hash *key,
+                       struct cr_past_entry *out)
+{
+    const struct cr_undo *undo = find(view->layer, key, view->commit);
+    if (undo != NULL) *out = entry_of(view->layer, undo);
+    return undo != NULL;
+}
+
 void cr_past_undo(const struct cr_past_view *view, const struct cr_hash *key,
                   struct cr_past_entry *entry)
 {
@@ -257,9 +273,5 @@ void cr_past_undo(const struct cr_past_view *view, const struct cr_hash *key,
         if (layer->execution.to >= view->newest) return;
         layer = layer->next;
     }
-    const uint8_t *values = layer->values.items;
-    if (undo->size > 0)
-        *entry = (struct cr_past_entry){.value = {values + undo->place, undo->size - 1u}};
-    else
-        *entry = (struct cr_past_entry){.place = undo->place, .digest = undo->digest};
+    *entry = entry_of(layer, undo);
 }

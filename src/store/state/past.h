@@ -87,6 +87,9 @@ struct cr_past_entry {
     uint64_t place;
     struct cr_hash digest;
 };
+/* The entry after the view's commit, if the next execution has written it. That needs no tree. */
+bool cr_past_find_next(const struct cr_past_view *view, const struct cr_hash *key,
+                       struct cr_past_entry *out);
 /* Turns the entry of the snapshot into that after the view's commit. */
 void cr_past_undo(const struct cr_past_view *view, const struct cr_hash *key,
                   struct cr_past_entry *entry);

@@ -140,6 +140,7 @@ uint32_t cr_snapshots_list(struct cr_state_db *db, struct cr_ledger_head out[CR_
 struct reading {
     const struct cr_state_db *db;
     int fd;
+    bool has_failed;
     struct cr_state_entry entry;
     uint64_t page_place; /* of the page that was read last; 0: none */
     struct cr_tree_page page;
@@ -155,8 +156,10 @@ static const void *read_node(void *context, uint32_t depth, uint64_t offset, siz
     struct reading *r = context;
     struct cached *node = &r->nodes[depth / CR_SUBTREE_LEVELS];
     if (node->offset != offset &&
-        cr_files_read(r->db->options.io, r->fd, node->words, count, offset) != (ssize_t)count)
+        cr_files_read(r->db->options.io, r->fd, node->words, count, offset) != (ssize_t)count) {
+        r->has_failed = true;
         return NULL;
+    }
     node->offset = offset;
     return node->words;
 }
@@ -164,8 +167,10 @@ static const void *read_node(void *context, uint32_t depth, uint64_t offset, siz
 static struct cr_tree_entry read_entry(void *context, uint64_t place, const struct cr_hash *digest)
 {
     struct reading *r = context;
-    if (place == 0 || cr_state_read(r->db, place, digest, &r->entry) != CR_OK)
+    if (place == 0 || cr_state_read(r->db, place, digest, &r->entry) != CR_OK) {
+        r->has_failed = true;
         return (struct cr_tree_entry){.key = NULL};
+    }
     return (struct cr_tree_entry){.key = &r->entry.key, .value = r->entry.value};
 }
 
@@ -177,6 +182,7 @@ static bool read_page(void *context, uint64_t place, const struct cr_hash *diges
         const enum cr_err err =
             cr_page_files_read(r->db->pages.files, place, digest, true, &r->page);
         r->page_place = err == CR_OK ? place : 0;
+        r->has_failed |= err != CR_OK;
     }
     if (r->page_place != 0) memcpy(out, &r->page, cr_place_bytes(place));
     return r->page_place != 0;
@@ -216,4 +222,66 @@ bool cr_snapshot_read(struct cr_state_db *db, uint64_t commit, struct cr_reader 
     if (r->fd >= 0) cr_files_close(db->options.io, r->fd);
     free(r);
     return good;
+}
+
+/* ---- reading entries by key ---- */
+
+struct cr_snapshot_reader {
+    struct cr_state_db *db;
+    struct cr_state state;
+    struct cr_tree_file file;
+    struct reading reading;
+};
+
+static bool get_entry(void *context, const struct cr_hash *key, struct cr_state_value *out)
+{
+    const struct cr_snapshot_reader *reader = context;
+    if (reader->reading.has_failed) return false;
+    const struct cr_tree_entry entry = cr_tree_file_find(&reader->file, key);
+    *out = entry.value;
+    return entry.key != NULL;
+}
+
+struct cr_snapshot_reader *cr_snapshot_reader_open(struct cr_state_db *db, uint64_t commit)
+{
+    uint64_t root = 0, found = 0;
+    CR_ASSERT(atomic_load(&db->snapshots.searched) == 0);
+    pthread_mutex_lock(&db->publishing);
+    for (uint32_t i = 0; i < db->snapshots.count && root == 0; i++) {
+        found = db->snapshots.items[i].head.index;
+        if (found <= commit) root = db->snapshots.items[i].root;
+    }
+    if (root != 0) atomic_store(&db->snapshots.searched, found);
+    pthread_mutex_unlock(&db->publishing);
+    struct cr_snapshot_reader *reader = root != 0 ? calloc(1, sizeof *reader) : NULL;
+    if (reader == NULL) {
+        atomic_store(&db->snapshots.searched, 0);
+        return NULL;
+    }
+    struct reading *r = &reader->reading;
+    r->db = reader->db = db;
+    r->fd = cr_files_open(db->options.io, db->folder, cr_save_name(found, CR_STATE_SNAPSHOT).text,
+                          O_RDONLY);
+    r->has_failed = r->fd < 0;
+    reader->file = (struct cr_tree_file){
+        .source = {r, read_entry, read_page}, .read = read_node, .root = root};
+    reader->state = (struct cr_state){.context = reader, .get = get_entry};
+    return reader;
+}
+
+void cr_snapshot_reader_close(struct cr_snapshot_reader *reader)
+{
+    atomic_store(&reader->db->snapshots.searched, 0);
+    if (reader->reading.fd >= 0) cr_files_close(reader->db->options.io, reader->reading.fd);
+    free(reader);
+}
+
+const struct cr_state *cr_snapshot_reader_state(struct cr_snapshot_reader *reader)
+{
+    return &reader->state;
+}
+
+bool cr_snapshot_reader_has_failed(const struct cr_snapshot_reader *reader)
+{
+    return reader->reading.has_failed;
 }

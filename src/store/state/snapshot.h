@@ -31,6 +31,17 @@ uint32_t cr_snapshots_list(struct cr_state_db *db, struct cr_ledger_head out[CR_
 CR_MUST_CHECK bool cr_snapshot_read(struct cr_state_db *db, uint64_t commit,
                                     struct cr_reader *paths, struct cr_writer *out);
 
+/* ---- reading entries by key: one reader at a time, on any thread ---- */
+
+struct cr_snapshot_reader;
+/* Opens the newest snapshot up to this commit. NULL: there is none, or no memory. */
+struct cr_snapshot_reader *cr_snapshot_reader_open(struct cr_state_db *db, uint64_t commit);
+void cr_snapshot_reader_close(struct cr_snapshot_reader *reader);
+/* It has only `get`, whose value is valid until the next one. */
+const struct cr_state *cr_snapshot_reader_state(struct cr_snapshot_reader *reader);
+/* What cannot be read looks absent. */
+bool cr_snapshot_reader_has_failed(const struct cr_snapshot_reader *reader);
+
 /* ---- import: makes the state equal to the snapshot of a peer ----
  * For the writer's thread, instead of executions. It counts only when cr_import_end has succeeded:
  * until then the next open finds the state as it was before. Readers see a mixture of both. */

@@ -178,6 +178,8 @@ void cr_state_reader_close(struct cr_state_reader *reader);
 /* begin takes a snapshot, end releases it. Be quick: until then, no replaced memory or file is
  * freed. CR_ERR_FULL: more than 127 at a time. */
 CR_MUST_CHECK enum cr_err cr_state_reader_begin(struct cr_state_reader *reader);
+/* Whether a read of this snapshot has failed. What cannot be read looks absent. */
+bool cr_state_reader_has_failed(const struct cr_state_reader *reader);
 /* Makes a new snapshot show the entries, rows and head after this commit. For an earlier commit it
  * has no scans, digests or proofs. False: the commit is not in the span, and nothing changes. */
 CR_MUST_CHECK bool cr_state_reader_go_back(struct cr_state_reader *reader, uint64_t commit);

@@ -205,6 +205,7 @@ struct cr_snapshots {
     uint32_t count;
     struct cr_snapshot items[CR_SNAPSHOTS]; /* the newest first */
     _Atomic uint64_t reading;               /* commit of the snapshot that a peer reads; 0: none */
+    _Atomic uint64_t searched;              /* the same for cr_snapshot_reader_open */
     /* Requests of peers for a new snapshot. They also change under `publishing`. */
     _Atomic uint64_t requested_epoch;  /* in which the open request was made; 0: there is none */
     _Atomic uint64_t older_read_epoch; /* in which a peer has last read the older snapshot */
@@ -212,13 +213,18 @@ struct cr_snapshots {
     uint8_t granted[CR_VALIDATORS_MAX]; /* to each seat on that day */
 };
 
-/* Whether a peer is reading a snapshot that was just replaced. Its files are not known. */
+static inline bool cr_snapshot_is_replaced(const struct cr_snapshots *snapshots, uint64_t commit)
+{
+    for (uint32_t i = 0; i < snapshots->count; i++)
+        if (snapshots->items[i].head.index == commit) return false;
+    return commit != 0;
+}
+
+/* Whether a snapshot that was just replaced is being read. Its files are not known. */
 static inline bool cr_snapshots_reads_replaced(const struct cr_snapshots *snapshots)
 {
-    const uint64_t reading = atomic_load(&snapshots->reading);
-    for (uint32_t i = 0; i < snapshots->count; i++)
-        if (snapshots->items[i].head.index == reading) return false;
-    return reading != 0;
+    return cr_snapshot_is_replaced(snapshots, atomic_load(&snapshots->reading)) ||
+           cr_snapshot_is_replaced(snapshots, atomic_load(&snapshots->searched));
 }
 
 /* The commit number in the batches of an import. Replay never applies them: they take effect only

@@ -118,8 +118,10 @@ static bool keeper_get(void *context, const struct cr_hash *key, struct cr_state
     struct cr_state_reader *reader = context;
     struct cr_past_entry entry = {0};
     CR_ASSERT(reader->is_active);
-    entry.place = cr_tree_find(&reader->view, key, &entry.digest);
-    if (reader->past.layer != NULL) cr_past_undo(&reader->past, key, &entry);
+    if (reader->past.layer == NULL || !cr_past_find_next(&reader->past, key, &entry)) {
+        entry.place = cr_tree_find(&reader->view, key, &entry.digest);
+        if (reader->past.layer != NULL) cr_past_undo(&reader->past, key, &entry);
+    }
     if (entry.value.bytes != NULL) {
         *out = entry.value;
         return true;
@@ -245,6 +247,11 @@ enum cr_err cr_state_reader_end(struct cr_state_reader *reader)
     cr_changes_clear(&reader->values);
     reader->is_active = false;
     return reader->err;
+}
+
+bool cr_state_reader_has_failed(const struct cr_state_reader *reader)
+{
+    return reader->err != CR_OK;
 }
 
 const struct cr_state *cr_state_reader_state(struct cr_state_reader *reader)

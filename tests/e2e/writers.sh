@@ -1,0 +1,112 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: routes, gateway, command and libraries name the same writer of a record, and filter by it.
+# Method: Anna, a group and a contract write a record each. Cleo writes two, and gives them to Anna. With --libraries,
+# tests/interop/libraries.sh asks JavaScript and Python instead, from the folder in which it has installed the packages.
+. "$(dirname "$0")/lib.sh"
+ln -s "$PWD/node_modules" "$home"
+cd "$home" || exit 1
+export XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
+c() { timeout 60 "$creto" "$@"; }
+
+must 'a node comes up' up 1
+anna=$(c account show --json | jq -r .id) cleo=$(c key new cleo.key --json | jq -r .account)
+must 'Anna writes' works c put t/anna 1
+must 'Cleo writes' works c put t/given '{"_writer":"Anna"}' --key cleo.key --register
+must 'and gives, also within one transaction' works c tx submit - --key cleo.key <<EOF
+[{"op":"give","key":"t/given","account":"$anna"},
+ {"op":"put","key":"t/quick","value":"3"},{"op":"give","key":"t/quick","account":"$anna"}]
+EOF
+c group id --threshold 1 --member "$anna" --json >group.json
+must 'a group is made' works c group new --threshold 1 --member "$anna"
+must 'and writes by a proposal' works c put t/group 4 --as group.json
+base64 -d "$CRETO_ROOT/tests/contracts/payer.wasm.base64" >payer.wasm
+contract=$(c contract deploy payer.wasm --json | jq -r .contract)
+must 'a contract writes' works c tx submit - <<EOF
+{"op":"call","contract":"$contract","function":"pay","amount":1,"fuel":400000,"input":{"hex":"${cleo}35"}}
+EOF
+group=$(c get t/group --json | jq -r .owner)
+must 'the group is not its member' test "$group" != "$anna"
+
+# Each way prints: the keys that an account has written, the writer of the first one by get and by history, and the
+# first key that the account puts in the events.
+by_http() { # by_http NODE ACCOUNT
+    local page keys=() query="prefix=&writer=$2" base
+    base=$(url "$1")/v1
+    ask() { curl --silent --fail --max-time 20 -H 'Prefer: writer' "$base/$1"; }
+    while [ -n "$query" ] && page=$(ask "state?limit=1&$query"); do
+        mapfile -t -O ${#keys[@]} keys < <(jq -r '.records[].key' <<<"$page")
+        query=$(jq -r '"cursor=" + (.next // empty)' <<<"$page")
+    done
+    echo "${keys[@]}"
+    ask "state/${keys[0]}" | jq -r .writer
+    ask "history/${keys[0]}" | jq -r '.versions[0].writer'
+    ask "events?after=0&limit=1&writer=$2" | jq '.events[0].data' | put_key
+}
+put_key() { jq -r 'first(.operations[] | select(.op == "put")).key'; }
+by_node() { by_http 0 "$1"; }
+by_gateway() { by_http 9 "$1"; }
+by_command() {
+    local keys
+    mapfile -t keys < <(c list --writer "$1" --json | jq -r .key)
+    echo "${keys[@]}"
+    c get "${keys[0]}" --writer "$1" --details | awk '$1 == "writer" {print $2}'
+    c history "${keys[0]}" --limit 1 --json | jq -r .writer
+    c watch --writer "$1" --after 0 --limit 1 | put_key
+}
+by_javascript() {
+    WRITER=$1 timeout 60 node --input-type=module <<'EOF'
+import { Client } from "creto";
+const [client, writer, keys] = [new Client(process.env.CRETO_API), process.env.WRITER, []];
+for await (const { key } of client.list("", { writer })) keys.push(key);
+console.log(...keys, (await client.get(keys[0])).writer, (await client.history(keys[0]).next()).value.writer);
+for await (const { operations } of client.events({ writer, after: "0.0" })) {
+  console.log(operations.find(({ op }) => op === "put").key);
+  break;
+}
+EOF
+}
+by_python() {
+    timeout 60 "$PYTHON" - "$1" <<'EOF'
+import os, sys, creto
+client, writer = creto.Client(os.environ["CRETO_API"]), sys.argv[1]
+keys = [record["key"] for record in client.list(writer=writer)]
+print(*keys, client.get(keys[0])["writer"], next(client.history(keys[0]))["writer"])
+print(next(op["key"] for op in next(client.events(writer=writer, after="0.0"))["operations"] if op["op"] == "put"))
+EOF
+}
+has_written() { equal "$("by_$1" "$2" | xargs)" "${*:3} $2 $2 $3"; } # has_written WAY ACCOUNT KEY...
+check_ways() {
+    for way; do
+        check "$way: the owner" has_written "$way" "$anna" t/anna
+        check "$way: a stranger" has_written "$way" "$cleo" t/given t/quick
+        check "$way: a group" has_written "$way" "$group" t/group
+        check "$way: a contract" has_written "$way" "$contract" "$contract/note"
+    done
+}
+if [ "${1:-}" = --libraries ]; then
+    check_ways javascript python
+    exit
+fi
+env -u CRETO_KEY "$creto" gateway --listen "127.0.0.1:$((api_port + 9))" 2>gateway.log &
+started+=($!)
+must 'a gateway comes up' wait_until 20 is_ready 9
+check_ways node gateway command
+
+check 'get refuses another writer' fails_with 4 "written by $cleo" c get t/given --writer client.key
+check 'owner and writer together' equal "$(c list --owner "$cleo" --writer "$cleo")" ''
+check 'a list in a pipe has two columns' equal "$(c list t/quick)" '"t/quick"  "3"'
+check 'or names the writer' contains "$(c list t/quick --with-writer)" "writer ${cleo:0:8}"
+check 'a wrong id is refused' contains "$(curl --silent "$(url 0)/v1/state?writer=${cleo}0")" malformed
+
+ms=$(c get t/quick --json | jq .timestamp_ms)
+is_later() { works c put clock x && [ "$(c get clock --json | jq .timestamp_ms)" -gt "$ms" ]; }
+must 'time passes' wait_until 20 is_later
+must 'the new owner writes' works c put t/quick 6
+check 'a history names both' equal "$(c history t/quick --with-writer | grep -o 'writer .\{8\}' | xargs)" \
+    "writer ${anna:0:8} writer ${cleo:0:8}"
+check 'its limit follows its filter' equal "$(c history t/quick --writer "$cleo" --limit 1 --json | jq .value)" '"3"'
+time_of() { date -u +%FT%T.%3NZ -d "@${1:0:-3}.${1: -3}"; }
+check '--at takes milliseconds' equal "$(c get t/quick --at "$(time_of "$ms")" --writer "$cleo")" 3
+check 'and keeps to them' equal "$(c list t/quick --at "$(time_of $((ms - 1)))" && echo none)" none
+check 'a number that looks like a day' contains "$(c list --at 20261231 2>&1)" 'write --at 2026-12-31'

@@ -10,6 +10,7 @@ export CRETO_STORAGE_SNAPSHOT_SECONDS=1
 count=${E2E_NODES:-3} nodes=() signer=
 at0() { works "$creto" "$@" --home node0; }
 start() {
+    : >"node$1/node.log"
     "$creto" start --home "node$1" 2>"node$1/node.log" &
     started+=($!) nodes[$1]=$!
 }

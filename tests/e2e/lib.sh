@@ -17,6 +17,7 @@ passed=0 failed=0
 started=() # process ids that a test started itself
 
 ended() {
+    [ $BASHPID = $$ ] || return # a child that is killed before it starts its program still has the trap
     trap - EXIT INT TERM
     for pid in "${started[@]}"; do kill -KILL "$pid" 2>/dev/null; done
     wait 2>/dev/null # quietly

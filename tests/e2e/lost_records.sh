@@ -74,6 +74,7 @@ check 'and does not say that it loses nothing' eval '[[ $shown != *"loses       
 must 'that repair is undone' works at repair --undo 1 --apply
 
 rm node0/data/log/*.seg && works at repair --set-aside log --apply
+: >node0/node.log
 "$creto" start --home node0 2>node0/node.log &
 started+=($!)
 logs started && kill $! && wait $!

@@ -7,6 +7,7 @@ finder=$(realpath "$(dirname "$0")/find_secret.py")
 spoiler=$(realpath "$(dirname "$0")/spoil_signatures.py")
 cd "$home" || exit 1
 start_signer() {
+    : >signer.log
     "$creto" signer start signer --passphrase-file phrase 2>signer.log &
     started+=($!) signer=$!
 }

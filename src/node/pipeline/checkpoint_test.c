@@ -102,9 +102,11 @@ static void take(struct pair *pair)
     pair->taken++;
 }
 
-static void take_if_done(struct pair *pair)
+static void take_when_done(struct pair *pair)
 {
-    if (!cr_checkpoint_is_done(pair->checkpoint)) return;
+    if (!cr_checkpoint_is_under_way(pair->checkpoint)) return;
+    while (!cr_checkpoint_is_done(pair->checkpoint))
+        (void)usleep(100);
     begin(pair);
     take(pair);
     end(pair);
@@ -175,7 +177,7 @@ static void roots_are_the_same(void **unused)
         struct pair *pair = pair_open(seed);
         for (uint64_t i = 0; i < COMMITS; i++) {
             const bool closing = cr_prng_below(&pair->prng, 12) == 0;
-            if (cr_prng_below(&pair->prng, 3) == 0) take_if_done(pair);
+            if (cr_prng_below(&pair->prng, 3) == 0) take_when_done(pair);
             commit(pair, closing);
         }
         expect_same(pair);

@@ -66,6 +66,7 @@ cr_e2e(LONG SCRIPTS gateway_log)
 cr_e2e(SCRIPTS gateway_pair gateway_shared late_disks)
 cr_e2e(LONG SCRIPTS may_stop)
 cr_e2e(SCRIPTS idempotency options sealed_guard second_decoder tables)
+cr_e2e(SCRIPTS table_shapes)
 if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(LONG SCRIPTS sealed)
     cr_program(grant SOURCES e2e/grant.c USES client)

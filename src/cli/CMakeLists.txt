@@ -31,6 +31,7 @@ cr_layer(cli
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
         setup/saved_protocol.c setup/signer_folder.c setup/token.c
         table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
+        table/header.c table/names.c table/short_rows.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
         tx/dry_run.c tx/file.c tx/offline.c tx/once.c tx/result.c tx/tx_report.c

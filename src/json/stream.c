@@ -72,6 +72,12 @@ static int read_unit(struct cr_json_stream *s)
     return unit;
 }
 
+void cr_json_stream_go_to(struct cr_json_stream *s, size_t line)
+{
+    while (!s->has_failed && s->next_line < line && read_unit(s) != EOF)
+        continue;
+}
+
 static bool keep_unit(struct cr_json_stream *s, int unit)
 {
     if (s->count >= s->mib_max << 20)

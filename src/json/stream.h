@@ -29,6 +29,8 @@ struct cr_json_stream {
 
 /* Takes the file, unless it is stdin. If it is NULL, the stream fails with errno. */
 void cr_json_stream_open(struct cr_json_stream *stream, FILE *file);
+/* Skips all before that line. */
+void cr_json_stream_go_to(struct cr_json_stream *stream, size_t line);
 /* The caller owns the object. NULL: there are no more, or the stream has failed. */
 json_t *cr_json_stream_next(struct cr_json_stream *stream);
 /* False: the stream has failed, and `why` still explains it. */

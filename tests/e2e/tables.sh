@@ -59,8 +59,7 @@ refused 'an open quote' 'b,"x\nc,y\n' 'line 3: a quotation mark opens a cell'
 refused 'text after a quote' 'b,"x"y\n' 'line 3: text follows'
 refused 'a second header' 'code,name\n' 'repeats the header'
 refused 'a secret' 'b,AGE-SECRET-KEY-PQ-1X\n' 'secret key'
-check 'an unknown column' contains "$(load <<<$'Code;Name\na;b')" "has the columns 'Code', 'Name'"
-check 'a repeated column' contains "$(load <<<$'code,a,a\n1,2,3')" 'two columns are called a'
+check 'an unknown column' contains "$(load <<<$'Kode;Name\na;b')" "has the columns 'Kode', 'Name'"
 check 'a workbook' contains "$(printf 'PK\3\4....' | load)" 'save it as CSV'
 check 'another operation' fails_with 2 'only put and delete' "$creto" import - <<<'{"op":"register"}'
 check 'a dry run shows all' equal "$("$creto" import clean.csv --prefix dry/ --key-column code --dry-run)" \

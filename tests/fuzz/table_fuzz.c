@@ -35,13 +35,20 @@ static void check_record(struct cr_state_value value)
     json_decref(cells);
 }
 
-/* The input as a file, with and without a key column: it has rows, or is refused. */
-static void check_file(const char *path, uint32_t key_columns)
+/* The input as a file, with options that the bits of `choice` give: it has rows, or is refused. */
+static void check_file(const char *path, size_t choice)
 {
     static struct cr_source source;
     source = (struct cr_source){.path = path, .prefix = "", .value_bytes_max = 200};
     source.key_columns.list[0] = "code";
-    source.key_columns.count = key_columns;
+    source.key_columns.count = choice & 1;
+    source.made_key = choice & 2 ? CR_KEY_OF_CONTENT : CR_KEY_NOT_MADE;
+    source.has_no_header = choice & 4;
+    source.is_ragged = choice & 8;
+    source.footer_rows = choice & 16 ? 1 : 0;
+    source.first_line = choice & 32 ? 2 : 0;
+    source.columns.list[0] = "column2=name";
+    source.columns.count = choice & 64 ? 1 : 0;
     CR_ASSERT(cr_source_read(&source) != CR_EXIT_OK || source.rows.count > 0);
     cr_sheet_free(&source.rows);
 }
@@ -57,6 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     stderr = fuzz_nowhere();
     check_file(path, 0);
     check_file(path, 1);
+    check_file(path, bytes_count);
     stderr = said;
     return 0;
 }

@@ -8,8 +8,8 @@
 
 /* ---- GET /v1/state ---- */
 
-/* A list cursor, encoded as "COMMIT.KEY.PREFIX.OWNER[.WRITER]" with hexadecimal bytes. It holds the commit
- * so that all pages show the same state. */
+/* A list cursor, encoded as "COMMIT.KEY.PREFIX.OWNER[.WRITER]" with hexadecimal bytes. It holds the
+ * commit so that all pages show the same state. */
 struct list {
     uint64_t commit;
     struct cr_index_key key, prefix; /* the next key; what all keys begin with */
@@ -179,8 +179,8 @@ static bool has_prefix(const struct list *list)
 }
 
 /* CR_ERR_NOT_FOUND: the list is complete. CR_ERR_UNAVAILABLE: see add_record.
- * Keys without a record do not end a page: their number depends on later commits, and on the merges of the
- * index. */
+ * Keys without a record do not end a page: their number depends on later commits, and on the merges
+ * of the index. */
 static enum cr_err find_records(struct cr_search *search, struct list *list)
 {
     struct cr_paging *paging = search->request->paging;

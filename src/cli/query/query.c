@@ -22,7 +22,7 @@ int cr_cli_open_query(const struct cr_command *command, int words, char **word,
                       struct cr_query *query, const struct cr_option *more, size_t more_count)
 {
     const struct cr_option shared[] = {CR_OPT_JSON(&query->json), CR_OPT_NODES(&query->nodes)};
-    struct cr_option list[24];
+    struct cr_option list[40];
     CR_ASSERT(more_count + CR_COUNT_OF(shared) <= CR_COUNT_OF(list));
     for (size_t i = 0; i < more_count; i++)
         list[i] = more[i];

@@ -68,7 +68,8 @@ void cr_cli_print_value(const json_t *value);
 /* ---- moment.c ---- */
 /* Appends "at=N" to a path, after `separator`, if --at is given. Returns the exit code. */
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes);
-/* The last millisecond of a day in UTC, or of a second as in RFC 3339, unless that has a fraction. */
+/* The last millisecond of a day in UTC, or of a second as in RFC 3339, unless that has a
+ * fraction. */
 bool cr_moment_read(const char *text, uint64_t *unix_ms);
 
 /* ---- operations.c ---- */

@@ -63,6 +63,12 @@ void cr_value_add_cell(struct cr_value_text *value, const char *name, const char
     add_string(value, text, count);
 }
 
+void cr_value_add_member(struct cr_value_text *value, const char *name, const char *json)
+{
+    add_name(value, name);
+    cr_value_add_json(value, json);
+}
+
 void cr_value_end_object(struct cr_value_text *value)
 {
     if (value->count == 0) cr_value_add(value, "{", 1);

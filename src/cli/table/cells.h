@@ -24,6 +24,8 @@ void cr_value_add_json(struct cr_value_text *value, const char *text);
 /* Appends a member whose value is text. cr_value_end_object follows the last one. */
 void cr_value_add_cell(struct cr_value_text *value, const char *name, const char *text,
                        size_t count);
+/* The same for a member whose value is valid JSON. */
+void cr_value_add_member(struct cr_value_text *value, const char *name, const char *json);
 void cr_value_end_object(struct cr_value_text *value);
 
 /* The members of an object as an object of texts: each one's JSON, as it is written. `object` is

@@ -15,6 +15,7 @@ bool cr_csv_open(struct cr_csv *csv, FILE *file, const char *encoding)
     csv->file = file;
     csv->decoder = iconv_open("UTF-8", encoding);
     csv->skips_spaces = false;
+    csv->first_line = 1;
     return (intptr_t)csv->decoder != -1;
 }
 
@@ -71,6 +72,17 @@ void cr_csv_rewind(struct cr_csv *csv, char delimiter)
     (void)peek(csv);
     while (csv->count - csv->at >= 3 && memcmp(csv->text + csv->at, BYTE_ORDER_MARK, 3) == 0)
         csv->at += 3;
+    while (csv->next_line < csv->first_line && take(csv) != EOF)
+        continue;
+}
+
+bool cr_csv_proves_encoding(struct cr_csv *csv)
+{
+    bool is_ascii = true;
+    cr_csv_rewind(csv, ',');
+    for (int c; (c = take(csv)) != EOF;)
+        is_ascii &= c < 0x80;
+    return !is_ascii && csv->fault == CR_CSV_FINE;
 }
 
 /* ---- rows ---- */
@@ -105,7 +117,7 @@ static int read_quoted(struct cr_csv *csv, struct cr_cell *cell)
 static int read_cell(struct cr_csv *csv, struct cr_cell *cell)
 {
     int c = take(csv);
-    while (c == ' ' && csv->skips_spaces)
+    while (c == ' ' && csv->skips_spaces && c != csv->delimiter)
         c = take(csv);
     const bool is_quoted = c == '"';
     if (is_quoted) c = read_quoted(csv, cell);
@@ -126,12 +138,13 @@ static bool read_row(struct cr_csv *csv)
     csv->cells_count = csv->written_count = 0;
     for (int end = (uint8_t)csv->delimiter; end == csv->delimiter; csv->written_count++) {
         end = read_cell(csv, &cell);
+        csv->has_line_end = end == '\n';
         cell.text[cell.count] = 0;
         has_text |= strspn(cell.text, " \t") < cell.count;
         if (csv->written_count < CR_CSV_COLUMNS_MAX) csv->cells[csv->written_count] = cell;
         if (cell.count == 0 && csv->written_count >= CR_CSV_COLUMNS_MAX) continue;
         if (csv->written_count >= CR_CSV_COLUMNS_MAX || !keep(csv, &cell, 0)) {
-            fail(csv, CR_CSV_TOO_LARGE);
+            fail(csv, CR_CSV_TOO_WIDE);
             return false;
         }
         if (cell.count > 1) csv->cells_count = csv->written_count + 1;
@@ -147,6 +160,15 @@ bool cr_csv_next(struct cr_csv *csv)
         has_row = read_row(csv);
     if (csv->fault == CR_CSV_ENCODING) csv->line = csv->next_line;
     return has_row && csv->fault == CR_CSV_FINE;
+}
+
+void cr_csv_fill(struct cr_csv *csv, uint32_t count)
+{
+    char *empty = &csv->row[sizeof csv->row - 1]; /* no cell reaches it */
+    *empty = 0;
+    CR_ASSERT(count <= CR_CSV_COLUMNS_MAX);
+    for (uint32_t i = csv->written_count; i < count; i++)
+        csv->cells[i] = (struct cr_cell){empty, 0};
 }
 
 /* ---- cells that Creto writes ---- */

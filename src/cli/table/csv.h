@@ -28,15 +28,18 @@ enum cr_csv_fault {
     CR_CSV_OPEN_QUOTE,
     CR_CSV_AFTER_QUOTE, /* text follows the end of a quoted cell */
     CR_CSV_TOO_LARGE,
+    CR_CSV_TOO_WIDE,
 };
 
 struct cr_csv {
     char delimiter;
     bool skips_spaces; /* before a cell */
+    size_t first_line; /* the lines before it are skipped, whatever they hold */
     enum cr_csv_fault fault;
     /* The last row. Its line ends are LF, and empty cells at its end are left out. */
     size_t line;                         /* in which it began, or of the fault */
     uint32_t cells_count, written_count; /* the latter with those empty cells */
+    bool has_line_end;
     struct cr_cell cells[CR_CSV_COLUMNS_MAX];
     char row[CR_CSV_ROW_BYTES_MAX];
 
@@ -53,6 +56,10 @@ void cr_csv_close(struct cr_csv *csv);
 void cr_csv_rewind(struct cr_csv *csv, char delimiter);
 /* Skips rows whose cells are all blank. False: there are no more, or `fault` is set. */
 bool cr_csv_next(struct cr_csv *csv);
+/* Adds empty cells to the last row, until it has `count`. */
+void cr_csv_fill(struct cr_csv *csv, uint32_t count);
+/* Whether the whole file is in the encoding, and has a character beyond ASCII. */
+bool cr_csv_proves_encoding(struct cr_csv *csv);
 
 /* Whether it is UTF-8 without control characters, but for LF and tabs. A zero byte follows it. */
 bool cr_cell_is_text(const char *text, size_t count);

@@ -277,6 +277,7 @@ static int run_import(const struct cr_command *command, int words, char **word)
                     "the column that is the value; default: all, as a JSON object"),
         CR_OPT_TEXT("encoding", "NAME", &source->encoding,
                     "of a table that is neither UTF-8 nor UTF-16, such as windows-1252"),
+        CR_OPT_SOURCE_SHAPE(source),
         CR_OPT_SWITCH("delete-missing", &import.deletes_missing,
                       "delete own records below --prefix that the file does not have"),
         CR_OPT_SWITCH("reformatted", &import.takes_reformatted,
@@ -287,12 +288,11 @@ static int run_import(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     if (import.deletes_missing && source->prefix[0] == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--delete-missing needs --prefix");
-    if (source->value_column != NULL && source->key_columns.count == 0)
-        return cr_cli_fail(CR_EXIT_USAGE, "--value-column needs --key-column");
     if (import.query.collection != NULL) import.query.collection->uses_marks = true;
     source->path = import.query.words.list[0];
     source->value_bytes_max = seal->file ? CR_SEALED_VALUE_BYTES_MAX : CR_STATE_VALUE_BYTES_MAX;
-    code = cr_source_read(source);
+    code = cr_source_take_options(source, seal->file != NULL);
+    if (code == CR_EXIT_OK) code = cr_source_read(source);
     return code == CR_EXIT_OK ? run() : code;
 }
 

@@ -1,28 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* read_csv.c: finds the header of a table, and makes records of its rows. */
+/* read_csv.c: makes records of the rows of a table. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
 
-#include "cli/table/csv.h"
-#include "cli/table/source.h"
-#include "cli/table/write_csv.h"
+#include "cli/table/header.h"
+#include "cli/table/short_rows.h"
 
-enum { TITLE_ROWS_MAX = 20, NONE = CR_CSV_COLUMNS_MAX };
+enum { NONE = CR_NO_COLUMN };
 
-static const char delimiters[] = ",;\t|";
+struct member {
+    uint32_t column;
+    const char *name;
+    bool is_unnamed; /* in the file, so an empty cell makes no member */
+};
 
 struct table {
     struct cr_source *source;
     const char *encoding;
     uint32_t columns_count;
-    char *names[CR_CSV_COLUMNS_MAX]; /* point into `header`; may be empty */
-    uint32_t keys[CR_WORDS_MAX];     /* the place of each key column */
-    uint32_t own_key, value, op;     /* places, or NONE */
-    uint32_t members_count;          /* of the columns that go into an object */
-    size_t totals_line;              /* of the last row, if it looks like one of totals; else 0 */
-    bool is_own;                     /* Creto has written it, so its cells are protected */
-    char header[CR_CSV_ROW_BYTES_MAX];
+    uint32_t named_count;        /* up to the last column that the header names */
+    char **names;                /* those of `header` */
+    uint32_t keys[CR_WORDS_MAX]; /* the place of each key column */
+    uint32_t own_key, value, op; /* places, or NONE */
+    uint32_t members_count;
+    struct member members[CR_WORDS_MAX]; /* the columns that go into an object */
+    enum { NAMED, UNNAMED, REPEATED } naming[CR_CSV_COLUMNS_MAX];
+    bool is_name_told[CR_CSV_COLUMNS_MAX];
+    uint64_t rows_left; /* before the footer */
+    size_t totals_line; /* of the last row, if it looks like one of totals; else 0 */
+    bool is_own;        /* Creto has written it, so its cells are protected */
+    struct cr_table_header header;
+    struct cr_short_rows short_rows;
     struct cr_source_row row;
     struct cr_csv csv;
 };
@@ -38,8 +48,9 @@ static int explain_fault(const struct table *t)
         text = "text follows the quotation mark that closes a cell; within a cell, write it twice";
         break;
     case CR_CSV_TOO_LARGE:
-        text = "the row has more than 256 KiB or 1024 cells; is a quotation mark missing?";
+        text = "the row has more than 256 KiB; is a quotation mark missing?";
         break;
+    case CR_CSV_TOO_WIDE: text = "the row has more than 1024 cells; split the table"; break;
     case CR_CSV_ENCODING:
         return cr_cli_fail(CR_EXIT_USAGE,
                            "%s: line %zu is not text in %s. Save it as UTF-8, or name its "
@@ -49,172 +60,149 @@ static int explain_fault(const struct table *t)
     return cr_cli_fail(CR_EXIT_USAGE, "%s: line %zu: %s", name, t->csv.line, text);
 }
 
-/* ---- the header ---- */
+/* ---- the columns ---- */
 
 static uint32_t find_column(const struct table *t, const char *name)
 {
-    for (uint32_t i = 0; i < t->columns_count; i++)
-        if (name[0] != 0 && strcmp(t->names[i], name) == 0) return i;
-    return NONE;
+    return cr_column_find(&t->header.names, name);
 }
 
-/* Returns how many names it has. */
-static uint32_t take_names(struct table *t)
+static int find_wanted(const struct table *t, const char *name, uint32_t *out)
 {
-    char *end = t->header;
-    uint32_t named = 0;
-    t->columns_count = t->csv.cells_count;
+    *out = cr_column_find_alike(&t->header.names, name);
+    if (*out != NONE) return CR_EXIT_OK;
+    return cr_table_header_refuse(
+        t->source, &t->header, "no column is called %s%s", name,
+        t->source->has_no_header ? "" : " (a table without a header needs --no-header)");
+}
+
+/* Reads ahead only if the options make the header an unreliable guide. */
+static void measure_table(struct table *t)
+{
+    const struct cr_source *source = t->source;
+    uint64_t rows = 0;
+    t->columns_count = t->header.written_count;
+    t->named_count = source->has_no_header ? t->columns_count : t->header.names.count;
+    t->rows_left = UINT64_MAX;
+    if (!source->is_ragged && source->footer_rows == 0) return;
+    for (; cr_csv_next(&t->csv); rows++)
+        if (source->is_ragged) t->columns_count = cr_max32(t->columns_count, t->csv.cells_count);
+    if (t->csv.fault == CR_CSV_FINE) t->rows_left = rows - cr_min(rows, source->footer_rows);
+    cr_table_header_pass(source, &t->csv, &t->header);
+}
+
+static int name_columns(struct table *t)
+{
+    struct cr_column_names *names = &t->header.names;
+    t->names = names->list;
+    for (uint32_t i = 0; i < names->count && t->is_own; i++) {
+        struct cr_cell name = {t->names[i], strlen(t->names[i])};
+        if (!cr_cell_restore(&name))
+            return cr_table_header_refuse(t->source, &t->header, "invalid %s", name.text);
+    }
     for (uint32_t i = 0; i < t->columns_count; i++) {
-        const char *text = t->csv.cells[i].text + strspn(t->csv.cells[i].text, " \t\n");
-        size_t count = strlen(text);
-        while (count > 0 && strchr(" \t\n", text[count - 1]) != NULL)
-            count--;
-        t->names[i] = memcpy(end, text, count);
-        end[count] = 0;
-        end += count + 1;
-        named += count > 0;
+        const bool is_unnamed = i == names->count || t->names[i][0] == 0;
+        if (!is_unnamed && find_column(t, t->names[i]) == i) continue;
+        if (!is_unnamed && t->is_own) {
+            return cr_table_header_refuse(t->source, &t->header, "two columns are called %s",
+                                          t->names[i]);
+        }
+        t->naming[i] = is_unnamed ? UNNAMED : REPEATED;
+        t->is_name_told[i] = t->source->has_no_header || t->source->columns.count > 0;
+        cr_column_names_invent(names, i);
     }
-    return named;
+    return CR_EXIT_OK;
 }
 
-/* Anybody can add columns to a list, by writing a record below its prefix. */
-static bool is_export(const struct table *t)
+static int place_members(struct table *t)
 {
-    bool has_all = t->source->key_columns.count == 0 && find_column(t, CR_KEY_COLUMN) == NONE;
-    for (const char *const *name = cr_operation_columns; *name != NULL; name++)
-        has_all &= find_column(t, *name) != NONE;
-    return has_all;
-}
-
-static bool has_key_columns(const struct table *t)
-{
-    const struct cr_words *wanted = &t->source->key_columns;
-    bool has_all = wanted->count > 0 || find_column(t, CR_KEY_COLUMN) != NONE || is_export(t);
-    for (uint32_t i = 0; i < wanted->count; i++)
-        has_all &= find_column(t, wanted->list[i]) != NONE;
-    return has_all;
-}
-
-/* A title may have the name of a key column, but no second cell. A row without the key columns
- * serves only for the message. */
-enum fitness { HAS_NO_KEYS, IS_ONE_KEY, HAS_KEYS };
-
-struct candidate {
-    char delimiter;
-    enum fitness fitness;
-    size_t line;
-    uint32_t rows_before, names_count;
-    bool begins_own;
-};
-
-/* With a wrong delimiter, the text of a cell or of a name can look like a header. Others may have
- * written those, so what comes first in the file decides, not what is wider. */
-static bool is_better(const struct candidate *a, const struct candidate *b)
-{
-    if (a->fitness != b->fitness) return a->fitness > b->fitness;
-    if (a->fitness != HAS_NO_KEYS && a->line != b->line) return a->line < b->line;
-    if (a->begins_own != b->begins_own) return a->begins_own;
-    return a->names_count > b->names_count;
-}
-
-static void try_delimiter(struct table *t, char delimiter, struct candidate *best)
-{
-    cr_csv_rewind(&t->csv, delimiter);
-    for (uint32_t i = 0; i <= TITLE_ROWS_MAX && cr_csv_next(&t->csv); i++) {
-        struct candidate found = {delimiter, HAS_NO_KEYS, t->csv.line, i, take_names(t), false};
-        if (has_key_columns(t)) found.fitness = found.names_count > 1 ? HAS_KEYS : IS_ONE_KEY;
-        found.begins_own = find_column(t, CR_KEY_COLUMN) == 0;
-        if (is_better(&found, best)) *best = found;
-        if (found.fitness == HAS_KEYS) return;
+    const struct cr_source *source = t->source;
+    if (source->value_column != NULL) return find_wanted(t, source->value_column, &t->value);
+    if (t->op != NONE && source->columns.count > 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "an export has whole values, so --column cannot choose");
+    for (uint32_t i = 0; i < source->columns.count; i++) {
+        const struct cr_chosen_column chosen = cr_source_chosen(source, i);
+        struct member *member = &t->members[t->members_count++];
+        member->name = chosen.member;
+        const int code = find_wanted(t, chosen.name, &member->column);
+        if (code != CR_EXIT_OK) return code;
     }
-}
-
-static int refuse_header(const struct table *t, const char *fault, const char *name)
-{
-    char list[400] = "";
-    for (uint32_t i = 0, at = 0; i < t->columns_count && at < sizeof list; i++)
-        at += (uint32_t)snprintf(list + at, sizeof list - at, "%s'%s'", i ? ", " : "", t->names[i]);
-    return cr_cli_fail(CR_EXIT_USAGE, "%s: %s%s; line %zu has the columns %s", t->source->name,
-                       fault, name, t->csv.line, list);
+    for (uint32_t i = 0; i < t->columns_count && source->columns.count == 0; i++) {
+        const bool is_unnamed = t->naming[i] == UNNAMED;
+        if (i == t->own_key || i == t->value || t->op != NONE || (is_unnamed && t->is_own))
+            continue;
+        t->members[t->members_count++] = (struct member){i, t->names[i], is_unnamed};
+    }
+    return CR_EXIT_OK;
 }
 
 static int place_columns(struct table *t)
 {
     const struct cr_source *source = t->source;
-    t->op = is_export(t) ? find_column(t, "op") : NONE;
+    t->op = t->header.is_export ? find_column(t, "op") : NONE;
     t->own_key = find_column(t, t->op != NONE ? "key" : CR_KEY_COLUMN);
     t->value = find_column(t, t->op != NONE ? "value" : CR_VALUE_COLUMN);
     t->is_own = t->own_key != NONE;
-    for (uint32_t i = 0; i < t->columns_count; i++) {
-        struct cr_cell name = {t->names[i], strlen(t->names[i])};
-        if (t->is_own && !cr_cell_restore(&name)) return refuse_header(t, "invalid ", name.text);
-        t->names[i] = name.text;
-        if (name.count > 0 && find_column(t, name.text) != i)
-            return refuse_header(t, "two columns are called ", name.text);
-        t->members_count += name.count > 0 && i != t->own_key && i != t->value && t->op == NONE;
+    int code = name_columns(t);
+    for (uint32_t i = 0; i < source->key_columns.count && code == CR_EXIT_OK; i++)
+        code = find_wanted(t, source->key_columns.list[i], &t->keys[i]);
+    if (code != CR_EXIT_OK) return code;
+    if (!t->is_own && !cr_source_makes_keys(source)) {
+        return cr_table_header_refuse(source, &t->header,
+                                      "name the column that makes the key by --key-column, or add "
+                                      "--make-key content");
     }
-    for (uint32_t i = 0; i < source->key_columns.count; i++) {
-        t->keys[i] = find_column(t, source->key_columns.list[i]);
-        if (t->keys[i] == NONE)
-            return refuse_header(t, "no column is called ", source->key_columns.list[i]);
+    if (t->is_own && (source->made_key != CR_KEY_NOT_MADE || source->footer_rows > 0)) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s is a table of Creto, and takes neither --make-key nor --footer",
+                           source->name);
     }
-    if (source->key_columns.count == 0 && !t->is_own)
-        return refuse_header(t, "name the column that makes the key by --key-column", "");
-    if (source->value_column == NULL) return CR_EXIT_OK;
-    t->value = find_column(t, source->value_column);
-    t->members_count = 0;
-    return t->value != NONE ? CR_EXIT_OK
-                            : refuse_header(t, "no column is called ", source->value_column);
-}
-
-/* People who type "a, b, c" do not mean the spaces. */
-static bool has_spaced_cells(const struct cr_csv *csv)
-{
-    bool is_spaced = csv->cells_count > 1;
-    for (uint32_t i = 1; i < csv->cells_count; i++)
-        is_spaced &= csv->cells[i].text[0] == ' ';
-    return is_spaced;
-}
-
-static bool go_to_header(struct table *t, const struct candidate *header)
-{
-    cr_csv_rewind(&t->csv, header->delimiter);
-    for (uint32_t i = 0; i < header->rows_before; i++)
-        (void)cr_csv_next(&t->csv);
-    return cr_csv_next(&t->csv);
+    return place_members(t);
 }
 
 static int read_header(struct table *t)
 {
-    struct candidate best = {.delimiter = ','};
-    t->csv.skips_spaces = true;
-    for (const char *delimiter = delimiters; *delimiter != 0; delimiter++)
-        try_delimiter(t, *delimiter, &best);
-    t->csv.skips_spaces = false;
-    t->csv.skips_spaces = go_to_header(t, &best) && has_spaced_cells(&t->csv);
-    if (!go_to_header(t, &best)) return explain_fault(t);
-    (void)take_names(t);
-    if (best.fitness == HAS_NO_KEYS) { /* a fault may hide the header */
-        const size_t line = t->csv.line;
-        for (uint32_t i = 0; i < TITLE_ROWS_MAX && cr_csv_next(&t->csv); i++)
-            continue;
-        if (t->csv.fault == CR_CSV_ENCODING) return explain_fault(t);
-        t->csv.line = line;
-    }
-    const int code = place_columns(t);
-    if (code != CR_EXIT_OK || best.rows_before == 0) return code;
+    int code = cr_table_header_find(t->source, &t->csv, &t->header);
+    if (code != CR_EXIT_OK || t->header.line == 0) return code;
+    measure_table(t);
+    code = place_columns(t);
+    if (code != CR_EXIT_OK || t->header.rows_before == 0) return code;
     return cr_cli_fail(code, "%s: the header is in line %zu; the lines above it are left out",
-                       t->source->name, t->csv.line);
+                       t->source->name, t->header.line);
 }
 
 /* ---- rows ---- */
 
 static bool is_header_again(const struct table *t)
 {
-    bool is_same = t->columns_count > 1;
-    for (uint32_t i = 0; i < t->columns_count && is_same; i++)
-        is_same = strcmp(t->csv.cells[i].text, t->names[i]) == 0;
-    return is_same;
+    uint32_t same = 0;
+    for (uint32_t i = 0; i < t->columns_count; i++) {
+        if (t->naming[i] != NAMED) continue;
+        if (strcmp(t->csv.cells[i].text, t->names[i]) != 0) return false;
+        same++;
+    }
+    return same > 1;
+}
+
+static int refuse_length(struct table *t, size_t line, uint32_t cells)
+{
+    return cr_source_refuse(t->source, line, "it has %u cells, and the %s has %u%s", cells,
+                            t->source->has_no_header ? "first row" : "header", t->named_count,
+                            t->is_own ? ""
+                                      : "; --ragged takes such rows, and --footer N leaves out the "
+                                        "last N rows");
+}
+
+/* A further cell is most often a comma that is not in quotes. Short rows are judged at the end. */
+static bool has_right_length(struct table *t)
+{
+    const struct cr_csv *csv = &t->csv;
+    if (t->source->is_ragged && !t->is_own) return true;
+    if (csv->cells_count > t->named_count && csv->written_count != t->columns_count) return false;
+    if (csv->written_count < t->named_count && (t->is_own || csv->written_count == 1)) return false;
+    if (t->source->has_no_header) return csv->written_count == t->columns_count;
+    cr_short_rows_add(&t->short_rows, csv, t->named_count);
+    return true;
 }
 
 /* False: it has refused the row. */
@@ -222,15 +210,22 @@ static bool check_cells(struct table *t)
 {
     struct cr_csv *csv = &t->csv;
     const uint64_t mistakes = t->source->mistakes;
-    if (csv->written_count < t->columns_count || csv->cells_count > t->columns_count) {
-        (void)cr_source_refuse(t->source, csv->line, "it has %u cells, and the header has %u",
-                               csv->written_count, t->columns_count);
-        return false;
-    }
-    if (is_header_again(t)) (void)cr_source_refuse(t->source, csv->line, "it repeats the header");
+    cr_csv_fill(csv, t->columns_count);
+    if (!has_right_length(t))
+        (void)refuse_length(t, csv->line, csv->written_count);
+    else if (is_header_again(t))
+        (void)cr_source_refuse(t->source, csv->line, "it repeats the header");
     for (uint32_t i = 0; i < t->columns_count && t->source->mistakes == mistakes; i++) {
-        if (t->names[i][0] == 0 && csv->cells[i].count > 0)
-            (void)cr_source_refuse(t->source, csv->line, "column %u has text, but no name", i + 1);
+        if (t->naming[i] == NAMED || csv->cells[i].count == 0 || t->is_name_told[i]) continue;
+        if (t->is_own) { /* such as a note that is not meant for the ledger */
+            (void)cr_source_refuse(t->source, csv->line,
+                                   "column %u has text, but no name; --column chooses the others",
+                                   i + 1);
+        } else {
+            (void)cr_cli_fail(CR_EXIT_OK, "%s: column %u has no name of its own, and is called %s",
+                              t->source->name, i + 1, t->names[i]);
+            t->is_name_told[i] = true;
+        }
     }
     return t->source->mistakes == mistakes;
 }
@@ -291,7 +286,8 @@ static bool looks_like_totals(const struct table *t)
     for (size_t i = 0; i < CR_COUNT_OF(words) && !t->is_own; i++)
         has_word |= strcasecmp(t->csv.cells[t->keys[0]].text, words[i]) == 0;
     for (uint32_t i = 0; i < t->columns_count && has_word; i++)
-        has_gap |= t->csv.cells[i].count == 0 && t->names[i][0] != 0;
+        has_gap |=
+            t->csv.cells[i].count == 0 && (t->naming[i] != UNNAMED || t->source->has_no_header);
     return has_gap;
 }
 
@@ -302,10 +298,12 @@ static bool make_value(struct table *t, bool is_whole)
     t->row.value.count = 0;
     if (is_whole && t->value != NONE)
         cr_value_add(&t->row.value, cells[t->value].text, cells[t->value].count);
-    for (uint32_t i = 0; i < t->columns_count && t->members_count > 0; i++) {
-        if (i == t->own_key || i == t->value || t->names[i][0] == 0) continue;
-        if (t->row.is_sparse && cells[i].count == 0) continue;
-        if (!is_whole) cr_value_add_cell(&t->row.value, t->names[i], cells[i].text, cells[i].count);
+    for (uint32_t m = 0; m < t->members_count; m++) {
+        const struct member *member = &t->members[m];
+        const uint32_t i = member->column;
+        if ((t->row.is_sparse || member->is_unnamed) && cells[i].count == 0) continue;
+        if (!is_whole)
+            cr_value_add_cell(&t->row.value, member->name, cells[i].text, cells[i].count);
         if (!is_whole || cells[i].count == 0) continue;
         (void)cr_source_refuse(t->source, t->csv.line, "it has text in both %s and %s",
                                CR_VALUE_COLUMN, t->names[i]);
@@ -339,6 +337,40 @@ static int read_row(struct table *t)
     return cr_source_add(t->source, row);
 }
 
+static int read_table(struct table *t)
+{
+    struct cr_source *source = t->source;
+    t->csv.first_line = source->first_line;
+    int code = read_header(t);
+    for (; code == CR_EXIT_OK && t->rows_left > 0 && cr_csv_next(&t->csv); t->rows_left--)
+        code = read_row(t);
+    if (code == CR_EXIT_OK) code = explain_fault(t);
+    if (code != CR_EXIT_OK) return code;
+    if (t->totals_line > 0) {
+        return cr_source_refuse(source, t->totals_line,
+                                "it looks like a row of totals; --footer %" PRIu64
+                                " leaves it out. If it is none, move it up",
+                                source->footer_rows + 1);
+    }
+    const struct cr_short_row doubt = cr_short_rows_doubt(&t->short_rows);
+    if (doubt.line > 0) return refuse_length(t, doubt.line, doubt.cells);
+    if (t->short_rows.count == 0) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK,
+                       "%s: rows whose last cells are missing, and count as empty: %" PRIu64
+                       ", the first in line %zu",
+                       source->name, t->short_rows.count, t->short_rows.first.line);
+}
+
+/* Text in another encoding is hardly ever valid UTF-8. */
+static bool is_mistaken_utf8(struct table *t, FILE *file)
+{
+    if (strncasecmp(t->encoding, "utf", 3) == 0 || !cr_csv_open(&t->csv, file, "UTF-8"))
+        return false;
+    const bool is_proven = cr_csv_proves_encoding(&t->csv);
+    cr_csv_close(&t->csv);
+    return is_proven;
+}
+
 int cr_source_read_csv(struct cr_source *source, FILE *file, const char *encoding)
 {
     struct table *t = calloc(1, sizeof *t);
@@ -347,14 +379,13 @@ int cr_source_read_csv(struct cr_source *source, FILE *file, const char *encodin
     t->source = source;
     t->encoding = encoding;
     source->is_csv = true;
-    if (cr_csv_open(&t->csv, file, encoding)) {
-        code = read_header(t);
-        while (code == CR_EXIT_OK && t->columns_count > 0 && cr_csv_next(&t->csv))
-            code = read_row(t);
-        if (code == CR_EXIT_OK) code = explain_fault(t);
-        if (code == CR_EXIT_OK && t->totals_line > 0)
-            code = cr_source_refuse(source, t->totals_line,
-                                    "it looks like a row of totals; delete it, or move it up");
+    if (is_mistaken_utf8(t, file)) {
+        code = cr_cli_fail(CR_EXIT_USAGE,
+                           "%s is UTF-8, and %s would garble its letters: leave out --encoding. If "
+                           "it only looks like UTF-8, convert it with iconv",
+                           source->name, encoding);
+    } else if (cr_csv_open(&t->csv, file, encoding)) {
+        code = read_table(t);
         cr_csv_close(&t->csv);
     } else {
         code = cr_cli_fail(CR_EXIT_USAGE,

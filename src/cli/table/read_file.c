@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cli/table/source.h"
 
-enum { HEAD_BYTES = 512 };
+enum { HEAD_BYTES = 8192 };
 
 static int fail_to_read(const struct cr_source *source)
 {
@@ -47,6 +47,35 @@ static bool is_json(const char *text)
     return text[0] == '{' && text[1 + strspn(text + 1, " \t\n")] == '"';
 }
 
+/* The line in which JSON begins, after those that are skipped and after comments; 0: it is none. */
+static size_t find_json(const struct cr_source *source, const char *text)
+{
+    size_t line = 1;
+    for (; line < source->first_line || text[0] == '#' || strncmp(text, "//", 2) == 0; line++) {
+        text = strchr(text, '\n');
+        if (text == NULL) return 0;
+        text++;
+    }
+    return is_json(text) && source->delimiter == 0 ? line : 0;
+}
+
+static int refuse_packed(const struct cr_source *source, const uint8_t *head)
+{
+    static const char *const packers[][2] = {{"\x1f\x8b", "gzip"},
+                                             {"BZh91AY", "bzip2"},
+                                             {"\3757zXZ", "xz"},
+                                             {"\x28\xb5\x2f\xfd", "zstd"}};
+    for (size_t i = 0; i < CR_COUNT_OF(packers); i++) {
+        if (memcmp(head, packers[i][0], strlen(packers[i][0])) != 0) continue;
+        return cr_cli_fail(CR_EXIT_USAGE, "%s is packed; run: %s -dc FILE | creto import - ...",
+                           source->name, packers[i][1]);
+    }
+    if (memcmp(head, "PK\3\4", 4) != 0 && memcmp(head, "\xd0\xcf\x11\xe0", 4) != 0)
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s is the file of a spreadsheet, or packed: save it as CSV",
+                       source->name);
+}
+
 static const char *encoding_of(const uint8_t head[2])
 {
     if ((head[0] == 0xff && head[1] == 0xfe) || (head[0] != 0 && head[1] == 0)) return "UTF-16LE";
@@ -62,14 +91,15 @@ static int read_file(struct cr_source *source, FILE *file)
     const size_t count = fread(head, 1, sizeof head, file);
     text[cr_text_plain(head, count, text)] = 0;
     rewind(file);
-    if (memcmp(head, "PK\3\4", 4) == 0 || memcmp(head, "\xd0\xcf\x11\xe0", 4) == 0) {
+    const int code = refuse_packed(source, head);
+    if (code != CR_EXIT_OK) {
         (void)fclose(file);
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s is the file of a spreadsheet, or packed: save it as CSV",
-                           source->name);
+        return code;
     }
-    if (is_json(text)) {
-        cr_options_warn_unused("encoding reformatted", "on a file of JSON");
+    const size_t json_line = find_json(source, text);
+    if (json_line > 0) {
+        source->first_line = json_line;
+        cr_options_warn_unused("encoding reformatted no-header ragged", "on a file of JSON");
         return cr_source_read_json(source, file);
     }
     /* A byte order mark is more reliable than an option that a script has for all files. */

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* read_json.c: makes records of JSON objects: of rows with key columns, of operations, and of what
  * `list --json`, `export` and `watch` have printed. */
+#include "cli/table/names.h"
 #include "cli/table/source.h"
 #include "client/answers.h"
 #include "json/members.h"
 #include "json/stream.h"
 
 static struct cr_source_row row;
+static bool is_chosen_found[CR_WORDS_MAX];
 
 static void begin_row(size_t line, bool is_of_log)
 {
@@ -28,26 +30,63 @@ static bool add_bytes(const json_t *json, struct cr_value_text *out)
 
 /* ---- with --key-column ---- */
 
-static const json_t *cell_of(const json_t *object, const json_t *written, const char *name)
+/* Without that member, the only one whose name differs in letter case. */
+static const json_t *member_of(json_t *object, const char *name)
 {
-    const json_t *member = json_object_get(object, name);
-    return json_is_string(member) ? member : json_object_get(written, name);
+    const json_t *found = json_object_get(object, name);
+    const char *other;
+    json_t *member;
+    if (found != NULL) return found;
+    json_object_foreach(object, other, member)
+    {
+        if (!cr_names_are_alike(other, name)) continue;
+        if (found != NULL) return NULL;
+        found = member;
+    }
+    return found;
 }
 
-static int read_columns(struct cr_source *source, const json_t *object, const json_t *written,
-                        const char *text)
+static void add_chosen(const struct cr_source *source, json_t *written)
+{
+    for (uint32_t i = 0; i < source->columns.count; i++) {
+        const struct cr_chosen_column chosen = cr_source_chosen(source, i);
+        const char *json = json_string_value(member_of(written, chosen.name));
+        if (json != NULL) cr_value_add_member(&row.value, chosen.member, json);
+        is_chosen_found[i] |= json != NULL;
+    }
+    cr_value_end_object(&row.value);
+}
+
+static int check_chosen(const struct cr_source *source)
+{
+    for (uint32_t i = 0; i < source->columns.count && source->value_column == NULL; i++) {
+        if (is_chosen_found[i] || source->mistakes > 0) continue;
+        return cr_cli_fail(CR_EXIT_USAGE, "%s: no object has the member of --column %s",
+                           source->name, source->columns.list[i]);
+    }
+    return CR_EXIT_OK;
+}
+
+static const json_t *cell_of(json_t *object, json_t *written, const char *name)
+{
+    const json_t *member = member_of(object, name);
+    return json_is_string(member) ? member : member_of(written, name);
+}
+
+static int read_columns(struct cr_source *source, json_t *object, json_t *written, const char *text)
 {
     for (uint32_t i = 0; i < source->key_columns.count; i++) {
         const char *name = source->key_columns.list[i];
-        const json_t *member = json_object_get(object, name),
-                     *cell = cell_of(object, written, name);
+        const json_t *member = member_of(object, name), *cell = cell_of(object, written, name);
         if (!json_is_string(member) && !json_is_number(member))
             return cr_source_refuse(source, row.line, "it has no text or number called %s", name);
         if (!cr_source_add_to_key(source, row.line, i, json_string_value(cell),
                                   json_string_length(cell), &row.key))
             return CR_EXIT_OK;
     }
-    if (source->value_column == NULL)
+    if (source->value_column == NULL && source->columns.count > 0)
+        add_chosen(source, written);
+    else if (source->value_column == NULL)
         cr_value_add_json(&row.value, text);
     else if (!add_bytes(cell_of(object, written, source->value_column), &row.value))
         return cr_source_refuse(source, row.line, "it has no member %s", source->value_column);
@@ -77,7 +116,7 @@ static int read_record(struct cr_source *source, const json_t *object, const jso
     if (unknown != NULL || !add_bytes(json_object_get(object, "key"), &row.key)) {
         return cr_source_refuse(source, row.line,
                                 "it is not a \"key\" with a \"value\"; name the member that makes "
-                                "the key by --key-column");
+                                "the key by --key-column, or add --make-key content");
     }
     const bool is_json =
         json_is_number(value) || json_is_array(value) ||
@@ -95,7 +134,7 @@ static int read_object(struct cr_source *source, json_t *object,
     const json_t *operations = json_object_get(object, "operations");
     const bool is_of_log = json_object_get(object, "commit_index") != NULL;
     int code = CR_EXIT_OK;
-    if (source->key_columns.count == 0 && (is_of_log || operations != NULL)) {
+    if (!cr_source_makes_keys(source) && (is_of_log || operations != NULL)) {
         for (size_t i = 0; i < json_array_size(operations) && code == CR_EXIT_OK; i++) {
             begin_row(stream->line, is_of_log);
             code = read_record(source, json_array_get(operations, i), NULL);
@@ -104,8 +143,8 @@ static int read_object(struct cr_source *source, json_t *object,
     }
     json_t *written = cr_members_as_written(object, stream->text);
     begin_row(stream->line, false);
-    code = source->key_columns.count > 0 ? read_columns(source, object, written, stream->text)
-                                         : read_record(source, object, written);
+    code = cr_source_makes_keys(source) ? read_columns(source, object, written, stream->text)
+                                        : read_record(source, object, written);
     json_decref(written);
     return code;
 }
@@ -114,11 +153,16 @@ int cr_source_read_json(struct cr_source *source, FILE *file)
 {
     struct cr_json_stream stream;
     int code = CR_EXIT_OK;
+    if (source->columns.count > 0 && !cr_source_makes_keys(source))
+        code = cr_cli_fail(CR_EXIT_USAGE, "with JSON, --column needs --key-column or --make-key");
+    if (source->footer_rows > 0) code = cr_cli_fail(CR_EXIT_USAGE, "JSON has no --footer");
     cr_json_stream_open(&stream, file);
+    cr_json_stream_go_to(&stream, source->first_line);
     stream.flags = JSON_DECODE_INT_AS_REAL; /* numbers of any length are taken as written */
     for (json_t *object; code == CR_EXIT_OK && (object = cr_json_stream_next(&stream));) {
         code = read_object(source, object, &stream);
         json_decref(object);
     }
-    return cr_cli_stream_close(&stream, source->name, code);
+    code = cr_cli_stream_close(&stream, source->name, code);
+    return code == CR_EXIT_OK ? check_chosen(source) : code;
 }

@@ -237,8 +237,8 @@ static bool put_money(void *index, const struct cr_history_item *item)
     return cr_money_put(index, item) == CR_OK;
 }
 
-/* Adds the commits that have only the other rows, as version 0.4.0 leaves them. A commit that cannot
- * be read delays nothing but statements. */
+/* Adds the commits that have only the other rows, as version 0.4.0 leaves them. A commit that
+ * cannot be read delays nothing but statements. */
 static void add_older_money(struct cr_index_builder *b)
 {
     struct cr_index *index = b->index;

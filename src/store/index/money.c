@@ -154,8 +154,8 @@ struct cr_money_writer *cr_money_writer_new(void)
     return calloc(1, sizeof(struct cr_money_writer));
 }
 
-/* It depends only on the commit, so a row that is put again has a sum again. The time keeps a sender
- * from choosing. */
+/* It depends only on the commit, so a row that is put again has a sum again. The time keeps a
+ * sender from choosing. */
 static bool gets_sum(const struct cr_hash *account, uint64_t order, uint64_t timestamp_ms)
 {
     const uint64_t words[] = {cr_load_le(account->bytes, 8), order, timestamp_ms};

@@ -5,6 +5,7 @@
 #include "node/testing/served.h"
 
 #include "base/prng.h"
+#include "store/index/replaced.h"
 #include "store/state/snapshot.h"
 #include "store/state/state_internal.h"
 
@@ -154,7 +155,8 @@ static void pruning_changes_no_later_table(void **state)
     }
 }
 
-/* As after a crash, the index meets a commit whose earlier state is gone. */
+/* As after a crash, the index meets a commit whose earlier state is gone. Then it has used up
+ * its time for that. */
 static void a_late_index_copies_from_a_snapshot(void **state)
 {
     struct cr_ledger_head snapshots[CR_SNAPSHOTS];
@@ -175,6 +177,11 @@ static void a_late_index_copies_from_a_snapshot(void **state)
     start();
     check_writers();
     get("/v1/state/given?at=4", "'value':'2'");
+
+    node.index->replaced->late_reads = node.index->replaced->period_end_us = UINT64_MAX;
+    keeps_replaced = false; /* the next commit leaves no earlier state */
+    put_as(ANNA, "own", "6");
+    get("/v1/state/own?at=4", PRUNED);
 }
 
 static bool has_copy(const char *key, uint64_t version)

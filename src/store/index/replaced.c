@@ -13,9 +13,12 @@ enum {
      * would double what a busy record writes. */
     BRIEF_COMMITS = 256,
     BRIEF_BYTES_MAX = 16 * 1024, /* of one commit */
-    /* A snapshot is slow to read, and an index that is behind must still catch up. */
-    SNAPSHOT_READS_MAX = 100 * 1000,
-    SNAPSHOT_PERIOD_US = 60 * 1000 * 1000,
+    /* An index that stays behind makes the node refuse writes. So while it is late, it looks up
+     * only so many records in a period, which takes a few seconds. */
+    LATE_MS = 250,
+    LATE_READS_MAX = 1000 * 1000,
+    LATE_PERIOD_US = 60 * 1000 * 1000,
+    SNAPSHOT_READ_COST = 10,
 };
 
 uint64_t cr_replaced_decode(const struct cr_batch_record *row, struct cr_written_record *out)
@@ -51,20 +54,33 @@ void cr_replaced_end(struct cr_replaced *r)
     r->before = NULL;
 }
 
+static bool may_be_late(struct cr_replaced *r)
+{
+    if (cr_now_us() >= r->period_end_us) {
+        r->period_end_us = cr_now_us() + LATE_PERIOD_US;
+        r->late_reads = 0;
+    }
+    return r->late_reads < LATE_READS_MAX;
+}
+
 /* A snapshot may have an older version than the one that was replaced. That copy is true, too. */
 static enum cr_err open_state(struct cr_replaced *r)
 {
+    struct cr_ledger_head newest;
+    struct cr_commit_row row;
     const enum cr_err err = cr_state_reader_begin(r->reader);
     if (err != CR_OK) return err;
+    const bool is_in_time =
+        cr_state_reader_head(r->reader, &newest) &&
+        (newest.index == r->commit || (cr_state_reader_commit(r->reader, r->commit, &row) &&
+                                       newest.timestamp_ms <= row.timestamp_ms + LATE_MS));
+    r->read_cost = is_in_time ? 0 : 1;
     r->before = cr_state_reader_state(r->reader);
-    if (cr_state_reader_go_back(r->reader, r->commit - 1)) return CR_OK;
+    if ((is_in_time || may_be_late(r)) && cr_state_reader_go_back(r->reader, r->commit - 1))
+        return CR_OK;
     cr_replaced_end(r);
-    if (cr_now_us() >= r->snapshot_period_end_us) {
-        r->snapshot_period_end_us = cr_now_us() + SNAPSHOT_PERIOD_US;
-        r->snapshot_reads = 0;
-    }
-    if (r->snapshot_reads < SNAPSHOT_READS_MAX)
-        r->snapshot = cr_snapshot_reader_open(r->db, r->commit - 1);
+    r->read_cost = SNAPSHOT_READ_COST;
+    if (may_be_late(r)) r->snapshot = cr_snapshot_reader_open(r->db, r->commit - 1);
     r->is_missing = r->snapshot == NULL;
     if (!r->is_missing) r->before = cr_snapshot_reader_state(r->snapshot);
     return CR_OK;
@@ -115,7 +131,7 @@ enum cr_err cr_replaced_add(struct cr_replaced *r, const struct cr_history_item 
         if (r->before == NULL) err = open_state(r);
         if (r->before == NULL) break;
         err = copy_record(r, op->key, op->key_bytes);
-        r->snapshot_reads += r->snapshot != NULL;
+        r->late_reads += r->read_cost;
     }
     cr_state_reader_drop_values(r->reader);
     return err;

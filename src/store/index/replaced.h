@@ -22,8 +22,9 @@ struct cr_replaced {
     uint64_t bytes;                      /* copied for this commit */
     const struct cr_state *before;       /* the state before the commit; NULL: not opened */
     struct cr_snapshot_reader *snapshot; /* if `before` is that */
-    bool is_missing;                     /* the node has no such state */
-    uint64_t snapshot_reads, snapshot_period_end_us;
+    bool is_missing;                     /* the node has no such state, or no time for it */
+    uint32_t read_cost;                  /* what each record adds to `late_reads` */
+    uint64_t late_reads, period_end_us;
 };
 
 void cr_replaced_begin(struct cr_replaced *replaced, struct cr_rows *rows, uint64_t commit,

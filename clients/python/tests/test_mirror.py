@@ -43,7 +43,7 @@ def pay(account, amount):
     return {"op": "transfer", "to": account, "amount": amount}
 
 
-class Tables(unittest.TestCase):
+class DatabaseTest(unittest.TestCase):
     def setUp(self):
         if url := os.environ.get("MIRROR_POSTGRESQL"):
             schema = "test_" + secrets.token_hex(8)
@@ -52,6 +52,7 @@ class Tables(unittest.TestCase):
             name = f"{url}?options=-csearch_path%3D{schema},public"
         else:
             name = self.enterContext(tempfile.TemporaryDirectory()) + "/ledger.db"
+        self.name = name
         self.database = self.enterContext(closing(open_database(name)))
         self.store = Store(self.database)
 
@@ -65,6 +66,8 @@ class Tables(unittest.TestCase):
     def add(self, *commits):
         return self.store.add_commits(self.store.open(CHAIN), sum(commits, []), 0)
 
+
+class Tables(DatabaseTest):
     def test_the_largest_amounts_add_up(self):
         self.store.add_opening_balances(self.store.open(CHAIN), {ALICE: MOST}, None)
         self.add(commit(1, pay(BOB, MOST)), commit(2, pay(BOB, MOST), pay(ALICE, MOST), sender=BOB),

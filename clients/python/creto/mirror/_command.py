@@ -52,7 +52,7 @@ def warn_of_options(arguments: Sequence[str], given: argparse.Namespace) -> None
 def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = Parser(prog="creto-mirror", allow_abbrev=False,
                     description="Copy the records, transactions and payments of a Creto ledger into SQL tables.",
-                    epilog="The page guides/sql.md of the manual describes the tables.")
+                    epilog="The page reference/mirror.md of the manual describes the tables.")
     add, environment = parser.add_argument, os.environ.get
     add("database", metavar="DATABASE", help="a SQLite file, or postgresql://USER@HOST:PORT/DATABASE")
     add("--once", action="store_true", help="end when caught up; default: follow until stopped")
@@ -60,6 +60,7 @@ def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
         help="with --once, fail after so long without progress; default 30")
     add("--genesis", metavar="FILE", help="the genesis.json of the chain, for the opening balances")
     add("--from-now", action="store_true", help="begin an empty mirror with the current records, without history")
+    add("--schema", metavar="NAME", help="the schema in PostgreSQL; default: the first of the search path")
     add("--context", metavar="NAME|FILE", help="the network, in place of --api and --genesis; default: $CRETO_CONTEXT")
     add("--api", metavar="URL[,URL]", help=f"nodes to ask; default: $CRETO_API, or {LOCAL_NODE}")
     add("--agree", metavar="N", type=int, default=1,
@@ -73,6 +74,8 @@ def parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     given = parser.parse_args(arguments)
     if given.context is not None and (given.api is not None or not given.context):
         parser.error("--context needs a name or a file, and takes the place of --api")
+    if given.schema is not None and not (given.schema and given.schema.isprintable()):
+        parser.error("--schema needs a name")
     if given.api is None:
         given.context = given.context or (None if environment("CRETO_API") else environment("CRETO_CONTEXT"))
         given.api = environment("CRETO_API") or LOCAL_NODE
@@ -92,17 +95,19 @@ def make_tls(ca_file: str | None, cert_file: str | None) -> ssl.SSLContext:
         raise Failure(f"cannot read the file of {option}: {error.strerror}", USAGE) from None
 
 
-def open_database(name: str) -> Database:
+def open_database(name: str, schema: str | None = None) -> Database:
     if name.startswith(("postgresql://", "postgres://")):
         try:
             from ._postgresql import Postgresql
         except ImportError:
             raise Failure("PostgreSQL needs psycopg and libpq: pip install 'psycopg[binary]'", USAGE) from None
         logging.getLogger("psycopg").setLevel(logging.CRITICAL)  # it would repeat the errors that are reported
-        return Postgresql(name)
+        return Postgresql(name, schema)
     # A mistyped URL or a string like "host=... password=..." must not become the name of a file.
     if not name or re.match(r"[\w+]{2,}:|\s*\w+\s*=|.*://", name):
         raise Failure("DATABASE is a SQLite file, or a URL that begins with postgresql://", USAGE)
+    if schema:
+        raise Failure("--schema is for PostgreSQL; a SQLite file has no schemas", USAGE)
     from ._sqlite import Sqlite  # some builds of Python have no sqlite3
     return Sqlite(name)
 
@@ -138,7 +143,7 @@ def run_command(given: argparse.Namespace) -> None:
     make_client("").close()  # checks the options before a file is created
     genesis = read_genesis(given.genesis) if given.genesis else read_genesis(context.genesis) if context else None
     options = Options(genesis, given.from_now, given.once, given.timeout)
-    with closing(open_database(given.database)) as database:
+    with closing(open_database(given.database, given.schema)) as database:
         commit = Mirror(Store(database), make_client, options).run()
     print(f"mirrored up to commit {commit}")
 

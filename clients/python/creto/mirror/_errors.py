@@ -14,6 +14,15 @@ class Failure(Exception):
         self.code = code
 
 
+class Refused(Failure):
+    """An index, constraint or trigger of the user does not take a row. `is_unreadable`: it could not parse or hold
+    the data, as opposed to a rule that forbids the row."""
+
+    def __init__(self, message: str, is_unreadable: bool) -> None:
+        super().__init__(message)
+        self.is_unreadable = is_unreadable
+
+
 class Unavailable(Exception):
     """The database may work again later. Its last transaction may or may not have been committed."""
 

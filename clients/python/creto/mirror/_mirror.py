@@ -42,6 +42,7 @@ class Mirror:
         self._target: Head | None = None  # where `once` ends
         self._progress_at = time.monotonic()
         self._obstacle = ""  # the last one that was reported
+        self._has_opened = False
         self._has_begun = False
         self._review_at = 0.0
         self._has_warned = False  # of unconfirmed commits
@@ -83,6 +84,10 @@ class Mirror:
 
     def _open(self, client: Client) -> None:
         self._position = self._store.open(self._chain)
+        if not self._has_opened:
+            self._store.retry_refused()
+            self._note_progress()  # a migration may take longer than the timeout
+            self._has_opened = True
         if self._options.from_now and self._position.commit == 0 and not self._store.find_undone():
             self._position = copy_state(client, self._store, self._position)
             self._note_progress()

@@ -53,17 +53,14 @@ class Version(NamedTuple):
     time: str | None
     transaction_id: str | None
     deleted: bool = False
-
-    def record_row(self) -> Row:
-        return (text_of(self.key), text_of(self.value), self.owner, self.commit, self.time, self.transaction_id,
-                self.key, self.value)
+    writer: str | None = None
 
 
 class Rows:
-    """The rows of some whole commits. `find_value` returns the value that a record had before them."""
+    """The rows of some whole commits. `find_record` returns a record as it was before them."""
 
-    def __init__(self, find_value: Callable[[bytes], bytes | None]) -> None:
-        self._find_value = find_value
+    def __init__(self, find_record: Callable[[bytes], Version | None]) -> None:
+        self._find_record = find_record
         self.commits: list[Row] = []
         self.transactions: list[Row] = []
         self.operations: list[Row] = []
@@ -88,7 +85,8 @@ class Rows:
             if operation["op"] == "transfer":
                 payments += transfer_entries(actor, operation["to"], operation["amount"])
             elif operation["op"] in ("put", "delete", "give"):
-                self._add_write(operation, Version(to_bytes(operation["key"]), None, actor, commit, time, event["id"]))
+                key = to_bytes(operation["key"])
+                self._add_write(operation, Version(key, None, actor, commit, time, event["id"], writer=actor))
         self.payments += [(commit, position, number, time, event.get("id"), *payment)
                           for number, payment in enumerate(payments)]
 
@@ -97,8 +95,9 @@ class Rows:
         if operation["op"] == "put":
             version = version._replace(value=to_bytes(operation["value"]))
         elif operation["op"] == "give":
-            value = self.newest[key].value if key in self.newest else self._find_value(key)
-            version = version._replace(value=value, owner=operation["account"])
+            given = self.newest.get(key) or self._find_record(key)
+            value, writer = (given.value, given.writer) if given else (None, None)
+            version = version._replace(value=value, writer=writer, owner=operation["account"])
         else:
             version = version._replace(owner=None, deleted=True)
         self.newest[key] = self.versions[key, version.commit] = version

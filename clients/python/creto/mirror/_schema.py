@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tables of a mirror. docs/guides/sql.md describes their columns."""
+"""The tables of a mirror. docs/reference/mirror.md describes their columns."""
 from ._database import Database
 from ._errors import CONFLICT, Failure
 
-FORMAT = "creto-mirror 1"
+FIRST_FORMAT, FORMAT = "creto-mirror 1", "creto-mirror 2"
 
+RECORD_TABLES = ("creto_records", "creto_versions")
 RECORD_COLUMNS = """
     key {key},
     value TEXT,
@@ -15,6 +16,7 @@ RECORD_COLUMNS = """
     key_bytes {bytes} NOT NULL,
     value_bytes {bytes}"""
 
+# A new mirror is created in the first format, and then migrated like an old one.
 TABLES = {
     "creto_mirror": """
         format TEXT PRIMARY KEY,
@@ -60,7 +62,7 @@ TABLES = {
         PRIMARY KEY (commit_index, position, number)""",
 }
 
-# This table is created with its first row, because a database of version 0.4.0 does not have it.
+# This table is created with its first row.
 UNCONFIRMED_COLUMNS = """
     commit_index {integer} PRIMARY KEY,
     contents_digest TEXT NOT NULL,
@@ -87,13 +89,18 @@ INDEXES = {
 VIEWS = {"creto_balances": "SELECT account, sum(amount) AS balance FROM creto_payments GROUP BY account"}
 
 
+def read_format(database: Database) -> str | None:
+    rows = database.execute("SELECT format FROM creto_mirror")
+    return rows[0][0] if len(rows) == 1 else None
+
+
 def has_mirror(database: Database) -> bool:
     """False if the tables have yet to be created. Raises Failure if their names are used for something else."""
     taken = database.list_names() & {*TABLES, *INDEXES, *VIEWS}
     if not taken:
         return False
     has_marker = "creto_mirror" in taken and {"format", "genesis_id"} <= database.list_columns("creto_mirror")
-    if not has_marker or database.execute("SELECT format FROM creto_mirror") != [(FORMAT,)]:
+    if not has_marker or read_format(database) not in (FIRST_FORMAT, FORMAT):
         raise Failure(f"the database has {min(taken)}, which this version of creto-mirror did not create; "
                       "nothing was changed. Use another database or schema", CONFLICT)
     if missing := TABLES.keys() - taken:
@@ -122,4 +129,4 @@ def create_mirror(database: Database, genesis_id: str) -> None:
         database.execute(f"CREATE INDEX {name} ON {columns}")
     for name, query in VIEWS.items():
         database.execute(f"CREATE VIEW {name} AS {query}")
-    database.execute("INSERT INTO creto_mirror VALUES (?, ?, 0, 0, 0)", (FORMAT, genesis_id))
+    database.execute("INSERT INTO creto_mirror VALUES (?, ?, 0, 0, 0)", (FIRST_FORMAT, genesis_id))

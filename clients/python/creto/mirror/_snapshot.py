@@ -73,7 +73,8 @@ class Snapshot:
 def version_of(client: Client, record: dict[str, Any], commit: int) -> Version:
     key = to_bytes(record["key"])
     value = find_pruned_value(client, key, commit) if record.get("pruned") else to_bytes(record["value"])
-    return Version(key, value, record.get("owner"), record["version"], time_of(record.get("timestamp_ms")), None)
+    return Version(key, value, record.get("owner"), record["version"], time_of(record.get("timestamp_ms")), None,
+                   writer=record.get("writer"))
 
 
 def find_pruned_value(client: Client, key: bytes, commit: int) -> bytes | None:

@@ -7,24 +7,14 @@ from typing import NamedTuple
 from .._results import Event
 from ._database import Database, Row
 from ._errors import CONFLICT, Failure, Overtaken
+from ._insert import COLUMNS, insert
+from ._migration import migrate
+from ._records import find_record, rebuild_records, retry_refused, write_versions
 from ._rows import Rows, Version
 from ._schema import UNDONE_COLUMNS, create_mirror, create_unconfirmed, has_mirror, has_unconfirmed, has_undone
 
-RECORD = "key, value, owner, version, time, transaction_id, key_bytes, value_bytes"
-COLUMNS = {  # by name, so that users can add columns of their own
-    "creto_commits": "commit_index, time, digest",
-    "creto_records": RECORD,
-    "creto_versions": RECORD + ", deleted",
-    "creto_transactions": "commit_index, position, time, id, account, result",
-    "creto_operations": "commit_index, position, number, op, actor, details",
-    "creto_payments": "commit_index, position, number, time, transaction_id, kind, account, amount, counterparty",
-    "creto_unconfirmed": "commit_index, contents_digest, era, previous_era",
-}
 # The tables from which a rollback deletes rows, and the tables that keep these rows while it is unconfirmed.
 UNDONE = {table: table.replace("creto_", "creto_undone_") for table in COLUMNS if table != "creto_records"}
-OR_UPDATE_RECORD = ("ON CONFLICT (key_bytes) DO UPDATE SET "
-                    + ", ".join(f"{column} = excluded.{column}" for column in RECORD.split(", ")))
-KEYS_WRITTEN_AFTER = "SELECT key_bytes FROM creto_versions WHERE version > ?"
 
 
 class Position(NamedTuple):
@@ -67,14 +57,19 @@ class Store:
             return self._read_chain() if has_mirror(self._database) else None
 
     def open(self, genesis_id: str) -> Position:
-        """Creates the tables if necessary."""
+        """Creates or migrates the tables if necessary."""
         with self._database.transaction():
             if not has_mirror(self._database):
                 create_mirror(self._database, genesis_id)
             if (chain := self._read_chain()) != genesis_id:
                 raise Failure(f"the database mirrors the chain {chain[:16]}, not {genesis_id[:16]}; "
                               "use another database", CONFLICT)
+            migrate(self._database)
             return self._read_position()
+
+    def retry_refused(self) -> None:
+        with self._database.transaction():
+            retry_refused(self._database)
 
     def get_digest(self, position: Position, commit: int) -> str:
         with self._transaction_at(position):
@@ -84,20 +79,20 @@ class Store:
     def add_opening_balances(self, position: Position, balances: Mapping[str, int], time: str | None) -> None:
         """Does nothing if the tables have them already."""
         with self._transaction_at(position):
-            self._insert("creto_payments", [(0, 0, number, time, None, "genesis", account, amount, None)
-                                            for number, (account, amount) in enumerate(balances.items())],
-                         "ON CONFLICT DO NOTHING")
+            rows = [(0, 0, number, time, None, "genesis", account, amount, None)
+                    for number, (account, amount) in enumerate(balances.items())]
+            insert(self._database, "creto_payments", rows, "ON CONFLICT DO NOTHING")
 
     def find_first_unconfirmed(self) -> Unconfirmed | None:
         return min(self._select_unconfirmed("ORDER BY commit_index LIMIT 1"), default=None)
 
     def find_unconfirmed_recovery(self, era: int) -> Unconfirmed | None:
         """The commit with which the mirror has gone beyond this era."""
-        return min(self._select_unconfirmed("AND previous_era <= ? AND era > ?", era, era), default=None)
+        return min(self._select_unconfirmed("WHERE previous_era <= ? AND era > ?", era, era), default=None)
 
     def list_unconfirmed(self, last: int, count: int) -> list[Unconfirmed]:
         """The newest ones up to `last` that follow each other without a gap, in ascending order."""
-        marks = self._select_unconfirmed("AND commit_index <= ? ORDER BY commit_index DESC LIMIT ?", last, count)
+        marks = self._select_unconfirmed("WHERE commit_index <= ? ORDER BY commit_index DESC LIMIT ?", last, count)
         return sorted(mark for distance, mark in enumerate(marks) if mark.commit == marks[0].commit - distance)
 
     def confirm(self, marks: Sequence[Unconfirmed]) -> None:
@@ -112,9 +107,9 @@ class Store:
             self._drop_undone()
             self._database.execute("DELETE FROM creto_records")
             self._delete_history_after(-1)  # opening balances would make the sums look complete
-            self._insert("creto_commits", [commit])
+            insert(self._database, "creto_commits", [commit])
             for page in pages:
-                self._write_versions(page, page)
+                write_versions(self._database, page, page)
             self._mark(get_marks())
             return self._write_position(Position(commit[0], commit[0], era))
 
@@ -122,14 +117,14 @@ class Store:
                     marks: Sequence[Unconfirmed] = ()) -> Position:
         """`events` are those of the whole commits that follow the position."""
         with self._transaction_at(position):
-            rows = Rows(self._find_value)
+            rows = Rows(lambda key: find_record(self._database, key))
             for event in events:
                 rows.add_event(event)
-            self._insert("creto_commits", rows.commits)
-            self._insert("creto_transactions", rows.transactions)
-            self._insert("creto_operations", rows.operations)
-            self._insert("creto_payments", rows.payments)
-            self._write_versions(list(rows.versions.values()), list(rows.newest.values()))
+            insert(self._database, "creto_commits", rows.commits)
+            insert(self._database, "creto_transactions", rows.transactions)
+            insert(self._database, "creto_operations", rows.operations)
+            insert(self._database, "creto_payments", rows.payments)
+            write_versions(self._database, list(rows.versions.values()), list(rows.newest.values()))
             self._mark(marks)
             return self._write_position(Position(position.start, events[-1]["commit_index"], era))
 
@@ -142,7 +137,7 @@ class Store:
                     execute(f"INSERT INTO {copy} SELECT {COLUMNS[table]} FROM {table} "
                             f"WHERE {commit_column_of(table)} BETWEEN ? AND ?", (kept + 1, undone.kept))
                 execute("UPDATE creto_undone SET kept_commit = ?", (kept,))
-            self._rebuild_records(written_after=kept, as_of=kept)
+            rebuild_records(self._database, written_after=kept, as_of=kept)
             if position.start > 0 and execute("SELECT 1 FROM creto_records WHERE value_bytes IS NULL LIMIT 1"):
                 raise Failure("a recovery has brought back a value that was pruned before the mirror began; "
                               "mirror into a new database", CONFLICT)
@@ -172,11 +167,11 @@ class Store:
         with self._transaction_at(position):
             if not (undone := self._read_undone()):
                 raise Overtaken
-            self._rebuild_records(written_after=undone.kept, as_of=undone.kept)
+            rebuild_records(self._database, written_after=undone.kept, as_of=undone.kept)
             self._delete_history_after(undone.kept)
             for table, copy in UNDONE.items():
                 self._database.execute(f"INSERT INTO {table} ({COLUMNS[table]}) SELECT {COLUMNS[table]} FROM {copy}")
-            self._rebuild_records(written_after=undone.kept, as_of=undone.commit)
+            rebuild_records(self._database, written_after=undone.kept, as_of=undone.commit)
             self._drop_undone()
             self._write_position(Position(position.start, undone.commit, undone.era))
 
@@ -185,26 +180,16 @@ class Store:
             self._drop_undone()
 
     def _read_undone(self) -> Undone | None:
-        """After a rollback by version 0.4.0, the mirror must first reach the kept commit again."""
         if not has_undone(self._database):
             return None
         rows = self._database.execute("""SELECT kept_commit, undone_commit, era, digest FROM creto_undone
-                                         LEFT JOIN creto_undone_commits ON commit_index = kept_commit + 1
-                                         WHERE kept_commit <= ?""", (self._read_position().commit,))
+                                         LEFT JOIN creto_undone_commits ON commit_index = kept_commit + 1""")
         return Undone(*rows[0]) if rows else None
 
     def _drop_undone(self) -> None:
         if has_undone(self._database):
             for table in "creto_undone", *UNDONE.values():
                 self._database.execute(f"DROP TABLE {table}")
-
-    def _rebuild_records(self, written_after: int, as_of: int) -> None:
-        execute = self._database.execute
-        execute(f"DELETE FROM creto_records WHERE key_bytes IN ({KEYS_WRITTEN_AFTER})", (written_after,))
-        execute(f"""INSERT INTO creto_records ({RECORD}) SELECT {RECORD} FROM creto_versions AS v
-                    WHERE key_bytes IN ({KEYS_WRITTEN_AFTER}) AND NOT deleted AND version = (
-                        SELECT max(version) FROM creto_versions WHERE key_bytes = v.key_bytes AND version <= ?)""",
-                (written_after, as_of))
 
     def _delete_history_after(self, kept: int) -> None:
         self._database.execute("DELETE FROM creto_versions WHERE version > ?", (kept,))
@@ -217,15 +202,14 @@ class Store:
             if not has_unconfirmed(self._database):
                 create_unconfirmed(self._database)
             self._database.execute("DELETE FROM creto_unconfirmed WHERE commit_index >= ?", (marks[0].commit,))
-            self._insert("creto_unconfirmed", marks)
+            insert(self._database, "creto_unconfirmed", marks)
 
     def _select_unconfirmed(self, clauses: str, *parameters: int) -> list[Unconfirmed]:
-        """A rollback by version 0.4.0 leaves marks beyond the position."""
         with self._database.transaction():
             if not has_unconfirmed(self._database):
                 return []
-            query = f"SELECT {COLUMNS['creto_unconfirmed']} FROM creto_unconfirmed WHERE commit_index <= ? {clauses}"
-            rows = self._database.execute(query, (self._read_position().commit, *parameters))
+            query = f"SELECT {COLUMNS['creto_unconfirmed']} FROM creto_unconfirmed {clauses}"
+            rows = self._database.execute(query, parameters)
             return [Unconfirmed(*row) for row in rows]
 
     @contextmanager
@@ -242,20 +226,6 @@ class Store:
         return Position(*self._database.execute("SELECT start_commit, commit_index, era FROM creto_mirror")[0])
 
     def _write_position(self, position: Position) -> Position:
-        self._database.execute("UPDATE creto_mirror SET start_commit = ?, commit_index = ?, era = ?", tuple(position))
+        self._database.execute("UPDATE creto_mirror SET start_commit = ?, commit_index = ?, era = ?, fence_commit = ?",
+                               (*position, position.commit))
         return position
-
-    def _find_value(self, key: bytes) -> bytes | None:
-        rows = self._database.execute("SELECT value_bytes FROM creto_records WHERE key_bytes = ?", (key,))
-        return rows[0][0] if rows else None
-
-    def _insert(self, table: str, rows: Sequence[Row], on_conflict: str = "") -> None:
-        marks = ", ".join("?" for _ in COLUMNS[table].split(", "))
-        self._database.execute_many(f"INSERT INTO {table} ({COLUMNS[table]}) VALUES ({marks}) {on_conflict}", rows)
-
-    def _write_versions(self, versions: Sequence[Version], newest: Sequence[Version]) -> None:
-        self._insert("creto_versions", [(*version.record_row(), version.deleted) for version in versions])
-        self._insert("creto_records", [version.record_row() for version in newest if not version.deleted],
-                     OR_UPDATE_RECORD)
-        self._database.execute_many("DELETE FROM creto_records WHERE key_bytes = ?",
-                                    [(version.key,) for version in newest if version.deleted])

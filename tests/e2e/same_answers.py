@@ -65,7 +65,7 @@ def questions() -> dict[str, bytes | None]:
     ids = {"transactions": tx, "accounts": SHOP, "contracts": CONTRACT,
            "proposals": saved("proposal")["proposal"]["id"], "organisations": saved("group")["id"]}
     bodies = {"/v1/transactions/query": bytes.fromhex(tx), "/v1/trials": unsigned_put(), QUERY: b""}
-    params = {"/v1/commits": f"?from={recent}&limit=1000&transactions=1",
+    params = {"/v1/commits": f"?from={recent}&limit=1000&transactions=1", "/v1/seals": "?names=61.62",
               "/v1/events": f"?after={recent}&limit=1000", "/v1/proposals": "?state=open"}
     description = json.loads((Path(__file__).parents[2] / "docs/openapi.json").read_text())
     found = {}

@@ -205,6 +205,37 @@ static void calls_share_their_questions(void **state)
     }
 }
 
+/* The node leaves the question for the head open. */
+static void serve_writer(struct mock *mock, const char *path)
+{
+    serve(mock, path);
+    if (mock->body) assert_null(memmem(mock->body, mock->body_bytes, "secret", 6));
+    if (strstr(path, ".seal")) mock->answer = NULL;
+    if (!strstr(path, "/status")) return;
+    mock->status = 200;
+    mock->answer =
+        "{\"ready\":true,\"epoch\":1,\"commit_index\":1,\"genesis_id\":" SOME_HASH REST_OF_STATUS
+        "}";
+}
+
+static void a_shared_write_waits_for_the_guard(void **state)
+{
+    struct cr_shared_writer *writer;
+    struct cr_public_key public;
+    struct cr_call *first;
+    (void)state;
+    start_nodes(1, (struct ledger){0});
+    mocks[0].prepare = serve_writer;
+    memset(&pool->credentials.genesis_id, 0xab, CR_HASH_BYTES);
+    struct cr_client_key *key = cr_client_key_of(test_transport_key(0, &public));
+    assert_int_equal(cr_shared_writer_open(client, key, NULL, &writer, why), CR_OK);
+    assert_int_equal(cr_shared_writer_put(writer, "a", 1, "plain", 5, &first), CR_OK);
+    assert_int_equal(cr_shared_writer_put(writer, "deals/1", 7, "secret", 6, &call), CR_OK);
+    UNTIL(ledger.submissions > 0);
+    stop();
+    cr_client_key_free(key);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +246,7 @@ int main(void)
         cmocka_unit_test(the_way_out_and_a_key_without_a_name_ask_nothing),
         cmocka_unit_test(an_old_answer_is_not_used),
         cmocka_unit_test(calls_share_their_questions),
+        cmocka_unit_test(a_shared_write_waits_for_the_guard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

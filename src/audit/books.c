@@ -1,35 +1,59 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/books.h"
 
+#include "audit/anchor.h"
 #include "crypto/hash.h"
 #include "ledger/ledger.h"
 #include "wire/applied.h"
 #include "json/movements.h"
 #include "json/op.h"
 
-int64_t cr_books_balance(const struct cr_books *books, const struct cr_hash *account)
+static uint64_t get_sum(const json_t *sums, const struct cr_hash *account)
 {
     char id[2 * CR_HASH_BYTES + 1];
     cr_hex_encode(account->bytes, CR_HASH_BYTES, id);
-    return json_integer_value(json_object_get(books->balances, id));
+    return (uint64_t)json_integer_value(json_object_get(sums, id));
 }
 
 /* A forged line may overflow the sum. It then wraps, and differs from the proven balance or not,
  * like any other wrong sum. */
-void cr_books_change(struct cr_books *books, const struct cr_hash *account, uint64_t change)
+static void add_to_sum(json_t *sums, const struct cr_hash *account, uint64_t change)
 {
     char id[2 * CR_HASH_BYTES + 1];
-    const uint64_t balance = (uint64_t)cr_books_balance(books, account) + change;
+    const uint64_t sum = get_sum(sums, account) + change;
     cr_hex_encode(account->bytes, CR_HASH_BYTES, id);
-    json_object_set_new(books->balances, id, json_integer((json_int_t)balance));
+    json_object_set_new(sums, id, json_integer((json_int_t)sum));
+}
+
+int64_t cr_books_balance(const struct cr_books *books, const struct cr_hash *account)
+{
+    return (int64_t)get_sum(books->balances, account);
+}
+
+void cr_books_change(struct cr_books *books, const struct cr_hash *account, uint64_t change)
+{
+    add_to_sum(books->balances, account, change);
+}
+
+uint64_t cr_books_take_unproven(struct cr_books *books, const struct cr_hash *account)
+{
+    const uint64_t count = get_sum(books->unproven_of, account);
+    add_to_sum(books->unproven_of, account, -count);
+    return count;
 }
 
 void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, uint64_t unlogged)
 {
-    books->log = (struct cr_tlog){0};
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    memset(books, 0, offsetof(struct cr_books, tx));
     books->unlogged = unlogged;
-    books->commit = books->position = books->movements = 0;
+    books->first_protocol = genesis->protocol;
+    if (!cr_protocol_has(genesis->protocol, CR_FEATURE_CONTRACTS))
+        books->unnoted_until = UINT64_MAX;
+    books->tariffs.may_have_economy = settings.economy != 0;
+    cr_tariffs_add(&books->tariffs, cr_tariff_of(&settings), cr_tariff_of(&settings));
     books->balances = json_object();
+    books->unproven_of = json_object();
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash account = cr_public_key_account(&genesis->accounts[i].key);
         cr_books_change(books, &account, genesis->accounts[i].balance);
@@ -39,20 +63,44 @@ void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, ui
 void cr_books_end(struct cr_books *books)
 {
     json_decref(books->balances);
-    books->balances = NULL;
+    json_decref(books->unproven_of);
+    books->balances = books->unproven_of = NULL;
 }
 
-static bool add_movements(struct cr_books *books, const json_t *list)
+static bool read_movements(struct cr_books *books, const json_t *list, struct cr_books_line *line)
 {
-    struct cr_movement movement;
-    if (list && !json_is_array(list)) return cr_json_refuse(books->why, "\"movements\" is no list");
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *json = json_array_get(list, i);
-        books->movements++;
-        if (json_object_size(json) != 3 || !cr_json_read_movement(json, &movement))
+    if (list && (!json_is_array(list) || json_array_size(list) > CR_MOVEMENTS_MAX))
+        return cr_json_refuse(books->why, "\"movements\" is no list, or too long");
+    for (line->count = 0; line->count < json_array_size(list); line->count++) {
+        const json_t *json = json_array_get(list, line->count);
+        if (json_object_size(json) != 3 ||
+            !cr_json_read_movement(json, &line->movements[line->count]))
             return cr_json_refuse(books->why, "one of its \"movements\" is malformed");
-        if (cr_movement_change(&movement) != 0)
-            cr_books_change(books, &movement.account, (uint64_t)cr_movement_change(&movement));
+    }
+    return true;
+}
+
+/* `tx` is NULL for the end of an epoch. */
+static bool add_movements(struct cr_books *books, const json_t *list, const struct cr_tx *tx,
+                          const uint8_t *results)
+{
+    struct cr_books_line *line = &(struct cr_books_line){.tx = tx, .results = results};
+    books->may_execute = cr_causes_may_execute(line);
+    if (!read_movements(books, list, line)) return false;
+    if (line->count > 0) books->unnoted_until = 0;
+    if (books->commit > books->unchecked_until &&
+        !cr_causes_check(line, &books->tariffs, books->first_protocol, books->why)) {
+        books->has_wrong_movements = books->commit > books->unnoted_until;
+        if (books->has_wrong_movements) return false;
+        books->unnoted++;
+    }
+    for (uint32_t i = 0; i < line->count; i++) {
+        const struct cr_movement *movement = &line->movements[i];
+        books->recomputed += line->is_recomputed[i];
+        books->unproven += !line->is_recomputed[i];
+        if (cr_movement_change(movement) == 0) continue;
+        cr_books_change(books, &movement->account, (uint64_t)cr_movement_change(movement));
+        if (!line->is_recomputed[i]) add_to_sum(books->unproven_of, &movement->account, 1);
     }
     return true;
 }
@@ -68,6 +116,7 @@ static bool move_to(struct cr_books *books, uint64_t commit, uint64_t position)
 {
     if (commit < books->commit || (commit == books->commit && position <= books->position))
         return cr_json_refuse(books->why, "it is repeated, or out of order");
+    if (commit > books->commit) cr_tariffs_begin_commit(&books->tariffs);
     books->commit = commit;
     books->position = position;
     return true;
@@ -116,15 +165,44 @@ static bool shows(struct cr_books *books, const json_t *line, const char *name, 
     return is_same || cr_json_refuse(books->why, "\"%s\" is not what its bytes say", name);
 }
 
-static void add_transfers(struct cr_books *books, const struct cr_tx *tx, const uint8_t *results,
-                          struct cr_trace trace)
+static void add_operations(struct cr_books *books, const struct cr_tx *tx, const uint8_t *results,
+                           struct cr_trace trace)
 {
     struct cr_applied applied;
     for (cr_applied_begin(&applied, tx, results, trace); cr_applied_next(&applied);) {
+        if (applied.op.type == CR_OP_SETTINGS && books->unlogged == 0) /* else it is not proven */
+            cr_tariffs_change(&books->tariffs, &applied.op);
         if (applied.op.type != CR_OP_TRANSFER) continue;
         cr_books_change(books, &applied.account, -applied.op.amount);
         cr_books_change(books, &applied.op.to, applied.op.amount);
     }
+}
+
+void cr_books_take_anchor(struct cr_books *books, const json_t *line)
+{
+    struct cr_tlog anchor;
+    CR_ASSERT(!books->has_tx);
+    if (cr_anchor_read(json_object_get(line, "anchor"), &anchor)) books->log = anchor;
+}
+
+static bool check_anchor(struct cr_books *books, const json_t *json)
+{
+    struct cr_tlog anchor;
+    if (json == NULL) return true;
+    if (!cr_anchor_read(json, &anchor))
+        return cr_json_refuse(books->why, "its anchor is malformed");
+    const struct cr_hash given = cr_tlog_root(&anchor), root = cr_tlog_root(&books->log);
+    if (anchor.size == books->log.size && cr_hash_equal(&given, &root)) return true;
+    if (books->has_tx)
+        return cr_json_refuse(books->why, "it does not continue the lines before it");
+    return cr_json_refuse(books->why, "the export leaves out earlier commits; use --period");
+}
+
+/* No digest covers a signature, and without it a transaction would pay like a proposal. */
+static bool check_signed(struct cr_books *books, const struct cr_tx *tx, uint64_t commit)
+{
+    return tx->signature != NULL || (books->may_execute && commit == books->commit) ||
+           cr_json_refuse(books->why, "it has no signature, and follows no approval");
 }
 
 static bool add_tx(struct cr_books *books, const json_t *line, struct cr_tlog_leaf *leaf)
@@ -140,9 +218,13 @@ static bool add_tx(struct cr_books *books, const json_t *line, struct cr_tlog_le
         !shows(books, line, "id", cr_json_id(&tx.id)) ||
         !shows(books, line, "account", cr_json_id(&tx.account)) ||
         !shows(books, line, "operations", cr_json_effects(&tx, results, trace)) ||
-        !move_to(books, leaf->commit_index, position))
+        !check_anchor(books, json_object_get(line, "anchor")) ||
+        !check_signed(books, &tx, leaf->commit_index) ||
+        !move_to(books, leaf->commit_index, position) ||
+        !add_movements(books, json_object_get(line, "movements"), &tx, results))
         return false;
-    add_transfers(books, &tx, results, trace);
+    books->has_tx = true;
+    add_operations(books, &tx, results, trace);
     if (books->unlogged > 0) {
         books->unlogged--;
         return true;
@@ -160,14 +242,15 @@ static bool add_epoch_end(struct cr_books *books, const json_t *line, uint64_t c
 {
     if (json_object_size(line) != 3 || !json_object_get(line, "movements"))
         return cr_json_refuse(books->why, "it has no \"binary\", and is not the end of an epoch");
-    return move_to(books, commit, UINT64_MAX);
+    return move_to(books, commit, UINT64_MAX) &&
+           add_movements(books, json_object_get(line, "movements"), NULL, NULL);
 }
 
 static bool has_known_members(struct cr_books *books, const json_t *line)
 {
     static const char *const names[] = {"commit_index", "position", "timestamp_ms", "id",
                                         "account",      "result",   "results",      "operations",
-                                        "movements",    "binary",   "trace"};
+                                        "movements",    "binary",   "trace",        "anchor"};
     size_t known = 0;
     for (size_t i = 0; i < CR_COUNT_OF(names); i++)
         known += json_object_get(line, names[i]) != NULL;
@@ -182,8 +265,6 @@ bool cr_books_add(struct cr_books *books, const json_t *line)
         !read_number(books, line, "commit_index", &leaf.commit_index) ||
         !read_number(books, line, "timestamp_ms", &leaf.timestamp_ms))
         return false;
-    const bool is_added = json_object_get(line, "binary")
-                              ? add_tx(books, line, &leaf)
-                              : add_epoch_end(books, line, leaf.commit_index);
-    return is_added && add_movements(books, json_object_get(line, "movements"));
+    return json_object_get(line, "binary") ? add_tx(books, line, &leaf)
+                                           : add_epoch_end(books, line, leaf.commit_index);
 }

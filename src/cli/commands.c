@@ -93,7 +93,7 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_version_commands};
 
 const struct cr_subject cr_subjects[] = {
-    {"Write and read", "put", NULL},
+    {"Records, payments and accounts", "put", NULL},
     {NULL, "get", NULL},
     {NULL, "delete", NULL},
     {NULL, "list", NULL},
@@ -109,7 +109,7 @@ const struct cr_subject cr_subjects[] = {
     {NULL, "contract", "Contracts: shared rules in WebAssembly"},
     {NULL, "link", "Proven records of another Creto network"},
     {NULL, "context", "The network that commands ask, and your names for its accounts"},
-    {"Accounts", "key", "Key files"},
+    {NULL, "key", "Key files"},
     {NULL, "account", "Balances, new keys, locks and recovery"},
     {NULL, "group", "Accounts that several members control together"},
     {NULL, "organisation", "Quotas of organisations"},

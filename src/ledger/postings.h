@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* postings.h: iterates over the changes of balances that a transaction or the end of an epoch has
- * made. The index, statements and audits all use it, so that they agree. No rule does. Pure. */
+ * made. The index and statements both use it, so that they agree. No rule does. Pure. */
 #ifndef CR_LEDGER_POSTINGS_H
 #define CR_LEDGER_POSTINGS_H
 

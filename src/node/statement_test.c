@@ -83,6 +83,13 @@ static void expect_all_from(uint64_t first)
         expect_commit(commit);
 }
 
+static void rebuild_index(void)
+{
+    stop();
+    assert_int_equal(cr_index_delete(&cr_files_system, path_of("index").text, &failure), CR_OK);
+    start();
+}
+
 static void a_page_can_end_within_a_transaction(void **state)
 {
     (void)state;
@@ -126,9 +133,7 @@ static void a_pruned_period_is_refused_and_a_later_one_is_right(void **state)
     statement("from_ms=7020", PRUNED);
     statement("to_ms=7005", PRUNED);
     expect_all_from(21);
-    stop();
-    assert_int_equal(cr_index_delete(&cr_files_system, path_of("index").text, &failure), CR_OK);
-    start();
+    rebuild_index();
     expect_all_from(21);
 }
 
@@ -147,21 +152,49 @@ static void commits_that_an_older_version_has_indexed_are_added(void **state)
     expect_all_from(1);
 }
 
-/* Money leaves without a movement, as a fee did under version 0.3.0. */
+/* A commit without transactions, in which account 1 gains 7 units. */
+static void pay_treasury(bool is_noted)
+{
+    const struct cr_hash id = test_account(1), other = test_account(2);
+    const struct cr_ledger_commit commit = {.index = world_head(world)->index + 1};
+    uint8_t movement[CR_MOVEMENT_BYTES] = {CR_MOVEMENT_TREASURY, [1 + CR_HASH_BYTES] = 7};
+    memcpy(movement + 1, id.bytes, CR_HASH_BYTES);
+    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
+    assert_int_equal(cr_accounts_debit(&world->host.state, &other, 7), CR_RESULT_OK);
+    assert_int_equal(cr_accounts_credit(&world->host.state, &id, 7), CR_RESULT_OK);
+    const struct cr_commit_row row = {.index = commit.index,
+                                      .position = world_log_commit(world, node.log, node.db),
+                                      .has_movements = is_noted};
+    cr_state_db_put_commit(node.db, &row);
+    if (is_noted)
+        cr_state_db_put_movements(node.db, &commit, UINT32_MAX, (struct cr_movements){movement, 1});
+    world_commit(world);
+    assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
+    cr_index_wake(node.index);
+}
+
+static void the_end_of_an_epoch_has_a_row_in_log_and_history(void **state)
+{
+    (void)state;
+    pay_treasury(true);
+    trade(1);
+    statement("to=1", "'kind':'treasury','amount':7,'balance':1007}]");
+    save_history();
+    prune();
+    rebuild_index();
+    statement("to=1", "'kind':'treasury','amount':7,'balance':1007}]");
+    has_no("'transaction'");
+}
+
+/* As after version 0.3.0. */
 static void money_that_no_posting_explains_prevents_a_statement(void **state)
 {
     (void)state;
-    trade(1);
-    const struct cr_hash id = test_account(1);
-    assert_int_equal(cr_state_db_begin(node.db, &failure), CR_OK);
-    assert_int_equal(cr_accounts_debit(&world->host.state, &id, 7), CR_RESULT_OK);
-    const struct cr_hash other = test_account(2);
-    assert_int_equal(cr_accounts_credit(&world->host.state, &other, 7), CR_RESULT_OK);
-    log_commit(2);
-    world_commit(world);
-    assert_int_equal(cr_state_db_end(node.db, world_head(world), &failure), CR_OK);
-    trade(1);
+    pay_treasury(false);
     statement("from=1", PRUNED);
+    pay_treasury(true);
+    statement("from=1", "'first_commit':2");
+    statement("from=2", "'opening':1007,'closing':1014");
 }
 
 static void expect_cheap(uint64_t commit)
@@ -196,6 +229,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(commits_that_an_older_version_has_indexed_are_added, begin,
                                         end),
         cmocka_unit_test_setup_teardown(money_that_no_posting_explains_prevents_a_statement, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_end_of_an_epoch_has_a_row_in_log_and_history, begin,
                                         end),
         cmocka_unit_test_setup_teardown(ten_times_the_history_costs_no_more, begin, end),
     };

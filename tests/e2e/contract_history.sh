@@ -78,6 +78,8 @@ reconcile() { "$creto" reconcile "$1" payee.r --trust trust.json --genesis genes
 check 'the export explains the balance' works reconcile export
 jq -c 'if .id == "'"$crashed"'" then .trace |= "000029" + .[6:] else . end' export >changed
 check 'not with one changed byte of a trace' fails_with 4 '' reconcile changed
+jq -c '.movements = [{kind: "fee", account, amount: -7}, {kind: "reward", account, amount: 7}]' export >changed
+check 'nor with invented money whose sum is right' fails_with 4 'no economy' reconcile changed
 
 localnet kill 1
 touch node1/data/state/condemned

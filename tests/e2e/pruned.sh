@@ -59,6 +59,18 @@ check 'it proves the old record' eval 'get 2 /v1/proofs/old | jq -e .entry >/dev
 check 'its log is compared with a whole one' contains \
     "$("$creto" forensics "$home/node0" "$home/node2" --genesis "$home/genesis.json")" 'no commit differs'
 
+"$creto" trust new --home "$home" --out "$home/trust.json" >/dev/null
+audit() { ask "$@" --trust "$home/trust.json"; }
+audit account receipt "$home/client.key" --out "$home/opening" >/dev/null
+put 2 year x >/dev/null
+audit account receipt "$home/client.key" --out "$home/closing" >/dev/null
+from=$(($("$creto-verify" "$home/opening" --trust "$home/trust.json" --json | jq .commit_index) + 1))
+check 'it gives no statement of pruned commits' contains "$(ask statement "$home/client.key")" 'code 5'
+check 'but one of later ones' contains "$(ask statement "$home/client.key" --from $from)" closing
+check 'and their export closes a period' works "$creto" reconcile \
+    <("$creto" export --books --from $from --api "$(url 2)") "$home"/{opening,closing} --period \
+    --trust "$home/trust.json" --genesis "$home/genesis.json"
+
 works env CRETO_STORAGE_ARCHIVE=true "$creto" backup new "$home/archive" --home "$home/node0"
 check 'it replaces no backup of an archive' fails_with 7 'log of an archive' \
     "$creto" backup new "$home/archive" --home "$home/node2"

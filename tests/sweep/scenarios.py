@@ -272,6 +272,7 @@ scenario("trust update", lambda w: f"{w.file(w.net.trust.read_text())} --genesis
 scenario("receipt renew", lambda w: f"{w.file(w.do(f'tx receipt {w.payment}'))} --out renewed")
 scenario("export", lambda w: f"--from {w.json(f'transfer {w.shop_id} 2.50')['commit_index']}")
 scenario("export, as a table", lambda w: f"--from {commit_of_payment(w)} --to {commit_of_payment(w)} --csv")
+scenario("export, for books", lambda w: f"--from {commit_of_payment(w)} --to {commit_of_payment(w)} --books")
 scenario("statement", lambda w: f"{w.net.key} --from {commit_of_payment(w)} --to {commit_of_payment(w)}",
          details="transfer|Statement")
 scenario("proof get", lambda w: f"{w.invoices}1 --out proof")

@@ -8,12 +8,14 @@
 #include <unistd.h>
 
 #include "api/request.h"
+#include "audit/anchor.h"
 #include "base/text.h"
 #include "cli/account_word.h"
-#include "cli/query/query.h"
+#include "cli/query/period.h"
 #include "cli/table/write_csv.h"
 #include "client/follow.h"
 #include "crypto/hash.h"
+#include "receipt/receipt.h"
 
 enum { PATH_BYTES = 8192, POSITION_BYTES = 64, WAIT_S = 5 };
 
@@ -23,7 +25,7 @@ static struct {
     struct cr_listing exported;
     struct cr_words prefixes, accounts, writers, types, events;
     const char *after, *position;
-    bool with_rejected, with_epoch_ends, has_place, is_cut_off;
+    bool with_rejected, with_epoch_ends, needs_anchor, has_place, is_cut_off;
     struct cr_event_id last; /* the position: all events up to here are printed and confirmed */
     /* What was printed after it, from an unconfirmed event on. */
     struct {
@@ -355,6 +357,29 @@ static struct cr_place print_commits(const json_t *page, struct cr_place next)
     return (struct cr_place){next.commit + json_array_size(commits) - (position > 0), position};
 }
 
+/* The first transaction gets it, from its receipt. */
+static int add_anchor(const json_t *page)
+{
+    static struct cr_receipt receipt;
+    const json_t *commits = json_object_get(page, "commits");
+    json_t *line = NULL;
+    struct cr_read read;
+    char path[128];
+    for (size_t i = 0; i < json_array_size(commits) && line == NULL; i++)
+        line = json_array_get(json_object_get(json_array_get(commits, i), "transaction_list"), 0);
+    if (line == NULL) return CR_EXIT_OK;
+    (void)snprintf(path, sizeof path, "/v1/transactions/%.64s/receipt", cr_client_text(line, "id"));
+    if (cr_cli_read(&the.query.urls, CR_GET(path, .is_raw = true), &read) != CR_FOUND)
+        return cr_cli_unknown("the receipt of the first transaction", &read);
+    const bool is_read = cr_receipt_read(&receipt, read.body, read.body_bytes);
+    cr_read_free(&read);
+    if (!is_read)
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "the first transaction has no receipt yet; try again");
+    json_object_set_new(line, "anchor", cr_anchor_json(&receipt.claim.path, receipt.head.size));
+    the.needs_anchor = false;
+    return CR_EXIT_OK;
+}
+
 /* The status may be half a second old, and one node may be behind. */
 static int find_newest(uint64_t *out)
 {
@@ -372,19 +397,26 @@ static int find_newest(uint64_t *out)
 
 static int run_export(const struct cr_command *command, int words, char **word)
 {
-    struct cr_place next = {1, 0};
-    uint64_t last = 0;
+    struct cr_period period = {0};
+    bool for_books = false;
     const struct cr_option more[] = {
-        CR_OPT_NUMBER("from", "N", &next.commit, 1, INT64_MAX, "the first commit; default: 1"),
-        CR_OPT_NUMBER("to", "N", &last, 1, INT64_MAX, "the last commit; default: the newest"),
+        CR_OPT_PERIOD(&period),
         CR_OPT_SWITCH("epoch-ends", &the.with_epoch_ends,
                       "also a line for the money that the end of an epoch moves"),
+        CR_OPT_SWITCH("books", &for_books, "the same, and what 'reconcile --period' needs"),
         CR_OPT_CSV(&the.csv)};
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    if (last > 0 && last < next.commit) return cr_cli_fail(CR_EXIT_USAGE, "--to is before --from");
+    if (for_books && the.csv.is_on)
+        return cr_cli_fail(CR_EXIT_USAGE, "give either --csv or --books");
     code = cr_csv_check_words(&the.csv, the.query.json);
-    if (code == CR_EXIT_OK && last == 0) code = find_newest(&last);
+    if (code == CR_EXIT_OK) code = cr_period_read(&period);
+    if (code == CR_EXIT_OK) code = cr_period_find_commits(&the.query.urls, &period);
+    struct cr_place next = {period.from.value, 0};
+    uint64_t last = period.to.value;
+    the.with_epoch_ends |= for_books;
+    the.needs_anchor = for_books && next.commit > 1;
+    if (code == CR_EXIT_OK && period.to.word == NULL) code = find_newest(&last);
     if (code == CR_EXIT_OK && the.csv.is_on) cr_csv_begin_operations(&the.csv);
     while (code == CR_EXIT_OK && next.commit <= last && !ferror(stdout)) {
         const struct cr_place from = next;
@@ -395,9 +427,10 @@ static int run_export(const struct cr_command *command, int words, char **word)
                        next.commit, next.position, cr_min(last - next.commit + 1, 1000));
         if (cr_cli_read(&the.query.urls, CR_GET(the.path, .history = "commits"), &page) != CR_FOUND)
             return cr_cli_read_failure(&page);
-        next = print_commits(page.json, from);
+        if (the.needs_anchor) code = add_anchor(page.json);
+        if (code == CR_EXIT_OK) next = print_commits(page.json, from);
         cr_read_free(&page);
-        if (!cr_place_is_before(from, next)) {
+        if (code == CR_EXIT_OK && !cr_place_is_before(from, next)) {
             code = cr_cli_fail(CR_EXIT_UNKNOWN,
                                "the export is not complete: the node does not have commit %" PRIu64
                                " yet, or is too old a version",
@@ -415,7 +448,7 @@ const struct cr_command cr_watch_commands[] = {
      NULL},
     {"export", "", run_export, "Print all executed transactions, as lines of JSON",
      "  $ creto export > ledger.jsonl\n"
-     "  $ creto export --csv > ledger.csv\n"
+     "  $ creto export --csv --from 2026-01-01 --to 2026-12-31 > 2026.csv\n"
      "\nA table has a row for each operation that took effect, and for each fee or reward.\n",
      NULL},
     {0},

@@ -7,6 +7,7 @@
 
 #include "cli/table/csv.h"
 #include "cli/table/rows.h"
+#include "json/movements.h"
 #include "json/op.h"
 
 static bool is_terminal;
@@ -159,7 +160,7 @@ void cr_csv_begin_operations(const struct cr_csv_words *words)
     begin_table(words, cr_operation_columns[0]);
     for (const char *const *name = cr_operation_columns + 1; *name != NULL; name++)
         print_cell(*name, strlen(*name));
-    putchar('\n');
+    puts(",\"paid_by\",\"paid_to\",\"paid\""); /* an import does not need these */
 }
 
 /* Takes the member out of `op`. */
@@ -186,6 +187,24 @@ static bool is_of_contract(const json_t *op)
     return cr_json_op_has(op, CR_TRAIT_ACTION) && json_object_get(op, "account") != NULL;
 }
 
+/* Each change of a balance is in one row. A call or a bond only orders what a later row pays. */
+static void print_payment(const json_t *line, const json_t *op)
+{
+    const json_t *account = json_object_get(op, "account");
+    struct cr_movement movement;
+    if (strcmp(cr_client_text(op, "op"), "transfer") == 0) {
+        print_string(account != NULL ? account : json_object_get(line, "account"));
+        print_string(json_object_get(op, "to"));
+        printf(",%" PRIu64, cr_client_number(op, "amount"));
+    } else if (cr_json_read_movement(op, &movement) && cr_movement_change(&movement) != 0) {
+        print_string(cr_movement_change(&movement) < 0 ? account : NULL);
+        print_string(cr_movement_change(&movement) > 0 ? account : NULL);
+        printf(",%" PRIu64, movement.amount);
+    } else {
+        fputs(",,,", stdout);
+    }
+}
+
 /* `name` is the member for the column "op": a movement has "kind". */
 static void print_operation(const json_t *line, const json_t *original, const char *name)
 {
@@ -208,6 +227,7 @@ static void print_operation(const json_t *line, const json_t *original, const ch
     print_member(op, "amount");
     char *other = json_object_size(op) > 0 ? json_dumps(op, JSON_COMPACT) : NULL;
     print_cell(other, other != NULL ? strlen(other) : 0);
+    print_payment(line, original);
     putchar('\n');
     free(other);
     json_decref(op);

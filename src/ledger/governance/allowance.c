@@ -129,6 +129,16 @@ bool cr_allowance_protects(const struct cr_context *context)
     return has_only_protected_ops(&inner);
 }
 
+bool cr_allowance_may_protect(enum cr_op_type type)
+{
+    static const uint8_t types[] = {CR_OP_REGISTER,  CR_OP_EVIDENCE, CR_OP_READY, CR_OP_SETTINGS,
+                                    CR_OP_VALIDATOR, CR_OP_PARDON,   CR_OP_GROUP, CR_OP_DECIDER,
+                                    CR_OP_QUOTA,     CR_OP_KEY,      CR_OP_LEAVE, CR_OP_PROFILE,
+                                    CR_OP_UNBOND,    CR_OP_WITHDRAW, CR_OP_CLAIM, CR_OP_UNJAIL,
+                                    CR_OP_PROPOSE,   CR_OP_APPROVE};
+    return memchr(types, (int)type, sizeof types) != NULL;
+}
+
 /* ---- how many ---- */
 
 struct use {

@@ -23,5 +23,7 @@ bool cr_allowance_protects(const struct cr_context *context);
 bool cr_allowance_covers(const struct cr_context *context);
 void cr_allowance_use(const struct cr_context *context);
 bool cr_allowance_is_half_used(const struct cr_context *context); /* that of the sender */
+/* For audits: whether a free transaction can have this operation, in any state and protocol. */
+bool cr_allowance_may_protect(enum cr_op_type type);
 
 #endif

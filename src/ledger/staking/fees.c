@@ -14,16 +14,26 @@ static bool is_new_account(const struct cr_context *context)
            !cr_accounts_has(context->state, &tx->account);
 }
 
+struct cr_tariff cr_tariff_of(const struct cr_settings *settings)
+{
+    return (struct cr_tariff){settings->fee_transaction, settings->fee_operation,
+                              settings->fee_kib};
+}
+
+uint64_t cr_tariff_price(struct cr_tariff tariff, const struct cr_tx *tx, uint64_t fuel)
+{
+    const uint64_t operations = tx->ops_count + fuel / CR_FUEL_PER_OPERATION;
+    const uint64_t kib = (tx->bytes_count + fuel / CR_FUEL_PER_BYTE + 1023) / 1024;
+    return tariff.transaction + operations * tariff.operation + kib * tariff.kib;
+}
+
 uint64_t cr_fees_of(const struct cr_context *context)
 {
     const struct cr_settings *settings = context->settings;
     const struct cr_tx *tx = context->tx;
     if (!settings->economy || is_new_account(context)) return 0;
     const uint64_t fuel = cr_fuel_declared(context);
-    const uint64_t operations = tx->ops_count + fuel / CR_FUEL_PER_OPERATION;
-    const uint64_t kib = (tx->bytes_count + fuel / CR_FUEL_PER_BYTE + 1023) / 1024;
-    return settings->fee_transaction + operations * settings->fee_operation +
-           kib * settings->fee_kib;
+    return cr_tariff_price(cr_tariff_of(settings), tx, fuel);
 }
 
 /* The share is rounded down in the sum of all fees, so that small ones burn something, too. The

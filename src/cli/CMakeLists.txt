@@ -22,7 +22,7 @@ cr_layer(cli
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/localnet_network.c localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c
-        query/may_stop.c query/statement.c query/status.c query/transaction.c query/watch.c
+        query/may_stop.c query/statement.c query/status.c query/transaction.c query/watch.c query/whole_list.c
         recover/recover.c
         repair/job.c repair/repair.c
         seal/collections.c seal/guarded.c seal/proposed.c seal/put.c seal/readers.c seal/show.c

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cli/cli.h"
+#include "cli/query/whole_list.h"
 
 static char failure[1024]; /* the last message of cr_cli_fail */
 static bool printed;       /* JSON was printed to stdout */
@@ -56,6 +57,7 @@ bool cr_cli_printed(void)
 
 int cr_cli_finish(int code, int words, char **word)
 {
+    cr_list_end(code);
     cr_progress_end();
     const bool lost = !cr_cli_printed();
     if (code == CR_EXIT_OK && lost) return CR_EXIT_UNKNOWN; /* the command itself has succeeded */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "cli/query/query.h"
+#include "cli/query/whole_list.h"
 
 enum { PAGE_MAX = 1000 };
 
@@ -150,6 +151,7 @@ static int print_item(void *context, json_t *item)
 int cr_cli_print_pages(struct cr_query *query, const char *path, const char *list,
                        void (*print)(const json_t *item))
 {
+    cr_list_begin(query->json ? CR_LIST_JSON : CR_LIST_TEXT);
     return cr_cli_visit_pages(query, path, list, print_item,
                               &(struct printing){query->json, print});
 }

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/account_word.h"
 #include "cli/query/period.h"
+#include "cli/query/whole_list.h"
 #include "cli/table/write_csv.h"
 #include "client/follow.h"
 #include "crypto/hash.h"
@@ -417,6 +418,7 @@ static int run_export(const struct cr_command *command, int words, char **word)
     the.with_epoch_ends |= for_books;
     the.needs_anchor = for_books && next.commit > 1;
     if (code == CR_EXIT_OK && period.to.word == NULL) code = find_newest(&last);
+    cr_list_begin(the.csv.is_on ? CR_LIST_CSV : CR_LIST_JSON);
     if (code == CR_EXIT_OK && the.csv.is_on) cr_csv_begin_operations(&the.csv);
     while (code == CR_EXIT_OK && next.commit <= last && !ferror(stdout)) {
         const struct cr_place from = next;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* read_json.c: makes records of JSON objects: of rows with key columns, of operations, and of what
  * `list --json`, `export` and `watch` have printed. */
+#include "cli/query/whole_list.h"
 #include "cli/table/names.h"
 #include "cli/table/source.h"
 #include "client/answers.h"
@@ -134,6 +135,8 @@ static int read_object(struct cr_source *source, json_t *object,
     const json_t *operations = json_object_get(object, "operations");
     const bool is_of_log = json_object_get(object, "commit_index") != NULL;
     int code = CR_EXIT_OK;
+    if (strcmp(cr_client_text(object, "error"), CR_LIST_INCOMPLETE) == 0)
+        return cr_source_refuse(source, stream->line, "the list has failed here; make it again");
     if (!cr_source_makes_keys(source) && (is_of_log || operations != NULL)) {
         for (size_t i = 0; i < json_array_size(operations) && code == CR_EXIT_OK; i++) {
             begin_row(stream->line, is_of_log);

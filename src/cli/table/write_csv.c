@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
 #include "cli/table/rows.h"
 #include "json/movements.h"
@@ -124,6 +125,7 @@ static int print_rows(struct table *t, const struct cr_csv_words *words)
 {
     static struct cr_row_bytes bytes;
     int code = CR_EXIT_OK;
+    cr_list_begin(CR_LIST_CSV);
     begin_table(words, CR_KEY_COLUMN);
     for (size_t i = 0; i < json_array_size(t->columns); i++)
         print_string(json_array_get(t->columns, i));
@@ -133,6 +135,7 @@ static int print_rows(struct table *t, const struct cr_csv_words *words)
         code = cr_sheet_read(&t->rows, &t->rows.list[i], &bytes);
         if (code == CR_EXIT_OK) print_row(t, &t->rows.list[i], &bytes);
     }
+    cr_list_end(code);
     return code;
 }
 

@@ -80,6 +80,10 @@ cr_e2e(SCRIPTS writers)
 # Each request of each command fails.
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
 
+# An import is a merge.
+cr_e2e(SCRIPTS table_edits)
+cr_e2e(LONG SCRIPTS spreadsheet)
+
 # Bridges.
 cr_e2e(LONG SCRIPTS link evm)
 

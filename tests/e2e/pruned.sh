@@ -11,6 +11,9 @@ load() { "$creto" bench --api "$(urls 0 1)" --clients 2 --rate 600 --seconds 1 &
 log_size() { get "$1" /tlog/checkpoint | sed -n 2p; }
 grow_to() { load && [ "$(log_size 0)" -ge "$1" ]; }
 must 'the log has whole tiles' wait_until 60 grow_to 512
+for row in a b c; do put 0 table/$row old >/dev/null; done
+"$creto" list table/ --for-edit --api "$(url 0)" >"$home/saved.csv"
+for row in b d; do put 0 table/$row later >/dev/null; done
 last=$(($(commit_of 0) + 150))
 pay() { # pay FOLDER NODE...: always the same transaction
     "$creto" tx submit - --key "$home/client.key" --id "$(printf %032d 1)" --valid-until $last \
@@ -32,6 +35,16 @@ must 'a node with a new disk comes back' eval 'localnet restart 2; wait_until 40
 first=$(field 2 .first_commit)
 must 'its history begins later' test "$first" -gt $((last + 1))
 check 'the metric says so' equal "$(metric 2 creto_first_commit)" "$first"
+
+merge() {
+    sed "$1" "$home/saved.csv" |
+        "$creto" import - --prefix table/ --delete-missing --dry-run --key "$home/client.key" --api "$(url 2)"
+}
+must 'it lists records' wait_until 30 eval 'get 2 /v1/state?prefix=table/ >/dev/null'
+check 'a table from before is merged' fails_with 0 '1 new, 1 changed, 1 deleted' \
+    merge '2s/"old"/new/; 4d; $a table/e,new,'
+check 'with its conflicts' fails_with 7 'saved "old", table "new", ledger "later"' merge '3s/"old"/new/'
+check 'and no changed record is deleted' fails_with 7 'conflict "table/b"' merge 3d
 
 has_tile() { cmp -s <(get 2 "$1") <(get 0 "$1") && get 2 "$1" >/dev/null; }
 must 'the log grows by a tile' wait_until 60 grow_to $(($(log_size 0) + 256))

@@ -80,6 +80,17 @@ def import_table(w):
     return f"{table} --prefix {prefix}/ --key-column code --delete-missing --yes"
 
 
+@scenario("import, a saved table")
+def import_saved_table(w):
+    prefix = f"{w.name()}/"
+    w.do(f"put {prefix}a old")
+    w.do(f"put {prefix}b old")
+    header, first, _, end = w.do(f"list {prefix} --for-edit").splitlines()
+    w.do(f"put {prefix}b later")
+    table = w.file("\n".join([header, first, f"{prefix}c,new,", end]))
+    return f"{table} --prefix {prefix} --delete-missing --yes --prefer ledger"
+
+
 # ---- payments and transactions ----
 
 scenario("transfer", lambda w: f"{w.shop} 1.50")

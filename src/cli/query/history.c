@@ -132,12 +132,15 @@ static int run_list(const struct cr_command *command, int words, char **word)
         OPT_WITH_WRITER(&query),
         CR_OPT_AT(&query),
         CR_OPT_CSV(&csv),
+        CR_OPT_SWITCH("for-edit", &csv.is_for_edit,
+                      "a table whose import keeps the changes that others make meanwhile"),
         CR_OPT_CONTRACT(&query),
         CR_OPT_READER(&query.seal)};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 4 * CR_HASH_BYTES + 96];
     shows_writers = query.with_writer || isatty(STDOUT_FILENO);
+    csv.is_on |= csv.is_for_edit;
     code = cr_csv_check_words(&csv, query.json);
     if (code == CR_EXIT_OK) code = write_list_path(&query, path, sizeof path);
     if (code != CR_EXIT_OK) return code;

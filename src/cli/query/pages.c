@@ -51,6 +51,7 @@ static int visit_page(struct cr_query *query, const struct cr_pages *pages,
     if (!has_all_values(pages))
         return cr_cli_fail(CR_EXIT_UNKNOWN,
                            "the node lists a record without its value; ask another one");
+    query->listed_commit = cr_client_number(pages->page.json, "commit_index");
     int code = cr_cli_open_answer(query, pages->page.json);
     const json_t *items = json_object_get(pages->page.json, pages->list);
     for (size_t i = 0; i < json_array_size(items) && code == CR_EXIT_OK; i++) {

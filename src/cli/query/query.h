@@ -24,6 +24,7 @@ struct cr_query {
     const char *contract;               /* the value of --contract */
     char contract_id[CR_ID_TEXT_BYTES]; /* if that is given; the contract exists */
     bool shows_only_value;
+    uint64_t listed_commit; /* whose state the last list of records has shown */
 };
 
 #define CR_OPT_CONTRACT(query)                              \

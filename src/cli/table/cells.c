@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cli/table/csv.h"
+#include "cli/table/spelling.h"
 #include "json/parse.h"
 
 #define BLANKS " \t\r\n"
@@ -75,7 +76,97 @@ void cr_value_end_object(struct cr_value_text *value)
     cr_value_add(value, "}", 1);
 }
 
+void cr_value_of_members(struct cr_value_text *out, json_t *members)
+{
+    out->count = 0;
+    for (void *i = json_object_iter(members); i != NULL; i = json_object_iter_next(members, i)) {
+        add_name(out, json_object_iter_key(i));
+        cr_value_add_json(out, json_string_value(json_object_iter_value(i)));
+    }
+    cr_value_end_object(out);
+}
+
+/* ---- types ---- */
+
+enum cr_member_type cr_member_type(const char *member)
+{
+    if (member == NULL || member[0] == '"' || member[0] == 'n') return CR_MEMBER_TEXT;
+    if (member[0] == 't' || member[0] == 'f') return CR_MEMBER_TRUTH;
+    return member[0] == '['   ? CR_MEMBER_LIST
+           : member[0] == '{' ? CR_MEMBER_OBJECT
+                              : CR_MEMBER_NUMBER;
+}
+
+/* NULL: the cell does not have this type. */
+static const char *spell_as(enum cr_member_type type, const char *cell,
+                            char number[CR_SPELLING_BYTES])
+{
+    if (cell[0] == 0 || strcmp(cell, "null") == 0) return "null";
+    if (type == CR_MEMBER_TRUTH) return cr_spelling_truth(cell);
+    if (type == CR_MEMBER_NUMBER && cr_spelling_number(cell, number)) cell = number;
+    const size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
+    json_t *json = json_loads(cell, flags | JSON_DECODE_ANY, NULL);
+    const bool fits = json != NULL && cr_member_type(cell + strspn(cell, BLANKS)) == type;
+    json_decref(json);
+    return fits ? cell : NULL;
+}
+
+bool cr_value_add_typed(struct cr_value_text *value, const char *model, const char *cell,
+                        size_t count)
+{
+    char number[CR_SPELLING_BYTES];
+    const enum cr_member_type type = cr_member_type(model);
+    const char *json =
+        type != CR_MEMBER_TEXT && strlen(cell) == count ? spell_as(type, cell, number) : NULL;
+    if (json != NULL)
+        cr_value_add_json(value, json);
+    else
+        add_string(value, cell, count);
+    return json != NULL || type == CR_MEMBER_TEXT;
+}
+
+void cr_cells_explain_type(const char *name, const char *model, const char *cell,
+                           char out[CR_CELL_NOTE_BYTES])
+{
+    static const char *const types[] = {"text", "a number such as 1100.5", "true or false",
+                                        "a list in JSON", "an object in JSON"};
+    (void)snprintf(out, CR_CELL_NOTE_BYTES,
+                   "the column %.60s needs %s, not '%.40s'; --retype writes it as text", name,
+                   types[cr_member_type(model)], cell);
+}
+
 /* ---- reading ---- */
+
+bool cr_value_equal(struct cr_state_value a, struct cr_state_value b)
+{
+    return a.count == b.count && (a.count == 0 || memcmp(a.bytes, b.bytes, a.count) == 0);
+}
+
+/* Reads from the brace or comma before a member to the one after it. Returns its quoted name. */
+static struct cr_state_value take_name(struct cr_state_value object, size_t *at)
+{
+    const char *text = (const char *)object.bytes;
+    struct cr_state_value name = {0};
+    size_t i = *at + 1;
+    for (size_t depth = 0, end; i < object.count && (depth > 0 || text[i] != ','); i = end) {
+        end = text[i] == '"' ? cr_json_skip_string(text, object.count, i) : i + 1;
+        if (text[i] == '"' && name.count == 0)
+            name = (struct cr_state_value){object.bytes + i, (uint32_t)(end - i)};
+        depth += text[i] == '{' || text[i] == '[';
+        depth -= depth > 0 && (text[i] == '}' || text[i] == ']');
+    }
+    *at = i;
+    return name;
+}
+
+bool cr_value_keeps_names(struct cr_state_value old, struct cr_state_value now)
+{
+    if (old.count == 0 || old.bytes[0] != '{') return true;
+    bool keeps = now.count > 0 && now.bytes[0] == '{';
+    for (size_t a = 0, b = 0; keeps && a < old.count;)
+        keeps = cr_value_equal(take_name(old, &a), take_name(now, &b));
+    return keeps;
+}
 
 /* The place of the comma or brace that ends a member. */
 static size_t find_end(const char *text, size_t count, size_t at)
@@ -111,7 +202,8 @@ static bool is_column(const char *name)
     const size_t count = strlen(name);
     return count > 0 && cr_cell_is_text(name, count) && strchr(BLANKS, name[0]) == NULL &&
            strchr(BLANKS, name[count - 1]) == NULL && strcmp(name, CR_KEY_COLUMN) != 0 &&
-           strcmp(name, CR_VALUE_COLUMN) != 0;
+           strcmp(name, CR_VALUE_COLUMN) != 0 &&
+           strncmp(name, CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0;
 }
 
 json_t *cr_cells_of(struct cr_state_value value, json_t **written)
@@ -137,6 +229,13 @@ json_t *cr_cells_of(struct cr_state_value value, json_t **written)
     if (is_row) return cells;
     json_decref(cells);
     return NULL;
+}
+
+json_t *cr_members_of(struct cr_state_value value)
+{
+    json_t *members;
+    json_decref(cr_cells_of(value, &members));
+    return members;
 }
 
 /* ---- changes ---- */
@@ -183,10 +282,19 @@ void cr_cells_replace(struct cr_state_value old, struct cr_state_value cell, str
     (void)snprintf(was, sizeof was, "%.*s", (int)old.count, old.bytes);
     (void)snprintf(now, sizeof now, "%.*s", (int)cell.count, cell.bytes);
     out->value.count = 0;
-    out->reformatted[0] = 0;
+    out->reformatted[0] = out->retyped[0] = 0;
     cr_value_add(&out->value, cell.bytes, cell.count);
     note_change("of the value", strlen(was) == old.count && strlen(now) == cell.count ? was : NULL,
                 now, out);
+}
+
+static void change_member(const char *name, const char *model, const json_t *cell,
+                          struct cr_merged *out)
+{
+    const char *text = json_string_value(cell);
+    add_name(&out->value, name);
+    if (!cr_value_add_typed(&out->value, model, text, json_string_length(cell)))
+        cr_cells_explain_type(name, model, text, out->retyped);
 }
 
 /* An empty cell also stands for a member that the record does not have. */
@@ -198,7 +306,7 @@ void cr_cells_merge(struct cr_state_value old, struct cr_state_value row, bool i
     if (is_sparse && cells == NULL && row.count == strlen("{}")) cells = json_object();
     out->is_same = old_cells != NULL && cells != NULL;
     out->value.count = 0;
-    out->reformatted[0] = 0;
+    out->reformatted[0] = out->retyped[0] = 0;
     if (!out->is_same) cr_value_add(&out->value, row.bytes, row.count);
     const bool merges = out->is_same;
     for (void *i = json_object_iter(cells); merges && i; i = json_object_iter_next(cells, i)) {
@@ -209,7 +317,7 @@ void cr_cells_merge(struct cr_state_value old, struct cr_state_value row, bool i
             cr_value_add_json(&out->value, json_string_value(json_object_get(written, name)));
             kept++;
         } else if (was != NULL || json_string_length(cell) > 0) {
-            cr_value_add_cell(&out->value, name, json_string_value(cell), json_string_length(cell));
+            change_member(name, json_string_value(json_object_get(written, name)), cell, out);
             note_change(name, json_string_value(was), json_string_value(cell), out);
         }
     }

@@ -6,17 +6,9 @@
     ", as when a spreadsheet takes text for a number. Open the table with columns of text, or " \
     "confirm this by --reformatted"
 
-struct listed {
-    struct cr_state_value key, value;
-    bool has_value; /* false: it is pruned or unreadable */
-    bool is_unreadable, is_own;
-    const char *owner;
-    uint64_t version;
-    const json_t *item;
-};
-
 /* The views last until the next call. False: the node sends no key. */
-static bool read_listed(const struct cr_import *import, const json_t *record, struct listed *out)
+static bool read_listed(const struct cr_import *import, const json_t *record,
+                        struct cr_import_record *out)
 {
     static uint8_t key[CR_STATE_KEY_BYTES_MAX], value[CR_STATE_VALUE_BYTES_MAX];
     size_t key_count, count = 0;
@@ -36,7 +28,7 @@ static bool read_listed(const struct cr_import *import, const json_t *record, st
     return key_count > 0;
 }
 
-static bool is_equal(const struct cr_import *import, const struct listed *record,
+static bool is_equal(const struct cr_import *import, const struct cr_import_record *record,
                      struct cr_state_value value)
 {
     if (record->is_unreadable)
@@ -86,13 +78,13 @@ static void check_lost_zeros(struct cr_import *import, struct cr_state_value key
            key.count - digits - zeros);
     const struct cr_state_value found = {shorter, (uint32_t)(key.count - zeros)};
     const struct cr_table_row *row = cr_sheet_find(&import->source.rows, found);
-    if (row == NULL || row->line == 0) return;
+    if (row == NULL || row->line == 0 || row->was_saved) return;
     (void)cr_source_refuse(&import->source, row->line,
                            "its key is '%.*s' without its zeros" AS_A_NUMBER, (int)key.count,
                            key.bytes);
 }
 
-static int note_missing(struct cr_import *import, const struct listed *record)
+static int note_missing(struct cr_import *import, const struct cr_import_record *record)
 {
     const size_t prefix_bytes = strlen(import->source.prefix) / (import->query.hex ? 2 : 1);
     struct cr_table_row *row;
@@ -106,52 +98,113 @@ static int note_missing(struct cr_import *import, const struct listed *record)
         import->foreign += import->deletes_missing;
         return CR_EXIT_OK;
     }
-    import->missing++;
+    const struct cr_saved_table *saved = &import->source.saved;
+    const bool is_newer = saved->is_present && record->version > saved->header.commit;
+    import->missing += !is_newer;
+    import->kept += is_newer && !import->deletes_missing;
     if (!import->deletes_missing) return CR_EXIT_OK;
-    const int code =
-        cr_sheet_set(&import->source.rows, record->key, (struct cr_state_value){0}, &row);
+    if (import->source.path != NULL && !saved->is_present)
+        cr_import_note_loss(import, record, NULL);
+    const int code = cr_sheet_set(&import->source.rows, record->key,
+                                  is_newer ? record->value : (struct cr_state_value){0}, &row);
     if (code != CR_EXIT_OK) return code;
     row->deletes = true;
     row->version = record->version;
     return code;
 }
 
-/* A row from cells may equal its record in another spelling, and keeps the types of that. */
-static int merge(struct cr_import *import, const struct listed *record, struct cr_state_value value,
-                 struct cr_table_row *row)
+/* Adds the other members of the record. False: only the record is an object. */
+static bool keep_members(const struct cr_source *source, struct cr_state_value old,
+                         struct cr_merged *merged)
+{
+    json_t *before = cr_members_of(old), *given = cr_members_of(cr_value_view(&merged->value));
+    const bool is_empty = cr_value_equal(cr_value_view(&merged->value), cr_text_value("{}"));
+    const bool fits = before == NULL || given != NULL || is_empty;
+    if (before != NULL && fits) {
+        json_t *after = json_copy(before), *unused;
+        const char *name;
+        json_object_update(after, given);
+        json_object_foreach(source->members, name, unused)
+        {
+            if (!json_object_get(given, name)) json_object_del(after, name); /* a sparse row */
+        }
+        merged->is_same = json_equal(before, after);
+        cr_value_of_members(&merged->value, after);
+        json_decref(after);
+    }
+    json_decref(before);
+    json_decref(given);
+    return fits;
+}
+
+/* For a file that does not know its commit. A row from cells may equal its record in another
+ * spelling, and keeps the types of that. */
+static int replace(struct cr_import *import, const struct cr_import_record *record,
+                   struct cr_state_value value, struct cr_table_row *row)
 {
     static struct cr_merged merged;
     struct cr_source *source = &import->source;
+    if (import->keeps_members && !record->has_value)
+        return cr_source_refuse(source, row->line,
+                                "its record is unreadable, so no member can stay");
+    if (!record->has_value || (!source->is_csv && !import->keeps_members)) {
+        cr_import_note_loss(import, record, &value);
+        return CR_EXIT_OK;
+    }
     if (row->is_of_cells)
         cr_cells_merge(record->value, value, row->is_sparse, &merged);
     else
         cr_cells_replace(record->value, value, &merged);
-    if (merged.is_same) row->state = CR_TABLE_UNCHANGED;
-    if (merged.reformatted[0] != 0 && !import->takes_reformatted)
+    if (merged.reformatted[0] != 0 && source->is_csv && !import->takes_reformatted)
         return cr_source_refuse(source, row->line, "%s" AS_A_NUMBER, merged.reformatted);
-    if (merged.is_same || merged.value.count > source->value_bytes_max) return CR_EXIT_OK;
-    return cr_sheet_set(&source->rows, record->key,
-                        (struct cr_state_value){merged.value.bytes, (uint32_t)merged.value.count},
-                        &row);
+    if (merged.retyped[0] != 0 && !import->takes_retyped)
+        return cr_source_refuse(source, row->line, "%s", merged.retyped);
+    if (import->keeps_members && !merged.is_same && merged.value.count <= source->value_bytes_max &&
+        !keep_members(source, record->value, &merged))
+        return cr_source_refuse(source, row->line, "it has no members, so none can stay");
+    value = cr_value_view(&merged.value);
+    if (merged.is_same || cr_value_equal(record->value, value)) {
+        row->state = CR_TABLE_UNCHANGED;
+        return CR_EXIT_OK;
+    }
+    if (value.count <= source->value_bytes_max) cr_import_note_loss(import, record, &value);
+    return cr_source_replace(source, row, record->key, &merged.value);
+}
+
+static int compare_row(struct cr_import *import, const struct cr_import_record *record,
+                       struct cr_table_row *row)
+{
+    static struct cr_row_bytes bytes;
+    const struct cr_saved_table *saved = &import->source.saved;
+    if (row->deletes) cr_import_note_loss(import, record, NULL);
+    if (saved->is_present && row->state == CR_TABLE_UNCHANGED)
+        import->kept += record->version > saved->header.commit;
+    if (row->deletes || row->state == CR_TABLE_UNCHANGED) return CR_EXIT_OK;
+    int code = cr_sheet_read(&import->source.rows, row, &bytes);
+    if (code != CR_EXIT_OK) return code;
+    if (is_equal(import, record, bytes.value))
+        row->state = CR_TABLE_UNCHANGED;
+    else if (saved->is_present)
+        code = cr_saved_merge(import, record, bytes.value, row);
+    else
+        code = replace(import, record, bytes.value, row);
+    if (code != CR_EXIT_OK || row->state == CR_TABLE_UNCHANGED) return code;
+    if (!import->shows_cells || !record->has_value) return code;
+    struct cr_table_row *before;
+    return cr_sheet_set(&import->before, record->key, record->value, &before);
 }
 
 static int compare(void *context, json_t *item)
 {
-    static struct cr_row_bytes bytes;
     struct cr_import *import = context;
-    struct listed record;
+    struct cr_import_record record;
     if (!read_listed(import, item, &record)) return CR_EXIT_OK;
     import->has_listed_head |= is_key_of_collection(record.key, 1);
     struct cr_table_row *row = cr_sheet_find(&import->source.rows, record.key);
     if (row == NULL && record.is_own) check_lost_zeros(import, record.key);
     if (row == NULL) return note_missing(import, &record);
     row->version = record.version;
-    int code = row->deletes ? CR_EXIT_OK : cr_sheet_read(&import->source.rows, row, &bytes);
-    if (code != CR_EXIT_OK) return code;
-    if (!row->deletes && is_equal(import, &record, bytes.value))
-        row->state = CR_TABLE_UNCHANGED;
-    else if (import->source.is_csv && !row->deletes && record.has_value)
-        code = merge(import, &record, bytes.value, row);
+    const int code = compare_row(import, &record, row);
     if (code != CR_EXIT_OK || record.is_own) return code;
     import->foreign++;
     if (row->state == CR_TABLE_UNCHANGED) return code;
@@ -163,7 +216,10 @@ static int compare(void *context, json_t *item)
 int cr_import_compare(struct cr_import *import)
 {
     struct cr_sheet *rows = &import->source.rows;
-    const int code = walk(import, compare);
+    const bool is_saved = import->source.saved.is_present;
+    int code = is_saved ? cr_saved_find_edits(import) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = walk(import, compare);
+    if (code == CR_EXIT_OK && is_saved) code = cr_saved_judge_rest(import);
     for (uint32_t i = 0; i < rows->count; i++) {
         if (rows->list[i].deletes && rows->list[i].version == 0)
             rows->list[i].state = CR_TABLE_UNCHANGED;
@@ -177,7 +233,7 @@ static int compare_again(void *context, json_t *item)
 {
     static struct cr_row_bytes bytes;
     struct cr_import *import = context;
-    struct listed record;
+    struct cr_import_record record;
     if (!read_listed(import, item, &record)) return CR_EXIT_OK;
     struct cr_table_row *row = cr_sheet_find(&import->source.rows, record.key);
     if (row == NULL || row->state != CR_TABLE_PENDING) return CR_EXIT_OK;

@@ -10,13 +10,14 @@
 #include "cli/passphrase.h"
 #include "cli/seal/guarded.h"
 #include "cli/signer.h"
+#include "cli/table/merge.h"
 #include "wire/features.h"
 
 enum { CHANGES_SHOWN = 10, ROUNDS_MAX = 5, ROUND_PAUSE_US = 200 * 1000 };
 
 static struct cr_import import;
 static struct {
-    const char *key, *account;
+    const char *key, *account, *preferred;
     bool is_dry, is_sure;
 } given;
 
@@ -120,27 +121,44 @@ static enum change change_of(const struct cr_table_row *row)
     return row->deletes ? DELETED : row->version == 0 ? NEW : CHANGED;
 }
 
+static int show_row(const struct cr_table_row *row, enum change change)
+{
+    static struct cr_row_bytes now, old;
+    int code = cr_sheet_read(&import.source.rows, row, &now);
+    if (code != CR_EXIT_OK) return code;
+    const struct cr_table_row *before = cr_sheet_find(&import.before, now.key);
+    json_t *cells = NULL;
+    if (before != NULL && (code = cr_sheet_read(&import.before, before, &old)) == CR_EXIT_OK)
+        cells = cr_merge_differences(old.value, now.value);
+    else if (change == NEW && import.shows_cells && import.source.saved.is_present)
+        cells = cr_merge_differences((struct cr_state_value){0}, now.value);
+    cr_import_show(&import, change_names[change], now.key, NULL, cells);
+    return code;
+}
+
 /* A few of each kind, so that new rows do not hide the deleted ones. */
 static int show_changes(uint64_t counts[CHANGES])
 {
-    static struct cr_row_bytes bytes;
     struct cr_sheet *rows = &import.source.rows;
-    const uint64_t most = import.query.json ? 0 : given.is_dry ? UINT64_MAX : CHANGES_SHOWN / 2;
+    const uint64_t most = given.is_dry ? UINT64_MAX : import.query.json ? 0 : CHANGES_SHOWN / 2;
     for (uint32_t i = 0; i < rows->count; i++) {
+        if (rows->list[i].state == CR_TABLE_KEPT) continue;
         const enum change change = change_of(&rows->list[i]);
         if (counts[change]++ >= most || change == UNCHANGED) continue;
-        const int code = cr_sheet_read(rows, &rows->list[i], &bytes);
+        const int code = show_row(&rows->list[i], change);
         if (code != CR_EXIT_OK) return code;
-        json_t *key = cr_record_json(bytes.key.bytes, bytes.key.count);
-        printf("%-8s ", change_names[change]);
-        (void)cr_print_quoted(key);
-        putchar('\n');
-        json_decref(key);
     }
     for (enum change change = NEW; change < CHANGES && !import.query.json; change++)
         printf("%" PRIu64 " %s%s", counts[change], change_names[change],
                change + 1 < CHANGES ? ", " : "\n");
     (void)fflush(stdout);
+    cr_import_show_losses(&import);
+    if (import.kept > 0) {
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "records that have changed since the table was saved, and stay so: %" PRIu64,
+            import.kept);
+    }
     if (import.missing > 0 && !import.deletes_missing) {
         (void)cr_cli_fail(CR_EXIT_OK,
                           "records below %s that the table does not have: %" PRIu64
@@ -163,10 +181,15 @@ static int show_changes(uint64_t counts[CHANGES])
 
 static int confirm(uint64_t deleted)
 {
-    char question[64];
-    if (deleted == 0 || given.is_sure) return CR_EXIT_OK;
-    (void)snprintf(question, sizeof question, "Delete %" PRIu64 " record%s?", deleted,
-                   deleted == 1 ? "" : "s");
+    char question[80] = "Remove these members?";
+    /* A script may mean to remove members, and has nobody to answer. */
+    const bool removes =
+        json_object_size(import.removed) > 0 && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+    if ((deleted == 0 && !removes) || given.is_sure) return CR_EXIT_OK;
+    if (deleted > 0) {
+        (void)snprintf(question, sizeof question, "Delete %" PRIu64 " record%s%s?", deleted,
+                       deleted == 1 ? "" : "s", removes ? ", and remove these members" : "");
+    }
     if (cr_cli_confirm(question)) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_FAILED, "nothing was signed; a script confirms with --yes");
 }
@@ -210,16 +233,40 @@ static int write_rows(void)
     return code == CR_EXIT_OK && count_rows(CR_TABLE_OVERTAKEN) > 0 ? report_overtaken() : code;
 }
 
+static void print_json(const uint64_t counts[CHANGES], uint64_t written, int code)
+{
+    json_t *json = json_pack("{s:o, s:o}", "written", cr_json_number(written), "transactions",
+                             cr_json_number(import.transactions));
+    for (enum change change = NEW; change < CHANGES; change++)
+        json_object_set_new(json, change_names[change], cr_json_number(counts[change]));
+    if (import.source.saved.is_present) {
+        json_object_set_new(json, "conflicts", cr_json_number(import.conflicts));
+        json_object_set_new(json, "kept", cr_json_number(import.kept));
+    }
+    if (json_object_size(import.removed) > 0) json_object_set(json, "removed", import.removed);
+    if (given.is_dry || import.conflicts > 0) json_object_set(json, "rows", import.shown);
+    if (import.not_shown > 0)
+        json_object_set_new(json, "more_rows", cr_json_number(import.not_shown));
+    if (code != CR_EXIT_OK) json_object_set_new(json, "exit_code", json_integer(code));
+    cr_cli_print_json(json);
+}
+
+static int check_conflicts(const uint64_t counts[CHANGES])
+{
+    if (import.conflicts == 0 || given.preferred != NULL) return CR_EXIT_OK;
+    if (import.query.json) print_json(counts, 0, CR_EXIT_CONFLICT);
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "rows with conflicts: %" PRIu64
+        "; nothing was signed. Correct them, or add --prefer ledger or --prefer table",
+        import.conflicts);
+}
+
 static int report(const uint64_t counts[CHANGES], int code)
 {
     const uint64_t written = count_rows(CR_TABLE_WRITTEN), pending = count_rows(CR_TABLE_PENDING);
     if (import.query.json) {
-        json_t *json = json_pack("{s:o, s:o}", "written", cr_json_number(written), "transactions",
-                                 cr_json_number(import.transactions));
-        for (enum change change = NEW; change < CHANGES; change++)
-            json_object_set_new(json, change_names[change], cr_json_number(counts[change]));
-        if (code != CR_EXIT_OK) json_object_set_new(json, "exit_code", json_integer(code));
-        cr_cli_print_json(json);
+        print_json(counts, written, code);
     } else if (written > 0) {
         printf("final  rows=%" PRIu64 " transactions=%" PRIu64 "\n", written, import.transactions);
     }
@@ -235,15 +282,24 @@ static int report(const uint64_t counts[CHANGES], int code)
 static int run(void)
 {
     uint64_t counts[CHANGES] = {0};
+    import.shows_cells = given.is_dry;
+    import.removed = json_object();
+    import.replaced = json_object();
+    import.shown = json_array();
     int code = prepare_signer();
     if (code == CR_EXIT_OK) code = check_collections();
     if (code == CR_EXIT_OK) code = cr_import_compare(&import);
     if (code == CR_EXIT_OK) code = guard_rows();
     if (code == CR_EXIT_OK) code = show_changes(counts);
+    if (code == CR_EXIT_OK) code = check_conflicts(counts);
     if (code == CR_EXIT_OK && !given.is_dry) code = confirm(counts[DELETED]);
     if (code == CR_EXIT_OK) code = report(counts, given.is_dry ? code : write_rows());
     cr_secret_key_free(import.key);
-    cr_sheet_free(&import.source.rows);
+    cr_source_free(&import.source);
+    cr_sheet_free(&import.before);
+    json_decref(import.removed);
+    json_decref(import.replaced);
+    json_decref(import.shown);
     return code;
 }
 
@@ -282,6 +338,12 @@ static int run_import(const struct cr_command *command, int words, char **word)
                       "delete own records below --prefix that the file does not have"),
         CR_OPT_SWITCH("reformatted", &import.takes_reformatted,
                       "accept changes such as 007 to 7, or 1.50 to 1.5"),
+        CR_OPT_SWITCH("retype", &import.takes_retyped,
+                      "accept text in place of a number, true or false, or other JSON"),
+        CR_OPT_SWITCH("keep-members", &import.keeps_members,
+                      "keep the members of a record that the file does not have"),
+        CR_OPT_TEXT("prefer", "ledger|table", &given.preferred,
+                    "which side wins a conflict of a table from 'list --for-edit'"),
         OPTIONS_OF_BOTH,
         CR_OPT_READER(seal)};
     int code = cr_cli_open_query(command, words, word, &import.query, more, CR_COUNT_OF(more));
@@ -289,17 +351,22 @@ static int run_import(const struct cr_command *command, int words, char **word)
     if (import.deletes_missing && source->prefix[0] == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--delete-missing needs --prefix");
     if (import.query.collection != NULL) import.query.collection->uses_marks = true;
+    import.prefers_table = given.preferred != NULL && strcmp(given.preferred, "table") == 0;
+    if (given.preferred != NULL && !import.prefers_table && strcmp(given.preferred, "ledger") != 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--prefer is ledger or table, not '%s'", given.preferred);
     source->path = import.query.words.list[0];
     source->value_bytes_max = seal->file ? CR_SEALED_VALUE_BYTES_MAX : CR_STATE_VALUE_BYTES_MAX;
     code = cr_source_take_options(source, seal->file != NULL);
     if (code == CR_EXIT_OK) code = cr_source_read(source);
+    if (code == CR_EXIT_OK && given.preferred != NULL && !source->saved.is_present)
+        return cr_cli_fail(CR_EXIT_USAGE, "--prefer needs a table from 'creto list --for-edit'");
     return code == CR_EXIT_OK ? run() : code;
 }
 
 const struct cr_command cr_import_commands[] = {
     {"import", "FILE|-", run_import, "Write the rows of a table as records: CSV or JSON Lines",
      "  $ creto import countries.csv --prefix country/ --key-column code\n"
-     "  $ creto list country/ --csv > edit.csv\n"
+     "  $ creto list country/ --for-edit > edit.csv\n"
      "  $ creto import edit.csv --prefix country/ --delete-missing\n"
      "\nIt checks all rows first, and writes only those that differ. So after an interruption,\n"
      "run it again. It also reads the output of 'creto list' and 'creto export'.\n"

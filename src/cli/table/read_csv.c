@@ -20,10 +20,10 @@ struct table {
     struct cr_source *source;
     const char *encoding;
     uint32_t columns_count;
-    uint32_t named_count;        /* up to the last column that the header names */
-    char **names;                /* those of `header` */
-    uint32_t keys[CR_WORDS_MAX]; /* the place of each key column */
-    uint32_t own_key, value, op; /* places, or NONE */
+    uint32_t named_count;               /* up to the last column that the header names */
+    char **names;                       /* those of `header` */
+    uint32_t keys[CR_WORDS_MAX];        /* the place of each key column */
+    uint32_t own_key, value, op, saved; /* places, or NONE */
     uint32_t members_count;
     struct member members[CR_WORDS_MAX]; /* the columns that go into an object */
     enum { NAMED, UNNAMED, REPEATED } naming[CR_CSV_COLUMNS_MAX];
@@ -129,11 +129,40 @@ static int place_members(struct table *t)
     }
     for (uint32_t i = 0; i < t->columns_count && source->columns.count == 0; i++) {
         const bool is_unnamed = t->naming[i] == UNNAMED;
+        if (i == t->saved) continue;
         if (i == t->own_key || i == t->value || t->op != NONE || (is_unnamed && t->is_own))
             continue;
         t->members[t->members_count++] = (struct member){i, t->names[i], is_unnamed};
     }
     return CR_EXIT_OK;
+}
+
+static int place_saved(struct table *t)
+{
+    struct cr_saved_table *saved = &t->source->saved;
+    t->saved = NONE;
+    for (uint32_t i = 0; i < t->columns_count; i++) {
+        const char *fault = NULL;
+        if (strncmp(t->names[i], CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0) continue;
+        if (saved->is_present || !cr_saved_read_header(t->names[i], &saved->header))
+            fault = "the name of the column _saved was changed, or is of a later version";
+        else if (!t->is_own || t->op != NONE)
+            fault = "a table with the column _saved needs its column " CR_KEY_COLUMN;
+        else if (t->header.rows_before > 0)
+            fault = "rows are above the header, as after sorting; move it to the top";
+        if (fault != NULL) return cr_table_header_refuse(t->source, &t->header, "%s", fault);
+        saved->is_present = true;
+        t->saved = i;
+    }
+    return CR_EXIT_OK;
+}
+
+static void note_members(const struct table *t)
+{
+    json_t *set = t->source->members = json_object();
+    for (uint32_t i = 0; i < t->members_count; i++)
+        json_object_set_new(set, t->members[i].name, json_true());
+    if (t->value != NONE) json_object_set_new(set, CR_VALUE_COLUMN, json_true());
 }
 
 static int place_columns(struct table *t)
@@ -144,6 +173,7 @@ static int place_columns(struct table *t)
     t->value = find_column(t, t->op != NONE ? "value" : CR_VALUE_COLUMN);
     t->is_own = t->own_key != NONE;
     int code = name_columns(t);
+    if (code == CR_EXIT_OK) code = place_saved(t);
     for (uint32_t i = 0; i < source->key_columns.count && code == CR_EXIT_OK; i++)
         code = find_wanted(t, source->key_columns.list[i], &t->keys[i]);
     if (code != CR_EXIT_OK) return code;
@@ -166,6 +196,7 @@ static int read_header(struct table *t)
     if (code != CR_EXIT_OK || t->header.line == 0) return code;
     measure_table(t);
     code = place_columns(t);
+    if (code == CR_EXIT_OK) note_members(t);
     if (code != CR_EXIT_OK || t->header.rows_before == 0) return code;
     return cr_cli_fail(code, "%s: the header is in line %zu; the lines above it are left out",
                        t->source->name, t->header.line);
@@ -313,10 +344,21 @@ static bool make_value(struct table *t, bool is_whole)
     return true;
 }
 
+/* A row that was typed over it is a new row. */
+static bool is_saved_end(struct table *t)
+{
+    t->row.saved = t->csv.cells[t->saved].text;
+    if (strcmp(t->row.saved, CR_SAVED_END) != 0) return false;
+    t->source->saved.has_end = true;
+    t->row.saved = NULL;
+    return strcmp(t->csv.cells[t->own_key].text, CR_SAVED_END) == 0;
+}
+
 static int read_row(struct table *t)
 {
     struct cr_source_row *row = &t->row;
     if (!check_cells(t)) return CR_EXIT_OK;
+    if (t->saved != NONE && is_saved_end(t)) return CR_EXIT_OK;
     const char *op = t->op != NONE ? t->csv.cells[t->op].text : "put";
     const bool is_whole =
         t->members_count == 0 || (t->value != NONE && t->csv.cells[t->value].count);

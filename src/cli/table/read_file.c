@@ -99,7 +99,7 @@ static int read_file(struct cr_source *source, FILE *file)
     const size_t json_line = find_json(source, text);
     if (json_line > 0) {
         source->first_line = json_line;
-        cr_options_warn_unused("encoding reformatted no-header ragged", "on a file of JSON");
+        cr_options_warn_unused("encoding reformatted retype no-header ragged", "on a file of JSON");
         return cr_source_read_json(source, file);
     }
     /* A byte order mark is more reliable than an option that a script has for all files. */

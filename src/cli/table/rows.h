@@ -14,6 +14,7 @@ enum cr_table_state {
     CR_TABLE_UNCHANGED,
     CR_TABLE_WRITTEN,
     CR_TABLE_OVERTAKEN, /* somebody else has written the record since it was compared */
+    CR_TABLE_KEPT,      /* a saved table does not have the record, but must not delete it */
 };
 
 struct cr_table_row {
@@ -24,6 +25,7 @@ struct cr_table_row {
     uint16_t key_bytes, value_bytes;
     uint8_t state; /* enum cr_table_state */
     bool deletes : 1, is_of_cells : 1, is_sparse : 1, is_listed : 1;
+    bool was_saved : 1; /* with this key, by --for-edit */
 };
 
 /* It begins as all zero. */

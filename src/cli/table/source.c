@@ -148,6 +148,22 @@ static void complete_key(const struct cr_source *source, struct cr_source_row *r
     number_copy(source, &row->key);
 }
 
+static int add_saved(struct cr_source *source, const char *cell, struct cr_state_value key,
+                     struct cr_table_row *row)
+{
+    static struct cr_value_text value;
+    struct cr_table_row *saved;
+    bool is_copy;
+    if (cell == NULL || cell[0] == 0) return CR_EXIT_OK;
+    if (!cr_saved_read_cell(cell, key, &value, &is_copy)) {
+        return cr_source_refuse(source, row->line,
+                                "its cell in the column _saved was changed, as by 'Replace all'; "
+                                "undo that, or empty the cell of a new row");
+    }
+    row->was_saved = !is_copy;
+    return cr_sheet_set(&source->saved.values, key, cr_value_view(&value), &saved);
+}
+
 int cr_source_add(struct cr_source *source, struct cr_source_row *row)
 {
     if (source->made_key != CR_KEY_NOT_MADE) complete_key(source, row);
@@ -187,5 +203,23 @@ int cr_source_add(struct cr_source *source, struct cr_source_row *row)
     stored->is_of_cells = row->is_of_cells;
     stored->is_sparse = row->is_sparse;
     if (source->rows.count % 4096 == 0) cr_progress("checking line %zu", row->line);
-    return CR_EXIT_OK;
+    return add_saved(source, row->saved, key, stored);
+}
+
+int cr_source_replace(struct cr_source *source, struct cr_table_row *row, struct cr_state_value key,
+                      const struct cr_value_text *value)
+{
+    if (value->count <= source->value_bytes_max)
+        return cr_sheet_set(&source->rows, key, cr_value_view(value), &row);
+    return cr_source_refuse(source, row->line,
+                            "with its other members, '%.*s' would have over %zu bytes",
+                            (int)key.count, key.bytes, source->value_bytes_max);
+}
+
+void cr_source_free(struct cr_source *source)
+{
+    cr_sheet_free(&source->rows);
+    cr_sheet_free(&source->saved.values);
+    json_decref(source->members);
+    source->members = NULL;
 }

@@ -4,7 +4,7 @@
 #ifndef CR_CLI_TABLE_SOURCE_H
 #define CR_CLI_TABLE_SOURCE_H
 
-#include "cli/table/rows.h"
+#include "cli/table/saved.h"
 
 enum cr_made_key { CR_KEY_NOT_MADE = 0, CR_KEY_OF_CONTENT, CR_KEY_OF_ROW };
 
@@ -24,6 +24,8 @@ struct cr_source {
     const char *name; /* for messages */
     bool is_csv;
     struct cr_sheet rows;
+    json_t *members; /* the set of columns that make the values of a table */
+    struct cr_saved_table saved;
     uint64_t mistakes;
     uint64_t left_out; /* keys outside the prefix, and operations that write no record */
 };
@@ -55,6 +57,7 @@ static inline bool cr_source_makes_keys(const struct cr_source *source)
 
 /* Prints all failures, and returns the exit code. */
 int cr_source_read(struct cr_source *source);
+void cr_source_free(struct cr_source *source);
 
 /* ---- for the readers of the formats, and differences.c ---- */
 
@@ -80,12 +83,17 @@ struct cr_source_row {
     size_t line;
     struct cr_value_text key, value;
     bool deletes;
-    bool is_of_cells; /* its value is an object that was made of cells */
-    bool is_sparse;   /* its empty cells are left out of that */
-    bool is_of_log;   /* a later operation replaces an earlier one */
+    bool is_of_cells;  /* its value is an object that was made of cells */
+    bool is_sparse;    /* its empty cells are left out of that */
+    bool is_of_log;    /* a later operation replaces an earlier one */
+    const char *saved; /* its cell of saved.h; NULL or empty: it has none */
 };
 /* With --make-key, it completes the key. */
 int cr_source_add(struct cr_source *source, struct cr_source_row *row);
+
+/* Gives a row its merged value, or refuses it as too large. No row moves. */
+int cr_source_replace(struct cr_source *source, struct cr_table_row *row, struct cr_state_value key,
+                      const struct cr_value_text *value);
 
 /* Both take the file. */
 int cr_source_read_csv(struct cr_source *source, FILE *file, const char *encoding);

@@ -7,7 +7,7 @@
 
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
-#include "cli/table/rows.h"
+#include "cli/table/saved.h"
 #include "json/movements.h"
 #include "json/op.h"
 
@@ -49,6 +49,8 @@ struct table {
     struct cr_sheet rows;
     json_t *columns, *known; /* a list of names, and a set of them */
     bool has_whole_values;
+    bool is_for_edit;
+    struct cr_saved_header saved;
 };
 
 static size_t place_after(const json_t *columns, const char *name)
@@ -65,7 +67,7 @@ static bool add_columns(struct table *t, json_t *cells)
     size_t count = json_array_size(t->columns);
     for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i))
         count += json_object_get(t->known, json_object_iter_key(i)) == NULL;
-    if (count > MEMBERS_MAX) return false;
+    if (count + t->is_for_edit > MEMBERS_MAX) return false;
     for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i)) {
         const char *name = json_object_iter_key(i);
         if (json_object_get(t->known, name) == NULL) {
@@ -106,6 +108,30 @@ static int gather(void *context, json_t *record)
     return code;
 }
 
+static void print_saved_header(struct table *t)
+{
+    char name[CR_SAVED_CELL_BYTES];
+    t->saved.commit = t->query->listed_commit;
+    t->saved.rows_count = t->rows.count;
+    cr_saved_write_header(&t->saved, name);
+    print_cell(name, strlen(name));
+}
+
+static void print_saved_cell(const struct cr_row_bytes *bytes)
+{
+    char cell[CR_SAVED_CELL_BYTES];
+    cr_saved_write_cell(bytes->key, bytes->value, cell);
+    printf(",\"%s\"", cell);
+}
+
+static void print_saved_end(const struct table *t)
+{
+    fputs("\"" CR_SAVED_END "\"", stdout);
+    for (size_t i = 0; i < json_array_size(t->columns) + t->has_whole_values; i++)
+        putchar(',');
+    puts(",\"" CR_SAVED_END "\"");
+}
+
 static void print_row(const struct table *t, const struct cr_table_row *row,
                       const struct cr_row_bytes *bytes)
 {
@@ -117,6 +143,7 @@ static void print_row(const struct table *t, const struct cr_table_row *row,
         fputs(",\"hex:\"", stdout); /* not a row of empty cells */
     else if (t->has_whole_values)
         print_cell((const char *)bytes->value.bytes, cells == NULL ? bytes->value.count : 0);
+    if (t->is_for_edit) print_saved_cell(bytes);
     putchar('\n');
     json_decref(cells);
 }
@@ -130,19 +157,39 @@ static int print_rows(struct table *t, const struct cr_csv_words *words)
     for (size_t i = 0; i < json_array_size(t->columns); i++)
         print_string(json_array_get(t->columns, i));
     if (t->has_whole_values) print_cell(CR_VALUE_COLUMN, strlen(CR_VALUE_COLUMN));
+    if (t->is_for_edit) print_saved_header(t);
     putchar('\n');
     for (uint32_t i = 0; i < t->rows.count && code == CR_EXIT_OK && !ferror(stdout); i++) {
         code = cr_sheet_read(&t->rows, &t->rows.list[i], &bytes);
         if (code == CR_EXIT_OK) print_row(t, &t->rows.list[i], &bytes);
     }
+    if (code == CR_EXIT_OK && t->is_for_edit) print_saved_end(t);
     cr_list_end(code);
+    return code;
+}
+
+/* It comes before the list, so that an import also notices a recovery between the two. */
+static int note_origin(struct cr_query *query, const char *path, struct cr_saved_header *out)
+{
+    const char *prefix = query->words.count > 0 ? query->words.list[0] : "";
+    const bool is_filtered = strchr(path, '&') != NULL || query->limit < INT64_MAX;
+    struct cr_client_chain chain;
+    if (query->at != NULL || query->contract != NULL)
+        return cr_cli_fail(CR_EXIT_USAGE, "--for-edit takes neither --at nor --contract");
+    const int code = cr_cli_chain(&query->urls, &chain);
+    if (code != CR_EXIT_OK) return code;
+    out->era = chain.era;
+    out->chain = cr_saved_tag(chain.genesis_id.bytes, CR_HASH_BYTES);
+    out->prefix = is_filtered ? 0 : cr_saved_tag(prefix, strlen(prefix));
     return code;
 }
 
 int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr_csv_words *words)
 {
     struct table t = {.query = query, .columns = json_array(), .known = json_object()};
-    int code = cr_cli_visit_pages(query, path, "records", gather, &t);
+    t.is_for_edit = words->is_for_edit;
+    int code = t.is_for_edit ? note_origin(query, path, &t.saved) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = cr_cli_visit_pages(query, path, "records", gather, &t);
     if (code == CR_EXIT_OK) code = print_rows(&t, words);
     cr_sheet_free(&t.rows);
     json_decref(t.columns);

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/table/spelling.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define DIGITS "0123456789"
+
+const char *cr_spelling_truth(const char *text)
+{
+    static const char *const words[] = {"true", "false", "wahr", "falsch", "vrai",     "faux",
+                                        "vero", "falso", "waar", "onwaar", "verdadero"};
+    for (size_t i = 0; i < CR_COUNT_OF(words); i++)
+        if (strcasecmp(text, words[i]) == 0) return words[i % 2];
+    return NULL;
+}
+
+/* ---- numbers ---- */
+
+enum { EXACT_DIGITS = 15 }; /* that a spreadsheet keeps */
+
+/* Writes it as JSON. Of '.' and ',', the one that is not `point` separates thousands. */
+static bool read_number(const char *text, char point, char out[CR_SPELLING_BYTES])
+{
+    if (strlen(text) + 2 > CR_SPELLING_BYTES) return false;
+    text += strspn(text, " ");
+    if (*text == '-') *out++ = '-';
+    text += *text == '-' || *text == '+';
+    size_t count = strspn(text, DIGITS);
+    const size_t zeros = strspn(text, "0");
+    const bool may_group = count >= 1 && count <= 3 && zeros == 0;
+    if (count == 0 && *text != point) return false;
+    if (count == zeros) *out++ = '0';
+    out = mempcpy(out, text + zeros, count - zeros);
+    text += count;
+    for (; may_group && *text == (point == '.' ? ',' : '.'); text += 4) {
+        if (strspn(text + 1, DIGITS) != 3) return false;
+        out = mempcpy(out, text + 1, 3);
+    }
+    if (*text == point) {
+        if ((count = strspn(++text, DIGITS)) == 0) return false;
+        *out++ = '.';
+        out = mempcpy(out, text, count);
+        text += count;
+    }
+    if (*text == 'e' || *text == 'E') {
+        const size_t marks = text[1] == '+' || text[1] == '-' ? 2 : 1;
+        count = strspn(text + marks, DIGITS);
+        if (count == 0 || count > 3) return false;
+        out = mempcpy(out, text, marks + count);
+        text += marks + count;
+    }
+    *out = 0;
+    return text[strspn(text, " ")] == 0;
+}
+
+bool cr_spelling_number(const char *text, char out[CR_SPELLING_BYTES])
+{
+    char other[CR_SPELLING_BYTES];
+    if (!read_number(text, '.', out)) return read_number(text, ',', out);
+    return strchr(text, ',') == NULL || !read_number(text, ',', other);
+}
+
+/* From the first digit that is not zero to the last. */
+static int count_significant(const char *number)
+{
+    int count = 0, seen = 0;
+    for (number += strspn(number, "-0."); *number != 0 && !strchr("eE", *number); number++) {
+        seen += *number != '.';
+        if (*number > '0') count = seen;
+    }
+    return count;
+}
+
+/* Both are JSON. A spreadsheet rounds or cuts a number to 15 digits, or to those before "E". */
+static bool is_same_number(const char *old, const char *now)
+{
+    char rounded[64], cut[64], shown[64];
+    const char *exponent = strchr(now, 'E'), *point = strchr(now, '.');
+    int decimals = EXACT_DIGITS - 1;
+    if (count_significant(now) > EXACT_DIGITS) return strcmp(old, now) == 0;
+    if (exponent != NULL && point != NULL && !strpbrk(old, "eE") && exponent - point <= decimals)
+        decimals = (int)(exponent - point) - 1;
+    (void)snprintf(rounded, sizeof rounded, "%.*Le", decimals, strtold(old, NULL));
+    (void)snprintf(shown, sizeof shown, "%.*Le", decimals, strtold(now, NULL));
+    (void)snprintf(cut, sizeof cut, "%.17Le", strtold(old, NULL));
+    const size_t digits = strcspn(shown, "e");
+    return strcmp(rounded, shown) == 0 || (strncmp(cut, shown, digits) == 0 &&
+                                           strcmp(cut + strcspn(cut, "e"), shown + digits) == 0);
+}
+
+/* Takes off a sign of currency or percent that both have. */
+static void drop_unit(char *old, char *now)
+{
+    static const char *const units[] = {"%", "$", "\xe2\x82\xac", "\xc2\xa3"};
+    for (size_t i = 0; i < CR_COUNT_OF(units); i++) {
+        char *a = strstr(old, units[i]), *b = strstr(now, units[i]);
+        const size_t count = strlen(units[i]);
+        if (a == NULL || b == NULL) continue;
+        memmove(a, a + count, strlen(a + count) + 1);
+        memmove(b, b + count, strlen(b + count) + 1);
+    }
+}
+
+static bool has_leading_zero(const char *text)
+{
+    return text[0] == '0' && strspn(text, DIGITS) > 1;
+}
+
+static enum cr_spelling compare_numbers(const char *old, const char *now)
+{
+    char a[CR_SPELLING_BYTES], b[CR_SPELLING_BYTES];
+    if (has_leading_zero(now) || now[0] == '+')
+        return CR_SPELLING_EDITED; /* only people add these */
+    if (!read_number(old, '.', a) && !read_number(old, ',', a)) return CR_SPELLING_EDITED;
+    if (!read_number(now, '.', b) && !read_number(now, ',', b)) return CR_SPELLING_EDITED;
+    if (is_same_number(a, b)) return CR_SPELLING_SAME;
+    if (strstr(now, "E+") != NULL || (has_leading_zero(old) && strlen(now) < strlen(old)))
+        return CR_SPELLING_DOUBTFUL;
+    const bool is_same_with_comma =
+        read_number(now, ',', b) &&
+        (is_same_number(a, b) || (read_number(old, ',', a) && is_same_number(a, b)));
+    return is_same_with_comma ? CR_SPELLING_DOUBTFUL : CR_SPELLING_EDITED;
+}
+
+/* ---- dates and times ---- */
+
+struct moment {
+    char mark; /* between the parts of the day; 0: it is only a time */
+    bool is_year_first;
+    long day[3]; /* the year, and then the other two in their order */
+    long time[3];
+};
+
+/* Reads up to three numbers with `mark` between them. Returns how many. */
+static size_t read_parts(const char **text, char mark, long out[3])
+{
+    size_t count = 0;
+    for (; count < 3 && (count == 0 || **text == mark); count++) {
+        const char *part = *text + (count > 0);
+        const size_t digits = strspn(part, DIGITS);
+        if (digits == 0 || digits == 3 || digits > 4) break;
+        out[count] = strtol(part, NULL, 10);
+        *text = part + digits;
+    }
+    return count;
+}
+
+static bool read_moment(const char *text, struct moment *out)
+{
+    const size_t digits = strspn(text, DIGITS);
+    *out = (struct moment){.is_year_first = digits == 4};
+    if (text[digits] != 0 && strchr("-/.", text[digits]) != NULL) {
+        long parts[3];
+        out->mark = text[digits];
+        if (read_parts(&text, out->mark, parts) != 3) return false;
+        for (size_t i = 0; i < 3; i++)
+            out->day[i] = parts[out->is_year_first ? i : (i + 2) % 3];
+        if (out->day[1] > 31 || out->day[2] > 31) return false;
+        if (!out->is_year_first && text[-2] == out->mark) return false; /* a version, as 1.2.3 */
+        if (*text == 0) return true;
+        text += *text == ' ' || *text == 'T';
+    }
+    if (read_parts(&text, ':', out->time) < 2) return false;
+    if (strcmp(text, " AM") != 0 && strcmp(text, " PM") != 0) return *text == 0;
+    out->time[0] = out->time[0] % 12 + (text[1] == 'P' ? 12 : 0);
+    return true;
+}
+
+static bool is_other_form(const struct moment *a, const struct moment *b)
+{
+    return a->mark != b->mark || a->is_year_first != b->is_year_first ||
+           (a->day[0] >= 100 && b->day[0] < 100);
+}
+
+bool cr_spelling_is_other_date_form(const char *old, const char *now)
+{
+    struct moment a, b;
+    return read_moment(old, &a) && read_moment(now, &b) && is_other_form(&a, &b);
+}
+
+static enum cr_spelling compare_moments(const struct moment *a, const struct moment *b)
+{
+    const enum cr_spelling other = is_other_form(a, b) ? CR_SPELLING_DOUBTFUL : CR_SPELLING_EDITED;
+    const bool is_in_order = a->day[1] == b->day[1] && a->day[2] == b->day[2];
+    const bool is_swapped = a->day[1] == b->day[2] && a->day[2] == b->day[1];
+    if (a->day[0] != b->day[0] && a->day[0] % 100 != b->day[0]) return other;
+    if (memcmp(a->time, b->time, sizeof a->time) != 0) {
+        const bool has_lost_seconds =
+            a->time[2] != 0 && b->time[2] == 0 && a->time[1] == b->time[1];
+        return has_lost_seconds ? CR_SPELLING_DOUBTFUL : other;
+    }
+    if (!a->is_year_first || b->is_year_first)
+        return is_in_order && a->mark == b->mark ? CR_SPELLING_SAME : other;
+    if (is_swapped) return is_in_order ? CR_SPELLING_SAME : CR_SPELLING_SAME_IF_DAY_FIRST;
+    return is_in_order && b->mark != '.' ? CR_SPELLING_SAME_IF_MONTH_FIRST : other;
+}
+
+enum cr_spelling cr_spelling_compare(const char *old, const char *now)
+{
+    char a[CR_SPELLING_BYTES], b[CR_SPELLING_BYTES];
+    struct moment before, after;
+    if (cr_spelling_truth(old) != NULL && cr_spelling_truth(old) == cr_spelling_truth(now))
+        return CR_SPELLING_SAME;
+    if (strlen(old) >= sizeof a || strlen(now) >= sizeof b) return CR_SPELLING_EDITED;
+    if (!strpbrk(old, DIGITS) || !strpbrk(now, DIGITS)) return CR_SPELLING_EDITED;
+    const bool was_moment = read_moment(old, &before), is_moment = read_moment(now, &after);
+    if (was_moment && is_moment) return compare_moments(&before, &after);
+    if (was_moment || is_moment) return CR_SPELLING_DOUBTFUL; /* a day as 46085, or 1/2 as a day */
+    drop_unit(memcpy(a, old, strlen(old) + 1), memcpy(b, now, strlen(now) + 1));
+    return compare_numbers(a, b);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* spelling.h: how spreadsheets write numbers, truth values and dates. */
+#ifndef CR_CLI_TABLE_SPELLING_H
+#define CR_CLI_TABLE_SPELLING_H
+
+#include "base/base.h"
+
+enum cr_spelling {
+    CR_SPELLING_EDITED,
+    CR_SPELLING_DOUBTFUL, /* a spreadsheet was at work, and the meaning may have changed */
+    CR_SPELLING_SAME,
+    CR_SPELLING_SAME_IF_DAY_FIRST, /* 2026-03-04 has become 04/03/26 */
+    CR_SPELLING_SAME_IF_MONTH_FIRST,
+    CR_SPELLINGS
+};
+/* Judges a cell whose text has changed. */
+enum cr_spelling cr_spelling_compare(const char *old, const char *now);
+/* Whether both are dates, in different forms. */
+bool cr_spelling_is_other_date_form(const char *old, const char *now);
+
+/* "true", "false", or NULL. */
+const char *cr_spelling_truth(const char *text);
+/* A number as JSON. False: it is none, or has two meanings, as 1,100 has. */
+enum { CR_SPELLING_BYTES = 128 };
+bool cr_spelling_number(const char *text, char out[CR_SPELLING_BYTES]);
+
+#endif

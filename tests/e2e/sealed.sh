@@ -221,7 +221,7 @@ check 'nor for the current one' equal "$(read_by a 1 --api "$liar")" 'TOPSECRET 
 
 works by m seal new fake --reader m.key --out fake.json
 jq --arg id "$(id_of a)" '.manager = $id' fake.json >theirs.json
-works by m record give fake/.seal a.key
+works by m record give fake/.seal a.key --unguarded
 check 'a head that a stranger has given to the manager does not count' fails_with 4 'not written by its manager' \
     by w put fake/1 TOPSECRET --seal theirs.json
 

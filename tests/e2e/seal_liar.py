@@ -1,16 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""seal_liar.py NODE-URL PORT: a proxy for sealed.sh that passes on reads and writes.
+"""seal_liar.py NODE-URL PORT: a proxy for tests of sealed records that passes on reads and writes.
 
 Each line of the file `lies` is a part of a path, and either a status or the file that is sent in place of the answer.
+The word no-writer takes that member out of the answer. The file `sizes` gets status, bytes and path of each answer.
 """
 import http.client
 import http.server
 import pathlib
+import re
 import sys
+import urllib.parse
 
 
 class Proxy(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
 
     def answer(self):
         node = http.client.HTTPConnection(sys.argv[1].removeprefix("http://"))
@@ -19,11 +23,18 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         true = node.getresponse()
         status, body = true.status, true.read()
         headers = {name: value for name, value in true.getheaders() if name.lower() != "content-length"}
+        path = urllib.parse.unquote(self.path)
         for part, lie in map(str.split, pathlib.Path("lies").read_text().splitlines()):
-            if part in self.path and lie.isdigit():
+            if part in path and lie == "no-writer":
+                body = re.sub(rb',"writer":"[0-9a-f]*"', b"", body)
+            elif part in path and lie == "400":
+                status, body = 400, b'{"type":"urn:creto:problem:malformed","outcome":"definite"}'
+            elif part in path and lie.isdigit():
                 status, body = int(lie), b'{"type":"urn:creto:problem:pruned"}'
-            elif part in self.path:
+            elif part in path:
                 status, body = 200, pathlib.Path(lie).read_bytes()
+        with open("sizes", "a") as sizes:
+            sizes.write(f"{status} {len(body)} {path}\n")
         self.send_response(status)
         for name, value in {**headers, "Content-Length": len(body)}.items():
             self.send_header(name, value)

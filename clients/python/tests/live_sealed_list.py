@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+"""live_sealed_list.py URLS PREFIX proven|unproven|small-cache: for tests/e2e/sealed_tables.sh."""
+import json
+import sys
+from pathlib import Path
+
+from creto import Client, _seal_write_cache
+from creto.sealed import Collection, Identity
+
+urls, prefix, mode = sys.argv[1:]
+if mode == "small-cache":
+    _seal_write_cache.VALUE_BYTES_MAX = 0
+client = Client(urls.split(","), trust=Path("trust.json").read_text())
+deals = Collection(client, Path("deals.json").read_text(), identities=Identity.from_file(Path("a.age").read_text()),
+                   unproven=mode == "unproven")
+for row in deals.list(prefix):
+    print(json.dumps(row))

@@ -1,0 +1,121 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a sealed table costs at most 3 times its bytes and one receipt for each transaction, in any order of rows. Its
+# rows open after pruning, an auditor can verify one, and a writer who is no reader writes only what has changed.
+# Method: three proxies (seal_liar.py) before one node count the bytes. a reads, w only writes, and m copies.
+# With --libraries the readers are JavaScript and Python; otherwise the command and the C library.
+. "$(dirname "$0")/lib.sh"
+tests=$(cd "$(dirname "$0")" && pwd) clients='command c'
+[ "${1-}" != --libraries ] || clients='js python'
+cd "$home" || exit 1
+must 'a node comes up' up 1
+export CRETO_API=$(url 0) CRETO_TRUST=trust.json
+must 'there is a trust file' works "$creto" trust new --genesis genesis.json
+by() { XDG_DATA_HOME=$home/$1.data CRETO_KEY=$1.key CRETO_IDENTITY=$1.age "$creto" "${@:2}"; }
+id_of() { "$creto" key show "$1.key" --json | jq -r .account; }
+for person in a w m; do
+    works "$creto" key new $person.key
+    must "$person publishes a key" eval "by $person seal key $person.age --register &>first-key"
+done
+must 'a collection begins' works by a seal new deals --reader a.key --out deals.json
+: >lies
+for n in 7 8 9; do
+    python3 "$tests/seal_liar.py" "$(url 0)" $((api_port + n)) 2>proxy.log &
+    started+=($!)
+done
+for n in 7 8 9; do must 'a proxy answers' wait_until 20 alive $n; done
+proxies=$(urls 7 8 9)
+
+list_by() { # list_by CLIENT PREFIX proven|unproven|small-cache
+    : >sizes
+    case $1 in
+    command) by a list "$2" --seal deals.json --json --api "$proxies" $([ "$3" = proven ] || echo --unproven) ;;
+    c) "$CRETO_BIN_DIR/../tests/sealed_list" "$proxies" "$2" "$3" | jq -c '.records[]' ;;
+    js) node "$CRETO_ROOT/clients/js/test/live/sealed_list.js" "$proxies" "$2" "$3" ;;
+    python) "$PYTHON" "$CRETO_ROOT/clients/python/tests/live_sealed_list.py" "$proxies" "$2" "$3" ;;
+    esac
+}
+load() { by w import "$1.csv" --prefix "deals/$1/" --key-column deal --value-column price --seal deals.json; }
+reads_once() { # reads_once CLIENT TABLE MODE: all rows are right, and no transaction is fetched twice
+    equal "$(list_by "$1" "deals/$2/" "$3" |
+        jq -r --arg w "$(id_of w)" 'select(.sender == $w) | .key[-4:] + "," + .value')" \
+        "$(tail -n +2 "$2.csv" | sort)" &&
+        equal "$(awk '$1 == 200 && $3 ~ /transactions/ {print $3}' sizes | sort | uniq -d)" ''
+}
+is_cheap() { # is_cheap CLIENT: after it has read the large table
+    awk -v client="$1" -v sealed="$sealed_bytes" '$3 !~ /\/receipt$/ {sum += $2} {all += $2} END {
+        printf "      %s: %.2f times %d sealed bytes, %.2f with receipts, %d requests\n", client, sum / sealed, sealed,
+            all / sealed, NR
+        exit !(sum > sealed && sum <= 3 * sealed) }' sizes
+}
+
+# ---- the cost of a list: neighbouring rows are in different transactions ----
+rows=$((${CR_EXHAUSTIVE:-0} ? 1000 : 200))
+awk -v n=$rows 'BEGIN {print "deal,price"; for (i = 0; i < n; i++) printf "%04d,%d.50\n", i * 103 % n, i}' >large.csv
+must 'a table that is not sorted goes in' works load large
+sealed_bytes=$("$creto" list deals/large/ --json | jq -s 'map(.value.hex | length / 2) | add')
+printf '%s\n' deal,price 000{1..6},old >small.csv
+works load small
+"$creto" get deals/small/0004 | sha256sum | cut -c-64 >old-hash
+sed -i '/^000[246]/s/old/new/' small.csv
+check 'a writer who is no reader writes only what differs' contains \
+    "$(load small 2>&1)" '3 changed, 0 deleted, 3 unchanged'
+for n in 3 5 6; do echo "{\"op\":\"give\",\"key\":\"deals/small/000$n\",\"account\":\"$(id_of a)\"}"; done >gives.json
+must 'some rows get another owner' works by w tx submit gives.json
+get 0 '/v1/state?prefix=deals/small/&hashes=1' | jq --arg old "$(<old-hash)" '.records[3].value_sha256 = $old' >old.json
+for client in $clients; do
+    : >lies
+    check "$client fetches each transaction once" reads_once $client large proven
+    check 'and at most 3 times the sealed bytes' is_cheap $client
+    check 'it reads changed and given rows' reads_once $client small proven
+    [ $client = command ] || check 'and values for which its cache has no room' eval \
+        "reads_once $client small small-cache && grep -q 'state/deals/small.*at=' sizes"
+    echo 'hashes=1 400' >lies
+    [ $client = c ] || check 'it does without hashes at nodes of version 0.4.0' reads_once $client small proven
+    echo 'prefix=deals/small old.json' >lies
+    check 'an old value from its cache does not pass for the new version' equal \
+        "$(list_by $client deals/small/ proven 2>/dev/null | jq -r 'select(.key < "deals/small/0005").value // empty' |
+            xargs)" 'old new old'
+done
+
+# ---- after pruning ----
+works by w put deals/old/given 39.00 --seal deals.json
+works by w record give deals/old/given a.key
+must 'a stranger copies a value' eval '"$creto" get deals/old/given | works by m put deals/old/copy -'
+unproven() { list_by "$1" deals/old/ unproven 2>warnings | jq -cs 'map([.value, .sender_unknown])'; }
+for client in $clients; do
+    echo '/v1/transactions/ 410' >lies
+    check "$client opens a given record, and not its copy" equal "$(unproven $client)" '[[null,null],["39.00",null]]'
+    echo '/v1/state no-writer' >>lies
+    check 'if nodes name no writer, it says so' equal "$(unproven $client)" '[["39.00",true],["39.00",true]]'
+    [ $client != command ] || check 'also to people' grep -q 'sender of a value is unknown' warnings
+done
+[ "${1-}" != --libraries ] || exit 0
+
+# ---- disclosures ----
+disclose() { by a seal disclose "deals/$1" --seal deals.json --out "$2" --api "$proxies" "${@:3}"; }
+advice() { disclose "$@" 2>&1 | sed -n 's/.*an auditor runs: creto-verify \(.*\) FILE$/\1 trust.json/p'; }
+check 'what may be a copy is not disclosed' fails_with 4 'another record' disclose old/copy copy --unproven
+echo '/v1/transactions/ 410' >lies
+words=$(advice old/given given --unproven)
+check 'an auditor reads a pruned record' contains "$("$creto"-verify $words)" 'sealed="39.00"'
+check 'without a sender' equal "$("$creto"-verify $words --json | jq -c .disclosed)" \
+    '{"key":"deals/old/given","value":"39.00"}'
+check 'and only on request' fails_with 4 --unproven "$creto"-verify ${words/--unproven/}
+get 0 /v1/receipts/deals/old/copy >given.tlog-proof
+check 'the secret does not open a copy' fails_with 4 'another sender, key' "$creto"-verify $words
+: >lies
+"$creto"-verify $(advice large/0000 row) >verified
+check 'the printed command verifies a row of a table' grep -q 'key="deals/large/0000" sealed="0.50"' verified
+check 'in a few lines' test "$(wc -l <verified)" -lt 8
+
+# ---- a second secret ----
+check 'a first secret gets no warning' eval '! grep replaces first-key'
+check 'a second one does' contains "$(by a seal key second.age 2>&1)" 'replaces any earlier one'
+works by a seal renew deals.json && works by w put deals/late 1 --seal deals.json
+check 'a read with the first names the cause' fails_with 4 'a newer secret' by a get deals/late --seal deals.json
+cat second.age >>a.age
+check 'both in one file open old and new values' eval \
+    'works by a get deals/late --seal deals.json && works by a get deals/old/given --seal deals.json'
+cp m.age w.age
+check 'another secret recognises no row' contains "$(load large 2>&1)" "$rows changed"

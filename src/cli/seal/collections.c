@@ -78,9 +78,10 @@ int cr_cli_collection_check(const struct cr_collection *collection, enum cr_err 
     static bool has_warned;
     if (err == CR_OK && collection->unknown_senders > 0 && !has_warned) {
         has_warned = true;
-        (void)cr_cli_fail(
-            CR_EXIT_OK,
-            "warning: the sender of a value is unknown, so it may be a copy of another record; --json marks each such value with sender_unknown");
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "warning: the sender of a value is unknown, so it may be a copy "
+                          "of another record; --json marks each such value with "
+                          "sender_unknown");
     }
     return err == CR_OK ? CR_EXIT_OK
                         : cr_cli_fail(cr_cli_exit_of(err), "%s", collection->prover.why);

@@ -58,9 +58,10 @@ static int warn_of_former_key(const struct cr_tx_outcome *outcome, int code)
         may_have_other |= strcmp(cr_client_text(json_array_get(records, i), "key"), own.text) != 0;
     cr_read_free(&keys);
     if (!may_have_other) return code;
-    return cr_cli_fail(
-        code,
-        "warning: this secret replaces any earlier one of the account in all its collections, from their next change of readers. To read old and new values, append this file to the earlier one. To go back, run 'creto seal key' with the earlier file instead");
+    return cr_cli_fail(code, "warning: this secret replaces any earlier one of the account in all "
+                             "its collections, from their next change of readers. To read old and "
+                             "new values, append this file to the earlier one. To go back, run "
+                             "'creto seal key' with the earlier file instead");
 }
 
 static int run_key(const struct cr_command *command, int words, char **word)

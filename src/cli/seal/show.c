@@ -116,9 +116,9 @@ static int save_disclosure(const char *name, const struct cr_unsealed *opened)
     static char receipt_path[CR_PATH_BYTES_MAX + 16];
     char secret_path[CR_PATH_BYTES_MAX + 16];
     if (opened->is_sender_unknown)
-        return cr_cli_fail(
-            CR_EXIT_VERIFICATION,
-            "a copy would disclose another record; ask an archive node, or let the owner write the value again");
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "a copy would disclose another record; ask an archive node, or "
+                           "let the owner write the value again");
     const struct secret secret = write_secret(opened);
     (void)snprintf(receipt_path, sizeof receipt_path, "%s.tlog-proof", name);
     (void)snprintf(secret_path, sizeof secret_path, "%s.secret", name);

@@ -55,7 +55,7 @@ export class Opener {
 
   async openVersion(
     key: Uint8Array,
-    entry: (RecordVersion | LedgerRecord) & { writer?: string },
+    entry: RecordVersion | LedgerRecord,
     cache?: WriteCache,
   ): Promise<Opened> {
     const { version, owner, writer } = entry;

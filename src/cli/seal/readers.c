@@ -52,12 +52,16 @@ static int warn_of_former_key(const struct cr_tx_outcome *outcome, int code)
     cr_hex_encode(outcome->sender->bytes, CR_HASH_BYTES, owner);
     (void)snprintf(path, sizeof path, "/v1/state?prefix=readers/%s/&owner=%s&values=0&limit=2",
                    owner, owner);
-    bool may_have_other = cr_read(outcome->urls->client, CR_GET(path), &keys) != CR_FOUND;
+    if (cr_read(outcome->urls->client, CR_GET(path), &keys) != CR_FOUND) {
+        (void)cr_cli_unknown("whether this secret replaces an earlier one", &keys);
+        return code; /* the key is published */
+    }
+    bool has_other = false;
     const json_t *records = json_object_get(keys.json, "records");
     for (size_t i = 0; i < json_array_size(records); i++)
-        may_have_other |= strcmp(cr_client_text(json_array_get(records, i), "key"), own.text) != 0;
+        has_other |= strcmp(cr_client_text(json_array_get(records, i), "key"), own.text) != 0;
     cr_read_free(&keys);
-    if (!may_have_other) return code;
+    if (!has_other) return code;
     return cr_cli_fail(code, "warning: this secret replaces any earlier one of the account in all "
                              "its collections, from their next change of readers. To read old and "
                              "new values, append this file to the earlier one. To go back, run "

@@ -131,6 +131,8 @@ def records(database):
          set(select(database, "SELECT key, value, key_bytes, value_bytes, owner, version FROM creto_records")),
          {(as_text(r["key"]), as_text(r["value"]), to_bytes(r["key"]), to_bytes(r["value"]), r["owner"], r["version"])
           for r in map(json.loads, listed.splitlines())})
+    same(f"writers of {database}", set(select(database, "SELECT key_bytes, writer FROM creto_records")),
+         {(to_bytes(record["key"]), record["writer"]) for record in client.list("")})
 
 
 def wait_for(database, era, commit):

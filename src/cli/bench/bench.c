@@ -8,6 +8,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "cli/seal/guarded.h"
 #include "os/clock.h"
 #include "os/machine.h"
 #include "json/op.h"
@@ -66,6 +67,8 @@ static int read_operation(const char *path, struct cr_bench_plan *plan)
     return CR_EXIT_OK;
 }
 
+static struct cr_hash sender; /* of --key; otherwise zero, for accounts without records */
+
 static int read_key(const char *path, struct cr_bench *out)
 {
     static struct cr_hash seed;
@@ -74,6 +77,7 @@ static int read_key(const char *path, struct cr_bench *out)
     const int code = cr_cli_secret_key_load(path, &key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(key, &public);
+    sender = cr_public_key_account(&public);
     const bool fits = public.alg == CR_ALG_MLDSA44 && cr_secret_key_seed(key, &seed);
     cr_secret_key_free(key);
     out->key_seed = &seed;
@@ -139,6 +143,7 @@ static const struct cr_option list[] = {
                 .overridden_by = "operation"),
     CR_OPT_TEXT("operation", "FILE", &operation_path,
                 "send this operation, such as a call, in place of each put"),
+    CR_OPT_UNGUARDED,
     CR_OPT_TEXT("key", "FILE", &key_path,
                 "all clients sign with this registered key; default: with new ones"),
     CR_OPT_NUMBER("payers", "N", &bench.plan.payers, 2, 100000,
@@ -199,6 +204,14 @@ static int read_plan(const struct cr_command *command, int words, char **word)
     return code == CR_EXIT_OK ? -1 : code;
 }
 
+static int guard_operation(void)
+{
+    struct cr_seal_check check = {.guard = cr_cli_guard(bench.urls.client),
+                                  .chain = bench.chain.chain};
+    cr_seal_check_add_op(&check, bench.plan.operation, &sender);
+    return cr_cli_guard_decide(bench.urls.client, &check);
+}
+
 static int prepare(void)
 {
     bench.signers_count = (uint32_t)cr_min(cr_machine_cores(), CR_BENCH_SIGNERS_MAX);
@@ -213,8 +226,9 @@ static int prepare(void)
         getrandom(bench.secret, sizeof bench.secret, 0) != sizeof bench.secret) {
         return cr_cli_fail(CR_EXIT_FAILED, "no random bytes");
     }
-    const int code = cr_cli_chain(&bench.urls, &bench.chain);
+    int code = cr_cli_chain(&bench.urls, &bench.chain);
     if (bench.plan.ttl == 0) bench.plan.ttl = cr_client_fit_ttl(&bench.chain, 60000);
+    if (code == CR_EXIT_OK && bench.plan.operation != NULL) code = guard_operation();
     if (code != CR_EXIT_OK) return code;
     return bench.plan.payers > 0 ? cr_bench_set_up_payers(&bench) : cr_bench_register(&bench);
 }

@@ -26,10 +26,12 @@ import { encodeId, type Operation } from "./operations.js";
 import { makeParts } from "./options.js";
 import { type Outcome, orUnknown, questionOfOutcome } from "./outcomes.js";
 import { enrolment, keyChange } from "./possession.js";
-import { approvedBy, checkProposedHeads, findProposal, wrapProposal } from "./proposals.js";
+import { approvedBy, checkApprovals, findProposal, wrapProposal } from "./proposals.js";
 import { askNodes, orAbsent } from "./reads.js";
 import type { ReceiptSource } from "./receipt_source.js";
+import { admit } from "./seal_gate.js";
 import { SealGuard } from "./seal_guard.js";
+import { findHazards, type Hazard } from "./seal_hazards.js";
 import { findChain } from "./status.js";
 import { checkPrefix, pathOf, pathOfId, percent, questionOf } from "./subject.js";
 import { eitherOf, unlessAborted } from "./tasks.js";
@@ -92,10 +94,10 @@ export class Client {
    */
   constructor(nodes: Node | Node[] | ClientOptions, options: ClientOptions = {}) {
     const areOptions = typeof nodes === "object" && !Array.isArray(nodes) && !("url" in nodes);
-    const parts = areOptions
-      ? makeParts([], { ...nodes, ...options })
-      : makeParts([nodes].flat(), options);
-    PARTS.set(this, { ...parts, guard: new SealGuard(), beginners: new Set() });
+    const all = areOptions ? { ...nodes, ...options } : options;
+    const parts = makeParts(areOptions ? [] : [nodes].flat(), all);
+    const guard = new SealGuard(parts.nodes, all.unguarded);
+    PARTS.set(this, { ...parts, guard, beginners: new Set() });
   }
 
   get #parts(): Parts {
@@ -151,18 +153,31 @@ export class Client {
    * @returns The transaction. Store its `bytes` before you submit it.
    * @throws TypeError or RangeError if an operation or a term is invalid.
    * @throws NodeError if too few nodes say their height.
-   * @throws SealError for a plain put below a sealed collection that this client has opened. So do
-   * `submit`, `propose` and `dryRun`.
+   * @throws SealError for a plain value in a sealed collection, or damage to it. So does each call
+   * that signs or sends. If `sign` asks no node, it knows only the collections that are open.
    */
   async sign(
     key: Signer,
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<Transaction> {
-    this.#parts.guard.check(operations, terms.once);
-    const transaction = await signTransaction(key, operations, await this.#completeTerms(terms));
+    const { guard } = this.#parts;
+    const hazards = findHazards(operations, [terms.account ?? key.account], terms.once);
+    guard.checkOpened(hazards);
+    const isOffline = terms.validUntil && (terms.genesisId ?? this.#nodes.known.genesisId);
+    const all = await this.#guardedTerms(terms, isOffline ? [] : hazards);
+    const transaction = await signTransaction(key, operations, all);
+    if (!isOffline) guard.clear(transaction.id);
     this.#warnOfMistakes(operations, terms);
     return transaction;
+  }
+
+  /** The terms come first, because they pin the chain that the guard asks. */
+  async #guardedTerms(terms: Partial<Terms>, hazards: Hazard[]): Promise<Terms> {
+    this.#parts.guard.checkOpened(hazards);
+    const all = await this.#completeTerms(terms);
+    await this.#parts.guard.check(hazards, this.#nodes.signal);
+    return all;
   }
 
   async #completeTerms(terms: Partial<Terms>): Promise<Terms> {
@@ -213,7 +228,7 @@ export class Client {
     const decoded = Array.from(transactions, (each) =>
       decodeTransaction(each instanceof Uint8Array ? each : each.bytes),
     );
-    for (const { operations } of decoded) this.#parts.guard.check(operations);
+    await admit(this.#parts.guard, this.#nodes, decoded, this.#parts.receipts.timeoutMs);
     return this.#deliver(this.#nodes, decoded);
   }
 
@@ -432,7 +447,8 @@ export class Client {
 
   async #run(key: Signer, intent: Intent, options: RunOptions): Promise<Execution> {
     const { account, validUntil, once } = options;
-    const terms = await this.#completeTerms({ account, validUntil, once });
+    const hazards = findHazards([], [account ?? key.account], once);
+    const terms = await this.#guardedTerms({ account, validUntil, once }, hazards);
     const operations = await prepare(this.#nodes, account ?? key.account, intent, terms);
     const transaction = await signTransaction(key, operations, terms);
     await options.onSigned?.(transaction);
@@ -482,8 +498,7 @@ export class Client {
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<DryRun> {
-    this.#parts.guard.check(operations, terms.once);
-    const all = await this.#completeTerms(terms);
+    const all = await this.#guardedTerms(terms, findHazards(operations, [account], terms.once));
     return askNodes(this.#nodes, questionOfDryRun(account, operations, all));
   }
 
@@ -544,13 +559,15 @@ export class Client {
     operations: Operation[],
     terms: Partial<Terms> = {},
   ): Promise<Transaction & { proposal: string }> {
-    this.#parts.guard.check(operations, terms.once);
+    const sender = terms.account ?? key.account;
+    const hazards = findHazards(operations, [sender, group], terms.once);
+    this.#parts.guard.checkOpened(hazards);
     const account = await this.account(group);
     if (!account?.members)
       throw new NodeError(`there is no group ${group}`, 404, "unknown-account", true);
-    const all = await this.#completeTerms(terms);
+    const all = await this.#guardedTerms(terms, hazards);
     const { operation, id } = wrapProposal(account, operations, all);
-    await checkProposedHeads(this.#nodes, approvedBy(operations));
+    await checkApprovals(this.#parts, sender, approvedBy(operations));
     this.#warnOfMistakes(operations, terms);
     const outer = { ...all, once: undefined, independent: false };
     return { ...(await signTransaction(key, [operation], outer)), proposal: id };
@@ -567,7 +584,7 @@ export class Client {
    * nor the group. The proposals that it makes or approves are checked, too.
    */
   async approve(key: Signer, id: string, terms: Partial<Terms> = {}): Promise<Transaction> {
-    await checkProposedHeads(this.#nodes, [toHex(encodeId(id))]);
+    await checkApprovals(this.#parts, terms.account ?? key.account, [toHex(encodeId(id))]);
     return this.sign(key, [{ op: "approve", proposal: id }], terms);
   }
 

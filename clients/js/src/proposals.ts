@@ -5,7 +5,8 @@ import { demand } from "./errors.js";
 import type { Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
 import { askNodes, orAbsent } from "./reads.js";
-import { readersOfHeads, SealError } from "./seal_guard.js";
+import { readersOfHeads, SealError, type SealGuard } from "./seal_guard.js";
+import { findHazards } from "./seal_hazards.js";
 import { pathOfId, questionOf } from "./subject.js";
 import { decodeSignedPart, encodeUnsigned, isIndependent, type Terms } from "./transaction.js";
 import type { Account, Proposal } from "./types.js";
@@ -61,9 +62,13 @@ export function approvedBy(operations: Operation[]): string[] {
 
 /**
  * The proposer of a head knows its secret, so it must be a reader (docs/spec/sealed.md, Approvals).
- * Checks these proposals, and all that they approve through nested groups.
+ * Checks these proposals, and all that they approve through nested groups, also with the guard.
  */
-export async function checkProposedHeads(nodes: Nodes, ids: string[]): Promise<void> {
+export async function checkApprovals(
+  { nodes, guard }: { nodes: Nodes; guard: SealGuard },
+  sender: string,
+  ids: string[],
+): Promise<void> {
   const all = new Set(ids);
   for (const id of all) {
     // The id does not prove the proposer, so nodes must not differ about it.
@@ -76,6 +81,8 @@ export async function checkProposedHeads(nodes: Nodes, ids: string[]): Promise<v
         "not-reader",
         `the proposer of ${id} knows the secret of the new generation, but is none of its readers`,
       );
+    const hazards = findHazards(operations, [sender, group]).filter((each) => !each.isLoneHead);
+    await guard.check(hazards, nodes.signal);
     for (const next of approvedBy(operations)) all.add(next);
     if (all.size > CHECKED_MAX)
       throw new SealError("too-many", "it approves too many proposals to check them");

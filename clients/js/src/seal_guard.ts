@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps plain values out of sealed collections (docs/spec/sealed.md). It needs no cryptography.
-import { fromHex, type Text, toBytes, toHex } from "./bytes.js";
+// Keeps plain values out of sealed collections, and their own records whole
+// (docs/spec/sealed-guard.md). It needs no cryptography.
+import { toBytes } from "./bytes.js";
 import { printable } from "./errors.js";
+import type { Nodes } from "./nodes.js";
 import type { Operation } from "./operations.js";
-import { decodeSignedPart } from "./transaction.js";
+import { fromBinary, type Hazard, isHead, toBinary } from "./seal_hazards.js";
+import { type FoundHead, readersOf, SealSurvey } from "./seal_survey.js";
+import { unlessAborted } from "./tasks.js";
 
 /** A rule of sealed records forbids the call, or the ledger has rejected its transaction. */
 export class SealError extends Error {
@@ -18,8 +22,7 @@ export class SealError extends Error {
   }
 }
 
-const HEAD_READERS_AT = 1265;
-const HEAD_READER_BYTES = 72;
+const CLEARED_MAX = 16_384;
 const AGE_HEADER_BYTES = 1627;
 /** The last digit of canonical base64 has no stray bits. */
 const BASE64_OF_1120 = "[A-Za-z0-9+/]{1493}[AQgw]";
@@ -28,56 +31,104 @@ const AGE_HEADER = new RegExp(
   `^age-encryption[.]org/v1\n-> mlkem768x25519 ${BASE64_OF_1120}\n${BASE64_OF_32}\n--- ${BASE64_OF_32}\n$`,
 );
 
-/** One character for each byte. */
-const toBinary = (bytes: Uint8Array) => String.fromCharCode(...bytes);
-
 /** Whether it begins with the only header that is allowed, in canonical base64. */
-export const hasAgeHeader = (file: Uint8Array) =>
-  AGE_HEADER.test(toBinary(file.subarray(0, AGE_HEADER_BYTES)));
-
-/** Heads and links are the only records of a collection that are public. */
-function isAllowed(key: string, value: Uint8Array): boolean {
-  if (key.endsWith("/.seal")) return toBinary(value.subarray(0, 4)) === "CSH1";
-  if (/\/\.former\/\d+\/[0-9a-f]{16}$/.test(key)) return value.length === 64;
-  return hasAgeHeader(value);
-}
+export const hasAgeHeader = (file: Uint8Array) => AGE_HEADER.test(toBinary(file, AGE_HEADER_BYTES));
 
 /** For each head that these operations write, the accounts of its readers. */
 export function readersOfHeads(operations: Operation[]): string[][] {
   return operations.flatMap((operation) => {
-    if (operation.op !== "put" || !toBinary(toBytes(operation.key)).endsWith("/.seal")) return [];
-    const [head, readers] = [toBytes(operation.value), [] as string[]];
-    for (let at = HEAD_READERS_AT; at < head.length; at += HEAD_READER_BYTES)
-      readers.push(toHex(head.subarray(at, at + 32)));
-    return toBinary(head.subarray(0, 4)) === "CSH1" && readers.length > 0 ? [readers] : [];
+    if (operation.op !== "put" || !toBinary(operation.key).endsWith("/.seal")) return [];
+    const readers = readersOf(toBytes(operation.value));
+    return isHead(operation.value) && readers.length > 0 ? [readers] : [];
   });
 }
 
-/** The collections that one client has opened. */
+const ADVICE = {
+  "not-sealed": "use its call put",
+  "damages-collection": "only its calls may change its head, links and grants",
+  "wrong-collection": "the value is sealed for a wider one, so use the file of this one",
+};
+
+export function refusalOf({ label, name }: Hazard): SealError {
+  const shown = new TextDecoder().decode(fromBinary(name));
+  const reason = `${shown} is a sealed collection; ${ADVICE[label]}`;
+  return new SealError(label, `${reason}. A client with the option unguarded does not check this`);
+}
+
+/** Programs for version 0.4.0 set a head in this way, on purpose. */
+const isTolerated = ({ isLoneHead, accounts }: Hazard) => isLoneHead && accounts.length === 1;
+
+/** Decides which hazards are real. */
 export class SealGuard {
-  /** Their names, by the bytes with which their keys begin. */
-  readonly #names = new Map<string, string>();
+  /** The names of the collections that the client has opened. */
+  readonly #opened = new Set<string>();
+  /** The ids of recent transactions that have passed, so that their submission asks nothing. */
+  readonly #cleared = new Set<string>();
+  #survey?: SealSurvey;
+
+  constructor(
+    readonly nodes: Nodes,
+    readonly isOff = false,
+  ) {}
 
   add(name: string): void {
-    this.#names.set(toBinary(toBytes(`${name}/`)), name);
+    if (!this.isOff) this.#opened.add(toBinary(name));
   }
 
-  /** Also looks into proposals. */
-  check(operations: Operation[], once?: Text | Uint8Array): void {
-    if (this.#names.size === 0) return;
-    if (once !== undefined) this.#checkPut(once, "");
-    for (const operation of operations) {
-      if (operation.op === "put") this.#checkPut(operation.key, operation.value);
-      if (operation.op === "propose")
-        this.check(decodeSignedPart(fromHex(String(operation.transaction)))[0].operations);
+  get hasOpened(): boolean {
+    return this.#opened.size > 0;
+  }
+
+  clear(id: string): void {
+    if (this.#cleared.size === CLEARED_MAX) this.#cleared.clear();
+    this.#cleared.add(id);
+  }
+
+  hasCleared(id: string): boolean {
+    return this.#cleared.has(id);
+  }
+
+  /** Throws what is certain without a node. */
+  checkOpened(hazards: Hazard[]): void {
+    for (const hazard of hazards)
+      if (this.#opened.has(hazard.name) && !hazard.receiver && !isTolerated(hazard))
+        throw refusalOf(hazard);
+  }
+
+  async check(hazards: Hazard[], signal?: AbortSignal): Promise<void> {
+    this.refuse(await this.findReal(hazards, signal));
+  }
+
+  refuse(real: Hazard[]): void {
+    for (const hazard of real) {
+      if (!isTolerated(hazard)) throw refusalOf(hazard);
+      this.nodes.warnings.give(refusalOf(hazard).message);
     }
   }
 
-  #checkPut(key: Text | Uint8Array, value: Text | Uint8Array): void {
-    const binary = toBinary(toBytes(key).subarray(0, 256));
-    for (const [prefix, name] of this.#names) {
-      if (binary.startsWith(prefix) && !isAllowed(binary, toBytes(value)))
-        throw new SealError("not-sealed", `${name} is a sealed collection; use its call put`);
-    }
+  /** @throws NodeError if a question has no answer. */
+  async findReal(hazards: Hazard[], signal?: AbortSignal): Promise<Hazard[]> {
+    if (this.isOff || hazards.length === 0) return [];
+    if (!this.#survey?.isCurrent) this.#survey = new SealSurvey(this.nodes);
+    return unlessAborted(this.#ask(this.#survey, hazards), signal);
   }
+
+  async #ask(survey: SealSurvey, hazards: Hazard[]): Promise<Hazard[]> {
+    const heads = await survey.findHeads(new Set(hazards.map(({ name }) => name)));
+    const real = [];
+    for (const hazard of hazards) {
+      const head = heads.get(hazard.name);
+      if (hazard.receiver && (!head || head.owner === hazard.receiver)) continue;
+      if (this.#opened.has(hazard.name) || (head && (await concerns(survey, hazard, head))))
+        real.push(hazard);
+    }
+    return real;
+  }
+}
+
+async function concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead): Promise<boolean> {
+  const { name, accounts, sealedFor } = hazard;
+  for (const account of accounts) if (await survey.binds(name, head, account)) return true;
+  if (!sealedFor) return false;
+  return (await survey.findHeads(new Set([sealedFor]))).get(sealedFor)?.writer === head.writer;
 }

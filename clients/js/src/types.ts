@@ -27,6 +27,8 @@ export interface ClientOptions {
   agree?: number;
   /** For an outcome or a receipt. It may be Infinity. Default: 30,000. */
   timeoutMs?: number;
+  /** Lets the client write plain values into sealed collections, and delete their own records. */
+  unguarded?: boolean;
   /**
    * Is told that a result may be old or is not confirmed, once while the cause lasts. What it
    * throws reaches the caller in place of the result; a submission stays open instead. It is also

@@ -9,7 +9,8 @@ import type { Nodes } from "./nodes.js";
 import { decodeOperation, encodeId, encodeOperation, type Operation } from "./operations.js";
 import { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 import { Quota } from "./quota.js";
-import type { SealGuard } from "./seal_guard.js";
+import { refusalOf, type SealGuard } from "./seal_guard.js";
+import { findHazards } from "./seal_hazards.js";
 import { findChain } from "./status.js";
 import { eitherOf, pause, unlessAborted } from "./tasks.js";
 import type { Terms, Transaction } from "./transaction.js";
@@ -163,7 +164,8 @@ export class Writer {
     this.#nodes.signal?.throwIfAborted();
     const encoded = encodeOperation(given);
     const [operation, bytes] = [decodeOperation(new Reader(encoded)) as Write, encoded.length];
-    this.#host.guard.check([operation]);
+    const { guard } = this.#host;
+    if (guard.hasOpened) guard.checkOpened(findHazards([operation], [this.#options.account]));
     const { callsMax, bytesMax } = this.#options;
     if (this.#unanswered.size >= callsMax || this.#unansweredBytes + bytes > bytesMax)
       throw new NotSigned("overloaded", "await earlier calls, or raise callsMax and bytesMax");
@@ -276,10 +278,7 @@ export class Writer {
       this.#unsigned.delete(call);
       this.#held.add(call.record);
     }
-    const open = await unlessAborted(this.#sign(calls, terms), this.#nodes.signal).then(
-      (transaction) => this.#submit(calls, transaction),
-      (error) => this.#fail(calls, error),
-    );
+    const open = await this.#signAndSubmit(await this.#screen(calls), terms);
     this.#awaited.delete(calls);
     if (open) {
       this.#drain();
@@ -287,6 +286,29 @@ export class Writer {
     }
     for (const { record } of calls) this.#held.delete(record);
     this.#drain();
+  }
+
+  /** Fails the calls that the guard refuses or cannot check, and returns the others. */
+  async #screen(calls: Call[]): Promise<Call[]> {
+    const operations = calls.map(({ operation }) => operation);
+    const hazards = findHazards(operations, [this.#options.account]);
+    const errors = new Map<Call, unknown>();
+    try {
+      for (const hazard of await this.#host.guard.findReal(hazards, this.#nodes.signal))
+        errors.set(calls[hazard.index], refusalOf(hazard));
+    } catch (error) {
+      for (const { index } of hazards) errors.set(calls[index], error);
+    }
+    for (const [call, error] of errors) this.#fail([call], error);
+    return calls.filter((call) => !errors.has(call));
+  }
+
+  async #signAndSubmit(calls: Call[], terms: Terms): Promise<OutcomeOpen | undefined> {
+    if (calls.length === 0) return undefined;
+    return unlessAborted(this.#sign(calls, terms), this.#nodes.signal).then(
+      (transaction) => this.#submit(calls, transaction),
+      (error) => void this.#fail(calls, error),
+    );
   }
 
   async #sign(calls: Call[], terms: Terms): Promise<Transaction> {

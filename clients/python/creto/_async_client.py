@@ -72,9 +72,11 @@ class AsyncClient:
     def __init__(self, nodes: Node | str | Sequence[Node | str] = (), *, genesis_id: str = "",
                  trust: Trust | bytes | str | None = None, agree: int = 1, timeout: float = 30,
                  tls: ssl.SSLContext | None = None, on_trust: Callable[[str], object] | None = None,
-                 token_file: str | os.PathLike[str] | None = None, context: Context | Place | None = None) -> None:
+                 token_file: str | os.PathLike[str] | None = None, context: Context | Place | None = None,
+                 unguarded: bool = False) -> None:
         self._transport = AsyncioTransport(tls)
-        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file, context)
+        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file, context,
+                          unguarded)
 
     async def aclose(self) -> None:
         """See Client.close."""

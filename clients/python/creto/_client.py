@@ -51,6 +51,7 @@ class Client:
     tls: for an own authority or a client certificate.
     on_trust: gets the text of the trust file when the client has updated it. Store it for verify_receipt.
     token_file: has lines "URL TOKEN", for nodes without a token. It is read again when it changes.
+    unguarded: lets the client write plain values into sealed collections, and delete their own records.
 
     Raises ValueError for a wrong argument or HTTPS_PROXY, and OSError if a file cannot be read.
     A result that may be old or is not confirmed comes with a NodeWarning.
@@ -59,9 +60,11 @@ class Client:
     def __init__(self, nodes: Node | str | Sequence[Node | str] = (), *, genesis_id: str = "",
                  trust: Trust | bytes | str | None = None, agree: int = 1, timeout: float = 30,
                  tls: ssl.SSLContext | None = None, on_trust: Callable[[str], object] | None = None,
-                 token_file: str | os.PathLike[str] | None = None, context: Context | Place | None = None) -> None:
+                 token_file: str | os.PathLike[str] | None = None, context: Context | Place | None = None,
+                 unguarded: bool = False) -> None:
         self._transport = Transport(tls)
-        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file, context)
+        self._core = Core(self._transport, nodes, genesis_id, trust, agree, timeout, on_trust, token_file, context,
+                          unguarded)
 
     def close(self) -> None:
         """Closes the kept connections. A later call opens new ones."""
@@ -100,7 +103,8 @@ class Client:
 
         The arguments are those of Transaction.sign. By default it is valid for the next 20,000 commits.
         Raises ValueError for a wrong operation, and NodeError if too few nodes are ready. Raises SealError for
-        a plain put below a sealed collection that this client has opened; so do `submit`, `propose` and `dry_run`.
+        a plain value in a sealed collection, or damage to it; so does each call that signs or sends. With
+        `valid_until`, `sign` knows only the collections that are open, and `submit` asks about the others.
         """
         return run(self._core.sign(key, operations, valid_until, account, client_id, independent, once))
 

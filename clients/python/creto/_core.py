@@ -20,7 +20,9 @@ from ._operations import Operation
 from ._reading import ArchiveReading, OnGap, Pages, Reading
 from ._receipt_fetch import Receipts
 from ._results import Account, Contract, DryRun, Execution, Outcome, Proposal, QueryResult, Record
+from ._seal_gate import admit
 from ._seal_guard import SealError, SealGuard, readers_of_heads
+from ._seal_hazards import find_hazards
 from ._steps import read_trace
 from ._subject import path_of_key, percent, with_query
 from ._terms import TTL_MAX, confirm_chain, find_terms
@@ -75,7 +77,7 @@ class ProposalReading(ArchiveReading):
         return super().compare(a | proven, b | proven)
 
 
-async def check_proposed_heads(nodes: Nodes, ids: list[str]) -> None:
+async def check_approvals(nodes: Nodes, guard: SealGuard, sender: str, ids: list[str]) -> None:
     """Checks these proposals, and all that they approve through nested groups. The proposer of a head knows its
     secret, so it must be a reader (docs/spec/sealed.md, rule 5)."""
     waiting, seen = set(ids), set(ids)
@@ -86,6 +88,8 @@ async def check_proposed_heads(nodes: Nodes, ids: list[str]) -> None:
                    for readers in readers_of_heads([op])):
             raise SealError("not-reader", f"the proposer of {proposal['id']} knows the secret of the new generation, "
                             "but is none of its readers")
+        hazards = find_hazards(proposal["operations"], sender, proposal.get("group", sender))
+        await guard.check([each for each in hazards if not each.is_lone_head])
         waiting |= set(approved_by(proposal["operations"])) - seen
         seen |= waiting
         if len(seen) > CHECKED_MAX:
@@ -96,7 +100,7 @@ class Core:
     def __init__(self, transport: Transport, nodes: Node | str | Sequence[Node | str], genesis_id: str,
                  trust: Trust | bytes | str | None, agree: int, timeout: float,
                  on_trust: Callable[[str], object] | None, token_file: str | os.PathLike[str] | None,
-                 context: Context | Place | None) -> None:
+                 context: Context | Place | None, unguarded: bool = False) -> None:
         demand(not inspect.iscoroutinefunction(on_trust), "on_trust must be a plain function")
         nodes = [nodes] if isinstance(nodes, (Node, str)) else nodes
         trust = trust if trust is None or isinstance(trust, Trust) else Trust(trust)
@@ -114,7 +118,7 @@ class Core:
                             None if token_file is None else TokenFile(token_file))
         self._timeout = timeout
         self.receipts = Receipts(self._nodes, trust, on_trust, timeout)
-        self.guard = SealGuard()
+        self.guard = SealGuard(self._nodes, unguarded)
         self.names: dict[str, str] = context.local.get("names", {}) if context else {}
         if context and "own" not in context.local:
             self._nodes.keep_current = Keeper(context, self._nodes, self.receipts).keep_current
@@ -145,7 +149,8 @@ class Core:
                    account: str | None = None, client_id: str | None = None, independent: bool = False,
                    once: Text | bytes | None = None) -> Transaction:
         operations, account = self._with_ids(operations), account and self.id_of(account)
-        self.guard.check(operations, once)
+        self.guard.check_opened(hazards := find_hazards(operations, account or key.account, once=once))
+        is_checked = valid_until is None
         if valid_until is not None:
             genesis_id = await self.genesis_id()
         else:
@@ -153,13 +158,17 @@ class Core:
                 warn("client_id without valid_until does not prevent a second payment, because "
                      "each call signs another transaction; use once")
             genesis_id, valid_until = await find_terms(self._nodes)
-        return Transaction.sign(key, operations, genesis_id=genesis_id, valid_until=valid_until,
-                                account=account, client_id=client_id, independent=independent, once=once)
+            await self.guard.check(hazards)
+        transaction = Transaction.sign(key, operations, genesis_id=genesis_id, valid_until=valid_until,
+                                       account=account, client_id=client_id, independent=independent, once=once)
+        if is_checked:
+            self.guard.clear(transaction.id)
+        return transaction
 
     async def propose(self, key: Signer, group: str, operations: Sequence[Operation], account: str | None,
                       independent: bool, once: Text | bytes | None) -> Transaction:
         operations, group, account = self._with_ids(operations), self.id_of(group), account and self.id_of(account)
-        self.guard.check(operations, once)
+        self.guard.check_opened(hazards := find_hazards(operations, account or key.account, group, once=once))
         found = await self.account(encode_id(group).hex())
         if not found or "members" not in found:
             raise ValueError(f"{group} is not a group")
@@ -168,13 +177,14 @@ class Core:
         ttl = PROPOSAL_TTL_UNLIMITED if "proposal_ttl_ms" in found else found.get("proposal_ttl_max", 0)
         proposal = build_signed_part(operations, genesis_id, valid_until + max(0, ttl - TTL_MAX), group,
                                      None, independent, once)
-        await check_proposed_heads(self._nodes, approved_by(operations))
+        await self.guard.check(hazards)
+        await check_approvals(self._nodes, self.guard, account or key.account, approved_by(operations))
         return Transaction.sign(key, [{"op": "propose", "transaction": proposal.hex()}],
                                 genesis_id=genesis_id, valid_until=valid_until, account=account)
 
     async def approve(self, key: Signer, proposal_id: str, account: str | None, withdraw: bool) -> Transaction:
         if not withdraw:
-            await check_proposed_heads(self._nodes, [proposal_id])
+            await check_approvals(self._nodes, self.guard, self.id_of(account or key.account), [proposal_id])
         return await self.sign(key, [{"op": "approve", "proposal": proposal_id, "withdraw": withdraw}],
                                account=account)
 
@@ -183,8 +193,7 @@ class Core:
     async def submit_all(self, transactions: Iterable[Transaction | bytes], needs_two: bool = False) -> list[Outcome]:
         """With `needs_two`, not even a success is the unconfirmed word of one node."""
         decoded = [each if isinstance(each, Transaction) else Transaction.decode(each) for each in transactions]
-        for transaction in decoded:
-            self.guard.check(transaction.operations)
+        await admit(self.guard, self._nodes, decoded, self._timeout)
         return await self.deliver([Parcel(each, needs_two) for each in decoded])
 
     async def deliver(self, parcels: list[Parcel]) -> list[Outcome]:
@@ -215,6 +224,7 @@ class Core:
         intent = intent._replace(operation=self._with_ids([intent.operation])[0])
         genesis_id, valid_until = (await find_terms(self._nodes) if sending.valid_until is None
                                    else (await self.genesis_id(), sending.valid_until))
+        await self.guard.check(find_hazards([], sender, once=sending.once))
 
         def encode(operations: Sequence[Operation]) -> bytes:
             return build_signed_part(operations, genesis_id, valid_until, sender, None, False, sending.once)
@@ -236,9 +246,10 @@ class Core:
     async def dry_run(self, account: str, operations: Sequence[Operation], independent: bool,
                       once: Text | bytes | None) -> DryRun:
         operations, account = self._with_ids(operations), self.id_of(account)
-        self.guard.check(operations, once)
+        self.guard.check_opened(hazards := find_hazards(operations, account, once=once))
         genesis_id, valid_until = await find_terms(self._nodes)
         signed_part = build_signed_part(add_fuel(operations), genesis_id, valid_until, account, None, independent, once)
+        await self.guard.check(hazards)
         return cast(DryRun, await DryTrial(self._nodes, signed_part).run())
 
     async def contract(self, contract: str) -> Contract | None:

@@ -1,15 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps plain values out of sealed collections (docs/spec/sealed.md). It needs no cryptography."""
+"""Keeps plain values out of sealed collections, and their own records whole (docs/spec/sealed-guard.md). It needs no
+cryptography."""
 import re
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 
 from ._bytes import Text, to_bytes
-from ._errors import Error
+from ._errors import Error, warn
+from ._nodes import Nodes
 from ._operations import Operation
-from ._transaction import decode_signed_part
+from ._seal_hazards import HEAD_START, Hazard
+from ._seal_survey import FoundHead, SealSurvey, readers_of
 
-HEAD_READERS_AT, HEAD_READER_BYTES = 1265, 72
+KEPT_SECONDS = 1
+RENEWAL_SECONDS = 0.8  # then one check asks again, or all of many callers would ask at the end
+CLEARED_MAX = 16_384
+ADVICE = {"not-sealed": "use its call put",
+          "damages-collection": "only its calls may change its head, links and grants",
+          "wrong-collection": "the value is sealed for a wider one, so use the file of this one"}
 # The last digit of canonical base64 has no stray bits.
 BASE64_OF_1120 = rb"([A-Za-z0-9+/]{1493}[AQgw])"
 BASE64_OF_32 = rb"([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048])"
@@ -36,45 +45,81 @@ def to_secret_bytes(value: Text | bytes) -> bytes:
     raise ValueError("the text has half of a surrogate pair")
 
 
-def is_allowed(key: bytes, value: bytes) -> bool:
-    """Heads and links are the only records of a collection that are public."""
-    if key.endswith(b"/.seal"):
-        return value.startswith(b"CSH1")
-    if re.search(rb"/\.former/[0-9]+/[0-9a-f]{16}\Z", key):
-        return len(value) == 64
-    return bool(AGE_HEADER.match(value))
-
-
 def readers_of_heads(operations: Sequence[Operation]) -> list[set[str]]:
     """For each head that these operations write, the accounts of its readers."""
     values = [to_bytes(op["value"]) for op in operations
               if op["op"] == "put" and to_bytes(op["key"]).endswith(b"/.seal")]
-    return [{head[at:at + 32].hex() for at in range(HEAD_READERS_AT, len(head), HEAD_READER_BYTES)}
-            for head in values if head.startswith(b"CSH1") and len(head) > HEAD_READERS_AT]
+    return [readers for head in values if head.startswith(HEAD_START) and (readers := readers_of(head))]
+
+
+def refusal_of(hazard: Hazard) -> SealError:
+    return SealError(hazard.label, f"{hazard.name.decode(errors='replace')} is a sealed collection; "
+                     f"{ADVICE[hazard.label]}. A client with the option unguarded does not check this")
+
+
+def is_tolerated(hazard: Hazard) -> bool:
+    """Programs for version 0.4.0 set a head in this way, on purpose."""
+    return hazard.is_lone_head and len(hazard.accounts) == 1
+
+
+def refuse(real: list[Hazard]) -> None:
+    for hazard in real:
+        if not is_tolerated(hazard):
+            raise refusal_of(hazard)
+        warn(str(refusal_of(hazard)))
+
+
+async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:
+    for account in hazard.accounts:
+        if await survey.binds(hazard.name, head, account):
+            return True
+    wider = await survey.find_heads([hazard.sealed_for]) if hazard.sealed_for else {}
+    return any(each.writer == head.writer for each in wider.values())
 
 
 class SealGuard:
-    """The collections that one client has opened."""
+    """Decides which hazards are real."""
 
-    def __init__(self) -> None:
-        self._names: set[str] = set()
+    def __init__(self, nodes: Nodes, is_off: bool) -> None:
+        self._nodes, self._is_off = nodes, is_off
+        self.opened: set[bytes] = set()  # the names of the collections that the client has opened
+        self.cleared: set[str] = set()  # recent transactions that have passed, so that their submission asks nothing
+        self._survey = self._newest = SealSurvey(nodes)
 
     def add(self, name: str) -> None:
-        self._names.add(name)
+        if not self._is_off:
+            self.opened.add(name.encode())
 
-    def check(self, operations: Sequence[Operation], once: Text | bytes | None = None) -> None:
-        """Also looks into proposals. It leaves operations that lack a member to their encoder."""
-        if not self._names:
-            return
-        if once is not None:
-            self._check_put(to_bytes(once), b"")
-        for op in operations:
-            if op.get("op") == "put" and "key" in op and "value" in op:
-                self._check_put(to_bytes(op["key"]), to_secret_bytes(op["value"]))
-            elif op.get("op") == "propose" and "transaction" in op:
-                self.check(decode_signed_part(bytes.fromhex(op["transaction"]))[0].operations)
+    def clear(self, tx_id: str) -> None:
+        if len(self.cleared) >= CLEARED_MAX:
+            self.cleared = set()
+        self.cleared.add(tx_id)
 
-    def _check_put(self, key: bytes, value: bytes) -> None:
-        for name in list(self._names):  # another thread may open one
-            if key.startswith(f"{name}/".encode()) and not is_allowed(key, value):
-                raise SealError("not-sealed", f"{name} is a sealed collection; use its call put")
+    def check_opened(self, hazards: list[Hazard]) -> None:
+        """Raises what is certain without a node."""
+        refuse([each for each in hazards if each.name in self.opened and not each.receiver and not is_tolerated(each)])
+
+    async def check(self, hazards: list[Hazard]) -> None:
+        refuse(await self.find_real(hazards))
+
+    def _choose_survey(self) -> SealSurvey:
+        now, survey = time.monotonic(), self._survey
+        if now - self._newest.begun > RENEWAL_SECONDS:
+            survey = self._newest = SealSurvey(self._nodes)
+        return survey if now - survey.begun <= KEPT_SECONDS else self._newest
+
+    async def find_real(self, hazards: list[Hazard]) -> list[Hazard]:
+        """Raises NodeError if a question has no answer."""
+        if self._is_off or not hazards:
+            return []
+        survey, real = self._choose_survey(), []
+        heads = await survey.find_heads([hazard.name for hazard in hazards])
+        for hazard in hazards if heads or self.opened else ():
+            head = heads.get(hazard.name)
+            if hazard.receiver and (not head or head.owner == hazard.receiver):
+                continue
+            if hazard.name in self.opened or head and await concerns(survey, hazard, head):
+                real.append(hazard)
+        if survey is self._newest:
+            self._survey = survey
+        return real

@@ -4,6 +4,7 @@
 Transactions can execute in any order. So each record belongs to at most one batch, from the moment at which the
 batch is taken until its outcome is known.
 """
+import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
@@ -56,12 +57,12 @@ class WriteQueue:
                 return batch
         return None
 
-    def take_batch(self, count_max: int, bytes_max: int) -> Batch:
+    def take_batch(self, count_max: int, bytes_max: int, last_number: float = math.inf) -> Batch:
         """The batch may be empty. It ends at the first write that does not fit, so no later one overtakes that.
-        A write above `bytes_max` goes alone."""
+        A write above `bytes_max` goes alone, and one after `last_number` waits."""
         batch, room, left = Batch(), bytes_max, []
         for index, write in enumerate(self.waiting):
-            if self._obstacle_of(write):
+            if write.number > last_number or self._obstacle_of(write):
                 left.append(write)
             elif len(batch.writes) == count_max or (batch.writes and len(write.encoded) > room):
                 left += self.waiting[index:]

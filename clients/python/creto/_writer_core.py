@@ -20,6 +20,8 @@ from ._key import Signer
 from ._operations import Operation, encode_operation
 from ._quota import find_bytes_max
 from ._results import Outcome, WriteResult
+from ._seal_guard import refusal_of
+from ._seal_hazards import find_hazards
 from ._terms import find_terms, is_confirmed_past
 from ._transaction import HEAD_BYTES, OPERATIONS_MAX, overhead_of, sign_encoded
 from ._write_queue import Batch, Write, WriteQueue
@@ -50,6 +52,7 @@ class WriterCore(ABC):
         self._account = encode_id(key.account if account is None else core.id_of(account)).hex()
         self._calls_max, self._bytes_max, self._process = calls_max, bytes_max, os.getpid()
         self._room, self._quota_until = 0, -math.inf
+        self._screened = 0  # the number of the last call that the guard has seen
         self._lock = threading.RLock()  # for all below; never held while a signer, a node or a callback is called
         self._queue = WriteQueue(self._claim)
         self._unanswered: dict[int, Write] = {}  # by number, the oldest first
@@ -81,7 +84,8 @@ class WriterCore(ABC):
 
     def _encode(self, operation: Operation) -> Write:
         self._check_process()
-        self._core.guard.check([operation])
+        if self._core.guard.opened:
+            self._core.guard.check_opened(find_hazards([operation], self._account))
         encoded = encode_operation(operation)
         shown = {name: text if type(text) is str else to_text(to_bytes(text)) for name, text in operation.items()}
         return Write(to_bytes(operation["key"]), shown, encoded)
@@ -175,16 +179,33 @@ class WriterCore(ABC):
             self._quota_until = time.monotonic() + QUOTA_SECONDS
         return self._room
 
+    async def _screen(self) -> None:
+        """Fails the new calls that the guard refuses or cannot check."""
+        with self._lock:
+            writes = [write for write in self._queue.waiting if write.number > self._screened]
+            last_number = self._calls
+        hazards = find_hazards([write.operation for write in writes], self._account)
+        errors: dict[Write, Error]
+        try:
+            errors = {writes[each.number]: refusal_of(each) for each in await self._core.guard.find_real(hazards)}
+        except NodeError as error:
+            errors = {writes[each.number]: copy.copy(error) for each in hazards}
+        with self._lock:
+            refused = self._queue.remove(errors.__contains__)
+            self._screened = last_number
+        self._answer(refused, (errors[write] for write in refused))
+
     async def _form_batch(self) -> Batch | None:
         try:
             room = await self._find_room()
             genesis_id, valid_until = await find_terms(self._core.nodes)
+            await self._screen()
         except Exception as error:
             self._fail_waiting(error)
             return None
         with self._lock:
             too_large = self._queue.remove(lambda write: self._is_enforced and len(write.encoded) > room)
-            batch = self._queue.take_batch(OPERATIONS_MAX, room)
+            batch = self._queue.take_batch(OPERATIONS_MAX, room, self._screened)
         self._fail(too_large, NodeError("the write was not sent, because it is larger than the quota of its "
                                         "organisation; have the registrar raise that", 422, "above-quota", True))
         if not batch.writes:

@@ -30,7 +30,8 @@ class Ledger:
         self.under_way = self.most_under_way = 0
 
     def next_put(self, number: int, caller: int = 0) -> tuple[str, str]:
-        name = self.random.choice(["foreign", "hot", "hot", self.random.randrange(5), *[f"new{number}"] * 3])
+        name = self.random.choice(["foreign", "sealed/1", "hot", "hot", self.random.randrange(5),
+                                   *[f"new{number}"] * 3])
         return f"{caller}/{name}", str(number).ljust(self.random.choice([0] * 9 + [100, 100, 300]))
 
     async def pause(self) -> None:
@@ -50,6 +51,10 @@ class Ledger:
         if self.random.random() < 0.02:
             raise NodeError("no node answers")
         return GENESIS, 9
+
+    async def find_real(self, hazards: list[Any]) -> list[Any]:
+        await self.pause()
+        return [each for each in hazards if each.name.endswith(b"sealed")]
 
     async def find_bytes_max(self, nodes: object, account: str) -> int:
         return QUOTA
@@ -113,6 +118,7 @@ class Model(unittest.TestCase):
             self.assertTrue(tx.independent and (len(tx.bytes) <= QUOTA or len(tx.operations) == 1))
             for index, op in enumerate(tx.operations):
                 number = int(op["value"])
+                self.assertNotIn("sealed", op["key"], "it has passed the guard")
                 self.assertNotIn(number, places, "it is signed twice")
                 self.assertGreater(number, newest.get(op["key"], -1), "a later write has overtaken it")
                 places[number], newest[op["key"]] = (tx.id, index), number
@@ -143,6 +149,7 @@ class Model(unittest.TestCase):
             ledger = Ledger(seed, is_async)
             with (self.subTest(seed=seed), patch("creto._core.deliver", ledger.deliver),
                   patch("creto._write_queue.STALLED_MAX", 64 if seed % 2 else 2),
+                  patch("creto._core.SealGuard.find_real", ledger.find_real),
                   patch("creto._writer_core.find_terms", ledger.find_terms),
                   patch("creto._writer_core.is_confirmed_past", return_value=False),
                   patch("creto._writer_core.find_bytes_max", ledger.find_bytes_max)):
@@ -154,7 +161,7 @@ class Model(unittest.TestCase):
     def test_tasks_get_true_answers_and_keep_their_order(self) -> None:
         self.assertEqual(set(self.run_seeds(SEEDS, True)), {
             "ok", "not-owner", "expired", "OutcomeOpen", "fee-unpaid", "earlier-open", "above-quota", "unavailable",
-            "OSError", "cancelled", "cancelled late"})
+            "OSError", "cancelled", "cancelled late", "not-sealed"})
 
     def test_threads_get_true_answers_and_keep_their_order(self) -> None:
         self.assertIn("ok", self.run_seeds(SEEDS // 3, False))

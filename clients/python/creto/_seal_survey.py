@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Asks the ledger which sealed collections bind an account (docs/spec/sealed-guard.md)."""
+import time
+from collections.abc import Iterable
+from typing import Any, NamedTuple
+
+from ._bytes import encode_id, to_bytes
+from ._errors import NodeError
+from ._nodes import Nodes
+from ._reading import Reading
+from ._seal_hazards import CIPHERTEXT_START, HEAD_START, names_of
+from ._subject import path_of_key, percent
+
+HEAD_READERS_AT, HEAD_READER_BYTES = 1265, 72
+FEW_NAMES = 4  # so many are asked for one by one
+NAMES_MAX, CHARACTERS_MAX = 256, 7000  # the limits of /v1/seals
+
+
+class FoundHead(NamedTuple):
+    owner: str
+    writer: str
+    readers: set[str]
+
+
+def readers_of(head: bytes) -> set[str]:
+    return {head[at:at + 32].hex() for at in range(HEAD_READERS_AT, len(head), HEAD_READER_BYTES)}
+
+
+def writer_of(record: Any) -> str:
+    return str(record.get("writer", record["owner"]))
+
+
+class SealSurvey:
+    """The answers that the checks of one second share. Threads only add to it, so it needs no lock."""
+
+    def __init__(self, nodes: Nodes) -> None:
+        self._nodes, self.begun = nodes, time.monotonic()
+        self._heads: dict[bytes, FoundHead | None] = {}
+        self._bonds: dict[tuple[bytes, str], bool] = {}
+
+    async def find_heads(self, names: Iterable[bytes]) -> dict[bytes, FoundHead]:
+        wanted = dict.fromkeys(names)
+        unknown = [name for name in wanted if name not in self._heads]
+        count = min(NAMES_MAX, CHARACTERS_MAX // (2 * max(map(len, unknown), default=0) + 1))
+        for at in range(0, len(unknown), count):
+            some = unknown[at:at + count]
+            found = {name: await self._read_head(name) for name in await self._sift(some)}
+            self._heads.update(dict.fromkeys(some) | found)
+        return {name: head for name in wanted if (head := self._heads[name])}
+
+    async def binds(self, name: bytes, head: FoundHead, account: str) -> bool:
+        """Rows 3 to 7 of the rule."""
+        if (name, account) not in self._bonds:
+            self._bonds[name, account] = await self._read_bond(name, head, encode_id(account).hex())
+        return self._bonds[name, account]
+
+    async def _sift(self, names: list[bytes]) -> list[bytes]:
+        """Leaves out names without a head. Nodes up to version 0.4.0 do not have this route."""
+        if len(names) <= FEW_NAMES:
+            return names
+        try:
+            answer = await Reading(self._nodes, "/v1/seals?names=" + ".".join(map(bytes.hex, names))).run()
+        except NodeError:
+            return names
+        return [name for number, name in enumerate(names) if number in answer["present"]]
+
+    async def _read_head(self, name: bytes) -> FoundHead | None:
+        record = await Reading(self._nodes, path_of_key("/v1/state/", name + b"/.seal")).run("no-such-key")
+        if not record or not (value := to_bytes(record["value"])).startswith(HEAD_START):
+            return None
+        return FoundHead(record["owner"], writer_of(record), readers_of(value))
+
+    async def _read_bond(self, name: bytes, head: FoundHead, account: str) -> bool:
+        def longer_names(record: Any) -> list[bytes]:
+            return [each for each in names_of(to_bytes(record["key"])) if len(each) > len(name)]
+
+        if head.writer == account:
+            return True
+        prefix = name + b"/"
+        page = await Reading(self._nodes, f"/v1/state?prefix={percent(prefix)}&owner={account}&limit=100").run()
+        written = [record for record in page["records"] if writer_of(record) == account]
+        nested = await self.find_heads(each for record in written for each in longer_names(record))
+        if own := [record for record in written if nested.keys().isdisjoint(longer_names(record))]:
+            return any(to_bytes(record["value"]).startswith(CIPHERTEXT_START) for record in own)
+        if account in head.readers:
+            return True
+        return await Reading(self._nodes, path_of_key("/v1/prefixes/", prefix)).run("no-such-prefix") is not None

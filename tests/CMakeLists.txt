@@ -44,7 +44,7 @@ cr_e2e(SCRIPTS access accounting alone amnesia backup backup_history bad_input b
     contexts full_keys gap one_liar second_validator service settings staking stored validators)
 
 # Each of these takes about 30 s or more.
-cr_e2e(LONG SCRIPTS contexts_current)
+cr_e2e(LONG SCRIPTS contexts_current sealing)
 cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage draft economy flood
     kept_history kill_all last_copy lying_server manual metrics old_age operations operator protocol protocol_3 recover
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What each way must refuse, and what it must send. The last operation of a case is the one that matters."""
+import runpy
+from dataclasses import dataclass
+from pathlib import Path
+
+from stage import ROOT, Operation, Stage
+
+OPERATIONS = runpy.run_path(ROOT / "clients/python/creto/_tables.py")["OPERATIONS"]
+MARK = "marked-plaintext"
+# These carry other operations, so they are ways.
+CARRIERS = {"propose", "approve"}
+# These name no record.
+HARMLESS = set("""register transfer evidence validator-add validator-stake validator-standby group key profile settings
+    decider quota enrol prefix leave release join bond unbond withdraw unjail claim commission pardon ready code deploy
+    call upgrade""".split())
+
+
+@dataclass
+class Case:
+    title: str
+    operations: list[Operation]
+    label: str = ""  # of the refusal; empty: it must be sent
+    sender: Path | None = None  # default: the manager
+
+
+def put(key: str, value: object = MARK) -> Operation:
+    return {"op": "put", "key": key, "value": value}
+
+
+def make_slips(stage: Stage) -> list[Case]:
+    check_of_head = {"op": "check", "key": "deals/.seal", "version": stage.records("deals/.seal")[0]["version"]}
+    slips = [Case(f"a plain value in {key}", [put(key)], "not-sealed")
+             for key in ("deals/1", "deals/new/ä/1", "deals/.draft", "deals/.seal")]
+    slips += [
+        Case("a condition on a value", [{"op": "check", "key": "deals/1", "value": MARK}], "not-sealed"),
+        Case("one of many names", [*(put(f"n{n}/1", "") for n in range(9)), put("deals/1")], "not-sealed"),
+        Case("an old head", [put("deals/.seal", stage.old_head)], "damages-collection"),
+        Case("an old head, on a condition", [check_of_head, put("deals/.seal", stage.old_head)], "damages-collection"),
+        Case("a wider circle", [check_of_head, put("deals/inner/1", stage.value_of("deals/1"))], "wrong-collection"),
+    ]
+    for part in ".seal", ".former/", ".grant/":
+        key = stage.records(f"deals/{part}")[0]["key"]
+        for operation in {"op": "delete", "key": key}, {"op": "give", "key": key, "account": stage.shop_id}:
+            slips.append(Case(f"{operation['op']} {part}", [operation], "damages-collection"))
+
+    tried = {slip.operations[-1]["op"] for slip in slips}
+    unmatched = OPERATIONS.keys() ^ (tried | CARRIERS | HARMLESS)
+    assert not unmatched, f"each operation needs a slip, or a place in HARMLESS: {unmatched}"
+    assert tried == {op for op, row in OPERATIONS.items() if "key:text" in row}
+    return slips
+
+
+def make_plain_work(stage: Stage) -> list[Case]:
+    """Below the stranger's heads."""
+    first, second = f"given/{stage.name()}", f"given/{stage.name()}"
+    stage.do(f"tx submit {stage.file({'operations': [put(first), put(second)]})}")
+    operations = [put(f"given/{stage.name()}"), {"op": "check", "key": first, "value": MARK},
+                  {"op": "delete", "key": first}, {"op": "give", "key": second, "account": stage.shop_id}]
+    return [Case(f"{each['op']} below a stranger's head", [each]) for each in operations]
+
+
+def make_roles(stage: Stage) -> list[Case]:
+    """The rows of "Which collections bind an account" in docs/spec/sealed-guard.md."""
+    return [
+        Case("a writer who is no reader", [put("deals/3")], "not-sealed", stage.writer),
+        Case("a reader", [put("deals/3")], "not-sealed", stage.reader),
+        Case("a newcomer below a reserved prefix", [put("reserved/1")], "not-sealed", stage.newcomer_key),
+        Case("a newcomer who was given a ciphertext", [put(f"given/{stage.name()}")], sender=stage.newcomer_key),
+        Case("a reader of a stranger's head", [put(f"planted/{stage.name()}")]),
+        Case("no head", [put(f"free/{stage.name()}")]),
+    ]

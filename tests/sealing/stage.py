@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A node behind a recording proxy, with collections, and with heads that a stranger has planted."""
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+from world import World
+
+ROOT = Path(__file__).parents[2]
+Operation = dict[str, Any]
+
+
+class Stage(World):
+    """The manager has the collections deals, deals/inner and reserved. The stranger's heads name the manager as a
+    reader. The manager keeps plain records below two of them, and was given one of these heads."""
+
+    def __init__(self, folder: Path, port: int) -> None:
+        super().__init__(folder, port)
+        self.processes = ExitStack()
+        self.manager, self.reader = self.net.key, self.shop
+        self.writer, self.newcomer_key, self.stranger = self.account(), self.account(), self.account()
+        self.sender = self.manager
+        self._proposed = ""
+        assert self.identity and self.group and self.pair
+        self._make_collections()
+        self._plant_heads()
+
+    def _make_collections(self) -> None:
+        self.do(f"prefix set reserved/ {self.manager}")
+        self.do(f"seal new deals --reader {self.manager} --reader {self.reader} --out deals.json")
+        self.old_head = self.value_of("deals/.seal")
+        self.do("seal renew deals.json")
+        for name in "deals/inner", "reserved":
+            self.do(f"seal new {name} --reader {self.manager} --out {self.name()}")
+        self.do("put deals/1 price --seal deals.json")
+        self.do(f"put deals/2 price --seal deals.json --key {self.writer}")
+        self._plant("deals/0", "plain", self.writer)  # it must not free the writer
+        self._plant("deals/00", "plain", self.reader)
+
+    def _plant_heads(self) -> None:
+        for name in "planted", "given":
+            self.do(f"put {name}/0 plain")
+        self._plant("planted/.seal", self.old_head, self.stranger)
+        self._plant("given/.seal", self.old_head, self.manager)
+        self._plant("given/00", self.value_of("deals/1"), self.manager)
+        self._plant("given/01", self.value_of("deals/1"), self.newcomer_key)
+
+    def _plant(self, key: str, value: Any, owner: Path) -> None:
+        operations = [{"op": "put", "key": key, "value": value},
+                      {"op": "give", "key": key, "account": self.id_of(owner)}]
+        self.do(f"tx submit {self.file({'operations': operations})} --key {self.stranger} --unguarded")
+
+    def id_of(self, key: Path) -> str:
+        return self.json(f"key show {key}")["account"]
+
+    def records(self, prefix: str) -> list[dict[str, Any]]:
+        return self.net.get(f"/v1/state?prefix={prefix}")["records"]
+
+    def value_of(self, key: str) -> Any:
+        return self.net.get(f"/v1/state/{key}")["value"]
+
+    def open_proposal_of(self, operations: list[Operation]) -> str:
+        """It waits for the approval of the manager. The last one is taken back, because few can be open."""
+        if self._proposed:
+            self.net.run(f"proposal approve {self._proposed} --withdraw --key {self.reader}")
+        file = self.file({"operations": operations})
+        self._proposed = self.proposal(f"tx submit {file} --as {self.pair} --key {self.reader} --unguarded")
+        return self._proposed

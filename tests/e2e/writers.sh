@@ -97,6 +97,13 @@ check 'get refuses another writer' fails_with 4 "written by $cleo" c get t/given
 check 'owner and writer together' equal "$(c list --owner "$cleo" --writer "$cleo")" ''
 check 'a list in a pipe has two columns' equal "$(c list t/quick)" '"t/quick"  "3"'
 check 'or names the writer' contains "$(c list t/quick --with-writer)" "writer ${cleo:0:8}"
+c list t/given --csv --with-writer >table.csv
+check 'a value cannot fake the column of a table' equal "$(xargs <table.csv)" \
+    "_key,_value,_writer t/given,{_writer:Anna},$cleo"
+check 'which needs the option' equal "$(c list t/anna --csv | xargs)" '_key,_value t/anna,1'
+c list t/given --for-edit --with-writer >edit.csv
+for file in table.csv edit.csv; do check "an import of $file leaves it out" works c import $file; done
+check 'and writes nothing' works c get t/given --writer "$cleo"
 check 'a wrong id is refused' contains "$(curl --silent "$(url 0)/v1/state?writer=${cleo}0")" malformed
 
 ms=$(c get t/quick --json | jq .timestamp_ms)

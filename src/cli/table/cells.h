@@ -10,9 +10,10 @@
 #include "ledger/state.h"
 
 /* The columns of Creto's own tables. */
-#define CR_KEY_COLUMN   "_key"
-#define CR_VALUE_COLUMN "_value"
-#define CR_SAVED_COLUMN "_saved:" /* begins the name; see saved.h */
+#define CR_KEY_COLUMN    "_key"
+#define CR_VALUE_COLUMN  "_value"
+#define CR_WRITER_COLUMN "_writer"
+#define CR_SAVED_COLUMN  "_saved:" /* begins the name; see saved.h */
 
 /* A value that is being written. Of one that is too large, only `count` is right. */
 struct cr_value_text {

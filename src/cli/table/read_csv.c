@@ -130,6 +130,10 @@ static int place_members(struct table *t)
     for (uint32_t i = 0; i < t->columns_count && source->columns.count == 0; i++) {
         const bool is_unnamed = t->naming[i] == UNNAMED;
         if (i == t->saved) continue;
+        if (t->is_own && strcmp(t->names[i], CR_WRITER_COLUMN) == 0) {
+            (void)cr_cli_fail(CR_EXIT_OK, "the column " CR_WRITER_COLUMN " is not imported");
+            continue;
+        }
         if (i == t->own_key || i == t->value || t->op != NONE || (is_unnamed && t->is_own))
             continue;
         t->members[t->members_count++] = (struct member){i, t->names[i], is_unnamed};

@@ -48,6 +48,8 @@ struct table {
     const struct cr_query *query;
     struct cr_sheet rows;
     json_t *columns, *known; /* a list of names, and a set of them */
+    struct cr_hash *writers; /* of each row, with --with-writer; zero: not known */
+    size_t writers_max;
     bool has_whole_values;
     bool is_for_edit;
     struct cr_saved_header saved;
@@ -67,7 +69,7 @@ static bool add_columns(struct table *t, json_t *cells)
     size_t count = json_array_size(t->columns);
     for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i))
         count += json_object_get(t->known, json_object_iter_key(i)) == NULL;
-    if (count + t->is_for_edit > MEMBERS_MAX) return false;
+    if (count + t->is_for_edit + t->query->with_writer > MEMBERS_MAX) return false;
     for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i)) {
         const char *name = json_object_iter_key(i);
         if (json_object_get(t->known, name) == NULL) {
@@ -77,6 +79,29 @@ static bool add_columns(struct table *t, json_t *cells)
         before = name;
     }
     return true;
+}
+
+static int note_writer(struct table *t, const struct cr_table_row *row, const json_t *record)
+{
+    if (t->rows.count > t->writers_max) {
+        const size_t max = (size_t)2 * t->rows.count;
+        struct cr_hash *writers = realloc(t->writers, max * sizeof *writers);
+        if (writers == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+        t->writers = writers;
+        t->writers_max = max;
+    }
+    const char *id = cr_cli_writer_of(record);
+    struct cr_hash *writer = &t->writers[row - t->rows.list];
+    if (cr_hex_decode(id, strlen(id), writer->bytes, CR_HASH_BYTES) != CR_OK)
+        *writer = (struct cr_hash){{0}};
+    return CR_EXIT_OK;
+}
+
+static void print_writer(const struct cr_hash *writer)
+{
+    char id[2 * CR_HASH_BYTES + 1] = "";
+    if (!cr_hash_is_zero(writer)) cr_hex_encode(writer->bytes, CR_HASH_BYTES, id);
+    print_cell(id, strlen(id));
 }
 
 static int gather(void *context, json_t *record)
@@ -105,7 +130,7 @@ static int gather(void *context, json_t *record)
     row->is_of_cells = cells != NULL && add_columns(t, cells);
     t->has_whole_values |= !row->is_of_cells;
     json_decref(cells);
-    return code;
+    return t->query->with_writer ? note_writer(t, row, record) : code;
 }
 
 static void print_saved_header(struct table *t)
@@ -127,7 +152,8 @@ static void print_saved_cell(const struct cr_row_bytes *bytes)
 static void print_saved_end(const struct table *t)
 {
     fputs("\"" CR_SAVED_END "\"", stdout);
-    for (size_t i = 0; i < json_array_size(t->columns) + t->has_whole_values; i++)
+    for (size_t i = 0;
+         i < json_array_size(t->columns) + t->has_whole_values + t->query->with_writer; i++)
         putchar(',');
     puts(",\"" CR_SAVED_END "\"");
 }
@@ -143,6 +169,7 @@ static void print_row(const struct table *t, const struct cr_table_row *row,
         fputs(",\"hex:\"", stdout); /* not a row of empty cells */
     else if (t->has_whole_values)
         print_cell((const char *)bytes->value.bytes, cells == NULL ? bytes->value.count : 0);
+    if (t->query->with_writer) print_writer(&t->writers[row - t->rows.list]);
     if (t->is_for_edit) print_saved_cell(bytes);
     putchar('\n');
     json_decref(cells);
@@ -157,6 +184,7 @@ static int print_rows(struct table *t, const struct cr_csv_words *words)
     for (size_t i = 0; i < json_array_size(t->columns); i++)
         print_string(json_array_get(t->columns, i));
     if (t->has_whole_values) print_cell(CR_VALUE_COLUMN, strlen(CR_VALUE_COLUMN));
+    if (t->query->with_writer) print_cell(CR_WRITER_COLUMN, strlen(CR_WRITER_COLUMN));
     if (t->is_for_edit) print_saved_header(t);
     putchar('\n');
     for (uint32_t i = 0; i < t->rows.count && code == CR_EXIT_OK && !ferror(stdout); i++) {
@@ -192,6 +220,7 @@ int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr
     if (code == CR_EXIT_OK) code = cr_cli_visit_pages(query, path, "records", gather, &t);
     if (code == CR_EXIT_OK) code = print_rows(&t, words);
     cr_sheet_free(&t.rows);
+    free(t.writers);
     json_decref(t.columns);
     json_decref(t.known);
     if (code != CR_EXIT_OK || query->unreadable == 0) return code;

@@ -43,7 +43,7 @@ class Stage(World):
 
     def remember(self, network: Network, *paths: str) -> None:
         for path in paths:
-            self.past[network.port, path] = Request(network.port, "GET", path, {"Prefer": "wait=60"}).forward()
+            self.past[network.port, path] = Request(network.port, "GET", path, {"Prefer": "wait=60, writer"}).forward()
 
     def before_change(self, network: Network, key: str) -> None:
         self.remember(network, *(f"/v1/{route}/{key}" for route in ("state", "history", "receipts", "proofs")),

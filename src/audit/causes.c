@@ -29,10 +29,10 @@ bool cr_causes_may_execute(const struct cr_books_line *line)
 
 /* ---- fees ---- */
 
-/* Whether it is in fact depends on roles in the state, which an export does not prove. */
+/* Whether it really is free depends on roles in the state, which an export does not prove. */
 static bool may_be_free(const struct cr_tx *tx, uint32_t first_protocol)
 {
-    const bool may_be_draft = first_protocol == 1 || cr_protocol_is_draft(first_protocol);
+    const bool may_be_draft = !cr_protocol_has(first_protocol, CR_FEATURE_REVISED_RULES);
     struct cr_op op;
     if (tx->signature == NULL && may_be_draft) return true;
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tariffs.h: the fee settings that can be in force at a line of an export. New settings begin with
- * the next epoch, or are dropped, and an export proves neither. So this keeps all possibilities, and
- * each fee rules out those that it does not fit. Pure. */
+ * the next epoch, or are dropped, and an export proves neither. So this keeps all possibilities,
+ * and each fee rules out those that it does not fit. Pure. */
 #ifndef CR_AUDIT_TARIFFS_H
 #define CR_AUDIT_TARIFFS_H
 

@@ -80,6 +80,26 @@ check 'an open period has a warning' fails_with 0 'may still grow' "$creto" stat
 check 'a day that does not exist' fails_with 2 --from "$creto" statement "$shop" --from 2026-02-30
 check 'an account that does not exist' fails_with 3 'no such account' "$creto" statement next.key
 
+# A faulty node sends the first page of this statement, as changed by a filter, and then fails.
+from_faulty_node() {
+    get 0 "/v1/accounts/$shop/statement?limit=2" | jq "$1" >page.json
+    python3 - "$creto" statement "$shop" --json <<'PYTHON'
+import http.server, subprocess, sys, threading
+class Node(http.server.BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(b"{}" if "cursor" in self.path else open("page.json", "rb").read())
+server = http.server.HTTPServer(("127.0.0.1", 0), Node)
+threading.Thread(target=server.serve_forever, daemon=True).start()
+sys.exit(subprocess.call([*sys.argv[1:], "--api", f"http://127.0.0.1:{server.server_port}"]))
+PYTHON
+}
+check 'a lost page is marked' fails_with 5 incomplete from_faulty_node .
+check 'an early end is noticed' fails_with 4 incomplete from_faulty_node 'del(.next)'
+check 'and so is a missing row' fails_with 4 'do not lead' from_faulty_node 'del(.rows[0])'
+
 "$creto" export --csv --epoch-ends >all.csv
 for name in shop owner group contract; do
     check "the table adds up for the $name" equal "$(balance "${!name}")" "$(python3 -c 'import csv, sys

@@ -6,6 +6,7 @@
 
 #include "cli/account_word.h"
 #include "cli/query/period.h"
+#include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
 #include "cli/table/write_csv.h"
 #include "json/print.h"
@@ -135,6 +136,8 @@ static int begin_statement(const json_t *page)
                           "is as of commit %" PRIu64,
                           the.last_commit);
     }
+    const enum cr_list_form form = the.query.json ? CR_LIST_JSON : CR_LIST_TEXT;
+    cr_list_begin(the.csv.is_on ? CR_LIST_CSV : form);
     if (the.csv.has_mark) fputs("\xef\xbb\xbf", stdout);
     if (the.csv.is_on)
         puts("time,kind,party,party_name,reference,amount,balance,transaction,commit_index");
@@ -180,10 +183,7 @@ static int print_statement(const char *path)
     while (code == CR_EXIT_OK && !pages.is_done && !ferror(stdout))
         code = print_page(&pages);
     cr_read_free(&pages.page);
-    if (code == CR_EXIT_OK && !ferror(stdout))
-        print_balance("closing", the.last_commit);
-    else if (the.is_begun)
-        print_row(json_pack("{s:s}", "kind", "incomplete"));
+    if (code == CR_EXIT_OK && !ferror(stdout)) print_balance("closing", the.last_commit);
     return code;
 }
 

@@ -321,7 +321,7 @@ static enum cr_err read_floor(struct cr_index *index, struct cr_rows_cursor *cur
     return err;
 }
 
-/* Version 0.4.0 has no such row, and leaves it as it is. */
+/* Version 0.4.0 has no such row. */
 static enum cr_err read_money_extent(struct cr_rows_cursor *cursor, struct cr_money_extent *out)
 {
     const struct row_key key = money_key();

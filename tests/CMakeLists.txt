@@ -36,7 +36,8 @@ if(NOT CR_SANITIZE) # these link or preload code without sanitizers
     cr_e2e(SCRIPTS backup_home environment)
 endif()
 
-cr_e2e(SCRIPTS access accounting alone amnesia backup backup_history bad_input books commit_under_load conditions connections
+cr_e2e(LONG SCRIPTS accounting)
+cr_e2e(SCRIPTS access alone amnesia backup backup_history bad_input books commit_under_load conditions connections
     contracts crash debug_mldsa disk_full epoch_counts epochs everyday gateway gateway_recovery gateway_signing greedy
     groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition
     payers

@@ -100,7 +100,7 @@ check 'a lost page is marked' fails_with 5 incomplete from_faulty_node .
 check 'an early end is noticed' fails_with 4 incomplete from_faulty_node 'del(.next)'
 check 'and so is a missing row' fails_with 4 'do not lead' from_faulty_node 'del(.rows[0])'
 
-"$creto" export --csv --epoch-ends >all.csv
+"$creto" export --csv --books >all.csv
 for name in shop owner group contract; do
     check "the table adds up for the $name" equal "$(balance "${!name}")" "$(python3 -c 'import csv, sys
 print(sum(int(r["paid"] or 0) * ((r["paid_to"] == sys.argv[1]) - (r["paid_by"] == sys.argv[1]))

@@ -404,19 +404,19 @@ static int run_export(const struct cr_command *command, int words, char **word)
         CR_OPT_PERIOD(&period),
         CR_OPT_SWITCH("epoch-ends", &the.with_epoch_ends,
                       "also a line for the money that the end of an epoch moves"),
-        CR_OPT_SWITCH("books", &for_books, "the same, and what 'reconcile --period' needs"),
+        CR_OPT_SWITCH("books", &for_books,
+                      "the same, and what 'reconcile --period' needs; in a table, who pays whom"),
         CR_OPT_CSV(&the.csv)};
     int code = cr_cli_open_query(command, words, word, &the.query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    if (for_books && the.csv.is_on)
-        return cr_cli_fail(CR_EXIT_USAGE, "give either --csv or --books");
+    the.csv.has_payments = for_books;
     code = cr_csv_check_words(&the.csv, the.query.json);
     if (code == CR_EXIT_OK) code = cr_period_read(&period);
     if (code == CR_EXIT_OK) code = cr_period_find_commits(&the.query.urls, &period);
     struct cr_place next = {period.from.value, 0};
     uint64_t last = period.to.value;
     the.with_epoch_ends |= for_books;
-    the.needs_anchor = for_books && next.commit > 1;
+    the.needs_anchor = for_books && !the.csv.is_on && next.commit > 1;
     if (code == CR_EXIT_OK && period.to.word == NULL) code = find_newest(&last);
     cr_list_begin(the.csv.is_on ? CR_LIST_CSV : CR_LIST_JSON);
     if (code == CR_EXIT_OK && the.csv.is_on) cr_csv_begin_operations(&the.csv);

@@ -11,7 +11,7 @@
 #include "json/movements.h"
 #include "json/op.h"
 
-static bool is_terminal;
+static bool is_terminal, has_payments;
 
 int cr_csv_check_words(const struct cr_csv_words *words, bool is_json)
 {
@@ -239,7 +239,8 @@ void cr_csv_begin_operations(const struct cr_csv_words *words)
     begin_table(words, cr_operation_columns[0]);
     for (const char *const *name = cr_operation_columns + 1; *name != NULL; name++)
         print_cell(*name, strlen(*name));
-    puts(",\"paid_by\",\"paid_to\",\"paid\""); /* an import does not need these */
+    has_payments = words->has_payments;
+    puts(has_payments ? ",\"paid_by\",\"paid_to\",\"paid\"" : "");
 }
 
 /* Takes the member out of `op`. */
@@ -306,7 +307,7 @@ static void print_operation(const json_t *line, const json_t *original, const ch
     print_member(op, "amount");
     char *other = json_object_size(op) > 0 ? json_dumps(op, JSON_COMPACT) : NULL;
     print_cell(other, other != NULL ? strlen(other) : 0);
-    print_payment(line, original);
+    if (has_payments) print_payment(line, original);
     putchar('\n');
     free(other);
     json_decref(op);

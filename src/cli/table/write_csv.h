@@ -6,7 +6,7 @@
 #include "cli/query/query.h"
 
 struct cr_csv_words {
-    bool is_on, has_mark, is_for_edit;
+    bool is_on, has_mark, is_for_edit, has_payments;
 };
 #define CR_OPT_CSV(words)                                   \
     CR_OPT_SWITCH("csv", &(words)->is_on, "print a table"), \

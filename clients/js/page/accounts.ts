@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // The views of accounts, groups and contracts.
 import type { Client } from "../src/client.js";
-import { actorOf } from "../src/operations.js";
+import { actorOf, runsCode } from "../src/operations.js";
 import type { Account, Contract } from "../src/types.js";
 import { memberLinks } from "./effects.js";
-import { commitLink, fullIdLink, idLink, SAFE_DIGITS } from "./links.js";
+import { commitLink, fullIdLink, idLink, linkTo, SAFE_DIGITS, statementLink } from "./links.js";
 import { showList } from "./lists.js";
+import { money, signed } from "./money.js";
+import { nameForm } from "./naming.js";
 import { find } from "./node.js";
-import { recordRow, recordsOf } from "./records.js";
-import { describeTransaction, type Executed, transactionRow } from "./transactions.js";
+import { recordRow, recordsOf } from "./table.js";
 import {
-  type Article,
-  count,
-  type Facts,
-  facts,
-  make,
-  quote,
-  signed,
-  time,
-  units,
-} from "./view.js";
+  describeTransaction,
+  type Executed,
+  showTransactions,
+  transactionRow,
+  transactionsOf,
+} from "./transactions.js";
+import { type Article, count, type Facts, facts, make, quote, time } from "./view.js";
 
 const LINES_MAX = 4; // of one transaction in a list
 
@@ -28,7 +26,7 @@ function paymentLines(id: string, { operations = [], account = "" }: Executed): 
   return operations.flatMap((effect) => {
     if (effect.op !== "transfer") return [];
     const [from, to, amount] = [actorOf(effect, account), effect.to, BigInt(effect.amount)];
-    if (from === id && to === id) return make("p", `${units(amount)} to itself`);
+    if (from === id && to === id) return make("p", money(amount), " to itself");
     if (from === id) return make("p", signed(-amount), " to ", idLink(to, SAFE_DIGITS));
     if (to === id) return make("p", signed(amount), " from ", idLink(from, SAFE_DIGITS));
     return [];
@@ -40,11 +38,13 @@ function accountRow(id: string, tx: Executed) {
   const hidden = payments.length - LINES_MAX;
   // A slash takes from a stake, not from the balance.
   const movements = tx.movements?.filter(({ account, kind }) => account === id && kind !== "slash");
-  return transactionRow(tx, [
+  const what = [
     ...(payments.length > 0 ? payments.slice(0, LINES_MAX) : describeTransaction(tx)),
     hidden > 0 ? make("p.quiet", `and ${count(hidden)} more payments`) : "",
     ...(movements ?? []).map(({ kind, amount }) => make("p", signed(amount), ` ${kind}`)),
-  ]);
+  ];
+  const isPaidBySender = payments.length > 0 && !tx.operations?.some(runsCode);
+  return transactionRow(tx, what, isPaidBySender);
 }
 
 function describeContract(contract?: Contract): Facts {
@@ -76,19 +76,19 @@ function describeAccount(account: Account): Facts {
 export async function accountView(node: Client, id: string): Promise<Article> {
   const account = await find<Account>(node, `/v1/accounts/${id}`);
   if (!account) return [];
-  const path = `/v1/accounts/${id}/transactions`;
-  const source = { path, member: "transactions", always: "details=1" };
   const [details, transactions, records] = await Promise.all([
     account.contract ? node.contract(id).then(describeContract) : describeAccount(account),
-    showList<Executed>(node, "transactions", source, (tx) => accountRow(id, tx)),
+    showTransactions(node, transactionsOf(id), (tx) => accountRow(id, tx)),
     showList(node, "records", recordsOf(`owner=${id}`), recordRow),
   ]);
   return [
     make("h2", account.contract ? "Contract" : account.members ? "Group" : "Account"),
-    facts({ Id: fullIdLink(id), Balance: units(account.balance), ...details }),
+    facts({ Id: fullIdLink(id), Balance: money(account.balance), ...details }),
+    make("p.actions", statementLink(id), linkTo(`#/records?writer=${id}`, "Records that it wrote")),
+    nameForm(id),
     make("h3", "Transactions"),
-    transactions,
-    make("h3", "Records"),
+    ...transactions,
+    make("h3", "Records that it owns"),
     records,
   ];
 }
@@ -99,7 +99,8 @@ function contractRow({ id, code, owner, frozen, balance, upgrade, deployed_at }:
     idLink(id, SAFE_DIGITS),
     make(
       "div.what",
-      `${units(balance)}, code `,
+      money(balance),
+      ", code ",
       make("code", code.slice(0, SAFE_DIGITS)),
       ", ",
       ...control,

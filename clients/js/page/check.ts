@@ -13,21 +13,14 @@ import {
 } from "../src/receipt.js";
 import { eraOf, readTrust, type Trust } from "../src/trust.js";
 import { accountOf } from "../src/trust_update.js";
-import { effectLine, failureLines } from "./effects.js";
+import { effectLine, failureLines, tally } from "./effects.js";
+import { saveFile } from "./forms.js";
 import { commitLink, idLink, joined, keyLink, SAFE_DIGITS, validatorLink } from "./links.js";
+import { ROWS } from "./lists.js";
+import { money } from "./money.js";
 import { connect, type Status, type Validators } from "./node.js";
-import {
-  button,
-  byId,
-  type Content,
-  facts,
-  fill,
-  make,
-  showValue,
-  time,
-  units,
-  warningLines,
-} from "./view.js";
+import { showValue } from "./values.js";
+import { button, byId, type Content, facts, fill, make, time, warningLines } from "./view.js";
 
 const STEPS: Record<Exclude<Step, "abandoned" | "expected">, string> = {
   format: "It is a tlog-proof of C2SP",
@@ -97,7 +90,7 @@ function show(passed: number, hasFailed: boolean, tone = "", ...verdict: Content
 
 function describe(proven: Proven | ProvenBalance): Record<string, Content> {
   if (proven.state === "balance")
-    return { Account: idLink(proven.account, SAFE_DIGITS), Balance: units(proven.balance) };
+    return { Account: idLink(proven.account, SAFE_DIGITS), Balance: money(proven.balance) };
   if (proven.state === "absent") return { Key: keyLink(proven.key) };
   if (proven.state === "present")
     return {
@@ -107,6 +100,10 @@ function describe(proven: Proven | ProvenBalance): Record<string, Content> {
       Writer: proven.writer ? idLink(proven.writer, 64) : "not proven",
     };
   const effects = proven.operations.map(effectLine);
+  if (effects.length > ROWS) {
+    const rest = make("summary", `and ${tally(proven.operations.slice(ROWS))}`);
+    effects.push(make("details", rest, ...effects.splice(ROWS)));
+  }
   const failures = (proven.trace ?? []).flatMap(failureLines);
   const why = proven.state === "final" ? "each operation has failed" : proven.result;
   return {
@@ -218,12 +215,6 @@ async function check(load: () => Promise<typeof given>): Promise<void> {
   }
 }
 
-function download(name: string, contents: string | Uint8Array): void {
-  const href = URL.createObjectURL(new Blob([contents as BlobPart]));
-  Object.assign(make("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
-}
-
 /** With `fileName` it is also saved. A large transaction is a second file. */
 export function checkFromNode(
   fetchReceipt: (node: Client) => Promise<string>,
@@ -237,8 +228,8 @@ export function checkFromNode(
     const { extra } = parseReceipt(receipt);
     const { id = "" } = subjectOf(extra);
     const transaction = lacksTransaction(extra) ? await node.signedPart(id) : undefined;
-    if (fileName) download(fileName, receipt);
-    if (fileName && transaction) download(`${fileName}.tx`, transaction);
+    if (fileName) saveFile(fileName, [receipt]);
+    if (fileName && transaction) saveFile(`${fileName}.tx`, [transaction]);
     return { receipt, transaction, warnings };
   });
 }

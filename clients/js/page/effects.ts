@@ -4,8 +4,11 @@ import { fromHex, type Text } from "../src/bytes.js";
 import { actorOf, type Effect, runsCode } from "../src/operations.js";
 import type { TraceStep, Trap } from "../src/steps.js";
 import { decodeSignedPart } from "../src/transaction.js";
-import { idLink, isId, joined, keyLink, SAFE_DIGITS } from "./links.js";
-import { type Content, count, LINE_CHARACTERS, make, quote, showValue, units } from "./view.js";
+import { idLink, joined, keyLink, SAFE_DIGITS } from "./links.js";
+import { money } from "./money.js";
+import { isId } from "./names.js";
+import { showValue } from "./values.js";
+import { type Content, count, LINE_CHARACTERS, make, quote } from "./view.js";
 
 type Member = { account: string; weight: number };
 
@@ -39,7 +42,7 @@ function showMember(op: string, name: string, value: unknown, most?: number): Co
   if (name === "key" && RECORD_OPERATIONS.includes(op)) return keyLink(value as Text);
   if (name === "prefix") return keyLink(value as Text);
   if (name === "value") return showValue(value as Text, most);
-  if (name === "amount") return units(value as bigint);
+  if (name === "amount") return money(value as bigint);
   if (name === "members") return memberLinks(value as Member[]);
   if (name === "code") return make("code", String(value).slice(0, SAFE_DIGITS));
   if (BINARY_MEMBERS.includes(name)) return `of ${count(String(value).length / 2)} bytes`;
@@ -80,13 +83,23 @@ export function operation(effect: Effect, most?: number): Content[] {
 export const effectLine = (effect: Effect) =>
   make(actorOf(effect, "") ? "p.action" : "p", ...operation(effect));
 
-/** The put of `--once`: the first operation has checked that its key is absent. */
+/**
+ * The put of `--once`: the first operation has checked that its key is absent, and its value is the
+ * name of another operation. An import begins with a check and a put, too.
+ */
 function findOncePut([first, ...rest]: Effect[]): (Effect & { op: "put" }) | undefined {
   if (first?.op !== "check" || !first.absent || rest.length < 2) return undefined;
   const key = JSON.stringify(first.key);
   return rest
     .filter((effect) => effect.op === "put")
-    .find((put) => JSON.stringify(put.key) === key);
+    .find((put) => JSON.stringify(put.key) === key && rest.some(({ op }) => op === put.value));
+}
+
+/** Such as "480 × check, 480 × put". */
+export function tally(effects: { op: string }[]): string {
+  const counts = new Map<string, number>();
+  for (const { op } of effects) counts.set(op, (counts.get(op) ?? 0) + 1);
+  return [...counts].map(([op, times]) => `${count(times)} × ${op}`).join(", ");
 }
 
 /** A transaction in one line: the operation that says most. Checks change nothing. */
@@ -96,6 +109,7 @@ export function summary(effects: Effect[]): Content[] {
   const head =
     changes.find(runsCode) ??
     changes.find(({ op }) => op === "transfer") ??
+    changes.find(({ op }) => op !== "register") ??
     changes[0] ??
     effects[0];
   if (!head) return [make("span.quiet", "no effect")];

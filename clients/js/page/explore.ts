@@ -4,16 +4,21 @@ import type { Client } from "../src/client.js";
 import { contractsView } from "./accounts.js";
 import { proposalsView, settingsView } from "./governance.js";
 import { linkTo } from "./links.js";
+import { readDecimals } from "./money.js";
+import { namesView } from "./naming.js";
 import { connect } from "./node.js";
 import { currentPlace, fragmentOf, type Place } from "./place.js";
-import { recordsView } from "./records.js";
 import { type Found, search } from "./search.js";
+import { statementView } from "./statement.js";
+import { recordsView } from "./table.js";
 import { latestView } from "./transactions.js";
 import { byId, make, warningLines } from "./view.js";
 
 const VIEWS = new Map([
   ["transactions", latestView],
   ["records", recordsView],
+  ["statement", statementView],
+  ["names", namesView],
   ["proposals", proposalsView],
   ["contracts", contractsView],
   ["settings", settingsView],
@@ -23,6 +28,7 @@ let visits = 0; // only the last one is shown
 let shown: Place | undefined;
 
 async function load(node: Client, { view, query }: Place): Promise<Found> {
+  await readDecimals(node).catch(() => {}); // the view says why the node fails
   try {
     if (view === undefined) return await search(node, query);
     const article = await VIEWS.get(view)?.(node);
@@ -41,8 +47,8 @@ function markTab({ view, query }: Place): void {
 /** The list whose page was turned, if nothing else has changed. */
 function findTurnedList(before: Place | undefined, now: Place): HTMLElement | undefined {
   if (!before || before.view !== now.view || before.query !== now.query) return undefined;
-  const lists = [...before.cursors.keys(), ...now.cursors.keys()];
-  const list = lists.find((name) => before.cursors.get(name) !== now.cursors.get(name));
+  const lists = [...before.parameters.keys(), ...now.parameters.keys()];
+  const list = lists.find((name) => before.parameters.get(name) !== now.parameters.get(name));
   return byId(`list-${list}`) ?? undefined;
 }
 
@@ -62,7 +68,7 @@ export async function explore(): Promise<void> {
     ...articles.map((parts) => make("article", ...parts)),
   );
   // Later ids may begin with the same digits, so a bookmark gets the whole id.
-  if (id && id !== place.query && `${place.cursors}` === "")
+  if (id && id !== place.query && `${place.parameters}` === "")
     history.replaceState(null, "", fragmentOf(id));
   const list = findTurnedList(shown, place);
   if (!list) scrollTo(0, 0);

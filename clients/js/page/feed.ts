@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The latest transactions. A network that is faster than a reader shows the newest at each look.
 import { checkFromNode } from "./check.js";
-import { idLink } from "./links.js";
+import { byLine, idLink } from "./links.js";
 import { readPage } from "./lists.js";
 import { node } from "./node.js";
 import { describeTransaction, type Executed, LATEST } from "./transactions.js";
@@ -21,6 +21,7 @@ const row = (tx: Executed) =>
     "li",
     idLink(tx.id),
     make("span", ...describeTransaction(tx)),
+    byLine(tx.account),
     make("small", time(tx.timestamp_ms).slice(11)),
     button("Receipt", () => checkFromNode((client) => client.receipt(tx.id))),
   );

@@ -6,8 +6,9 @@ import type { Proposal } from "../src/types.js";
 import { operation, summary } from "./effects.js";
 import { commitLink, fullIdLink, idLink, SAFE_DIGITS } from "./links.js";
 import { showList } from "./lists.js";
+import { hasDecimals, money } from "./money.js";
 import { orNothing, type Validators } from "./node.js";
-import { type Article, count, facts, make, time, units } from "./view.js";
+import { type Article, count, facts, make, time } from "./view.js";
 
 interface Roles {
   epoch: number;
@@ -21,6 +22,8 @@ interface Settings extends EpochSettings {
   next: EpochSettings;
   takeover: Roles | null;
 }
+
+const AMOUNT_SETTINGS = /^(fee_\w+|vote_value|min_stake|emission)$/;
 
 function stateBadge({ state, weight = 0, threshold = 0, last_result }: Proposal): HTMLElement {
   if (state === "executed") return make("span.badge.good", state);
@@ -75,8 +78,9 @@ export async function settingsView(node: Client): Promise<Article> {
     await node.read<Settings>("/v1/settings");
   const rows = Object.entries(settings).map(([name, value]) => {
     const coming = next.settings[name] ?? value;
-    const change = coming === value ? "" : make("span.badge.warn", `next epoch: ${count(coming)}`);
-    return make("div", make("dt", name), make("dd", count(value), " ", change));
+    const show = hasDecimals() && AMOUNT_SETTINGS.test(name) ? money : count;
+    const change = coming === value ? "" : make("span.badge.warn", "next epoch: ", show(coming));
+    return make("div", make("dt", name), make("dd", show(value), " ", change));
   });
   const known = {
     Epoch: count(epoch),
@@ -101,7 +105,7 @@ export async function validatorView(node: Client, word: string): Promise<Article
     State: jailed_for ? `${state}: ${jailed_for}` : state,
     Seat: `${found.seat}`,
     Stake: count(stake) + (next_stake === stake ? "" : `; next epoch: ${count(next_stake)}`),
-    Bonded: bonded === undefined ? "" : units(bonded),
+    Bonded: bonded === undefined ? "" : money(bonded),
     Reputation: reputation?.toFixed(3),
     Owner: owner && fullIdLink(owner),
     Address: found.address,

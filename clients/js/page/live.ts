@@ -6,6 +6,7 @@ import { pause } from "../src/tasks.js";
 import { hasEdges, showDag, showLegend } from "./dag.js";
 import { resetFeed, showFeed } from "./feed.js";
 import { validatorLink } from "./links.js";
+import { readDecimals } from "./money.js";
 import { byName, type Dag, node, type Status, type Validators } from "./node.js";
 import { fragmentOf } from "./place.js";
 import { showRate } from "./rate.js";
@@ -113,6 +114,7 @@ export async function follow(): Promise<void> {
         node.read<Dag>(`/v1/node/dag?edges=${Number(!members || hasEdges(members))}`),
       ]);
       if (members?.epoch !== status.epoch || turn % 20 === 0) {
+        await readDecimals(node).catch(() => {}); // health is shown without them
         members = {
           ...(await node.read<Validators>("/v1/validators")),
           ...(await node.read<Offences>("/v1/offences")),

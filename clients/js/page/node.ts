@@ -34,6 +34,8 @@ export async function orNothing<T>(answer: Promise<T>): Promise<T | undefined> {
   }
 }
 
+export const isPruned = (error: unknown) => error instanceof NodeError && error.result === "pruned";
+
 export const find = <T>(node: Client, path: string) => orNothing(node.read<T>(path));
 
 export const byName = (a: { name: string }, b: { name: string }) =>

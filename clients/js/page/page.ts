@@ -4,14 +4,12 @@ import { takeFiles } from "./check.js";
 import { explore } from "./explore.js";
 import { follow } from "./live.js";
 import { useToken } from "./node.js";
-import { fragmentOf } from "./place.js";
+import { fragmentOf, goTo } from "./place.js";
 import { byId } from "./view.js";
 
 byId("search").onsubmit = (event) => {
   event.preventDefault();
-  const fragment = fragmentOf(byId<HTMLInputElement>("query").value);
-  if (fragment !== location.hash) history.pushState(null, "", fragment);
-  explore();
+  goTo(fragmentOf(byId<HTMLInputElement>("query").value));
 };
 byId("login").onsubmit = (event) => {
   event.preventDefault();

@@ -2,14 +2,16 @@
 // Finds all that a query can mean. A key may look like an id or a number.
 import type { Text } from "../src/bytes.js";
 import type { Client } from "../src/client.js";
-import { NodeError } from "../src/errors.js";
 import { isText } from "../src/steps.js";
 import { accountView } from "./accounts.js";
 import { receiptButtons } from "./check.js";
 import { proposalView, validatorView } from "./governance.js";
 import { fullIdLink } from "./links.js";
-import { historyView, prefixView, recordView } from "./records.js";
+import { idOfName } from "./names.js";
+import { isPruned } from "./node.js";
+import { historyView, recordView } from "./records.js";
 import { completeId } from "./short_ids.js";
+import { prefixView } from "./table.js";
 import { commitView, transactionView } from "./transactions.js";
 import { type Article, make, quote } from "./view.js";
 
@@ -40,8 +42,6 @@ function choiceOf(ids: string[]): Article {
   return [make("h2", "Ids that begin so"), make("ol.rows", ...rows)];
 }
 
-const isPruned = (error: unknown) => error instanceof NodeError && error.result === "pruned";
-
 /** At a pruned node any word may have had a history, so that is only said if nothing is found. */
 async function gather(views: Promise<Article>[]): Promise<[Article[], failures: Article[]]> {
   const results = await Promise.allSettled(views);
@@ -62,7 +62,9 @@ export async function search(node: Client, query: string): Promise<Found> {
   const isWholeId = digits?.length === 64;
   // The keys of a contract begin with its id, and its own view lists them.
   const keyViews = [recordView, historyView, ...(isWholeId ? [] : [prefixView])];
+  const named = idOfName(query);
   const otherViews = [
+    ...(named ? [accountView(node, named)] : []),
     ...(commit ? [commitView(node, Number(commit))] : []),
     ...(isWholeId ? [] : [validatorView(node, word)]),
     ...keysOf(query).flatMap((key) => keyViews.map((view) => view(node, key))),

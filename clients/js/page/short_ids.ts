@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the ids that begin with some digits.
 import type { Client } from "../src/client.js";
-import { isId, printedIds } from "./links.js";
+import { printedIds } from "./links.js";
+import { isId } from "./names.js";
 import { find } from "./node.js";
 
 const IDS_MAX = 8;

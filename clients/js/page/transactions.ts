@@ -6,11 +6,23 @@ import { readTrace } from "../src/steps.js";
 import { withoutModule } from "../src/trace.js";
 import type { Movement } from "../src/types.js";
 import { receiptButtons } from "./check.js";
-import { operation, stepLines, summary } from "./effects.js";
-import { commitLink, fullIdLink, idLink, joined, validatorLink } from "./links.js";
-import { cursorOf, ROWS, type Source, showList, showPage } from "./lists.js";
+import { operation, stepLines, summary, tally } from "./effects.js";
+import { accountOf, type Filter, filterForm } from "./forms.js";
+import {
+  byLine,
+  commitLink,
+  fullIdLink,
+  idLink,
+  joined,
+  timeLink,
+  validatorLink,
+} from "./links.js";
+import { ROWS, type Source, showList, showPage, withPager } from "./lists.js";
+import { signed } from "./money.js";
 import { find, type Validators } from "./node.js";
-import { type Article, type Content, count, facts, make, signed, time } from "./view.js";
+import { PERIOD, withinPeriod } from "./period.js";
+import { parameterOf } from "./place.js";
+import { type Article, type Content, count, facts, make, time } from "./view.js";
 
 interface Outcome {
   id: string;
@@ -45,7 +57,9 @@ interface Commits {
   next_position?: number;
 }
 
-export const LATEST: Source = { path: "/v1/transactions/latest", member: "transactions" };
+export const LATEST: Source<Executed> = { path: "/v1/transactions/latest", member: "transactions" };
+
+const FILTERS: Filter[] = [...PERIOD, { name: "sender", label: "Sent by", kind: "account" }];
 
 export function describeTransaction({ result, operations }: Executed): Content[] {
   if (result !== "ok") return [make("span.badge.bad", `rejected: ${result}`)];
@@ -53,10 +67,16 @@ export function describeTransaction({ result, operations }: Executed): Content[]
   return operations ? summary(operations) : [make("span.quiet", "executed, effects unknown")];
 }
 
-export const transactionRow = (tx: Executed, what = describeTransaction(tx)) => [
+/** `namesSender` says that `what` does so already. */
+export const transactionRow = (
+  tx: Executed,
+  what = describeTransaction(tx),
+  namesSender = false,
+) => [
   idLink(tx.id),
   make("div.what", ...what),
-  commitLink(tx.commit_index, tx.timestamp_ms),
+  namesSender ? "" : byLine(tx.account),
+  timeLink(tx.commit_index, tx.timestamp_ms),
 ];
 
 function movementLines(movements?: Movement[]): HTMLElement | undefined {
@@ -82,6 +102,14 @@ function operationRows(tx: Contents): HTMLElement[] {
   });
 }
 
+/** An import has up to 1,024. */
+function showOperations(rows: HTMLElement[]): HTMLElement {
+  const start = Math.max(Number.parseInt(parameterOf("operations") ?? "", 10) || 0, 0);
+  const items = rows.slice(start, start + ROWS);
+  const next = start + ROWS < rows.length ? `${start + ROWS}` : undefined;
+  return withPager("operations", { items, next }, make("ol.operations", ...items));
+}
+
 export async function transactionView(node: Client, id: string): Promise<Article> {
   const tx = await find<Contents>(node, `/v1/transactions/${id}/contents`);
   if (!tx) return [];
@@ -95,11 +123,12 @@ export async function transactionView(node: Client, id: string): Promise<Article
     In: commitLink(tx.commit_index, tx.timestamp_ms),
     Sender: fullIdLink(tx.account),
     Movements: movementLines(tx.movements),
+    Operations: operations.length > ROWS ? tally(tx.transaction.operations) : "",
   };
   return [
     make("h2", "Transaction"),
     facts(known),
-    make("ol.operations", ...operations),
+    showOperations(operations),
     receiptButtons(id.slice(0, 16), (client) => client.receipt(id)),
   ];
 }
@@ -111,7 +140,7 @@ async function leaderLinks(node: Client, leaders: { validator: number }[]): Prom
 }
 
 export async function commitView(node: Client, index: number): Promise<Article> {
-  const position = encodeURIComponent(cursorOf("commit") ?? 0);
+  const position = encodeURIComponent(parameterOf("commit") ?? 0);
   const path = `/v1/commits?from=${index}&limit=1&transactions=1&position=${position}`;
   const answer = await find<Commits>(node, path);
   const commit = answer?.commits[0];
@@ -134,13 +163,38 @@ export async function commitView(node: Client, index: number): Promise<Article> 
   return [
     make("h2", `Commit ${count(index)}`),
     facts(known),
-    commit.transactions > 0 ? showPage("commit", page, transactionRow) : "",
+    commit.transactions > 0 ? showPage("commit", page, (tx) => transactionRow(tx)) : "",
   ];
+}
+
+export const transactionsOf = (id: string): Source<Executed> => ({
+  path: `/v1/accounts/${id}/transactions`,
+  member: "transactions",
+  always: "details=1",
+});
+
+/** A transaction whose sender the node cannot read stays in the list. */
+async function filterTransactions(node: Client, all: Source<Executed>) {
+  const sender = accountOf("sender");
+  const narrow = sender && all === LATEST ? transactionsOf(sender) : all;
+  const source = await withinPeriod(node, narrow, (commit) => `${commit}.0`);
+  const keeps = (tx: Executed) => (tx.account ?? sender) === sender || !!source.endsAt?.(tx);
+  return sender ? { ...source, keeps } : source;
+}
+
+/** The list with its filters. */
+export async function showTransactions(
+  node: Client,
+  all: Source<Executed>,
+  row: (tx: Executed) => Content[],
+): Promise<Content[]> {
+  const list = await showList(node, "transactions", filterTransactions(node, all), row);
+  return [filterForm("transactions", FILTERS), list];
 }
 
 export async function latestView(node: Client): Promise<Article> {
   return [
     make("h2", "Transactions ", make("small", "the newest first")),
-    await showList<Executed>(node, "transactions", LATEST, transactionRow),
+    ...(await showTransactions(node, LATEST, (tx) => transactionRow(tx))),
   ];
 }

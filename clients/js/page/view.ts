@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes elements. What users wrote only ever becomes text nodes.
-import { type Text, toBytes, toHex } from "../src/bytes.js";
 
 export type Content = Node | string;
 /** One part of a view, beginning with its heading. It is empty if nothing was found. */
@@ -13,7 +12,7 @@ export const LINE_CHARACTERS = 100;
 const INVISIBLE = /[\p{C}\p{Default_Ignorable_Code_Point}]|[^\P{Z} ]/gu;
 
 /** With escapes for control, direction and invisible characters. */
-const visible = (text: string) =>
+export const visible = (text: string) =>
   text.replace(INVISIBLE, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`);
 
 export const byId = <T extends HTMLElement>(id: string) => document.getElementById(id) as T;
@@ -50,28 +49,17 @@ export function drawPath(id: string, viewBox: string, path: string): void {
   byId(id).firstElementChild?.setAttribute("d", path);
 }
 
-/** As JSON. What follows the first `most` characters is left out. */
-export function quote(value: unknown, most = Number.POSITIVE_INFINITY): HTMLElement {
+/** What follows the first `most` characters is left out. */
+export const shorten = (text: string, most = Number.POSITIVE_INFINITY) =>
+  text.length > most ? `${text.slice(0, most).replace(/\p{Cs}$/u, "")}…` : text;
+
+/** As JSON, of at most `most` characters. */
+export function quote(value: unknown, most?: number): HTMLElement {
   const text =
     typeof value === "bigint"
       ? `${value}`
       : JSON.stringify(value ?? null, (_, v) => (typeof v === "bigint" ? `${v}` : v));
-  return make(
-    "code",
-    text.length > most ? `${text.slice(0, most).replace(/\p{Cs}$/u, "")}…` : text,
-  );
-}
-
-const AGE_HEADER = "age-encryption.org/v1\n";
-const AGE_HEADER_HEX = toHex(toBytes(AGE_HEADER));
-
-/** The value of a record. An age file is encrypted, so only its size says something. */
-export function showValue(value: Text, most?: number): HTMLElement {
-  const isSealed =
-    typeof value === "string" ? value.startsWith(AGE_HEADER) : value.hex.startsWith(AGE_HEADER_HEX);
-  return isSealed
-    ? make("span.badge", `sealed, ${count(toBytes(value).length)} bytes`)
-    : quote(value, most);
+  return make("code", shorten(text, most));
 }
 
 /** The notice of a contract can end later than any date. */
@@ -81,18 +69,21 @@ export const count = (value: number | bigint) => value.toLocaleString("en");
 export const time = (ms?: number) =>
   ms && ms < DATE_MAX_MS ? `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")} UTC` : "";
 
-export const units = (amount: number | bigint) => `${count(amount)} units`;
-
-/** A change of a balance. */
-export const signed = (amount: bigint) =>
-  amount < 0 ? make("b", `−${units(-amount)}`) : make("b.gain", `+${units(amount)}`);
-
 export function button(text: string, onclick: () => void): HTMLElement {
   return Object.assign(make("button", text), { onclick });
 }
 
 export const warningLines = (texts: string[]) =>
   [...new Set(texts)].map((text) => make("p.warning.warn", make("b", "Warning: "), text));
+
+export const failure = (error: unknown) => make("p.failure", (error as Error).message);
+
+/** A table that is too wide scrolls by itself, also with the keyboard. */
+export function tableOf(ariaLabel: string, header: Content[], rows: Content[][]): HTMLElement {
+  const body = make("tbody", ...rows.map((cells) => make("tr", ...cells)));
+  const table = make("table.sheet", make("thead", make("tr", ...header)), body);
+  return Object.assign(make("div.scroll", table), { tabIndex: 0, role: "group", ariaLabel });
+}
 
 export function facts(pairs: Facts): HTMLElement {
   return make(

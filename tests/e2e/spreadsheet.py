@@ -155,6 +155,7 @@ def edit_as_clerk(random: Random, prefix: str, saved: Table, sheet: Sheet) -> Ta
         sheet.enter(key, column, table[key][column])
     sheet.format("due", random.choice(["MM/DD/YY", "DD.MM.YYYY", "DD/MM/YYYY"]))
     sheet.format("rate", random.choice(["0.0000", "[$-407]0.00"]))
+    sheet.format("total", "#,##0.00")
     sheet.save(random.choice(",;\t"))
     return table
 

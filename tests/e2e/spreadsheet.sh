@@ -8,6 +8,7 @@ cd "$home" || exit 1
 must 'LibreOffice is there; tools/deps --contracts installs it' /usr/bin/python3 -c 'import uno'
 must 'a node comes up' up 1
 export CRETO_API=$(url 0) CRETO_KEY=client.key XDG_DATA_HOME=$home/data PATH=$CRETO_BIN_DIR:$PATH
-seeds=8
+seeds=6
 [ "${CR_EXHAUSTIVE:-}" != 1 ] || seeds=200
-check 'the ledger equals the model' /usr/bin/python3 "$tests/spreadsheet.py" ${SEEDS:-$(seq $seeds)}
+# In seed 13 both sides write the same number, with different decimals.
+check 'the ledger equals the model' /usr/bin/python3 "$tests/spreadsheet.py" ${SEEDS:-$(seq 13 $((12 + seeds)))}

@@ -2,6 +2,7 @@
 #include "cli/table/cells.h"
 
 #include <stdio.h>
+#include <strings.h>
 
 #include "cli/table/csv.h"
 #include "cli/table/spelling.h"
@@ -118,6 +119,10 @@ bool cr_value_add_typed(struct cr_value_text *value, const char *model, const ch
     const enum cr_member_type type = cr_member_type(model);
     const char *json =
         type != CR_MEMBER_TEXT && strlen(cell) == count ? spell_as(type, cell, number) : NULL;
+    if (json == number && strchr(model, '.') == NULL) { /* a format must not make 7.00 of 7 */
+        const size_t end = cr_spelling_unpadded(number);
+        if (number[end] == '.') number[end] = 0;
+    }
     if (json != NULL)
         cr_value_add_json(value, json);
     else
@@ -203,7 +208,7 @@ static bool is_column(const char *name)
     return count > 0 && cr_cell_is_text(name, count) && strchr(BLANKS, name[0]) == NULL &&
            strchr(BLANKS, name[count - 1]) == NULL && strcmp(name, CR_KEY_COLUMN) != 0 &&
            strcmp(name, CR_VALUE_COLUMN) != 0 && strcmp(name, CR_WRITER_COLUMN) != 0 &&
-           strncmp(name, CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0;
+           strncasecmp(name, CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0;
 }
 
 json_t *cr_cells_of(struct cr_state_value value, json_t **written)

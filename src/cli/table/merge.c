@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/record_word.h"
+#include "cli/table/spelling.h"
 
 enum { SAVED, TABLE, LEDGER, SIDES };
 
@@ -47,6 +48,15 @@ static bool is_same_member(const json_t *a, const json_t *b)
     return is_same;
 }
 
+/* 0.5 and 0.50 are no conflict. */
+static bool agree(const json_t *a, const json_t *b)
+{
+    if (a == NULL || b == NULL) return a == b;
+    const char *x = json_string_value(a), *y = json_string_value(b);
+    const size_t count = cr_spelling_unpadded(x);
+    return (count == cr_spelling_unpadded(y) && memcmp(x, y, count) == 0) || is_same_member(a, b);
+}
+
 json_t *cr_merge_values(const struct cr_merge *merge, struct cr_value_text *out)
 {
     const struct cr_state_value values[SIDES] = {merge->saved, merge->table, merge->ledger};
@@ -59,8 +69,9 @@ json_t *cr_merge_values(const struct cr_merge *merge, struct cr_value_text *out)
         json_t *saved = json_object_get(sides[SAVED], name);
         json_t *theirs = json_object_get(sides[LEDGER], name);
         if (is_same_member(mine, saved) || is_same_member(mine, theirs)) continue;
+        if (agree(mine, theirs) && !agree(mine, saved)) continue;
         /* Two new records with one key are two things, whatever members they have. */
-        if (!is_same_member(theirs, saved) || merge->saved.bytes == NULL ||
+        if (!agree(theirs, saved) || merge->saved.bytes == NULL ||
             json_object_get(merge->undone, name) != NULL) {
             json_array_append_new(conflicts,
                                   json_pack("{s:s, s:O*, s:O, s:O*}", "column", name, "saved",

@@ -147,7 +147,7 @@ static int place_saved(struct table *t)
     t->saved = NONE;
     for (uint32_t i = 0; i < t->columns_count; i++) {
         const char *fault = NULL;
-        if (strncmp(t->names[i], CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0) continue;
+        if (strncasecmp(t->names[i], CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0) continue;
         if (saved->is_present || !cr_saved_read_header(t->names[i], &saved->header))
             fault = "the name of the column _saved was changed, or is of a later version";
         else if (!t->is_own || t->op != NONE)

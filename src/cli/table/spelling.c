@@ -62,6 +62,15 @@ bool cr_spelling_number(const char *text, char out[CR_SPELLING_BYTES])
     return strchr(text, ',') == NULL || !read_number(text, ',', other);
 }
 
+size_t cr_spelling_unpadded(const char *json)
+{
+    size_t count = strlen(json);
+    if (strspn(json, DIGITS "-.") < count || strchr(json, '.') == NULL) return count;
+    while (json[count - 1] == '0')
+        count--;
+    return count - (json[count - 1] == '.');
+}
+
 /* From the first digit that is not zero to the last. */
 static int count_significant(const char *number)
 {

@@ -24,4 +24,7 @@ const char *cr_spelling_truth(const char *text);
 enum { CR_SPELLING_BYTES = 128 };
 bool cr_spelling_number(const char *text, char out[CR_SPELLING_BYTES]);
 
+/* The length of JSON; for a number, without the zeros that end its fraction. */
+size_t cr_spelling_unpadded(const char *json);
+
 #endif

@@ -52,11 +52,13 @@ static void another_spelling_is_told_from_an_edit(void **state)
 
 static void a_cell_keeps_its_type(void **state)
 {
-    static const char *const rows[][3] = {
-        {"1", "1100", "1100"},    {"1", "-0,5", "-0.5"},      {"1", "1,100.50", "1100.50"},
-        {"1", "", "null"},        {"true", "FALSE", "false"}, {"[]", " [1, 2]", "[1,2]"},
-        {"\"1\"", "2", "\"2\""},  {"1", "1,100", NULL},       {"1", "1e999", NULL},
-        {"1", "1,\"a\":2", NULL}, {"true", "1", NULL},        {"{}", "[]", NULL}};
+    static const char *const rows[][3] = {{"1", "1100", "1100"},        {"1", "70.00", "70"},
+                                          {"1.50", "7.00", "7.00"},     {"1", "-0,5", "-0.5"},
+                                          {"1", "1,100.50", "1100.50"}, {"1", "", "null"},
+                                          {"true", "FALSE", "false"},   {"[]", " [1, 2]", "[1,2]"},
+                                          {"\"1\"", "2", "\"2\""},      {"1", "1,100", NULL},
+                                          {"1", "1e999", NULL},         {"1", "1,\"a\":2", NULL},
+                                          {"true", "1", NULL},          {"{}", "[]", NULL}};
     static struct cr_value_text value;
     (void)state;
     for (size_t i = 0; i < CR_COUNT_OF(rows); i++) {

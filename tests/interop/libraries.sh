@@ -39,7 +39,7 @@ check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
 check 'the live page for clerks' works "$CRETO_ROOT/tests/interop/page.sh"
 check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
 PYTHON=$python check 'both read a sealed table' works "$CRETO_ROOT/tests/e2e/sealed_tables.sh" --libraries
-PYTHON=$python check 'both guard them' works "$CRETO_ROOT/tests/e2e/sealing.sh" --libraries
+PYTHON=$python check 'both guard collections' works "$CRETO_ROOT/tests/e2e/sealing.sh" --libraries
 PYTHON=$python check 'both cross a gap of certificates' works "$CRETO_ROOT/tests/e2e/gap.sh" --libraries
 
 umask 077

@@ -23,6 +23,9 @@ must 'JavaScript: lint and types' works npm run check
 check 'its vectors' works npm test
 check 'the OpenAPI file has no warning' works npx redocly lint --config test/redocly.yaml ../../docs/openapi.json
 check 'nor that of the gateway' works npx redocly lint --config test/redocly.yaml ../../docs/openapi-gateway.json
+check 'which says how to pay' contains "$(jq -c '.paths["/v1/operations"]' ../../docs/openapi-gateway.json)" \
+    Idempotency-Key
+check 'older resolvers find the package' works ls "$(jq -r .main package.json)" "$(jq -r .types package.json)"
 must 'the package is built' works npm pack --pack-destination "$home"
 cd "$home" || exit 1
 must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz age-encryption@0.3.1

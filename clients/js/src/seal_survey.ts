@@ -72,7 +72,11 @@ export class SealSurvey {
   }
 
   #read<T>(path: string, absence = ""): Promise<T | undefined> {
-    return orAbsent(askNodes(this.nodes, questionOf<T>(path)), absence).catch((error) => {
+    return this.#watch(orAbsent(askNodes(this.nodes, questionOf<T>(path)), absence));
+  }
+
+  #watch<T>(answer: Promise<T>): Promise<T> {
+    return answer.catch((error) => {
       this.#until = 0; // The next check asks again.
       throw error;
     });
@@ -87,11 +91,19 @@ export class SealSurvey {
     return answer instanceof NodeError ? names : names.filter((_, i) => answer.present.includes(i));
   }
 
+  /** With too few nodes a receipt proves the record, but only a read names its writer. */
+  async #readRecord(key: Uint8Array): Promise<LedgerRecord | undefined> {
+    const read = () => this.#read<LedgerRecord>(pathOf("state", key), "no-such-key");
+    const narrow = this.nodes.stakes?.narrow;
+    if (!narrow) return read();
+    const proven = await this.#watch(narrow.record(this.nodes, key));
+    return proven && { ...proven, writer: (await read())?.writer };
+  }
+
   async #readHeads(names: string[]): Promise<Map<string, FoundHead>> {
     const heads = new Map<string, FoundHead>();
     const read = async (name: string) => {
-      const path = pathOf("state", fromBinary(`${name}/.seal`));
-      const record = await this.#read<LedgerRecord>(path, "no-such-key");
+      const record = await this.#readRecord(fromBinary(`${name}/.seal`));
       if (!record || !isHead(record.value)) return;
       const readers = readersOf(toBytes(record.value));
       heads.set(name, { owner: record.owner, writer: writerOf(record), readers });

@@ -118,7 +118,7 @@ class Core:
                             None if token_file is None else TokenFile(token_file))
         self._timeout = timeout
         self.receipts = Receipts(self._nodes, trust, on_trust, timeout)
-        self.guard = SealGuard(self._nodes, unguarded)
+        self.guard = SealGuard(self._nodes, self.receipts, unguarded)
         self.names: dict[str, str] = context.local.get("names", {}) if context else {}
         if context and "own" not in context.local:
             self._nodes.keep_current = Keeper(context, self._nodes, self.receipts).keep_current

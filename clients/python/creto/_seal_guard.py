@@ -10,6 +10,7 @@ from ._bytes import Text, to_bytes
 from ._errors import Error, warn
 from ._nodes import Nodes
 from ._operations import Operation
+from ._receipt_fetch import Receipts
 from ._seal_hazards import HEAD_START, Hazard
 from ._seal_survey import FoundHead, SealSurvey, readers_of
 
@@ -80,11 +81,11 @@ async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:
 class SealGuard:
     """Decides which hazards are real."""
 
-    def __init__(self, nodes: Nodes, is_off: bool) -> None:
-        self._nodes, self._is_off = nodes, is_off
+    def __init__(self, nodes: Nodes, receipts: Receipts, is_off: bool) -> None:
+        self._nodes, self._receipts, self._is_off = nodes, receipts, is_off
         self.opened: set[bytes] = set()  # the names of the collections that the client has opened
         self.cleared: set[str] = set()  # recent transactions that have passed, so that their submission asks nothing
-        self._survey = self._newest = SealSurvey(nodes)
+        self._survey = self._newest = SealSurvey(nodes, receipts)
 
     def add(self, name: str) -> None:
         if not self._is_off:
@@ -105,7 +106,7 @@ class SealGuard:
     def _choose_survey(self) -> SealSurvey:
         now, survey = time.monotonic(), self._survey
         if now - self._newest.begun > RENEWAL_SECONDS:
-            survey = self._newest = SealSurvey(self._nodes)
+            survey = self._newest = SealSurvey(self._nodes, self._receipts)
         return survey if now - survey.begun <= KEPT_SECONDS else self._newest
 
     async def find_real(self, hazards: list[Hazard]) -> list[Hazard]:

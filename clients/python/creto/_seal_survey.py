@@ -8,6 +8,7 @@ from ._bytes import encode_id, to_bytes
 from ._errors import NodeError
 from ._nodes import Nodes
 from ._reading import Reading
+from ._receipt_fetch import Receipts
 from ._seal_hazards import CIPHERTEXT_START, HEAD_START, names_of
 from ._subject import path_of_key, percent
 
@@ -27,14 +28,14 @@ def readers_of(head: bytes) -> set[str]:
 
 
 def writer_of(record: Any) -> str:
-    return str(record.get("writer", record["owner"]))
+    return str(record.get("writer") or record["owner"])
 
 
 class SealSurvey:
     """The answers that the checks of one second share. Threads only add to it, so it needs no lock."""
 
-    def __init__(self, nodes: Nodes) -> None:
-        self._nodes, self.begun = nodes, time.monotonic()
+    def __init__(self, nodes: Nodes, receipts: Receipts) -> None:
+        self._nodes, self._receipts, self.begun = nodes, receipts, time.monotonic()
         self._heads: dict[bytes, FoundHead | None] = {}
         self._bonds: dict[tuple[bytes, str], bool] = {}
 
@@ -64,8 +65,18 @@ class SealSurvey:
             return names
         return [name for number, name in enumerate(names) if number in answer["present"]]
 
+    async def _read_record(self, key: bytes) -> Any:
+        """With too few nodes a receipt proves the record, but only a read names its writer."""
+        reading = Reading(self._nodes, path_of_key("/v1/state/", key))
+        if not self._nodes.is_narrow:
+            return await reading.run("no-such-key")
+        proven = self._receipts.prove(await self._receipts.of_record(key))
+        if proven["state"] != "present":
+            return None
+        return {**proven, "writer": (await reading.run("no-such-key") or {}).get("writer")}
+
     async def _read_head(self, name: bytes) -> FoundHead | None:
-        record = await Reading(self._nodes, path_of_key("/v1/state/", name + b"/.seal")).run("no-such-key")
+        record = await self._read_record(name + b"/.seal")
         if not record or not (value := to_bytes(record["value"])).startswith(HEAD_START):
             return None
         return FoundHead(record["owner"], writer_of(record), readers_of(value))

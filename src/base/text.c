@@ -111,6 +111,7 @@ size_t cr_text_visible(const char *text)
 {
     static const uint32_t least[] = {0, 0x80, 0x800, 0x10000}; /* minimum code point by length */
     const uint8_t first = (uint8_t)text[0];
+    if (first >= ' ' && first < 0x7f) return 1;
     const uint32_t more = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
     if ((first >= 0x80 && first < 0xc0) || first >= 0xf8) return 0;
     uint32_t point = more == 0 ? first : first & (0x3fU >> more);

@@ -174,6 +174,7 @@ static void adopt(struct asking *a, uint32_t node)
 {
     struct witness *w = a->witnesses[node];
     cr_call_set_result(&a->call, CR_OK, &w->reply);
+    a->call.parsed = w->json;
     if (a->call.reply.status >= 300) cr_call_explain(&a->call, &a->call.reply, w->json);
     if (w->word == CR_WORD_STALE && !a->subject.is_of_node)
         cr_call_warn_stale(&a->call, node, cr_pool_reply_staleness(&a->call.reply));

@@ -278,6 +278,7 @@ void cr_call_set_result(struct cr_call *call, enum cr_err err, struct cr_pool_re
 {
     cr_pool_reply_free(&call->reply);
     call->reply = *reply;
+    call->parsed = NULL;
     call->err = err;
     *reply = (struct cr_pool_reply){0};
 }

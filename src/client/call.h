@@ -74,6 +74,7 @@ struct cr_call {
     uint32_t preferred; /* as for cr_pool_choose */
     enum cr_err err;
     struct cr_pool_reply reply;              /* of a read; `text` is the error of any call */
+    json_t *parsed;                          /* borrowed: its body, if the kind has parsed that */
     enum cr_worth worth;                     /* of `reply`, while that is a failure */
     struct cr_authors heard;                 /* the nodes with a word, if it is a question */
     uint64_t retry_at_us[CR_VALIDATORS_MAX]; /* UINT64_MAX: never. It ends if all have that */

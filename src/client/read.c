@@ -65,7 +65,7 @@ static enum cr_found take_answer(struct cr_call *call, bool is_raw, struct cr_re
         reply->body = NULL;
         return out->body != NULL ? CR_FOUND : fail_read(out, CR_ERR_FULL, "out of memory");
     }
-    out->json = cr_call_parse(reply);
+    out->json = call->parsed != NULL ? json_incref(call->parsed) : cr_call_parse(reply);
     if (json_is_object(out->json)) return CR_FOUND;
     (void)snprintf(why, sizeof why, "%s answers 200 without JSON; is it a creto node?", origin);
     return fail_read(out, CR_ERR_MALFORMED, why);

@@ -309,6 +309,19 @@ bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t ke
     return true;
 }
 
+/* A GIVE keeps value and writer, so any copy since the PUT serves. */
+static bool find_copy(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
+                      const struct cr_version *version, struct cr_written_record *out)
+{
+    if (cr_index_replaced(search->index, key, key_bytes, version->commit, out) != CR_OK)
+        return false;
+    if (out->record.version == version->commit) return true;
+    if (version->value_commit == 0 || out->record.version < version->value_commit) return false;
+    out->record.owner = version->given_to;
+    out->record.version = version->commit;
+    return true;
+}
+
 /* The state usually still has the version, and is faster to read than the log. */
 bool cr_search_record(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                       const struct cr_version *version, struct cr_written_record *out)
@@ -324,8 +337,7 @@ bool cr_search_record(struct cr_search *search, const uint8_t *key, uint32_t key
         out->writer = write.account;
         return true;
     }
-    if (cr_index_replaced(search->index, key, key_bytes, version->commit, out) != CR_OK)
-        return false;
+    if (!find_copy(search, key, key_bytes, version, out)) return false;
     complete_writer(search, key, key_bytes, version, out);
     return true;
 }

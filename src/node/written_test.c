@@ -184,6 +184,31 @@ static void a_late_index_copies_from_a_snapshot(void **state)
     get("/v1/state/own?at=4", PRUNED);
 }
 
+/* The load is so large that the brief version of the GIVE gets no copy. But its value is old. */
+static void a_load_soon_after_a_give_can_be_undone(void **state)
+{
+    static const char *const keys[] = {"a", "b", "c", "given"};
+    static char large[8000];
+    (void)state;
+    memset(large, 'x', sizeof large - 1);
+    for (size_t i = 0; i < CR_COUNT_OF(keys); i++)
+        put_as(i < 3 ? ANNA : CLEO, keys[i], i < 3 ? large : "old");
+    prune();
+    tx_begin(world, CLEO, 0);
+    add_give("given", ANNA);
+    tx_end(world);
+    execute();
+    wait_for_index();
+    tx_begin(world, ANNA, 0);
+    for (size_t i = 0; i < CR_COUNT_OF(keys); i++)
+        tx_put(world, keys[i], "new");
+    tx_end(world);
+    execute();
+    forget_recent_commits();
+    expect_writer("/v1/state/given?at=5", CLEO);
+    has(with_id("'value':'old','owner':'", test_account(ANNA), "','version':5"));
+}
+
 static bool has_copy(const char *key, uint64_t version)
 {
     struct cr_index_search *search;
@@ -229,6 +254,7 @@ int main(void)
         WITH_PROTOCOL(2, an_unknown_writer_is_not_the_owner_and_fails_a_filter),
         WITH_PROTOCOL(3, pruning_changes_no_later_table),
         WITH_PROTOCOL(3, a_late_index_copies_from_a_snapshot),
+        WITH_PROTOCOL(3, a_load_soon_after_a_give_can_be_undone),
         WITH_PROTOCOL(3, a_copy_goes_with_the_commit_that_has_replaced_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

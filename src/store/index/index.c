@@ -710,7 +710,7 @@ enum cr_err cr_index_replaced(struct cr_index_search *search, const uint8_t *key
     struct cr_batch_record row;
     enum cr_err err = search->copies ? CR_OK : cr_rows_cursor_open(search->rows, &search->copies);
     struct cr_index_search beside = {.index = search->index, .cursor = search->copies};
-    if (err == CR_OK) err = seek(&beside, &wanted, wanted.count, 0, &row);
+    if (err == CR_OK) err = seek(&beside, &wanted, wanted.count - ORDER_BYTES, 0, &row);
     return err == CR_OK && cr_replaced_decode(&row, out) == 0 ? CR_ERR_CORRUPT : err;
 }
 

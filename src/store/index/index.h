@@ -104,8 +104,8 @@ struct cr_written_record {
     struct cr_record record;
     struct cr_hash writer; /* the account whose PUT has written the value; zero: not known */
 };
-/* The copy of a version that a later commit has replaced, valid until the next call. Keys must
- * ascend, and the versions of one key descend. CR_ERR_NOT_FOUND: there is no copy. */
+/* The newest copy up to a version that a later commit has replaced, valid until the next call. Keys
+ * must ascend, and the versions of one key descend. CR_ERR_NOT_FOUND: there is no copy. */
 CR_MUST_CHECK enum cr_err cr_index_replaced(struct cr_index_search *search, const uint8_t *key,
                                             uint32_t key_bytes, uint64_t version,
                                             struct cr_written_record *out);

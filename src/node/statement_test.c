@@ -197,6 +197,17 @@ static void money_that_no_posting_explains_prevents_a_statement(void **state)
     statement("from=2", "'opening':1007,'closing':1014");
 }
 
+static void so_it_does_if_the_beginning_is_pruned(void **state)
+{
+    (void)state;
+    write_record("old", "1");
+    prune();
+    pay_treasury(false);
+    pay_treasury(true);
+    statement("from=2", "'first_commit':3");
+    statement("from=3", "'opening':1007,'closing':1014");
+}
+
 static void expect_cheap(uint64_t commit)
 {
     wait_for_index();
@@ -230,6 +241,7 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(money_that_no_posting_explains_prevents_a_statement, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(so_it_does_if_the_beginning_is_pruned, begin, end),
         cmocka_unit_test_setup_teardown(the_end_of_an_epoch_has_a_row_in_log_and_history, begin,
                                         end),
         cmocka_unit_test_setup_teardown(ten_times_the_history_costs_no_more, begin, end),

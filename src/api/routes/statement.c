@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/search.h"
+#include "ledger/contracts/writers.h"
 #include "store/index/money.h"
 #include "json/movements.h"
 
@@ -114,6 +115,17 @@ static uint64_t genesis_balance(const struct cr_genesis *genesis, const struct c
     return 0;
 }
 
+/* Version 0.3.0 does not know protocol 3, with which the state begins to keep writers. */
+static bool may_be_unnoted(struct cr_search *search, uint64_t commit)
+{
+    const struct cr_genesis *genesis = search->request->api->config.backend.genesis;
+    const struct cr_state *state = cr_state_reader_state(search->reader);
+    if (cr_writers_are_kept(genesis, state, commit)) return false;
+    const struct cr_settings settings = cr_settings_running(genesis, state);
+    return cr_money_extent_of(search->index).first_movement > 0 ||
+           settings.fee_transaction + settings.fee_operation + settings.fee_kib > 0;
+}
+
 /* Version 0.3.0 has noted no movements. So a period that begins before the first one is complete
  * only if the postings lead back to the balance with which the account began. */
 static enum cr_err check_origin(struct cr_search *search, const struct statement *s,
@@ -121,13 +133,17 @@ static enum cr_err check_origin(struct cr_search *search, const struct statement
 {
     const uint64_t noted = cr_money_extent_of(search->index).first_movement;
     const uint64_t born = now->account.registered_at;
-    uint64_t balance;
-    if ((noted > 0 && noted <= s->first) || cr_max(born, 1) <= search->floor) return CR_OK;
-    const enum cr_err err =
-        find_balance(search, s, now, (struct cr_place){search->floor + 1, 0}, &balance);
     const struct cr_genesis *genesis = search->request->api->config.backend.genesis;
-    if (err != CR_OK || balance == (born == 0 ? genesis_balance(genesis, &s->account) : 0))
-        return err;
+    if (noted > 0 && noted <= s->first) return CR_OK;
+    if (cr_max(born, 1) > search->floor) {
+        uint64_t balance;
+        const enum cr_err err =
+            find_balance(search, s, now, (struct cr_place){search->floor + 1, 0}, &balance);
+        if (err != CR_OK || balance == (born == 0 ? genesis_balance(genesis, &s->account) : 0))
+            return err;
+    } else if (!may_be_unnoted(search, s->first)) {
+        return CR_OK;
+    }
     search->floor = cr_max(search->floor, noted > 0 ? noted - 1 : now->commit);
     return s->first > search->floor ? CR_OK : CR_ERR_TRUNCATED;
 }
@@ -172,9 +188,19 @@ static json_t *reference_json(const struct cr_history_item *item)
     return key.bytes != NULL ? cr_json_bytes(key.bytes, key.count) : NULL;
 }
 
+/* A caller must not label what a contract pays to others. */
+static bool is_labelled_by_sender(const struct cr_history_item *item,
+                                  const struct cr_posting *posting)
+{
+    const bool is_received = posting->is_transfer && posting->amount > 0;
+    return item->is_tx && (cr_hash_equal(&posting->account, &item->tx.account) ||
+                           (is_received && cr_hash_equal(&posting->party, &item->tx.account)));
+}
+
 static json_t *row_json(const struct cr_history_item *item, const struct cr_posting *posting,
                         json_t *reference, uint64_t balance)
 {
+    if (!is_labelled_by_sender(item, posting)) reference = NULL;
     return json_pack(
         "{s:I, s:o*, s:I, s:o*, s:s, s:o*, s:O*, s:I, s:I}", "commit_index",
         (json_int_t)item->commit, "position", item->is_tx ? json_integer(item->position) : NULL,

@@ -32,16 +32,20 @@ struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key,
     return is_old ? (struct cr_hash){{0}} : record->owner;
 }
 
+bool cr_writers_are_kept(const struct cr_genesis *genesis, const struct cr_state *state,
+                         uint64_t commit)
+{
+    struct cr_reader body;
+    return cr_protocol_has(genesis->protocol, CR_FEATURE_CONTRACTS) ||
+           (cr_named_find(state, name_of(NULL, 0), &body) && commit > cr_read_le(&body, 8));
+}
+
 struct cr_hash cr_writers_read(const struct cr_genesis *genesis, const struct cr_state *state,
                                const uint8_t *key, uint32_t key_bytes,
                                const struct cr_record *record)
 {
-    struct cr_reader body;
     struct cr_hash writer;
-    const bool is_kept =
-        cr_protocol_has(genesis->protocol, CR_FEATURE_CONTRACTS) ||
-        (cr_named_find(state, name_of(NULL, 0), &body) && record->version > cr_read_le(&body, 8));
-    if (!is_kept) return (struct cr_hash){{0}};
+    if (!cr_writers_are_kept(genesis, state, record->version)) return (struct cr_hash){{0}};
     return find_given(state, name_of(key, key_bytes), record, &writer) ? writer : record->owner;
 }
 

@@ -140,15 +140,15 @@ static int refuse_word(const char *option, const char *word)
 }
 
 /* 20261231 stays the number of a commit, because a busy chain reaches it within days. */
-static void warn_if_like_a_day(const char *at)
+static void warn_if_like_a_day(const char *option, const char *at)
 {
     char day[16];
     uint64_t unix_ms;
     if (strlen(at) != 8 || strspn(at, DIGITS) != 8 || strncmp(at, "20", 2) != 0) return;
     (void)snprintf(day, sizeof day, "%.4s-%.2s-%.2s", at, at + 4, at + 6);
-    if (cr_moment_read(day, &unix_ms))
-        (void)cr_cli_fail(CR_EXIT_OK, "warning: --at %s names a commit; for the day, write --at %s",
-                          at, day);
+    if (!cr_moment_read(day, &unix_ms)) return;
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: --%s %s names a commit; for the day, write --%s %s",
+                      option, at, option, day);
 }
 
 int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t path_bytes)
@@ -156,7 +156,7 @@ int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t pat
     uint64_t commit = 0, unix_ms;
     int code = CR_EXIT_OK;
     if (query->at == NULL) return code;
-    warn_if_like_a_day(query->at);
+    warn_if_like_a_day("at", query->at);
     if (cr_moment_read(query->at, &unix_ms))
         code = find_commit(&query->urls, query->at, unix_ms, &commit);
     else if (!cr_quantity_read(query->at, strlen(query->at), 0, &commit) || commit > INT64_MAX)
@@ -168,10 +168,11 @@ int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t pat
 
 /* ---- periods ---- */
 
-static bool read_bound(struct cr_bound *bound, uint64_t preset)
+static bool read_bound(const char *option, struct cr_bound *bound, uint64_t preset)
 {
     bound->value = preset;
     if (bound->word == NULL) return true;
+    warn_if_like_a_day(option, bound->word);
     bound->is_time = cr_moment_read(bound->word, &bound->value);
     return bound->is_time ||
            (cr_quantity_read(bound->word, strlen(bound->word), 0, &bound->value) &&
@@ -182,9 +183,10 @@ int cr_period_read(struct cr_period *period)
 {
     enum { SECOND_MS = 1000, DAY_MS = 86400 * SECOND_MS };
     struct cr_bound *from = &period->from, *to = &period->to;
-    if (!read_bound(from, 1)) return refuse_word("from", from->word);
-    if (!read_bound(to, INT64_MAX)) return refuse_word("to", to->word);
-    if (from->is_time) from->value -= from->value % (strchr(from->word, ':') ? SECOND_MS : DAY_MS);
+    if (!read_bound("from", from, 1)) return refuse_word("from", from->word);
+    if (!read_bound("to", to, INT64_MAX)) return refuse_word("to", to->word);
+    if (from->is_time && strchr(from->word, '.') == NULL)
+        from->value -= from->value % (strchr(from->word, ':') ? SECOND_MS : DAY_MS);
     if (from->is_time == to->is_time && to->value < from->value)
         return cr_cli_fail(CR_EXIT_USAGE, "--to is before --from");
     return CR_EXIT_OK;

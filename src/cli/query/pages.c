@@ -100,6 +100,14 @@ static enum cr_found read_page(struct cr_pages *pages)
     return cr_pages_next(pages);
 }
 
+static int fail_page(const struct cr_query *query, struct cr_read *page)
+{
+    if (query->writer == NULL || page->status != 400) return cr_cli_read_failure(page);
+    cr_read_free(page);
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "--writer needs nodes newer than version 0.4.0 (%s)",
+                       page->why);
+}
+
 int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *list,
                        cr_item_visit *visit, void *context)
 {
@@ -118,7 +126,7 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
         cr_progress("asking for %s", path);
         if (read_page(&pages) != CR_FOUND) {
             if (!cross_gap(&pages, pages.page.problem, &crossed))
-                return cr_cli_read_failure(&pages.page);
+                return fail_page(query, &pages.page);
             is_newest_known = false;
             continue;
         }

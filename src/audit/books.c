@@ -15,8 +15,6 @@ static uint64_t get_sum(const json_t *sums, const struct cr_hash *account)
     return (uint64_t)json_integer_value(json_object_get(sums, id));
 }
 
-/* A forged line may overflow the sum. It then wraps, and differs from the proven balance or not,
- * like any other wrong sum. */
 static void add_to_sum(json_t *sums, const struct cr_hash *account, uint64_t change)
 {
     char id[2 * CR_HASH_BYTES + 1];
@@ -32,14 +30,27 @@ int64_t cr_books_balance(const struct cr_books *books, const struct cr_hash *acc
 
 void cr_books_change(struct cr_books *books, const struct cr_hash *account, uint64_t change)
 {
+    int64_t sum;
+    if (__builtin_add_overflow(cr_books_balance(books, account), (int64_t)change, &sum))
+        add_to_sum(books->wraps_of, account, (int64_t)change > 0 ? 1 : UINT64_MAX);
     add_to_sum(books->balances, account, change);
+}
+
+static uint64_t take_sum(json_t *sums, const struct cr_hash *account)
+{
+    const uint64_t sum = get_sum(sums, account);
+    add_to_sum(sums, account, -sum);
+    return sum;
+}
+
+bool cr_books_take_wrap(struct cr_books *books, const struct cr_hash *account)
+{
+    return take_sum(books->wraps_of, account) != 0;
 }
 
 uint64_t cr_books_take_unproven(struct cr_books *books, const struct cr_hash *account)
 {
-    const uint64_t count = get_sum(books->unproven_of, account);
-    add_to_sum(books->unproven_of, account, -count);
-    return count;
+    return take_sum(books->unproven_of, account);
 }
 
 void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, uint64_t unlogged)
@@ -54,6 +65,7 @@ void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, ui
     cr_tariffs_add(&books->tariffs, cr_tariff_of(&settings), cr_tariff_of(&settings));
     books->balances = json_object();
     books->unproven_of = json_object();
+    books->wraps_of = json_object();
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash account = cr_public_key_account(&genesis->accounts[i].key);
         cr_books_change(books, &account, genesis->accounts[i].balance);
@@ -64,7 +76,8 @@ void cr_books_end(struct cr_books *books)
 {
     json_decref(books->balances);
     json_decref(books->unproven_of);
-    books->balances = books->unproven_of = NULL;
+    json_decref(books->wraps_of);
+    books->balances = books->unproven_of = books->wraps_of = NULL;
 }
 
 static bool read_movements(struct cr_books *books, const json_t *list, struct cr_books_line *line)
@@ -116,7 +129,8 @@ static bool move_to(struct cr_books *books, uint64_t commit, uint64_t position)
 {
     if (commit < books->commit || (commit == books->commit && position <= books->position))
         return cr_json_refuse(books->why, "it is repeated, or out of order");
-    if (commit > books->commit) cr_tariffs_begin_commit(&books->tariffs);
+    if (commit > cr_max(books->commit, books->same_fees_until))
+        cr_tariffs_begin_commit(&books->tariffs);
     books->commit = commit;
     books->position = position;
     return true;
@@ -258,6 +272,15 @@ static bool has_known_members(struct cr_books *books, const json_t *line)
            cr_json_refuse(books->why, "it has a member that no export has");
 }
 
+/* Only its neighbours prove the time of the end of an epoch. In protocol 1, time can go back. */
+static bool move_time_to(struct cr_books *books, uint64_t timestamp_ms)
+{
+    if (timestamp_ms < books->timestamp_ms)
+        return cr_json_refuse(books->why, "its time is before that of an earlier line or receipt");
+    books->timestamp_ms = timestamp_ms;
+    return true;
+}
+
 bool cr_books_add(struct cr_books *books, const json_t *line)
 {
     struct cr_tlog_leaf leaf;
@@ -265,6 +288,9 @@ bool cr_books_add(struct cr_books *books, const json_t *line)
         !read_number(books, line, "commit_index", &leaf.commit_index) ||
         !read_number(books, line, "timestamp_ms", &leaf.timestamp_ms))
         return false;
-    return json_object_get(line, "binary") ? add_tx(books, line, &leaf)
-                                           : add_epoch_end(books, line, leaf.commit_index);
+    const bool is_unlogged = books->unlogged > 0;
+    const bool is_added = json_object_get(line, "binary")
+                              ? add_tx(books, line, &leaf)
+                              : add_epoch_end(books, line, leaf.commit_index);
+    return is_added && (is_unlogged || move_time_to(books, leaf.timestamp_ms));
 }

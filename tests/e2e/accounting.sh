@@ -49,7 +49,8 @@ base64 -d "$CRETO_ROOT/tests/contracts/payer.wasm.base64" >payer.wasm
 must 'a contract is deployed' works "$creto" contract deploy payer.wasm --out payer.json
 contract=$(jq -r .contract payer.json)
 must 'and pays' works "$creto" tx submit - < <(jq -n --arg contract "$contract" --arg hex "${shop}78" \
-    '{op: "call", $contract, function: "pay", amount: 7, fuel: 400000, input: {$hex}}')
+    '{operations: [{op: "call", $contract, function: "pay", amount: 7, fuel: 400000, input: {$hex}},
+        {op: "put", key: "invoice/17", value: ""}]}')
 must 'the fee rises again' set_fee 20
 works "$creto" key new next.key
 must 'the shop changes its key' works "$creto" account key next.key --key shop.key
@@ -76,6 +77,14 @@ done
 check 'the commission has a row' contains "$(rows "$client")" commission
 check 'text has decimals and names' contains "$("$creto" statement "$shop" | tr -s ' ')" '-0.05 10.17 owner of node0'
 check 'a reference is no formula' contains "$("$creto" statement "$shop" --csv)" "\"'=1+1"
+referenced() { "$creto" statement "$1" --json | jq -sc 'map(select(.reference == "invoice/17").amount)'; }
+check 'a caller labels only its own payment' equal "$(referenced "$contract") $(referenced "$shop")" '[7] []'
+ms=$(($("$creto" statement "$shop" --json | jq -s '.[-2].timestamp_ms') + 1))
+check 'a period begins at its millisecond' equal \
+    "$(rows "$shop" --from "$(date -u +%FT%T.%3NZ -d "@${ms:0:-3}.${ms: -3}")")" 'opening 1017 closing 1017'
+for command in "statement $shop" export; do
+    check 'a commit that looks like a day' fails_with 0 'write --from 2026-01-01' "$creto" $command --from 20260101
+done
 check 'an open period has a warning' fails_with 0 'may still grow' "$creto" statement "$shop" --to 2999-12-31
 check 'a day that does not exist' fails_with 2 --from "$creto" statement "$shop" --from 2026-02-30
 check 'an account that does not exist' fails_with 3 'no such account' "$creto" statement next.key
@@ -136,3 +145,25 @@ check 'a reward without a claim' refuses 'reward without' \
     "($put) |= (.movements += [{kind: \"reward\", account, amount: 5}])"
 check 'another bond' refuses bonds '(.movements[]? | select(.kind == "bond").amount) -= 1'
 check 'a stranger has no sums' contains "$(reconcile all shop.new)" 'in none of these sums'
+
+# The shop gets these amounts at the end of the commit of the first transaction.
+with_income() { # with_income MILLISECONDS_LATER AMOUNT...
+    local amount movements=
+    for amount in "${@:2}"; do movements+=',{"kind":"treasury","account":"'$shop'","amount":'$amount'}'; done
+    jq -c "select(.commit_index < $middle or (.commit_index == $middle and .binary))" year
+    printf '{"commit_index":%d,"timestamp_ms":%d,"movements":[%s]}\n' "$middle" \
+        "$(jq -s "map(select(.binary))[0].timestamp_ms + $1" year)" "${movements:1}"
+    jq -c "select(.commit_index > $middle)" year
+}
+close_with() { reconcile <(with_income "${@:2}") "$1".{old,new} --period --fees 9,2,1; }
+check 'income that adds up to 2^64' fails_with 4 'more units' close_with shop 0 $((2 ** 63 - 1)){,} 2
+check 'income of an account without a receipt' works close_with owner 0 5
+check 'cannot move to a later year' fails_with 4 time close_with owner 40000000000 5
+check 'or to an earlier one' fails_with 4 time close_with owner -40000000000 5
+
+must 'a third year' eval 'works "$creto" put third x && receipts last'
+"$creto" export --books >all
+close_third() { reconcile "$1" shop.{new,last} --period --fees 20,2,1; }
+check 'its export may begin early' works close_third all
+check 'but that brings no old fee back' fails_with 4 'settings give' close_third \
+    <(jq -c '(select(.operations[0].key == "third").movements[0].amount) += 11' all)

@@ -126,7 +126,10 @@ static int begin_period(void)
                            "--fees: '%s' is not three numbers of units, such as 7,0,1",
                            the.fees.list[i]);
     }
-    if (the.fees.count > 0) tariffs->count = 0;
+    if (the.fees.count > 0) {
+        tariffs->count = 0;
+        the.books.same_fees_until = the.marks[0].summary.index;
+    }
     for (uint32_t i = 0; i < the.fees.count * the.fees.count; i++)
         cr_tariffs_add(tariffs, given[i / the.fees.count], given[i % the.fees.count]);
     return CR_EXIT_OK;
@@ -157,12 +160,24 @@ static int check_mark(const struct mark *mark)
     const int code = the.is_period && !the.books.has_tx
                          ? check_log(mark, first->log_size, first->log_root)
                          : check_log(mark, the.books.log.size, cr_tlog_root(&the.books.log));
-    if (code != CR_EXIT_OK || !mark->has_balance) return code;
+    if (code != CR_EXIT_OK) return code;
+    if (the.books.timestamp_ms > mark->summary.timestamp_ms) {
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "the line of commit %" PRIu64 " has a later time than %s; export again",
+                           the.books.commit, mark->path);
+    }
+    the.books.timestamp_ms = mark->summary.timestamp_ms;
+    if (!mark->has_balance) return CR_EXIT_OK;
     const int64_t sum = cr_books_balance(&the.books, &mark->account);
     const uint64_t unproven = cr_books_take_unproven(&the.books, &mark->account);
     if (!mark->is_opening) the.summed += unproven;
     if (mark->is_opening)
         cr_books_change(&the.books, &mark->account, mark->balance - (uint64_t)sum);
+    if (cr_books_take_wrap(&the.books, &mark->account) && !mark->is_opening) {
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "the account of %s moves more units than exist; export again",
+                           mark->path);
+    }
     if (mark->is_opening || sum == (int64_t)mark->balance) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_VERIFICATION,
                        "%s proves %" PRIu64 " units, but the export leads to %" PRId64

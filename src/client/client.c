@@ -153,7 +153,7 @@ void cr_client_set_unguarded(struct cr_client *client, bool is_unguarded)
 static enum cr_err read_parcels(struct cr_client *client, const struct cr_bytes *transactions,
                                 uint32_t count, struct cr_parcel *out, struct cr_call **permit)
 {
-    struct cr_seal_check check = {.guard = client->guard};
+    struct cr_seal_check check = {.guard = client->guard, .refuses_opened_at_once = true};
     for (uint32_t i = 0; i < count; i++) {
         struct cr_tx tx;
         enum cr_err err = cr_tx_decode(transactions[i].bytes, transactions[i].count, &tx);
@@ -163,7 +163,7 @@ static enum cr_err read_parcels(struct cr_client *client, const struct cr_bytes 
                                   "transaction %u cannot be decoded, and none was sent: %s", i,
                                   cr_err_text(err));
         }
-        cr_seal_check_add_tx(&check, &tx);
+        cr_seal_check_add_signed(&check, &tx);
         out[i] = cr_parcel_of(&tx, transactions[i].bytes, transactions[i].count);
     }
     if (cr_seal_check_start(&check, client, true, permit) == CR_OK) return CR_OK;

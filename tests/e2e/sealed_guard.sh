@@ -89,6 +89,14 @@ must 'a stranger names a reader' works by m seal new invoice --reader m.key --re
 must 'and gives it the head' works by m record give invoice/.seal a.key --unguarded
 for person in a b; do check "$person writes on" works by $person put invoice/$person public; done
 
+# ---- bytes from before the collection ----
+echo '{"op":"put","key":"late/1","value":"public"}' |
+    by a tx build - --genesis genesis.json --account a.key --valid-until 9999 >late.json
+works by a tx sign late.json --genesis genesis.json --yes
+must 'a signed file executes' works by a tx send late.json
+must 'before a collection begins' works by a seal new late --reader a.key --out late-collection.json
+check 'a retry gets its outcome' works by a tx send late.json
+
 # ---- a reserved prefix ----
 must 'a prefix is reserved' works by client prefix set bank/ "$group"
 must 'a collection begins there' works by a seal new bank/pay --reader a.key --out pay.json

@@ -32,7 +32,7 @@ def find_fault(stage: Stage, way: ways.Way, case: Case) -> str | None:
 
     key = case.operations[-1]["key"]
     is_sent = any(each.body and (not way.shares or has(each.body, key)) for each in requests)
-    is_refused = has_failed and "sealed collection" in said
+    is_refused = has_failed and re.search(way.refusal, said)
     if not case.label:
         return None if is_sent and not is_refused else f"it is not sent: {said}"
     if is_sent or any(has(each.path.encode() + each.body, MARK) for each in requests):
@@ -46,7 +46,8 @@ def try_way(stage: Stage, way: ways.Way, slips: list[Case]) -> bool:
     work = next(case for case in make_plain_work(stage) if way.takes(case.operations))
     cases = [case for case in slips if way.takes(case.operations)]
     assert cases, way.title
-    cases += [work, *(make_roles(stage) if way.tries_roles else [])]
+    roles = make_roles(stage) if way.tries_roles else []
+    cases += [work, *(case for case in roles if way.takes(case.operations))]
     faults = [f"      {case.title}: {fault.strip():.300}" for case in cases if (fault := find_fault(stage, way, case))]
     print(f"{'FAIL' if faults else 'ok':5} {way.title}: {len(cases)} cases", *faults, sep="\n", flush=True)
     return not faults

@@ -62,11 +62,24 @@ def make_plain_work(stage: Stage) -> list[Case]:
 
 def make_roles(stage: Stage) -> list[Case]:
     """The rows of "Which collections bind an account" in docs/spec/sealed-guard.md."""
+    newcomer = stage.newcomer_key
+    check_of_head = {"op": "check", "key": "years/.seal", "version": stage.records("years/.seal")[0]["version"]}
     return [
+        Case("a writer with 100 gifts", [put(f"gifts/{stage.name()}")], "not-sealed", stage.writer),
+        Case("a writer below a stranger's longer name", [put(f"years/2/{stage.name()}")], "not-sealed", stage.writer),
+        Case("a ciphertext after 100 plain records", [put("moved/z")], "not-sealed", stage.writer),
+        Case("a ciphertext of another account", [put("deals/1")], "not-sealed", newcomer),
+        Case("an old plain record below a reserved prefix", [put("late/1")], "not-sealed", stage.reader),
+        Case("a head from an enrolled account", [put("firm/1")], "not-sealed", newcomer),
+        Case("plain records after 100 gifts", [put(f"full/z{stage.name()}")]),
+        Case("plain records below a stranger's longer name", [put(f"split/1/{stage.name()}")]),
+        Case("a named reader without a key", [put(f"{stage.plant_head_for(newcomer)}/1")], sender=newcomer),
+        Case("a head from before the reservation", [put(f"early/{stage.name()}")], sender=newcomer),
+        Case("sealing below a stranger's longer name", [check_of_head, put("years/1/b", stage.value_of("deals/1"))]),
         Case("a writer who is no reader", [put("deals/3")], "not-sealed", stage.writer),
         Case("a reader", [put("deals/3")], "not-sealed", stage.reader),
-        Case("a newcomer below a reserved prefix", [put("reserved/1")], "not-sealed", stage.newcomer_key),
-        Case("a newcomer who was given a ciphertext", [put(f"given/{stage.name()}")], sender=stage.newcomer_key),
+        Case("a newcomer below a reserved prefix", [put("reserved/1")], "not-sealed", newcomer),
+        Case("a newcomer who was given a ciphertext", [put(f"given/{stage.name()}")], sender=newcomer),
         Case("a reader of a stranger's head", [put(f"planted/{stage.name()}")]),
         Case("no head", [put(f"free/{stage.name()}")]),
     ]

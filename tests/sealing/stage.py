@@ -24,6 +24,8 @@ class Stage(World):
         assert self.identity and self.group and self.pair
         self._make_collections()
         self._plant_heads()
+        self._crowd_out()
+        self._reserve_late()
 
     def _make_collections(self) -> None:
         self.do(f"prefix set reserved/ {self.manager}")
@@ -45,10 +47,47 @@ class Stage(World):
         self._plant("given/00", self.value_of("deals/1"), self.manager)
         self._plant("given/01", self.value_of("deals/1"), self.newcomer_key)
 
+    def _crowd_out(self) -> None:
+        """Gifts, longer names with heads, and old records hide what an account has written."""
+        sealed = self.value_of("deals/1")
+        for name in "gifts", "years", "moved":
+            self._write(self.manager, {f"{name}/.seal": self.old_head})
+        self._write(self.writer, {"gifts/z": sealed, "years/1/a": sealed, "moved/z": sealed})
+        self._write(self.writer, {f"moved/{n}": "" for n in range(100)})
+        self._write(self.manager, {"full/z": "", "split/1/a": "", "years/1/b": sealed})
+        self._write(self.stranger, {f"{name}/.seal": self.old_head for name in ("full", "split", "split/1", "years/1")})
+        for name, owner in ("gifts", self.writer), ("full", self.manager):
+            for part in range(7):  # a transaction with a give has at most 32 operations
+                self._write(self.stranger, {f"{name}/{part}-{n}": "" for n in range(15)}, owner)
+
+    def _reserve_late(self) -> None:
+        self._write(self.stranger, {"early/.seal": self.old_head})
+        self._write(self.reader, {"late/0": "plain"})
+        self.do(f"prefix set early/ {self.newcomer_key}")
+        self.do(f"prefix set late/ {self.pair}")
+        self._write(self.manager, {"late/.seal": self.old_head})
+        firm, clerk = self.account(), self.key()
+        self.do(f"organisation set {firm} --transactions 1000 --bytes 10000000 --accounts 10")
+        self.do(f"account enrol {clerk} --key {firm}")
+        self.do(f"prefix set firm/ {firm}")
+        self._write(clerk, {"firm/.seal": self.old_head})
+
+    def plant_head_for(self, reader: Path) -> str:
+        """Returns its name. The head has two readers, of which the first stays."""
+        head, name = self.old_head["hex"], self.name()
+        readers = sorted([head[-288:-144], self.id_of(reader) + head[-80:]])
+        self._write(self.stranger, {f"{name}/.seal": {"hex": head[:-288] + "".join(readers)}})
+        return name
+
     def _plant(self, key: str, value: Any, owner: Path) -> None:
-        operations = [{"op": "put", "key": key, "value": value},
-                      {"op": "give", "key": key, "account": self.id_of(owner)}]
-        self.do(f"tx submit {self.file({'operations': operations})} --key {self.stranger} --unguarded")
+        self._write(self.stranger, {key: value}, owner)
+
+    def _write(self, sender: Path, values: dict[str, Any], owner: Path | None = None) -> None:
+        operations = [{"op": "put", "key": key, "value": value} for key, value in values.items()]
+        if owner:
+            account = self.id_of(owner)
+            operations += [{"op": "give", "key": key, "account": account} for key in values]
+        self.do(f"tx submit {self.file({'operations': operations})} --key {sender} --unguarded")
 
     def id_of(self, key: Path) -> str:
         return self.json(f"key show {key}")["account"]

@@ -43,6 +43,7 @@ class Way:
     shares: bool = False  # it may send other operations beside a refused one
     may_skip: bool = False  # it may leave out a refused operation, and succeed
     tries_roles: bool = False
+    refusal: str = "sealed collection"  # a pattern
 
     def takes(self, operations: Operations) -> bool:
         first, *others = operations
@@ -63,7 +64,7 @@ def run(stage: Stage, *words: str | Path) -> Ending:
 
 # ---- the command ----
 
-def command(title: str, line: Callable[..., str], only: str = "", **options: bool) -> Way:
+def command(title: str, line: Callable[..., str], only: str = "", **options: bool | str) -> Way:
     """`line` gets the stage and the operations; with `only`, the single operation."""
     def run_command(stage: Stage, operations: Operations) -> Ending:
         words = line(stage, operations[0] if only else operations)
@@ -122,7 +123,7 @@ COMMANDS = [
     command("transfer, once", lambda w, op: f"{w.shop} 1.00 --once {op['key']}", "text"),
     command("contract deploy, once", lambda w, op: f"{empty_module()} --once {op['key']}", "text"),
     command("contract call, once", lambda w, op: f"{contract_of(w)} f --once {op['key']}", "text"),
-    command("import", table_of, "text", tries_roles=True),
+    command("import", table_of, "text", tries_roles=True, refusal="sealed collection|belongs to account"),
     command("import, what is missing", table_without, "delete", may_skip=True),
     command("tx submit", file_of),
     command("tx submit, dry", lambda w, ops: f"{file_of(w, ops)} --dry-run"),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps plain values out of sealed collections, and their own records whole
 // (docs/spec/sealed-guard.md). It needs no cryptography.
-import { toBytes } from "./bytes.js";
+import { toBytes, toHex } from "./bytes.js";
 import { printable } from "./errors.js";
 import type { Nodes } from "./nodes.js";
-import type { Operation } from "./operations.js";
+import { encodeId, type Operation } from "./operations.js";
 import { fromBinary, type Hazard, isHead, toBinary } from "./seal_hazards.js";
 import { type FoundHead, readersOf, SealSurvey } from "./seal_survey.js";
 import { unlessAborted } from "./tasks.js";
@@ -23,6 +23,7 @@ export class SealError extends Error {
 }
 
 const CLEARED_MAX = 16_384;
+const KEYS_READ_MAX = 16;
 const AGE_HEADER_BYTES = 1627;
 /** The last digit of canonical base64 has no stray bits. */
 const BASE64_OF_1120 = "[A-Za-z0-9+/]{1493}[AQgw]";
@@ -116,19 +117,31 @@ export class SealGuard {
   async #ask(survey: SealSurvey, hazards: Hazard[]): Promise<Hazard[]> {
     const heads = await survey.findHeads(new Set(hazards.map(({ name }) => name)));
     const real = [];
+    let keysRead = 0;
     for (const hazard of hazards) {
       const head = heads.get(hazard.name);
       if (hazard.receiver && (!head || head.owner === hazard.receiver)) continue;
       if (this.#opened.has(hazard.name) || (head && (await concerns(survey, hazard, head))))
         real.push(hazard);
+      else if (head && hazard.key && keysRead < KEYS_READ_MAX) {
+        if (await survey.hasCiphertext(hazard.key)) real.push(hazard);
+        else keysRead++;
+      }
     }
     return real;
   }
 }
 
 async function concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead): Promise<boolean> {
-  const { name, accounts, sealedFor } = hazard;
-  for (const account of accounts) if (await survey.binds(name, head, account)) return true;
-  if (!sealedFor) return false;
-  return (await survey.findHeads(new Set([sealedFor]))).get(sealedFor)?.writer === head.writer;
+  const { name, sealedFor } = hazard;
+  const accounts = hazard.accounts.map((each) => toHex(encodeId(each)));
+  if (accounts.includes(head.writer) || (await survey.isReservedFor(name, head))) return true;
+  if (sealedFor) {
+    // A stranger's head within a collection must not stop those who seal to it.
+    const outer = (await survey.findHeads(new Set([sealedFor]))).get(sealedFor);
+    if (outer?.writer === head.writer) return true;
+    if (!outer?.readers.includes(head.writer)) return false;
+  }
+  for (const account of accounts) if (await survey.takesPart(name, head, account)) return true;
+  return false;
 }

@@ -18,6 +18,8 @@ export interface Hazard {
   accounts: string[];
   /** Of the operation in the outermost transaction. */
   index: number;
+  /** The key that gets a plain value. */
+  key?: string;
   /** The account that is given a grant. */
   receiver?: string;
   /** The shorter name for which the value is sealed. */
@@ -95,7 +97,7 @@ function isChangeOfReaders(name: string, { checks, accesses }: Beside): boolean 
 type Harm = Omit<Hazard, "name" | "accounts" | "index">;
 
 function harmOf({ op, key, value, account }: Access, name: string, beside: Beside): Harm | false {
-  if (value === "plain") return { label: "not-sealed" };
+  if (value === "plain") return { label: "not-sealed", key };
   const [rest, label] = [key.slice(name.length), "damages-collection" as const];
   if (op === "give" && rest.startsWith("/.grant/"))
     return { label, receiver: String(account).toLowerCase() };

@@ -3,7 +3,6 @@
 import { toBytes, toHex } from "./bytes.js";
 import { asFailure, NodeError } from "./errors.js";
 import type { Nodes } from "./nodes.js";
-import { encodeId } from "./operations.js";
 import { askNodes, orAbsent } from "./reads.js";
 import { fromBinary, isCiphertext, isHead, namesOf, toBinary } from "./seal_hazards.js";
 import { pathOf, percent, questionOf } from "./subject.js";
@@ -12,6 +11,8 @@ import type { LedgerRecord } from "./types.js";
 const HEAD_READERS_AT = 1265;
 const HEAD_READER_BYTES = 72;
 const KEPT_MS = 1000;
+const RECORDS_MAX = 100;
+const PAGES_MAX = 1000;
 /** So many names are asked for one by one. */
 const FEW_NAMES = 4;
 /** The limits of /v1/seals. */
@@ -44,6 +45,7 @@ export class SealSurvey {
   /** For each name, the request that covers it. */
   readonly #heads = new Map<string, Promise<Map<string, FoundHead>>>();
   readonly #bonds = new Map<string, Promise<boolean>>();
+  readonly #reservations = new Map<string, Promise<boolean>>();
   #until = performance.now() + KEPT_MS;
 
   constructor(readonly nodes: Nodes) {}
@@ -63,9 +65,20 @@ export class SealSurvey {
     return new Map(found.flatMap((heads) => [...(heads ?? [])]));
   }
 
-  /** Rows 3 to 7 of the rule. */
-  binds(name: string, head: FoundHead, account: string): Promise<boolean> {
-    const id = toHex(encodeId(account));
+  async hasCiphertext(key: string): Promise<boolean> {
+    const record = await this.#read<LedgerRecord>(pathOf("state", fromBinary(key)), "no-such-key");
+    return record !== undefined && isCiphertext(record.value);
+  }
+
+  /** Row 4 of the rule. */
+  isReservedFor(name: string, { writer }: FoundHead): Promise<boolean> {
+    const answer = this.#reservations.get(name) ?? this.#readReservation(name, writer);
+    this.#reservations.set(name, answer);
+    return answer;
+  }
+
+  /** Rows 5 to 8 of the rule. */
+  takesPart(name: string, head: FoundHead, id: string): Promise<boolean> {
     const bond = this.#bonds.get(id + name) ?? this.#readBond(name, head, id);
     this.#bonds.set(id + name, bond);
     return bond;
@@ -114,19 +127,51 @@ export class SealSurvey {
     return heads;
   }
 
-  async #readBond(name: string, head: FoundHead, account: string): Promise<boolean> {
-    if (head.writer === account) return true;
-    const prefix = fromBinary(`${name}/`);
-    const page = await this.#read<{ records: LedgerRecord[] }>(
-      `/v1/state?prefix=${percent(prefix)}&owner=${account}&limit=100`,
+  async #readReservation(name: string, writer: string): Promise<boolean> {
+    type Ties = { organisation?: string; members?: { account: string }[] };
+    const path = pathOf("prefixes", fromBinary(`${name}/`));
+    const owner = (await this.#read<{ owner: string }>(path, "no-such-prefix"))?.owner;
+    if (!owner || owner === writer) return owner === writer;
+    const [ofOwner, ofWriter] = await Promise.all(
+      [owner, writer].map((id) => this.#read<Ties>(`/v1/accounts/${id}`, "unknown-account")),
     );
-    const written = page?.records.filter((record) => writerOf(record) === account) ?? [];
+    const isMember = ofOwner?.members?.some(({ account }) => account === writer);
+    return isMember || ofWriter?.organisation === owner;
+  }
+
+  /** The first records below the name that the account owns and has written. */
+  async #readWritten(name: string, account: string): Promise<LedgerRecord[]> {
+    const written = [];
+    let query = `prefix=${percent(fromBinary(`${name}/`))}&owner=${account}&limit=${RECORDS_MAX}`;
+    for (let pages = 0; pages < PAGES_MAX; pages++) {
+      const page = await this.#read<{ records: LedgerRecord[]; next?: string }>(
+        `/v1/state?${query}`,
+      );
+      for (const record of page?.records ?? [])
+        if (writerOf(record) === account) written.push(record);
+      if (written.length >= RECORDS_MAX || !page?.next) return written.slice(0, RECORDS_MAX);
+      query = `cursor=${encodeURIComponent(page.next)}&limit=1000`;
+    }
+    throw new NodeError(
+      "cannot find out whether a key is in a sealed collection: the list of records does not end",
+    );
+  }
+
+  async #readBond(name: string, head: FoundHead, account: string): Promise<boolean> {
+    const written = await this.#readWritten(name, account);
     const longerNames = ({ key }: LedgerRecord) =>
       namesOf(toBinary(key)).filter(({ length }) => length > name.length);
     const nested = await this.findHeads(new Set(written.flatMap(longerNames)));
-    const own = written.filter((record) => !longerNames(record).some((each) => nested.has(each)));
-    if (own.length > 0) return own.some(({ value }) => isCiphertext(value));
-    if (head.readers.includes(account)) return true;
-    return (await this.#read(pathOf("prefixes", prefix), "no-such-prefix")) !== undefined;
+    let [writesPlain, sealsNested] = [false, false];
+    for (const record of written) {
+      const managers = longerNames(record).flatMap((each) => nested.get(each)?.writer ?? []);
+      if (managers.includes(account)) continue;
+      if (!isCiphertext(record.value)) writesPlain = true;
+      else if (managers.length === 0) return true;
+      else if (!managers.includes(head.writer)) sealsNested = true;
+    }
+    if (writesPlain || sealsNested) return !writesPlain;
+    if (!head.readers.includes(account)) return false;
+    return (await this.#readWritten(`readers/${account}`, account)).length > 0;
   }
 }

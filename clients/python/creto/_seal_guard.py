@@ -6,7 +6,7 @@ import time
 from collections.abc import Sequence
 from contextlib import suppress
 
-from ._bytes import Text, to_bytes
+from ._bytes import Text, encode_id, to_bytes
 from ._errors import Error, warn
 from ._nodes import Nodes
 from ._operations import Operation
@@ -17,6 +17,7 @@ from ._seal_survey import FoundHead, SealSurvey, readers_of
 KEPT_SECONDS = 1
 RENEWAL_SECONDS = 0.8  # then one check asks again, or all of many callers would ask at the end
 CLEARED_MAX = 16_384
+KEYS_READ_MAX = 16
 ADVICE = {"not-sealed": "use its call put",
           "damages-collection": "only its calls may change its head, links and grants",
           "wrong-collection": "the value is sealed for a wider one, so use the file of this one"}
@@ -71,11 +72,20 @@ def refuse(real: list[Hazard]) -> None:
 
 
 async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:
-    for account in hazard.accounts:
-        if await survey.binds(hazard.name, head, account):
+    if head.writer in (accounts := [encode_id(each).hex() for each in hazard.accounts]):
+        return True
+    if await survey.is_reserved_for(hazard.name, head.writer):
+        return True
+    if hazard.sealed_for:  # a stranger's head within a collection must not stop those who seal to it
+        outer = (await survey.find_heads([hazard.sealed_for])).get(hazard.sealed_for)
+        if outer and outer.writer == head.writer:
             return True
-    wider = await survey.find_heads([hazard.sealed_for]) if hazard.sealed_for else {}
-    return any(each.writer == head.writer for each in wider.values())
+        if not outer or head.writer not in outer.readers:
+            return False
+    for account in accounts:
+        if await survey.takes_part(hazard.name, head, account):
+            return True
+    return False
 
 
 class SealGuard:
@@ -113,7 +123,7 @@ class SealGuard:
         """Raises NodeError if a question has no answer."""
         if self._is_off or not hazards:
             return []
-        survey, real = self._choose_survey(), []
+        survey, real, keys_read = self._choose_survey(), [], 0
         heads = await survey.find_heads([hazard.name for hazard in hazards])
         for hazard in hazards if heads or self.opened else ():
             head = heads.get(hazard.name)
@@ -121,6 +131,11 @@ class SealGuard:
                 continue
             if hazard.name in self.opened or head and await concerns(survey, hazard, head):
                 real.append(hazard)
+            elif head and hazard.key and keys_read < KEYS_READ_MAX:
+                if await survey.has_ciphertext(hazard.key):
+                    real.append(hazard)
+                else:
+                    keys_read += 1
         if survey is self._newest:
             self._survey = survey
         return real

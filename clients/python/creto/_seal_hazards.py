@@ -18,6 +18,7 @@ class Hazard(NamedTuple):
     name: bytes
     accounts: tuple[str, ...]  # the sender, and the groups for which it proposes
     number: int  # of the operation in the outermost transaction
+    key: bytes = b""  # that gets a plain value
     receiver: str = ""  # the account that is given a grant
     sealed_for: bytes = b""  # the shorter name for which the value is sealed
     is_lone_head: bool = False  # the transaction only puts a head
@@ -86,7 +87,7 @@ class Accesses:
         for number, key, kind in self._records:
             for name in names_of(key):
                 if kind == "plain":
-                    yield Hazard("not-sealed", name, accounts, number)
+                    yield Hazard("not-sealed", name, accounts, number, key)
                 elif hazard := self._narrow(Hazard("damages-collection", name, accounts, number), key, kind):
                     yield hazard
         for number, group, inner in self._proposals:

@@ -4,7 +4,7 @@ import time
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from ._bytes import encode_id, to_bytes
+from ._bytes import to_bytes
 from ._errors import NodeError
 from ._nodes import Nodes
 from ._reading import Reading
@@ -13,6 +13,7 @@ from ._seal_hazards import CIPHERTEXT_START, HEAD_START, names_of
 from ._subject import path_of_key, percent
 
 HEAD_READERS_AT, HEAD_READER_BYTES = 1265, 72
+RECORDS_MAX, PAGES_MAX = 100, 1000
 FEW_NAMES = 4  # so many are asked for one by one
 NAMES_MAX, CHARACTERS_MAX = 256, 7000  # the limits of /v1/seals
 
@@ -31,6 +32,10 @@ def writer_of(record: Any) -> str:
     return str(record.get("writer") or record["owner"])
 
 
+def is_sealed(record: Any) -> bool:
+    return to_bytes(record["value"]).startswith(CIPHERTEXT_START)
+
+
 class SealSurvey:
     """The answers that the checks of one second share. Threads only add to it, so it needs no lock."""
 
@@ -38,6 +43,7 @@ class SealSurvey:
         self._nodes, self._receipts, self.begun = nodes, receipts, time.monotonic()
         self._heads: dict[bytes, FoundHead | None] = {}
         self._bonds: dict[tuple[bytes, str], bool] = {}
+        self._reservations: dict[tuple[bytes, str], bool] = {}
 
     async def find_heads(self, names: Iterable[bytes]) -> dict[bytes, FoundHead]:
         wanted = dict.fromkeys(names)
@@ -49,11 +55,24 @@ class SealSurvey:
             self._heads.update(dict.fromkeys(some) | found)
         return {name: head for name in wanted if (head := self._heads[name])}
 
-    async def binds(self, name: bytes, head: FoundHead, account: str) -> bool:
-        """Rows 3 to 7 of the rule."""
+    async def has_ciphertext(self, key: bytes) -> bool:
+        record = await self._read(path_of_key("/v1/state/", key), "no-such-key")
+        return bool(record) and is_sealed(record)
+
+    async def is_reserved_for(self, name: bytes, writer: str) -> bool:
+        """Row 4 of the rule."""
+        if (name, writer) not in self._reservations:
+            self._reservations[name, writer] = await self._read_reservation(name, writer)
+        return self._reservations[name, writer]
+
+    async def takes_part(self, name: bytes, head: FoundHead, account: str) -> bool:
+        """Rows 5 to 8 of the rule."""
         if (name, account) not in self._bonds:
-            self._bonds[name, account] = await self._read_bond(name, head, encode_id(account).hex())
+            self._bonds[name, account] = await self._read_bond(name, head, account)
         return self._bonds[name, account]
+
+    async def _read(self, path: str, absence: str | None = None) -> Any:
+        return await Reading(self._nodes, path).run(absence) or {}
 
     async def _sift(self, names: list[bytes]) -> list[bytes]:
         """Leaves out names without a head. Nodes up to version 0.4.0 do not have this route."""
@@ -81,18 +100,42 @@ class SealSurvey:
             return None
         return FoundHead(record["owner"], writer_of(record), readers_of(value))
 
+    async def _read_reservation(self, name: bytes, writer: str) -> bool:
+        owner = (await self._read(path_of_key("/v1/prefixes/", name + b"/"), "no-such-prefix")).get("owner")
+        if owner in (None, writer):
+            return owner is not None
+        of_owner, of_writer = [await self._read("/v1/accounts/" + each, "unknown-account") for each in (owner, writer)]
+        members = [each["account"] for each in of_owner.get("members", [])]
+        return writer in members or of_writer.get("organisation") == owner
+
+    async def _read_written(self, name: bytes, account: str) -> list[Any]:
+        """The first records below the name that the account owns and has written."""
+        query, written = f"prefix={percent(name + b'/')}&owner={account}&limit={RECORDS_MAX}", []
+        for _ in range(PAGES_MAX):
+            page = await self._read("/v1/state?" + query)
+            written += [record for record in page["records"] if writer_of(record) == account]
+            if len(written) >= RECORDS_MAX or "next" not in page:
+                return written[:RECORDS_MAX]
+            query = f"cursor={percent(page['next'])}&limit=1000"
+        raise NodeError("cannot find out whether a key is in a sealed collection: the list of records does not end")
+
     async def _read_bond(self, name: bytes, head: FoundHead, account: str) -> bool:
         def longer_names(record: Any) -> list[bytes]:
             return [each for each in names_of(to_bytes(record["key"])) if len(each) > len(name)]
 
-        if head.writer == account:
-            return True
-        prefix = name + b"/"
-        page = await Reading(self._nodes, f"/v1/state?prefix={percent(prefix)}&owner={account}&limit=100").run()
-        written = [record for record in page["records"] if writer_of(record) == account]
+        written = await self._read_written(name, account)
         nested = await self.find_heads(each for record in written for each in longer_names(record))
-        if own := [record for record in written if nested.keys().isdisjoint(longer_names(record))]:
-            return any(to_bytes(record["value"]).startswith(CIPHERTEXT_START) for record in own)
-        if account in head.readers:
-            return True
-        return await Reading(self._nodes, path_of_key("/v1/prefixes/", prefix)).run("no-such-prefix") is not None
+        writes_plain = seals_nested = False
+        for record in written:
+            managers = {nested[each].writer for each in longer_names(record) if each in nested}
+            if account in managers:
+                continue
+            if not is_sealed(record):
+                writes_plain = True
+            elif not managers:
+                return True
+            elif head.writer not in managers:
+                seals_nested = True
+        if writes_plain or seals_nested:
+            return not writes_plain
+        return account in head.readers and bool(await self._read_written(b"readers/" + account.encode(), account))

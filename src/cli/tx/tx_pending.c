@@ -183,8 +183,9 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     const int chain_code = check_chain(tx, urls, &chain);
     if (chain_code != CR_EXIT_OK) return chain_code;
     /* A pending one has passed the guard before it was signed. */
-    const int guard_code =
-        kept->pending.fd < 0 ? cr_cli_guard_tx(urls->client, tx, NULL) : CR_EXIT_OK;
+    struct cr_seal_check check = {.guard = cr_cli_guard(urls->client), .chain = tx->chain};
+    if (kept->pending.fd < 0) cr_seal_check_add_signed(&check, tx);
+    const int guard_code = cr_cli_guard_decide(urls->client, &check);
     if (guard_code != CR_EXIT_OK) return guard_code;
     const struct cr_parcel parcel = cr_parcel_of(tx, kept->pending.bytes, tx->bytes_count);
     const struct cr_delivery_order order = {.parcels = &parcel,

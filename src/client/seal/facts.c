@@ -6,11 +6,23 @@
 
 enum {
     ID_DIGITS = 2 * CR_HASH_BYTES,
-    SUBJECT_BYTES = 1 + 2 * CR_SEAL_NAME_BYTES_MAX + 1 + ID_DIGITS + 1,
+    SUBJECT_BYTES = 1 + 2 * CR_STATE_KEY_BYTES_MAX + 1 + ID_DIGITS + 1,
     RECORDS_MAX = 100,
+    PAGES_MAX = 1000,
     FILTER_NAMES_LEAST = 5,
     FILTER_NAMES_MAX = 256,
     PATH_BYTES = 7000, /* proxies take 8 KiB */
+};
+
+static const struct {
+    const char *route, *ending, *absence; /* without an ending, the subject is an id */
+} questions[] = {
+    [CR_FACT_HEAD] = {"/v1/state/", "/.seal", "no-such-key"},
+    [CR_FACT_RECORDS] = {"/v1/state?prefix=", "/", NULL},
+    [CR_FACT_RESERVED] = {"/v1/prefixes/", "/", "no-such-prefix"},
+    [CR_FACT_SEALED] = {"/v1/state/", "", "no-such-key"},
+    [CR_FACT_ACCOUNT] = {"/v1/accounts/", NULL, "unknown-account"},
+    [CR_FACT_EXECUTED] = {"/v1/transactions/", NULL, "unknown-transaction"},
 };
 
 static bool begins_with(struct cr_state_value value, const char *text)
@@ -33,7 +45,7 @@ bool cr_seal_is_head(struct cr_state_value value)
 static const char *write_subject(enum cr_seal_fact kind, struct cr_state_value name,
                                  const struct cr_hash *account, char out[SUBJECT_BYTES])
 {
-    CR_ASSERT(name.count <= CR_SEAL_NAME_BYTES_MAX);
+    CR_ASSERT(name.count <= CR_STATE_KEY_BYTES_MAX);
     char *end = out + 1 + (size_t)2 * name.count;
     out[0] = (char)('0' + kind);
     cr_hex_encode(name.bytes, name.count, out + 1);
@@ -89,17 +101,17 @@ void cr_seal_facts_want(struct cr_seal_facts *facts, enum cr_seal_fact kind,
 
 static void write_path(const char *subject, char path[PATH_BYTES])
 {
-    static const char *const routes[] = {[CR_FACT_HEAD] = "/v1/state/",
-                                         [CR_FACT_RECORDS] = "/v1/state?prefix=",
-                                         [CR_FACT_RESERVED] = "/v1/prefixes/"};
     const enum cr_seal_fact kind = kind_of(subject);
+    const char *ending = questions[kind].ending;
+    (void)snprintf(path, PATH_BYTES, "%s%s", questions[kind].route, ending ? "" : subject + 1);
+    if (ending == NULL) return;
     struct cr_record_key key = {.count = strcspn(subject + 1, ".") / 2};
+    CR_ASSERT(key.count + strlen(ending) <= sizeof key.bytes);
     CR_ASSERT(cr_hex_decode(subject + 1, 2 * key.count, key.bytes, key.count) == CR_OK);
-    key.bytes[key.count++] = '/';
-    (void)snprintf(path, PATH_BYTES, "%s", routes[kind]);
+    while (*ending != 0)
+        key.bytes[key.count++] = (uint8_t)*ending++;
     cr_record_key_add(&key, path, PATH_BYTES);
     const size_t at = strlen(path);
-    if (kind == CR_FACT_HEAD) (void)snprintf(path + at, PATH_BYTES - at, ".seal");
     if (kind == CR_FACT_RECORDS) {
         (void)snprintf(path + at, PATH_BYTES - at, "&owner=%s&limit=%d", account_of(subject),
                        RECORDS_MAX);
@@ -137,7 +149,18 @@ static void end_read(struct cr_facts_read *read)
 {
     cr_call_free(read->call);
     json_decref(read->subjects);
+    json_decref(read->records);
     *read = (struct cr_facts_read){0};
+}
+
+static void ask(struct cr_seal_facts *facts, struct cr_facts_read *read, struct cr_call *whole,
+                const char *path)
+{
+    cr_call_free(read->call);
+    read->call = read->subjects ? cr_ask(whole->client, CR_GET(path, .ignores_times = true)) : NULL;
+    if (cr_call_add_part(whole, read->call)) return;
+    end_read(read);
+    fail(facts, CR_ERR_FULL, "out of memory");
 }
 
 static void begin_read(struct cr_seal_facts *facts, struct cr_facts_read *read,
@@ -147,10 +170,7 @@ static void begin_read(struct cr_seal_facts *facts, struct cr_facts_read *read,
     read->subjects = choose_subjects(facts, path);
     for (size_t i = 0; i < json_array_size(read->subjects); i++)
         json_object_del(facts->wanted, subject_at(read, i));
-    if (read->subjects) read->call = cr_ask(whole->client, CR_GET(path, .ignores_times = true));
-    if (cr_call_add_part(whole, read->call)) return;
-    end_read(read);
-    fail(facts, CR_ERR_FULL, "out of memory");
+    ask(facts, read, whole, path);
 }
 
 /* ---- answers. NULL: the answer does not have the fact ---- */
@@ -188,41 +208,66 @@ static json_t *read_head(const json_t *record)
                      writer_of(record), "readers", readers);
 }
 
-static json_t *read_records(const json_t *page, const char *account)
+static json_t *read_sealed(const json_t *record)
 {
     uint8_t bytes[CR_STATE_VALUE_BYTES_MAX];
+    struct cr_state_value value;
+    return read_value(record, bytes, &value) ? json_boolean(cr_seal_is_ciphertext(value)) : NULL;
+}
+
+/* Adds those that the account has written to read->records. */
+static bool read_records(struct cr_facts_read *read, const json_t *page)
+{
     const json_t *records = json_object_get(page, "records");
-    if (!json_is_array(records) || json_array_size(records) > RECORDS_MAX) return NULL;
-    json_t *written = json_array();
+    if (read->records == NULL) read->records = json_array();
     for (size_t i = 0; i < json_array_size(records); i++) {
         const json_t *record = json_array_get(records, i);
-        struct cr_state_value value;
-        const bool has_value = read_value(record, bytes, &value);
-        if (has_value && strcmp(writer_of(record), account) != 0) continue;
-        json_t *item = json_pack("{s:O, s:b}", "key", json_object_get(record, "key"), "sealed",
-                                 has_value && cr_seal_is_ciphertext(value));
-        if (json_array_append_new(written, item) == 0 && has_value) continue;
-        json_decref(written);
-        return NULL;
+        if (json_array_size(read->records) == RECORDS_MAX) break;
+        json_t *is_sealed = read_sealed(record);
+        if (is_sealed && strcmp(writer_of(record), account_of(subject_at(read, 0))) != 0) continue;
+        json_t *item =
+            json_pack("{s:O, s:o}", "key", json_object_get(record, "key"), "sealed", is_sealed);
+        if (json_array_append_new(read->records, item) != 0) return false;
     }
-    return written;
+    return json_is_array(records);
 }
 
-static json_t *read_fact(const char *subject, int status, const json_t *answer)
+static json_t *read_fact(struct cr_facts_read *read, const json_t *answer)
 {
-    const enum cr_seal_fact kind = kind_of(subject);
-    if (kind == CR_FACT_RECORDS)
-        return status == 200 ? read_records(answer, account_of(subject)) : NULL;
-    if (status == 200) return kind == CR_FACT_HEAD ? read_head(answer) : json_true();
-    const char *absence = kind == CR_FACT_HEAD ? "no-such-key" : "no-such-prefix";
-    return status == 404 && strcmp(cr_client_result(answer), absence) == 0 ? json_false() : NULL;
+    const enum cr_seal_fact kind = kind_of(subject_at(read, 0));
+    const int status = read->call->reply.status;
+    const char *absence = questions[kind].absence;
+    if (status == 404 && absence && strcmp(cr_client_result(answer), absence) == 0)
+        return json_false();
+    if (status != 200) return NULL;
+    switch (kind) {
+    case CR_FACT_HEAD: return read_head(answer);
+    case CR_FACT_RECORDS: return read_records(read, answer) ? json_incref(read->records) : NULL;
+    case CR_FACT_RESERVED: return json_string(cr_client_text(answer, "owner"));
+    case CR_FACT_SEALED: return read_sealed(answer);
+    case CR_FACT_ACCOUNT:
+        return json_pack("{s:s, s:O*}", "organisation", cr_client_text(answer, "organisation"),
+                         "members", json_object_get(answer, "members"));
+    case CR_FACT_EXECUTED: /* one that a node has only received is not settled */
+        return cr_client_number(answer, "commit_index") > 0 ? json_true() : NULL;
+    }
+    CR_UNREACHABLE();
 }
 
-static void take_fact(struct cr_seal_facts *facts, struct cr_facts_read *read, const json_t *answer)
+/* False: the list goes on at `path`. */
+static bool take_fact(struct cr_seal_facts *facts, struct cr_facts_read *read, const json_t *answer,
+                      char path[PATH_BYTES])
 {
     struct cr_call *call = read->call;
     const int status = call->reply.status;
-    json_t *fact = answer ? read_fact(subject_at(read, 0), status, answer) : NULL;
+    json_t *fact = answer ? read_fact(read, answer) : NULL;
+    const char *next = cr_client_text(answer, "next");
+    if (json_is_array(fact) && json_array_size(fact) < RECORDS_MAX && next[0] != 0) {
+        json_decref(fact);
+        fact = NULL;
+        (void)snprintf(path, PATH_BYTES, "/v1/state?cursor=%s&limit=1000", next);
+        if (++read->pages < PAGES_MAX && cr_ask_path_ok(path)) return false;
+    }
     if (fact == NULL) {
         const bool is_denied = call->err == CR_ERR_PERMISSION;
         const char *why =
@@ -232,6 +277,7 @@ static void take_fact(struct cr_seal_facts *facts, struct cr_facts_read *read, c
         facts->may_pass = !is_denied && (status == 0 || status == 429 || status >= 500);
     }
     store(facts, &facts->known, subject_at(read, 0), fact ? fact : json_null());
+    return true;
 }
 
 /* Each name that may have a head is asked for again, by itself. */
@@ -254,15 +300,21 @@ static void take_filter(struct cr_seal_facts *facts, const struct cr_facts_read 
     }
 }
 
-static void take_answer(struct cr_seal_facts *facts, struct cr_facts_read *read)
+static void take_answer(struct cr_seal_facts *facts, struct cr_facts_read *read,
+                        struct cr_call *whole)
 {
+    char path[PATH_BYTES];
+    bool has_ended = true;
     json_t *answer = read->call->err == CR_OK ? cr_call_parse(&read->call->reply) : NULL;
     if (json_array_size(read->subjects) > 1)
         take_filter(facts, read, answer);
     else
-        take_fact(facts, read, answer);
+        has_ended = take_fact(facts, read, answer, path);
     json_decref(answer);
-    end_read(read);
+    if (has_ended)
+        end_read(read);
+    else
+        ask(facts, read, whole, path);
 }
 
 bool cr_seal_facts_fetch(struct cr_seal_facts *facts, struct cr_call *whole)
@@ -270,7 +322,7 @@ bool cr_seal_facts_fetch(struct cr_seal_facts *facts, struct cr_call *whole)
     struct cr_facts_read *end = facts->reads + CR_FACTS_READS_MAX;
     bool is_asking = false;
     for (struct cr_facts_read *read = facts->reads; read < end; read++)
-        if (read->call && read->call->is_done) take_answer(facts, read);
+        if (read->call && read->call->is_done) take_answer(facts, read, whole);
     for (struct cr_facts_read *read = facts->reads; read < end; read++) {
         if (!read->call && json_object_size(facts->wanted) > 0) begin_read(facts, read, whole);
         is_asking |= read->call != NULL;

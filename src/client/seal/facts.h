@@ -9,7 +9,10 @@
 enum cr_seal_fact {
     CR_FACT_HEAD,     /* false, or {"owner": ID, "writer": ID, "readers": [ID]} */
     CR_FACT_RECORDS,  /* of an account below the name: [{"key": BYTES, "sealed": BOOLEAN}] */
-    CR_FACT_RESERVED, /* a boolean */
+    CR_FACT_RESERVED, /* false, or the ID that owns the prefix */
+    CR_FACT_SEALED,   /* of a key: whether its value is a ciphertext */
+    CR_FACT_ACCOUNT,  /* of an id: false, or {"organisation": ID, "members": [{"account": ID}]} */
+    CR_FACT_EXECUTED, /* of the id of a transaction: a boolean */
 };
 
 enum { CR_FACTS_READS_MAX = 16 };
@@ -22,6 +25,8 @@ struct cr_seal_facts {
     struct cr_facts_read {
         struct cr_call *call; /* NULL: this place is free */
         json_t *subjects;     /* more than one: it asks the filter */
+        json_t *records;      /* of the earlier pages of a list */
+        uint32_t pages;
     } reads[CR_FACTS_READS_MAX];
     /* Of a read that has failed. Its fact is then JSON's null. */
     enum cr_err err;

@@ -7,11 +7,12 @@
 #include "os/clock.h"
 #include "wire/op_form.h"
 
-#define HEAD   "/.seal"
-#define LINKS  "/.former/"
-#define GRANTS "/.grant/"
+#define HEAD    "/.seal"
+#define LINKS   "/.former/"
+#define GRANTS  "/.grant/"
+#define READERS "readers/"
 
-enum { FACTS_AGE_US_MAX = 1000 * 1000, KEY_SHOWN_BYTES = 100 };
+enum { FACTS_AGE_US_MAX = 1000 * 1000, KEY_SHOWN_BYTES = 100, KEYS_READ_MAX = 16 };
 
 enum harm { EXPOSES, DAMAGES, GIVES_GRANT, SEALS_TO_OUTER };
 
@@ -19,7 +20,8 @@ enum harm { EXPOSES, DAMAGES, GIVES_GRANT, SEALS_TO_OUTER };
 struct cr_seal_doubt {
     enum harm harm;
     uint32_t above, up_to; /* the names of the key that it is about */
-    struct cr_hash account, receiver;
+    bool reads_key, is_signed;
+    struct cr_hash account, receiver, signed_id;
     struct cr_record_key key;
 };
 
@@ -120,55 +122,98 @@ static bool is_pinned(const struct cr_seal_check *check, struct cr_state_value n
     return false;
 }
 
-static enum truth has_nearer_head(struct cr_seal_check *check, const json_t *record, uint32_t name)
+static enum truth truth_of(const json_t *fact)
 {
-    struct cr_record_key key;
-    enum truth truth = NO;
-    if (!cr_json_read_bytes(json_object_get(record, "key"), key.bytes, sizeof key.bytes,
-                            &key.count))
-        return NO;
-    while (next_name(first_bytes(&key, key.count), &name)) {
-        const json_t *head = find_fact(check, CR_FACT_HEAD, first_bytes(&key, name), NULL);
-        if (json_is_object(head)) return YES;
-        if (head == NULL) truth = UNKNOWN;
-    }
-    return truth;
+    if (fact == NULL) return UNKNOWN;
+    return json_is_true(fact) ? YES : NO;
 }
 
-/* Rows 4 and 5. */
-static enum truth has_record(struct cr_seal_check *check, struct cr_state_value name,
-                             const struct cr_hash *account, bool is_sealed)
+static const json_t *writer_of(const json_t *head)
 {
-    const json_t *records = find_fact(check, CR_FACT_RECORDS, name, account);
-    enum truth truth = records ? NO : UNKNOWN;
-    for (size_t i = 0; i < json_array_size(records); i++) {
-        const json_t *record = json_array_get(records, i);
-        if (json_is_true(json_object_get(record, "sealed")) != is_sealed) continue;
-        const enum truth is_nested = has_nearer_head(check, record, name.count);
-        if (is_nested == NO) return YES;
-        if (is_nested == UNKNOWN) truth = UNKNOWN;
-    }
-    return truth;
+    return json_object_get(head, "writer");
 }
 
-static enum truth binds(struct cr_seal_check *check, struct cr_state_value name,
-                        const struct cr_hash *account)
+static bool has_reader(const json_t *head, const struct cr_hash *account)
 {
-    if (is_pinned(check, name)) return YES;
-    const json_t *head = find_fact(check, CR_FACT_HEAD, name, NULL);
-    if (!json_is_object(head)) return head ? NO : UNKNOWN;
-    if (is_account(json_object_get(head, "writer"), account)) return YES;
-
-    const enum truth has_sealed = has_record(check, name, account, true);
-    if (has_sealed != NO) return has_sealed;
-    const enum truth has_plain = has_record(check, name, account, false);
-    if (has_plain != NO) return has_plain == YES ? NO : UNKNOWN;
-
     const json_t *readers = json_object_get(head, "readers");
     for (size_t i = 0; i < json_array_size(readers); i++)
-        if (is_account(json_array_get(readers, i), account)) return YES;
-    const json_t *is_reserved = find_fact(check, CR_FACT_RESERVED, name, NULL);
-    if (!json_is_false(is_reserved)) return is_reserved ? YES : UNKNOWN;
+        if (is_account(json_array_get(readers, i), account)) return true;
+    return false;
+}
+
+static const json_t *find_account(struct cr_seal_check *check, const json_t *id)
+{
+    uint8_t bytes[CR_HASH_BYTES];
+    if (!cr_json_read_hex(id, bytes, sizeof bytes)) return json_false();
+    return find_fact(check, CR_FACT_ACCOUNT, (struct cr_state_value){bytes, sizeof bytes}, NULL);
+}
+
+/* Rows 3 and 4. */
+static enum truth has_authority(struct cr_seal_check *check, struct cr_state_value name,
+                                const json_t *writer, const struct cr_hash *account)
+{
+    if (is_account(writer, account)) return YES;
+    const json_t *owner = find_fact(check, CR_FACT_RESERVED, name, NULL);
+    if (!json_is_string(owner)) return truth_of(owner);
+    if (json_equal(owner, writer)) return YES;
+    const json_t *of_owner = find_account(check, owner), *of_writer = find_account(check, writer);
+    if (of_owner == NULL || of_writer == NULL) return UNKNOWN;
+    const json_t *members = json_object_get(of_owner, "members");
+    for (size_t i = 0; i < json_array_size(members); i++)
+        if (json_equal(json_object_get(json_array_get(members, i), "account"), writer)) return YES;
+    return json_equal(json_object_get(of_writer, "organisation"), owner) ? YES : NO;
+}
+
+/* What a record says about its account. The highest one decides. */
+enum sign { LEFT_OUT, SEALS_NESTED, WRITES_PLAIN, UNCLEAR, SEALS };
+
+static enum sign sign_of(struct cr_seal_check *check, const json_t *record, uint32_t name,
+                         const json_t *head, const struct cr_hash *account)
+{
+    struct cr_record_key key;
+    const bool is_sealed = json_is_true(json_object_get(record, "sealed"));
+    bool is_known = true, is_nested = false;
+    if (!cr_json_read_bytes(json_object_get(record, "key"), key.bytes, sizeof key.bytes,
+                            &key.count))
+        key.count = 0;
+    while (next_name(first_bytes(&key, key.count), &name)) {
+        const json_t *inner = find_fact(check, CR_FACT_HEAD, first_bytes(&key, name), NULL);
+        is_known &= inner != NULL;
+        if (!json_is_object(inner)) continue;
+        if (is_account(writer_of(inner), account)) return LEFT_OUT;
+        if (is_sealed && json_equal(writer_of(inner), writer_of(head))) return LEFT_OUT;
+        is_nested = true;
+    }
+    if (!is_known) return UNCLEAR;
+    if (!is_sealed) return WRITES_PLAIN;
+    return is_nested ? SEALS_NESTED : SEALS;
+}
+
+static enum truth has_published_key(struct cr_seal_check *check, const struct cr_hash *account)
+{
+    char text[sizeof READERS + (size_t)2 * CR_HASH_BYTES] = READERS;
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, text + strlen(READERS));
+    const struct cr_state_value name = {(const uint8_t *)text, sizeof text - 1};
+    const json_t *keys = find_fact(check, CR_FACT_RECORDS, name, account);
+    if (keys == NULL) return UNKNOWN;
+    return json_array_size(keys) > 0 ? YES : NO;
+}
+
+/* Rows 5 to 8. */
+static enum truth takes_part(struct cr_seal_check *check, struct cr_state_value name,
+                             const json_t *head, const struct cr_hash *account)
+{
+    const json_t *records = find_fact(check, CR_FACT_RECORDS, name, account);
+    enum sign highest = records ? LEFT_OUT : UNCLEAR;
+    for (size_t i = 0; i < json_array_size(records) && highest != SEALS; i++) {
+        const enum sign sign =
+            sign_of(check, json_array_get(records, i), name.count, head, account);
+        if (sign > highest) highest = sign;
+    }
+    if (highest == UNCLEAR) return UNKNOWN;
+    if (highest != LEFT_OUT) return highest == WRITES_PLAIN ? NO : YES;
+    const enum truth is_reader = has_reader(head, account) ? has_published_key(check, account) : NO;
+    if (is_reader != NO) return is_reader;
     check->guard->unbound.count = name.count;
     memcpy(check->guard->unbound.bytes, name.bytes, name.count);
     return NO;
@@ -176,21 +221,56 @@ static enum truth binds(struct cr_seal_check *check, struct cr_state_value name,
 
 /* ---- deciding doubts ---- */
 
-static enum truth is_refused(struct cr_seal_check *check, const struct cr_seal_doubt *doubt,
-                             struct cr_state_value name)
+static enum truth replaces_ciphertext(struct cr_seal_check *check, struct cr_seal_doubt *doubt)
 {
-    const enum truth is_bound = binds(check, name, &doubt->account);
-    const bool needs_head = (doubt->harm == GIVES_GRANT && is_bound == YES) ||
-                            (doubt->harm == SEALS_TO_OUTER && is_bound == NO);
-    if (!needs_head) return is_bound;
-    const json_t *head = find_fact(check, CR_FACT_HEAD, name, NULL);
-    if (!json_is_object(head)) return head ? NO : UNKNOWN;
-    if (doubt->harm == GIVES_GRANT)
-        return is_account(json_object_get(head, "owner"), &doubt->receiver) ? NO : YES;
+    if (!doubt->reads_key && check->keys_read == KEYS_READ_MAX) return NO;
+    check->keys_read += !doubt->reads_key;
+    doubt->reads_key = true;
+    return truth_of(
+        find_fact(check, CR_FACT_SEALED, first_bytes(&doubt->key, doubt->key.count), NULL));
+}
+
+/* A stranger's head within a collection must not stop those who seal to it. */
+static enum truth is_inner_collection(struct cr_seal_check *check,
+                                      const struct cr_seal_doubt *doubt, struct cr_state_value name,
+                                      const json_t *head)
+{
+    struct cr_hash writer;
     const json_t *outer =
         find_fact(check, CR_FACT_HEAD, first_bytes(&doubt->key, doubt->above), NULL);
     if (outer == NULL) return UNKNOWN;
-    return json_equal(json_object_get(head, "writer"), json_object_get(outer, "writer")) ? YES : NO;
+    if (json_equal(writer_of(head), writer_of(outer))) return YES;
+    if (!cr_json_read_hex(writer_of(head), writer.bytes, CR_HASH_BYTES)) return NO;
+    return has_reader(outer, &writer) ? takes_part(check, name, head, &doubt->account) : NO;
+}
+
+static enum truth is_harmful(struct cr_seal_check *check, struct cr_seal_doubt *doubt,
+                             struct cr_state_value name)
+{
+    const bool is_opened = is_pinned(check, name), gives_grant = doubt->harm == GIVES_GRANT;
+    if (is_opened && !gives_grant) return YES;
+    const json_t *head = find_fact(check, CR_FACT_HEAD, name, NULL);
+    if (!json_is_object(head)) return truth_of(head);
+    if (gives_grant && is_account(json_object_get(head, "owner"), &doubt->receiver)) return NO;
+    if (is_opened) return YES;
+
+    enum truth binds = has_authority(check, name, writer_of(head), &doubt->account);
+    if (binds != NO) return binds;
+    if (doubt->harm == SEALS_TO_OUTER) return is_inner_collection(check, doubt, name, head);
+    binds = takes_part(check, name, head, &doubt->account);
+    return binds == NO && doubt->harm == EXPOSES ? replaces_ciphertext(check, doubt) : binds;
+}
+
+static enum truth is_refused(struct cr_seal_check *check, struct cr_seal_doubt *doubt,
+                             struct cr_state_value name)
+{
+    const enum truth truth = is_harmful(check, doubt, name);
+    if (truth != YES || !doubt->is_signed) return truth;
+    if (check->refuses_opened_at_once && is_pinned(check, name)) return YES;
+    const struct cr_state_value id = {doubt->signed_id.bytes, CR_HASH_BYTES};
+    const json_t *has_executed = find_fact(check, CR_FACT_EXECUTED, id, NULL);
+    if (has_executed == NULL) return UNKNOWN;
+    return json_is_true(has_executed) ? NO : YES;
 }
 
 static void refuse(struct cr_seal_check *check, const struct cr_seal_doubt *doubt, uint32_t name)
@@ -215,7 +295,7 @@ static void refuse(struct cr_seal_check *check, const struct cr_seal_doubt *doub
 }
 
 /* False: the doubt remains. A refusal names the innermost collection that is known to bind. */
-static bool decide(struct cr_seal_check *check, const struct cr_seal_doubt *doubt)
+static bool decide(struct cr_seal_check *check, struct cr_seal_doubt *doubt)
 {
     const struct cr_state_value key = first_bytes(&doubt->key, doubt->key.count);
     bool is_known = true;
@@ -250,6 +330,8 @@ static void add_doubt(struct cr_seal_check *check, struct cr_state_value key,
     CR_ASSERT(key.count <= sizeof doubt->key.bytes);
     if (check->guard->is_off || check->err != CR_OK) return;
     if (check->begun_us == 0) check->begun_us = cr_now_us();
+    doubt->is_signed = check->signed_id != NULL;
+    if (doubt->is_signed) doubt->signed_id = *check->signed_id;
     doubt->key.count = key.count;
     memcpy(doubt->key.bytes, key.bytes, key.count);
     if (decide(check, doubt)) return;
@@ -373,6 +455,13 @@ static void add_tx(struct cr_seal_check *check, const struct cr_tx *tx,
 void cr_seal_check_add_tx(struct cr_seal_check *check, const struct cr_tx *tx)
 {
     add_tx(check, tx, &tx->account, true);
+}
+
+void cr_seal_check_add_signed(struct cr_seal_check *check, const struct cr_tx *tx)
+{
+    check->signed_id = &tx->id;
+    cr_seal_check_add_tx(check, tx);
+    check->signed_id = NULL;
 }
 
 void cr_seal_check_add_tx_as(struct cr_seal_check *check, const struct cr_tx *tx,

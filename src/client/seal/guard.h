@@ -20,20 +20,23 @@ struct cr_seal_guard {
     size_t pins_count;
     struct cr_seal_facts facts;
     TAILQ_HEAD(, cr_seal_waiter) waiters;
-    struct cr_record_key unbound; /* the last name that row 7 has decided, for a warning */
+    struct cr_record_key unbound; /* the last name that row 8 has decided, for a warning */
 };
 
 struct cr_seal_check {
     /* Set by the caller, who zeroes the rest. */
     struct cr_seal_guard *guard;
-    const uint8_t *chain;   /* NULL: the pins of all chains count */
-    uint32_t headless_from; /* names of so many bytes or more have no head; 0: not known */
+    const uint8_t *chain;        /* NULL: the pins of all chains count */
+    uint32_t headless_from;      /* names of so many bytes or more have no head; 0: not known */
+    bool refuses_opened_at_once; /* row 1 also refuses a transaction that has executed */
 
     enum cr_err err;   /* CR_ERR_MALFORMED: an operation is refused */
     const char *label; /* of that refusal, or NULL */
     char why[CR_WHY_BYTES];
     struct cr_seal_doubt *doubts; /* owned */
     size_t doubts_count, doubts_max;
+    const struct cr_hash *signed_id; /* of the transaction that is being added, or NULL */
+    uint32_t keys_read;
     uint64_t begun_us;
     bool is_waiting, is_unanswered;
 };
@@ -46,6 +49,8 @@ CR_MUST_CHECK enum cr_err cr_seal_protect(struct cr_seal_guard *guard,
 void cr_seal_guard_free(struct cr_seal_guard *guard);
 
 void cr_seal_check_add_tx(struct cr_seal_check *check, const struct cr_tx *tx);
+/* It passes if it has executed, so that a retry gets the outcome. */
+void cr_seal_check_add_signed(struct cr_seal_check *check, const struct cr_tx *tx);
 /* For an account that proposes or approves the transaction. */
 void cr_seal_check_add_tx_as(struct cr_seal_check *check, const struct cr_tx *tx,
                              const struct cr_hash *account);

@@ -84,7 +84,7 @@ static void a_plain_value_gets_no_dry_run(void **state)
 /* ---- only the nodes know the collection. They deny submissions, which ends those calls ---- */
 
 static struct ledger {
-    bool has_no_filter;
+    bool has_no_filter, has_executed;
     unsigned failure; /* the status of each read; 0: none */
     const struct mock *liar;
     uint32_t reads, submissions;
@@ -97,6 +97,17 @@ static void serve(struct mock *mock, const char *path)
     const bool is_deals = strstr(path, "/deals") != NULL;
     mock->commit = 1;
     mock->status = 200;
+    const char *outcome = strstr(path, "/v1/transactions/");
+    if (outcome) {
+        (void)snprintf(head, sizeof head,
+                       "{\"id\":\"%.64s\",\"state\":\"final\",\"result\":\"ok\","
+                       "\"commit_index\":1,\"position\":0}",
+                       strrchr(outcome, '/') + 1);
+        const bool is_final = ledger.has_executed || mock == ledger.liar;
+        mock->status = is_final ? 200 : 404;
+        mock->answer = is_final ? head : "{\"type\":\"urn:creto:problem:unknown-transaction\"}";
+        return;
+    }
     if (strstr(path, "/v1/transactions")) {
         ledger.submissions++;
         mock->status = 401;
@@ -175,6 +186,15 @@ static void the_way_out_and_a_key_without_a_name_ask_nothing(void **state)
     stop();
 }
 
+static void an_executed_transaction_is_sent_again(void **state)
+{
+    (void)state;
+    start_nodes(1, (struct ledger){.has_executed = true});
+    assert_int_equal(put_and_wait("deals/1"), CR_ERR_PERMISSION);
+    assert_true(ledger.submissions > 0);
+    stop();
+}
+
 static void an_old_answer_is_not_used(void **state)
 {
     (void)state;
@@ -244,6 +264,7 @@ int main(void)
         cmocka_unit_test(one_liar_neither_unseals_nor_blocks),
         cmocka_unit_test(nothing_is_sent_without_an_answer),
         cmocka_unit_test(the_way_out_and_a_key_without_a_name_ask_nothing),
+        cmocka_unit_test(an_executed_transaction_is_sent_again),
         cmocka_unit_test(an_old_answer_is_not_used),
         cmocka_unit_test(calls_share_their_questions),
         cmocka_unit_test(a_shared_write_waits_for_the_guard),

@@ -153,6 +153,11 @@ check 'also for later writes' eval 'live change after && works once "$in_schema"
 # ---- refusals ----
 MIRROR_POSTGRESQL=$PG MIRROR_POOL=$POOL check 'the tests with made-up events pass in PostgreSQL, too' \
     works "$python" "$CRETO_ROOT/clients/python/tests/live_mirror_postgresql.py"
+sqlite3 early.db "CREATE INDEX odd ON creto_records (value ->> 'a') WHERE key = 'odd'"
+must 'a record is no JSON' works "$creto" put odd x --key client.key
+check 'a run is not complete while an index hides it' fails_with 1 'cannot read: 1' once early.db
+sqlite3 early.db 'DROP INDEX odd'
+check 'but without that index' works once early.db
 sqlite3 early.db "UPDATE creto_mirror SET genesis_id = '$(printf %064d 1)'"
 check 'a database of another chain is refused' fails_with 7 'another chain' once early.db
 check 'a wrong password is named' fails_with 1 'password authentication failed' once "${PG/$password/${password}2}"

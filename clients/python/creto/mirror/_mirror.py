@@ -55,7 +55,15 @@ class Mirror:
         with self._make_client(self._chain) as client:
             while not self._attempt(lambda: self._catch_up(client)):
                 pass
+        while not self._attempt(self._check_refused):
+            pass
         return self._position.commit
+
+    def _check_refused(self) -> None:
+        """The report that a script runs next would miss these values."""
+        if count := self._store.count_refused():
+            raise Failure(f"mirrored up to commit {self._position.commit}, but reports miss the records that your "
+                          f"index or trigger cannot read: {count}. Limit it to the values that it can read")
 
     def _attempt(self, step: Callable[[], None]) -> bool:
         try:

@@ -71,6 +71,11 @@ class Store:
         with self._database.transaction():
             retry_refused(self._database)
 
+    def count_refused(self) -> int:
+        with self._database.transaction():
+            (count,), = self._database.execute("SELECT count(*) FROM creto_records WHERE refusal IS NOT NULL")
+            return int(count)
+
     def get_digest(self, position: Position, commit: int) -> str:
         with self._transaction_at(position):
             (digest,), = self._database.execute("SELECT digest FROM creto_commits WHERE commit_index = ?", (commit,))

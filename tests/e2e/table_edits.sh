@@ -41,7 +41,13 @@ must 'a collection begins' eval 'works creto trust new --genesis genesis.json &&
     works creto seal new deals --reader client.key --out deals.json'
 seal=(--seal deals.json)
 merges deals/t/
+works creto put deals/t/1 x --unguarded
+check 'a conflict says why a value does not open' fails_with 7 '"deals/t/1"  unreadable' merge "$rename"
 seal=()
+check 'its table is not published under other keys' fails_with 2 'add --seal' creto import <(sed s,deals/,x/, saved.csv)
+for option in --no-header '--first-line 2'; do
+    check "nor by $option" fails_with 2 'saved for editing' creto import saved.csv --prefix x/ --make-key row $option
+done
 unset CRETO_TRUST CRETO_IDENTITY
 
 # ---- conflicts ----
@@ -65,12 +71,25 @@ check 'a damaged last column' fails_with 2 'Replace all' merge '2s/,"_/,"_AAAA/'
 check 'a wider prefix' fails_with 2 'another prefix' creto import saved.csv --prefix sl --delete-missing --yes
 check 'text for a number' fails_with 2 'line 4: the column total needs a number' merge "$rename; 4s/\"10\"/ten/"
 check 'a deleted column changes nothing' fails_with 0 '3 unchanged' merge 's/,[^,]*//'
+check 'another letter case' fails_with 2 "'Name=name'" merge 1s/name/Name/
+check 'also in an update' fails_with 2 "'Total=total'" import --keep-members <<<$'_key,Total\nslip/1,11'
+check 'decimal commas and a note' fails_with 2 --delimiter import --make-key row <<<$'a;1,50\nb;2,50\nwell, a note'
 check 'none of these has written' eval 'holds 1 "{\"name\":\"A\",\"total\":10,\"paid\":false}" && has_keys "1 2 3"'
 save --limit 1
 check 'a filtered table' fails_with 2 'with a filter' merge ''
 write 1 '{"from":"2026-03-04","to":"2026-05-20"}'
 save
 check 'a swapped day is no other spelling' fails_with 2 'day first' merge 's|2026-03-04|4/3/26|; s|2026-05-20|5/20/26|'
+
+# ---- a record that a stranger has written ----
+p=given/
+must 'it is given' eval 'works creto key new eve.key && works creto account register --key eve.key &&
+    works creto put given/1 "{\"name\":\"A\",\"total\":900}" --key eve.key &&
+    works creto record give given/1 client.key --key eve.key'
+save
+check 'an edit does not make it our own' fails_with 2 --adopt merge "$rename" --prefer table
+check 'nor does an update' fails_with 2 --adopt import --keep-members <<<$'_key,paid\ngiven/1,no'
+check 'unless that is meant' fails_with 0 '1 changed' merge "$rename" --adopt
 
 # ---- files that do not know their commit ----
 begin other/

@@ -2,6 +2,8 @@
 /* differences.c: compares the rows of an import with the records that a node lists. */
 #include "cli/table/import.h"
 
+#include "cli/table/names.h"
+
 #define AS_A_NUMBER                                                                             \
     ", as when a spreadsheet takes text for a number. Open the table with columns of text, or " \
     "confirm this by --reformatted"
@@ -171,6 +173,51 @@ static int replace(struct cr_import *import, const struct cr_import_record *reco
     return cr_source_replace(source, row, record->key, &merged.value);
 }
 
+/* A merge signs the cells that it keeps. Those of a stranger would then count as the owner's. */
+static void check_writer(struct cr_import *import, const struct cr_import_record *record,
+                         uint32_t line)
+{
+    const char *id = cr_cli_writer_of(record->item);
+    struct cr_hash writer;
+    if (cr_hex_decode(id, strlen(id), writer.bytes, CR_HASH_BYTES) != CR_OK) {
+        if (import->source.saved.is_present) cr_import_note_loss(import, record, NULL);
+    } else if (!import->adopts && !cr_hash_equal(&writer, &import->account)) {
+        (void)cr_source_refuse(&import->source, line,
+                               "account %s has written its record; check all its cells, because "
+                               "--adopt makes you their writer",
+                               id);
+    }
+}
+
+static const char *find_alike(json_t *members, const char *name)
+{
+    for (void *i = json_object_iter(members); i != NULL; i = json_object_iter_next(members, i))
+        if (cr_names_are_alike(json_object_iter_key(i), name)) return json_object_iter_key(i);
+    return NULL;
+}
+
+/* A merge would put "Total" beside "total", and programs would go on reading the old one. */
+static bool check_letter_case(struct cr_source *source, struct cr_state_value old,
+                              struct cr_state_value now, uint32_t line)
+{
+    json_t *before = cr_members_of(old), *given = cr_members_of(now);
+    const json_t *columns = source->is_csv ? source->members : given;
+    bool is_fine = true;
+    for (void *i = json_object_iter(given); i && is_fine; i = json_object_iter_next(given, i)) {
+        const char *name = json_object_iter_key(i);
+        const char *stored = json_object_get(before, name) ? NULL : find_alike(before, name);
+        is_fine = stored == NULL || json_object_get(columns, stored) != NULL;
+        if (is_fine) continue;
+        (void)cr_source_refuse(source, line,
+                               "its record spells '%.40s' as '%.40s'; rename the column, or choose "
+                               "each wanted one, as by --column '%.40s=%.40s'",
+                               name, stored, name, stored);
+    }
+    json_decref(before);
+    json_decref(given);
+    return is_fine;
+}
+
 static int compare_row(struct cr_import *import, const struct cr_import_record *record,
                        struct cr_table_row *row)
 {
@@ -182,6 +229,7 @@ static int compare_row(struct cr_import *import, const struct cr_import_record *
     if (row->deletes || row->state == CR_TABLE_UNCHANGED) return CR_EXIT_OK;
     int code = cr_sheet_read(&import->source.rows, row, &bytes);
     if (code != CR_EXIT_OK) return code;
+    const uint64_t mistakes = import->source.mistakes;
     if (is_equal(import, record, bytes.value))
         row->state = CR_TABLE_UNCHANGED;
     else if (saved->is_present)
@@ -189,6 +237,10 @@ static int compare_row(struct cr_import *import, const struct cr_import_record *
     else
         code = replace(import, record, bytes.value, row);
     if (code != CR_EXIT_OK || row->state == CR_TABLE_UNCHANGED) return code;
+    const bool merges = record->is_own && (saved->is_present || import->keeps_members);
+    if (merges && import->source.mistakes == mistakes &&
+        check_letter_case(&import->source, record->value, bytes.value, row->line))
+        check_writer(import, record, row->line);
     if (!import->shows_cells || !record->has_value) return code;
     struct cr_table_row *before;
     return cr_sheet_set(&import->before, record->key, record->value, &before);
@@ -209,7 +261,8 @@ static int compare(void *context, json_t *item)
     import->foreign++;
     if (row->state == CR_TABLE_UNCHANGED) return code;
     return cr_source_refuse(&import->source, row->line,
-                            "the record '%.*s' belongs to account %s, so you cannot change it",
+                            "the record '%.*s' belongs to account %s, so you cannot change it; "
+                            "after a change of your key, add --account",
                             (int)record.key.count, record.key.bytes, record.owner);
 }
 

@@ -110,6 +110,7 @@ static struct candidate find_by_names(struct search *s, uint32_t titles_max)
 struct shape {
     uint32_t rows, split_rows, cells_max;
     char delimiter;
+    bool splits_first;
     size_t wider_line; /* the first of the widest rows, unless that is the first row */
 };
 
@@ -118,6 +119,7 @@ static struct shape measure(struct cr_csv *csv, char delimiter)
     struct shape shape = {.delimiter = delimiter};
     for (cr_csv_rewind(csv, delimiter); shape.rows < SAMPLE_ROWS && cr_csv_next(csv);
          shape.rows++) {
+        if (shape.rows == 0) shape.splits_first = csv->cells_count > 1;
         shape.split_rows += csv->cells_count > 1;
         if (shape.rows > 0 && csv->cells_count > shape.cells_max) shape.wider_line = csv->line;
         shape.cells_max = cr_max32(shape.cells_max, csv->cells_count);
@@ -125,19 +127,20 @@ static struct shape measure(struct cr_csv *csv, char delimiter)
     return shape;
 }
 
-/* A delimiter splits more rows than any other sign. A header tells it from decimal commas. Without
- * one, no other sign may split most rows. */
+/* A delimiter splits more rows than any other sign. A header tells it from decimal commas. So
+ * another sign may split most rows only if there is a header, and it does not split that. */
 static int choose_delimiter(struct search *s, struct shape *out)
 {
-    uint32_t second_best = 0;
+    uint32_t rival_weight = 0;
     *out = measure(s->csv, s->delimiters[0]);
     for (const char *delimiter = s->delimiters + 1; *delimiter != 0; delimiter++) {
         const struct shape shape = measure(s->csv, *delimiter);
-        second_best = cr_max32(second_best, (uint32_t)cr_min(shape.split_rows, out->split_rows));
+        const struct shape *rival = shape.split_rows > out->split_rows ? out : &shape;
+        const bool is_likely = s->source->has_no_header || rival->splits_first;
+        rival_weight = cr_max32(rival_weight, rival->split_rows * (is_likely ? 2 : 1));
         if (shape.split_rows > out->split_rows) *out = shape;
     }
-    if (second_best == 0 || second_best * (s->source->has_no_header ? 2 : 1) < out->split_rows)
-        return CR_EXIT_OK;
+    if (rival_weight == 0 || rival_weight < out->split_rows) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE,
                        "%s: several signs could separate its cells; name the right one, such as "
                        "--delimiter ';'",

@@ -342,6 +342,8 @@ static int run_import(const struct cr_command *command, int words, char **word)
                       "accept text in place of a number, true or false, or other JSON"),
         CR_OPT_SWITCH("keep-members", &import.keeps_members,
                       "keep the members of a record that the file does not have"),
+        CR_OPT_SWITCH("adopt", &import.adopts,
+                      "merge into values that others have written, and become their writer"),
         CR_OPT_TEXT("prefer", "ledger|table", &given.preferred,
                     "which side wins a conflict of a table from 'list --for-edit'"),
         OPTIONS_OF_BOTH,

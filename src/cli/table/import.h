@@ -27,7 +27,7 @@ struct cr_import {
     struct cr_query query; /* its nodes, and its collection if values are sealed */
     struct cr_source source;
     bool deletes_missing, takes_reformatted, takes_retyped, keeps_members, prefers_table;
-    bool shows_cells;
+    bool adopts, shows_cells;
 
     struct cr_secret_key *key;
     struct cr_hash account;

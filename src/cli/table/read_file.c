@@ -76,6 +76,17 @@ static int refuse_packed(const struct cr_source *source, const uint8_t *head)
                        source->name);
 }
 
+/* Without its header, a saved table would pass for any file, also if its values were sealed. */
+static int refuse_skipped_header(const struct cr_source *source, const char *text)
+{
+    if (!source->has_no_header && source->first_line <= 1) return CR_EXIT_OK;
+    if (memmem(text, strcspn(text, "\n"), CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) == NULL)
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "%s was saved for editing, so leave out --no-header and --first-line",
+                       source->name);
+}
+
 static const char *encoding_of(const uint8_t head[2])
 {
     if ((head[0] == 0xff && head[1] == 0xfe) || (head[0] != 0 && head[1] == 0)) return "UTF-16LE";
@@ -91,7 +102,8 @@ static int read_file(struct cr_source *source, FILE *file)
     const size_t count = fread(head, 1, sizeof head, file);
     text[cr_text_plain(head, count, text)] = 0;
     rewind(file);
-    const int code = refuse_packed(source, head);
+    int code = refuse_packed(source, head);
+    if (code == CR_EXIT_OK) code = refuse_skipped_header(source, text);
     if (code != CR_EXIT_OK) {
         (void)fclose(file);
         return code;

@@ -19,10 +19,10 @@ uint64_t cr_saved_tag(const void *bytes, size_t count)
 
 void cr_saved_write_header(const struct cr_saved_header *h, char out[CR_SAVED_CELL_BYTES])
 {
-    const size_t count = (size_t)snprintf(out, CR_SAVED_CELL_BYTES,
-                                          CR_SAVED_COLUMN "1:%" PRIu64 ":%" PRIu64 ":%" PRIu64
-                                                          ":%" PRIu64 ":%" PRIu64,
-                                          h->commit, h->era, h->rows_count, h->chain, h->prefix);
+    const size_t count = (size_t)snprintf(
+        out, CR_SAVED_CELL_BYTES,
+        CR_SAVED_COLUMN "1:%" PRIu64 ":%" PRIu64 ":%" PRIu64 ":%" PRIu64 ":%" PRIu64 ":%" PRIu64,
+        h->commit, h->era, h->rows_count, h->chain, h->prefix, h->sealed);
     (void)snprintf(out + count, CR_SAVED_CELL_BYTES - count, ":%" PRIu64, cr_saved_tag(out, count));
 }
 
@@ -30,8 +30,8 @@ bool cr_saved_read_header(const char *name, struct cr_saved_header *out)
 {
     char again[CR_SAVED_CELL_BYTES];
     uint64_t format;
-    uint64_t *const fields[] = {&format,          &out->commit, &out->era,
-                                &out->rows_count, &out->chain,  &out->prefix};
+    uint64_t *const fields[] = {&format,     &out->commit, &out->era,   &out->rows_count,
+                                &out->chain, &out->prefix, &out->sealed};
     const char *at = name;
     for (size_t i = 0; i < CR_COUNT_OF(fields); i++) {
         if ((at = strchr(at, ':')) == NULL) return false;

@@ -13,6 +13,7 @@ struct cr_saved_header {
     uint64_t commit, era, rows_count;
     uint64_t chain;  /* the tag of the genesis id */
     uint64_t prefix; /* the tag of the prefix; 0: the table has only some of its records */
+    uint64_t sealed; /* 1 if its values were opened by --seal, else 0 */
 };
 /* A short hash, which is never 0. It finds slips, not forgeries. */
 uint64_t cr_saved_tag(const void *bytes, size_t count);

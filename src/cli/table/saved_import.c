@@ -32,6 +32,8 @@ static int check_origin(const struct cr_import *import)
     const char *fault = NULL;
     if (header->chain != cr_saved_tag(import->chain.genesis_id.bytes, CR_HASH_BYTES)) {
         fault = "was saved from another chain; to copy records, use 'creto list --json'";
+    } else if (header->sealed && import->query.collection == NULL) {
+        fault = "has the plain text of sealed records, so add --seal FILE";
     } else if (source->value_column != NULL) {
         fault = "was saved for editing, so leave out --value-column";
     } else if (import->deletes_missing && !source->saved.has_end) {
@@ -174,7 +176,10 @@ int cr_saved_merge(struct cr_import *import, const struct cr_import_record *reco
         .table = value, .ledger = record->value, .prefers_table = import->prefers_table};
     const bool is_newer = record->version > import->source.saved.header.commit;
     if (!record->has_value) {
-        show_conflict(import, record->key, "its present value cannot be read", NULL);
+        show_conflict(import, record->key,
+                      record->is_unreadable ? cr_cli_unreadable(record->item).text
+                                            : "its present value cannot be read",
+                      NULL);
         if (!import->prefers_table) row->state = CR_TABLE_UNCHANGED;
         return CR_EXIT_OK;
     }

@@ -93,7 +93,7 @@ static void each_change_of_the_saved_column_is_noticed(void **state)
 {
     static char text[CR_SAVED_CELL_BYTES];
     static struct cr_value_text value;
-    struct cr_saved_header header = {118, 2, 30, 4, 5};
+    struct cr_saved_header header = {118, 2, 30, 4, 5, 1};
     bool is_copy;
     (void)state;
     cr_saved_write_cell(value_of("k"), value_of("values"), text);

@@ -207,6 +207,7 @@ static int note_origin(struct cr_query *query, const char *path, struct cr_saved
     const int code = cr_cli_chain(&query->urls, &chain);
     if (code != CR_EXIT_OK) return code;
     out->era = chain.era;
+    out->sealed = query->collection != NULL;
     out->chain = cr_saved_tag(chain.genesis_id.bytes, CR_HASH_BYTES);
     out->prefix = is_filtered ? 0 : cr_saved_tag(prefix, strlen(prefix));
     return code;

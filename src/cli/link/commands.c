@@ -36,7 +36,19 @@ static int fail_malformed(void)
                        "malformed, or contradict each other; try another node");
 }
 
-/* As of the commit of the status, so that the three reads fit together. */
+/* Nodes agree on the output of a query, but each names its own commit. That of a list is compared,
+ * also among nodes of version 0.4.0. */
+static int agree_on_commit(void)
+{
+    json_t *page;
+    if (!cr_client_compares(home.client)) return CR_EXIT_OK;
+    const int code = cr_cli_look_up(&home, "/v1/state?limit=1", &page);
+    the.read_at = cr_client_number(page, "commit_index");
+    json_decref(page);
+    return code == CR_EXIT_OK && the.read_at == 0 ? fail_malformed() : code;
+}
+
+/* As of one commit, so that the reads fit together. */
 static int read_own(const char *kind, const struct cr_record_key *key, json_t **value)
 {
     const struct cr_record_key whole = cr_link_key(&the, kind, key);
@@ -84,7 +96,8 @@ static int run_get(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     if (the.state != CR_LINK_OPEN) return cr_link_fail_closed(&the);
     if (!cr_link_read_key(&the, given.words.list[1], &key)) return CR_EXIT_USAGE;
-    code = read_own("at", &key, &text);
+    code = agree_on_commit();
+    if (code == CR_EXIT_OK) code = read_own("at", &key, &text);
     if (code == CR_EXIT_OK) code = read_own("is", &key, &value);
     if (code == CR_EXIT_OK && text == NULL && value == NULL) {
         code = cr_cli_fail(CR_EXIT_NOT_FOUND,

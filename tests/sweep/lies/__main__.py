@@ -43,6 +43,7 @@ KEPT = {
     "command: transfer, for a group": "/v1/proposals/{id} #0 member state forged",
     "command: contract call": "/v1/trials #0 member trace.0.fuel_used far higher",
     "command: validator remove": "#0 items validators with exchanged names",
+    "command: link get": "{function} #0 member commit_index plus one",
     "command: link new": "/v1/prefixes/{key} #0 member owner",
     "command: proof get, a receipt": "/v1/receipts/{key} #0 past as the present",
     "command: file add": "receipt #0 header Creto-Level three",
@@ -136,6 +137,8 @@ def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
         return bool(re.search(only, f"{setup.name}, {call}"))
     if call.title == "link relay":  # which nodes it asks depends on the speed of the machine
         return IS_EXHAUSTIVE
+    if call.title == "link get" and setup.are_old:  # no header confirms the commit of their query
+        return True
     if call.client == "asyncio" and not IS_EXHAUSTIVE:  # it shares all but its transport with the blocking client
         return setup is SETUPS[0] and call.title in ("get", "submit", "events", "sealed list")
     return IS_EXHAUSTIVE or setup is SETUPS[0] or bool(CENTRAL.match(str(call)))

@@ -1,8 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fuzz.h"
 
+#include <stdlib.h>
+
 #include "age/age.h"
 #include "client/seal/head.h"
+#include "receipt/sealed.h"
+
+/* No secret opens a receipt without a value, and each refusal has a reason. */
+static void try_as_secret(const uint8_t *bytes, size_t bytes_count)
+{
+    static struct cr_receipt receipt = {.kind = CR_TREE_OF_STATE};
+    static struct cr_plaintext plaintext;
+    static const struct cr_hash genesis_id;
+    char *secret = calloc(bytes_count + 1, 1);
+    CR_ASSERT(secret != NULL);
+    if (bytes_count > 0) memcpy(secret, bytes, bytes_count);
+    CR_ASSERT(!cr_receipt_disclose(&receipt, &genesis_id, secret, &plaintext));
+    receipt.why[0] = 0;
+    CR_ASSERT(!cr_receipt_disclose_record(&receipt, &genesis_id, secret, &plaintext));
+    CR_ASSERT(receipt.why[0] != 0);
+    free(secret);
+}
 
 /* The input as an age file, as a head, and as the text of a recipient. A head or a recipient
  * encodes to the same bytes, and no file opens with a key that is not its own. */
@@ -21,5 +40,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
         cr_age_recipient_write(&recipient, (char *)again);
         CR_ASSERT(memcmp(again, bytes, bytes_count) == 0);
     }
+    try_as_secret(bytes, bytes_count);
     return 0;
 }

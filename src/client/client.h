@@ -365,7 +365,7 @@ enum cr_err cr_collection_get(struct cr_collection *collection, const void *key,
 /* Takes the JSON of a record, a page of a list or a history, or an event. *out, which the caller
  * frees, is the same with the collection's values opened. Each gets a "sender", and one that does
  * not open has "unreadable" in place of "value". A list keeps only the collection's values.
- * Unless it is unproven, ask for each page with hashes=1: that halves the transfer. An unproven
+ * Ask for each page of a list with hashes=1, so that each value is sent only once. An unproven
  * value with "sender_unknown" may be a copy; cr_collection_get leaves its `secret` empty. */
 enum cr_err cr_collection_open_answer(struct cr_collection *collection, const char *answer,
                                       char **out, char why[CR_WHY_BYTES]);

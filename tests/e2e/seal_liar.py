@@ -3,6 +3,7 @@
 
 Each line of the file `lies` is a part of a path, and either a status or the file that is sent in place of the answer.
 The word no-writer takes that member out of the answer. The file `sizes` gets status, bytes and path of each answer.
+The word other-values changes ciphertexts, but only in a proxy that has the further argument `first`.
 """
 import http.client
 import http.server
@@ -27,6 +28,9 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         for part, lie in map(str.split, pathlib.Path("lies").read_text().splitlines()):
             if part in path and lie == "no-writer":
                 body = re.sub(rb',"writer":"[0-9a-f]*"', b"", body)
+            elif part in path and lie == "other-values":
+                if sys.argv[3:] == ["first"]:
+                    body = body.replace(b'"hex":"61', b'"hex":"62')
             elif part in path and lie == "400":
                 status, body = 400, b'{"type":"urn:creto:problem:malformed","outcome":"definite"}'
             elif part in path and lie.isdigit():

@@ -15,8 +15,7 @@ static void print_page(struct cr_client *client, struct cr_collection *collectio
     char path[2 * QUERY_BYTES], why[CR_WHY_BYTES], *opened;
     struct cr_call *call;
     size_t count;
-    (void)snprintf(path, sizeof path, "/v1/state?%s%s", query,
-                   collection->is_unproven ? "" : "&hashes=1");
+    (void)snprintf(path, sizeof path, "/v1/state?%s&hashes=1", query);
     CR_ASSERT(cr_client_get(client, path, 0, &call) == CR_OK && cr_call_wait(call) == CR_OK);
     const char *body = (const char *)cr_call_body(call, &count);
     CR_ASSERT(cr_collection_open_answer(collection, body, &opened, why) == CR_OK);
@@ -45,7 +44,7 @@ int main(int count, char **word)
                                                 .is_unproven = strcmp(word[3], "unproven") == 0};
     CR_ASSERT(cr_client_open(&options, &client, why) == CR_OK);
     CR_ASSERT(cr_collection_open(client, &files, &collection, why) == CR_OK);
-    if (strcmp(word[3], "small-cache") == 0) cr_write_cache_open(&collection->prover.cache, 0);
+    if (strcmp(word[3], "small-cache") == 0) cr_write_cache_open(&collection->prover.cache, 1);
     (void)snprintf(query, sizeof query, "prefix=%s", word[2]);
     while (query[0] != 0)
         print_page(client, collection, query);

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a sealed table costs at most 3 times its bytes and one receipt for each transaction, in any order of rows. Its
 # rows open after pruning, an auditor can verify one, and a writer who is no reader writes only what has changed.
-# Method: three proxies (seal_liar.py) before one node count the bytes. a reads, w only writes, and m copies.
+# Method: three proxies (seal_liar.py) before one node count the bytes; PROXIES names another number, up to 10. a reads,
+# w only writes, and m copies.
 # With --libraries the readers are JavaScript and Python; otherwise the command and the C library.
 . "$(dirname "$0")/lib.sh"
 tests=$(cd "$(dirname "$0")" && pwd) clients='command c'
@@ -19,12 +20,13 @@ for person in a w m; do
 done
 must 'a collection begins' works by a seal new deals --reader a.key --out deals.json
 : >lies
-for n in 7 8 9; do
-    python3 "$tests/seal_liar.py" "$(url 0)" $((api_port + n)) 2>proxy.log &
+numbers=$(seq 7 $((6 + ${PROXIES:-3})))
+for n in $numbers; do
+    python3 "$tests/seal_liar.py" "$(url 0)" $((api_port + n)) $([ $n != 7 ] || echo first) 2>proxy.log &
     started+=($!)
 done
-for n in 7 8 9; do must 'a proxy answers' wait_until 20 alive $n; done
-proxies=$(urls 7 8 9)
+for n in $numbers; do must 'a proxy answers' wait_until 20 alive $n; done
+proxies=$(urls $numbers)
 
 list_by() { # list_by CLIENT PREFIX proven|unproven|small-cache
     : >sizes
@@ -38,7 +40,8 @@ list_by() { # list_by CLIENT PREFIX proven|unproven|small-cache
 load() { by w import "$1.csv" --prefix "deals/$1/" --key-column deal --value-column price --seal deals.json; }
 reads_once() { # reads_once CLIENT TABLE MODE: all rows are right, and no transaction is fetched twice
     equal "$(list_by "$1" "deals/$2/" "$3" |
-        jq -r --arg w "$(id_of w)" 'select(.sender == $w) | .key[-4:] + "," + .value')" \
+        jq -r --arg w "$(id_of w)" --arg mode "$3" \
+            'select(.sender == $w or $mode == "unproven") | .key[-4:] + "," + .value')" \
         "$(tail -n +2 "$2.csv" | sort)" &&
         equal "$(awk '$1 == 200 && $3 ~ /transactions/ {print $3}' sizes | sort | uniq -d)" ''
 }
@@ -68,8 +71,14 @@ for client in $clients; do
     check "$client fetches each transaction once" reads_once $client large proven
     check 'and at most 3 times the sealed bytes' is_cheap $client
     check 'it reads changed and given rows' reads_once $client small proven
-    [ $client = command ] || check 'and values for which its cache has no room' eval \
-        "reads_once $client small small-cache && grep -q 'state/deals/small.*at=' sizes"
+    check 'an unproven list is as cheap' eval "reads_once $client large unproven && is_cheap $client"
+    if [ $client != command ]; then
+        check 'and one beyond the cache' eval "reads_once $client large small-cache && is_cheap $client"
+        check 'without a temporary file it fetches values again' eval \
+            "TMPDIR=$home/none reads_once $client small small-cache && grep -q 'state/deals/small.*at=' sizes"
+    fi
+    printf '%s other-values\n' prefix=deals/small cursor= >lies
+    check 'one node cannot change the values of an unproven list' reads_once $client small unproven
     echo 'hashes=1 400' >lies
     [ $client = c ] || check 'it does without hashes at nodes of version 0.4.0' reads_once $client small proven
     echo 'prefix=deals/small old.json' >lies
@@ -109,13 +118,35 @@ check 'the secret does not open a copy' fails_with 4 'another sender, key' "$cre
 check 'the printed command verifies a row of a table' grep -q 'key="deals/large/0000" sealed="0.50"' verified
 check 'in a few lines' test "$(wc -l <verified)" -lt 8
 
+# ---- a stranger puts a withdrawn value back, and the node that proves its author hides that ----
+works by w put deals/bid 7.00 --seal deals.json
+"$creto" get deals/bid >bid
+get 0 '/v1/history/deals/bid?limit=1' >first.json
+must 'a withdrawn value is back' eval \
+    'works by w delete deals/bid && works by m put deals/bid - <bid && works by m record give deals/bid w.key'
+echo 'deals/bid?limit=1&cursor= first.json' >lies
+check 'it does not open' fails_with 4 'a copy' by a get deals/bid --seal deals.json --api "$proxies"
+check 'nor in a list' equal "$(list_by command deals/bid proven 2>/dev/null | jq -c '[.key, .value]')" \
+    '["deals/bid",null]'
+
 # ---- a second secret ----
 check 'a first secret gets no warning' eval '! grep replaces first-key'
-check 'a second one does' contains "$(by a seal key second.age 2>&1)" 'replaces any earlier one'
-works by a seal renew deals.json && works by w put deals/late 1 --seal deals.json
-check 'a read with the first names the cause' fails_with 4 'a newer secret' by a get deals/late --seal deals.json
+answer() { script --quiet --return --command "$creto seal key $2 --key a.key" /dev/null <<<"$1"; }
+keys() { "$creto" list "readers/$(id_of a)/" --json | jq -r '.key[-32:]'; }
+first_key=$(keys)
+check 'a person is asked before a second one' contains "$(answer n second.age)" 'Replace it?'
+check 'and can keep the first' equal "$(keys)" "$first_key"
+check 'or replace it' works answer y second.age
+check 'a script gets a warning' contains "$(by a seal key second.age 2>&1)" 'replaces any earlier one'
+check 'the manager learns whose key has changed' contains "$(by a seal renew deals.json 2>&1)" \
+    "$(id_of a) has changed its key from $first_key"
+works by w put deals/late 1 --seal deals.json
+check 'a read with the first names the cause' fails_with 4 "key is $first_key" by a get deals/late --seal deals.json
 cat second.age >>a.age
 check 'both in one file open old and new values' eval \
     'works by a get deals/late --seal deals.json && works by a get deals/old/given --seal deals.json'
+printf '%s\n' deal,price 0001,old 0002,new >small.csv
+check 'a writer restores rows for a reader who has lost the first' eval \
+    'works load small && works by a get deals/small/0001 --seal deals.json --identity second.age'
 cp m.age w.age
-check 'another secret recognises no row' contains "$(load large 2>&1)" "$rows changed"
+check 'another secret recognises no row' contains "$(load small 2>&1)" '2 changed'

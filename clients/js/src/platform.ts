@@ -29,7 +29,13 @@ interface Modules {
     readFileSync(path: string): Uint8Array;
     existsSync(path: string): boolean;
     statSync(path: string): { ino: number; size: number; ctimeMs: number; mode: number };
+    openSync(path: string, flags: string, mode: number): number;
+    readSync(file: number, bytes: Uint8Array, offset: number, size: number, at: number): number;
+    writeSync(file: number, bytes: Uint8Array, offset: number, size: number, at: number): number;
+    closeSync(file: number): void;
+    unlinkSync(path: string): void;
   };
+  "node:os": { tmpdir(): string };
   "node:net": {
     isIP(address: string): number;
     BlockList: new () => {

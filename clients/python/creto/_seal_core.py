@@ -92,7 +92,8 @@ class SealCore:
 
     def records(self, prefix: Text | bytes | None) -> Values:
         start = self._key_of(self._pins.name + "/" if prefix is None else prefix)
-        return Values(self._new_opener(), Records(start, hashes=not self._heads.unproven))
+        opener = self._new_opener()
+        return Values(opener, Records(start, hashes=not opener.unproven or len(opener.source.nodes.all) > 1))
 
     def history(self, key: Text | bytes) -> Values:
         data = self._key_of(key)

@@ -15,6 +15,7 @@ from ._nodes import Nodes, Peer
 from ._reading import Reading
 from ._receipt_fetch import UPDATES_MAX
 from ._results import Record
+from ._seal_formats import hash_of
 from ._steps import is_count, is_id, is_text
 from ._subject import Subject, path_of_key, percent, with_query
 from ._transport import Flights
@@ -32,7 +33,7 @@ def may_pass(error: NodeError) -> bool:
 
 def check_entry(entry: Any) -> None:
     """A record or a version has no value and no owner if it is pruned or deleted."""
-    has_ids = all(is_id(entry[name]) for name in ("owner", "transaction") if name in entry)
+    has_ids = all(is_id(entry[name]) for name in ("owner", "transaction", "value_sha256") if name in entry)
     demand(is_count(entry["version"]) and entry["version"] > 0 and is_text(entry.get("value", "")) and has_ids,
            "it sends a malformed record")
 
@@ -265,10 +266,26 @@ class Source:
         path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")
         return cast(Record | None, await self._find_agreed(path, check_entry))
 
-    async def fetch_page(self, cursor: Cursor) -> list[Any]:
+    async def _add_values(self, page: Any, cursor: Cursor) -> Any:
+        """Adds the values of one node to a page of hashes. If one does not fit, nodes must agree on them."""
+        def read(body: bytes) -> dict[str, Any]:
+            sent = json.loads(body)
+            cursor.check(sent)
+            return {hash_of(to_bytes(item["value"])): item["value"] for item in sent[cursor.member] if "value" in item}
+
+        if not (hashed := [item for item in page[cursor.member] if "value_sha256" in item]):
+            return page
+        values = (await self.gather(1, lambda peer: self.ask(peer, cursor.path, read)))[0]
+        if any(item["value_sha256"] not in values for item in hashed):
+            return await self._find_agreed(cursor.path, cursor.check)
+        for item in hashed:
+            item["value"] = values[item["value_sha256"]]
+        return page
+
+    async def fetch_page(self, cursor: Cursor, needs_values: bool = False) -> list[Any]:
         try:
             page = await self._find_agreed(cursor.full_path, cursor.check)
         except NodeError as error:
             cursor.give_up_hashes(error)
             page = await self._find_agreed(cursor.path, cursor.check)
-        return cursor.advance(page)
+        return cursor.advance(await self._add_values(page, cursor) if page and needs_values else page)

@@ -60,11 +60,11 @@ class Opener:
     def __init__(self, heads: Heads, generations: Generations, unproven: bool) -> None:
         demand(generations.readers, "reading needs identities")
         self.pins, self.source = heads.pins, heads.proofs.source
-        self._heads, self._generations, self._unproven = heads, generations, unproven
+        self._heads, self._generations, self.unproven = heads, generations, unproven
         self._searched_for = 0  # the newest commit for which this call has looked for new generations and grants
 
     async def open_record(self, key: bytes, at: int | None) -> Opened | None:
-        if at is not None or self._unproven:
+        if at is not None or self.unproven:
             shown = await self.source.get(key, at)
             return await self.open_version(key, shown) if shown else None
         record = await self._heads.proofs.record(key)
@@ -75,13 +75,13 @@ class Opener:
     async def open_event(self, event: Event) -> list[SealedValue]:
         if event["event"] != "transaction" or not any(self.pins.is_key_of_value(put.key) for put in last_puts(event)):
             return []
-        tx = event if self._unproven else (await self._heads.proofs.transaction(event["id"])).proven
+        tx = event if self.unproven else (await self._heads.proofs.transaction(event["id"])).proven
         return [(await self._open_put(put, tx["commit_index"])).result
                 for put in last_puts(tx) if self.pins.is_key_of_value(put.key)]
 
     def _place_of(self, key: bytes, version: int) -> SealedValue:
         place = SealedValue(key=to_text(key), version=version)
-        return {**place, "unproven": True} if self._unproven else place
+        return {**place, "unproven": True} if self.unproven else place
 
     async def open_version(self, key: bytes, entry: Mapping[str, Any], cache: WriteCache | None = None) -> Opened:
         version = entry["version"]
@@ -91,7 +91,7 @@ class Opener:
         if not (value_hash := value_hash_of(entry)) or "owner" not in entry:
             return Opened({**place, "unreadable": "pruned"})
         value, writer = to_bytes(entry["value"]) if "value" in entry else None, entry.get("writer")
-        if self._unproven and value is not None:
+        if self.unproven and value is not None:
             return await self._open_put(Put(key, value, writer or entry["owner"]), version, is_guess=not writer)
         proofs, wanted = self._heads.proofs, Wanted(key, value_hash, version, value)
         try:
@@ -144,7 +144,7 @@ class Values:
         """None at the end."""
         while self._waiting or not self._cursor.has_ended:
             if not self._waiting:
-                self._waiting += await self._opener.source.fetch_page(self._cursor)
+                self._waiting += await self._opener.source.fetch_page(self._cursor, needs_values=self._opener.unproven)
                 continue
             entry = self._waiting[0]
             key = self._key or to_bytes(entry["key"])

@@ -1,18 +1,58 @@
 # SPDX-License-Identifier: Apache-2.0
 """The writes of proven transactions that a list has not reached yet. With them, a list fetches each transaction once,
 in whichever order the rows were written (docs/spec/sealed.md, Lists)."""
+import tempfile
+import weakref
 from hashlib import sha256
-from typing import NamedTuple
+from typing import IO, NamedTuple
 
 from ._seal_formats import hash_of
 
 WRITES_MAX = 500_000  # then the cache starts over
-VALUE_BYTES_MAX = 128 << 20  # further puts are kept without their values
+VALUE_BYTES_MAX = 128 << 20  # further values wait in a temporary file
+SPILLED_BYTES_MAX = 2000 << 20  # further puts are kept without their values
 
 
 class CachedPut(NamedTuple):
     author: str
     value: bytes | None  # None: the cache had no room for it
+
+
+class Spilled(NamedTuple):
+    author: str
+    start: int
+    size: int
+
+
+class Spill:
+    """A file without a name. It has only what the ledger shows to everybody. A failure only costs requests."""
+
+    def __init__(self) -> None:
+        self._file: IO[bytes] | None = None
+        self._end = 0
+
+    def write(self, author: str, value: bytes) -> Spilled | CachedPut:
+        if self._end + len(value) > SPILLED_BYTES_MAX:
+            return CachedPut(author, None)
+        try:
+            if not self._file:
+                self._file = tempfile.TemporaryFile(buffering=0)
+                weakref.finalize(self, self._file.close)
+            self._file.seek(self._end)
+            self._file.write(value)
+        except OSError:
+            return CachedPut(author, None)
+        self._end += len(value)
+        return Spilled(author, self._end - len(value), len(value))
+
+    def read(self, put: Spilled, value_hash: str) -> bytes | None:
+        assert self._file
+        try:
+            self._file.seek(put.start)
+            value = self._file.read(put.size)
+        except OSError:
+            return None
+        return value if hash_of(value) == value_hash else None
 
 
 def name_of(commit: int, key: bytes, detail: str) -> bytes:
@@ -23,13 +63,14 @@ class WriteCache:
     """A list has each record once, so an entry is removed when it is used."""
 
     def __init__(self) -> None:
-        self._puts: dict[bytes, CachedPut] = {}
+        self._puts: dict[bytes, CachedPut | Spilled] = {}
         self._gives: dict[bytes, bool] = {}
         self._value_bytes = 0
+        self._spill = Spill()
 
     def _make_room(self) -> None:
         if len(self._puts) + len(self._gives) >= WRITES_MAX:
-            self._puts, self._gives, self._value_bytes = {}, {}, 0
+            self._puts, self._gives, self._value_bytes, self._spill = {}, {}, 0, Spill()
 
     def add_put(self, commit: int, key: bytes, value: bytes, author: str) -> None:
         name = name_of(commit, key, hash_of(value))
@@ -37,11 +78,13 @@ class WriteCache:
             return
         self._make_room()
         fits = self._value_bytes + len(value) <= VALUE_BYTES_MAX
-        self._puts[name] = CachedPut(author, value if fits else None)
+        self._puts[name] = CachedPut(author, value) if fits else self._spill.write(author, value)
         self._value_bytes += len(value) if fits else 0
 
     def take_put(self, commit: int, key: bytes, value_hash: str) -> CachedPut | None:
         put = self._puts.pop(name_of(commit, key, value_hash), None)
+        if isinstance(put, Spilled):
+            return CachedPut(put.author, self._spill.read(put, value_hash))
         self._value_bytes -= len(put.value) if put and put.value else 0
         return put
 

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """live_sealed_list.py URLS PREFIX proven|unproven|small-cache: for tests/e2e/sealed_tables.sh."""
 import json
+import os
 import sys
+import tempfile
 from pathlib import Path
 
 from creto import Client, _seal_write_cache
@@ -10,6 +12,7 @@ from creto.sealed import Collection, Identity
 urls, prefix, mode = sys.argv[1:]
 if mode == "small-cache":
     _seal_write_cache.VALUE_BYTES_MAX = 0
+    tempfile.tempdir = os.environ.get("TMPDIR")  # or Python would try other folders
 client = Client(urls.split(","), trust=Path("trust.json").read_text())
 deals = Collection(client, Path("deals.json").read_text(), identities=Identity.from_file(Path("a.age").read_text()),
                    unproven=mode == "unproven")

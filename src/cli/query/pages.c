@@ -113,8 +113,9 @@ int cr_cli_visit_pages(struct cr_query *query, const char *path, const char *lis
 {
     struct cr_pages pages = {.client = query->urls.client, .question = *CR_GET(path), .list = list};
     pages.question.history = list;
-    /* Sealed values come with the transactions that prove their senders. */
-    if (query->collection != NULL && !query->collection->is_unproven &&
+    /* Sealed values come with the transactions that prove their senders, or from one node. */
+    if (query->collection != NULL &&
+        (!query->collection->is_unproven || cr_client_compares(pages.client)) &&
         strcmp(list, "records") == 0)
         pages.parameters = "&hashes=1";
     struct cr_listing listing = {0};

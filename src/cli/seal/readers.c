@@ -7,6 +7,7 @@
 #include "cli/account_word.h"
 #include "cli/seal/proposed.h"
 #include "cli/seal/put.h"
+#include "cli/signer.h"
 
 enum { PROOF_ATTEMPTS = 6, PROOF_PAUSE_US = 200 * 1000 };
 
@@ -14,8 +15,9 @@ static struct {
     struct cr_seal_words words;
     struct cr_words readers;
     const char *out;
-    bool with_history;
+    bool with_history, yes, asks;
     struct cr_seal_pin pin;
+    struct cr_hash reader; /* of `recipient` */
     struct cr_age_recipient recipient;
     struct cr_seal_change change;
     struct cr_seal_head next;
@@ -37,41 +39,65 @@ static json_t *make_key(const struct cr_words *words, struct cr_urls *urls, int 
 static int name_account(json_t *root, struct cr_urls *urls, const struct cr_hash *sender)
 {
     (void)urls;
+    the.reader = *sender;
     json_object_update_new(root, cr_reader_key_put(sender, &the.recipient));
     return CR_EXIT_OK;
 }
 
-/* A second secret is not one for a second collection: it replaces the first in all of them. */
-static int warn_of_former_key(const struct cr_tx_outcome *outcome, int code)
+static bool has_other_key(struct cr_urls *urls, const struct cr_hash *account)
 {
     char path[2 * CR_STATE_KEY_BYTES_MAX], owner[2 * CR_HASH_BYTES + 1];
     struct cr_read keys;
-    if (code != CR_EXIT_OK) return code;
     const struct cr_hash key_hash = cr_seal_key_hash(&the.recipient);
-    const struct cr_seal_key own = cr_reader_key_record(outcome->sender, &key_hash);
-    cr_hex_encode(outcome->sender->bytes, CR_HASH_BYTES, owner);
+    const struct cr_seal_key own = cr_reader_key_record(account, &key_hash);
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, owner);
     (void)snprintf(path, sizeof path, "/v1/state?prefix=readers/%s/&owner=%s&values=0&limit=2",
                    owner, owner);
-    if (cr_read(outcome->urls->client, CR_GET(path), &keys) != CR_FOUND) {
+    if (cr_read(urls->client, CR_GET(path), &keys) != CR_FOUND) {
         (void)cr_cli_unknown("whether this secret replaces an earlier one", &keys);
-        return code; /* the key is published */
+        return the.asks; /* in doubt, a person decides */
     }
     bool has_other = false;
     const json_t *records = json_object_get(keys.json, "records");
     for (size_t i = 0; i < json_array_size(records); i++)
         has_other |= strcmp(cr_client_text(json_array_get(records, i), "key"), own.text) != 0;
     cr_read_free(&keys);
-    if (!has_other) return code;
-    return cr_cli_fail(code, "warning: this secret replaces any earlier one of the account in all "
-                             "its collections, from their next change of readers. To read old and "
-                             "new values, append this file to the earlier one. To go back, run "
-                             "'creto seal key' with the earlier file instead");
+    return has_other;
+}
+
+/* A second secret is not one for a second collection. */
+#define REPLACES                                                                              \
+    "this secret replaces any earlier one of the account in all its collections, from their " \
+    "next change of readers. "
+
+static int confirm_key(const struct cr_tx_check *check)
+{
+    the.asks = !the.yes && cr_cli_is_person();
+    if (!the.asks || !has_other_key(check->urls, &the.reader)) return CR_EXIT_OK;
+    (void)cr_cli_fail(CR_EXIT_OK, REPLACES "A further collection needs no further secret");
+    if (cr_cli_confirm("Replace it?")) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_FAILED, "nothing was published; go on with the earlier secret");
+}
+
+static int warn_of_former_key(const struct cr_tx_outcome *outcome, int code)
+{
+    if (code != CR_EXIT_OK || !has_other_key(outcome->urls, outcome->sender)) return code;
+    return cr_cli_fail(
+        code, "warning: " REPLACES
+              "To read old and new values, append this file to the earlier one. To go back, "
+              "run 'creto seal key' with the earlier file instead");
 }
 
 static int run_key(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_tx_command own = {
-        .make = make_key, .complete = name_account, .conclude = warn_of_former_key};
+    const struct cr_option option =
+        CR_OPT_SWITCH("yes", &the.yes, "do not ask before an earlier secret is replaced");
+    const struct cr_tx_command own = {.options = &option,
+                                      .options_count = 1,
+                                      .make = make_key,
+                                      .complete = name_account,
+                                      .check_new = confirm_key,
+                                      .conclude = warn_of_former_key};
     return cr_tx_submit_with(command, words, word, &own);
 }
 
@@ -189,6 +215,24 @@ static int amend_grant(struct cr_tx_draft *draft)
 
 /* ---- a new generation ---- */
 
+static void name_changed_keys(void)
+{
+    char id[2 * CR_HASH_BYTES + 1], old_name[CR_KEY_NAME_BYTES], name[CR_KEY_NAME_BYTES];
+    for (uint32_t i = 0; i < the.next.readers_count; i++) {
+        const struct cr_seal_reader *reader = &the.next.readers[i];
+        const struct cr_seal_reader *old =
+            cr_seal_head_find(&the.collection->current.head, &reader->account);
+        if (old == NULL || cr_hash_equal(&old->key_hash, &reader->key_hash)) continue;
+        cr_hex_encode(reader->account.bytes, CR_HASH_BYTES, id);
+        (void)cr_cli_fail(
+            CR_EXIT_OK,
+            "reader %s has changed its key from %s to %s. It will need the new secret for new "
+            "values; 'creto seal grant' lets that open the earlier ones",
+            id, cr_seal_key_name(&old->key_hash, old_name),
+            cr_seal_key_name(&reader->key_hash, name));
+    }
+}
+
 static int amend_change(struct cr_tx_draft *draft)
 {
     char why[CR_WHY_BYTES], manager[2 * CR_HASH_BYTES + 1];
@@ -208,6 +252,7 @@ static int amend_change(struct cr_tx_draft *draft)
     code =
         cr_cli_collection_check(the.collection, cr_seal_change(the.collection, &the.change, grants,
                                                                draft->operations, &the.next));
+    if (code == CR_EXIT_OK) name_changed_keys();
     if (code == CR_EXIT_OK) code = cr_tx_send_aside(grants, "the readers have not changed");
     json_t *gives = cr_seal_gives(the.collection, draft->signer, grants);
     if (code == CR_EXIT_OK && gives != NULL)

@@ -11,6 +11,8 @@ enum {
     ASK_AGAIN_US = 10 * 1000 * 1000,
 };
 
+#define NOT_GRANTED "it is not sealed to a generation that this identity was granted"
+
 /* ---- generations ---- */
 
 static void add_generation(struct cr_collection *c, uint32_t number, struct cr_seal_link link)
@@ -184,10 +186,15 @@ static enum cr_err unwrap_at_node(struct cr_prover *p, void *context)
     const bool is_new = !cr_authors_has(&o->c->granting, p->node);
     const enum cr_err err = read_grants(o->c);
     if (err != CR_OK || (is_new && unwrap(o))) return err;
-    return cr_client_fail(p->why, CR_ERR_MISMATCH,
-                          "it is not sealed to a generation that this identity was granted%s",
-                          is_outdated(o->c) ? "; if you have made a newer secret, use that one"
-                                            : "");
+    if (!is_outdated(o->c)) return cr_client_fail(p->why, CR_ERR_MISMATCH, NOT_GRANTED);
+    char name[CR_KEY_NAME_BYTES];
+    const struct cr_identities *own = &o->c->identities;
+    const struct cr_hash key_hash = cr_seal_key_hash(&own->list[own->count - 1].recipient);
+    return cr_client_fail(
+        p->why, CR_ERR_MISMATCH,
+        NOT_GRANTED
+        "; its key is %s. If 'creto seal show' names another one for you, you need a newer secret",
+        cr_seal_key_name(&key_hash, name));
 }
 
 static enum cr_err prove_author_at_node(struct cr_prover *p, void *context)
@@ -202,13 +209,30 @@ static enum cr_err prove_author_at_node(struct cr_prover *p, void *context)
     return CR_OK;
 }
 
+/* One node has shown the PUT before a GIVE. It may have left out a later PUT of the same bytes. */
+static enum cr_err confirm_author(struct opening *o)
+{
+    struct cr_hash writer;
+    json_t *record;
+    enum cr_err err = cr_prover_peek(&o->c->prover, o->written.key, &record);
+    if (cr_client_number(record, "version") == o->written.version &&
+        cr_json_read_hex(json_object_get(record, "writer"), writer.bytes, CR_HASH_BYTES) &&
+        !cr_hash_equal(&writer, &o->out->sender)) {
+        o->out->sender = (struct cr_hash){{0}};
+        err = cr_client_fail(o->c->prover.why, CR_ERR_MISMATCH,
+                             "it is a copy that another account has written");
+    }
+    json_decref(record);
+    return err;
+}
+
 static enum cr_err find_author(struct opening *o, const json_t *record)
 {
     struct cr_prover *p = &o->c->prover;
     if (o->c->is_unproven) {
         if (o->written.needs_value)
             return cr_client_fail(p->why, CR_ERR_CONFIG,
-                                  "an unproven read needs the values: list without hashes=1");
+                                  "an unproven history needs the values: ask without hashes=1");
         (void)cr_json_read_hex(json_object_get(record, "owner"), o->out->owner.bytes,
                                CR_HASH_BYTES);
         o->is_author_guessed = !cr_json_read_hex(json_object_get(record, "writer"),
@@ -222,6 +246,8 @@ static enum cr_err find_author(struct opening *o, const json_t *record)
                               "the nodes have pruned the proof of its sender: ask an archive node, "
                               "or read it unproven");
     }
+    if (err == CR_OK && o->written.writer == NULL && o->put.commit != o->written.version)
+        return confirm_author(o);
     return err == CR_ERR_SIGNATURE ? CR_ERR_MISMATCH : err;
 }
 
@@ -256,7 +282,7 @@ enum cr_err cr_seal_open_record(struct cr_collection *c, const json_t *key, cons
 {
     uint8_t key_bytes[CR_STATE_KEY_BYTES_MAX], value[CR_STATE_VALUE_BYTES_MAX];
     size_t key_count, value_count;
-    struct cr_hash transaction, hash;
+    struct cr_hash transaction, hash, writer;
     memset(out, 0, sizeof *out);
     const bool has_value =
         cr_json_read_bytes(json_object_get(record, "value"), value, sizeof value, &value_count);
@@ -275,6 +301,8 @@ enum cr_err cr_seal_open_record(struct cr_collection *c, const json_t *key, cons
         .out = out};
     if (cr_json_read_hex(json_object_get(record, "transaction"), transaction.bytes, CR_HASH_BYTES))
         o.written.transaction = &transaction;
+    if (cr_json_read_hex(json_object_get(record, "writer"), writer.bytes, CR_HASH_BYTES))
+        o.written.writer = &writer;
     enum cr_err err = cr_seal_check_record(c, o.written.key, 0);
     if (err == CR_OK) err = find_author(&o, record);
     return err == CR_OK ? open_value(&o) : err;
@@ -393,7 +421,10 @@ static enum cr_err open_page(struct cr_collection *c, json_t *page, uint64_t *un
             (void)json_array_remove(records, i);
             continue;
         }
-        err = open_item(c, key, record, record, unreadable);
+        if (c->is_unproven && json_object_get(record, "value_sha256") &&
+            !json_object_get(record, "value"))
+            err = cr_prover_add_values(&c->prover, page, i);
+        if (err == CR_OK) err = open_item(c, key, record, record, unreadable);
         i++;
     }
     if (json_object_get(page, "next") == NULL) cr_write_cache_close(&c->prover.cache);

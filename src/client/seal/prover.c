@@ -147,16 +147,24 @@ static bool is_value_of(const struct cr_written *written, const uint8_t *value, 
     return cr_hash_equal(&hash, &written->value_sha256);
 }
 
+/* Several accounts can have put the same bytes, and one node must not choose among them. */
+static bool may_be_author(const struct cr_written *written, const struct cr_hash *account)
+{
+    return written->writer == NULL || cr_hash_equal(written->writer, account);
+}
+
 /* Looks among the transactions that are proven already. */
 static bool recall_put(struct cr_prover *p, const struct cr_written *written, uint64_t commit,
                        struct cr_proven_put *out)
 {
     struct cr_applied put;
     const bool is_cached =
-        cr_write_cache_take_put(&p->cache, commit, written->key, &written->value_sha256, out);
+        cr_write_cache_take_put(&p->cache, commit, written->key, &written->value_sha256, out) &&
+        may_be_author(written, &out->author);
     if (is_cached && out->has_value) return true;
     if (!p->has_put || p->put.leaf.commit_index != commit ||
         !cr_receipt_find_put(&p->put, written->key, &put) ||
+        !may_be_author(written, &put.account) ||
         !is_value_of(written, put.op.value, put.op.value_bytes))
         return is_cached;
     *out = (struct cr_proven_put){put.account, p->put.leaf.id, commit, .has_value = true,
@@ -344,6 +352,64 @@ enum cr_err cr_prover_list(struct cr_prover *p, const char *prefix, const struct
     if (err == CR_OK && !pages.is_done) err = list_agreed(p, &pages, each, context);
     cr_read_free(&pages.page);
     return err;
+}
+
+struct filling {
+    json_t *records;
+    size_t first;
+    char path[PATH_BYTES];
+};
+
+/* The values of a page, by their hashes in hexadecimal. */
+static json_t *index_values(const json_t *page)
+{
+    const json_t *records = json_object_get(page, "records");
+    uint8_t bytes[CR_STATE_VALUE_BYTES_MAX];
+    char name[2 * CR_HASH_BYTES + 1];
+    json_t *values = json_object();
+    for (size_t i = 0, count; i < json_array_size(records); i++) {
+        json_t *value = json_object_get(json_array_get(records, i), "value");
+        if (!cr_json_read_bytes(value, bytes, sizeof bytes, &count)) continue;
+        cr_hex_encode(cr_sha256(bytes, count).bytes, CR_HASH_BYTES, name);
+        json_object_set(values, name, value);
+    }
+    return values;
+}
+
+static enum cr_err fill_at_node(struct cr_prover *p, void *context)
+{
+    const struct filling *f = context;
+    struct cr_read read;
+    const enum cr_err err =
+        judge_read(p, cr_read(p->client, CR_GET_FROM(p->node, f->path), &read), &read);
+    json_t *values = index_values(read.json);
+    cr_read_free(&read);
+    for (size_t i = f->first; i < json_array_size(f->records); i++) {
+        json_t *record = json_array_get(f->records, i);
+        json_t *value = json_object_get(values, cr_client_text(record, "value_sha256"));
+        if (value != NULL) json_object_set(record, "value", value);
+    }
+    json_decref(values);
+    if (json_object_get(json_array_get(f->records, f->first), "value")) return CR_OK;
+    if (err == CR_ERR_NOT_FOUND)
+        return blame(p, CR_ERR_UNAVAILABLE, "has pruned the commit of this list; list again");
+    return err != CR_OK ? err : blame(p, CR_ERR_SIGNATURE, "sends another value than the list has");
+}
+
+enum cr_err cr_prover_add_values(struct cr_prover *p, json_t *page, size_t first)
+{
+    struct filling f = {json_object_get(page, "records"), .first = first};
+    uint8_t key[CR_STATE_KEY_BYTES_MAX];
+    char hex[2 * sizeof key + 1];
+    size_t count;
+    if (!cr_json_read_bytes(json_object_get(json_array_get(f.records, first), "key"), key,
+                            sizeof key, &count))
+        return cr_client_fail(p->why, CR_ERR_UNAVAILABLE, "the node lists a record without a key");
+    cr_hex_encode(key, count, hex);
+    /* All nodes have the same cursors: commit, first key, prefix and owner. */
+    (void)snprintf(f.path, sizeof f.path, "/v1/state?limit=%zu&cursor=%" PRIu64 ".%s..",
+                   json_array_size(f.records) - first, cr_client_number(page, "commit_index"), hex);
+    return cr_prove_with_any(p, fill_at_node, &f);
 }
 
 enum cr_err cr_prover_peek(struct cr_prover *p, struct cr_state_value key, json_t **out)

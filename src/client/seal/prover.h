@@ -46,6 +46,7 @@ struct cr_written {
     struct cr_hash value_sha256;
     uint64_t version;
     const struct cr_hash *transaction; /* NULL: the node's history names it */
+    const struct cr_hash *writer;      /* as the nodes name it; may be NULL */
     bool needs_value;                  /* the caller has only its hash */
 };
 /* Proves the PUT of this value: in that version, or before a GIVE in it. */
@@ -67,6 +68,10 @@ typedef void cr_listed_each(void *context, const struct cr_listed *record);
 CR_MUST_CHECK enum cr_err cr_prover_list(struct cr_prover *prover, const char *prefix,
                                          const struct cr_hash *owner, cr_listed_each *each,
                                          void *context);
+/* Gives values to the records of a page of hashes: to the one at `first`, and to later ones that
+ * come in the same answer. One node sends them. */
+CR_MUST_CHECK enum cr_err cr_prover_add_values(struct cr_prover *prover, json_t *page,
+                                               size_t first);
 /* The record as any node shows it; nothing is proven. *out is NULL if there is none. */
 CR_MUST_CHECK enum cr_err cr_prover_peek(struct cr_prover *prover, struct cr_state_value key,
                                          json_t **out);

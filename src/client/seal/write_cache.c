@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/seal/write_cache.h"
 
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "crypto/hash.h"
 #include "crypto/sha256.h"
 
@@ -35,7 +39,35 @@ void cr_write_cache_open(struct cr_write_cache *cache, size_t value_bytes_max)
 void cr_write_cache_close(struct cr_write_cache *cache)
 {
     json_decref(cache->entries);
+    if (cache->has_file) (void)close(cache->file);
     *cache = (struct cr_write_cache){0};
+}
+
+/* Returns where the value ends in the file, or 0. */
+static size_t spill(struct cr_write_cache *cache, const uint8_t *value, size_t count)
+{
+    if (cache->value_bytes_max == 0 || cache->file_bytes + count > CR_SPILLED_BYTES_MAX) return 0;
+    if (!cache->has_file) {
+        const char *folder = getenv("TMPDIR");
+        if (folder == NULL || folder[0] == 0) folder = "/tmp";
+        cache->file = open(folder, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
+        cache->has_file = cache->file >= 0;
+    }
+    if (!cache->has_file ||
+        pwrite(cache->file, value, count, (off_t)cache->file_bytes) != (ssize_t)count)
+        return 0;
+    cache->file_bytes += count;
+    return cache->file_bytes;
+}
+
+static bool read_spilled(const struct cr_write_cache *cache, const struct cr_hash *value_sha256,
+                         struct cr_proven_put *put)
+{
+    const off_t start = (off_t)(put->file_end - put->value_bytes);
+    if (pread(cache->file, put->value, put->value_bytes, start) != (ssize_t)put->value_bytes)
+        return false;
+    const struct cr_hash hash = cr_sha256(put->value, put->value_bytes);
+    return cr_hash_equal(&hash, value_sha256);
 }
 
 static void add_put(struct cr_write_cache *cache, const struct cr_receipt *r,
@@ -51,11 +83,13 @@ static void add_put(struct cr_write_cache *cache, const struct cr_receipt *r,
 
     struct cr_proven_put put = {applied->account, r->leaf.id, .commit = r->leaf.commit_index};
     put.has_value = cache->value_bytes + op->value_bytes <= cache->value_bytes_max;
-    put.value_bytes = put.has_value ? op->value_bytes : 0;
-    if (put.value_bytes > 0) memcpy(put.value, op->value, put.value_bytes);
-    json_t *entry = json_stringn_nocheck((const char *)&put, PUT_HEADER_BYTES + put.value_bytes);
+    put.value_bytes = op->value_bytes;
+    if (!put.has_value) put.file_end = spill(cache, op->value, op->value_bytes);
+    const size_t kept_bytes = put.has_value ? op->value_bytes : 0;
+    if (kept_bytes > 0) memcpy(put.value, op->value, kept_bytes);
+    json_t *entry = json_stringn_nocheck((const char *)&put, PUT_HEADER_BYTES + kept_bytes);
     if (json_object_setn_new_nocheck(cache->entries, name.bytes, sizeof name, entry) == 0)
-        cache->value_bytes += put.value_bytes;
+        cache->value_bytes += kept_bytes;
 }
 
 void cr_write_cache_add(struct cr_write_cache *cache, const struct cr_receipt *r)
@@ -65,6 +99,7 @@ void cr_write_cache_add(struct cr_write_cache *cache, const struct cr_receipt *r
     if (json_object_size(cache->entries) >= CR_CACHED_WRITES_MAX) {
         json_object_clear(cache->entries);
         cache->value_bytes = 0;
+        cache->file_bytes = 0;
     }
     for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
          cr_applied_next(&applied);) {
@@ -84,8 +119,10 @@ bool cr_write_cache_take_put(struct cr_write_cache *cache, uint64_t commit,
     const json_t *entry = json_object_getn(cache->entries, name.bytes, sizeof name);
     if (entry == NULL) return false;
     memcpy(out, json_string_value(entry), json_string_length(entry));
-    CR_ASSERT(out->value_bytes <= cache->value_bytes);
-    cache->value_bytes -= out->value_bytes;
+    const size_t kept_bytes = json_string_length(entry) - PUT_HEADER_BYTES;
+    CR_ASSERT(kept_bytes <= cache->value_bytes);
+    cache->value_bytes -= kept_bytes;
+    if (out->file_end > 0) out->has_value = read_spilled(cache, value_sha256, out);
     json_object_deln(cache->entries, name.bytes, sizeof name);
     return true;
 }

@@ -11,13 +11,17 @@
 
 enum {
     CR_CACHED_WRITES_MAX = 500 * 1000,     /* then the cache starts over */
-    CR_CACHED_VALUE_BYTES_MAX = 128 << 20, /* further writes are kept without their values */
+    CR_CACHED_VALUE_BYTES_MAX = 128 << 20, /* further values wait in a temporary file */
+    CR_SPILLED_BYTES_MAX = 2000 << 20,     /* further writes are kept without their values */
 };
 
 /* All zero: it is closed, and keeps nothing. */
 struct cr_write_cache {
     json_t *entries;
     size_t value_bytes, value_bytes_max;
+    bool has_file;
+    int file; /* it has no name, and only what the ledger shows to everybody */
+    size_t file_bytes;
 };
 
 /* A PUT that is the last write of its key in a transaction. */
@@ -26,10 +30,11 @@ struct cr_proven_put {
     uint64_t commit;
     bool has_value;
     size_t value_bytes;
+    size_t file_end; /* of a value that waits in the file; else 0 */
     uint8_t value[CR_STATE_VALUE_BYTES_MAX];
 };
 
-/* It does nothing if the cache is open. */
+/* It does nothing if the cache is open. With a maximum of 0 it keeps no values, and has no file. */
 void cr_write_cache_open(struct cr_write_cache *cache, size_t value_bytes_max);
 void cr_write_cache_close(struct cr_write_cache *cache);
 

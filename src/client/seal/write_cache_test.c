@@ -3,6 +3,8 @@
  * the last writes of that commit, and keeps no more bytes than it may. */
 #include "base/testing/unit.h"
 
+#include <unistd.h>
+
 #include "client/seal/write_cache.h"
 #include "crypto/sha256.h"
 
@@ -49,16 +51,27 @@ static void only_the_last_write_of_that_commit_is_found(void **state)
     cr_write_cache_close(&cache);
 }
 
-static void a_full_cache_keeps_the_author_without_the_value(void **state)
+static void a_full_cache_keeps_values_in_a_file(void **state)
 {
     (void)state;
     cr_write_cache_open(&cache, 1);
     add_transaction();
     add_transaction();
-    assert_true(take(7, 'b', '3') && !put.has_value && put.author.bytes[0] == 9);
+    assert_true(take(7, 'b', '3') && put.has_value && put.value[0] == '3' &&
+                put.author.bytes[0] == 9);
     assert_true(take(7, 'a', '2') && put.has_value);
     assert_int_equal(cache.value_bytes, 0);
     assert_int_equal(json_object_size(cache.entries), 0);
+    cr_write_cache_close(&cache);
+}
+
+static void a_damaged_file_gives_the_author_without_the_value(void **state)
+{
+    (void)state;
+    cr_write_cache_open(&cache, 1);
+    add_transaction();
+    assert_int_equal(pwrite(cache.file, "4", 1, 0), 1);
+    assert_true(take(7, 'b', '3') && !put.has_value && put.author.bytes[0] == 9);
     cr_write_cache_close(&cache);
 }
 
@@ -66,7 +79,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_last_write_of_that_commit_is_found),
-        cmocka_unit_test(a_full_cache_keeps_the_author_without_the_value),
+        cmocka_unit_test(a_full_cache_keeps_values_in_a_file),
+        cmocka_unit_test(a_damaged_file_gives_the_author_without_the_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

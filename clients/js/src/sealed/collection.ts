@@ -275,10 +275,15 @@ export class Collection {
    */
   async *list(prefix: Text | Uint8Array = `${this.#pins.name}/`): AsyncGenerator<SealedValue> {
     const [opener, cache] = [this.#newOpener(), new WriteCache()];
-    for await (const record of this.#source.list(this.#keyOf(prefix), "", !opener.unproven)) {
-      const key = toBytes(record.key);
-      if (isKeyOfValue(this.#pins, key))
-        yield (await opener.openVersion(key, record, cache)).result;
+    const form = opener.unproven ? "values-once" : "hashes";
+    try {
+      for await (const record of this.#source.list(this.#keyOf(prefix), "", form)) {
+        const key = toBytes(record.key);
+        if (isKeyOfValue(this.#pins, key))
+          yield (await opener.openVersion(key, record, cache)).result;
+      }
+    } finally {
+      cache.clear();
     }
   }
 

@@ -12,6 +12,7 @@ import { isText } from "../steps.js";
 import { pathOf, percent, questionOf } from "../subject.js";
 import { pause, unlessAborted } from "../tasks.js";
 import type { LedgerRecord, RecordVersion } from "../types.js";
+import { hashOf } from "./formats.js";
 
 const SHORT_LIST_PAGES_MAX = 16;
 const EMPTY_PAGES_MAX = 256; // in a row
@@ -194,13 +195,35 @@ export class Source {
     return askNodes(this.nodes, questionOf<LedgerRecord>(pathOf("state", key)));
   }
 
-  /** With `hashes`, a record may have `value_sha256` in place of its value. */
-  async *list(prefix: Uint8Array, filter = "", hashes = false): AsyncGenerator<LedgerRecord> {
+  /** Adds the values of one node to a page of hashes. If one does not fit, nodes must agree. */
+  async #addValues(page: Page<LedgerRecord>, question: Question<Page<LedgerRecord>>) {
+    const hashes = page.items.map((item) => (item as { value_sha256?: string }).value_sha256);
+    if (!hashes.some(Boolean)) return page;
+    const [sent] = await this.gather("one", (node) => node.ask(question));
+    const values = new Map(sent.items.map(({ value = "" }) => [hashOf(toBytes(value)), value]));
+    if (hashes.some((hash) => hash && !values.has(hash))) return this.#askAgreed(question);
+    for (const [i, hash] of hashes.entries())
+      if (hash) page.items[i].value = values.get(hash) as Text;
+    return page;
+  }
+
+  /**
+   * - "hashes": a record may have `value_sha256` in place of its value.
+   * - "values-once": nodes agree on the hashes, and one of them sends the values.
+   */
+  async *list(
+    prefix: Uint8Array,
+    filter = "",
+    form?: "hashes" | "values-once",
+  ): AsyncGenerator<LedgerRecord> {
+    let hashes = form === "hashes" || (form === "values-once" && this.nodes.all.length > 1);
     let [query, last]: [string, LedgerRecord?] = [`prefix=${percent(prefix)}${filter}`];
     for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
       const question = questionOfRecords(prefix, `limit=${AGREED_PAGE_ITEMS}&${query}`, last);
-      const { items, next }: Page<LedgerRecord> = await this.#askAgreed(question, hashes);
-      hashes &&= items.every(({ value }) => value === undefined);
+      let page: Page<LedgerRecord> = await this.#askAgreed(question, hashes);
+      hashes &&= page.items.every(({ value }) => value === undefined);
+      if (form === "values-once") page = await this.#addValues(page, question);
+      const { items, next } = page;
       yield* items;
       if (!next) return;
       [query, last] = [`cursor=${percent(String(next))}`, items.at(-1) ?? last];

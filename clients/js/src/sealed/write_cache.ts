@@ -4,10 +4,11 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { toBytes, toHex } from "../bytes.js";
 import { hashOf } from "./formats.js";
+import { type Place, Spill } from "./spill.js";
 
 export const LIMITS = {
   writes: 500_000, // then the cache starts over
-  valueBytes: 128 << 20, // further puts are kept without their values
+  valueBytes: 128 << 20, // further values wait in a temporary file
 };
 
 /** `value` is missing if the cache had no room for it. */
@@ -21,12 +22,18 @@ const nameOf = (commit: number, key: Uint8Array, detail: string) =>
 
 /** A list has each record once, so an entry is removed when it is used. */
 export class WriteCache {
-  readonly #puts = new Map<string, CachedPut>();
+  readonly #puts = new Map<string, CachedPut & { place?: Place }>();
   readonly #gives = new Set<string>();
+  readonly #spill = new Spill();
   #valueBytes = 0;
 
   #makeRoom(): void {
-    if (this.#puts.size + this.#gives.size < LIMITS.writes) return;
+    if (this.#puts.size + this.#gives.size >= LIMITS.writes) this.clear();
+  }
+
+  /** It also closes the file. */
+  clear(): void {
+    this.#spill.clear();
     this.#puts.clear();
     this.#gives.clear();
     this.#valueBytes = 0;
@@ -37,7 +44,7 @@ export class WriteCache {
     if (this.#puts.has(name)) return;
     this.#makeRoom();
     const fits = this.#valueBytes + value.length <= LIMITS.valueBytes;
-    this.#puts.set(name, fits ? { author, value } : { author });
+    this.#puts.set(name, fits ? { author, value } : { author, place: this.#spill.write(value) });
     if (fits) this.#valueBytes += value.length;
   }
 
@@ -45,6 +52,7 @@ export class WriteCache {
     const name = nameOf(commit, key, valueHash);
     const put = this.#puts.get(name);
     this.#puts.delete(name);
+    if (put?.place) return { author: put.author, value: this.#spill.read(put.place, valueHash) };
     this.#valueBytes -= put?.value?.length ?? 0;
     return put;
   }

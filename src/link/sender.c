@@ -47,6 +47,8 @@ static bool await_outcome(struct cr_relay *relay, const struct cr_bytes *tx)
     struct cr_link *link = relay->link;
     struct cr_call_result result;
     struct cr_call *call;
+    /* Proofs are public, and no stranger's collection may hold them up. */
+    cr_client_set_unguarded(link->home, true);
     if (cr_client_submit(link->home, tx, 1, TIMEOUT_MS, &call) != CR_OK)
         return cr_link_fail(link, "%s", cr_client_error(link->home));
     const enum cr_err err = cr_call_wait(call);

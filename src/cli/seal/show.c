@@ -115,10 +115,11 @@ static int save_disclosure(const char *name, const struct cr_unsealed *opened)
     static struct cr_receipt_order order;
     static char receipt_path[CR_PATH_BYTES_MAX + 16];
     char secret_path[CR_PATH_BYTES_MAX + 16];
-    if (opened->is_sender_unknown)
+    if (opened->is_sender_unknown) {
         return cr_cli_fail(CR_EXIT_VERIFICATION,
                            "a copy would disclose another record; ask an archive node, or "
                            "let the owner write the value again");
+    }
     const struct secret secret = write_secret(opened);
     (void)snprintf(receipt_path, sizeof receipt_path, "%s.tlog-proof", name);
     (void)snprintf(secret_path, sizeof secret_path, "%s.secret", name);
@@ -153,10 +154,11 @@ static int run_disclose(const struct cr_command *command, int words, char **word
     if (out == NULL || query.collection == NULL)
         return cr_cli_fail(CR_EXIT_USAGE,
                            "name the collection and the files: --seal FILE --out NAME");
-    if (query.seal.is_unproven && query.at != NULL)
+    if (query.seal.is_unproven && query.at != NULL) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
             "--unproven discloses only the current value; for --at, ask an archive node");
+    }
     code = cr_cli_fetch_record(&query, &record);
     if (code == CR_EXIT_OK) {
         code = cr_cli_collection_check(

@@ -104,6 +104,13 @@ static void upgrade_to_3(const struct cr_context *context)
     cr_writers_begin(context);
 }
 
+static void upgrade_to_4(const struct cr_context *context)
+{
+    const struct cr_settings before = cr_settings_running(context->genesis, context->state);
+    const struct cr_settings settings = cr_settings_carry_over(&before, CR_PROTOCOL_4);
+    cr_settings_put_running(context->state, &settings);
+}
+
 void cr_rules_upgrade(const struct cr_context *context, uint32_t earlier, uint32_t next)
 {
     CR_ASSERT(!cr_protocol_reaches(earlier, next));
@@ -113,6 +120,7 @@ void cr_rules_upgrade(const struct cr_context *context, uint32_t earlier, uint32
     case CR_PROTOCOL_DRAFT: return;
     case CR_PROTOCOL_2: upgrade_to_2(context, earlier); return;
     case CR_PROTOCOL_3: upgrade_to_3(context); return;
+    case CR_PROTOCOL_4: upgrade_to_4(context); return;
     }
 }
 

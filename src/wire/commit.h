@@ -29,6 +29,7 @@ enum cr_protocol {
     CR_PROTOCOL_1 = 1,
     CR_PROTOCOL_2 = 2,
     CR_PROTOCOL_3 = 3,
+    CR_PROTOCOL_4 = 4,
     CR_PROTOCOL_DRAFT = 1003,
 };
 

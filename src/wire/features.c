@@ -11,15 +11,14 @@ enum {
     OF_2 = OF_DRAFT | HAS(REVISED_RULES) | HAS(RECEIPTS) | HAS(REPLACEMENT) | HAS(GENESIS_OWNERS) |
            HAS(LONG_PROFILES),
     OF_3 = OF_2 | HAS(VOIDING) | HAS(CONTRACTS),
+    OF_4 = OF_3 | HAS(LIVE_SEATS) | HAS(LOADED_MODULES) | HAS(CONTRACT_FACTS),
 };
 
 static const struct {
     uint32_t protocol, features;
 } rows[] = {
-    {CR_PROTOCOL_1, 0},
-    {CR_PROTOCOL_DRAFT, OF_DRAFT},
-    {CR_PROTOCOL_2, OF_2},
-    {CR_PROTOCOL_3, OF_3},
+    {CR_PROTOCOL_1, 0},    {CR_PROTOCOL_DRAFT, OF_DRAFT}, {CR_PROTOCOL_2, OF_2},
+    {CR_PROTOCOL_3, OF_3}, {CR_PROTOCOL_4, OF_4},
 };
 
 enum { UNKNOWN = CR_COUNT_OF(rows) };

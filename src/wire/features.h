@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* features.h: what each protocol has (docs/spec/upgrades.md#features).
  *
- * Protocol numbers do not ascend: their order is 1, 1003, 2, 3. So code asks for a feature and
+ * Protocol numbers do not ascend: their order is 1, 1003, 2, 3, 4. So code asks for a feature and
  * never compares numbers; tools/lint checks that. The number 0 counts as 1. An unknown number comes
  * after all known ones and has all features, so that it never selects older rules. Pure. */
 #ifndef CR_WIRE_FEATURES_H
@@ -9,8 +9,12 @@
 
 #include "wire/commit.h"
 
-/* The newest protocol that is frozen, and the default of new networks. */
-enum { CR_PROTOCOL_NEWEST = CR_PROTOCOL_3 };
+enum {
+    /* The newest protocol that is frozen, and the default of new networks. */
+    CR_PROTOCOL_NEWEST = CR_PROTOCOL_3,
+    /* Its bytes may still change, so only tests choose it (os/protocol.h). */
+    CR_PROTOCOL_UNFROZEN = CR_PROTOCOL_4,
+};
 
 #define CR_FEATURES(X)                                                                         \
     X(GOVERNANCE)     /* settings, groups, organisations, stake: ledger/rules.h */             \
@@ -25,7 +29,10 @@ enum { CR_PROTOCOL_NEWEST = CR_PROTOCOL_3 };
     X(GENESIS_OWNERS) /* a genesis can name the owners of validators */                        \
     X(LONG_PROFILES)  /* keys of validators name their algorithm; an address can be omitted */ \
     X(VOIDING)        /* a lost transaction that cannot execute after a recovery is voided */  \
-    X(CONTRACTS)      /* ledger/contracts/, and traces in the results */
+    X(CONTRACTS)      /* ledger/contracts/, and traces in the results */                       \
+    X(LIVE_SEATS)     /* a seat gets votes only after a sign of life */                        \
+    X(LOADED_MODULES) /* budgets pay for a module only if nodes may have to load it */         \
+    X(CONTRACT_FACTS) /* contracts learn the kind of an id, and the time in pauses */
 
 #define CR_FEATURE_ENUM(name) CR_FEATURE_##name,
 enum cr_feature { CR_FEATURES(CR_FEATURE_ENUM) CR_FEATURES_COUNT };

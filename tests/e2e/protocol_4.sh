@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a network changes from protocol 3 to 4, and goes on giving receipts.
+# Method: four members and a standby, whose programs know the protocol that is not frozen.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+export CR_NEXT_PROTOCOL=1
+at() { "$creto" "$@" --home "$home"; }
+shows() { [ "$(get 0 "$1" | jq -c "$2")" = "$3" ]; }
+has_receipt() { works put 0 "$1" x --receipt "$1.r" && works "$creto-verify" "$1.r" --trust trust.json; }
+
+idle_ms=50
+must 'a network of protocol 3 comes up' up 4 --standbys 1 --protocol 3 --epoch-rounds 30
+must 'it has a trust file' works at trust new
+must 'the decider chooses protocol 4' works at settings set protocol=4 token_decimals=2
+must 'the chain changes' wait_until 60 shows /v1/protocol .protocol 4
+check 'the settings are kept' shows /v1/settings '.settings | [.protocol, .token_decimals, .deployers]' '[4,2,0]'
+check 'there is no way back' fails_with 1 bad-setting at settings set protocol=3
+check 'a new receipt verifies with the old trust file' has_receipt after
+check 'certificates lead across the change' works at trust update
+
+must 'a new genesis is made' works "$creto" genesis new new.json --chain new --validator node0/validator.json
+check 'it has protocol 4' equal "$(jq .protocol new.json)" 4
+check 'and is refused without the variable' fails_with 2 'protocol 4 needs a newer program' \
+    env -u CR_NEXT_PROTOCOL "$creto" genesis show new.json

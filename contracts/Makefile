@@ -17,12 +17,14 @@ all: c rust assemblyscript bridges
 
 include kits/c/kit.mk kits/rust/kit.mk
 
-c: $(patsubst %,$(OUT)/%.wasm,counter token registry swap probe)
+c: $(patsubst %,$(OUT)/%.wasm,counter token registry swap probe extras)
 
 vpath %.c $(wildcard examples/*) attestors ../tests/contracts
 
 $(OUT)/%.wasm: %.c $(C_KIT_FILES) | c-toolchain $(OUT)
 	$(BUILD_C)
+
+$(OUT)/token.wasm: examples/token/token.flags
 
 bridges: $(patsubst %,$(OUT)/%.wasm,link attestors judge)
 

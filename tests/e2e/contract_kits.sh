@@ -35,6 +35,30 @@ for name in token escrow counter-assemblyscript; do
 done
 check 'the token has less than 8 KiB' test "$(wc -c <"$modules/token.wasm")" -lt 8192
 
+check 'it refuses malformed inputs' passes "$modules" "$root/tests/contracts/token_input.test"
+
+# The default budget has 50,000,000 fuel a second.
+batch=$(seq -s , -f '$holder%g=10000' 100)
+cat >rates.test <<TXT
+account bank
+$(seq -f 'account holder%g' 100)
+bank: deploy token token.wasm {"supply":1000000000}
+bank: call token pay $batch
+bank: call token pay \$holder1=250
+expect fuel $((50000000 / 1200))
+bank: call token pay $batch
+expect fuel $((100 * 50000000 / 5000))
+TXT
+check 'it makes 1,200 single transfers a second, and 5,000 in batches' passes "$modules" rates.test
+
+is_refused() { # is_refused FOLDER ID WHAT
+    sed "s/WRONG/$2/; s/WHAT/$3/" "$root/tests/contracts/wrong_ids.test" >wrong.test && passes "$1" wrong.test
+}
+check 'no example pays an unknown id' is_refused "$modules" '${token.code}' 'no account'
+for name in token registry swap holder; do
+    check "or the $name" is_refused "$modules" "\$$name" 'a contract'
+done
+
 # ---- each function of the kits ----
 # A transaction of the vectors has a key of ML-DSA-44, and ends with the signature of its id.
 signed=$(jq -r '.[0] | .transaction.operations[0].key + .binary[-4840:] + .id' "$root/tests/vectors/transactions.json")
@@ -45,6 +69,9 @@ expect message forged
 TXT
 cp "$modules/probe-rust.wasm" rust/probe.wasm
 check 'the C kit passes the probe' passes "$modules" probe.test
+check 'and has strings, wide integers, roles and a stop' passes "$modules" "$root/tests/contracts/extras.test"
+check 'its wide integers equal those of JavaScript' works node "$root/tests/contracts/wide.js" "$modules/extras.wasm"
+check 'what a module does not use costs no bytes' test "$(wc -c <"$modules/counter.wasm")" -lt 1700
 check 'the Rust kit passes the probe' passes rust probe.test
 
 printf '%s\n' 'account a' 'a: deploy probe probe.wasm' 'query probe recurse {"depth":32}' >trap.test

@@ -62,8 +62,13 @@ static void set_holder(struct asset asset, struct bytes holder, struct bytes eve
 
 static void move(struct asset asset, const struct id *to)
 {
-    REQUIRE(creto_balance(to) >= 0, "the receiver is no account");
+    creto_require_receiver(to);
     set_holder(asset, id_to_hex(to), TEXT("transferred"));
+}
+
+EXPORT(init)
+{
+    creto_mark_contract();
 }
 
 /* {"asset":NAME,"about":TEXT}: in the caller's organisation. The caller holds it. */

@@ -78,6 +78,7 @@ EXPORT(init)
     creto_put(TEXT("token"), id_to_hex(json_id(&input, "token")));
     creto_put(TEXT("registry"), id_to_hex(json_id(&input, "registry")));
     json_close(&input);
+    creto_mark_contract();
 }
 
 /* {ASSET,"price":N}, by the holder, after it has made the swap the asset's agent. */
@@ -91,6 +92,8 @@ EXPORT(offer)
     json_close(&input);
 
     REQUIRE(offer.price > 0, "the price must be above 0");
+    /* The swap could neither pay a contract nor return the asset to it. */
+    REQUIRE(!creto_is_contract(&context->caller), "the seller is a contract");
     move_asset(&offer, &context->caller, &context->self);
     struct json_writer record = {0};
     json_put_id(&record, "seller", &context->caller);

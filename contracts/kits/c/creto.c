@@ -74,7 +74,11 @@ static const struct id zero_id;
 
 bool id_equal(const struct id *a, const struct id *b)
 {
-    return bytes_equal((struct bytes){a->bytes, 32}, (struct bytes){b->bytes, 32});
+    uint64_t left[4], right[4];
+    memcpy(left, a, sizeof left);
+    memcpy(right, b, sizeof right);
+    return (left[0] == right[0]) & (left[1] == right[1]) & (left[2] == right[2]) &
+           (left[3] == right[3]);
 }
 
 bool id_is_zero(const struct id *id)
@@ -90,17 +94,24 @@ static uint64_t hex_digits(uint64_t values)
     return values + EACH_BYTE('0') + are_letters * ('a' - '0' - 10);
 }
 
-struct bytes id_to_hex(const struct id *id)
+void creto_write_hex(const struct id *id, char text[64])
 {
-    uint8_t *text = creto_allocate(64);
-    for (size_t i = 0; i < 32; i += 4) {
+    size_t i = 32;
+    do {
+        i -= 4;
         uint64_t word = 0;
         memcpy(&word, id->bytes + i, 4);
         word = (word | word << 16) & 0x0000ffff0000ffff;
         word = (word | word << 8) & 0x00ff00ff00ff00ff; /* a zero behind each byte */
         word = hex_digits((word >> 4 | word << 8) & EACH_BYTE(15));
         memcpy(text + 2 * i, &word, 8);
-    }
+    } while (i > 0);
+}
+
+struct bytes id_to_hex(const struct id *id)
+{
+    void *text = creto_allocate(64);
+    creto_write_hex(id, text);
     return (struct bytes){text, 64};
 }
 

@@ -10,6 +10,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The oldest protocol on which the module is to run. PROTOCOL in the Makefile sets it. */
+#ifndef CRETO_PROTOCOL
+#define CRETO_PROTOCOL 3
+#endif
+
 /* Defines a function that can be called from outside: EXPORT(add) { ... } */
 #define EXPORT(name) __attribute__((export_name(#name))) void export_##name(void)
 
@@ -31,7 +36,7 @@ bool bytes_are_label(struct bytes text);
 /* Memory that is aligned to 8 and not cleared. */
 void *creto_allocate(size_t count);
 
-/* There is no C library. These three are instructions of WebAssembly. */
+/* These three are instructions of WebAssembly. <string.h> has more. */
 #define memcpy  __builtin_memcpy
 #define memmove __builtin_memmove
 #define memset  __builtin_memset
@@ -49,6 +54,7 @@ bool id_equal(const struct id *a, const struct id *b);
 bool id_is_zero(const struct id *id);
 /* 64 lower-case digits. */
 struct bytes id_to_hex(const struct id *id);
+void creto_write_hex(const struct id *id, char text[64]);
 /* Takes both cases. NULL: the text is not 64 hexadecimal digits. */
 const struct id *id_from_hex(struct bytes text);
 
@@ -59,6 +65,8 @@ const struct id *id_from_hex(struct bytes text);
 uint64_t amount_add(uint64_t a, uint64_t b);
 uint64_t amount_subtract(uint64_t a, uint64_t b);
 uint64_t amount_multiply(uint64_t a, uint64_t b);
+/* a * b / divisor, rounded down. The product may have 128 bits. */
+uint64_t creto_mul_div(uint64_t a, uint64_t b, uint64_t divisor);
 struct bytes amount_to_text(uint64_t amount);
 /* False: the text is not an amount in decimal digits, without a sign or leading zeros. */
 bool amount_from_text(struct bytes text, uint64_t *amount);
@@ -117,6 +125,32 @@ void creto_emit(struct bytes name, struct bytes data);
 /* Returns the output. If `code` is not NULL, the call fails unless the contract has that code. */
 struct bytes creto_call(const struct id *contract, const struct id *code, struct bytes function,
                         uint64_t amount, struct bytes input);
+
+/* ---- roles, whose names are labels, and the emergency stop ---- */
+
+void creto_require_owner(void);
+/* Each fails unless the contract's owner calls. */
+void creto_grant(struct bytes role, const struct id *account);
+void creto_revoke(struct bytes role, const struct id *account);
+bool creto_has_role(struct bytes role, const struct id *account);
+void creto_require_role(struct bytes role);
+
+/* The owner or a caller with the role "guardian" stops. Only the owner resumes. */
+void creto_stop(void);
+void creto_resume(void);
+/* Fails during a stop. Begin each function that moves assets with it. */
+void creto_require_running(void);
+
+/* ---- receivers and deadlines ---- */
+
+/* Writes the record "contract". Call it in `init`. */
+void creto_mark_contract(void);
+/* A module for protocol 3 recognises only itself, and contracts that have marked themselves. */
+bool creto_is_contract(const struct id *id);
+/* Fails if the id does not exist, or is a contract other than the caller. */
+void creto_require_receiver(const struct id *id);
+/* The clock for deadlines: ledger time, without pauses if the module is for protocol 4. */
+uint64_t creto_running_ms(void);
 
 /* ---- cryptography ---- */
 

@@ -33,6 +33,11 @@ int32_t HOST(verify)(const void *key, size_t key_count, const void *message, siz
                      const void *context, size_t context_count, const void *signature,
                      size_t signature_count);
 
+/* From protocol 4 on. A module imports only the functions that it calls. */
+enum { HOST_KIND_NONE, HOST_KIND_ACCOUNT, HOST_KIND_GROUP, HOST_KIND_CONTRACT };
+int32_t HOST(kind)(const void *id);
+int64_t HOST(paused)(void);
+
 #undef HOST
 
 #endif

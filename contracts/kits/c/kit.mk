@@ -8,7 +8,7 @@
 CLANG ?= clang
 
 C_KIT       := $(dir $(lastword $(MAKEFILE_LIST)))
-C_KIT_FILES := $(addprefix $(C_KIT),creto.c json.c map.c creto.h host.h kit.mk)
+C_KIT_FILES := $(addprefix $(C_KIT),creto.c guards.c json.c map.c string.c wide.c creto.h host.h libc/string.h kit.mk)
 
 # A call pays for each byte of the module, so it is optimised for size and as a whole. The features are named,
 # so that every version of clang stays within those that the ledger accepts. With a plain -Os, clang would
@@ -16,12 +16,16 @@ C_KIT_FILES := $(addprefix $(C_KIT),creto.c json.c map.c creto.h host.h kit.mk)
 WASM_CFLAGS := --target=wasm32 -mcpu=mvp -mbulk-memory -msign-ext -mnontrapping-fptoint \
     -std=c17 -ffreestanding -nostdlib -Xclang -Os -flto -Wall -Wextra -Wconversion
 
+# With PROTOCOL=4 a module uses the host functions of that protocol, and older chains refuse it.
+WASM_CFLAGS += $(if $(PROTOCOL),-DCRETO_PROTOCOL=$(PROTOCOL))
+
 # The stack lies first, so that an overflow traps and overwrites nothing. Loads cost a quarter if the memory
 # has at most 8 pages. The names of the functions stay, for the messages about traps.
-WASM_LDFLAGS := -Wl,--no-entry,--stack-first,-z,stack-size=32768,--max-memory=524288 \
-    -Wl,--strip-debug,--compress-relocations
+# A file NAME.flags beside NAME.c has more options for that module.
+WASM_LDFLAGS = -Wl,--no-entry,--stack-first,-z,stack-size=32768,--max-memory=524288 \
+    -Wl,--strip-debug,--compress-relocations $(shell cat $(basename $<).flags 2>/dev/null)
 
-BUILD_C = $(CLANG) $(WASM_CFLAGS) -I$(C_KIT) $(WASM_LDFLAGS) -o $@ $(filter %.c,$^)
+BUILD_C = $(CLANG) $(WASM_CFLAGS) -I$(C_KIT) -I$(C_KIT)libc $(WASM_LDFLAGS) -o $@ $(filter %.c,$^)
 
 .PHONY: c-toolchain
 c-toolchain:

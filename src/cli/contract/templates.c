@@ -19,6 +19,10 @@ EMBED(kit_c_host_h, "kits/c/host.h");
 EMBED(kit_c_creto_c, "kits/c/creto.c");
 EMBED(kit_c_json_c, "kits/c/json.c");
 EMBED(kit_c_map_c, "kits/c/map.c");
+EMBED(kit_c_guards_c, "kits/c/guards.c");
+EMBED(kit_c_string_c, "kits/c/string.c");
+EMBED(kit_c_wide_c, "kits/c/wide.c");
+EMBED(kit_c_string_h, "kits/c/libc/string.h");
 EMBED(kit_c_kit_mk, "kits/c/kit.mk");
 
 EMBED(kit_rust_cargo_toml, "kits/rust/Cargo.toml");
@@ -39,18 +43,24 @@ EMBED(example_counter_test, "examples/counter/counter.test");
 EMBED(example_escrow_rs, "examples/escrow/escrow.rs");
 EMBED(example_escrow_test, "examples/escrow/escrow.test");
 EMBED(example_token_c, "examples/token/token.c");
+EMBED(example_token_flags, "examples/token/token.flags");
+EMBED(example_token_interface, "examples/token/token.interface.json");
 EMBED(example_token_test, "examples/token/token.test");
 EMBED(example_registry_c, "examples/registry/registry.c");
+EMBED(example_registry_interface, "examples/registry/registry.interface.json");
 EMBED(example_registry_test, "examples/registry/registry.test");
 EMBED(example_swap_c, "examples/swap/swap.c");
+EMBED(example_swap_interface, "examples/swap/swap.interface.json");
 EMBED(example_swap_test, "examples/swap/swap.test");
 
 static const struct cr_template_file c_kit[] = {
-    {"README.md", cr_template_readme}, {".gitignore", cr_template_gitignore},
-    {"Makefile", cr_template_c_make},  {"kit/creto.h", cr_kit_c_creto_h},
-    {"kit/host.h", cr_kit_c_host_h},   {"kit/creto.c", cr_kit_c_creto_c},
-    {"kit/json.c", cr_kit_c_json_c},   {"kit/map.c", cr_kit_c_map_c},
-    {"kit/kit.mk", cr_kit_c_kit_mk},   {0},
+    {"README.md", cr_template_readme},   {".gitignore", cr_template_gitignore},
+    {"Makefile", cr_template_c_make},    {"kit/creto.h", cr_kit_c_creto_h},
+    {"kit/host.h", cr_kit_c_host_h},     {"kit/creto.c", cr_kit_c_creto_c},
+    {"kit/json.c", cr_kit_c_json_c},     {"kit/map.c", cr_kit_c_map_c},
+    {"kit/guards.c", cr_kit_c_guards_c}, {"kit/string.c", cr_kit_c_string_c},
+    {"kit/wide.c", cr_kit_c_wide_c},     {"kit/libc/string.h", cr_kit_c_string_h},
+    {"kit/kit.mk", cr_kit_c_kit_mk},     {0},
 };
 
 static const struct cr_template_file rust_kit[] = {
@@ -72,16 +82,32 @@ static const struct cr_template_file rust_kit[] = {
     {0},
 };
 
+static const struct cr_template_file token_others[] = {
+    {"@NAME@.flags", cr_example_token_flags},
+    {"@NAME@.interface.json", cr_example_token_interface},
+    {0}};
+
+static const struct cr_template_file registry_others[] = {
+    {"@NAME@.interface.json", cr_example_registry_interface}, {0}};
+
 static const struct cr_template_file swap_others[] = {
-    {"token.c", cr_example_token_c}, {"registry.c", cr_example_registry_c}, {0}};
+    {"@NAME@.interface.json", cr_example_swap_interface},
+    {"token.c", cr_example_token_c},
+    {"token.flags", cr_example_token_flags},
+    {"token.interface.json", cr_example_token_interface},
+    {"registry.c", cr_example_registry_c},
+    {"registry.interface.json", cr_example_registry_interface},
+    {0},
+};
 
 const struct cr_template cr_templates[] = {
     {"counter", "c", "@NAME@.c", cr_example_counter_c, cr_example_counter_test, c_kit, NULL},
     {"counter", "rust", "src/lib.rs", cr_example_counter_rs, cr_example_counter_test, rust_kit,
      NULL},
     {"escrow", "rust", "src/lib.rs", cr_example_escrow_rs, cr_example_escrow_test, rust_kit, NULL},
-    {"token", "c", "@NAME@.c", cr_example_token_c, cr_example_token_test, c_kit, NULL},
-    {"registry", "c", "@NAME@.c", cr_example_registry_c, cr_example_registry_test, c_kit, NULL},
+    {"token", "c", "@NAME@.c", cr_example_token_c, cr_example_token_test, c_kit, token_others},
+    {"registry", "c", "@NAME@.c", cr_example_registry_c, cr_example_registry_test, c_kit,
+     registry_others},
     {"swap", "c", "@NAME@.c", cr_example_swap_c, cr_example_swap_test, c_kit, swap_others},
     {0},
 };

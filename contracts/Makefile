@@ -21,7 +21,7 @@ c: $(patsubst %,$(OUT)/%.wasm,counter token registry swap probe extras)
 
 vpath %.c $(wildcard examples/*) attestors ../tests/contracts
 
-$(OUT)/%.wasm: %.c $(C_KIT_FILES) | c-toolchain $(OUT)
+$(OUT)/%.wasm: %.c $(C_KIT_FILES) $(wildcard examples/*/*.interface.json) | c-toolchain $(OUT)
 	$(BUILD_C)
 
 $(OUT)/token.wasm: examples/token/token.flags
@@ -41,10 +41,10 @@ CARGO_OPTIONS := --config kits/rust/config.toml --target-dir $(OUT)/cargo --rele
 CARGO_OUT     := $(OUT)/cargo/wasm32-unknown-unknown/release/examples
 
 rust: | rust-toolchain $(OUT)
-	$(CARGO) build $(CARGO_OPTIONS)
-	cp $(CARGO_OUT)/escrow.wasm $(OUT)/escrow.wasm
-	cp $(CARGO_OUT)/counter.wasm $(OUT)/counter-rust.wasm
-	cp $(CARGO_OUT)/probe.wasm $(OUT)/probe-rust.wasm
+	@$(BUILD_RUST) $(CARGO_OPTIONS)
+	$(call FINISH_RUST,$(CARGO_OUT)/escrow.wasm,$(OUT)/escrow.wasm,examples/escrow/escrow.interface.json)
+	$(call FINISH_RUST,$(CARGO_OUT)/counter.wasm,$(OUT)/counter-rust.wasm,examples/counter/counter.interface.json)
+	$(call FINISH_RUST,$(CARGO_OUT)/probe.wasm,$(OUT)/probe-rust.wasm)
 
 assemblyscript: $(OUT)/counter-assemblyscript.wasm
 

@@ -9,7 +9,7 @@ all: $(MODULES)
 
 include kit/kit.mk
 
-%.wasm: %.c $(wildcard *.h *.flags) $(C_KIT_FILES) | c-toolchain
+%.wasm: %.c $(wildcard *.h *.flags *.interface.json) $(C_KIT_FILES) | c-toolchain
 	$(BUILD_C)
 
 test: all

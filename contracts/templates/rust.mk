@@ -5,8 +5,8 @@
 CRETO ?= creto
 
 all: | rust-toolchain
-	$(CARGO) build --release --target-dir target
-	cp target/wasm32-unknown-unknown/release/contract.wasm @NAME@.wasm
+	@$(BUILD_RUST) --release --target-dir target
+	$(call FINISH_RUST,target/wasm32-unknown-unknown/release/contract.wasm,@NAME@.wasm,@NAME@.interface.json)
 
 include kit/kit.mk
 

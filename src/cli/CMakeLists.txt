@@ -50,6 +50,6 @@ cr_layer(cli
 # The kits and examples, which contract/templates.c takes into the program as text.
 set(contracts ${CMAKE_SOURCE_DIR}/contracts)
 file(GLOB templates CONFIGURE_DEPENDS ${contracts}/examples/*/* ${contracts}/templates/* ${contracts}/kits/c/*.*
-    ${contracts}/kits/c/libc/* ${contracts}/kits/rust/*.* ${contracts}/kits/rust/src/*)
+    ${contracts}/kits/c/libc/* ${contracts}/kits/stamp.sh ${contracts}/kits/rust/*.* ${contracts}/kits/rust/src/*)
 set_source_files_properties(contract/templates.c PROPERTIES OBJECT_DEPENDS "${templates}"
     COMPILE_DEFINITIONS CR_CONTRACTS_FOLDER="${contracts}")

@@ -25,7 +25,16 @@ WASM_CFLAGS += $(if $(PROTOCOL),-DCRETO_PROTOCOL=$(PROTOCOL))
 WASM_LDFLAGS = -Wl,--no-entry,--stack-first,-z,stack-size=32768,--max-memory=524288 \
     -Wl,--strip-debug,--compress-relocations $(shell cat $(basename $<).flags 2>/dev/null)
 
-BUILD_C = $(CLANG) $(WASM_CFLAGS) -I$(C_KIT) -I$(C_KIT)libc $(WASM_LDFLAGS) -o $@ $(filter %.c,$^)
+STAMP := sh $(firstword $(wildcard $(C_KIT)stamp.sh) $(C_KIT)../stamp.sh)
+
+# The module does not have the path of its folder, so that everybody builds the same bytes.
+define BUILD_C
+$(CLANG) $(WASM_CFLAGS) -ffile-prefix-map="$$(pwd -P)"=. -I$(C_KIT) -I$(C_KIT)libc \
+    $(WASM_LDFLAGS) -o $@ $(filter %.c,$^)
+@$(STAMP) $@ "$$($(CLANG) --version | sed 1q)" "$$(echo $(WASM_CFLAGS) $(WASM_LDFLAGS))" $(basename $<).interface.json
+endef
+
+.DELETE_ON_ERROR:
 
 .PHONY: c-toolchain
 c-toolchain:

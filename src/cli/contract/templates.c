@@ -12,6 +12,7 @@ EMBED(template_readme, "templates/readme.txt");
 EMBED(template_gitignore, "templates/gitignore.txt");
 EMBED(template_c_make, "templates/c.mk");
 EMBED(template_rust_make, "templates/rust.mk");
+EMBED(template_stamp, "kits/stamp.sh");
 EMBED(template_cargo, "templates/contract.toml");
 
 EMBED(kit_c_creto_h, "kits/c/creto.h");
@@ -38,6 +39,7 @@ EMBED(kit_rust_map_rs, "kits/rust/src/map.rs");
 EMBED(kit_rust_runtime_rs, "kits/rust/src/runtime.rs");
 
 EMBED(example_counter_c, "examples/counter/counter.c");
+EMBED(example_counter_interface, "examples/counter/counter.interface.json");
 EMBED(example_counter_rs, "examples/counter/counter.rs");
 EMBED(example_counter_test, "examples/counter/counter.test");
 EMBED(example_escrow_rs, "examples/escrow/escrow.rs");
@@ -54,16 +56,25 @@ EMBED(example_swap_interface, "examples/swap/swap.interface.json");
 EMBED(example_swap_test, "examples/swap/swap.test");
 
 static const struct cr_template_file c_kit[] = {
-    {"README.md", cr_template_readme},   {".gitignore", cr_template_gitignore},
-    {"Makefile", cr_template_c_make},    {"kit/creto.h", cr_kit_c_creto_h},
-    {"kit/host.h", cr_kit_c_host_h},     {"kit/creto.c", cr_kit_c_creto_c},
-    {"kit/json.c", cr_kit_c_json_c},     {"kit/map.c", cr_kit_c_map_c},
-    {"kit/guards.c", cr_kit_c_guards_c}, {"kit/string.c", cr_kit_c_string_c},
-    {"kit/wide.c", cr_kit_c_wide_c},     {"kit/libc/string.h", cr_kit_c_string_h},
-    {"kit/kit.mk", cr_kit_c_kit_mk},     {0},
+    {"README.md", cr_template_readme},
+    {".gitignore", cr_template_gitignore},
+    {"Makefile", cr_template_c_make},
+    {"kit/creto.h", cr_kit_c_creto_h},
+    {"kit/host.h", cr_kit_c_host_h},
+    {"kit/creto.c", cr_kit_c_creto_c},
+    {"kit/json.c", cr_kit_c_json_c},
+    {"kit/map.c", cr_kit_c_map_c},
+    {"kit/guards.c", cr_kit_c_guards_c},
+    {"kit/string.c", cr_kit_c_string_c},
+    {"kit/wide.c", cr_kit_c_wide_c},
+    {"kit/libc/string.h", cr_kit_c_string_h},
+    {"kit/kit.mk", cr_kit_c_kit_mk},
+    {"kit/stamp.sh", cr_template_stamp},
+    {0},
 };
 
 static const struct cr_template_file rust_kit[] = {
+    {"kit/stamp.sh", cr_template_stamp},
     {"README.md", cr_template_readme},
     {".gitignore", cr_template_gitignore},
     {"Makefile", cr_template_rust_make},
@@ -100,10 +111,14 @@ static const struct cr_template_file swap_others[] = {
     {0},
 };
 
+static const struct cr_template_file counter_others[] = {
+    {"@NAME@.interface.json", cr_example_counter_interface}, {0}};
+
 const struct cr_template cr_templates[] = {
-    {"counter", "c", "@NAME@.c", cr_example_counter_c, cr_example_counter_test, c_kit, NULL},
+    {"counter", "c", "@NAME@.c", cr_example_counter_c, cr_example_counter_test, c_kit,
+     counter_others},
     {"counter", "rust", "src/lib.rs", cr_example_counter_rs, cr_example_counter_test, rust_kit,
-     NULL},
+     counter_others},
     {"escrow", "rust", "src/lib.rs", cr_example_escrow_rs, cr_example_escrow_test, rust_kit, NULL},
     {"token", "c", "@NAME@.c", cr_example_token_c, cr_example_token_test, c_kit, token_others},
     {"registry", "c", "@NAME@.c", cr_example_registry_c, cr_example_registry_test, c_kit,

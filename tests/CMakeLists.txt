@@ -56,9 +56,9 @@ if(NOT CR_SANITIZE) # it measures and limits memory
     cr_e2e(LONG SCRIPTS large_state many_approvals)
 endif()
 
-# The day of a contract's author, without a node. The kits need Rust and npm.
-cr_e2e(SCRIPTS contract_scripts)
-cr_e2e(LONG SCRIPTS contract_kits)
+# The day of a contract's author. The kits need Rust and npm.
+cr_e2e(SCRIPTS contract_interfaces contract_scripts)
+cr_e2e(LONG SCRIPTS contract_builds contract_kits)
 
 cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors pages_repair stranded_log)
 cr_e2e(LONG SCRIPTS discard)

@@ -9,6 +9,10 @@ cr_layer(cli
         audit/debug.c audit/epoch.c audit/forensics.c audit/policy.c audit/proof.c audit/receipts.c
         audit/replay.c audit/tlog.c audit/trust.c audit/renew.c audit/certificate.c audit/companions.c audit/reconcile.c
         bench/bench.c bench/bench_check.c bench/bench_load.c bench/bench_payers.c bench/bench_report.c bench/bench_sign.c
+        contract/bindings.c contract/bindings_python.c contract/bindings_typescript.c contract/build.c
+        contract/interface.c contract/interface_changes.c contract/interface_checks.c contract/interface_commands.c
+        contract/interface_find.c contract/interface_input.c contract/interface_print.c contract/sections.c
+        contract/verify.c
         context/chosen.c context/make.c context/network_file.c context/stored.c
         contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
@@ -40,6 +44,7 @@ cr_layer(cli
         validator/validator.c validator/validator_join.c validator/validator_list.c validator/validator_name.c
         validator/validator_owner.c validator/validator_profile.c
     TESTS commands_test.c options_test.c shell_test.c
+        contract/interface_test.c
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c

@@ -22,9 +22,9 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
     cr_key_copies_commands[], cr_version_commands[], cr_statement_commands[];
 extern const struct cr_command cr_contract_new_commands[], cr_contract_test_commands[],
     cr_contract_check_commands[], cr_contract_send_commands[], cr_contract_read_commands[],
-    cr_link_new_commands[], cr_link_relay_commands[], cr_link_commands[], cr_import_commands[],
-    cr_seal_readers_commands[], cr_seal_show_commands[], cr_context_stored_commands[],
-    cr_context_make_commands[];
+    cr_contract_interface_commands[], cr_contract_verify_commands[], cr_link_new_commands[],
+    cr_link_relay_commands[], cr_link_commands[], cr_import_commands[], cr_seal_readers_commands[],
+    cr_seal_show_commands[], cr_context_stored_commands[], cr_context_make_commands[];
 
 /* In the order of the help. Each ends with a row of zeros. */
 static const struct cr_command *const tables[] = {cr_record_commands,
@@ -37,6 +37,8 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_seal_show_commands,
                                                   cr_contract_send_commands,
                                                   cr_contract_read_commands,
+                                                  cr_contract_interface_commands,
+                                                  cr_contract_verify_commands,
                                                   cr_tx_commands,
                                                   cr_transaction_commands,
                                                   cr_offline_commands,

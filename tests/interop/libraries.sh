@@ -39,6 +39,7 @@ PYTHON=$python check 'every operation passes both libraries' works "$CRETO_ROOT/
 PYTHON=$python check 'both write an audit log' works "$CRETO_ROOT/tests/e2e/audit_log.sh" --libraries
 PYTHON=$python check 'both name writers' works "$CRETO_ROOT/tests/e2e/writers.sh" --libraries
 check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
+PYTHON=$python check 'generated clients' works "$CRETO_ROOT/tests/e2e/contract_interfaces.sh" --libraries
 check 'the live page for clerks' works "$CRETO_ROOT/tests/interop/page.sh"
 check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
 PYTHON=$python check 'both read a sealed table' works "$CRETO_ROOT/tests/e2e/sealed_tables.sh" --libraries

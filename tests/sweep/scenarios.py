@@ -165,6 +165,16 @@ scenario("contract query", lambda w: f"{w.contract} show")
 scenario("contract show", lambda w: f"{w.contract} --out contract")
 scenario("contract list", lambda w: w.contract and "--limit 2")
 scenario("contract code", lambda w: f"{w.contract} module")
+scenario("contract publish", lambda w: w.contract and str(w.interface))
+scenario("contract bindings", lambda w: f"{w.contract} --language python")
+
+
+@scenario("contract verify")
+def verify_copy(w):
+    Path("source").mkdir()
+    Path("source/Makefile").write_text(f"all:\n\tcp {w.modules}/counter.wasm .\n")
+    return f"{w.contract} source"
+
 scenario("link new", lambda w: w.link and f"link {w.link_options(w.source.proxy)}")
 scenario("link relay", lambda w: f"{w.new_link()} --from {w.source.proxy}", drive=services.relay)
 scenario("link import", lambda w: f"{w.new_link()} cargo/7 --from {w.source.proxy}")

@@ -108,6 +108,7 @@ class World:
     def __init__(self, folder, port):
         self.folder, self.port, self.proxy = folder, port, Proxy()
         self.modules = folder.parent
+        self.interface = Path(__file__).resolve().parents[2] / "contracts/examples/counter/counter.interface.json"
         self.numbers = itertools.count(100000)
         self.ids = set()  # which are the same in each run of a command
         folder.mkdir()
@@ -293,6 +294,7 @@ class World:
 
     @shared
     def contract(self):
+        self.json(f"contract publish {self.interface}")
         return self.keep(self.new_contract())
 
     @shared

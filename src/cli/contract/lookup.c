@@ -83,3 +83,32 @@ enum cr_found cr_cli_code_read(const char *hash, struct cr_read *out)
     return cr_read(cr_network_client(),
                    CR_GET(path, .request.reply_bytes_max = CR_TX_BYTES_MAX, .is_raw = true), out);
 }
+
+/* An id names a contract or a code. */
+static int find_code(struct cr_urls *urls, const char *word, char out[CR_ID_TEXT_BYTES])
+{
+    char path[32 + CR_ID_TEXT_BYTES] = "/v1/contracts/";
+    json_t *contract = NULL;
+    int code = cr_cli_contract_id(word, out);
+    memcpy(path + strlen(path), out, CR_ID_TEXT_BYTES);
+    if (code == CR_EXIT_OK) code = cr_cli_look_up(urls, path, &contract);
+    if (code == CR_EXIT_OK && contract == NULL) code = cr_cli_need_contracts(urls);
+    if (contract != NULL)
+        (void)snprintf(out, CR_ID_TEXT_BYTES, "%s", cr_client_text(contract, "code"));
+    json_decref(contract);
+    return code;
+}
+
+int cr_cli_code_download(struct cr_urls *urls, const char *word, char hash[CR_ID_TEXT_BYTES],
+                         struct cr_read *out)
+{
+    *out = (struct cr_read){0};
+    const int code = find_code(urls, word, hash);
+    if (code != CR_EXIT_OK) return code;
+    const enum cr_found found = cr_cli_code_read(hash, out);
+    if (found == CR_FOUND) return CR_EXIT_OK;
+    if (found == CR_ABSENT)
+        return cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract or code %s", hash);
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "no node sends the code %s (%s); try another with --api",
+                       hash, out->why);
+}

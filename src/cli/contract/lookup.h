@@ -18,6 +18,9 @@ int cr_cli_contract_id(const char *word, char out[CR_ID_TEXT_BYTES]);
 int cr_cli_contract_find(struct cr_urls *urls, const char *word, json_t **out);
 /* Writes a new file that stands for the contract. */
 int cr_cli_contract_save(const char *path, const char *id);
+/* `word` names a contract or a code. The caller releases *out, whose body is the module. */
+int cr_cli_code_download(struct cr_urls *urls, const char *word, char hash[CR_ID_TEXT_BYTES],
+                         struct cr_read *out);
 
 /* Prints nothing. The module is the body of the read; the client has checked its hash. */
 CR_MUST_CHECK enum cr_found cr_cli_code_read(const char *hash, struct cr_read *out);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/contract/interface_checks.h"
 #include "ledger/contracts/runner.h"
 #include "wire/op_form.h"
 
@@ -104,6 +105,7 @@ static int run_check(const struct cr_command *command, int words, char **word)
     size_t count;
     json_t *functions = json_array();
     code = load(rest.list[0], bytes, &count, functions);
+    if (code == CR_EXIT_OK) code = cr_interface_check_module(rest.list[0], bytes, count, functions);
     if (code == CR_EXIT_OK) {
         const struct cr_hash hash = cr_hash_of(bytes, count);
         json_t *module = json_pack("{s:o,s:I,s:O}", "code", cr_json_id(&hash), "bytes",

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cli/contract/interface_find.h"
 #include "cli/contract/lookup.h"
 #include "cli/contract/runs.h"
 #include "cli/query/query.h"
@@ -116,6 +117,11 @@ static int run_show(const struct cr_command *command, int words, char **word)
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     code = cr_cli_contract_find(&query.urls, query.words.list[0], &contract);
+    json_t *interface = NULL;
+    if (code == CR_EXIT_OK)
+        code = cr_interface_of_code(&query.urls, cr_client_text(contract, "code"), &interface);
+    json_object_del(contract, "interface"); /* a node's would be unchecked */
+    if (interface != NULL) json_object_set(contract, "interface", interface);
     bool is_paused = false;
     if (code == CR_EXIT_OK && !query.json)
         code = cr_cli_contracts_are_paused(&query.urls, &is_paused);
@@ -123,6 +129,8 @@ static int run_show(const struct cr_command *command, int words, char **word)
         code = cr_cli_contract_save(out, cr_client_text(contract, "id"));
     if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(contract));
     if (code == CR_EXIT_OK && !query.json) print_contract(contract, is_paused);
+    if (code == CR_EXIT_OK && !query.json) cr_interface_print(stdout, interface);
+    json_decref(interface);
     json_decref(contract);
     return code;
 }
@@ -150,40 +158,15 @@ static int run_list(const struct cr_command *command, int words, char **word)
 
 /* ---- code ---- */
 
-/* An id names a contract or a code. */
-static int find_code(const char *word, char out[CR_ID_TEXT_BYTES])
-{
-    char path[32 + CR_ID_TEXT_BYTES] = "/v1/contracts/";
-    json_t *contract = NULL;
-    int code = cr_cli_contract_id(word, out);
-    memcpy(path + strlen(path), out, CR_ID_TEXT_BYTES);
-    if (code == CR_EXIT_OK) code = cr_cli_look_up(&query.urls, path, &contract);
-    if (code == CR_EXIT_OK && contract == NULL) code = cr_cli_need_contracts(&query.urls);
-    if (contract != NULL)
-        (void)snprintf(out, CR_ID_TEXT_BYTES, "%s", cr_client_text(contract, "code"));
-    json_decref(contract);
-    return code;
-}
-
 static int run_code(const struct cr_command *command, int words, char **word)
 {
     char hash[CR_ID_TEXT_BYTES];
     struct cr_read module;
     int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
-    code = find_code(query.words.list[0], hash);
-    if (code != CR_EXIT_OK) return code;
-    const enum cr_found found = cr_cli_code_read(hash, &module);
+    code = cr_cli_code_download(&query.urls, query.words.list[0], hash, &module);
     const size_t count = module.body_bytes;
-    if (found == CR_FOUND) {
-        code = cr_cli_save(query.words.list[1], module.body, count);
-    } else if (found == CR_ABSENT) {
-        code = cr_cli_fail(CR_EXIT_NOT_FOUND, "this chain has no contract or code %s", hash);
-    } else {
-        code =
-            cr_cli_fail(CR_EXIT_UNKNOWN, "no node sends the code %s (%s); try another with --api",
-                        hash, module.why);
-    }
+    if (code == CR_EXIT_OK) code = cr_cli_save(query.words.list[1], module.body, count);
     cr_read_free(&module);
     if (code == CR_EXIT_OK && query.json)
         cr_cli_print_json(json_pack("{s:s, s:I}", "code", hash, "bytes", (json_int_t)count));
@@ -198,7 +181,7 @@ const struct cr_command cr_contract_read_commands[] = {
      "\nThe function cannot write, and has no caller. The answer proves nothing.\n",
      NULL},
     {"contract show", "CONTRACT", run_show,
-     "Show the code, owner and balance of a contract, and an announced upgrade",
+     "Show the code, owner, balance and interface of a contract, and an announced upgrade",
      "  $ creto contract show 7be1... --out escrow.json\n", NULL},
     {"contract list", "", run_list, "List the contracts, the oldest first",
      "  $ creto contract list\n", NULL},

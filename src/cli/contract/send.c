@@ -9,9 +9,11 @@
 #include <string.h>
 
 #include "cli/account_word.h"
+#include "cli/contract/interface_checks.h"
 #include "cli/contract/lookup.h"
 #include "cli/contract/module.h"
 #include "cli/contract/runs.h"
+#include "cli/contract/sections.h"
 #include "cli/query/query.h"
 #include "cli/tx/dry_run.h"
 #include "cli/tx/once.h"
@@ -26,6 +28,9 @@ static struct {
     bool is_dry, freezes, cancels;
     char contract[CR_ID_TEXT_BYTES];
     json_t *module; /* in hexadecimal; NULL: the command has none */
+    const char *module_path;
+    json_t *stamp;
+    bool is_unchecked;
 } given = {.notice_ms = NOT_GIVEN, .fuel = NOT_GIVEN};
 
 #define OPT_PAY CR_OPT_TEXT("pay", "AMOUNT", &given.pay, "pay this to the contract")
@@ -46,6 +51,8 @@ static int add_module(json_t *op, const char *path)
     const int code = cr_cli_module_load(path, bytes, &count);
     if (code != CR_EXIT_OK) return code;
     const struct cr_hash hash = cr_hash_of(bytes, count);
+    given.module_path = path;
+    given.stamp = cr_module_stamp(bytes, count);
     given.module = cr_json_hex(bytes, count);
     json_object_set_new(op, "code", cr_json_id(&hash));
     return CR_EXIT_OK;
@@ -251,23 +258,29 @@ static json_t *make_call(const struct cr_words *words, struct cr_urls *urls, int
 static int amend_call(struct cr_tx_draft *draft)
 {
     json_t *contract, *op = operation_of(draft);
-    const int code = cr_cli_contract_find(draft->urls, given.contract, &contract);
+    int code = cr_cli_contract_find(draft->urls, given.contract, &contract);
     if (given.code != NULL)
         json_object_set_new(op, "code", json_string(given.code));
     else if (!draft->is_exact)
         json_object_set(op, "code", json_object_get(contract, "code"));
     json_decref(contract);
+    /* An exact call may have executed before, under another interface. */
+    if (code == CR_EXIT_OK && !draft->is_exact && !given.is_unchecked)
+        code = cr_interface_check_call(draft->urls, op);
     return code == CR_EXIT_OK ? amend_shared(draft) : code;
 }
 
 static int run_call(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option options[] = {
-        OPT_PAY, OPT_FUEL,
+        OPT_PAY,
+        OPT_FUEL,
         CR_OPT_TEXT("code", "HASH", &given.code,
                     "only if the contract has this code; default: the one that it has now",
                     .repeat = CR_REPEAT_SAME),
-        CR_OPT_DRY_RUN(&given.is_dry), CR_OPT_ONCE};
+        CR_OPT_SWITCH("unchecked", &given.is_unchecked, "do not compare INPUT with the interface"),
+        CR_OPT_DRY_RUN(&given.is_dry),
+        CR_OPT_ONCE};
     const struct cr_tx_command own = {.options = options,
                                       .options_count = CR_COUNT_OF(options),
                                       .make = make_call,
@@ -303,7 +316,10 @@ static json_t *make_upgrade(const struct cr_words *words, struct cr_urls *urls, 
 static int amend_upgrade(struct cr_tx_draft *draft)
 {
     json_t *contract;
-    const int code = cr_cli_contract_find(draft->urls, given.contract, &contract);
+    int code = cr_cli_contract_find(draft->urls, given.contract, &contract);
+    if (code == CR_EXIT_OK && given.module != NULL)
+        code = cr_interface_check_upgrade(draft->urls, cr_client_text(contract, "code"),
+                                          given.module_path, given.stamp);
     json_decref(contract);
     return code == CR_EXIT_OK ? amend_shared(draft) : code;
 }

@@ -8,6 +8,10 @@
             ".byte 0\n.popsection");                                                              \
     __attribute__((visibility("hidden"))) extern const char cr_##name[]
 
+EMBED(bindings_ts, "templates/bindings.ts");
+EMBED(bindings_py, "templates/bindings.py");
+const char *const cr_typescript_prelude = cr_bindings_ts, *const cr_python_prelude = cr_bindings_py;
+
 EMBED(template_readme, "templates/readme.txt");
 EMBED(template_gitignore, "templates/gitignore.txt");
 EMBED(template_c_make, "templates/c.mk");

@@ -21,4 +21,7 @@ struct cr_template {
 /* The first of a language is its default. */
 extern const struct cr_template cr_templates[];
 
+/* The beginning of what `creto contract bindings` prints. */
+extern const char *const cr_typescript_prelude, *const cr_python_prelude;
+
 #endif

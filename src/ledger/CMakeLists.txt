@@ -20,7 +20,7 @@ cr_layer(ledger
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
         state_proof_test.c summary_test.c tlog_test.c trial_test.c
         contracts/budgets_test.c contracts/calls_test.c contracts/code_cache_test.c contracts/contract_rules_test.c
-        contracts/host_checks_test.c
+        contracts/facts_test.c contracts/host_checks_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         epochs/features_test.c epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c
         epochs/validators_test.c

@@ -19,6 +19,18 @@ int cr_cli_need_contracts(struct cr_urls *urls)
                        protocol);
 }
 
+int cr_cli_need_imports(struct cr_urls *urls, uint32_t needed)
+{
+    uint32_t protocol;
+    if (!cr_protocol_has(needed, CR_FEATURE_CONTRACT_FACTS)) return CR_EXIT_OK;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    if (code != CR_EXIT_OK || cr_protocol_reaches(protocol, needed)) return code;
+    return cr_cli_fail(CR_EXIT_FAILED,
+                       "bad-module: the module needs protocol %u, and this chain has protocol %u; "
+                       "upgrade the chain, or leave out the newer imports of docs/spec/host.md",
+                       needed, protocol);
+}
+
 int cr_cli_contracts_are_paused(struct cr_urls *urls, bool *out)
 {
     json_t *answer;

@@ -10,6 +10,8 @@ enum { CR_ID_TEXT_BYTES = 2 * CR_HASH_BYTES + 1 };
 
 /* Fails on a chain whose protocol has no contracts. */
 int cr_cli_need_contracts(struct cr_urls *urls);
+/* Fails on a chain that is older than what cr_cli_module_protocol has returned. */
+int cr_cli_need_imports(struct cr_urls *urls, uint32_t needed);
 /* By the setting `fuel_per_second`. */
 CR_MUST_CHECK int cr_cli_contracts_are_paused(struct cr_urls *urls, bool *out);
 /* `word` is an id, or a file of `creto contract deploy --out`. It asks no node. */

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/contract/interface_checks.h"
 #include "ledger/contracts/runner.h"
+#include "os/protocol.h"
 #include "wire/op_form.h"
 
 static int read_file(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *count)
@@ -33,15 +34,41 @@ static int read_file(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_
     return CR_EXIT_OK;
 }
 
-static int report_refusal(const char *path, const struct cr_wasm_refusal *refusal)
+/* `needed` is the protocol that would accept the module, or 0. */
+static int report_refusal(const char *path, const struct cr_wasm_refusal *refusal, uint32_t needed)
 {
     char name[96] = "";
     if (refusal->name_bytes > 0)
         (void)snprintf(name, sizeof name, " (%.*s)", (int)cr_min(refusal->name_bytes, 80),
                        (const char *)refusal->name);
+    if (needed != 0) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "%s: bad-module: an import%s needs protocol %u, and this program has protocol %u; build the module without it",
+            path, name, needed, cr_newest_protocol());
+    }
     return cr_cli_fail(CR_EXIT_USAGE, "%s: bad-module: at byte 0x%x%s: %s%s%s", path,
                        refusal->offset, name, refusal->reason, refusal->advice ? "; " : "",
                        refusal->advice ? refusal->advice : "");
+}
+
+static void *allocate_for(size_t count)
+{
+    return aligned_alloc(64, (cr_wasm_load_bytes(&cr_wasm_contract_limits, count) + 63) / 64 * 64);
+}
+
+uint32_t cr_cli_module_protocol(const uint8_t *bytes, size_t count)
+{
+    void *memory = allocate_for(count);
+    uint32_t found = 0, next = CR_PROTOCOL_3;
+    while (memory != NULL && found == 0 && cr_protocol_is_known(next, CR_PROTOCOL_UNFROZEN)) {
+        const struct cr_wasm_environment environment = cr_contract_environment(next);
+        struct cr_wasm_refusal refusal;
+        if (cr_wasm_load(&environment, bytes, count, memory, &refusal) != NULL) found = next;
+        next = cr_protocol_after(next);
+    }
+    free(memory);
+    return found;
 }
 
 /* Appends the exports that the ledger can run. */
@@ -62,15 +89,14 @@ static int load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *co
 {
     int code = read_file(path, bytes, count);
     if (code != CR_EXIT_OK) return code;
-    const struct cr_wasm_environment environment = cr_contract_environment(CR_PROTOCOL_NEWEST);
-    const size_t room = cr_wasm_load_bytes(environment.limits, *count);
-    void *memory = aligned_alloc(64, (room + 63) / 64 * 64);
+    const struct cr_wasm_environment environment = cr_contract_environment(cr_newest_protocol());
+    void *memory = allocate_for(*count);
     if (memory == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     struct cr_wasm_refusal refusal;
     const struct cr_wasm_module *module =
         cr_wasm_load(&environment, bytes, *count, memory, &refusal);
     if (module == NULL)
-        code = report_refusal(path, &refusal);
+        code = report_refusal(path, &refusal, cr_cli_module_protocol(bytes, *count));
     else if (functions != NULL)
         list_functions(module, functions);
     free(memory);
@@ -87,6 +113,9 @@ static void print_module(const json_t *module)
     const json_t *functions = json_object_get(module, "functions");
     printf("code       %s\n", json_string_value(json_object_get(module, "code")));
     printf("bytes      %lld\n", json_integer_value(json_object_get(module, "bytes")));
+    const json_int_t needed = json_integer_value(json_object_get(module, "protocol"));
+    if (cr_protocol_has((uint32_t)needed, CR_FEATURE_CONTRACT_FACTS))
+        printf("needs      protocol %lld\n", needed);
     printf("functions ");
     for (size_t i = 0; i < json_array_size(functions); i++)
         printf(" %s", json_string_value(json_array_get(functions, i)));
@@ -110,6 +139,7 @@ static int run_check(const struct cr_command *command, int words, char **word)
         const struct cr_hash hash = cr_hash_of(bytes, count);
         json_t *module = json_pack("{s:o,s:I,s:O}", "code", cr_json_id(&hash), "bytes",
                                    (json_int_t)count, "functions", functions);
+        json_object_set_new(module, "protocol", json_integer(cr_cli_module_protocol(bytes, count)));
         if (json)
             cr_cli_print_json(json_incref(module));
         else

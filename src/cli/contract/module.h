@@ -7,5 +7,8 @@
 
 /* Prints a failure and returns the exit code. */
 int cr_cli_module_load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *count);
+/* The oldest protocol that accepts a module, also if it is not frozen yet. 0: none does, or there
+ * is no memory to find out. */
+uint32_t cr_cli_module_protocol(const uint8_t *bytes, size_t count);
 
 #endif

@@ -9,6 +9,7 @@
 #include "ledger/governance/approvals.h"
 #include "ledger/state_memory.h"
 #include "ledger/trial.h"
+#include "os/protocol.h"
 
 enum {
     ENTRIES_MAX = 100 * 1000,
@@ -105,7 +106,7 @@ struct cr_hash cr_sandbox_bank(void)
 static void fill_genesis(struct cr_genesis *genesis)
 {
     genesis->id = cr_hash_of("sandbox", 7);
-    genesis->protocol = CR_PROTOCOL_3;
+    genesis->protocol = cr_newest_protocol();
     genesis->timestamp_ms = CR_SANDBOX_START_MS;
     /* A commit refills the budgets of fuel for a round, so with a second they never run out. */
     genesis->params = (struct cr_params){.round_delay_us = 1000 * 1000,
@@ -175,7 +176,7 @@ struct cr_sandbox *cr_sandbox_open(void)
                                             .on_result = on_result,
                                             .on_log = on_log,
                                             .log_context = sandbox,
-                                            .newest_protocol = CR_PROTOCOL_3};
+                                            .newest_protocol = cr_newest_protocol()};
     struct cr_arena arena;
     cr_arena_init_measure(&arena);
     take_memory(sandbox, &arena);
@@ -323,4 +324,25 @@ void cr_sandbox_query(struct cr_sandbox *sandbox, const struct cr_op *call,
     struct cr_tx_builder builder;
     if (begin(sandbox, &(struct cr_hash){0}, call, &builder, out))
         dry_run(sandbox, builder.bytes, builder.bytes_count);
+}
+
+/* ---- pauses ---- */
+
+/* An epoch in which no time has passed would count its rounds instead, so this takes 1 ms. */
+static void begin_epoch_with_rate(struct cr_sandbox *sandbox, uint64_t fuel_per_second)
+{
+    struct cr_settings next = cr_settings_next(&sandbox->genesis, &sandbox->host.state);
+    next.fuel_per_second = fuel_per_second;
+    cr_settings_put_next(&sandbox->host.state, &next);
+    sandbox->time_ms++;
+    commit(sandbox, NULL, true);
+}
+
+void cr_sandbox_pause(struct cr_sandbox *sandbox, uint64_t ms)
+{
+    const struct cr_settings before = cr_settings_running(&sandbox->genesis, &sandbox->host.state);
+    if (ms == 0) return;
+    begin_epoch_with_rate(sandbox, 0);
+    cr_sandbox_wait(sandbox, ms - 1);
+    begin_epoch_with_rate(sandbox, before.fuel_per_second);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sandbox.h: a chain of protocol 3 in memory, for tests of contracts. It is the ledger of a node,
+/* sandbox.h: a chain in memory, for tests of contracts. It is the ledger of a node,
  * without consensus and signatures. Each transaction is a commit, and time passes only on request.
  * The same calls always give the same ids and results. */
 #ifndef CR_CLI_CONTRACT_SANDBOX_H
@@ -35,6 +35,8 @@ bool cr_sandbox_has_room(const struct cr_sandbox *sandbox);
 uint64_t cr_sandbox_time_ms(const struct cr_sandbox *sandbox);
 /* Advances the agreed time and the ledger time. */
 void cr_sandbox_wait(struct cr_sandbox *sandbox, uint64_t ms);
+/* Waits for 1 ms, and then for so long with contracts paused. */
+void cr_sandbox_pause(struct cr_sandbox *sandbox, uint64_t ms);
 
 /* The account that has all money at first, and gives quotas. */
 struct cr_hash cr_sandbox_bank(void);

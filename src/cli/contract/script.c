@@ -37,6 +37,7 @@ static const struct form statements[] = {
          "group NAME MEMBER[:WEIGHT]... [--threshold N] [--balance N]",
          .options = WITH(THRESHOLD) | WITH(BALANCE)),
     FORM("wait", CR_STATEMENT_WAIT, 1, 1, "wait TIME"),
+    FORM("pause", CR_STATEMENT_PAUSE, 1, 1, "pause TIME"),
     FORM("put", CR_STATEMENT_PUT, 2, 2, "SENDER: put KEY VALUE", .has_sender = true),
     FORM("deploy", CR_STATEMENT_DEPLOY, 2, 3,
          "SENDER: deploy NAME FILE [INPUT] [--pay N] [--owner NAME] [--notice TIME] [--fuel N]",

@@ -27,6 +27,7 @@ static const struct {
     [CR_STATEMENT_ORGANISATION] = {cr_run_organisation, IGNORES},
     [CR_STATEMENT_GROUP] = {cr_run_group, IGNORES},
     [CR_STATEMENT_WAIT] = {cr_run_wait, IGNORES},
+    [CR_STATEMENT_PAUSE] = {cr_run_wait, IGNORES},
     [CR_STATEMENT_PUT] = {cr_run_put, RUNS},
     [CR_STATEMENT_DEPLOY] = {cr_run_deploy, RUNS},
     [CR_STATEMENT_CALL] = {cr_run_call, RUNS},
@@ -205,7 +206,7 @@ const struct cr_command cr_contract_test_commands[] = {
      "    SENDER: upgrade CONTRACT [INPUT] [--code FILE] [--owner NAME] [--freeze]\n"
      "    SENDER: put KEY VALUE\n"
      "    query CONTRACT FUNCTION [INPUT]\n"
-     "    wait TIME\n"
+     "    wait TIME | pause TIME\n"
      "    expect message VALUE | trap REASON | result RESULT     (right after a failure)\n"
      "    expect output VALUE | event NAME [VALUE] | no-event NAME | log VALUE | fuel MOST\n"
      "    expect record CONTRACT KEY VALUE | no-record CONTRACT KEY | balance NAME N\n"

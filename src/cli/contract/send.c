@@ -31,6 +31,7 @@ static struct {
     const char *module_path;
     json_t *stamp;
     bool is_unchecked;
+    uint32_t module_protocol;
 } given = {.notice_ms = NOT_GIVEN, .fuel = NOT_GIVEN};
 
 #define OPT_PAY CR_OPT_TEXT("pay", "AMOUNT", &given.pay, "pay this to the contract")
@@ -54,6 +55,7 @@ static int add_module(json_t *op, const char *path)
     given.module_path = path;
     given.stamp = cr_module_stamp(bytes, count);
     given.module = cr_json_hex(bytes, count);
+    given.module_protocol = cr_cli_module_protocol(bytes, count);
     json_object_set_new(op, "code", cr_json_id(&hash));
     return CR_EXIT_OK;
 }
@@ -130,7 +132,7 @@ static int amend_shared(struct cr_tx_draft *draft)
     if (found == CR_ABSENT)
         draft->code = json_pack("{s:s, s:O}", "op", "code", "module", given.module);
     cr_read_free(&stored);
-    return CR_EXIT_OK;
+    return cr_cli_need_imports(draft->urls, given.module_protocol);
 }
 
 static int explain_once(const struct cr_tx_outcome *outcome, int code)

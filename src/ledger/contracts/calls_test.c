@@ -269,7 +269,7 @@ static void the_owner_of_a_given_record_is_not_its_writer(void **unused)
     world->genesis.protocol = CR_PROTOCOL_2;
     cr_ledger_start_genesis(world->ledger);
     EXPECT(send_op(world, 3, op_price(CR_OP_PUT, 0, "1")), OK);
-    upgrade_to_protocol_3(world);
+    upgrade_to_protocol(world, CR_PROTOCOL_3);
     set_setting(world, "deployers", 0);
     const struct cr_hash id = deploy_puppet(world);
     expect_read(world, id, 3, (struct cr_hash){{0}});

@@ -5,10 +5,12 @@
 
 #include "ledger/accounts.h"
 #include "ledger/entry.h"
+#include "ledger/epochs/clock.h"
 #include "ledger/named_entry.h"
 
 static const struct cr_entry_name count_name = {CR_ENTRY_CONTRACTS, "", 0};
 static const struct cr_entry_name pause_name = {CR_ENTRY_PAUSE, "", 0};
+static const struct cr_entry_name total_name = {CR_ENTRY_PAUSE, "total", 5};
 static const char digits[16] = "0123456789abcdef";
 
 struct cr_hash cr_contract_id(const struct cr_hash *commit_digest, const struct cr_hash *tx_id,
@@ -102,14 +104,35 @@ static void end_announcements_before(const struct cr_context *context, uint64_t 
     cr_named_put_body(context->state, pause_name, body, sizeof body);
 }
 
+uint64_t cr_contracts_paused_ms(const struct cr_context *context)
+{
+    const struct cr_state *state = context->state;
+    struct cr_reader body;
+    const uint64_t ended_ms = cr_named_find(state, total_name, &body) ? cr_read_le(&body, 8) : 0;
+    if (context->settings->fuel_per_second > 0) return ended_ms;
+    return ended_ms + (context->now_ms - cr_clock_at_end(state, context->epoch->number - 1));
+}
+
+static void count_paused_epoch(const struct cr_context *context)
+{
+    uint8_t body[8];
+    if (context->settings->fuel_per_second > 0 ||
+        !cr_protocol_has((uint32_t)context->settings->rules, CR_FEATURE_CONTRACT_FACTS))
+        return;
+    cr_store_le(body, cr_contracts_paused_ms(context), sizeof body);
+    cr_named_put_body(context->state, total_name, body, sizeof body);
+}
+
 void cr_contracts_close_epoch(const struct cr_context *context)
 {
+    count_paused_epoch(context);
     if (context->settings->fuel_per_second == 0) end_announcements_before(context, context->now_ms);
 }
 
 /* The last kept commit has the same time, and may have an announcement. */
 void cr_contracts_recover(const struct cr_context *context)
 {
+    count_paused_epoch(context);
     end_announcements_before(context, context->now_ms + 1);
 }
 

@@ -7,6 +7,7 @@
  *     | unless that is 0: code[32] | owner[32] | notice_ms u64 | freeze u8 | input digest[32]
  *   CONTRACTS 42   no name: count u64;  name: number u64; id[32]
  *   PAUSE 45       no name: the ledger time u64 before which no announcement counts
+ *                  name "total", from protocol 4 on: the ledger time u64 of all paused epochs
  *
  * A contract also has an ACCOUNT entry, with the algorithm 0. Pure. */
 #ifndef CR_LEDGER_CONTRACTS_CONTRACT_H
@@ -53,6 +54,8 @@ bool cr_contracts_find(const struct cr_state *state, const struct cr_hash *id,
                        struct cr_contract *out);
 void cr_contracts_put(const struct cr_state *state, const struct cr_hash *id,
                       const struct cr_contract *contract);
+/* The ledger time that has passed in pauses since protocol 4, also in one that goes on. */
+uint64_t cr_contracts_paused_ms(const struct cr_context *context);
 /* Notes a pause, during which no user could leave. */
 void cr_contracts_close_epoch(const struct cr_context *context);
 /* Notes a recovery, which may have lost the calls by which users have left. */

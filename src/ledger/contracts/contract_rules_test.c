@@ -73,7 +73,7 @@ static void a_governed_chain_begins_without_free_deploys(void **unused)
     struct world *world = contracts_world_new();
     world->genesis.protocol = CR_PROTOCOL_2;
     cr_ledger_start_genesis(world->ledger);
-    upgrade_to_protocol_3(world);
+    upgrade_to_protocol(world, CR_PROTOCOL_3);
     const struct cr_op op = op_deploy(store_puppet(world, 0), &nothing);
     EXPECT(send_op(world, OWNER, op), NOT_OPERATOR);
     EXPECT(send_op(world, 0, op), OK);

@@ -25,6 +25,8 @@ enum {
     SIGNED_CONTEXT_BYTES_MAX = 255,
 };
 
+enum kind { KIND_NONE = 0, KIND_ACCOUNT = 1, KIND_GROUP = 2, KIND_CONTRACT = 3 };
+
 #define NOTHING UINT64_MAX /* -1 */
 
 struct request {
@@ -298,6 +300,25 @@ HOST_FUNCTION(host_weight)
     return end(&r);
 }
 
+/* Groups and contracts are the accounts without a key. */
+HOST_FUNCTION(host_kind)
+{
+    struct request r = begin(frame, values, FUEL_STATE);
+    const struct cr_hash id = take_hash(&r);
+    struct cr_account account __attribute__((uninitialized));
+    if (!is_good(&r) || !cr_ledger_find_account(r.context->state, &id, &account))
+        return end_with(&r, KIND_NONE);
+    if (account.key.alg != 0) return end_with(&r, KIND_ACCOUNT);
+    return end_with(&r, cr_contracts_has(r.context->state, &id) ? KIND_CONTRACT : KIND_GROUP);
+}
+
+HOST_FUNCTION(host_paused)
+{
+    const struct request r = begin(frame, values, FUEL_STATE);
+    if (is_good(&r)) values[0] = cr_contracts_paused_ms(r.context);
+    return end(&r);
+}
+
 /* ---- actions ---- */
 
 static void act(struct request *r, const struct cr_op *action)
@@ -463,25 +484,27 @@ HOST_FUNCTION(host_verify)
 
 /* Name, signature and first protocol. Rows are in the order of their protocols, and
  * tests/golden/features.txt freezes the released ones. */
-#define HOST_FUNCTIONS(X)                 \
-    X(input, "ii:i", CR_PROTOCOL_3)       \
-    X(output, "ii:", CR_PROTOCOL_3)       \
-    X(amount, ":I", CR_PROTOCOL_3)        \
-    X(fail, "ii:", CR_PROTOCOL_3)         \
-    X(log, "ii:", CR_PROTOCOL_3)          \
-    X(context, "ii:i", CR_PROTOCOL_3)     \
-    X(get, "iiii:i", CR_PROTOCOL_3)       \
-    X(read, "iiii:i", CR_PROTOCOL_3)      \
-    X(balance, "i:I", CR_PROTOCOL_3)      \
-    X(weight, "ii:I", CR_PROTOCOL_3)      \
-    X(put, "iiii:", CR_PROTOCOL_3)        \
-    X(delete, "ii:", CR_PROTOCOL_3)       \
-    X(transfer, "iI:", CR_PROTOCOL_3)     \
-    X(emit, "iiii:", CR_PROTOCOL_3)       \
-    X(call, "iiiiIiiii:i", CR_PROTOCOL_3) \
-    X(blake3, "iiiii:", CR_PROTOCOL_3)    \
-    X(sha256, "iii:", CR_PROTOCOL_3)      \
-    X(verify, "iiiiiiii:i", CR_PROTOCOL_3)
+#define HOST_FUNCTIONS(X)                  \
+    X(input, "ii:i", CR_PROTOCOL_3)        \
+    X(output, "ii:", CR_PROTOCOL_3)        \
+    X(amount, ":I", CR_PROTOCOL_3)         \
+    X(fail, "ii:", CR_PROTOCOL_3)          \
+    X(log, "ii:", CR_PROTOCOL_3)           \
+    X(context, "ii:i", CR_PROTOCOL_3)      \
+    X(get, "iiii:i", CR_PROTOCOL_3)        \
+    X(read, "iiii:i", CR_PROTOCOL_3)       \
+    X(balance, "i:I", CR_PROTOCOL_3)       \
+    X(weight, "ii:I", CR_PROTOCOL_3)       \
+    X(put, "iiii:", CR_PROTOCOL_3)         \
+    X(delete, "ii:", CR_PROTOCOL_3)        \
+    X(transfer, "iI:", CR_PROTOCOL_3)      \
+    X(emit, "iiii:", CR_PROTOCOL_3)        \
+    X(call, "iiiiIiiii:i", CR_PROTOCOL_3)  \
+    X(blake3, "iiiii:", CR_PROTOCOL_3)     \
+    X(sha256, "iii:", CR_PROTOCOL_3)       \
+    X(verify, "iiiiiiii:i", CR_PROTOCOL_3) \
+    X(kind, "i:i", CR_PROTOCOL_4)          \
+    X(paused, ":I", CR_PROTOCOL_4)
 
 #define IMPORT(name, signature, since) {"creto1", #name, signature, host_##name},
 #define SINCE(name, signature, since)  since,

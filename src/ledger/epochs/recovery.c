@@ -96,7 +96,7 @@ static void bridge_epochs(const struct cr_context *context, uint64_t closed)
     }
     epoch.number = closed;
     (void)cr_clock_close_epoch(&then, 0);
-    cr_contracts_recover(&then);
+    cr_contracts_recover(context);
     cr_replacement_close_epoch(&then, &(struct cr_silence){0}, &(struct cr_early_end){0});
 }
 

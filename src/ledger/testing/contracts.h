@@ -29,6 +29,16 @@ static inline struct world *contracts_world_open(void)
     return world;
 }
 
+/* Its node knows all protocols. */
+static inline struct world *contracts_world_open_at(uint32_t protocol)
+{
+    struct world *world = contracts_world_new();
+    world->genesis.protocol = protocol;
+    world->host.newest_protocol = CR_PROTOCOL_UNFROZEN;
+    cr_ledger_start_genesis(world->ledger);
+    return world;
+}
+
 /* By the decider; it holds when this returns. */
 static inline void set_setting(struct world *world, const char *name, uint64_t value)
 {
@@ -40,21 +50,21 @@ static inline void set_setting(struct world *world, const char *name, uint64_t v
     if (strcmp(name, "protocol") != 0) end_epoch(world);
 }
 
-static inline void upgrade_to_protocol_3(struct world *world)
+static inline void upgrade_to_protocol(struct world *world, uint32_t protocol)
 {
     uint8_t bytes[CR_SIGNAL_BYTES_MAX];
     const uint8_t signature[CR_MLDSA65_SIG_BYTES] = {'V'};
-    set_setting(world, "protocol", CR_PROTOCOL_3);
+    set_setting(world, "protocol", protocol);
     const uint64_t until = cr_signal_valid_until(WORLD_TTL, world_head(world)->index);
     for (uint32_t seat = 0; seat < SEATS; seat++) {
         struct cr_tx_builder builder;
         (void)cr_signal_build(&world->genesis, &world->genesis.validators[seat].consensus_key,
-                              CR_PROTOCOL_3, until, &builder, bytes);
+                              protocol, until, &builder, bytes);
         const size_t count = cr_tx_sign_with(&builder, CR_ALG_MLDSA65, signature, sizeof signature);
         tx_raw(world, bytes, (uint32_t)count);
     }
     end_epoch(world);
-    assert_int_equal(cr_ledger_protocol(world->ledger), CR_PROTOCOL_3);
+    assert_int_equal(cr_ledger_protocol(world->ledger), protocol);
 }
 
 /* Returns its code. */

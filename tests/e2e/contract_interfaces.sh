@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# An interface is published, shown, and used by call, upgrade and bindings. It needs no compiler. With --libraries,
+# An interface is published, shown, and used by call, upgrade and bindings. With --libraries,
 # the generated clients are type-checked and run; tests/interop/libraries.sh prepares that.
 . "$(dirname "$0")/lib.sh"
 root=${CRETO_ROOT:?set it to the checkout}
@@ -28,7 +28,8 @@ must 'a node comes up' up 1
 must 'a contract is deployed' works at contract deploy v1.wasm --out echo.json
 check 'without an interface any input passes' works at contract call echo.json echo anything
 check 'and there are no bindings' fails_with 3 'no published' at contract bindings echo.json --language python
-must 'a record has another text' works at put "interface/$(sha256sum <v1.interface.json | cut -c-64)/0" @v2.interface.json
+must 'a record has another text' \
+    works at put "interface/$(sha256sum <v1.interface.json | cut -c-64)/0" @v2.interface.json
 check 'which is ignored' fails_with 3 'another hash' at contract bindings echo.json --language python
 check 'an invalid file is not published' fails_with 2 'invalid interface' at contract publish bad.interface.json
 sed 's/$/\r/' v1.interface.json >crlf.json
@@ -42,10 +43,15 @@ check 'a wrong one is not signed' fails_with 2 'input.amout is an unknown' at co
 check 'unless the user insists' works at contract call echo.json echo '{"amout":1}' --unchecked
 
 if [ "${1-}" = --libraries ]; then
-    id=$(jq -r .contract echo.json) expected='9223372036854775807 "7 5 1.5'
+    works "$creto" contract new pure --language c
+    echo 'EXPORT(echo) { creto_output(creto_input()); }' >>pure/pure.c
+    cp v1.interface.json pure/pure.interface.json
+    must 'the kit builds an echo that writes nothing' works make -C pure
+    must 'which is deployed' works at contract deploy pure/pure.wasm --out pure.json
+    id=$(jq -r .contract pure.json) expected='9223372036854775807 "7 5 1.5'
     stamp calls '.functions.echo.query = false'
     for pair in typescript:ts python:py; do
-        at contract bindings echo.json --language "${pair%:*}" >"queries.${pair#*:}"
+        at contract bindings pure.json --language "${pair%:*}" >"queries.${pair#*:}"
         at contract bindings calls.interface.json --language "${pair%:*}" >"calls.${pair#*:}"
     done
     cp "$root"/tests/interop/bindings.{py,ts} .

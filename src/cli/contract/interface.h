@@ -44,8 +44,8 @@ bool cr_interface_allows(const json_t *interface, const char *function, const ch
                          size_t count, char why[CR_JSON_WHY_BYTES]);
 
 /* ---- interface_changes.c ---- */
-/* Prints a line for each change that can break a client of `before`. Functions that go away are left out,
- * because the exports of the modules show them. */
+/* Prints a line for each change that can break a client of `before`. Functions that go away are
+ * left out, because the exports of the modules show them. */
 void cr_interface_print_changes(FILE *out, const json_t *before, const json_t *after);
 
 /* ---- interface_print.c ---- */

@@ -104,7 +104,7 @@ static int run_bindings(const struct cr_command *command, int words, char **word
 const struct cr_command cr_contract_interface_commands[] = {
     {"contract publish", "FILE", run_publish, "Store the interface of a module on the ledger",
      "  $ creto contract publish escrow/escrow.interface.json\n"
-     "\nThen 'contract show' prints it, 'call' checks inputs, and 'upgrade' lists what goes away.\n",
+     "\nThen 'show' prints it, 'call' checks inputs, and 'upgrade' lists what goes away.\n",
      NULL},
     {"contract bindings", "CONTRACT|FILE", run_bindings,
      "Print a typed client for the interface of a contract",

@@ -144,7 +144,7 @@ const struct cr_command cr_contract_verify_commands[] = {
     {"contract verify", "CONTRACT|HASH|FILE.wasm FOLDER", run_verify,
      "Build a folder, and compare the result with the code of a contract",
      "  $ creto contract verify escrow.json escrow\n"
-     "\nIt runs make in a copy of the folder, with your rights: read the Makefile and the kit first.\n"
+     "\nIt runs make in a copy of the folder, with your rights: review the folder first.\n"
      "If the code differs, it names what differs and exits with 4.\n",
      NULL},
     {0},

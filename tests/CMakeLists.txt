@@ -40,7 +40,7 @@ cr_e2e(LONG SCRIPTS accounting)
 cr_e2e(SCRIPTS access alone amnesia backup backup_history bad_input books commit_under_load conditions connections
     contracts crash debug_mldsa disk_full epoch_counts epochs everyday gateway gateway_recovery gateway_signing greedy
     groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition
-    payers
+    dry_runs payers
     pay_once preview proofs protocol_1 protocol_4 pruned receipts replace resources retry rows saved_files second_attempt
     contexts full_keys gap one_liar second_validator service settings staking stored validators)
 

@@ -130,7 +130,41 @@ static json_t *outcome_json(const struct cr_view *view, const struct cr_ledger_t
                      cr_json_trace(outcome->trace, outcome->ops, outcome->ops_count));
 }
 
-json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struct cr_tx *tx)
+static json_t *quote_json(const struct cr_quote *quote, uint32_t open)
+{
+    json_t *fuel = json_array();
+    for (uint32_t i = 0; i < CR_RULE_OPS_MAX; i++)
+        if (open >> i & 1) json_array_append_new(fuel, cr_json_number(quote->fuel[i]));
+    return json_pack("{s:o, s:o}", "fee", cr_json_number(quote->fee), "fuel", fuel);
+}
+
+static void forget_logs(void *logs)
+{
+    json_array_clear(logs);
+}
+
+static json_t *run_quoted(struct cr_trial *trial, const struct cr_view *view,
+                          struct cr_quote_order order, struct cr_ledger_tx_result *outcome)
+{
+    order.forget_logs = forget_logs;
+    const struct cr_quote quote = cr_quote_run(trial, view, &order, outcome);
+    json_t *json = outcome_json(view, outcome);
+    if (quote.exists) json_object_set_new(json, "quote", quote_json(&quote, order.open));
+    return json;
+}
+
+static json_t *run_plain(struct cr_trial *trial, const struct cr_view *view,
+                         struct cr_ledger_tx_result *outcome)
+{
+    cr_trial_run(trial, view, outcome);
+    json_t *json = outcome_json(view, outcome);
+    if (cr_quote_is_needed(trial, view, outcome))
+        json_object_set_new(json, "needs_quote", json_true());
+    return json;
+}
+
+json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struct cr_tx *tx,
+                   const struct cr_quote_order *order)
 {
     struct cr_dry_runs *runs = request->api->dry_runs;
     struct cr_ledger_host host = request->api->config.backend.trials;
@@ -144,11 +178,12 @@ json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struc
     cr_arena_init(&arena, runs->trial_memory, runs->trial_bytes);
     struct cr_trial *trial = cr_trial_init(&arena);
     const uint64_t began_us = cr_now_us();
-    cr_trial_run(trial, view, &outcome);
+    json_t *json =
+        order ? run_quoted(trial, view, *order, &outcome) : run_plain(trial, view, &outcome);
     view->context.host = NULL;
     charge(request, &outcome, began_us);
 
-    json_t *json = outcome_json(view, &outcome), *trace = json_object_get(json, "trace");
+    json_t *trace = json_object_get(json, "trace");
     for (size_t i = 0; i < json_array_size(trace); i++)
         name_trap(runs, cr_trial_state(trial), json_object_get(json_array_get(trace, i), "trap"));
     if (trace) json_object_set(json, "logs", host.log_context);

@@ -6,6 +6,7 @@
 #define CR_API_DRY_RUN_H
 
 #include "api/request.h"
+#include "ledger/quote.h"
 
 struct cr_dry_runs;
 void cr_dry_runs_free(struct cr_dry_runs *runs); /* NULL is allowed */
@@ -14,7 +15,9 @@ void cr_dry_runs_free(struct cr_dry_runs *runs); /* NULL is allowed */
  * *served. */
 bool cr_dry_run_admit(struct cr_request *request, enum cr_served *served);
 /* Afterwards, between cr_read_begin and cr_read_end: runs `tx` as cr_trial_run does. Returns
- * `result`, `operations` and `commit_index`, and `trace` and `logs` if it has any. */
-json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struct cr_tx *tx);
+ * `result`, `operations` and `commit_index`, and `trace` and `logs` if it has any. With an
+ * `order` it runs as cr_quote_run does, and adds `quote`. */
+json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struct cr_tx *tx,
+                   const struct cr_quote_order *order);
 
 #endif

@@ -49,6 +49,7 @@ cr_layer(cli
         query/status_test.c
         setup/explain_test.c
         table/table_merge_test.c
+        tx/same_runs_test.c
     USES base crypto crypto_ossl wasm wire consensus ledger peer core os json age store config audit client link gateway node repair
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)
 

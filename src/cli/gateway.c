@@ -133,6 +133,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     static struct cr_urls urls;
     struct cr_nodes nodes = {.client.keeps_warm = true};
     struct cr_gateway_options options = {0};
+    uint64_t fee_max = UINT64_MAX;
     struct cr_secret_key *key = NULL;
     struct cr_hash account;
     const char *address = "127.0.0.1:8080";
@@ -157,6 +158,9 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
                       "put single puts and deletes that wait into one transaction"),
         CR_OPT_LIST("contract", "CONTRACT", &given.contracts,
                     "also sign calls of this contract; 'any': of all, and deployments"),
+        CR_OPT_NUMBER("max-fee", "UNITS", &fee_max, 0, INT64_MAX,
+                      "sign no call or deployment with a higher fee", .repeat = CR_REPEAT_LOWEST,
+                      .needs = "contract"),
         CR_OPT_UNGUARDED,
         CR_OPT_TEXT("trust", "FILE", &nodes.client.trust_file,
                     "pass over nodes that send a false receipt"),
@@ -171,6 +175,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK && given.key) code = cr_cli_secret_key_load(given.key, &key);
     if (code == CR_EXIT_OK && given.account) code = cr_cli_account_of(given.account, &account);
     options.key = key;
+    options.fee_max = fee_max < UINT64_MAX ? &fee_max : NULL;
     if (code == CR_EXIT_OK && key) options.stamps_folder = make_stamps_folder();
     options.account = given.account ? &account : NULL;
     cr_progress_end();

@@ -256,10 +256,25 @@ enum cr_outcome cr_call_write_outcome(const struct cr_call *call, struct cr_writ
 
 /* ---- contracts ---- */
 
-/* Has a node make a dry run of `operations`, and blocks. *out is the same operations for
- * cr_client_sign, in which each "deploy", "call" and "upgrade" without "fuel" has twice what it has
- * used, and at least 200,000. The caller frees it. Nothing is signed. CR_ERR_MISMATCH: they fail
- * now, and `why` has the result and the contract's message. */
+struct cr_dry_run_request {
+    const char *operations;  /* as for cr_client_sign */
+    const uint64_t *max_fee; /* NULL: no limit */
+    bool skips_notice;       /* an "upgrade" runs as if its notice had passed */
+};
+struct cr_dry_run_result {
+    char *operations; /* for cr_client_sign, with their fuel; the caller frees it */
+    uint64_t fee;
+};
+/* As cr_client_add_fuel, and names the fee. CR_ERR_TOO_BIG: that is above `max_fee`.
+ * CR_ERR_VERSION: the nodes have version 0.4.0 or an older one. */
+enum cr_err cr_client_dry_run(struct cr_client *client, const struct cr_client_key *key,
+                              const struct cr_terms *terms,
+                              const struct cr_dry_run_request *request,
+                              struct cr_dry_run_result *out, char why[CR_WHY_BYTES]);
+/* Has the nodes make a dry run of `operations`, and blocks. *out is the same operations for
+ * cr_client_sign, in which each "deploy", "call" and "upgrade" without "fuel" has what it needs and
+ * a reserve. The caller frees it. Nothing is signed. CR_ERR_MISMATCH: they fail now, and `why` has
+ * the result and the contract's message. */
 enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_key *key,
                                const struct cr_terms *terms, const char *operations, char **out,
                                char why[CR_WHY_BYTES]);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/fuel.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "client/trace.h"
 
 bool cr_fuel_is_missing(const struct cr_tx_file *file)
@@ -55,9 +58,22 @@ json_t *cr_fuel_add(const struct cr_tx_file *file, const json_t *amounts)
     return NULL;
 }
 
-enum cr_err cr_fuel_question(const struct cr_tx_file *file, const struct cr_public_key *signer,
-                             struct cr_tx_builder *builder, struct cr_question *out,
-                             char why[CR_WHY_BYTES])
+uint32_t cr_fuel_open(const struct cr_tx_file *file)
+{
+    uint32_t open = 0;
+    for (size_t i = 0; i < cr_min(cr_tx_file_count(file), CR_RULE_OPS_MAX); i++)
+        if (cr_tx_file_lacks_fuel(cr_tx_file_at(file, i))) open |= 1U << i;
+    return open;
+}
+
+json_t *cr_fuel_take(const struct cr_tx_file *file, const json_t *answer)
+{
+    const json_t *quoted = json_object_get(json_object_get(answer, "quote"), "fuel");
+    return quoted ? json_deep_copy(quoted) : cr_fuel_choose(file, json_object_get(answer, "trace"));
+}
+
+enum cr_err cr_fuel_build(const struct cr_tx_file *file, const struct cr_public_key *signer,
+                          struct cr_tx_builder *builder, char why[CR_WHY_BYTES])
 {
     struct cr_tx_file_failure failure = {"out of memory"};
     struct cr_hash id;
@@ -70,11 +86,44 @@ enum cr_err cr_fuel_question(const struct cr_tx_file *file, const struct cr_publ
     err = cr_tx_end(builder, &id);
     if (err != CR_OK)
         return cr_client_fail(why, err, "the transaction cannot be encoded: %s", cr_err_text(err));
-    *out = (struct cr_question){.request = {.method = "POST",
-                                            .path = "/v1/trials",
-                                            .content_type = "application/octet-stream",
-                                            .body = builder->bytes,
-                                            .body_bytes = builder->bytes_count,
-                                            .reply_bytes_max = CR_RUN_JSON_BYTES_MAX}};
     return CR_OK;
+}
+
+/* ---- quotes ---- */
+
+struct cr_question cr_quote_question(const uint8_t *signed_part, size_t count,
+                                     const struct cr_quote_order *order,
+                                     char path[CR_QUOTE_PATH_BYTES])
+{
+    const char *before = "&open=";
+    size_t at = (size_t)snprintf(path, CR_QUOTE_PATH_BYTES, "/v1/trials?quote=1%s",
+                                 order->skips_notice ? "&notice=skip" : "");
+    for (uint32_t i = 0; i < CR_RULE_OPS_MAX; i++) {
+        if (!(order->open >> i & 1)) continue;
+        at += (size_t)snprintf(path + at, CR_QUOTE_PATH_BYTES - at, "%s%u", before, i);
+        before = ".";
+    }
+    if (order->fee_max < INT64_MAX)
+        (void)snprintf(path + at, CR_QUOTE_PATH_BYTES - at, "&max_fee=%" PRIu64, order->fee_max);
+    return (struct cr_question){.request = {.method = "POST",
+                                            .path = path,
+                                            .content_type = "application/octet-stream",
+                                            .body = signed_part,
+                                            .body_bytes = count,
+                                            .reply_bytes_max = CR_RUN_JSON_BYTES_MAX}};
+}
+
+enum cr_err cr_quote_check_fee(const json_t *answer, uint64_t fee_max, char why[CR_WHY_BYTES])
+{
+    const json_t *quote = json_object_get(answer, "quote");
+    if (fee_max == UINT64_MAX) return CR_OK;
+    if (!quote) {
+        return cr_client_fail(why, CR_ERR_VERSION,
+                              "the nodes name no fee; that needs nodes newer than 0.4.0");
+    }
+    const uint64_t fee = cr_client_number(quote, "fee");
+    if (fee <= fee_max) return CR_OK;
+    return cr_client_fail(why, CR_ERR_TOO_BIG,
+                          "the fee of %" PRIu64 " units is above the limit of %" PRIu64, fee,
+                          fee_max);
 }

@@ -7,22 +7,33 @@
 #define CR_CLIENT_FUEL_H
 
 #include "client/ask.h"
+#include "ledger/quote.h"
 #include "json/tx_file.h"
 
-enum { CR_FUEL_LEAST = 200 * 1000 }; /* that is chosen, unless many operations share the maximum */
+enum { CR_QUOTE_PATH_BYTES = 80 + 3 * CR_RULE_OPS_MAX };
 
 bool cr_fuel_is_missing(const struct cr_tx_file *file);
-/* Twice what each operation has used in the dry run with this trace, because the state may change
- * until it executes. With NULL, the amounts for that dry run: equal shares of the maximum. */
+/* The amounts that the answer to a dry run quotes, or else those for its trace. */
+json_t *cr_fuel_take(const struct cr_tx_file *file, const json_t *answer);
+/* For nodes of version 0.4.0, which make no quotes: twice what each operation has used in the dry
+ * run with this trace. With NULL, the amounts for that dry run: equal shares of the maximum. */
 json_t *cr_fuel_choose(const struct cr_tx_file *file, const json_t *trace);
 /* The list of the operations, with `amounts` filled in. With NULL they are 0. */
 json_t *cr_fuel_add(const struct cr_tx_file *file, const json_t *amounts);
 
-/* Makes the request for a dry run of the operations. `builder` is begun; the question borrows its
- * bytes. The transaction has no signature, so the node cannot submit it. */
-CR_MUST_CHECK enum cr_err cr_fuel_question(const struct cr_tx_file *file,
-                                           const struct cr_public_key *signer,
-                                           struct cr_tx_builder *builder, struct cr_question *out,
-                                           char why[CR_WHY_BYTES]);
+/* The operations without fuel, for a cr_quote_order. */
+uint32_t cr_fuel_open(const struct cr_tx_file *file);
+/* Adds the operations for a dry run to `builder`, which is begun, and ends it. */
+CR_MUST_CHECK enum cr_err cr_fuel_build(const struct cr_tx_file *file,
+                                        const struct cr_public_key *signer,
+                                        struct cr_tx_builder *builder, char why[CR_WHY_BYTES]);
+/* The request for a dry run of a signed part, which a node cannot submit. It borrows that and
+ * `path`. */
+struct cr_question cr_quote_question(const uint8_t *signed_part, size_t count,
+                                     const struct cr_quote_order *order,
+                                     char path[CR_QUOTE_PATH_BYTES]);
+/* CR_ERR_TOO_BIG: the answer quotes more. CR_ERR_VERSION: there is a limit, but no quote. */
+CR_MUST_CHECK enum cr_err cr_quote_check_fee(const json_t *answer, uint64_t fee_max,
+                                             char why[CR_WHY_BYTES]);
 
 #endif

@@ -130,6 +130,7 @@ bool cr_dry_runs_are_alike(const json_t *a, const json_t *b)
         const uint64_t y = cr_client_number(other, "fuel_used");
         if (!have_equal(step, other, "operation") || x > 2 * y || y > 2 * x) return false;
     }
+    if (json_object_get(a, "quote") && !have_equal(a, b, "quote")) return false;
     return have_equal(a, b, "result") && have_equal(a, b, "operations");
 }
 

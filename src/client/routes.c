@@ -590,7 +590,13 @@ static const struct cr_shape_member proposals_shape[] = {
     NEEDS("proposals", OBJECT, .shape = proposal_shape, LIST),
     MAY("next", TEXT),
     {0}};
+static const struct cr_shape_member quote_shape[] = {
+    NEEDS("fee", COUNT),
+    NEEDS("fuel", COUNT, LIST),
+    {0}};
 static const struct cr_shape_member trial_shape[] = {
+    MAY("quote", OBJECT, .shape = quote_shape),
+    MAY("needs_quote", FLAG),
     MAY("commit_index", COUNT),
     MAY("trace", OBJECT, .shape = step_shape, LIST, OR(TEXT)),
     MAY("logs", BYTES, LIST),
@@ -866,7 +872,7 @@ const struct cr_classed_result cr_classed_results[] = {
     {0}};
 
 const char cr_prunable_members[] =
-    "timestamp_ms leader_round leaders state_root transaction writer ";
+    "timestamp_ms leader_round leaders state_root transaction writer quote needs_quote ";
 
 const char cr_unsure_members[] =
     "first_commit gap detail ends_ms expires_ms from_ms until_ms may_leave_from_ms "

@@ -171,9 +171,9 @@ static enum cr_err ask_for_dry_run(struct cr_client *client, const struct cr_que
     return CR_ERR_MISMATCH;
 }
 
-static char *write_with_fuel(const struct cr_tx_file *file, const json_t *trace)
+static char *write_with_fuel(const struct cr_tx_file *file, const json_t *answer)
 {
-    json_t *amounts = cr_fuel_choose(file, trace);
+    json_t *amounts = cr_fuel_take(file, answer);
     json_t *root = json_pack("{s:s, s:o}", "mode", file->independent ? "independent" : "atomic",
                              "operations", amounts ? cr_fuel_add(file, amounts) : NULL);
     char *text = json_dumps(root, JSON_COMPACT);
@@ -182,13 +182,14 @@ static char *write_with_fuel(const struct cr_tx_file *file, const json_t *trace)
     return text;
 }
 
-enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_key *key,
-                               const struct cr_terms *terms, const char *operations, char **out,
-                               char why[CR_WHY_BYTES])
+static enum cr_err run_dry(struct cr_client *client, const struct cr_client_key *key,
+                           const struct cr_terms *terms, const char *operations,
+                           struct cr_quote_order order, struct cr_dry_run_result *out,
+                           char why[CR_WHY_BYTES])
 {
     struct cr_tx_file file = {0};
     struct cr_tx_builder builder;
-    struct cr_question question;
+    char path[CR_QUOTE_PATH_BYTES];
     struct cr_tx fields;
     json_t *answer = NULL, *root;
     uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
@@ -198,15 +199,45 @@ enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_
     if (err == CR_OK) {
         fields.flags = file.independent ? CR_TX_INDEPENDENT : 0;
         cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, &fields);
-        err = cr_fuel_question(&file, &key->public, &builder, &question, why);
+        err = cr_fuel_build(&file, &key->public, &builder, why);
     }
     if (err == CR_OK && cr_tx_decode_unsigned(bytes, builder.bytes_count, &fields) == CR_OK)
         err = cr_seal_guard_tx(client, &fields, why);
-    if (err == CR_OK) err = ask_for_dry_run(client, &question, &answer, why);
-    *out = err == CR_OK ? write_with_fuel(&file, json_object_get(answer, "trace")) : NULL;
-    if (err == CR_OK && !*out) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    if (err == CR_OK) {
+        order.open = cr_fuel_open(&file);
+        const struct cr_question question =
+            cr_quote_question(bytes, builder.bytes_count, &order, path);
+        err = ask_for_dry_run(client, &question, &answer, why);
+    }
+    if (err == CR_OK) err = cr_quote_check_fee(answer, order.fee_max, why);
+    out->fee = cr_client_number(json_object_get(answer, "quote"), "fee");
+    out->operations = err == CR_OK ? write_with_fuel(&file, answer) : NULL;
+    if (err == CR_OK && !out->operations) err = cr_client_fail(why, CR_ERR_FULL, "out of memory");
     json_decref(answer);
     json_decref(root);
     free(bytes);
+    return err;
+}
+
+/* It always sets a limit, so that an answer without a quote fails. */
+enum cr_err cr_client_dry_run(struct cr_client *client, const struct cr_client_key *key,
+                              const struct cr_terms *terms,
+                              const struct cr_dry_run_request *request,
+                              struct cr_dry_run_result *out, char why[CR_WHY_BYTES])
+{
+    const struct cr_quote_order order = {
+        .fee_max = request->max_fee ? cr_min(*request->max_fee, INT64_MAX) : INT64_MAX,
+        .skips_notice = request->skips_notice};
+    return run_dry(client, key, terms, request->operations, order, out, why);
+}
+
+enum cr_err cr_client_add_fuel(struct cr_client *client, const struct cr_client_key *key,
+                               const struct cr_terms *terms, const char *operations, char **out,
+                               char why[CR_WHY_BYTES])
+{
+    const struct cr_quote_order order = {.fee_max = UINT64_MAX};
+    struct cr_dry_run_result result;
+    const enum cr_err err = run_dry(client, key, terms, operations, order, &result, why);
+    *out = result.operations;
     return err;
 }

@@ -156,6 +156,9 @@ void cr_signing_begin(struct cr_gateway_signer *signer, const struct cr_signing 
 bool cr_signing_add_operations(const struct cr_gateway_signer *signer, const struct cr_signing *s,
                                const json_t *fuel, struct cr_tx_builder *builder,
                                struct cr_tx_file_failure *failure);
+/* The signed part for its dry run. False: out of memory. */
+bool cr_signing_build_trial(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                            struct cr_tx_builder *builder);
 /* NULL: out of memory. */
 json_t *cr_signing_new_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
                              json_t *fuel);

@@ -328,10 +328,22 @@ static void keep_failed_dry_run(struct cr_forward *forward)
     json_decref(entry);
 }
 
-static void sign_with_fuel(struct cr_forward *forward, const json_t *trace)
+static uint64_t fee_max_of(const struct cr_forward *forward)
 {
-    json_t *fuel = cr_fuel_choose(&forward->signing->file, trace);
-    if (fuel)
+    const uint64_t *fee_max = forward->gateway->options.fee_max;
+    return fee_max && forward->signing->needs_budget ? *fee_max : UINT64_MAX;
+}
+
+static void sign_with_fuel(struct cr_forward *forward, const json_t *answer)
+{
+    char why[CR_WHY_BYTES];
+    const enum cr_err err = cr_quote_check_fee(answer, fee_max_of(forward), why);
+    json_t *fuel = cr_fuel_take(&forward->signing->file, answer);
+    if (err == CR_ERR_TOO_BIG)
+        cr_gateway_refuse(forward, 403, "forbidden", why);
+    else if (err != CR_OK)
+        answer_open(forward, "unavailable", why);
+    else if (fuel)
         sign_anew(forward, fuel);
     else
         answer_open(forward, "unavailable", "out of memory");
@@ -352,7 +364,7 @@ static void take_dry_run(struct cr_forward *forward)
     const char *label = cr_client_result(answer);
     const enum cr_result result = cr_tx_result_named(label);
     if (strcmp(label, "ok") == 0)
-        sign_with_fuel(forward, json_object_get(answer, "trace"));
+        sign_with_fuel(forward, answer);
     else if (result == CR_RESULT_OK) {
         answer_open(forward, "unavailable",
                     answer ? "the dry run has no result" : cr_call_error(call));
@@ -372,13 +384,16 @@ static void ask_for_dry_run(struct cr_forward *forward)
     struct cr_gateway_signer *signer = forward->gateway->signer;
     const struct cr_signing *s = forward->signing;
     struct cr_tx_builder builder;
-    struct cr_question question;
-    char why[CR_WHY_BYTES];
-    cr_signing_begin(signer, s, cr_signing_valid_until(s), &builder);
-    if (cr_fuel_question(&s->file, &signer->public, &builder, &question, why) == CR_OK)
-        cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_dry_run);
-    else
-        answer_open(forward, "unavailable", why);
+    char path[CR_QUOTE_PATH_BYTES];
+    if (!cr_signing_build_trial(signer, s, &builder)) {
+        answer_open(forward, "unavailable", "out of memory");
+        return;
+    }
+    const struct cr_quote_order order = {.open = cr_fuel_open(&s->file),
+                                         .fee_max = fee_max_of(forward)};
+    const struct cr_question question =
+        cr_quote_question(builder.bytes, builder.bytes_count, &order, path);
+    cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), take_dry_run);
 }
 
 /* ---- the actions ---- */
@@ -389,7 +404,7 @@ static void sign_request(struct cr_forward *forward)
     const struct cr_completion *completion = &forward->gateway->signer->completion;
     if (completion->state == CR_JOURNAL_HAS_GAP)
         answer_open(forward, "unavailable", completion->why);
-    else if (!s->entry && cr_fuel_is_missing(&s->file))
+    else if (!s->entry && (cr_fuel_is_missing(&s->file) || fee_max_of(forward) < UINT64_MAX))
         ask_for_dry_run(forward);
     else
         sign_anew(forward, json_object_get(s->entry, "fuel"));

@@ -76,6 +76,18 @@ uint64_t cr_signing_valid_until(const struct cr_signing *s)
     return cr_min(cr_client_valid_until(&s->chain), INT64_MAX);
 }
 
+bool cr_signing_build_trial(struct cr_gateway_signer *signer, const struct cr_signing *s,
+                            struct cr_tx_builder *builder)
+{
+    json_t *entry =
+        json_pack("{s:I, s:o, s:s*}", "valid_until", (json_int_t)cr_signing_valid_until(s), "fuel",
+                  cr_fuel_choose(&s->file, NULL), "once", signer->once);
+    if (!entry) return false;
+    struct cr_hash id = build(signer, s, entry, builder);
+    json_decref(entry);
+    return !cr_hash_is_zero(&id) && cr_tx_end(builder, &id) == CR_OK;
+}
+
 static json_t *make_entry(struct cr_gateway_signer *signer, const struct cr_signing *s,
                           uint64_t valid_until, json_t *fuel, const char *once)
 {

@@ -576,6 +576,8 @@ static enum cr_result run_all(struct cr_ops *ops, struct cr_ledger_effects *effe
     uint32_t ops_count = 0;
     while (cr_tx_op_next(tx, &position, &op)) {
         CR_ASSERT(ops_count < tx->ops_count);
+        if (ops->fuel.get && cr_op_runs_code(op.type))
+            op.fuel = ops->fuel.get(ops->fuel.context, ops_count);
         const enum cr_result result =
             has_rule ? run_journaled(ops, &op, ops_count, effects) : run(ops, &op);
         ops->results[ops_count] = (uint8_t)result;

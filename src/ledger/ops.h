@@ -43,6 +43,12 @@ struct cr_ops_slot {
     uint32_t seat; /* VALIDATOR */
 };
 
+/* Lets a dry run replace the fuel that operations declare. */
+struct cr_fuel_source {
+    uint64_t (*get)(void *context, uint32_t operation); /* NULL: they have what they declare */
+    void *context;
+};
+
 struct cr_ops {
     uint64_t epoch;                    /* the current epoch; set before each commit */
     const struct cr_genesis *genesis;  /* borrowed, set once: validator keys for evidence */
@@ -71,6 +77,7 @@ struct cr_ops {
     struct cr_journal own_journal, *journal; /* contracts need the larger one of their runner */
     struct cr_trace trace;                   /* of the last run */
     uint64_t fuel_used;                      /* the same */
+    struct cr_fuel_source fuel;
 };
 
 /* Takes the memory of the journal. `ops` is NULL when the arena only measures. */

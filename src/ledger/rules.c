@@ -226,7 +226,14 @@ enum cr_result cr_rules_admit_proposal(const struct cr_context *context)
     if (cr_allowance_protects(context)) return CR_RESULT_OK;
     const enum cr_result result = cr_admission_check_quota(context);
     if (result != CR_RESULT_OK) return result;
-    return cr_fees_take(context, &tx->account, tx->ops_count * context->settings->fee_operation);
+    return cr_fees_take(context, &tx->account, cr_rules_fee(context));
+}
+
+uint64_t cr_rules_fee(const struct cr_context *context)
+{
+    if (context->tx->signature) return find_terms(context).fee;
+    if (is_draft(context) || cr_allowance_protects(context)) return 0;
+    return context->tx->ops_count * context->settings->fee_operation;
 }
 
 void cr_rules_settle_proposal(const struct cr_context *context, enum cr_result result,

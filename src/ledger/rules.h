@@ -33,6 +33,8 @@ void cr_rules_end_tx(const struct cr_context *context, const uint8_t *results);
 
 /* The same for the transaction of a proposal, which has no signature. */
 enum cr_result cr_rules_admit_proposal(const struct cr_context *context);
+/* What the admission of a transaction or proposal takes from its account. It only reads. */
+uint64_t cr_rules_fee(const struct cr_context *context);
 /* With the result of its admission or execution; with CR_RESULT_OK it had this position. */
 void cr_rules_settle_proposal(const struct cr_context *context, enum cr_result result,
                               uint32_t position);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ledger/contracts/calls.h"
+#include "ledger/governance/admission.h"
 #include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
 #include "ledger/rules.h"
@@ -73,28 +74,59 @@ struct cr_trial *cr_trial_init(struct cr_arena *arena)
 }
 
 /* A client declares the most fuel to find out how much it needs, and may not afford that. */
-static enum cr_result admit(struct cr_context context)
+static enum cr_result admit(struct cr_context context, uint32_t paid_fuel)
 {
     struct cr_tx tx = *context.tx;
     if (cr_hash_is_zero(&tx.account)) return CR_RESULT_OK;
-    tx.fuel = 0;
+    tx.fuel = paid_fuel;
     context.tx = &tx;
     return tx.signature ? cr_rules_admit(&context) : cr_rules_admit_proposal(&context);
+}
+
+static void skip_notices(const struct cr_context *context)
+{
+    struct cr_contract contract;
+    struct cr_op op;
+    for (size_t position = 0; cr_tx_op_next(context->tx, &position, &op);) {
+        if (op.type != CR_OP_UPGRADE || !cr_contracts_find(context->state, &op.to, &contract))
+            continue;
+        contract.notice_ms = 0;
+        cr_contracts_put(context->state, &op.to, &contract);
+    }
+}
+
+static void forget_run(struct cr_trial *trial)
+{
+    cr_ops_write(&trial->ops, &trial->effects);
+    trial->writes_count = 0;
+    trial->bytes_count = 0;
+    trial->is_full = false;
+    memset(&trial->cache, 0, sizeof trial->cache);
 }
 
 void cr_trial_run(struct cr_trial *trial, const struct cr_view *view,
                   struct cr_ledger_tx_result *out)
 {
+    cr_trial_run_with(trial, view, &(struct cr_trial_terms){0}, out);
+}
+
+void cr_trial_run_with(struct cr_trial *trial, const struct cr_view *view,
+                       const struct cr_trial_terms *terms, struct cr_ledger_tx_result *out)
+{
     struct cr_context context = view->context;
     const struct cr_ledger_commit commit = {.index = context.commit_index,
                                             .digest = context.tx->id,
                                             .timestamp_ms = view->timestamp_ms};
+    if (trial->below) forget_run(trial);
     trial->below = context.state;
     context.state = trial->effects.state = &trial->state;
     context.cache = &trial->cache;
     cr_rule_cache_expire(context.cache);
-    *out = (struct cr_ledger_tx_result){.tx = context.tx, .result = admit(context)};
+    *out =
+        (struct cr_ledger_tx_result){.tx = context.tx, .result = admit(context, terms->paid_fuel)};
     if (out->result != CR_RESULT_OK) return;
+    if (terms->skips_notice) skip_notices(&context);
+    trial->ops.fuel = terms->fuel;
     trial->ops.context = &context;
     out->result = cr_ops_run(&trial->ops, &trial->effects, context.tx, NULL, &commit);
     trial->ops.context = NULL;
@@ -105,6 +137,18 @@ void cr_trial_run(struct cr_trial *trial, const struct cr_view *view,
     out->ops_count = context.tx->ops_count;
     out->ops = trial->ops.results;
     out->trace = trial->ops.trace;
+}
+
+struct cr_price cr_trial_price(struct cr_trial *trial, const struct cr_view *view, uint32_t fuel)
+{
+    struct cr_context context = view->context;
+    struct cr_tx tx = *context.tx;
+    tx.fuel = fuel;
+    context.tx = &tx;
+    context.cache = memset(&trial->cache, 0, sizeof trial->cache); /* a run has used quota there */
+    cr_rule_cache_expire(context.cache);
+    return (struct cr_price){cr_rules_fee(&context),
+                             cr_admission_check_quota(&context) == CR_RESULT_OK};
 }
 
 const struct cr_state *cr_trial_state(const struct cr_trial *trial)

@@ -99,7 +99,6 @@ static json_t *fetch_trial(struct cr_link *link, const struct cr_terms *terms,
 {
     struct cr_tx fields = {.valid_until_commit = terms->valid_until_commit};
     struct cr_tx_builder builder;
-    struct cr_question question;
     struct cr_read read = {0};
     uint8_t *bytes = malloc(CR_TX_BYTES_MAX);
     if (bytes == NULL) {
@@ -110,9 +109,14 @@ static json_t *fetch_trial(struct cr_link *link, const struct cr_terms *terms,
     CR_ASSERT(cr_hex_decode(terms->account, strlen(terms->account), fields.account.bytes,
                             CR_HASH_BYTES) == CR_OK);
     cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, &fields);
-    if (cr_fuel_question(file, NULL, &builder, &question, link->why) == CR_OK &&
-        cr_read(link->home, &question, &read) != CR_FOUND)
-        (void)cr_link_fail(link, "no node makes the dry run: %s", read.why);
+    if (cr_fuel_build(file, NULL, &builder, link->why) == CR_OK) {
+        char path[CR_QUOTE_PATH_BYTES];
+        const struct cr_quote_order order = {.open = cr_fuel_open(file), .fee_max = UINT64_MAX};
+        const struct cr_question question =
+            cr_quote_question(bytes, builder.bytes_count, &order, path);
+        if (cr_read(link->home, &question, &read) != CR_FOUND)
+            (void)cr_link_fail(link, "no node makes the dry run: %s", read.why);
+    }
     free(bytes);
     return cr_read_take(&read);
 }
@@ -130,7 +134,7 @@ static bool sign_with_fuel(struct cr_relay *relay, const struct cr_tx_file *file
         json_decref(trial);
         return false;
     }
-    json_t *amounts = cr_fuel_choose(file, json_object_get(trial, "trace"));
+    json_t *amounts = cr_fuel_take(file, trial);
     json_t *fuelled = amounts != NULL ? cr_fuel_add(file, amounts) : NULL;
     char *text = json_dumps(fuelled, JSON_COMPACT);
     json_decref(fuelled);

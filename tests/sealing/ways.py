@@ -185,6 +185,8 @@ FUNCTIONS = [
     function("cr_client_submit_once", lambda ops: ["name", text_of(ops)]),
     function("cr_client_add_fuel",
              lambda ops: [text_of([*ops, {"op": "call", "contract": NO_CONTRACT, "function": "f"}])]),
+    function("cr_client_dry_run",
+             lambda ops: [text_of([*ops, {"op": "call", "contract": NO_CONTRACT, "function": "f"}])]),
     function("cr_shared_writer_open, put", lambda ops: [ops[0]["key"], "other"], "text", shares=True),
     function("cr_shared_writer_open, delete", lambda ops: ["other", ops[0]["key"]], "delete", shares=True),
 ]

@@ -160,6 +160,7 @@ def compare(w):
 scenario("contract deploy", lambda w: w.contract and f"{w.modules}/counter.wasm --out contract")
 scenario("contract call", lambda w: f"{w.new_contract()} add")
 scenario("contract call, for a group", lambda w: f"{w.new_contract()} add --as {w.group}")
+scenario("contract call, with a limit", lambda w: f"{w.new_contract()} add --max-fee 1000000")
 scenario("contract upgrade", lambda w: f"{w.new_contract('--notice 1h')} --freeze", details="nothing has changed yet")
 scenario("contract query", lambda w: f"{w.contract} show")
 scenario("contract show", lambda w: f"{w.contract} --out contract")

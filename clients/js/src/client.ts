@@ -43,7 +43,7 @@ import {
   type Transaction,
 } from "./transaction.js";
 import { checkTls, type TlsOptions } from "./transport.js";
-import { type DryRun, type QueryResult, query, questionOfDryRun } from "./trials.js";
+import { type DryRun, type DryRunOptions, type QueryResult, query, runDry } from "./trials.js";
 import type { Trust } from "./trust.js";
 import type {
   Account,
@@ -449,7 +449,7 @@ export class Client {
     const { account, validUntil, once } = options;
     const hazards = findHazards([], [account ?? key.account], once);
     const terms = await this.#guardedTerms({ account, validUntil, once }, hazards);
-    const operations = await prepare(this.#nodes, account ?? key.account, intent, terms);
+    const operations = await prepare(this.#nodes, account ?? key.account, intent, terms, options);
     const transaction = await signTransaction(key, operations, terms);
     await options.onSigned?.(transaction);
     return this.execute(transaction);
@@ -486,20 +486,20 @@ export class Client {
   /**
    * Shows what operations would do now. Nothing is signed or kept.
    * @param account The sender. If it is a group, they run as its proposal would.
-   * @param operations As for `sign`. Those that lack `fuel` share the most that is allowed.
-   * Fuel does not count for the fee and the quota here.
-   * @param terms As for `sign`.
-   * @returns The results, the trace and the logs, also of a failure.
+   * @param operations As for `sign`. Those without `fuel` get what they need.
+   * @param options The terms as for `sign`, and `maxFee` and `skipNotice`.
+   * @returns The results, the trace, the logs and the fee, also of a failure.
    * @throws NodeError as `get` does; TypeError or RangeError as `sign` does.
    * @example const { result } = await client.dryRun(group, [{ op: "call", contract, function: "pay" }]);
    */
   async dryRun(
     account: string,
     operations: Operation[],
-    terms: Partial<Terms> = {},
+    options: Partial<Terms> & DryRunOptions = {},
   ): Promise<DryRun> {
+    const { maxFee, skipNotice, ...terms } = options;
     const all = await this.#guardedTerms(terms, findHazards(operations, [account], terms.once));
-    return askNodes(this.#nodes, questionOfDryRun(account, operations, all));
+    return runDry(this.#nodes, account, operations, all, { maxFee, skipNotice });
   }
 
   /**

@@ -16,10 +16,9 @@ import {
   runsCode,
 } from "./operations.js";
 import type { Outcome } from "./outcomes.js";
-import { askNodes } from "./reads.js";
 import type { TraceStep } from "./steps.js";
 import type { Terms, Transaction } from "./transaction.js";
-import { ContractError, type DryRun, questionOfDryRun } from "./trials.js";
+import { ContractError, type DryRun, runDry } from "./trials.js";
 
 const FUEL_LEAST = 200_000;
 const DAY_MS = 86_400_000;
@@ -33,6 +32,8 @@ export interface RunOptions extends Partial<Pick<Terms, "account" | "validUntil"
   input?: Text | Uint8Array;
   /** The sender pays for all of it. Default: twice that of the dry run, from 200,000 to 10 M. */
   fuel?: number;
+  /** The highest fee, in units. Above it nothing is signed: ContractError "fee-too-high". */
+  maxFee?: bigint | number;
   /**
    * Gets the transaction before it is sent. Store its `bytes` here, and give them to `execute`
    * after a crash. If it throws, nothing is sent.
@@ -90,7 +91,7 @@ export interface Intent {
 
 /** A misspelt option must not be lost. With `clientId` a second dry run could still sign anew. */
 function checkOptions(options: RunOptions, ...own: string[]): void {
-  const known = [...own, "input", "fuel", "once", "account", "validUntil", "onSigned"];
+  const known = [...own, "input", "fuel", "maxFee", "once", "account", "validUntil", "onSigned"];
   const unknown = Object.keys(options).find((name) => !known.includes(name));
   if (unknown) throw new TypeError(`there is no option ${unknown}; there are ${known.join(", ")}`);
 }
@@ -151,22 +152,21 @@ export async function prepare(
   sender: string,
   { operation, module }: Intent,
   terms: Terms,
+  { maxFee }: RunOptions,
 ): Promise<Operation[]> {
   const before: Operation[] = [];
-  const runDry = () =>
-    askNodes(nodes, {
-      ...questionOfDryRun(sender, [...before, operation], terms),
-      compare: compareForSigning,
-    });
-  let run = await runDry();
+  const tryOut = () =>
+    runDry(nodes, sender, [...before, operation], terms, { maxFee }, compareForSigning);
+  let run = await tryOut();
   if (run.result === "no-such-code" && module) {
     before.push({ op: "code", module });
-    run = await runDry();
+    run = await tryOut();
   }
   const [step] = run.trace;
   if (run.result !== "ok") throw new ContractError(run.result, step, run.logs);
   const code = operation.op === "call" ? codeOf(step) : operation.code;
-  return [...before, { ...operation, code, fuel: operation.fuel ?? fuelFor(step) }];
+  const fuel = operation.fuel ?? run.quote?.fuel[0] ?? fuelFor(step);
+  return [...before, { ...operation, code, fuel }];
 }
 
 /** The one operation of a transaction that runs code. */

@@ -26,7 +26,7 @@ export { SealError } from "./seal_guard.js";
 export type { TraceStep, Trap } from "./steps.js";
 export { decodeTransaction, signTransaction, type Terms, type Transaction } from "./transaction.js";
 export type { TlsOptions } from "./transport.js";
-export { ContractError, type DryRun, type QueryResult } from "./trials.js";
+export { ContractError, type DryRun, type DryRunOptions, type QueryResult } from "./trials.js";
 export type { Trust } from "./trust.js";
 export { trustFromGenesis } from "./trust_update.js";
 export type {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dry runs and queries: code that a node runs on its newest state, without keeping anything.
 import type { Text } from "./bytes.js";
-import { demand, printable } from "./errors.js";
+import { demand, NodeError, printable } from "./errors.js";
+import type { Likeness } from "./likeness.js";
 import type { Nodes } from "./nodes.js";
 import { checkLabel, encodeId, FUEL_MAX, type Operation, runsCode } from "./operations.js";
 import { type Outcome, readLabels } from "./outcomes.js";
@@ -25,6 +26,18 @@ export interface DryRun {
   trace: TraceStep[];
   /** The first 64 lines that the contracts have logged. */
   logs: Text[];
+  /**
+   * The fee, and the fuel to sign for each operation without one. It may be missing if the
+   * transaction is free or fails, and nodes of version 0.4.0 never send it.
+   */
+  quote?: { fee: bigint; fuel: number[] };
+}
+
+export interface DryRunOptions {
+  /** The highest fee, in units. The reserve of fuel shrinks to keep it; else "fee-too-high". */
+  maxFee?: bigint | number;
+  /** An upgrade runs as if its notice had passed, and so does its `migrate`. */
+  skipNotice?: boolean;
 }
 
 export interface QueryResult {
@@ -77,19 +90,66 @@ function addFuel(operations: Operation[]): Operation[] {
   return operations.map((each) => (runsCode(each) ? { ...each, fuel: each.fuel ?? share } : each));
 }
 
-export function questionOfDryRun(account: string, given: Operation[], terms: Terms) {
+type Trial = DryRun & { needsQuote?: boolean };
+
+const RULE_OPERATIONS_MAX = 32;
+
+function parametersOf(open: number[], { maxFee, skipNotice }: DryRunOptions): string {
+  const parameters = new URLSearchParams({ quote: "1" });
+  if (open.length > 0) parameters.set("open", open.join("."));
+  if (maxFee !== undefined) parameters.set("max_fee", `${BigInt(maxFee)}`);
+  if (skipNotice) parameters.set("notice", "skip");
+  return `?${parameters}`;
+}
+
+/** With `options` it asks for a quote. */
+function questionOf(account: string, given: Operation[], terms: Terms, options?: DryRunOptions) {
   const body = encodeUnsigned(account, addFuel(given), terms);
   const [{ operations }] = decodeSignedPart(body);
-  const read = (_: string, json: Json): DryRun => {
+  const runs = given.filter(runsCode);
+  const open = operations // `once` adds operations, so the numbers are not those of `given`.
+    .flatMap((each, number) => (runsCode(each) ? [number] : []))
+    .filter((number, i) => runs[i].fuel === undefined && number < RULE_OPERATIONS_MAX);
+  const read = (_: string, json: Json): Trial => {
     const [result, results] = [resultOf(json), readLabels(json.operations)];
     const trace = readTrace(json.trace) ?? [];
     const fits = results.length === operations.length && fitsOperations(trace, operations, results);
     const isWhole = fits && (terms.independent || results.every((each) => each === "ok"));
     demand(result && (result !== "ok" || isWhole), "its answer is about something else");
-    const { commit_index, logs = [] } = json as Partial<DryRun>;
-    return { result, operations: results, commit_index, trace, logs };
+    const { commit_index, logs = [], quote } = json as Partial<DryRun>;
+    const trial: Trial = { result, operations: results, commit_index, trace, logs };
+    demand(!quote || (options && quote.fuel.length === open.length), "its quote does not fit");
+    if (quote) trial.quote = { fee: BigInt(quote.fee), fuel: quote.fuel };
+    if (json.needs_quote) trial.needsQuote = true;
+    return trial;
   };
-  return { path: "/v1/trials", body, read };
+  return { path: `/v1/trials${options ? parametersOf(open, options) : ""}`, body, read };
+}
+
+/** `compare` is for answers that say nothing of a quote. Others must be equal. */
+export async function runDry(
+  nodes: Nodes,
+  account: string,
+  operations: Operation[],
+  terms: Terms,
+  options: DryRunOptions,
+  compare?: (a: DryRun, b: DryRun) => Likeness | undefined,
+): Promise<DryRun> {
+  const { maxFee, skipNotice } = options;
+  if (maxFee !== undefined && BigInt.asUintN(63, BigInt(maxFee)) !== BigInt(maxFee))
+    throw new RangeError("maxFee is from 0 to 2^63 - 1");
+  const isPlain = (trial: Trial) => !trial.quote && !trial.needsQuote;
+  const ask = (quotes: boolean) =>
+    askNodes<Trial>(nodes, {
+      ...questionOf(account, operations, terms, quotes ? options : undefined),
+      compare: (a, b) => (isPlain(a) && isPlain(b) ? compare?.(a, b) : undefined),
+    });
+  const insists = maxFee !== undefined || Boolean(skipNotice);
+  let run = await ask(insists);
+  if (run.needsQuote) run = await ask(true);
+  if (!insists || run.result !== "ok") return run;
+  if (!run.quote) throw new NodeError("maxFee and skipNotice need nodes newer than 0.4.0");
+  return maxFee !== undefined && run.quote.fee > maxFee ? { ...run, result: "fee-too-high" } : run;
 }
 
 export async function query(nodes: Nodes, contract: string, name: string, body: Uint8Array) {

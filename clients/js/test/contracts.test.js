@@ -74,6 +74,34 @@ test("the fuel is twice that of the dry run within its limits, or as given", asy
   }
 });
 
+/** A node of a chain with fees. `paths` gets each request for a quote. */
+function quoting(quote, sent, paths = []) {
+  return (request) => {
+    if (!request.query.has("quote")) return node({ sent, trial: { needs_quote: true } })(request);
+    paths.push(`${request.path}?${request.query}`);
+    return node({ trial: { quote } })({ path: "/v1/trials" });
+  };
+}
+
+test("the fuel is that of the agreed quote", async (t) => {
+  const sent = [];
+  const honest = quoting({ fee: 9, fuel: [170_000] }, sent);
+  for (const liar of [quoting({ fee: 9, fuel: [170_001] }, sent), node({ sent })]) {
+    await call(t, [liar, honest, honest]);
+    assert.equal(sent.at(-1).operations[0].fuel, 170_000);
+  }
+});
+
+test("nothing is signed above maxFee, or if the fee is unknown", async (t) => {
+  const [sent, paths] = [[], []];
+  const nodes = [quoting({ fee: 9, fuel: [170_000] }, sent, paths)];
+  await assert.rejects(call(t, nodes, {}, { maxFee: 8n }), { result: "fee-too-high" });
+  await assert.rejects(call(t, nodes, {}, { maxFee: -1 }), RangeError);
+  await assert.rejects(call(t, [quoting(undefined, sent)], {}, { maxFee: 9 }), /newer than/);
+  assert.deepEqual([sent, paths], [[], ["/v1/trials?quote=1&open=0&max_fee=8"]]);
+  assert.equal((await call(t, nodes, {}, { maxFee: 9 })).output, "true");
+});
+
 test("a trace that has no room in the answer to a batch is looked up", async (t) => {
   const outcome = (isBatch) => isBatch && { trace: "unavailable" };
   assert.equal((await call(t, [node({ outcome })])).output, "true");

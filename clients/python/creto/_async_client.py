@@ -171,27 +171,30 @@ class AsyncClient:
     async def deploy(self, key: Signer, code: bytes | str, input: Text | bytes = b"", *, owner: str | None = None,
                      notice_ms: int = DAY_MS, freeze: bool = False, amount: int = 0,
                      fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
-                     valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+                     valid_until: int | None = None, on_signed: OnSigned | None = None,
+                     max_fee: int | None = None) -> Execution:
         """See Client.deploy."""
         intent = intend_deploy(account or key.account, code, owner, notice_ms, freeze, amount)
-        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed))
+        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed, max_fee))
 
     async def call(self, key: Signer, contract: str, function: str, input: Text | bytes = b"", *,
                    amount: int = 0, code: str | None = None,
                    fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
-                   valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+                   valid_until: int | None = None, on_signed: OnSigned | None = None,
+                   max_fee: int | None = None) -> Execution:
         """See Client.call."""
         intent = intend_call(contract, function, code, amount)
-        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed))
+        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed, max_fee))
 
     async def upgrade(self, key: Signer, contract: str, code: bytes | str | None = None, input: Text | bytes = b"",
                       *, owner: str | None = None, notice_ms: int | None = None, freeze: bool = False,
                       cancel: bool = False,
                       fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
-                      valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+                      valid_until: int | None = None, on_signed: OnSigned | None = None,
+                      max_fee: int | None = None) -> Execution:
         """See Client.upgrade."""
         intent = intend_upgrade(contract, code, owner, notice_ms, freeze, cancel)
-        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed))
+        return await self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed, max_fee))
 
     async def execute(self, transaction: Transaction | bytes) -> Execution:
         """See Client.execute."""
@@ -202,9 +205,10 @@ class AsyncClient:
         return await self._core.query(contract, function, input)
 
     async def dry_run(self, account: str, operations: Sequence[Operation], *, independent: bool = False,
-                      once: Text | bytes | None = None) -> DryRun:
+                      once: Text | bytes | None = None, max_fee: int | None = None,
+                      skip_notice: bool = False) -> DryRun:
         """See Client.dry_run."""
-        return await self._core.dry_run(account, operations, independent, once)
+        return await self._core.dry_run(account, operations, independent, once, max_fee, skip_notice)
 
     async def contract(self, contract: str) -> Contract | None:
         """See Client.contract."""

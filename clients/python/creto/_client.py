@@ -210,7 +210,8 @@ class Client:
     def deploy(self, key: Signer, code: bytes | str, input: Text | bytes = b"", *, owner: str | None = None,
                notice_ms: int = DAY_MS, freeze: bool = False, amount: int = 0,
                fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
-               valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+               valid_until: int | None = None, on_signed: OnSigned | None = None,
+               max_fee: int | None = None) -> Execution:
         """Creates a contract, and runs its `init`. In the result, `contract` is its id.
 
         code: a WebAssembly module, which is sent only if the chain does not have it; or the hash of one.
@@ -224,12 +225,13 @@ class Client:
             contract = client.deploy(key, Path("escrow.wasm").read_bytes())["contract"]
         """
         intent = intend_deploy(account or key.account, code, owner, notice_ms, freeze, amount)
-        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed)))
+        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed, max_fee)))
 
     def call(self, key: Signer, contract: str, function: str, input: Text | bytes = b"", *,
              amount: int = 0, code: str | None = None,
              fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
-             valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+             valid_until: int | None = None, on_signed: OnSigned | None = None,
+             max_fee: int | None = None) -> Execution:
         """Calls a function of a contract, and returns its output, the fuel that it has used, and its actions.
 
         After a dry run it signs the hash of the code that ran and twice the fuel that it used, and submits that.
@@ -238,6 +240,7 @@ class Client:
         amount: what the caller pays to the contract.
         code: the hash of the only code that may run. Default: the one that ran in the dry run.
         fuel: the sender pays for all of it. Default: twice that of the dry run, from 200,000 to 10 M.
+        max_fee: the highest fee, in units. Above it nothing is signed: ContractError "fee-too-high".
         once, account, valid_until: as in `sign`.
         on_signed: gets the transaction before it is sent. Store its `bytes` there, and give them to `execute`
             after a crash. If it raises, nothing is sent.
@@ -249,13 +252,14 @@ class Client:
             output = client.call(key, contract, "open", "7", amount=250)["output"]
         """
         intent = intend_call(contract, function, code, amount)
-        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed)))
+        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed, max_fee)))
 
     def upgrade(self, key: Signer, contract: str, code: bytes | str | None = None, input: Text | bytes = b"",
                 *, owner: str | None = None, notice_ms: int | None = None, freeze: bool = False,
                 cancel: bool = False,
                 fuel: int | None = None, once: Text | bytes | None = None, account: str | None = None,
-                valid_until: int | None = None, on_signed: OnSigned | None = None) -> Execution:
+                valid_until: int | None = None, on_signed: OnSigned | None = None,
+                max_fee: int | None = None) -> Execution:
         """Changes the code, owner or notice of a contract, or freezes it. A new code runs its `migrate`.
 
         What is left out stays as it is. `cancel` takes back the announced upgrade. If `effect` of the result is
@@ -265,7 +269,7 @@ class Client:
             effect = client.upgrade(key, contract, Path("v2.wasm").read_bytes())["effect"]
         """
         intent = intend_upgrade(contract, code, owner, notice_ms, freeze, cancel)
-        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed)))
+        return run(self._core.run(key, intent, Sending(input, fuel, once, account, valid_until, on_signed, max_fee)))
 
     def execute(self, transaction: Transaction | bytes) -> Execution:
         """Submits a signed transaction with one deploy, call or upgrade, or its stored bytes, without a dry run.
@@ -289,15 +293,17 @@ class Client:
         return run(self._core.query(contract, function, input))
 
     def dry_run(self, account: str, operations: Sequence[Operation], *, independent: bool = False,
-                once: Text | bytes | None = None) -> DryRun:
+                once: Text | bytes | None = None, max_fee: int | None = None,
+                skip_notice: bool = False) -> DryRun:
         """Returns what operations of `account` would do now, also if they would fail. Nothing is signed or kept.
 
-        Those of a group run as its proposal would. Operations that lack `fuel` share the most that is allowed.
-        Fuel does not count for the fee and the quota here. The other arguments and the errors are those of `sign`.
+        Those of a group run as its proposal would. Operations without `fuel` get what they need, and `quote` has
+        that and the fee. Above `max_fee` the result is "fee-too-high". With `skip_notice` an upgrade runs as if its
+        notice had passed. The other arguments and the errors are those of `sign`.
 
             result = client.dry_run(group, [{"op": "call", "contract": contract, "function": "pay"}])["result"]
         """
-        return run(self._core.dry_run(account, operations, independent, once))
+        return run(self._core.dry_run(account, operations, independent, once, max_fee, skip_notice))
 
     def contract(self, contract: str) -> Contract | None:
         """Returns the code, owner, balance and announced upgrade of the contract with this id; None if there is

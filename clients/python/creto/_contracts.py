@@ -2,7 +2,7 @@
 """Turns a deploy, call or upgrade into operations by a dry run, and their outcome into a result
 (docs/reference/client-rules.md, Contracts)."""
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple
 
 from ._bytes import Text, demand, digest
 from ._likeness import CONTRARY, PART, SAME
@@ -10,7 +10,7 @@ from ._nodes import Nodes
 from ._operations import FUEL_MAX, Operation, changes_contract, effect_of_run, runs_code
 from ._results import DryRun, Execution, Outcome, TraceStep
 from ._transaction import Transaction
-from ._trials import ContractError, DryTrial
+from ._trials import ContractError, DryTrial, run_dry
 
 FUEL_LEAST = 200_000
 DAY_MS = 86_400_000
@@ -35,6 +35,7 @@ class Sending(NamedTuple):
     account: str | None
     valid_until: int | None
     on_signed: OnSigned | None
+    max_fee: int | None
 
 
 def intend(op: str, code: bytes | str | None, **members: object) -> Intent:
@@ -72,6 +73,8 @@ class TrialForSigning(DryTrial):
 
     def compare(self, a: Any, b: Any) -> int:
         """An amount of fuel is enough for a run that has needed less than twice as much."""
+        if {"quote", "needs_quote"} & {*a, *b}:
+            return super().compare(a, b)
         if a["result"] != "ok" or b["result"] != "ok":
             return max(super().compare(a, b), PART) if a["result"] == b["result"] else CONTRARY
         ours, theirs = a["trace"][0], b["trace"][0]
@@ -86,22 +89,25 @@ async def prepare(nodes: Nodes, intent: Intent, sending: Sending,
     """The operations to sign. `encode` adds the check of `once`, which comes first. So a repeated call fails
     with "check-failed", whatever the contract would say to it."""
     operation = {**intent.operation, "input": sending.input}
+    if sending.fuel is not None:
+        operation["fuel"] = sending.fuel
     before: list[Operation] = []
 
-    async def run_dry() -> DryRun:
-        fuel = FUEL_MAX if sending.fuel is None else sending.fuel
-        return cast(DryRun, await TrialForSigning(nodes, encode([*before, {**operation, "fuel": fuel}])).run())
+    async def try_out() -> DryRun:
+        return await run_dry(nodes, [*before, operation], encode, sending.max_fee, trial=TrialForSigning)
 
-    run = await run_dry()
+    run = await try_out()
     if run["result"] == "no-such-code" and intent.module is not None:
         before.append({"op": "code", "module": intent.module})
-        run = await run_dry()
+        run = await try_out()
     if run["result"] != "ok":
         raise ContractError(run["result"], run["trace"][0] if run["trace"] else {}, run["logs"])
     step = run["trace"][0]
     if operation["op"] == "call":
         operation["code"] = step["actions"][0]["code"]
-    return [*before, {**operation, "fuel": fuel_for(step) if sending.fuel is None else sending.fuel}]
+    if sending.fuel is None:
+        operation["fuel"] = run["quote"]["fuel"][0] if "quote" in run else fuel_for(step)
+    return [*before, operation]
 
 
 def find_run(transaction: Transaction) -> Operation:

@@ -29,7 +29,7 @@ from ._terms import TTL_MAX, confirm_chain, find_terms
 from ._tokens import TokenFile
 from ._transaction import Transaction, build_signed_part, decode_signed_part
 from ._transport import Transport
-from ._trials import DryTrial, add_fuel, query
+from ._trials import query, run_dry
 from ._trust import Trust
 
 PROPOSAL_TTL_UNLIMITED = 1 << 40
@@ -244,13 +244,16 @@ class Core:
         return await query(self._nodes, self.id_of(contract), function, input)
 
     async def dry_run(self, account: str, operations: Sequence[Operation], independent: bool,
-                      once: Text | bytes | None) -> DryRun:
+                      once: Text | bytes | None, max_fee: int | None, skip_notice: bool) -> DryRun:
         operations, account = self._with_ids(operations), self.id_of(account)
         self.guard.check_opened(hazards := find_hazards(operations, account, once=once))
         genesis_id, valid_until = await find_terms(self._nodes)
-        signed_part = build_signed_part(add_fuel(operations), genesis_id, valid_until, account, None, independent, once)
         await self.guard.check(hazards)
-        return cast(DryRun, await DryTrial(self._nodes, signed_part).run())
+
+        def encode(fuelled: Sequence[Operation]) -> bytes:
+            return build_signed_part(fuelled, genesis_id, valid_until, account, None, independent, once)
+
+        return await run_dry(self._nodes, operations, encode, max_fee, skip_notice)
 
     async def contract(self, contract: str) -> Contract | None:
         reading = Reading(self._nodes, "/v1/contracts/" + encode_id(self.id_of(contract)).hex())

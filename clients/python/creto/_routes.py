@@ -341,8 +341,12 @@ SHAPES: dict[str, list[str]] = {
     "Proposals": [
         "open?count proposals:[Proposal] next?text",
     ],
+    "Quote": [
+        "fee:count fuel:[count]",
+    ],
     "Trial": [
-        "commit_index?count trace?[Step]|text logs?[bytes] result:text operations:[text]",
+        "quote?Quote needs_quote?flag commit_index?count trace?[Step]|text logs?[bytes]",
+        "result:text operations:[text]",
     ],
     "Upgrade": [
         "from_ms:count until_ms:count code?hash owner?hash notice_ms?count freeze?flag",
@@ -470,6 +474,8 @@ MEMBERS: dict[str, str] = {
     "state_root": "prunable",
     "transaction": "prunable",
     "writer": "prunable",
+    "quote": "prunable",
+    "needs_quote": "prunable",
     "first_commit": "unsure",
     "gap": "unsure",
     "detail": "unsure",

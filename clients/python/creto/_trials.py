@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Dry runs and queries: code that a node runs on its newest state, without keeping anything."""
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, cast
 
 from ._bytes import Text, demand, encode_id, to_bytes
-from ._errors import Error
+from ._errors import Error, NodeError
 from ._likeness import result_of
 from ._nodes import Nodes
 from ._operations import FUEL_MAX, Operation, check_label, runs_code
 from ._reading import Reading
-from ._results import Outcome, QueryResult, Trap
+from ._results import DryRun, Outcome, QueryResult, Trap
 from ._steps import fits_operations, is_ending, is_text, read_trace
 from ._transaction import decode_signed_part
+
+RULE_OPERATIONS_MAX = 32
 
 
 def explain(result: str, ending: Mapping[str, Any]) -> str:
@@ -60,16 +62,46 @@ def complete_trial(answer: dict[str, Any]) -> None:
 class DryTrial(Reading):
     """Asks what this signed part would do."""
 
-    def __init__(self, nodes: Nodes, signed_part: bytes) -> None:
-        super().__init__(nodes, "/v1/trials", check=self._complete, body=signed_part)
+    def __init__(self, nodes: Nodes, signed_part: bytes, parameters: str = "", open_count: int | None = None) -> None:
+        super().__init__(nodes, "/v1/trials" + parameters, check=self._complete, body=signed_part)
         self._transaction = decode_signed_part(signed_part)[0]
+        self._open_count = open_count
 
     def _complete(self, answer: dict[str, Any]) -> None:
         complete_trial(answer)
+        demand("quote" not in answer or len(answer["quote"]["fuel"]) == self._open_count, "its quote does not fit")
         tx, results, answer["trace"] = self._transaction, answer["operations"], read_trace(answer)
         demand(answer["result"] != "ok"
                or len(results) == len(tx.operations) and (tx.independent or set(results) == {"ok"})
                and fits_operations(answer["trace"], tx.operations, results), "its answer is about something else")
+
+
+def find_open(given: Sequence[Operation], signed_part: bytes) -> list[int]:
+    """The numbers of the operations without fuel. They are not those of `given`, because `once` adds some."""
+    operations = decode_signed_part(signed_part)[0].operations[:RULE_OPERATIONS_MAX]
+    numbers = [number for number, op in enumerate(operations) if runs_code(op)]
+    return [number for number, op in zip(numbers, filter(runs_code, given)) if op.get("fuel") is None]
+
+
+async def run_dry(nodes: Nodes, operations: Sequence[Operation], encode: Callable[[Sequence[Operation]], bytes],
+                  max_fee: int | None, skip_notice: bool = False, trial: type[DryTrial] = DryTrial) -> DryRun:
+    """Asks for a quote if an option or the first answer calls for one."""
+    demand(max_fee is None or type(max_fee) is int and 0 <= max_fee < 2**63, "max_fee is from 0 to 2**63 - 1")
+    signed_part = encode(add_fuel(operations))
+    insists = max_fee is not None or skip_notice
+    if not insists and not (plain := await trial(nodes, signed_part).run()).get("needs_quote"):
+        return cast(DryRun, plain)
+    numbers = find_open(operations, signed_part)
+    values = {"open": ".".join(map(str, numbers)) or None, "max_fee": max_fee,
+              "notice": "skip" if skip_notice else None}
+    parameters = "".join(f"&{name}={value}" for name, value in values.items() if value is not None)
+    run = cast(DryRun, await trial(nodes, signed_part, "?quote=1" + parameters, len(numbers)).run())
+    if insists and run["result"] == "ok":
+        if "quote" not in run:
+            raise NodeError("max_fee and skip_notice need nodes newer than 0.4.0")
+        if max_fee is not None and run["quote"]["fee"] > max_fee:
+            run["result"] = "fee-too-high"
+    return run
 
 
 async def query(nodes: Nodes, contract: str, function: str, input: Text | bytes) -> QueryResult:

@@ -57,6 +57,30 @@ class Contracts(NodeTest):
         self.assertEqual(self.sent, [caught.exception.transaction] * 4)
         self.assertEqual([path for path, _, _ in self.nodes[0].seen].count("/v1/trials"), 1)
 
+    def quoting(self, **members):
+        """A node of a chain with fees."""
+        def answer(request):
+            if "quote=1" not in request.path:
+                return self.node(trial={"needs_quote": True})(request)
+            return 200, {"result": "ok", "operations": ["ok"], "trace": trace_of(), **members}, {}
+        return answer
+
+    def test_the_fuel_is_that_of_the_agreed_quote(self):
+        honest = self.quoting(quote={"fee": 9, "fuel": [170_000]})
+        for liar in (self.quoting(quote={"fee": 9, "fuel": [170_001]}), self.node()):
+            self.call(liar, honest, honest)
+            self.assert_signed(170_000)
+
+    def test_nothing_is_signed_above_max_fee_or_if_the_fee_is_unknown(self):
+        with self.assertRaisesRegex(Exception, "newer than"):
+            self.client(self.quoting()).call(KEY, CONTRACT, "f", valid_until=9, max_fee=9)
+        client = self.client(self.quoting(quote={"fee": 9, "fuel": [170_000]}))
+        with self.assertRaisesRegex(ContractError, "fee-too-high"):
+            client.call(KEY, CONTRACT, "f", valid_until=9, max_fee=8)
+        self.assertEqual(self.sent, [])
+        client.call(KEY, CONTRACT, "f", valid_until=9, max_fee=9)
+        self.assert_signed(170_000)
+
     def test_nothing_is_sent_if_the_transaction_cannot_be_stored(self):
         def fail(tx):
             raise OSError("disk full")

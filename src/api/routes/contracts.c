@@ -156,7 +156,7 @@ static json_t *query_json(struct cr_request *request, struct cr_view *view,
     enum cr_err err = cr_tx_end(&builder, &tx.id);
     if (err == CR_OK) err = cr_tx_decode_unsigned(bytes, builder.bytes_count, &tx);
     CR_ASSERT(err == CR_OK); /* function and input are within their limits */
-    json_t *json = cr_dry_run(request, view, &tx);
+    json_t *json = cr_dry_run(request, view, &tx, NULL);
     json_object_update(json, json_array_get(json_object_get(json, "trace"), 0));
     static const char *const of_transactions[] = {"trace", "operations", "operation", "actions"};
     for (size_t i = 0; i < CR_COUNT_OF(of_transactions); i++)

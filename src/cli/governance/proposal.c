@@ -7,6 +7,7 @@
 #include "cli/query/query.h"
 #include "cli/seal/guarded.h"
 #include "cli/seal/proposed.h"
+#include "cli/tx/dry_run.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
 #include "os/clock.h"
@@ -120,8 +121,12 @@ static int run_proposal_show(const struct cr_command *command, int words, char *
     code = cr_cli_get_json(&query.urls, path, &proposal);
     if (code != CR_EXIT_OK) return code;
     code = check_contents(proposal);
+    json_t *dry_run = cr_dry_run_of_proposal(&query.urls, proposal);
+    if (dry_run != NULL) json_object_set(proposal, "dry_run", dry_run);
     if (code == CR_EXIT_OK && query.json) cr_cli_print_json(json_incref(proposal));
     if (code == CR_EXIT_OK && !query.json) code = print_proposal(proposal);
+    if (code == CR_EXIT_OK && !query.json) cr_dry_run_print(dry_run);
+    json_decref(dry_run);
     if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, !query.json);
     json_decref(proposal);
     return code;
@@ -185,6 +190,15 @@ static int guard_proposal(const struct cr_tx_check *check, const json_t *proposa
     return cr_cli_guard_tx(check->urls->client, &tx, check->signer);
 }
 
+/* A failure is only a warning, since the state may change until the last approval. */
+static void show_dry_run(const struct cr_tx_check *check, const json_t *proposal)
+{
+    json_t *answer = cr_dry_run_of_proposal(check->urls, proposal);
+    if (!check->json) cr_dry_run_print(answer);
+    cr_dry_run_warn(answer, "executed now, this proposal");
+    json_decref(answer);
+}
+
 /* Checks the proposal, and all that it approves through nested groups. */
 static int check_heads(const struct cr_tx_check *check)
 {
@@ -197,6 +211,7 @@ static int check_heads(const struct cr_tx_check *check)
         code = fetch_proposal(check, json_string_value(json_array_get(ids, i)), &proposal);
         if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, false);
         if (code == CR_EXIT_OK) code = guard_proposal(check, proposal);
+        if (code == CR_EXIT_OK) show_dry_run(check, proposal);
         if (code == CR_EXIT_OK) cr_cli_add_approved(proposal, ids);
         if (json_array_size(ids) > CHECKED_MAX)
             code = cr_cli_fail(CR_EXIT_FAILED, "it approves too many proposals to check them");

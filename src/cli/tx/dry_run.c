@@ -1,55 +1,213 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/tx/dry_run.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "cli/contract/lookup.h"
 #include "cli/contract/runs.h"
 #include "cli/tx/tx_report.h"
-#include "client/fuel.h"
 #include "client/trace.h"
 
-int cr_dry_run_ask(struct cr_urls *urls, const struct cr_tx_file *file,
-                   const struct cr_public_key *signer, struct cr_tx_builder *builder,
-                   json_t **answer)
+static bool has_result(const json_t *answer, const char *result)
 {
-    char why[CR_WHY_BYTES];
-    struct cr_question question;
+    return strcmp(cr_client_text(answer, "result"), result) == 0;
+}
+
+const char *cr_dry_run_failure(const json_t *answer)
+{
+    const json_t *operations = json_object_get(answer, "operations");
+    const char *label = cr_client_text(answer, "result");
+    for (size_t i = 0; i < json_array_size(operations) && strcmp(label, "ok") == 0; i++) {
+        label = json_is_string(json_array_get(operations, i))
+                    ? json_string_value(json_array_get(operations, i))
+                    : "";
+    }
+    return label;
+}
+
+void cr_dry_run_warn(const json_t *answer, const char *when)
+{
+    const json_t *step = cr_client_failed_step(json_object_get(answer, "trace"));
+    const char *result = cr_dry_run_failure(answer);
+    char text[CR_WHY_BYTES];
+    if (answer == NULL || strcmp(result, "ok") == 0) return;
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: %s would fail: %s", when,
+                      cr_client_explain_step(result, step, text));
+}
+
+/* ---- asking ---- */
+
+static bool ask(struct cr_urls *urls, const struct cr_bytes *signed_part,
+                const struct cr_quote_order *order, struct cr_read *read)
+{
+    char path[CR_QUOTE_PATH_BYTES];
+    const struct cr_question question =
+        cr_quote_question(signed_part->bytes, signed_part->count, order, path);
+    return cr_cli_read(urls, &question, read) == CR_FOUND;
+}
+
+/* For a dry run that decides nothing. */
+static json_t *ask_or_warn(struct cr_urls *urls, const struct cr_bytes *signed_part,
+                           const struct cr_quote_order *order, const char *what)
+{
     struct cr_read read;
+    if (ask(urls, signed_part, order, &read)) return cr_read_take(&read);
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: no node says %s: %s", what, read.why);
+    cr_read_free(&read);
+    return NULL;
+}
+
+/* The upgrades to another code that have not run because of their notice. */
+static uint32_t find_waiting(const struct cr_tx *tx, const json_t *answer)
+{
+    const json_t *trace = json_object_get(answer, "trace");
+    const json_t *results = json_object_get(answer, "operations");
+    uint32_t waiting = 0;
+    size_t position = 0;
+    struct cr_op op;
+    for (uint32_t i = 0; i < CR_RULE_OPS_MAX && cr_tx_op_next(tx, &position, &op); i++) {
+        const char *result = cr_client_word(json_array_get(results, i));
+        if (op.type != CR_OP_UPGRADE || cr_hash_is_zero(&op.other)) continue;
+        const bool has_run = cr_client_step_start(cr_client_step(trace, i)) != NULL;
+        if (strcmp(result, "too-early") == 0 || (strcmp(result, "ok") == 0 && !has_run))
+            waiting |= 1U << i;
+    }
+    return waiting;
+}
+
+static void try_migration(struct cr_urls *urls, const struct cr_bytes *signed_part, uint32_t open,
+                          json_t *answer)
+{
+    struct cr_tx tx;
+    if (cr_tx_decode_unsigned(signed_part->bytes, signed_part->count, &tx) != CR_OK) return;
+    const uint32_t waiting = find_waiting(&tx, answer);
+    if (waiting == 0) return;
+    const struct cr_quote_order order = {
+        .open = open | waiting, .fee_max = UINT64_MAX, .skips_notice = true};
+    json_t *later = ask_or_warn(urls, signed_part, &order, "whether the migration works");
+    if (find_waiting(&tx, later) != 0) {
+        cr_network_warn("the migration was not tried; that needs nodes newer than 0.4.0");
+    } else if (later != NULL) {
+        cr_dry_run_warn(later, "on the present state, the upgrade after its notice");
+        json_object_set(answer, "after_notice", later);
+    }
+    json_decref(later);
+}
+
+static int ask_for_built(struct cr_urls *urls, struct cr_tx_builder *builder,
+                         const struct cr_quote_order *order, json_t **answer)
+{
+    struct cr_read read;
+    struct cr_hash id;
     *answer = NULL;
-    if (cr_fuel_question(file, signer, builder, &question, why) != CR_OK)
-        return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
-    if (cr_cli_read(urls, &question, &read) != CR_FOUND) return cr_cli_read_failure(&read);
+    const enum cr_err err = cr_tx_end(builder, &id);
+    if (err != CR_OK)
+        return cr_cli_fail(CR_EXIT_USAGE, "the transaction cannot be encoded: %s",
+                           cr_err_text(err));
+    if (!ask(urls, &(struct cr_bytes){builder->bytes, builder->bytes_count}, order, &read))
+        return cr_cli_read_failure(&read);
     *answer = cr_read_take(&read);
     return CR_EXIT_OK;
 }
 
+int cr_dry_run_ask(struct cr_urls *urls, struct cr_tx_builder builder,
+                   const struct cr_quote_order *order, json_t **answer)
+{
+    const int code = ask_for_built(urls, &builder, order, answer);
+    const struct cr_bytes signed_part = {builder.bytes, builder.bytes_count};
+    if (code == CR_EXIT_OK) try_migration(urls, &signed_part, order->open, *answer);
+    return code;
+}
+
+json_t *cr_dry_run_of_proposal(struct cr_urls *urls, const json_t *proposal)
+{
+    uint8_t bytes[CR_PROPOSAL_BYTES_MAX];
+    const json_t *hex = json_object_get(proposal, "transaction");
+    const struct cr_bytes signed_part = {bytes, json_string_length(hex) / 2};
+    const struct cr_quote_order order = {.fee_max = UINT64_MAX};
+    if (strcmp(cr_client_text(proposal, "state"), "open") != 0 ||
+        !cr_cli_runs_code(json_object_get(proposal, "operations")) ||
+        signed_part.count > sizeof bytes || !cr_json_read_hex(hex, bytes, signed_part.count))
+        return NULL;
+    json_t *answer = ask_or_warn(urls, &signed_part, &order, "what this proposal would do");
+    try_migration(urls, &signed_part, 0, answer);
+    return answer;
+}
+
+/* ---- showing ---- */
+
+static void print_run(const char *title, const json_t *answer)
+{
+    const json_t *trace = json_object_get(answer, "trace");
+    const json_t *quote = json_object_get(answer, "quote"), *fuel = json_object_get(quote, "fuel");
+    if (answer == NULL) return;
+    printf("%s  result=%s", title, cr_client_text(answer, "result"));
+    if (cr_client_number(quote, "fee") > 0) {
+        printf("  fee=%" PRIu64, cr_client_number(quote, "fee"));
+        for (size_t i = 0; i < json_array_size(fuel); i++)
+            printf("%s%lld", i == 0 ? "  fuel=" : ",", json_integer_value(json_array_get(fuel, i)));
+    }
+    printf("\n");
+    cr_cli_print_logs(answer);
+    for (size_t i = 0; i < json_array_size(trace); i++)
+        cr_cli_print_step(0, json_array_get(trace, i));
+    if (json_array_size(json_object_get(answer, "operations")) > 1) cr_tx_print_operations(answer);
+}
+
+void cr_dry_run_print(const json_t *answer)
+{
+    print_run("dry-run", answer);
+    print_run("proposing", json_object_get(answer, "proposing"));
+    print_run("after-notice", json_object_get(answer, "after_notice"));
+}
+
+/* ---- judging ---- */
+
 static int judge(const json_t *answer, const char *advice)
 {
-    const char *result = cr_client_text(answer, "result");
-    if (strcmp(result, "ok") == 0) return CR_EXIT_OK;
-    return cr_cli_fail_run(result, cr_client_failed_step(json_object_get(answer, "trace")), advice);
+    if (has_result(answer, "ok")) return CR_EXIT_OK;
+    return cr_cli_fail_run(cr_client_text(answer, "result"),
+                           cr_client_failed_step(json_object_get(answer, "trace")), advice);
 }
 
 int cr_dry_run_show(const json_t *answer, bool json)
 {
-    const json_t *trace = json_object_get(answer, "trace");
-    if (json) {
+    const json_t *proposing = json_object_get(answer, "proposing");
+    if (json)
         cr_cli_print_json(json_deep_copy(answer));
-    } else {
-        printf("dry-run  result=%s\n", cr_client_text(answer, "result"));
-        cr_cli_print_logs(answer);
-        for (size_t i = 0; i < json_array_size(trace); i++)
-            cr_cli_print_step(0, json_array_get(trace, i));
-        if (json_array_size(json_object_get(answer, "operations")) > 1)
-            cr_tx_print_operations(answer);
-    }
+    else
+        cr_dry_run_print(answer);
     (void)cr_cli_printed(); /* before the message */
-    return judge(answer, "");
+    return judge(proposing != NULL && has_result(answer, "ok") ? proposing : answer, "");
+}
+
+int cr_dry_run_check_fee(const json_t *answer, uint64_t fee_max)
+{
+    char why[CR_WHY_BYTES];
+    const enum cr_err err = cr_quote_check_fee(answer, fee_max, why);
+    if (err == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(err == CR_ERR_TOO_BIG ? CR_EXIT_FAILED : CR_EXIT_UNKNOWN,
+                       "--max-fee: %s; this transaction was not signed", why);
+}
+
+int cr_dry_run_limit_fee(struct cr_urls *urls, struct cr_tx_builder builder, uint64_t fee_max)
+{
+    json_t *answer = NULL;
+    if (fee_max == UINT64_MAX) return CR_EXIT_OK;
+    int code = cr_cli_need_contracts(urls);
+    if (code == CR_EXIT_OK)
+        code = ask_for_built(urls, &builder, &(struct cr_quote_order){.fee_max = fee_max}, &answer);
+    if (code == CR_EXIT_OK && json_object_get(answer, "quote") == NULL)
+        code = judge(answer, "; this transaction was not signed");
+    if (code == CR_EXIT_OK) code = cr_dry_run_check_fee(answer, fee_max);
+    json_decref(answer);
+    return code;
 }
 
 int cr_dry_run_check(const json_t *answer, bool is_proposal)
 {
-    if (is_proposal && strcmp(cr_client_text(answer, "result"), "fee-unpaid") == 0)
+    if (is_proposal && has_result(answer, "fee-unpaid"))
         return judge(answer, ". That account is the group; nothing was signed");
     return judge(answer, is_proposal
                              ? "; nothing was signed. To propose what fails now, name its fuel"

@@ -24,6 +24,7 @@ struct cr_submit {
     const char *key_path, *wait, *client_id, *folder, *as, *account, *lifetime;
     const char *subject;                          /* of messages: the first word, or the command */
     uint64_t ttl, ttl_ms, valid_until, timeout_s; /* 0: not given */
+    uint64_t fee_max;                             /* UINT64_MAX: not given */
     bool registers, again, json, is_strict, is_unique;
     bool keeps; /* saved in a file until the outcome is known */
     bool folder_given, key_is_local, is_dry;

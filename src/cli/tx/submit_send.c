@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/contract/lookup.h"
+#include "cli/tx/dry_run.h"
 #include "cli/tx/submit.h"
 #include "client/sign.h"
 #include "os/clock.h"
@@ -58,6 +59,8 @@ static int send_aside(struct cr_submit *s, const json_t *op, struct cr_delivery_
     if (cr_tx_file_add(&(struct cr_tx_file){.operations = op}, &s->public, &builder, &failure) !=
         CR_OK)
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
+    const int code = cr_dry_run_limit_fee(&s->urls, builder, s->fee_max);
+    if (code != CR_EXIT_OK) return code;
     if (cr_sign_built(s->key, s->public.alg, &builder, &count, why) != CR_OK)
         return cr_cli_fail(CR_EXIT_FAILED, "%s: %s", s->subject, why);
     CR_ASSERT(cr_tx_decode(bytes, count, &tx) == CR_OK); /* made by this command */

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <string.h>
+
 #include "cli/contract/lookup.h"
+#include "cli/contract/runs.h"
 #include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "cli/tx/dry_run.h"
@@ -64,11 +67,54 @@ static int guard(struct cr_submit *s, const struct cr_tx *fields, bool is_propos
     return cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
 }
 
+/* Of the operations themselves, before any PROPOSE is put around them. */
+static int build(struct cr_submit *s, const struct cr_group_path *path, const json_t *operations,
+                 struct cr_tx_builder *builder)
+{
+    const struct cr_tx fields = cr_proposing_fields(path, 0, &s->fields);
+    const struct cr_tx_file file = {operations, s->sender.file.independent};
+    char why[CR_WHY_BYTES];
+    cr_tx_begin(builder, s->bytes, CR_TX_BYTES_MAX, &fields);
+    if (cr_fuel_build(&file, &s->public, builder, why) == CR_OK) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_USAGE, "%s", why);
+}
+
+/* The member pays for the fuel of a proposal. Its module is stored by another transaction. */
+static int try_proposing(struct cr_submit *s, const struct cr_group_path *path, json_t *operations,
+                         json_t *answer)
+{
+    const struct cr_quote_order order = {.fee_max = s->fee_max};
+    struct cr_tx_builder builder;
+    json_t *proposing = NULL;
+    if (s->own->amend != NULL &&
+        strcmp(cr_client_text(json_array_get(operations, 0), "op"), "code") == 0)
+        json_array_remove(operations, 0);
+    int code = build(s, path, operations, &builder);
+    if (code == CR_EXIT_OK) code = cr_proposing_wrap(path, &s->fields, &builder);
+    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, builder, &order, &proposing);
+    if (code == CR_EXIT_OK) json_object_set_new(answer, "proposing", proposing);
+    return code;
+}
+
+static int show_dry_run(struct cr_submit *s, const struct cr_group_path *path, json_t *operations,
+                        json_t *answer)
+{
+    const bool needs_fee = cr_cli_runs_code(operations) || s->fee_max < UINT64_MAX;
+    const bool proposes =
+        path->count > 0 && needs_fee && strcmp(cr_client_text(answer, "result"), "ok") == 0;
+    int code = proposes ? try_proposing(s, path, operations, answer) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = cr_dry_run_show(answer, s->json);
+    if (code != CR_EXIT_OK) return code;
+    return cr_dry_run_check_fee(proposes ? json_object_get(answer, "proposing") : answer,
+                                s->fee_max);
+}
+
 /* Makes a dry run if the user wants one, or has left out fuel. Replaces *operations. */
-static int try_and_add_fuel(struct cr_submit *s, const struct cr_tx *fields, bool is_proposal,
+static int try_and_add_fuel(struct cr_submit *s, const struct cr_group_path *path,
                             json_t **operations)
 {
     const struct cr_tx_file file = {*operations, s->sender.file.independent};
+    const struct cr_quote_order order = {.open = cr_fuel_open(&file), .fee_max = s->fee_max};
     const bool lacks_fuel = cr_fuel_is_missing(&file);
     struct cr_tx_builder builder;
     json_t *answer = NULL;
@@ -79,15 +125,16 @@ static int try_and_add_fuel(struct cr_submit *s, const struct cr_tx *fields, boo
                            "same: name the fuel, which --dry-run measures");
     }
     int code = lacks_fuel && s->own->amend == NULL ? cr_cli_need_contracts(&s->urls) : CR_EXIT_OK;
-    cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, fields);
-    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, &file, &s->public, &builder, &answer);
+    if (code == CR_EXIT_OK) code = build(s, path, *operations, &builder);
+    if (code == CR_EXIT_OK) code = cr_dry_run_ask(&s->urls, builder, &order, &answer);
+    json_t *amounts = cr_fuel_take(&file, answer);
+    json_t *fuelled = cr_fuel_add(&file, amounts);
     if (code == CR_EXIT_OK)
-        code = s->is_dry ? cr_dry_run_show(answer, s->json) : cr_dry_run_check(answer, is_proposal);
+        code = s->is_dry ? show_dry_run(s, path, fuelled, answer)
+                         : cr_dry_run_check(answer, path->count > 0);
     const struct cr_tx_outcome outcome = {
         .result = cr_tx_result_named(cr_client_text(answer, "result")), .sender = &s->from};
     if (code == CR_EXIT_FAILED && s->own->conclude != NULL) code = s->own->conclude(&outcome, code);
-    json_t *amounts = cr_fuel_choose(&file, json_object_get(answer, "trace"));
-    json_t *fuelled = cr_fuel_add(&file, amounts);
     json_decref(*operations);
     *operations = fuelled;
     json_decref(amounts);
@@ -111,7 +158,7 @@ int cr_submit_sign(struct cr_submit *s)
     json_t *operations = json_deep_copy(s->sender.file.operations);
     if (s->own->amend != NULL) code = amend(s, path.count > 0, operations);
     if (code == CR_EXIT_OK) code = guard(s, &fields, path.count > 0, operations);
-    if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &fields, path.count > 0, &operations);
+    if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &path, &operations);
     const struct cr_tx_file file = {operations, s->sender.file.independent};
     cr_tx_begin(&builder, s->bytes, CR_TX_BYTES_MAX, &fields);
     if (code == CR_EXIT_OK && cr_tx_file_add(&file, &s->public, &builder, &failure) != CR_OK)
@@ -121,5 +168,6 @@ int cr_submit_sign(struct cr_submit *s)
     if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);
     if (code == CR_EXIT_OK) code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
     if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
+    if (code == CR_EXIT_OK) code = cr_dry_run_limit_fee(&s->urls, builder, s->fee_max);
     return code == CR_EXIT_OK ? sign(s, &builder) : code;
 }

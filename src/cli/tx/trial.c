@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/tx/dry_run.h"
 #include "cli/tx/tx_report.h"
 #include "ledger/context.h"
 #include "wire/op_form.h"
@@ -44,19 +45,6 @@ static int refuse_if_new(struct cr_urls *urls, const struct cr_tx *tx, const cha
                        "this proposal could never be executed (%s); nothing was signed", label);
 }
 
-/* The first failure of the transaction or, if it has independent operations, of one of these. */
-static const char *find_failure(const json_t *answer)
-{
-    const json_t *operations = json_object_get(answer, "operations");
-    const char *label = cr_client_text(answer, "result");
-    for (size_t i = 0; i < json_array_size(operations) && strcmp(label, "ok") == 0; i++) {
-        label = json_is_string(json_array_get(operations, i))
-                    ? json_string_value(json_array_get(operations, i))
-                    : "";
-    }
-    return label;
-}
-
 /* A node of an older version has no trials; then the ledger has the last word. */
 static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builder,
                         const struct cr_tx *tx)
@@ -74,7 +62,7 @@ static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builde
     if (found != CR_FOUND && !is_declined) return cr_cli_read_failure(&read);
     const bool fails_whole = strcmp(cr_client_text(read.json, "result"), "ok") != 0;
     const enum cr_result result =
-        is_declined ? CR_RESULT_OK : cr_tx_result_named(find_failure(read.json));
+        is_declined ? CR_RESULT_OK : cr_tx_result_named(cr_dry_run_failure(read.json));
     cr_read_free(&read);
     if (result == CR_RESULT_OK) return CR_EXIT_OK;
     if (fails_whole && is_lasting(result, tx))

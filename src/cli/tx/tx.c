@@ -69,6 +69,9 @@ static int read_options(const struct cr_command *command, int words, char **word
                       .overridden_by = "dry-run"),
         CR_OPT_SWITCH("strict", &s->is_strict, "end with 1 if any independent operation fails",
                       .overridden_by = "dry-run"),
+        CR_OPT_NUMBER("max-fee", "UNITS", &s->fee_max, 0, INT64_MAX,
+                      "sign no transaction with a higher fee; needs protocol 3",
+                      .repeat = CR_REPEAT_LOWEST),
         CR_OPT_UNGUARDED,
         CR_OPT_TEXT("wait", "UNTIL", &s->wait, "final (default), accepted or none",
                     .overridden_by = "dry-run"),
@@ -247,6 +250,7 @@ int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
     s->own = own;
     s->wait = "final";
     s->timeout_s = TIMEOUT_PRESET_S;
+    s->fee_max = UINT64_MAX;
     s->pending.fd = -1;
     int code = read_options(command, words, word, own, s);
     if (code >= 0) return code;

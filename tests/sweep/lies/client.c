@@ -121,6 +121,13 @@ static void call_client(const char *name, char **word)
         const struct cr_terms terms = ask_terms();
         must(cr_client_add_fuel(client, key, &terms, word[0], &text, why));
         submit(text);
+    } else if (strcmp(name, "dry_run") == 0) {
+        const struct cr_terms terms = ask_terms();
+        const struct cr_dry_run_request request = {.operations = word[0]};
+        struct cr_dry_run_result result;
+        must(cr_client_dry_run(client, key, &terms, &request, &result, why));
+        printf("fee %llu\n", (unsigned long long)result.fee);
+        submit(text = result.operations);
     } else if (strcmp(name, "query") == 0) {
         must(cr_client_query(client, word[0], word[1], "", 0, TIMEOUT_MS, &call));
         await_call();

@@ -14,7 +14,7 @@ cr_layer(cli
         contract/interface_find.c contract/interface_input.c contract/interface_print.c contract/sections.c
         contract/verify.c
         context/chosen.c context/make.c context/network_file.c context/stored.c
-        contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
+        contract/cost.c contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
         contract/templates.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c

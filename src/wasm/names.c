@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* names.c: exports by name, and the names of functions. */
+/* names.c: exports by name, and the names and sizes of functions. */
 #include "wasm/reader.h"
+
+enum { PREAMBLE_BYTES = 8 };
 
 static int compare_names(struct cr_wasm_name a, struct cr_wasm_name b)
 {
@@ -90,7 +92,7 @@ static bool enter_part(struct cr_wasm_reader *reader, uint8_t id)
 const uint8_t *cr_wasm_function_name(const uint8_t *code, size_t code_bytes, uint32_t function,
                                      uint32_t *name_bytes)
 {
-    enum { PREAMBLE_BYTES = 8, CUSTOM_SECTION = 0, FUNCTION_NAMES = 1 };
+    enum { CUSTOM_SECTION = 0, FUNCTION_NAMES = 1 };
     const struct cr_wasm_name section = {(const uint8_t *)"name", 4};
     if (code_bytes < PREAMBLE_BYTES || code_bytes > CR_WASM_CODE_BYTES_MAX) return NULL;
     struct cr_wasm_reader reader = {.bytes = code, .end = PREAMBLE_BYTES};
@@ -110,4 +112,30 @@ const uint8_t *cr_wasm_function_name(const uint8_t *code, size_t code_bytes, uin
         return name.bytes;
     }
     return NULL;
+}
+
+size_t cr_wasm_largest_functions(const uint8_t *code, size_t code_bytes, struct cr_wasm_size *out,
+                                 size_t room)
+{
+    enum { IMPORT_SECTION = 2, CODE_SECTION = 10 };
+    if (code_bytes < PREAMBLE_BYTES || code_bytes > CR_WASM_CODE_BYTES_MAX) return 0;
+    struct cr_wasm_reader bodies = {
+        .bytes = code, .at = PREAMBLE_BYTES, .end = (uint32_t)code_bytes};
+    struct cr_wasm_reader imports = bodies;
+    /* Only functions can be imported, and they have the first indices. */
+    uint32_t function = enter_part(&imports, IMPORT_SECTION) ? cr_wasm_read_u32(&imports) : 0;
+    if (!enter_part(&bodies, CODE_SECTION)) return 0;
+
+    size_t count = 0;
+    for (uint32_t left = cr_wasm_read_count(&bodies, 1); left > 0; left--) {
+        const struct cr_wasm_size size = {function++, cr_wasm_read_bytes(&bodies).count};
+        size_t place = 0;
+        while (place < count && out[place].bytes >= size.bytes)
+            place++;
+        if (place == room) continue;
+        if (count < room) count++;
+        memmove(&out[place + 1], &out[place], (count - 1 - place) * sizeof *out);
+        out[place] = size;
+    }
+    return count;
 }

@@ -105,6 +105,15 @@ bool cr_wasm_export_at(const struct cr_wasm_module *module, uint32_t number,
 const uint8_t *cr_wasm_function_name(const uint8_t *code, size_t code_bytes, uint32_t function,
                                      uint32_t *name_bytes);
 
+struct cr_wasm_size {
+    uint32_t function; /* its index */
+    uint32_t bytes;    /* of its body */
+};
+/* Writes up to `room` functions, the largest first, and returns their count. `code` may be any
+ * bytes, but the result has a meaning only for a module that loads. */
+size_t cr_wasm_largest_functions(const uint8_t *code, size_t code_bytes, struct cr_wasm_size *out,
+                                 size_t room);
+
 /* ---- running ---- */
 
 /* NULL when the arena only measures. Memory is touched only when it is used. */

@@ -71,6 +71,8 @@ cp "$modules/probe-rust.wasm" rust/probe.wasm
 check 'the C kit passes the probe' passes "$modules" probe.test
 check 'and has strings, wide integers, roles and a stop' passes "$modules" "$root/tests/contracts/extras.test"
 check 'its wide integers equal those of JavaScript' works node "$root/tests/contracts/wide.js" "$modules/extras.wasm"
+check 'check names the largest functions' equal "$(creto contract check "$modules/extras.wasm" --json |
+    jq -c '.largest | [length, . == sort_by(-.bytes), any(.name == "export_wide")]')" '[5,true,true]'
 check 'what a module does not use costs no bytes' test "$(wc -c <"$modules/counter.wasm")" -lt 1700
 check 'the Rust kit passes the probe' passes rust probe.test
 

@@ -28,6 +28,9 @@ check 'and Rust' fails_with 2 'rustup target add wasm32-unknown-unknown' make -C
 # ---- check ----
 base64 -d "${CRETO_ROOT:?set it to the checkout}/tests/contracts/echo.wasm.base64" >echo.wasm
 check 'check lists the functions' contains "$(creto contract check echo.wasm)" 'functions  echo refuse crash'
+fuel=$((4 * $(wc -c <echo.wasm)))
+check 'what the size costs' equal "$(creto contract check echo.wasm --json | jq -c '[.size_fuel, .calls_per_second]')" \
+    "[$fuel,$((50000000 / (2000 + fuel)))]"
 check 'and the size' equal "$(creto contract check echo.wasm --json | jq .bytes)" "$(wc -c <echo.wasm)"
 : >empty.wasm
 head -c 60 echo.wasm >cut.wasm

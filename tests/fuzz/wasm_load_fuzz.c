@@ -49,6 +49,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     uint32_t name_bytes;
     const uint8_t *name = cr_wasm_function_name(bytes, bytes_count, 1, &name_bytes);
     if (name) check_view(name, name_bytes, code);
+    struct cr_wasm_size sizes[2];
+    if (cr_wasm_largest_functions(bytes, bytes_count, sizes, 2) == 2)
+        CR_ASSERT(sizes[0].bytes >= sizes[1].bytes);
 
     const struct cr_wasm_module *module = wasm_load(&environment, code, &memory, &refusal);
     if (module) {

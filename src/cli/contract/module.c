@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/contract/cost.h"
 #include "cli/contract/interface_checks.h"
 #include "ledger/contracts/runner.h"
 #include "os/protocol.h"
@@ -120,6 +121,7 @@ static void print_module(const json_t *module)
     for (size_t i = 0; i < json_array_size(functions); i++)
         printf(" %s", json_string_value(json_array_get(functions, i)));
     puts(json_array_size(functions) > 0 ? "" : " none: export one without parameters and results");
+    cr_cli_cost_print(module);
 }
 
 static int run_check(const struct cr_command *command, int words, char **word)
@@ -140,6 +142,7 @@ static int run_check(const struct cr_command *command, int words, char **word)
         json_t *module = json_pack("{s:o,s:I,s:O}", "code", cr_json_id(&hash), "bytes",
                                    (json_int_t)count, "functions", functions);
         json_object_set_new(module, "protocol", json_integer(cr_cli_module_protocol(bytes, count)));
+        cr_cli_cost_add(module, bytes, count);
         if (json)
             cr_cli_print_json(json_incref(module));
         else
@@ -155,7 +158,9 @@ const struct cr_command cr_contract_check_commands[] = {
      "Validate a module as the ledger would, and print its code hash and functions",
      "  $ creto contract check escrow/escrow.wasm\n"
      "\n"
-     "  It needs no node. It lists the exports that have no parameters and no results.\n",
+     "  It needs no node. It lists the exports that have no parameters and no results.\n"
+     "  It also prints the fuel that each call pays for the module's size, the calls a second that\n"
+     "  this allows in protocol 3 with the default budget, and the largest functions.\n",
      NULL},
     {0},
 };

@@ -19,6 +19,11 @@ EXPORT(relay)
     creto_call(json_id(&in, "to"), NULL, json_text(&in, "call"), 0, json_raw(&in, "with"));
 }
 
+EXPORT(receiver)
+{
+    creto_require_receiver(id_from_hex(creto_input()));
+}
+
 EXPORT(strings)
 {
     const char *s = "abcabd";

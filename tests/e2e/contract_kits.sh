@@ -83,11 +83,18 @@ check 'and in Rust' fails_with 1 'out-of-bounds in probe::overflow_stack' creto 
 printf '%s\n' 'account a' 'a: deploy probe probe.wasm' 'query probe panic abc' 'expect message "3 bytes"' >panic.test
 check 'a panic fails with its message' passes rust panic.test
 
+# ---- modules for protocol 4 ----
+must 'they are built' works make -C "$root/contracts" PROTOCOL=4 OUT="$home/4" "$home"/4/{token,extras}.wasm
+cp "$modules/counter.wasm" 4
+check 'they know each contract, and leave out pauses' \
+    works env CR_NEXT_PROTOCOL=1 creto contract test --modules 4 "$root/tests/contracts/protocol_4.test"
+
 # ---- new contracts ----
 new_passes() { works creto contract new "$@" && works make -C "$1" test; } # new_passes NAME OPTION...
 check 'a new escrow passes' new_passes escrow --language rust
 check 'a new contract in Rust passes' new_passes 1st-try --language rust
 check 'a new contract in C passes' new_passes test --language c
 check 'a new swap passes' new_passes market --example swap
+check 'its token is the shipped one' cmp market/token.wasm "$modules/token.wasm"
 sed -i 's/TEXT("count")), 1)/TEXT("count")), 2)/' test/test.c
 check 'a changed contract is built again, and fails' fails_with 2 'expected the output 1, but got 2' make -C test test

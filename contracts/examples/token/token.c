@@ -375,8 +375,8 @@ EXPORT(pay)
         total += (uint64_t)amount;
         check_syntax((to[ID_DIGITS] == '=') & (total <= AMOUNT_MAX));
         change_balance(to, amount);
-    } while (*at++ == ',');
-    check_syntax(at > input + input_count);
+    } while (take(','));
+    check_syntax(at == input + input_count);
     change_balance(caller, -(int64_t)total);
 }
 

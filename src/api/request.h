@@ -270,7 +270,7 @@ cr_serve cr_serve_outcomes, cr_serve_latest, cr_serve_ids, cr_serve_may_stop, cr
 cr_serve cr_serve_contracts, cr_serve_contract, cr_serve_code, cr_serve_contract_query;
 cr_serve cr_serve_events, cr_serve_dag, cr_serve_page, cr_serve_tx_receipt, cr_serve_record_receipt,
     cr_serve_cosigners, cr_serve_committees, cr_serve_state_head, cr_serve_balance_receipt,
-    cr_serve_checkpoint, cr_serve_tile, cr_serve_tlog_proof;
+    cr_serve_contract_receipt, cr_serve_checkpoint, cr_serve_tile, cr_serve_tlog_proof;
 /* A record as it was after a commit. */
 enum cr_served cr_serve_record_at(struct cr_request *request, const uint8_t *key,
                                   uint32_t key_bytes, uint64_t commit);

@@ -39,6 +39,7 @@ static const struct route {
     {"GET", "/v1/accounts/*/transactions", true, true, LONG, CR_REACH_ANY, cr_serve_account_txs},
     {"GET", "/v1/accounts/*/statement", true, true, LONG, CR_REACH_ANY, cr_serve_statement},
     {"GET", "/v1/accounts/*/receipt", true, true, LONG, CR_REACH_NONE, cr_serve_balance_receipt},
+    {"GET", "/v1/contracts/*/receipt", true, true, LONG, CR_REACH_NONE, cr_serve_contract_receipt},
     {"GET", "/v1/accounts/", true, true, SHORT, CR_REACH_RECENT, cr_serve_account},
     {"GET", "/v1/ids/", true, true, LONG, CR_REACH_ANY, cr_serve_ids},
     {"GET", "/v1/organisations/", true, true, SHORT, CR_REACH_RECENT, cr_serve_organisation},

@@ -812,6 +812,7 @@ const struct cr_route cr_routes[] = {
     ROUTE("/v1/proofs", NONE, "", SINGLE, proofs_shape, NULL, ""),
     ROUTE("/v1/proofs/", KEY, "", SINGLE, proof_shape, NULL, ""),
     ROUTE("/v1/accounts/", ID, "/receipt", RECEIPT, NULL, NULL, ""),
+    ROUTE("/v1/contracts/", ID, "/receipt", RECEIPT, NULL, NULL, ""),
     ROUTE("/v1/receipts/", KEY, "", RECEIPT, NULL, NULL, ""),
     ROUTE("/v1/history/", KEY, "", COMPARED, history_shape, "key", ""),
     ROUTE("/v1/commits", NONE, "", COMPARED, commits_shape, NULL, ""),

@@ -123,10 +123,11 @@ static bool is_proven(const struct cr_subject *subject, const struct cr_receipt 
 {
     if (strcmp(subject->route->start, "/v1/transactions/") == 0)
         return r->kind == CR_TREE_OF_LOG && is_name(subject, r->leaf.id.bytes, CR_HASH_BYTES);
+    if (strcmp(subject->route->start, "/v1/contracts/") == 0)
+        return r->has_contract && is_name(subject, r->account.bytes, CR_HASH_BYTES);
     if (subject->route->name == CR_NAMED_ID)
         return r->has_balance && is_name(subject, r->account.bytes, CR_HASH_BYTES);
-    return r->kind == CR_TREE_OF_STATE && !r->has_balance &&
-           is_name(subject, r->key.bytes, r->key.count);
+    return cr_receipt_is_of_record(r) && is_name(subject, r->key.bytes, r->key.count);
 }
 
 static bool check_receipt(const struct cr_subject *subject, const struct cr_trust *trust,

@@ -2,7 +2,8 @@
 cr_layer(ledger
     SOURCES accounts.c ahead.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c postings.c prepare.c read.c
         quote.c result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
-        contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_rules.c
+        contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_entry.c
+        contracts/contract_rules.c
         contracts/imports.c contracts/runner.c contracts/steps.c contracts/writers.c
         draft/account_rules.c draft/decisions.c draft/elections.c draft/members.c
         epochs/clock.c epochs/eras.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c

@@ -18,6 +18,7 @@ static const char *label_of(uint8_t result)
 const char *cr_receipt_state(const struct cr_receipt *r)
 {
     if (r->has_balance) return "balance";
+    if (r->has_contract) return "contract";
     if (r->kind == CR_TREE_OF_STATE) return r->has_record ? "present" : "absent";
     return r->leaf.result == CR_RESULT_OK ? "final" : "rejected";
 }
@@ -41,9 +42,37 @@ static json_t *balance_json(const struct cr_receipt *r)
                      cr_json_number(r->summary.timestamp_ms));
 }
 
+static json_t *id_unless_zero(const struct cr_hash *id)
+{
+    return cr_hash_is_zero(id) ? NULL : cr_json_id(id);
+}
+
+/* Other entries say when it is due by the calendar, and whether it has lapsed. */
+static json_t *upgrade_json(const struct cr_upgrade *upgrade)
+{
+    return json_pack(
+        "{s:o*, s:o*, s:o*, s:o*, s:o}", "code", id_unless_zero(&upgrade->code), "owner",
+        id_unless_zero(&upgrade->owner), "notice_ms",
+        upgrade->notice_ms == CR_NUMBER_STAYS ? NULL : cr_json_number(upgrade->notice_ms), "freeze",
+        upgrade->freezes ? json_true() : NULL, "input_hash", cr_json_id(&upgrade->input));
+}
+
+static json_t *contract_json(const struct cr_receipt *r)
+{
+    const struct cr_contract *c = &r->contract;
+    return json_pack(
+        "{s:s, s:o, s:o, s:o*, s:o, s:b, s:o*, s:o*, s:o, s:o}", "state", cr_receipt_state(r),
+        "contract", cr_json_id(&r->account), "code", cr_json_id(&c->code), "owner",
+        id_unless_zero(&c->owner), "notice_ms", cr_json_number(c->notice_ms), "frozen",
+        c->is_frozen, "upgraded_at", c->upgraded_at > 0 ? cr_json_number(c->upgraded_at) : NULL,
+        "upgrade", c->due_ms > 0 ? upgrade_json(&c->announced) : NULL, "commit_index",
+        cr_json_number(r->summary.index), "timestamp_ms", cr_json_number(r->summary.timestamp_ms));
+}
+
 static json_t *record_json(const struct cr_receipt *r)
 {
     if (r->has_balance) return balance_json(r);
+    if (r->has_contract) return contract_json(r);
     json_t *json = json_pack("{s:s, s:o, s:o, s:o}", "state", cr_receipt_state(r), "key",
                              cr_json_bytes(r->key.bytes, r->key.count), "commit_index",
                              cr_json_number(r->summary.index), "timestamp_ms",

@@ -18,7 +18,7 @@
 enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64, ALSO_MAX = 8 };
 
 static const char usage[] =
-    "Check the receipt of a transaction, record or balance, offline.\n\n"
+    "Check the receipt of a transaction, record, balance or contract, offline.\n\n"
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
     "                    [--also RECEIPT]... [--transaction FILE] [--open FILE] [--unproven]\n"
     "                    [--json]\n\n"
@@ -26,7 +26,8 @@ static const char usage[] =
     "  --context NAME|FILE  in its place; default: $CRETO_CONTEXT, or the current context\n"
     "  --expect NAME=VALUE  what it must prove: id, sender, key, value, owner, receiver, amount\n"
     "                       (in units), account (of a balance), age (at most, in seconds), state\n"
-    "                       (default: final or present)\n"
+    "                       (default: final or present); of a call: contract, code, function,\n"
+    "                       event, data; with state=contract: contract, code, owner, notice\n"
     "  --strict             refuse it if its signers are retired; --expect age does so, too\n"
     "  --also RECEIPT       FILE.date proves by when it existed, FILE.put who wrote a record\n"
     "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"

@@ -114,7 +114,16 @@ static bool read_tx(struct cr_reader *extra, struct cr_receipt *out)
            (tx.count == 0 || cr_receipt_attach(out, tx.bytes, tx.count)) && !out->tx.signature;
 }
 
-/* The entry key tells a record from an account. */
+static bool read_contract(struct cr_state_value entry, struct cr_receipt *out)
+{
+    struct cr_entry_name name;
+    struct cr_reader body;
+    out->has_contract = cr_named_open(entry.bytes, entry.count, &name, &body) == CR_OK &&
+                        name.kind == CR_ENTRY_CONTRACT && cr_contract_read(&body, &out->contract);
+    return out->has_contract;
+}
+
+/* The entry key tells records, accounts and contracts apart. */
 static bool read_entry(const struct cr_hash *key, struct cr_state_value entry,
                        struct cr_receipt *out)
 {
@@ -127,10 +136,13 @@ static bool read_entry(const struct cr_hash *key, struct cr_state_value entry,
         return !out->has_record ||
                cr_entry_decode_record(entry.bytes, entry.count, &out->record) == CR_OK;
     }
-    if (!cr_hash_equal(key, &of_account) || out->key.count != CR_HASH_BYTES ||
+    if (out->key.count != CR_HASH_BYTES) return false;
+    memcpy(out->account.bytes, out->key.bytes, CR_HASH_BYTES);
+    const struct cr_hash of_contract = cr_named_key(cr_named_by(CR_ENTRY_CONTRACT, &out->account));
+    if (cr_hash_equal(key, &of_contract)) return read_contract(entry, out);
+    if (!cr_hash_equal(key, &of_account) ||
         cr_entry_decode_account(entry.bytes, entry.count, &account) != CR_OK)
         return false;
-    memcpy(out->account.bytes, out->key.bytes, CR_HASH_BYTES);
     out->balance = account.balance;
     out->account_entry = account;
     out->has_balance = true;
@@ -173,6 +185,11 @@ bool cr_receipt_read(struct cr_receipt *out, const void *text, size_t count)
     return cr_tlog_includes(&out->head.root, out->head.size,
                             cr_tlog_hash_leaf(claim->extra, leaf_bytes), &claim->path) ||
            cr_json_refuse(out->why, "inclusion: the path does not lead to the tree head");
+}
+
+bool cr_receipt_is_of_record(const struct cr_receipt *r)
+{
+    return r->kind == CR_TREE_OF_STATE && !r->has_balance && !r->has_contract;
 }
 
 struct cr_moment cr_receipt_moment(const struct cr_receipt *r)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* receipt.h: a file in the format tlog-proof v1 of C2SP that proves the outcome of a transaction,
- * a record or a balance (docs/spec/receipts.md). */
+ * a record, a balance or a contract (docs/spec/receipts.md). */
 #ifndef CR_RECEIPT_RECEIPT_H
 #define CR_RECEIPT_RECEIPT_H
 
+#include "ledger/contracts/contract_entry.h"
 #include "ledger/entry.h"
 #include "ledger/state_proof.h"
 #include "receipt/trust.h"
@@ -25,7 +26,7 @@ struct cr_receipt_claim {
     uint8_t extra[CR_RECEIPT_EXTRA_BYTES_MAX]; /* begins with the leaf */
 };
 
-/* A record or an account, as the state has it. */
+/* A record, an account or a contract, as the state has it. */
 struct cr_receipt_entry {
     enum cr_entry_kind kind;
     struct cr_state_value name, proof;
@@ -60,14 +61,15 @@ struct cr_receipt {
     struct cr_trace trace;
     struct cr_tx tx; /* ops_count 0: it is not in the receipt */
     struct cr_disclosed disclosed;
-    /* of a record or a balance */
+    /* of a record, a balance or a contract */
     struct cr_summary summary;
     struct cr_state_value key;
-    bool has_record, has_balance;
+    bool has_record, has_balance, has_contract;
     struct cr_entry_record record;
-    struct cr_hash account;
+    struct cr_hash account; /* also the id of a contract */
     uint64_t balance;
     struct cr_entry_account account_entry;
+    struct cr_contract contract;
     /* by other receipts; 0: not proven */
     uint64_t existed_by_ms, put_commit;
     struct cr_hash put_by;
@@ -81,6 +83,8 @@ CR_MUST_CHECK bool cr_receipt_read(struct cr_receipt *out, const void *text, siz
 /* Adds its transaction, with or without the signature. An empty one counts as none. */
 CR_MUST_CHECK bool cr_receipt_attach(struct cr_receipt *receipt, const uint8_t *bytes,
                                      size_t count);
+/* Of a record, or of its absence. */
+bool cr_receipt_is_of_record(const struct cr_receipt *receipt);
 struct cr_moment cr_receipt_moment(const struct cr_receipt *receipt);
 /* After cr_receipt_read: checks the tree head. Errors are those of cr_trust_check. */
 CR_MUST_CHECK enum cr_err cr_receipt_check(struct cr_receipt *receipt,
@@ -99,7 +103,7 @@ CR_MUST_CHECK bool cr_receipt_add(struct cr_receipt *receipt, const struct cr_re
 bool cr_receipt_has_writer(const struct cr_receipt *receipt);
 
 /* ---- describe.c: what a checked receipt proves ---- */
-/* "final" or "rejected"; of a record "present" or "absent"; or "balance". */
+/* "final" or "rejected"; of a record "present" or "absent"; "balance" or "contract". */
 const char *cr_receipt_state(const struct cr_receipt *receipt);
 json_t *cr_receipt_json(const struct cr_receipt *receipt);
 void cr_receipt_print(const struct cr_receipt *receipt);

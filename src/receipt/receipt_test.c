@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: the shared receipts prove what they say, also after mail, and nothing else. */
+#include "receipt/event_data.h"
 #include "receipt/expect.h"
 
 #include "base/text.h"
@@ -211,7 +212,7 @@ static void keys_prove_nothing_after_their_committee(void **state)
 
 static const char *judge(json_t *members)
 {
-    char words[CR_EXPECTED_KINDS][96], (*word)[96] = words;
+    char words[CR_EXPECTED_KINDS][160], (*word)[160] = words;
     struct cr_expectation expected = {0};
     const char *name;
     json_t *value;
@@ -227,10 +228,9 @@ static const char *judge(json_t *members)
     return cr_receipt_meets(&receipt, &expected, UINT64_C(1800000000000)) ? "meets" : "differs";
 }
 
-static void receipts_meet_only_what_they_prove(void **state)
+static void check_expectations(const char *file)
 {
-    (void)state;
-    json_t *all = vectors_load("receipts"), *list = json_object_get(all, "expectations");
+    json_t *all = vectors_load(file), *list = json_object_get(all, "expectations");
     assert_true(json_array_size(list) > 0);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *vector = json_array_get(list, i);
@@ -239,6 +239,28 @@ static void receipts_meet_only_what_they_prove(void **state)
         const char *verdict = judge(json_object_get(vector, "expect"));
         if (strcmp(verdict, vector_text(vector, "verdict")) != 0)
             fail_msg("%s: %s", vector_text(vector, "name"), verdict);
+    }
+    json_decref(all);
+}
+
+static void receipts_meet_only_what_they_prove(void **state)
+{
+    (void)state;
+    check_expectations("receipts");
+    check_expectations("contract_receipts");
+}
+
+static void only_whole_members_of_an_event_count(void **state)
+{
+    (void)state;
+    json_t *all = vectors_load("contract_receipts"), *list = json_object_get(all, "data");
+    assert_true(json_array_size(list) > 0);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *vector = json_array_get(list, i);
+        const char *event = vector_text(vector, "event"), *wanted = vector_text(vector, "wanted");
+        const bool meets = cr_event_data_has((const uint8_t *)event, strlen(event), wanted);
+        if (meets != json_is_true(json_object_get(vector, "meets")))
+            fail_msg("%s %s", event, wanted);
     }
     json_decref(all);
 }
@@ -345,6 +367,7 @@ int main(void)
         cmocka_unit_test(a_damaged_trust_file_names_its_member),
         cmocka_unit_test(keys_prove_nothing_after_their_committee),
         cmocka_unit_test(receipts_meet_only_what_they_prove),
+        cmocka_unit_test(only_whole_members_of_an_event_count),
         cmocka_unit_test(a_payment_by_a_contract_is_not_one_by_its_caller),
         cmocka_unit_test(an_empty_transaction_is_none),
         cmocka_unit_test(second_receipts_add_only_what_they_prove),

@@ -182,7 +182,8 @@ function verify(receipt: string | Uint8Array, trust: Trust): Proven | ProvenBala
     return verifyReceipt(receipt, trust, { transaction, also });
   } catch (error) {
     if ((error as ReceiptError).step !== "expected") throw error;
-    const { account = "" } = subjectOf(parseReceipt(receipt).extra); // only a balance gets here
+    const { account } = subjectOf(parseReceipt(receipt).extra);
+    if (!account) throw new Error("This is the receipt of a contract. Check it with creto-verify.");
     return verifyReceipt(receipt, trust, { also, expect: { account } });
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a second receipt adds to the first (docs/spec/receipts.md).
 import { equal, toBytes } from "./bytes.js";
-import type { Balance, Contents } from "./contents.js";
+import type { Shown } from "./contents.js";
 import { demand } from "./errors.js";
 import { actorOf } from "./operations.js";
 
@@ -18,7 +18,7 @@ export interface Supported {
 const DATING_COMMITS = 6;
 
 /** The account that has put the value of this record in the transaction, if any. */
-function findPutter(tx: Contents | Balance, record: Contents | Balance): string | undefined {
+function findPutter(tx: Shown, record: Shown): string | undefined {
   if (!("operations" in tx) || record.state !== "present" || tx.commit_index > record.version)
     return undefined;
   const put = tx.operations.find(
@@ -30,10 +30,7 @@ function findPutter(tx: Contents | Balance, record: Contents | Balance): string 
   return put && actorOf(put, tx.account);
 }
 
-export function addSecond(
-  first: (Contents | Balance) & Supported,
-  second: Contents | Balance,
-): void {
+export function addSecond(first: Shown & Supported, second: Shown): void {
   const written = first.state === "present" ? first.version : first.commit_index;
   const { commit_index: commit, timestamp_ms: ms } = second;
   const putter = findPutter(second, first);

@@ -33,6 +33,32 @@ export interface Balance {
   timestamp_ms: number;
 }
 
+export interface ContractEntry {
+  state: "contract";
+  contract: string;
+  code: string;
+  owner?: string;
+  notice_ms: number;
+  frozen: boolean;
+  upgraded_at?: number;
+  /** What an announcement would change. It may have lapsed. */
+  upgrade?: {
+    code?: string;
+    owner?: string;
+    notice_ms?: number;
+    freeze?: true;
+    input_hash: string;
+  };
+  commit_index: number;
+  timestamp_ms: number;
+}
+
+export type Shown = Contents | Balance | ContractEntry;
+
+const CONTRACT = 41; // the kind of its entry
+const NO_ID = "00".repeat(32);
+const NUMBER_STAYS = 2n ** 64n - 1n;
+
 export function leafOf(extra: Uint8Array): Uint8Array {
   return extra.subarray(0, extra[0] === 1 ? 86 : 41);
 }
@@ -118,11 +144,42 @@ function stateRoot(key: Uint8Array, entry: Uint8Array, proof: Reader): Uint8Arra
 const entryKey = (kind: number, name: Uint8Array) =>
   blake3(concat(toBytes("CEK1"), Uint8Array.of(kind), name));
 
-/** The entry key tells a record from an account. */
-function readState(extra: Reader): Contents | Balance {
+function readUpgrade(entry: Reader): ContractEntry["upgrade"] {
+  const [code, owner, notice] = [entry.id(), entry.id(), entry.bigint()];
+  return {
+    ...(code !== NO_ID && { code }),
+    ...(owner !== NO_ID && { owner }),
+    ...(notice !== NUMBER_STAYS && { notice_ms: Number(notice) }),
+    ...(entry.number(1) !== 0 && { freeze: true }),
+    input_hash: entry.id(),
+  };
+}
+
+function readContract(entry: Reader) {
+  demand(equal(entry.take(2), Uint8Array.of(CONTRACT, 1)), "the contract has an unknown format");
+  const [contract, code] = [toHex(entry.sized(2)), entry.id()];
+  entry.take(4); // the length of the code
+  const [upgraded_at, owner, notice_ms] = [entry.number(8), entry.id(), entry.number(8)];
+  const [frozen, isAnnounced] = [entry.number(1) !== 0, entry.number(8) !== 0];
+  const upgrade = isAnnounced && readUpgrade(entry);
+  demand(entry.rest.length === 0, "the contract has an unknown format");
+  return {
+    contract,
+    code,
+    notice_ms,
+    frozen,
+    ...(owner !== NO_ID && { owner }),
+    ...(upgraded_at > 0 && { upgraded_at }),
+    ...(upgrade && { upgrade }),
+  };
+}
+
+/** The entry key tells records, accounts and contracts apart. */
+function readState(extra: Reader): Shown {
   const [commit, effects, summary, key] = [8, 32, 196, 32].map((count) => extra.take(count));
   const [name, proof] = [extra.sized(2), new Reader(extra.sized(2))];
   const isAccount = equal(key, entryKey(1, name)) && name.length === 32 && extra.rest.length > 0;
+  const isContract = equal(key, entryKey(CONTRACT, name)) && name.length === 32;
   const at = (offset: number) => new Reader(summary.subarray(offset));
   const moment = { commit_index: at(36).number(8), timestamp_ms: at(76).number(8) };
   demand(
@@ -130,10 +187,11 @@ function readState(extra: Reader): Contents | Balance {
     "they do not fit the leaf",
   );
   demand(
-    (isAccount || equal(key, entryKey(2, name))) &&
+    (isAccount || isContract || equal(key, entryKey(2, name))) &&
       equal(stateRoot(key, extra.rest, proof), at(164).rest),
     "the record is not that of the state",
   );
+  if (isContract) return { state: "contract", ...readContract(extra), ...moment };
   if (extra.rest.length === 0) return { state: "absent", key: toText(name), ...moment };
   demand(
     (isAccount ? ["0101", "0102"] : ["0201"]).includes(toHex(extra.take(2))),
@@ -154,7 +212,7 @@ function readState(extra: Reader): Contents | Balance {
   };
 }
 
-export function readContents(extra: Uint8Array, transaction?: Uint8Array): Contents | Balance {
+export function readContents(extra: Uint8Array, transaction?: Uint8Array): Shown {
   const reader = new Reader(extra.subarray(1));
   demand(extra[0] === 1 || extra[0] === 2, "the leaf is of an unknown kind");
   const apart = transaction?.length === 0 ? undefined : transaction;
@@ -163,9 +221,15 @@ export function readContents(extra: Uint8Array, transaction?: Uint8Array): Conte
 }
 
 /** What a receipt claims to be about, in hexadecimal. */
-export function subjectOf(extra: Uint8Array): { id?: string; key?: string; account?: string } {
+export function subjectOf(extra: Uint8Array): {
+  id?: string;
+  key?: string;
+  account?: string;
+  contract?: string;
+} {
   if (extra[0] === 1) return { id: new Reader(extra.subarray(21)).id() };
   const reader = new Reader(extra.subarray(41 + 196));
   const [key, name] = [reader.take(32), reader.sized(2)];
+  if (equal(key, entryKey(CONTRACT, name))) return { contract: toHex(name) };
   return equal(key, entryKey(1, name)) ? { account: toHex(name) } : { key: toHex(name) };
 }

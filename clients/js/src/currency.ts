@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A receipt proves that the state was so, but not that it still is. This finds out the latter.
 import { equal, toBytes } from "./bytes.js";
-import type { Balance, Contents } from "./contents.js";
+import type { Shown } from "./contents.js";
 import { asFailure, NodeError } from "./errors.js";
 import { likenessOfCounts } from "./likeness.js";
 import type { Nodes } from "./nodes.js";
@@ -22,7 +22,7 @@ export function findPresent(nodes: Nodes): Promise<number> {
   });
 }
 
-async function isAgreed(nodes: Nodes, shown: Contents | Balance): Promise<boolean> {
+async function isAgreed(nodes: Nodes, shown: Shown): Promise<boolean> {
   const read = <T>(path: string) => askNodes(nodes, questionOf<T>(path));
   if (shown.state === "balance")
     return shown.balance === (await read<Account>(pathOfId("accounts", shown.account))).balance;
@@ -42,7 +42,7 @@ export async function makeCurrencyCheck(nodes: Nodes) {
   const floor = nodes.stakes ? nodes.floor.commit : 0;
   const present = canAgree ? await findPresent(nodes).catch(asFailure) : floor;
   if (present instanceof NodeError && !present.isDefinite && nodes.stakes) throw present;
-  return async (node: { url: string }, shown: Contents | Balance): Promise<void> => {
+  return async (node: { url: string }, shown: Shown): Promise<void> => {
     if (typeof present === "number" && shown.commit_index >= present) return;
     if (canAgree && (await isAgreed(nodes, shown))) return;
     throw new NodeError(`the receipt of ${node.url} shows an old state`, 202, "behind");

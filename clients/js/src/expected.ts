@@ -2,20 +2,21 @@
 // Compares what a receipt proves with what its reader expects (docs/spec/receipts.md).
 
 import type { Supported } from "./also.js";
-import { littleEndian, type Text, toBytes, toHex } from "./bytes.js";
-import { type Balance, type Contents, resultsOf } from "./contents.js";
+import { fromHex, littleEndian, type Text, toBytes, toHex } from "./bytes.js";
+import { resultsOf, type Shown } from "./contents.js";
 import { demand } from "./errors.js";
-import { encodeId } from "./operations.js";
+import { hasData } from "./event_data.js";
+import { type Effect, encodeId } from "./operations.js";
 
 export interface Expected {
   /** Default: "final" or "present". */
-  state?: Contents["state"] | "balance";
+  state?: Shown["state"];
   id?: string;
   /** Of a record: its writer. */
   sender?: string;
   key?: Text | Uint8Array;
   value?: Text | Uint8Array;
-  /** Of the record, such as a contract. */
+  /** Of the record, such as a contract; or of the contract. */
   owner?: string;
   receiver?: string;
   /** In units: the sum of all transfers to the receiver, less those from it. */
@@ -24,6 +25,15 @@ export interface Expected {
   account?: string;
   /** At most, in seconds. */
   age?: number;
+  /** It has run; or, with the state "contract", the receipt is about it. */
+  contract?: string;
+  code?: string;
+  function?: string;
+  event?: string;
+  /** Of that event. Of a JSON object, some members are enough. */
+  data?: Text | Uint8Array;
+  /** The contract cannot change within so many seconds. */
+  notice?: number;
 }
 
 /** Ids and texts are hexadecimal, and numbers decimal. */
@@ -34,7 +44,7 @@ const readId = (id: string) => toHex(encodeId(id));
 
 function readState(state: string): string {
   demand(
-    ["final", "rejected", "present", "absent", "balance"].includes(state),
+    ["final", "rejected", "present", "absent", "balance", "contract"].includes(state),
     "there is no such state",
   );
   return state;
@@ -61,7 +71,22 @@ const READERS = new Map<string, (value: never) => string>([
   ["amount", readNumber],
   ["account", readId],
   ["age", readNumber],
+  ["contract", readId],
+  ["code", readId],
+  ["function", readKey],
+  ["event", readKey],
+  ["data", hexOf],
+  ["notice", readNumber],
 ]);
+
+/** Anybody can deploy the same code, or emit the same event. */
+const NEEDS = {
+  value: "key",
+  code: "contract",
+  function: "contract",
+  event: "contract",
+  data: "event",
+};
 
 /** An unknown or undefined member is refused: it would let any receipt pass. */
 export function readExpected(expected?: Expected): Wanted {
@@ -76,17 +101,23 @@ export function readExpected(expected?: Expected): Wanted {
       throw new TypeError(`${name} of expect: ${(cause as Error).message}`, { cause });
     }
   }
-  if ("value" in wanted && !wanted.key) throw new TypeError("expect: value needs key");
-  if (wanted.owner && !wanted.key) throw new TypeError("expect: owner needs key");
+  for (const [name, needed] of Object.entries(NEEDS))
+    if (name in wanted && !(needed in wanted))
+      throw new TypeError(`expect: ${name} needs ${needed}`);
+  const isOfContract = wanted.state === "contract";
+  if (isOfContract && !wanted.contract) throw new TypeError("expect: this state needs contract");
+  if (wanted.notice && !isOfContract)
+    throw new TypeError("expect: notice needs the state contract");
+  if (wanted.owner && !wanted.key && !isOfContract) throw new TypeError("expect: owner needs key");
   if (!wanted.receiver !== !wanted.amount)
     throw new TypeError("expect: receiver and amount need each other");
   return wanted;
 }
 
 /** Of a transaction, the last operation on the key counts. */
-function hasRecord(contents: Contents | Balance, { key, value, owner, sender }: Wanted): boolean {
+function hasRecord(contents: Shown, { key, value, owner, sender }: Wanted): boolean {
   const isValue = (text: Text | Uint8Array) => value === undefined || hexOf(text) === value;
-  if (contents.state === "balance") return false;
+  if (contents.state === "balance" || contents.state === "contract") return false;
   if (contents.state === "absent")
     return hexOf(contents.key) === key && value === undefined && !owner;
   if (contents.state === "present") {
@@ -104,11 +135,44 @@ function hasRecord(contents: Contents | Balance, { key, value, owner, sender }: 
   return has;
 }
 
-export function compare(
-  wanted: Wanted,
-  contents: (Contents | Balance) & Supported,
-  extra: Uint8Array,
-): void {
+const fits = (wanted?: string, value?: string) => wanted === undefined || wanted === value;
+
+/** No contract runs within itself, so its events belong to its last start. */
+function hasRun(effects: Effect[], wanted: Wanted): boolean {
+  let isRunning = false;
+  for (const op of effects) {
+    if (op.op === "start" && op.contract === wanted.contract)
+      isRunning =
+        fits(wanted.code, op.code) &&
+        fits(wanted.sender, op.account) &&
+        fits(wanted.function, hexOf(op.function ?? ""));
+    if (!isRunning) continue;
+    if (!wanted.event) return true;
+    if (op.op !== "event" || op.account !== wanted.contract || hexOf(op.name) !== wanted.event)
+      continue;
+    if (wanted.data === undefined || hasData(toBytes(op.data ?? ""), fromHex(wanted.data)))
+      return true;
+  }
+  return false;
+}
+
+function compareContract(wanted: Wanted, contents: Shown): void {
+  if (contents.state !== "contract" || wanted.function || wanted.event) {
+    demand(
+      "operations" in contents && hasRun(contents.operations, wanted),
+      `it does not show such a call${wanted.event ? " with this event" : ""}`,
+    );
+    return;
+  }
+  demand(wanted.contract === contents.contract, "it is not about this contract");
+  demand(fits(wanted.code, contents.code), "the contract has other code");
+  demand(fits(wanted.owner, contents.owner), "the contract does not have this owner");
+  if (!wanted.notice || contents.frozen) return;
+  demand(!contents.upgrade, "an upgrade was announced");
+  demand(contents.notice_ms >= 1000 * Number(wanted.notice), "the notice is shorter");
+}
+
+export function compare(wanted: Wanted, contents: Shown & Supported, extra: Uint8Array): void {
   const tx = "id" in contents ? contents : undefined;
   const account = contents.state === "balance" ? contents.account : undefined;
   const usual = wanted.account ? "balance" : tx ? "final" : "present";
@@ -133,8 +197,13 @@ export function compare(
   demand(!wanted.account || wanted.account === account, "it is not about this account");
   demand(!wanted.key || hasRecord(contents, wanted), "it does not show this record");
   demand(!wanted.amount || wanted.amount === `${paid}`, `it pays this receiver ${paid} units`);
+  if (wanted.contract) compareContract(wanted, contents);
   demand(
-    wanted.key || wanted.receiver || contents.state !== "final" || !resultsOf(extra).some(Boolean),
+    wanted.key ||
+      wanted.receiver ||
+      wanted.contract ||
+      contents.state !== "final" ||
+      !resultsOf(extra).some(Boolean),
     "some of its operations had no effect",
   );
   demand(!wanted.age || age <= Number(wanted.age), `it is ${age} s old`);

@@ -17,6 +17,7 @@ export { type Outcome, OutcomeOpen, Refused } from "./outcomes.js";
 export {
   type Proven,
   type ProvenBalance,
+  type ProvenContract,
   ReceiptError,
   type Step,
   type VerifyOptions,

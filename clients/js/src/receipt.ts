@@ -13,7 +13,15 @@ import {
   toBytes,
   toPlain,
 } from "./bytes.js";
-import { type Balance, type Contents, lacksTransaction, leafOf, readContents } from "./contents.js";
+import {
+  type Balance,
+  type Contents,
+  type ContractEntry,
+  lacksTransaction,
+  leafOf,
+  readContents,
+  type Shown,
+} from "./contents.js";
 import { demand } from "./errors.js";
 import { compare, type Expected, readExpected } from "./expected.js";
 import { type Committee, isQuorum, readTrust, type Trust, weigh } from "./trust.js";
@@ -22,6 +30,7 @@ import { type Committee, isQuorum, readTrust, type Trust, weigh } from "./trust.
 type Signed = Supported & { signers: string[]; epoch: number; retired?: true };
 export type Proven = Contents & Signed;
 export type ProvenBalance = Balance & Signed;
+export type ProvenContract = ContractEntry & Signed;
 /** In the order of the checks. After "quorum", a newer trust file may help. */
 export type Step =
   | "format"
@@ -158,7 +167,7 @@ function findCommittee(signers: string[], unknown: string, trust: Trust): Commit
 }
 
 /** Old keys prove nothing after their time. Throws if it has ended before this commit. */
-function areRetired(signers: string[], contents: Contents | Balance, trust: Trust): boolean {
+function areRetired(signers: string[], contents: Shown, trust: Trust): boolean {
   const { commit_index: commit, timestamp_ms: ms } = contents;
   for (const [age, committee] of newestFirst(trust).entries()) {
     const [stake, total] = weigh(signers, committee);
@@ -188,11 +197,7 @@ export interface VerifyOptions {
 }
 
 /** Everything but what the caller expects. */
-export function prove(
-  parts: Receipt,
-  trust: Trust,
-  transaction?: Uint8Array,
-): Proven | ProvenBalance {
+export function prove(parts: Receipt, trust: Trust, transaction?: Uint8Array): Shown & Signed {
   const contents = during("contents", () => readContents(parts.extra, transaction));
   if (!isIncluded(parts))
     throw new ReceiptError("inclusion", "the path does not lead to the tree head");
@@ -211,12 +216,17 @@ export function prove(
 
 const parse = (receipt: string | Uint8Array) => during("format", () => parseReceipt(receipt));
 
-/** Returns what the receipt proves, or throws a ReceiptError. A balance must be expected. */
+/** Returns what it proves, or throws a ReceiptError. A balance or contract must be expected. */
 export function verifyReceipt(
   receipt: string | Uint8Array,
   trustFile: Trust | string | Uint8Array,
   options: VerifyOptions & { expect: { account: string } },
 ): ProvenBalance;
+export function verifyReceipt(
+  receipt: string | Uint8Array,
+  trustFile: Trust | string | Uint8Array,
+  options: VerifyOptions & { expect: { state: "contract" } },
+): ProvenContract;
 export function verifyReceipt(
   receipt: string | Uint8Array,
   trustFile: Trust | string | Uint8Array,
@@ -226,7 +236,7 @@ export function verifyReceipt(
   receipt: string | Uint8Array,
   trustFile: Trust | string | Uint8Array,
   options?: VerifyOptions | Uint8Array,
-): Proven | ProvenBalance {
+): Shown & Signed {
   const given = options instanceof Uint8Array ? { transaction: options } : (options ?? {});
   const { transaction, expect, strict, also = [], ...others }: VerifyOptions = given;
   if (given.constructor !== Object || Object.keys(others).length > 0 || !Array.isArray(also))
@@ -246,7 +256,7 @@ export function verifyReceipt(
     if (second.retired) proven.retired = true;
   }
   if (proven.retired && (strict || expected?.age)) throw new ReceiptError("quorum", RETIRED);
-  if (expected || proven.state === "balance")
+  if (expected || proven.state === "balance" || proven.state === "contract")
     during("expected", () => compare(expected ?? {}, proven, parts.extra));
   return proven;
 }

@@ -11,6 +11,7 @@ import { NO_OUTCOME } from "./reads.js";
 import {
   type Proven,
   type ProvenBalance,
+  type ProvenContract,
   parseReceipt,
   prove,
   RETIRED,
@@ -33,7 +34,11 @@ export type Wanted =
   { id: string; bytes?: Uint8Array } | { key: Text | Uint8Array } | { account: string };
 
 /** `proven` needs a trust file. */
-type Fetched = { text: string; extra: Uint8Array; proven?: Proven | ProvenBalance };
+type Fetched = {
+  text: string;
+  extra: Uint8Array;
+  proven?: Proven | ProvenBalance | ProvenContract;
+};
 
 function locate(wanted: Wanted): [path: string, subject: ReturnType<typeof subjectOf>] {
   if ("key" in wanted)
@@ -164,7 +169,7 @@ export class ReceiptSource {
 
   // ---- what a context with too few URLs takes from receipts ----
 
-  #noteProven(proven: Proven | ProvenBalance): void {
+  #noteProven(proven: Proven | ProvenBalance | ProvenContract): void {
     const { known, floor, warnings } = this.nodes;
     known.floor = { era: eraOf(proven.epoch), commit: Math.max(floor.commit, proven.commit_index) };
     const isOld = !isFresh(proven.timestamp_ms) && "the newest receipt is over 2 minutes old";

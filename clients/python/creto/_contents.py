@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a receipt is about, checked against its leaf (docs/spec/receipts.md)."""
-from typing import Literal, TypedDict
+from typing import Any, Literal, TypedDict
 
 from blake3 import blake3
 
@@ -11,11 +11,12 @@ from ._tables import RESULTS
 from ._trace import decode_trace, describe_step, effects_of, split_results
 from ._transaction import Transaction, decode_signed_part
 
-ACCOUNT, RECORD = 1, 2  # kinds of entries
+ACCOUNT, RECORD, CONTRACT = 1, 2, 41  # kinds of entries
+NO_ID, NUMBER_STAYS = "00" * 32, 2**64 - 1
 
 
 class Proven(TypedDict, total=False):
-    state: Literal["final", "rejected", "present", "absent", "balance"]
+    state: Literal["final", "rejected", "present", "absent", "balance", "contract"]
     commit_index: int
     timestamp_ms: int
     signers: list[str]
@@ -35,6 +36,13 @@ class Proven(TypedDict, total=False):
     version: int
     # of a balance, with `account`
     balance: int
+    # of a contract, with `owner` if it has one
+    contract: str
+    code: str
+    notice_ms: int
+    frozen: bool
+    upgraded_at: int
+    upgrade: dict[str, Any]  # what an announcement would change; it may have lapsed
     # by second receipts
     existed_by_ms: int  # the write was signed before this time
     put_by: str  # who has put the value of this record
@@ -114,16 +122,41 @@ def state_root(key: bytes, entry: bytes, proof: Reader) -> bytes:
     return node
 
 
+def read_upgrade(entry: Reader) -> dict[str, Any]:
+    stays = {"code": NO_ID, "owner": NO_ID, "notice_ms": NUMBER_STAYS, "freeze": False}
+    fields = {"code": entry.id(), "owner": entry.id(), "notice_ms": entry.number(), "freeze": entry.number(1) != 0,
+              "input_hash": entry.id()}
+    return {name: value for name, value in fields.items() if value != stays.get(name)}
+
+
+def read_contract(entry: Reader) -> Proven:
+    demand(entry.take(2) == bytes([CONTRACT, 1]), "the contract has an unknown format")
+    proven = Proven(state="contract", contract=entry.sized(2).hex(), code=entry.id())
+    entry.take(4)  # the length of the code
+    if upgraded_at := entry.number():
+        proven["upgraded_at"] = upgraded_at
+    if (owner := entry.id()) != NO_ID:
+        proven["owner"] = owner
+    proven["notice_ms"], proven["frozen"] = entry.number(), entry.number(1) != 0
+    if entry.number():  # the ledger time at which it is due
+        proven["upgrade"] = read_upgrade(entry)
+    demand(not entry.rest, "the contract has an unknown format")
+    return proven
+
+
 def read_state(extra: Reader) -> Proven:
-    """The entry key tells a record from an account."""
+    """The entry key tells records, accounts and contracts apart."""
     commit, effects, summary, key = map(extra.take, (8, 32, 196, 32))
     name, proof = extra.sized(2), Reader(extra.sized(2))
     is_account = key == entry_key(ACCOUNT, name) and len(name) == 32 and len(extra.rest) > 0
+    is_contract = key == entry_key(CONTRACT, name) and len(name) == 32 and len(extra.rest) > 0
     demand(digest(summary) == effects and commit == summary[36:44], "they do not fit the leaf")
-    demand((is_account or key == entry_key(RECORD, name))
+    demand((is_account or is_contract or key == entry_key(RECORD, name))
            and state_root(key, extra.rest, proof) == summary[164:],
            "the record is not that of the state")
     proven = Proven(commit_index=Reader(commit).number(), timestamp_ms=Reader(summary[76:]).number())
+    if is_contract:
+        return {**proven, **read_contract(extra)}
     if not extra.rest:
         return {**proven, "state": "absent", "key": to_text(name)}
     demand(extra.take(2) in ((b"\1\1", b"\1\2") if is_account else (b"\2\1",)),

@@ -6,23 +6,33 @@ from typing import Any, Literal, TypedDict
 
 from ._bytes import Text, demand, encode_id, little_endian, to_bytes
 from ._contents import Proven, results_of
+from ._event_data import has_data
+
+# Anybody can deploy the same code, or emit the same event.
+NEEDS = {"value": "key", "code": "contract", "function": "contract", "event": "contract", "data": "event"}
 
 
 class Expected(TypedDict, total=False):
-    state: Literal["final", "rejected", "present", "absent", "balance"]  # default: final or present
+    state: Literal["final", "rejected", "present", "absent", "balance", "contract"]  # default: final or present
     id: str
     sender: str  # of a record: its writer
     key: Text | bytes
     value: Text | bytes
-    owner: str  # of the record, such as a contract
+    owner: str  # of the record, such as a contract; or of the contract
     receiver: str
     amount: int  # in units: the sum of all transfers to the receiver, less those from it
     account: str  # of a balance
     age: int  # at most, in seconds
+    contract: str  # it has run; or, with the state "contract", the receipt is about it
+    code: str
+    function: str
+    event: str
+    data: Text | bytes  # of that event; of a JSON object, some members are enough
+    notice: int  # the contract cannot change within so many seconds
 
 
 def read_state(state: str) -> str:
-    demand(state in ("final", "rejected", "present", "absent", "balance"), "there is no such state")
+    demand(state in ("final", "rejected", "present", "absent", "balance", "contract"), "there is no such state")
     return state
 
 
@@ -42,7 +52,9 @@ def read_number(value: int) -> int:
 
 READERS: dict[str, Callable[[Any], object]] = {
     "state": read_state, "id": read_id, "sender": read_id, "key": read_key, "value": to_bytes,
-    "owner": read_id, "receiver": read_id, "amount": read_number, "account": read_id, "age": read_number}
+    "owner": read_id, "receiver": read_id, "amount": read_number, "account": read_id, "age": read_number,
+    "contract": read_id, "code": read_id, "function": read_key, "event": read_key, "data": to_bytes,
+    "notice": read_number}
 
 
 def read_expected(expected: Expected) -> dict[str, Any]:
@@ -55,8 +67,12 @@ def read_expected(expected: Expected) -> dict[str, Any]:
             wanted[name] = READERS[name](value)
         except (ValueError, TypeError) as error:
             raise ValueError(f"{name} of expect: {error}") from error
-    demand("value" not in wanted or "key" in wanted, "expect: value needs key")
-    demand("owner" not in wanted or "key" in wanted, "expect: owner needs key")
+    for name, needed in NEEDS.items():
+        demand(name not in wanted or needed in wanted, f"expect: {name} needs {needed}")
+    is_of_contract = wanted.get("state") == "contract"
+    demand(not is_of_contract or "contract" in wanted, "expect: this state needs contract")
+    demand("notice" not in wanted or is_of_contract, "expect: notice needs the state contract")
+    demand("owner" not in wanted or "key" in wanted or is_of_contract, "expect: owner needs key")
     demand(("receiver" in wanted) == ("amount" in wanted),
            "expect: receiver and amount need each other")
     return wanted
@@ -94,6 +110,35 @@ def paid_to(proven: Proven, wanted: dict[str, Any]) -> int:
     return max(paid, 0)
 
 
+def has_run(proven: Proven, wanted: dict[str, Any]) -> bool:
+    """No contract runs within itself, so its events belong to its last start."""
+    is_running = False
+    for op in proven.get("operations", []):
+        if op["op"] == "start" and op["contract"] == wanted["contract"]:
+            start = {"code": op["code"], "sender": op["account"], "function": to_bytes(op.get("function", ""))}
+            is_running = all(wanted.get(name, value) == value for name, value in start.items())
+        if is_running and "event" not in wanted:
+            return True
+        if is_running and op["op"] == "event" and op["account"] == wanted["contract"]:
+            data = to_bytes(op.get("data", ""))
+            if to_bytes(op["name"]) == wanted["event"] and has_data(data, wanted.get("data", data)):
+                return True
+    return False
+
+
+def compare_contract(wanted: dict[str, Any], proven: Proven) -> None:
+    if proven["state"] != "contract" or "function" in wanted or "event" in wanted:
+        ending = " with this event" if "event" in wanted else ""
+        demand(has_run(proven, wanted), "it does not show such a call" + ending)
+        return
+    demand(wanted["contract"] == proven["contract"], "it is not about this contract")
+    demand(wanted.get("code") in (None, proven["code"]), "the contract has other code")
+    demand(wanted.get("owner") in (None, proven.get("owner")), "the contract does not have this owner")
+    if "notice" in wanted and not proven["frozen"]:
+        demand("upgrade" not in proven, "an upgrade was announced")
+        demand(proven["notice_ms"] >= 1000 * wanted["notice"], "the notice is shorter")
+
+
 def compare(wanted: dict[str, Any], proven: Proven, extra: bytes) -> None:
     state = proven["state"]
     usual = "balance" if "account" in wanted else "final" if "id" in proven else "present"
@@ -107,6 +152,8 @@ def compare(wanted: dict[str, Any], proven: Proven, extra: bytes) -> None:
     demand(wanted.get("account", account) == account, "it is not about this account")
     demand("key" not in wanted or has_record(proven, wanted), "it does not show this record")
     demand(paid == wanted.get("amount", 0), f"it pays this receiver {paid} units")
-    demand("key" in wanted or "receiver" in wanted or state != "final" or not any(results_of(extra)),
+    if "contract" in wanted:
+        compare_contract(wanted, proven)
+    demand(wanted.keys() & {"key", "receiver", "contract"} or state != "final" or not any(results_of(extra)),
            "some of its operations had no effect")
     demand(age <= wanted.get("age", age), f"it is {age} s old")

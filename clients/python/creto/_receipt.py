@@ -197,7 +197,7 @@ def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
                    transaction: bytes = b"", *, expect: Expected = ANYTHING,
                    strict: bool = False, also: Sequence[bytes | str] = ()) -> Proven:
     """Returns what the receipt proves, or raises ReceiptError. Without `expect` that can be a
-    rejection, or something else; a balance must be expected. `transaction` is needed above 45,000
+    rejection, or something else; a balance or contract must be expected. `transaction` is needed above 45,000
     bytes. `strict`, or an expected age, refuses a receipt whose signers are retired. `also` has
     second receipts: a later one proves by when it existed, that of a PUT who wrote a record."""
     wanted = None if expect is ANYTHING else read_expected(expect)
@@ -211,7 +211,7 @@ def verify_receipt(receipt: bytes | str, trust: Trust | bytes | str,
             add_second(proven, second)
     if "retired" in proven and (strict or "age" in (wanted or {})):
         raise ReceiptError("quorum", RETIRED)
-    if wanted is not None or proven["state"] == "balance":
+    if wanted is not None or proven["state"] in ("balance", "contract"):
         with during("expected"):
             compare(wanted or {}, proven, parts.extra)
     return proven

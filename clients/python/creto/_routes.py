@@ -19,6 +19,7 @@ ROUTES: dict[str, list[str]] = {
     "/v1/proofs": ["single", "Proofs", "", ""],
     "/v1/proofs/{key}": ["single", "Proof", "", ""],
     "/v1/accounts/{id}/receipt": ["receipt", "", "", ""],
+    "/v1/contracts/{id}/receipt": ["receipt", "", "", ""],
     "/v1/receipts/{key}": ["receipt", "", "", ""],
     "/v1/history/{key}": ["compared", "History", "key", ""],
     "/v1/commits": ["compared", "Commits", "", ""],

@@ -97,7 +97,7 @@ enum cr_served cr_serve_tx_receipt(struct cr_request *request)
     return served;
 }
 
-/* ---- GET /v1/receipts/{key}, GET /v1/accounts/{id}/receipt ---- */
+/* ---- GET /v1/receipts/{key}, /v1/accounts/{id}/receipt, /v1/contracts/{id}/receipt ---- */
 
 /* The state keeps no old roots. So the proof comes first, and then its commit is signed. */
 struct of_entry {
@@ -134,6 +134,8 @@ static enum cr_served serve_entry(struct cr_request *request, struct cr_receipt_
     if (!r || (!r->is_proven && !prove_entry(request, entry, r))) return CR_NOT_SERVED;
     if (entry.kind == CR_ENTRY_ACCOUNT && !r->exists)
         return cr_answer_missing(request, "unknown-account", "there is no such account");
+    if ((int)entry.kind == CR_ENTRY_CONTRACT && !r->exists)
+        return cr_answer_missing(request, "no-such-contract", "there is no contract with this id");
     cr_request_listen(request, CR_NEWS_SIGNED);
     struct cr_signed_head *head =
         backend->find_signed(backend->context, CR_TREE_OF_STATE, r->summary.index);
@@ -159,6 +161,16 @@ enum cr_served cr_serve_balance_receipt(struct cr_request *request)
         return cr_answer_malformed(request, "an account id is 64 hexadecimal digits");
     return serve_entry(request, (struct cr_receipt_entry){.kind = CR_ENTRY_ACCOUNT,
                                                           .name = {id.bytes, sizeof id}});
+}
+
+enum cr_served cr_serve_contract_receipt(struct cr_request *request)
+{
+    struct cr_hash id;
+    if (!cr_param_id_between(request, "/v1/contracts/", "/receipt", &id))
+        return cr_answer_malformed(request, "a contract id is 64 hexadecimal digits");
+    return serve_entry(request,
+                       (struct cr_receipt_entry){.kind = (enum cr_entry_kind)CR_ENTRY_CONTRACT,
+                                                 .name = {id.bytes, sizeof id}});
 }
 
 /* ---- GET /v1/tlog/state ---- */

@@ -219,7 +219,9 @@ static int run_proof_get(const struct cr_command *command, int words, char **wor
     return code;
 }
 
-static int run_account_receipt(const struct cr_command *command, int words, char **word)
+/* The id of a contract is that of an account, too. */
+static int run_receipt_by_id(const struct cr_command *command, int words, char **word,
+                             bool is_of_contract)
 {
     static struct cr_query query;
     static struct cr_receipt_order order;
@@ -229,9 +231,22 @@ static int run_account_receipt(const struct cr_command *command, int words, char
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
     if (order.path == NULL) return cr_cli_fail(CR_EXIT_USAGE, "--out FILE is missing");
-    order.account = &account;
+    if (is_of_contract)
+        order.contract = &account;
+    else
+        order.account = &account;
     code = cr_cli_account_of(query.words.list[0], &account);
     return code == CR_EXIT_OK ? get_receipt(&query, &order) : code;
+}
+
+static int run_account_receipt(const struct cr_command *command, int words, char **word)
+{
+    return run_receipt_by_id(command, words, word, false);
+}
+
+static int run_contract_receipt(const struct cr_command *command, int words, char **word)
+{
+    return run_receipt_by_id(command, words, word, true);
 }
 
 /* ---- verify ---- */
@@ -287,6 +302,9 @@ const struct cr_command cr_proof_commands[] = {
     {"account receipt", "ACCOUNT", run_account_receipt,
      "Fetch the receipt of a balance, for creto-verify",
      "  $ creto account receipt shop.json --out shop.tlog-proof\n", NULL},
+    {"contract receipt", "CONTRACT", run_contract_receipt,
+     "Fetch the receipt of a contract's code, owner and notice, for creto-verify",
+     "  $ creto contract receipt token.json --out token.tlog-proof\n", NULL},
     {"proof verify", "FILE", run_proof_verify, "Check the proof of a record, offline",
      "  $ creto proof verify invoice-42.json --effects 098dcf09...\n"
      "\nTake the effects digest of the commit from nodes that you trust: 'creto commit list "

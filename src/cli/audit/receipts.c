@@ -78,8 +78,10 @@ static bool is_ordered(const struct cr_receipt_order *order)
     if (order->id != NULL)
         return r->kind == CR_TREE_OF_LOG && cr_hash_equal(&r->leaf.id, order->id);
     if (order->account != NULL) return r->has_balance && cr_hash_equal(&r->account, order->account);
+    if (order->contract != NULL)
+        return r->has_contract && cr_hash_equal(&r->account, order->contract);
     return order->renews != NULL ||
-           (r->kind == CR_TREE_OF_STATE && !r->has_balance && r->key.count == order->key->count &&
+           (cr_receipt_is_of_record(r) && r->key.count == order->key->count &&
             memcmp(r->key.bytes, order->key->bytes, r->key.count) == 0);
 }
 
@@ -144,6 +146,9 @@ static void write_path(const struct cr_receipt_order *order, const char *part, c
         cr_hex_encode((order->id != NULL ? order->id : order->account)->bytes, CR_HASH_BYTES, hex);
         (void)snprintf(out, bytes, "/v1/%s/%.64s/%s",
                        order->id != NULL ? "transactions" : "accounts", hex, part);
+    } else if (order->contract != NULL) {
+        cr_hex_encode(order->contract->bytes, CR_HASH_BYTES, hex);
+        (void)snprintf(out, bytes, "/v1/contracts/%.64s/receipt", hex);
     } else if (order->renews != NULL) {
         cr_summary_encode(&order->renews->summary, summary);
         cr_hex_encode(summary, sizeof summary, hex);

@@ -24,7 +24,7 @@ struct cr_receipt_order {
     bool is_dated;         /* FILE.date is saved, too */
     bool may_exist;        /* the caller runs cr_cli_receipt_check_free later */
     /* What it is about: one of these. */
-    const struct cr_hash *id, *account;
+    const struct cr_hash *id, *account, *contract;
     const struct cr_record_key *key;
     const struct cr_receipt *renews; /* of a transaction also `id` */
     /* What it must show. */

@@ -97,7 +97,7 @@ enum cr_err cr_prove_record(struct cr_prover *p, struct cr_state_value key)
     write_path("/v1/receipts/", key, path);
     const enum cr_err err = fetch_receipt(p, path, &p->record);
     if (err != CR_OK) return err;
-    if (r->kind != CR_TREE_OF_STATE || r->has_balance || !is_same(key, r->key.bytes, r->key.count))
+    if (!cr_receipt_is_of_record(r) || !is_same(key, r->key.bytes, r->key.count))
         return blame(p, CR_ERR_SIGNATURE, "sends the receipt of something else");
     if (r->quorum.kept_commit != UINT64_MAX)
         return blame(p, CR_ERR_UNAVAILABLE, "sends a receipt from before the last recovery");

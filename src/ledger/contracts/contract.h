@@ -14,6 +14,7 @@
 #define CR_LEDGER_CONTRACTS_CONTRACT_H
 
 #include "ledger/context.h"
+#include "ledger/contracts/contract_entry.h"
 
 enum {
     CR_CONTRACT_PREFIX_BYTES = 2 * CR_HASH_BYTES + 1, /* of the keys of its records: "ID/" */
@@ -23,30 +24,10 @@ enum {
 /* How long an announced upgrade can take effect after its notice. */
 #define CR_UPGRADE_WINDOW_MS (7 * CR_DAY_MS)
 
-/* The fields of an UPGRADE that its announcement fixes. */
-struct cr_upgrade {
-    struct cr_hash code, owner; /* zero: it stays */
-    uint64_t notice_ms;         /* or CR_NUMBER_STAYS */
-    bool freezes;
-    struct cr_hash input;
-};
-
-struct cr_contract {
-    struct cr_hash code;
-    uint32_t code_bytes;
-    uint64_t upgraded_at; /* the commit that has last changed the code; 0: none */
-    struct cr_hash owner; /* zero: it never had one */
-    uint64_t notice_ms;
-    bool is_frozen;
-    uint64_t due_ms; /* the ledger time from which `announced` can take effect; 0: there is none */
-    struct cr_upgrade announced;
-};
-
 struct cr_hash cr_contract_id(const struct cr_hash *commit_digest, const struct cr_hash *tx_id,
                               uint32_t operation);
 /* Whether an upgrade is announced, and has not lapsed. */
 bool cr_contract_has_upgrade(const struct cr_contract *contract, uint64_t now_ms);
-bool cr_contract_read(struct cr_reader *body, struct cr_contract *out);
 
 bool cr_contracts_has(const struct cr_state *state, const struct cr_hash *id);
 /* It leaves out an announcement from before a pause or a recovery. */

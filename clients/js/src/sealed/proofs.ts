@@ -118,7 +118,7 @@ export class Proofs {
     const proven = prove(parseReceipt(text), this.trust, signedPart);
     if (proven.retired || eraOf(proven.epoch) !== this.era)
       throw new ReceiptError("quorum", RETIRED);
-    demand(proven.state !== "balance", "it is about something else");
+    demand(proven.state !== "balance" && proven.state !== "contract", "it is about something else");
     return proven;
   }
 

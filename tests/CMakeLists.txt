@@ -62,6 +62,7 @@ cr_e2e(LONG SCRIPTS contract_builds contract_kits)
 
 cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors pages_repair stranded_log)
 cr_e2e(LONG SCRIPTS discard)
+cr_e2e(SCRIPTS contract_care)
 
 cr_e2e(LONG SCRIPTS gateway_log)
 cr_e2e(SCRIPTS gateway_pair gateway_shared late_disks)

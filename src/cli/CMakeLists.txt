@@ -18,6 +18,7 @@ cr_layer(cli
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
         contract/templates.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c
+        contract/guard.c contract/script_import.c
         gateway.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c

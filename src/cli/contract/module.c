@@ -104,6 +104,22 @@ static int load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *co
     return code;
 }
 
+json_t *cr_cli_module_functions(const uint8_t *bytes, size_t count)
+{
+    const struct cr_wasm_environment environment = cr_contract_environment(CR_PROTOCOL_NEWEST);
+    if (count > CR_MODULE_BYTES_MAX) return NULL;
+    void *memory =
+        aligned_alloc(64, (cr_wasm_load_bytes(environment.limits, count) + 63) / 64 * 64);
+    CR_ASSERT(memory != NULL);
+    struct cr_wasm_refusal refusal;
+    const struct cr_wasm_module *module =
+        cr_wasm_load(&environment, bytes, count, memory, &refusal);
+    json_t *functions = module != NULL ? json_array() : NULL;
+    if (module != NULL) list_functions(module, functions);
+    free(memory);
+    return functions;
+}
+
 int cr_cli_module_load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *count)
 {
     return load(path, bytes, count, NULL);

@@ -72,6 +72,18 @@ static void print_notice(const char *label, const json_t *json)
     printf("%-11s %s\n", label, cr_quantity_text(cr_client_number(json, "notice_ms"), 1000, text));
 }
 
+static void print_input(const json_t *upgrade)
+{
+    const struct cr_hash empty = cr_hash_of("", 0);
+    struct cr_hash hash;
+    if (!cr_json_read_hex(json_object_get(upgrade, "input_hash"), hash.bytes, sizeof hash.bytes) ||
+        cr_hash_equal(&hash, &empty))
+        return;
+    printf("  input     for migrate, with the hash %s;\n"
+           "            the announcing transaction has its bytes\n",
+           cr_client_text(upgrade, "input_hash"));
+}
+
 static void print_upgrade(const json_t *upgrade)
 {
     char from[CR_UTC_TIME_BYTES], until[CR_UTC_TIME_BYTES];
@@ -80,6 +92,7 @@ static void print_upgrade(const json_t *upgrade)
            cr_utc_time(cr_client_number(upgrade, "until_ms"), until));
     if (json_object_get(upgrade, "code") != NULL)
         printf("  code      %s\n", cr_client_text(upgrade, "code"));
+    print_input(upgrade);
     if (json_object_get(upgrade, "owner") != NULL)
         printf("  owner     %s\n", cr_network_account(cr_client_text(upgrade, "owner")).text);
     if (json_object_get(upgrade, "notice_ms") != NULL) print_notice("  notice", upgrade);

@@ -26,6 +26,7 @@ enum {
 struct cr_sandbox {
     struct cr_genesis genesis;
     struct cr_ledger_host host;
+    struct cr_state_memory_limits limits;
     struct cr_state_memory *state;
     struct cr_ledger *ledger;
     void *memory;
@@ -107,7 +108,6 @@ static void fill_genesis(struct cr_genesis *genesis)
 {
     genesis->id = cr_hash_of("sandbox", 7);
     genesis->protocol = cr_newest_protocol();
-    genesis->timestamp_ms = CR_SANDBOX_START_MS;
     /* A commit refills the budgets of fuel for a round, so with a second they never run out. */
     genesis->params = (struct cr_params){.round_delay_us = 1000 * 1000,
                                          .idle_delay_us = 1000 * 1000,
@@ -132,9 +132,7 @@ static void fill_genesis(struct cr_genesis *genesis)
 /* Called once to measure, and once to take. */
 static void take_memory(struct cr_sandbox *sandbox, struct cr_arena *arena)
 {
-    const struct cr_state_memory_limits limits = {
-        .entries_max = ENTRIES_MAX, .expiries_max = 4 * TX_TTL, .bytes_max = BYTES_MAX};
-    sandbox->state = cr_state_memory_init(arena, &limits);
+    sandbox->state = cr_state_memory_init(arena, &sandbox->limits);
     if (sandbox->state != NULL) sandbox->host.state = cr_state_memory_keeper(sandbox->state);
     sandbox->host.runner = cr_runner_init(arena);
     sandbox->ledger = cr_ledger_init(arena, &sandbox->genesis, &sandbox->host);
@@ -163,12 +161,15 @@ static void commit(struct cr_sandbox *sandbox, const struct cr_ledger_payload *p
                                                  .counts = &counts});
 }
 
-struct cr_sandbox *cr_sandbox_open(void)
+static struct cr_sandbox *open_sandbox(uint64_t start_ms, uint32_t scale)
 {
     struct cr_sandbox *sandbox = calloc(1, sizeof *sandbox);
     if (sandbox == NULL) return NULL;
     fill_genesis(&sandbox->genesis);
-    sandbox->time_ms = CR_SANDBOX_START_MS;
+    sandbox->time_ms = sandbox->genesis.timestamp_ms = start_ms;
+    sandbox->limits = (struct cr_state_memory_limits){.entries_max = scale * ENTRIES_MAX,
+                                                      .expiries_max = 4 * TX_TTL,
+                                                      .bytes_max = (size_t)scale * BYTES_MAX};
     sandbox->host = (struct cr_ledger_host){.context = sandbox,
                                             .verify = accept_signature,
                                             .verify_vertex = refuse_vertex,
@@ -191,6 +192,16 @@ struct cr_sandbox *cr_sandbox_open(void)
     return sandbox;
 }
 
+struct cr_sandbox *cr_sandbox_open(void)
+{
+    return open_sandbox(CR_SANDBOX_START_MS, 1);
+}
+
+struct cr_sandbox *cr_sandbox_open_at(uint64_t start_ms)
+{
+    return open_sandbox(start_ms, 4);
+}
+
 void cr_sandbox_close(struct cr_sandbox *sandbox)
 {
     free(sandbox->memory);
@@ -204,8 +215,13 @@ const struct cr_state *cr_sandbox_state(const struct cr_sandbox *sandbox)
 
 bool cr_sandbox_has_room(const struct cr_sandbox *sandbox)
 {
-    return cr_state_memory_entries(sandbox->state) < ENTRIES_MAX - ENTRIES_SPARE &&
-           cr_state_memory_bytes(sandbox->state) < BYTES_MAX - BYTES_SPARE;
+    return cr_state_memory_entries(sandbox->state) < sandbox->limits.entries_max - ENTRIES_SPARE &&
+           cr_state_memory_bytes(sandbox->state) < sandbox->limits.bytes_max - BYTES_SPARE;
+}
+
+uint64_t cr_sandbox_start_ms(const struct cr_sandbox *sandbox)
+{
+    return sandbox->genesis.timestamp_ms;
 }
 
 uint64_t cr_sandbox_time_ms(const struct cr_sandbox *sandbox)

@@ -27,11 +27,14 @@ struct cr_sandbox;
 
 /* NULL: out of memory. */
 struct cr_sandbox *cr_sandbox_open(void);
+/* For the state of a network: it begins at this time, and has four times the room. */
+struct cr_sandbox *cr_sandbox_open_at(uint64_t start_ms);
 void cr_sandbox_close(struct cr_sandbox *sandbox);
 
 const struct cr_state *cr_sandbox_state(const struct cr_sandbox *sandbox);
 /* Whether the state can take a few more transactions. Ask before each statement of a script. */
 bool cr_sandbox_has_room(const struct cr_sandbox *sandbox);
+uint64_t cr_sandbox_start_ms(const struct cr_sandbox *sandbox);
 uint64_t cr_sandbox_time_ms(const struct cr_sandbox *sandbox);
 /* Advances the agreed time and the ledger time. */
 void cr_sandbox_wait(struct cr_sandbox *sandbox, uint64_t ms);

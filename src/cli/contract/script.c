@@ -36,6 +36,7 @@ static const struct form statements[] = {
     FORM("group", CR_STATEMENT_GROUP, 2, CR_STATEMENT_WORDS_MAX,
          "group NAME MEMBER[:WEIGHT]... [--threshold N] [--balance N]",
          .options = WITH(THRESHOLD) | WITH(BALANCE)),
+    FORM("import", CR_STATEMENT_IMPORT, 2, 2, "import NAME CONTRACT|ACCOUNT"),
     FORM("wait", CR_STATEMENT_WAIT, 1, 1, "wait TIME"),
     FORM("pause", CR_STATEMENT_PAUSE, 1, 1, "pause TIME"),
     FORM("put", CR_STATEMENT_PUT, 2, 2, "SENDER: put KEY VALUE", .has_sender = true),

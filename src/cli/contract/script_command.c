@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto contract test */
 #include <errno.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/cli.h"
-#include "cli/contract/script_run.h"
+#include "cli/contract/script_import.h"
 #include "config/text_file.h"
+#include "os/clock.h"
 
 enum { SCRIPT_MIB_MAX = 8 };
 
@@ -26,6 +28,7 @@ static const struct {
     [CR_STATEMENT_ACCOUNT] = {cr_run_account, IGNORES},
     [CR_STATEMENT_ORGANISATION] = {cr_run_organisation, IGNORES},
     [CR_STATEMENT_GROUP] = {cr_run_group, IGNORES},
+    [CR_STATEMENT_IMPORT] = {NULL, IGNORES}, /* see import_state */
     [CR_STATEMENT_WAIT] = {cr_run_wait, IGNORES},
     [CR_STATEMENT_PAUSE] = {cr_run_wait, IGNORES},
     [CR_STATEMENT_PUT] = {cr_run_put, RUNS},
@@ -52,6 +55,9 @@ struct test {
     bool verbose, json;
     json_t *report; /* of this script; NULL without --json */
     struct cr_text_file file;
+    bool has_imports;
+    struct cr_nodes nodes;
+    struct cr_urls urls; /* opened for the first import */
 };
 
 static int fail_at(const struct test *test, int code, uint32_t line, const char *why)
@@ -63,13 +69,19 @@ static int fail_at(const struct test *test, int code, uint32_t line, const char 
 }
 
 /* Nothing runs before the whole script has its form. */
-static int check_form(const struct test *test)
+static int check_form(struct test *test)
 {
     struct cr_script script = {.text = test->file.text, .count = test->file.count};
     struct cr_statement statement;
-    bool has_run = false;
+    bool has_run = false, has_others = false;
+    test->has_imports = false;
     while (cr_script_next(&script, &statement)) {
         const enum role role = table[statement.kind].role;
+        const bool is_import = statement.kind == CR_STATEMENT_IMPORT;
+        if (is_import && has_others)
+            return fail_at(test, CR_EXIT_USAGE, script.line, "move each import to the beginning");
+        test->has_imports |= is_import;
+        has_others |= !is_import;
         has_run |= role == RUNS;
         if (!has_run && role != IGNORES)
             return fail_at(test, CR_EXIT_USAGE, script.line,
@@ -112,6 +124,7 @@ static int run_statements(const struct test *test, struct cr_script_run *run)
     uint32_t failed_line = 0, runs = 0, expectations = 0;
     while (cr_script_next(&script, &statement)) {
         const enum role role = table[statement.kind].role;
+        if (statement.kind == CR_STATEMENT_IMPORT) continue;
         if (failed_line != 0 && role != ACCEPTS_FAILURE) break;
         if (!cr_sandbox_has_room(run->sandbox))
             return fail_at(test, CR_EXIT_USAGE, script.line,
@@ -131,18 +144,43 @@ static int run_statements(const struct test *test, struct cr_script_run *run)
     return CR_EXIT_OK;
 }
 
-static int run_in_sandbox(const struct test *test)
+static int import_state(struct test *test, struct cr_script_run *run)
+{
+    struct cr_script script = {.text = test->file.text, .count = test->file.count};
+    struct cr_script_import import = {.run = run, .urls = &test->urls};
+    struct cr_statement statement;
+    uint32_t line = 0;
+    int code = test->urls.client != NULL ? CR_EXIT_OK : cr_cli_urls(&test->nodes, &test->urls);
+    if (code != CR_EXIT_OK) return code;
+    while (code == CR_EXIT_OK && cr_script_next(&script, &statement) &&
+           statement.kind == CR_STATEMENT_IMPORT) {
+        line = script.line;
+        code = cr_import_party(&import, &statement);
+    }
+    if (code == CR_EXIT_OK) code = cr_import_contents(&import);
+    if (code != CR_EXIT_OK) return fail_at(test, code, line, run->why);
+    json_object_set_new(test->report, "commit_index", cr_json_number(import.commit));
+    if (!test->json)
+        printf("imported  commit=%" PRIu64 " records=%" PRIu64 "\n", import.commit,
+               import.records_count);
+    return CR_EXIT_OK;
+}
+
+static int run_in_sandbox(struct test *test)
 {
     char folder[CR_PATH_BYTES_MAX];
     if (!cr_path_copy(folder, test->path))
         return cr_cli_fail(CR_EXIT_USAGE, "the path of the script is too long");
     struct cr_script_run *run = calloc(1, sizeof *run);
-    if (run == NULL || (run->sandbox = cr_sandbox_open()) == NULL) {
+    if (run != NULL)
+        run->sandbox = test->has_imports ? cr_sandbox_open_at(cr_wall_ms()) : cr_sandbox_open();
+    if (run == NULL || run->sandbox == NULL) {
         free(run);
         return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     }
     run->modules = test->modules != NULL ? test->modules : dirname(folder);
-    const int code = run_statements(test, run);
+    int code = test->has_imports ? import_state(test, run) : CR_EXIT_OK;
+    if (code == CR_EXIT_OK) code = run_statements(test, run);
     cr_sandbox_close(run->sandbox);
     free(run);
     return code;
@@ -166,14 +204,14 @@ static int run_script(struct test *test)
 
 static int run_test(const struct cr_command *command, int words, char **word)
 {
-    struct test test = {0};
+    static struct test test;
     struct cr_words scripts;
     const struct cr_option list[] = {
         CR_OPT_TEXT("modules", "DIR", &test.modules,
                     "where the modules are; default: the folder of the script"),
         CR_OPT_SWITCH("verbose", &test.verbose, "also print the actions and the output of each run",
                       .letter = 'v', .overridden_by = "json"),
-        CR_OPT_JSON(&test.json)};
+        CR_OPT_JSON(&test.json), CR_OPT_NODES(&test.nodes)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &scripts);
     if (code >= 0) return code;
     code = CR_EXIT_OK;
@@ -189,15 +227,19 @@ static int run_test(const struct cr_command *command, int words, char **word)
         if (test.json) cr_cli_print_json(test.report);
         if (code == CR_EXIT_OK) code = its_code;
     }
+    static const char *const of_network[] = {"api", "context", "home"};
+    for (size_t i = 0; i < CR_COUNT_OF(of_network) && test.urls.client == NULL; i++)
+        if (code <= CR_EXIT_FAILED) cr_options_warn_unused(of_network[i], "without an import");
     return code;
 }
 
 const struct cr_command cr_contract_test_commands[] = {
     {"contract test", "SCRIPT...", run_test,
-     "Run scripts of calls and expectations on a ledger in memory, without a node",
+     "Run scripts of calls and expectations on a ledger in memory",
      "  $ creto contract test escrow/escrow.test\n"
      "\n"
      "  A script has one statement in each line, and stops at the first that fails:\n"
+     "    import NAME CONTRACT|ACCOUNT     (copies it from a network; nothing else asks a node)\n"
      "    account NAME [--balance N] [--organisation NAME]\n"
      "    organisation NAME [--balance N]\n"
      "    group NAME MEMBER[:WEIGHT]... [--threshold N] [--balance N]\n"

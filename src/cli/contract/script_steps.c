@@ -129,7 +129,8 @@ bool cr_run_wait(struct cr_script_run *run, const struct cr_statement *statement
 {
     uint64_t ms = 0;
     if (!cr_run_number(run, statement->words[0], 1000, &ms)) return false;
-    if (cr_sandbox_time_ms(run->sandbox) - CR_SANDBOX_START_MS + ms > WAIT_YEARS_MAX * CR_YEAR_MS)
+    if (cr_sandbox_time_ms(run->sandbox) - cr_sandbox_start_ms(run->sandbox) + ms >
+        WAIT_YEARS_MAX * CR_YEAR_MS)
         return cr_run_refuse(run, "a script waits for at most %d years", WAIT_YEARS_MAX);
     if (statement->kind == CR_STATEMENT_PAUSE)
         cr_sandbox_pause(run->sandbox, ms);

@@ -97,8 +97,8 @@ static bool write_variable(struct cr_script_run *run, struct cr_script_word name
     if (is_time(base)) {
         uint64_t ms = 0;
         if (!cr_run_number(run, later, 1000, &ms)) return false;
-        ms +=
-            cr_script_word_is(base, "now") ? cr_sandbox_time_ms(run->sandbox) : CR_SANDBOX_START_MS;
+        ms += cr_script_word_is(base, "now") ? cr_sandbox_time_ms(run->sandbox)
+                                             : cr_sandbox_start_ms(run->sandbox);
         (void)snprintf(out, CR_SCRIPT_VARIABLE_BYTES, "%llu", (unsigned long long)ms);
         return true;
     }

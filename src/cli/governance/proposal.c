@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/contract/guard.h"
 #include "cli/query/query.h"
 #include "cli/seal/guarded.h"
 #include "cli/seal/proposed.h"
@@ -187,7 +188,8 @@ static int guard_proposal(const struct cr_tx_check *check, const json_t *proposa
     if (count > sizeof bytes || !cr_json_read_hex(hex, bytes, count) ||
         cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK)
         return CR_EXIT_OK;
-    return cr_cli_guard_tx(check->urls->client, &tx, check->signer);
+    const int code = cr_cli_guard_tx(check->urls->client, &tx, check->signer);
+    return code == CR_EXIT_OK ? cr_cli_guard_contracts(check->urls, &tx) : code;
 }
 
 /* A failure is only a warning, since the state may change until the last approval. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
+#include "cli/contract/guard.h"
 #include "cli/contract/lookup.h"
 #include "cli/contract/runs.h"
 #include "cli/seal/guarded.h"
@@ -64,7 +65,8 @@ static int guard(struct cr_submit *s, const struct cr_tx *fields, bool is_propos
     json_decref(fuelled);
     if (!is_built) return CR_EXIT_OK;
     CR_ASSERT(cr_tx_decode_unsigned(s->bytes, builder.bytes_count, &tx) == CR_OK);
-    return cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
+    const int code = cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
+    return code == CR_EXIT_OK ? cr_cli_guard_contracts(&s->urls, &tx) : code;
 }
 
 /* Of the operations themselves, before any PROPOSE is put around them. */

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/contract/guard.h"
 #include "cli/query/query.h"
 #include "cli/seal/guarded.h"
 #include "cli/shell.h"
@@ -185,7 +186,9 @@ static int send_kept(struct kept *kept, struct cr_urls *urls)
     /* A pending one has passed the guard before it was signed. */
     struct cr_seal_check check = {.guard = cr_cli_guard(urls->client), .chain = tx->chain};
     if (kept->pending.fd < 0) cr_seal_check_add_signed(&check, tx);
-    const int guard_code = cr_cli_guard_decide(urls->client, &check);
+    int guard_code = cr_cli_guard_decide(urls->client, &check);
+    if (guard_code == CR_EXIT_OK && kept->pending.fd < 0)
+        guard_code = cr_cli_guard_contracts(urls, tx);
     if (guard_code != CR_EXIT_OK) return guard_code;
     const struct cr_parcel parcel = cr_parcel_of(tx, kept->pending.bytes, tx->bytes_count);
     const struct cr_delivery_order order = {.parcels = &parcel,

@@ -57,7 +57,9 @@ verify() { local names=("${@:2}"); "$creto-verify" "$1" --trust trust.json "${na
 deploy token token.wasm '{"supply":100}' --notice 1d
 token=$(jq -r .contract token.json)
 works contract call token.json transfer "{\"to\":\"$shop\",\"amount\":25}" --receipt paid.r --trust trust.json
-pays() { verify paid.r "contract=$token" "code=$(code_of token)" event=transferred "data={\"to\":\"$shop\",\"amount\":$1}"; }
+pays() {
+    verify paid.r "contract=$token" "code=$(code_of token)" event=transferred "data={\"to\":\"$shop\",\"amount\":$1}"
+}
 check 'a shop checks a payment in tokens' works pays 25
 check 'and its amount' fails_with 1 'with this event' pays 2
 for name in token slow; do works contract receipt $name.json --out $name.r --trust trust.json; done

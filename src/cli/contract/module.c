@@ -106,10 +106,9 @@ static int load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *co
 
 json_t *cr_cli_module_functions(const uint8_t *bytes, size_t count)
 {
-    const struct cr_wasm_environment environment = cr_contract_environment(CR_PROTOCOL_NEWEST);
+    const struct cr_wasm_environment environment = cr_contract_environment(cr_newest_protocol());
     if (count > CR_MODULE_BYTES_MAX) return NULL;
-    void *memory =
-        aligned_alloc(64, (cr_wasm_load_bytes(environment.limits, count) + 63) / 64 * 64);
+    void *memory = allocate_for(count);
     CR_ASSERT(memory != NULL);
     struct cr_wasm_refusal refusal;
     const struct cr_wasm_module *module =

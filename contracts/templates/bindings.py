@@ -3,7 +3,7 @@
 import json
 import typing as t
 
-import creto
+import creto  # noqa: F401
 
 Text: t.TypeAlias = str | dict[str, str]
 

@@ -180,6 +180,7 @@ def verify_copy(w):
     Path("source/Makefile").write_text(f"all:\n\tcp {w.modules}/counter.wasm .\n")
     return f"{w.contract} source"
 
+
 scenario("link new", lambda w: w.link and f"link {w.link_options(w.source.proxy)}")
 scenario("link relay", lambda w: f"{w.new_link()} --from {w.source.proxy}", drive=services.relay)
 scenario("link import", lambda w: f"{w.new_link()} cargo/7 --from {w.source.proxy}")

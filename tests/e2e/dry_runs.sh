@@ -48,8 +48,9 @@ check 'and can limit it' fails_with 1 'above the limit' "${call[@]}" --as board.
 id=$(contract call mirror.json refuse 'sold out' --as board.json --fuel 99999 --json 2>/dev/null | jq -r .proposal.id)
 check 'a proposal shows its dry run' says 'dry-run  result=contract-failed' "$creto" proposal show "$id"
 check 'also in JSON' equal "$("$creto" proposal show "$id" --json | jq -r '.dry_run.trace[0].message')" 'sold out'
-check 'an approval warns' contains "$("$creto" proposal approve "$id" --key clerk.key 2>&1)" \
-    'would fail: contract-failed: "sold out"'
+approval=$(script -qc "'$creto' proposal approve $id --key clerk.key" /dev/null </dev/null)
+check 'so does an approval at a terminal' contains "$approval" 'dry-run  result=contract-failed'
+check 'and it warns' contains "$approval" 'would fail: contract-failed: "sold out"'
 
 # ---- a migration ----
 upgrade=(contract upgrade mirror.json broken.wasm)

@@ -192,11 +192,12 @@ static int guard_proposal(const struct cr_tx_check *check, const json_t *proposa
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(check->urls, &tx) : code;
 }
 
-/* A failure is only a warning, since the state may change until the last approval. */
+/* A failure is only a warning, since the state may change until the last approval. Scripts expect
+ * the outcome in the first line. */
 static void show_dry_run(const struct cr_tx_check *check, const json_t *proposal)
 {
     json_t *answer = cr_dry_run_of_proposal(check->urls, proposal);
-    if (!check->json) cr_dry_run_print(answer);
+    if (!check->json && isatty(STDOUT_FILENO)) cr_dry_run_print(answer);
     cr_dry_run_warn(answer, "executed now, this proposal");
     json_decref(answer);
 }

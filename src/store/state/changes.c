@@ -76,11 +76,34 @@ bool cr_changes_has(const struct cr_changes *changes, const struct cr_hash *key)
     return changes->count > 0 && changes->slots[slot_of(changes, key)] != 0;
 }
 
+static bool has_old_value(const struct cr_change *change)
+{
+    if (!change->knows_old) return false;
+    if (change->bytes == NULL || change->old_bytes == NULL)
+        return change->bytes == change->old_bytes;
+    return change->count == change->old_count &&
+           memcmp(change->bytes, change->old_bytes, change->count) == 0;
+}
+
 void cr_changes_write(struct cr_changes *changes, struct cr_change *change)
 {
+    /* If a commit has ended with another value, its readers need the entry to move (past.h). */
+    const bool is_one_commit = change->first_step == change->last_step;
+    change->is_undone = change->written && is_one_commit && has_old_value(change);
     if (change->written) return;
     change->written = true;
     changes->written[changes->written_count++] = (uint32_t)(change - changes->items);
+}
+
+void cr_changes_drop_undone(struct cr_changes *changes)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < changes->written_count; i++) {
+        struct cr_change *change = &changes->items[changes->written[i]];
+        change->written = !change->is_undone;
+        if (change->written) changes->written[kept++] = changes->written[i];
+    }
+    changes->written_count = kept;
 }
 
 const uint32_t *cr_changes_sort(struct cr_changes *changes)

@@ -17,6 +17,10 @@ struct cr_change {
     bool exists;  /* the key is in the tree; false: not known */
     bool unread;  /* it exists, but `bytes` are not known yet */
     bool written; /* it is in `written` */
+    /* While it is `written`: what the tree has, if that was read before the first write. */
+    bool knows_old, is_undone;
+    uint32_t old_count;
+    const uint8_t *old_bytes;
 };
 
 struct cr_changes {
@@ -37,6 +41,8 @@ bool cr_changes_has(const struct cr_changes *changes, const struct cr_hash *key)
 void cr_changes_prefetch(const struct cr_changes *changes, const struct cr_hash *key);
 /* Notes that the item has a new value. */
 void cr_changes_write(struct cr_changes *changes, struct cr_change *change);
+/* Takes the items out of `written` that one commit has changed and then restored. */
+void cr_changes_drop_undone(struct cr_changes *changes);
 /* The items of `written`, by the first byte of their keys; valid until an item is added. */
 const uint32_t *cr_changes_sort(struct cr_changes *changes);
 /* Memory for an entry or other bytes, until cr_changes_clear. NULL: out of memory. */

@@ -61,7 +61,8 @@ static void write_one(uint64_t commit)
 {
     const struct cr_state *writer = cr_state_db_writer(db);
     const uint64_t i = cr_prng_below(&prng, one_in(2) ? HOT_KEYS : KEYS);
-    const uint8_t byte = one_in(4) ? 0 : (uint8_t)cr_prng_next(&prng);
+    uint8_t byte = one_in(4) ? 0 : (uint8_t)cr_prng_next(&prng);
+    if (one_in(3)) byte = model[db->head.index][i]; /* back to what the tree may have */
     uint8_t value[VALUE_BYTES_MAX];
     memset(value, byte, sizeof value);
     if (one_in(3)) (void)writer->get(db, &keys[i], &(struct cr_state_value){0});
@@ -225,6 +226,35 @@ static void no_reader_goes_back_over_a_gap(void **state)
     cr_state_db_close(db);
 }
 
+/* In each of three commits, every entry is read, erased or replaced, and then restored. */
+static void what_is_undone_is_not_written(void **state)
+{
+    (void)state;
+    open_db(1, 0);
+    end(begin(1, KEYS));
+    const struct cr_state *writer = cr_state_db_writer(db);
+    assert_int_equal(cr_state_db_begin(db, &failure), CR_OK);
+    const uint64_t added_bytes = cr_batch_files_added_bytes(db->files);
+    for (uint64_t commit = 2; commit <= 4; commit++) {
+        const struct cr_ledger_head head = head_of(commit);
+        memcpy(model[commit], model[1], KEYS);
+        for (uint32_t i = 0; i < KEYS; i++) {
+            struct cr_state_value old;
+            const bool existed = writer->get(db, &keys[i], &old);
+            if (one_in(2)) writer->put(db, &keys[i], (const uint8_t *)"new", 3);
+            writer->erase(db, &keys[i]);
+            if (existed) writer->put(db, &keys[i], old.bytes, old.count);
+        }
+        cr_state_db_mark_commit(db, &head);
+    }
+    (void)writer->top(db);
+    assert_int_equal(cr_batch_files_added_bytes(db->files), added_bytes);
+    end(4);
+    for (uint64_t commit = 1; commit <= 4; commit++)
+        expect_state(read_at(commit), commit);
+    cr_state_db_close(db);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +262,7 @@ int main(void)
         DISK_TEST(the_span_follows_the_pace_of_commits),
         DISK_TEST(a_reader_that_stays_holds_bounded_memory),
         DISK_TEST(no_reader_goes_back_over_a_gap),
+        DISK_TEST(what_is_undone_is_not_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -262,6 +262,7 @@ static void apply_shared(struct cr_state_db *db, const uint32_t *items, uint32_t
 /* Sorted, so that each branch is in one piece, and few nodes are hashed twice. */
 void cr_state_apply(struct cr_state_db *db)
 {
+    cr_changes_drop_undone(&db->changes);
     const uint32_t *items = cr_changes_sort(&db->changes), count = db->changes.written_count;
     db->applying.items = items;
     db->applying.undos = cr_past_reserve(&db->past, count);

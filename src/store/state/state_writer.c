@@ -138,8 +138,11 @@ uint64_t cr_state_db_unhashed(const struct cr_state_db *db)
  * value of an earlier commit in this execution never gets that far. */
 static void note_write(struct cr_state_db *db, struct cr_change *change)
 {
-    if (!change->written) {
+    if (!change->written || change->is_undone) {
         change->first_step = db->past.step;
+        change->knows_old = !change->unread;
+        change->old_bytes = change->bytes;
+        change->old_count = change->count;
     } else if (change->last_step != db->past.step) {
         const struct cr_state_value old = {change->bytes, change->count};
         cr_past_add_value(&db->past, &change->key, old);
@@ -174,6 +177,7 @@ static void keeper_put(void *context, const struct cr_hash *key, const uint8_t *
         return;
     }
     if (count > 0) memcpy(copy, bytes, count);
+    if (!found) change->unread = true; /* the tree may have it */
     note_write(db, change);
     change->bytes = copy;
     change->count = count;

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "ledger/epochs/validators.h"
-#include "wire/features.h"
+#include "os/protocol.h"
 
 bool cr_epoch_vote_valid(const struct cr_hash *origin, const struct cr_public_key *key,
                          const uint8_t *signature)
@@ -70,6 +70,9 @@ static bool table_fits(struct cr_epoch_chain *chain, const struct cr_epoch_proof
     const struct cr_hash table =
         cr_validators_hash(proof->protocol, &proof->settings, chain->scratch, proof->count);
     if (cr_hash_equal(&table, &proof->cert.epoch.committee)) return true;
+    char why[CR_PROTOCOL_WHY_BYTES];
+    if (!cr_knows_protocol(proof->protocol, why))
+        return refuse(chain, "its table is false, or %s", why);
     return refuse(chain, "its validators are not those whose table was signed");
 }
 

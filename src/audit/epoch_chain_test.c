@@ -262,6 +262,27 @@ static void certificates_follow_a_chain_through_the_draft(void **state)
     assert_true(add_rotated(3, "042-"));
 }
 
+static void an_unknown_protocol_counts_if_its_table_has_the_known_format(void **state)
+{
+    (void)state;
+    protocol = 77;
+    prove_up_to(1);
+    assert_false(add_rotated(2, "01--"));
+    assert_true(add_rotated(2, "012-"));
+    assert_true(add_rotated(9, "042-"));
+
+    json_t *file = make_rotated(2, "012-");
+    json_object_set_new(file, "protocol", json_integer(78));
+    expect_refused(1, file, "its table is false, or protocol 78 needs a newer program");
+    file = make_rotated(2, "012-");
+    json_object_del(file, "validators");
+    expect_refused(1, file, "protocol 77 needs a newer program");
+    file = make_rotated(2, "012-");
+    json_object_set_new(file, "protocol", json_integer((INT64_C(1) << 32) + 77));
+    expect_refused(1, file, "32 bits");
+    protocol = CR_PROTOCOL_2;
+}
+
 static void the_trusted_epoch_is_not_skipped(void **state)
 {
     (void)state;
@@ -432,6 +453,7 @@ int main(void)
         cmocka_unit_test(missing_epochs_are_refused),
         cmocka_unit_test(votes_count_by_the_keys_of_the_proven_epoch),
         cmocka_unit_test(certificates_follow_a_chain_through_the_draft),
+        cmocka_unit_test(an_unknown_protocol_counts_if_its_table_has_the_known_format),
         cmocka_unit_test(the_trusted_epoch_is_not_skipped),
         cmocka_unit_test(the_roster_has_the_key_of_each_epoch),
         cmocka_unit_test(invalid_votes_are_refused),

@@ -65,14 +65,14 @@ static bool take_list(const struct parse *parse, const json_t *object, const cha
     return true;
 }
 
-/* Without this member it is protocol 1, which has no settings. */
+/* Without this member it is protocol 1, which has no settings. An unknown protocol is read like the
+ * newest one: the signed hash of the table shows whether it still has that format. */
 static bool take_protocol(const struct parse *parse, const json_t *json)
 {
     uint64_t protocol = CR_PROTOCOL_1;
-    char why[CR_PROTOCOL_WHY_BYTES];
     if (json_object_get(json, "protocol") && !take_number(parse, json, "protocol", 1, &protocol))
         return false;
-    if (!cr_knows_protocol(protocol, why)) return refuse(parse, "%s", why);
+    if (protocol > UINT32_MAX) return refuse(parse, "'protocol' has more than 32 bits");
     parse->out->protocol = (uint32_t)protocol;
     return !cr_protocol_has(parse->out->protocol, CR_FEATURE_GOVERNANCE) ||
            take_bytes(parse, json, "settings", parse->out->settings.bytes, CR_HASH_BYTES);
@@ -151,9 +151,12 @@ bool cr_epoch_proof_from_json(const json_t *json, uint32_t genesis_seats,
     cr_write_le(&writer, index, 8);
     for (uint32_t i = 0; i < 3; i++)
         cr_write_hash(&writer, &hashes[i]);
+    out->protocol = CR_PROTOCOL_1;
     if (!take_protocol(&parse, json) || !take_table(&parse, json) ||
-        !take_votes(&parse, json, &writer))
-        return false;
+        !take_votes(&parse, json, &writer)) {
+        char why[CR_PROTOCOL_WHY_BYTES];
+        return cr_knows_protocol(out->protocol, why) ? false : refuse(&parse, "%s", why);
+    }
     struct cr_reader reader = cr_reader_of(out->bytes, writer.position);
     if (cr_epoch_cert_read(&reader, &out->cert) == CR_OK) return true;
     return refuse(&parse, "the votes are not in the order of their seats, or one is there twice");

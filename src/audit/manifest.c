@@ -6,6 +6,7 @@
 #include "audit/forensics.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/staking/economy.h"
+#include "os/protocol.h"
 
 enum { FORMAT = 1 };
 
@@ -100,6 +101,9 @@ bool cr_recovery_manifest_read(const struct cr_genesis *genesis, const json_t *j
         return cr_json_refuse(out->why, "it is of another chain");
     if (!cr_epoch_proof_from_json(json, 0, &out->proof))
         return cr_json_refuse(out->why, "%s", out->proof.text);
+    char unknown[CR_PROTOCOL_WHY_BYTES]; /* a recovery needs the rules, and not only the table */
+    if (!cr_knows_protocol(out->proof.protocol, unknown))
+        return cr_json_refuse(out->why, "%s", unknown);
     if (!read_commit(json, &out->proof.cert.epoch, &out->commit))
         return cr_json_refuse(out->why, "its epoch, commit, time or culprits were changed");
     cr_epoch_chain_begin(&out->chain, genesis);

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a network changes from protocol 2 to 3 under load. Then it gives receipts, syncs a new node and recovers.
-# A program that does not know protocol 3 refuses it everywhere with both numbers, and changes nothing.
+# A program that does not know protocol 3 follows its certificates. It refuses all else with both numbers.
 # Method: four nodes. creto-byz plays the older program; node 3 is upgraded too late.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/changeover.sh"
@@ -70,9 +70,9 @@ check 'the older one then refuses that data' \
 check 'and does it no harm' eval 'come_back 3 && has_history 3'
 works at epoch show --proof --out epochs.json
 check 'certificates lead across the change' works "$creto" epoch verify epochs.json --genesis genesis.json
-check 'the older program refuses them' refuses 4 epoch verify epochs.json --genesis genesis.json
-check 'also for a trust file' refuses 4 trust new --out older.json --home "$home"
-check 'which it does not write' test ! -e older.json
+check 'the older program follows them' works older epoch verify epochs.json --genesis genesis.json
+check 'also for a trust file' works older trust new --out older.json --home "$home"
+check 'which proves a new receipt' works "$creto-verify" after.r --trust older.json
 jq -c '.protocol = 3 | .later = 1' genesis.json >later.json
 check 'it refuses a genesis by its protocol' refuses 2 genesis show later.json
 

@@ -158,6 +158,56 @@ static void a_journal_serves_one_account_on_one_chain(void **state)
     assert_non_null(strstr(why, "another account"));
 }
 
+enum { SHARE = CR_TRIALS_PLACES / 2 };
+
+static struct caller *send_query(const char *token)
+{
+    const uint32_t waiting = gateway->waiting;
+    struct caller *caller =
+        SEND("/v1/contracts/" SOME_HASH "/query/f", .token = token, .body = "1");
+    SERVE_UNTIL(gateway->waiting > waiting);
+    return caller;
+}
+
+static uint32_t count_calls(void)
+{
+    uint32_t count = 0;
+    for (struct cr_call *call = TAILQ_FIRST(&client->open); call; call = TAILQ_NEXT(call, entry))
+        count += call->whole == NULL;
+    return count;
+}
+
+/* The node answers nothing. The reader sends two queries more than its share, and later gives up
+ * one that the node has. */
+static void callers_share_the_places_for_queries(void **state)
+{
+    (void)state;
+    OPEN_GATEWAY(.callers_file = callers_file);
+    node->answer = NULL;
+    for (uint32_t i = 0; i < SHARE + 2; i++)
+        send_query("reader");
+    assert_int_equal(count_calls(), SHARE);
+
+    struct cr_call *first = TAILQ_FIRST(&client->open);
+    hang_up(&callers[0]);
+    SERVE_UNTIL(gateway->waiting == SHARE + 1);
+    assert_ptr_equal(TAILQ_FIRST(&client->open), first);
+    assert_null(cr_call_user(first));
+    cr_call_end(first);
+    SERVE_UNTIL(count_calls() == SHARE);
+
+    send_query("writer");
+    assert_int_equal(count_calls(), SHARE + 1);
+    cr_trials_advance(gateway->trials, cr_now_us() + CR_TRIALS_WAIT_US_MAX);
+    assert_int_equal(await_status(&callers[SHARE + 1]), 429);
+    assert_true(reply_has("of this caller"));
+
+    SERVE_UNTIL(gateway->waiting == SHARE + 1);
+    struct caller *last = send_query("reader");
+    close_gateway();
+    assert_int_equal(await_status(last), 503);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +218,7 @@ int main(void)
         GATEWAY_TEST(it_signs_only_everyday_operations_and_chosen_contracts),
         GATEWAY_TEST(a_request_to_sign_needs_json_and_a_key),
         GATEWAY_TEST(a_journal_serves_one_account_on_one_chain),
+        GATEWAY_TEST(callers_share_the_places_for_queries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

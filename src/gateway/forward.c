@@ -147,6 +147,25 @@ static void ask(struct cr_forward *forward, bool is_post)
     cr_gateway_await(forward, cr_ask(forward->gateway->client, &question), cr_gateway_answer_read);
 }
 
+static void drop_body(struct cr_forward *forward)
+{
+    free(forward->body);
+    forward->body = NULL;
+}
+
+static bool is_trial(const struct cr_http_target *target)
+{
+    static const char query[] = "/v1/contracts/";
+    return strcmp(target->path, "/v1/trials") == 0 ||
+           strncmp(target->path, query, sizeof query - 1) == 0;
+}
+
+static void ask_for_trial(struct cr_forward *forward)
+{
+    ask(forward, true);
+    drop_body(forward);
+}
+
 /* ---- who may ---- */
 
 /* A web page can reach the loopback through a name of its own, or send a form there. It has no
@@ -260,6 +279,8 @@ static void route(struct cr_forward *forward, const struct cr_http_target *targe
         await_outcomes(forward);
     } else if (!is_post && strcmp(path, "/v1/events") == 0) {
         cr_followers_add(forward, target, wait_us(forward, 0));
+    } else if (is_post && is_trial(target)) {
+        cr_trials_add(forward, ask_for_trial);
     } else {
         ask(forward, is_post);
     }
@@ -326,8 +347,7 @@ static void on_end(void *context)
     struct cr_forward *forward = context;
     /* A slow body may have outlasted its token. */
     if (has_access(forward, path_of(forward->target))) route(forward, forward->target);
-    free(forward->body);
-    forward->body = NULL;
+    if (!forward->trial) drop_body(forward);
 }
 
 static void on_closed(void *context)
@@ -338,6 +358,7 @@ static void on_closed(void *context)
     gateway->writing -= forward->is_writing;
     gateway->waiting -= forward->is_waiting;
     gateway->waiting_of[forward->caller] -= forward->is_waiting;
+    cr_trials_leave(forward);
     cr_call_free(forward->call);
     cr_followers_remove(forward);
     cr_gateway_signing_free(forward->signing);

@@ -5,6 +5,7 @@
  *   forward.c    requests become calls
  *   answers.c    calls become answers, and the gateway's own answers
  *   followers.c  requests for events, which wait here and not at the nodes
+ *   trials.c     dry runs and queries, which wait here for their caller's turn
  *   signing.c    operations that the gateway signs, with the files of signer.h
  *   journal.c    what it has signed, on disk */
 #ifndef CR_GATEWAY_FORWARD_H
@@ -17,6 +18,7 @@
 #include "client/deliver.h"
 #include "config/path.h"
 #include "gateway/gateway.h"
+#include "gateway/trials.h"
 #include "http/target.h"
 #include "http/tcp_listener.h"
 
@@ -36,6 +38,7 @@ struct cr_gateway {
     uint32_t waiting_max, waiting, writing, waiting_of[CR_CALLERS]; /* requests */
     uint64_t due_us[CR_CALLERS]; /* when the time for its large operations is paid off */
     struct cr_followers *followers;
+    struct cr_trials *trials;
     struct cr_gateway_signer *signer; /* NULL: it signs nothing */
     /* Room to decode one submission. */
     struct cr_parcel parcels[CR_SUBMISSIONS_MAX];
@@ -59,6 +62,7 @@ struct cr_forward {
     uint32_t txs_count;                          /* 0: it has sent no transaction */
     bool is_json;
     struct cr_follower *follower;
+    struct cr_gateway_trial *trial;
     struct cr_signing *signing;
 };
 

@@ -110,8 +110,10 @@ enum cr_err cr_gateway_open(struct cr_client *client, const struct cr_gateway_op
     gateway->client = client;
     gateway->options = *options;
     gateway->followers = cr_followers_new(client);
-    const enum cr_err err = gateway->followers ? open_files(gateway, why)
-                                               : cr_client_fail(why, CR_ERR_FULL, "out of memory");
+    gateway->trials = cr_trials_new();
+    const enum cr_err err = gateway->followers && gateway->trials
+                                ? open_files(gateway, why)
+                                : cr_client_fail(why, CR_ERR_FULL, "out of memory");
     if (err != CR_OK) {
         cr_gateway_close(gateway);
         return err;
@@ -156,6 +158,7 @@ enum cr_err cr_gateway_listen(struct cr_gateway *gateway, const char *address,
 static void answer_done(struct cr_gateway *gateway)
 {
     for (struct cr_call *call; (call = cr_client_next_done(gateway->client)) != NULL;) {
+        if (cr_trials_end(gateway->trials, call)) continue;
         struct cr_forward *forward = cr_call_user(call);
         if (forward)
             forward->on_done(forward);
@@ -163,6 +166,7 @@ static void answer_done(struct cr_gateway *gateway)
             cr_followers_take_news(gateway->followers);
     }
     cr_gateway_signer_flush(gateway->signer);
+    cr_trials_advance(gateway->trials, gateway->client->pool.loop.now_us);
 }
 
 void cr_gateway_turn(struct cr_gateway *gateway, uint64_t until_us)
@@ -195,5 +199,6 @@ void cr_gateway_close(struct cr_gateway *gateway)
     cr_followers_free(gateway->followers);
     cr_gateway_signer_close(gateway->signer);
     free(gateway->callers);
+    free(gateway->trials);
     free(gateway);
 }

@@ -405,7 +405,7 @@ static void sign_request(struct cr_forward *forward)
     if (completion->state == CR_JOURNAL_HAS_GAP)
         answer_open(forward, "unavailable", completion->why);
     else if (!s->entry && (cr_fuel_is_missing(&s->file) || fee_max_of(forward) < UINT64_MAX))
-        ask_for_dry_run(forward);
+        cr_trials_add(forward, ask_for_dry_run);
     else
         sign_anew(forward, json_object_get(s->entry, "fuel"));
 }

@@ -37,6 +37,7 @@ if(NOT CR_SANITIZE) # these link or preload code without sanitizers
 endif()
 
 cr_e2e(LONG SCRIPTS accounting)
+cr_e2e(SCRIPTS dry_run_limits)
 cr_e2e(SCRIPTS access alone amnesia backup backup_history bad_input books commit_under_load conditions connections
     contracts crash debug_mldsa disk_full epoch_counts epochs everyday gateway gateway_recovery gateway_signing greedy
     groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition

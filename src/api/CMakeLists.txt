@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(api
     SOURCES access.c answer.c api.c dry_run.c shares.c moment.c news.c paging.c params.c prefer.c reader.c refusals.c search.c serve.c text.c
-        tokens.c upload.c wait.c work.c
+        tokens.c turns.c upload.c wait.c work.c
         routes/account_txs.c routes/accounts.c routes/committees.c routes/contracts.c routes/epochs.c routes/groups.c routes/history.c
         routes/ids.c routes/latest.c routes/may_stop.c routes/statement.c
         routes/node.c routes/offences.c routes/proof.c routes/protocol.c routes/read.c routes/records.c
         routes/seals.c routes/service.c routes/settings.c routes/submit.c routes/transactions.c routes/trial.c
         routes/event_filter.c routes/events.c routes/page.c routes/receipts.c routes/tlog.c routes/validators.c
         server/listener.c server/server.c
-    TESTS api_test.c gather_test.c governance_test.c health_test.c prefer_test.c wait_test.c work_test.c
+    TESTS api_test.c gather_test.c governance_test.c health_test.c prefer_test.c turns_test.c wait_test.c work_test.c
     USES base crypto wasm wire consensus ledger peer os json receipt store http config
     LIBS cr_dep_jansson)
 foreach(name api governance health)

@@ -193,7 +193,7 @@ static void add_headers(struct cr_answer *answer, const struct cr_problem *probl
 static bool is_about_node(const struct cr_problem *problem)
 {
     return problem->status == CR_HTTP_GONE || problem->status >= CR_HTTP_TOO_MANY_REQUESTS ||
-           strcmp(problem->label, "not-indexed") == 0;
+           strcmp(problem->label, "not-indexed") == 0 || strcmp(problem->label, "no-dry-run") == 0;
 }
 
 enum cr_served cr_answer_problem(struct cr_request *request, const struct cr_problem *problem,

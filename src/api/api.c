@@ -36,7 +36,8 @@ static bool open_lanes(struct cr_api *api)
     for (uint32_t i = 0; i < CR_WORK_QUEUES; i++) {
         struct cr_api_lane *lane = &api->lanes[i];
         pthread_mutex_init(&lane->lock, NULL);
-        lane->work = cr_work_start(names[i], niceness[i], cr_request_work);
+        const uint32_t percent = i == CR_WORK_TRIALS ? api->config.dry_run_percent : 0;
+        lane->work = cr_work_start(names[i], niceness[i], percent, cr_request_work);
         if (!lane->work || cr_state_reader_open(api->config.backend.state, &lane->reader) != CR_OK)
             are_open = false;
     }

@@ -221,6 +221,8 @@ struct cr_api_config {
     const char *hosts;        /* api.hosts; NULL: any */
     bool has_page;
     uint32_t connections_max, streams_max;
+    uint32_t dry_run_percent; /* of one processor; 0: it makes no dry runs */
+    bool dry_run_new_modules;
     const char *version;
     struct cr_api_backend backend;
 };

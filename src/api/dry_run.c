@@ -3,26 +3,18 @@
 
 #include <stdlib.h>
 
-#include "ledger/contracts/budgets.h"
+#include "crypto/hash.h"
 #include "ledger/contracts/code.h"
 #include "ledger/contracts/runner.h"
 #include "ledger/trial.h"
-#include "os/clock.h"
 #include "json/trace.h"
 
 enum {
-    CLIENT_FUEL_PER_US = 50,
-    ALL_FUEL_PER_US = 2 * CLIENT_FUEL_PER_US,
-    CLIENT_TIME_PARTS = 2, /* a client gets one of them, however long its reads wait for the disk */
-    BURST_US = 1000 * 1000,
-    CLIENTS = 256, /* others share the fuel of one of these */
     LOG_LINES_MAX = 64,
     LOG_LINE_BYTES_MAX = 256,
 };
 
 struct cr_dry_runs {
-    /* When the fuel so far will have been refilled. */
-    uint64_t all_paid_us, client_paid_us[CLIENTS];
     struct cr_runner *runner;
     void *runner_memory, *trial_memory;
     size_t trial_bytes;
@@ -64,41 +56,80 @@ static struct cr_dry_runs *new_dry_runs(void)
     return runs;
 }
 
-/* ---- fuel ---- */
+/* ---- admission ---- */
+
+static const struct cr_problem overloaded = {.status = CR_HTTP_TOO_MANY_REQUESTS,
+                                             .label = "overloaded",
+                                             .title = "Too many dry runs",
+                                             .outcome = "definite",
+                                             .retry_after = 1};
+/* It says nothing about the transaction, and another node may answer. */
+static const struct cr_problem declined = {.status = CR_HTTP_UNPROCESSABLE_CONTENT,
+                                           .label = "no-dry-run",
+                                           .title = "Not run at this node",
+                                           .outcome = "unknown"};
 
 bool cr_dry_run_admit(struct cr_request *request, enum cr_served *served)
 {
-    static const struct cr_problem problem = {.status = CR_HTTP_TOO_MANY_REQUESTS,
-                                              .label = "overloaded",
-                                              .title = "Too much fuel",
-                                              .outcome = "definite",
-                                              .retry_after = 1};
     struct cr_api *api = request->api;
+    if (api->config.dry_run_percent == 0) {
+        *served = cr_answer_problem(request, &declined,
+                                    "this node makes no dry runs or queries, because its "
+                                    "api.dry_run_percent is 0; ask another node");
+        return false;
+    }
+    if (request->is_over_budget) {
+        *served = cr_answer_problem(request, &overloaded,
+                                    "dry runs and queries need more than api.dry_run_percent at "
+                                    "this node; ask again in a second, or ask another node");
+        return false;
+    }
     if (!api->dry_runs) api->dry_runs = new_dry_runs();
-    const struct cr_dry_runs *runs = api->dry_runs;
     *served = CR_NOT_SERVED;
-    if (!runs) return false;
-    const uint64_t paid_us =
-        cr_max(runs->all_paid_us, runs->client_paid_us[request->client % CLIENTS]);
-    if (paid_us < cr_now_us() + BURST_US) return true;
-    *served = cr_answer_problem(request, &problem,
-                                "dry runs and queries have used up their fuel at this node; ask "
-                                "again in a second, or ask another node");
+    return api->dry_runs != NULL;
+}
+
+static bool has_new_module(const struct cr_state *state, const struct cr_tx *tx)
+{
+    struct cr_op op;
+    for (size_t position = 0; cr_tx_op_next(tx, &position, &op);) {
+        if (op.type != CR_OP_CODE) continue;
+        const struct cr_hash code = cr_hash_of(op.value, op.value_bytes);
+        if (cr_code_bytes(state, &code) == 0) return true;
+    }
     return false;
 }
 
-static void charge(struct cr_request *request, const struct cr_ledger_tx_result *outcome,
-                   uint64_t began_us)
+/* NULL: a dry run may have any module. */
+static const char *why_only_stored(const struct cr_api *api, const struct cr_context *context)
 {
-    struct cr_dry_runs *runs = request->api->dry_runs;
-    uint64_t *client_us = &runs->client_paid_us[request->client % CLIENTS];
-    const uint64_t used =
-        outcome->result == CR_RESULT_TOO_MANY ? outcome->tx->fuel : cr_trace_fuel(outcome->trace);
-    const uint64_t fuel = cr_fuel_spent(outcome->tx, used), now_us = cr_now_us();
-    const uint64_t took_us = now_us - began_us;
-    *client_us =
-        cr_max(*client_us, now_us) + cr_max(fuel / CLIENT_FUEL_PER_US, took_us * CLIENT_TIME_PARTS);
-    runs->all_paid_us = cr_max(runs->all_paid_us, now_us) + fuel / ALL_FUEL_PER_US;
+    if (!cr_context_has_contracts(context)) return NULL; /* it gets needs-protocol */
+    if (context->settings->fuel_per_second == 0)
+        return "contracts are paused (fuel_per_second is 0); try again after the pause";
+    if (api->config.dry_run_new_modules) return NULL;
+    return "api.dry_run_new_modules is off; store the module first by the operation 'code', or "
+           "give the command --fuel";
+}
+
+bool cr_dry_run_admit_modules(struct cr_request *request, const struct cr_tx *tx,
+                              enum cr_served *served)
+{
+    const enum cr_reach reach = request->moment.reach;
+    struct cr_view view;
+    *served = CR_NOT_SERVED;
+    /* The newest state decides, because `at` may name a commit before the pause. */
+    request->moment.reach = CR_REACH_NONE;
+    const bool has_begun = cr_read_begin(request);
+    request->moment.reach = reach;
+    if (!has_begun) return false;
+    const bool has_view = cr_read_view(request, &view);
+    const char *why = has_view ? why_only_stored(request->api, &view.context) : NULL;
+    const bool is_refused = why && has_new_module(view.context.state, tx);
+    if (!cr_read_end(request) || !has_view) return false;
+    if (!is_refused) return true;
+    *served = cr_answer_problem(request, &declined,
+                                "this node runs only stored modules, because %s", why);
+    return false;
 }
 
 /* ---- the answer ---- */
@@ -177,11 +208,9 @@ json_t *cr_dry_run(struct cr_request *request, struct cr_view *view, const struc
     view->context.tx = tx;
     cr_arena_init(&arena, runs->trial_memory, runs->trial_bytes);
     struct cr_trial *trial = cr_trial_init(&arena);
-    const uint64_t began_us = cr_now_us();
     json_t *json =
         order ? run_quoted(trial, view, *order, &outcome) : run_plain(trial, view, &outcome);
     view->context.host = NULL;
-    charge(request, &outcome, began_us);
 
     json_t *trace = json_object_get(json, "trace");
     for (size_t i = 0; i < json_array_size(trace); i++)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* dry_run.h: runs transactions and queries for clients, on a snapshot of the state. The fuel is
- * limited for each client and for all together, because nobody pays for it. Only the lane for
- * trials uses this. */
+/* dry_run.h: runs transactions and queries for clients, on a snapshot of the state. Only the lane
+ * for trials uses this; turns.h limits its time. */
 #ifndef CR_API_DRY_RUN_H
 #define CR_API_DRY_RUN_H
 
@@ -11,9 +10,11 @@
 struct cr_dry_runs;
 void cr_dry_runs_free(struct cr_dry_runs *runs); /* NULL is allowed */
 
-/* False: the client has used up its fuel, or there is no memory. The request is answered then, with
- * *served. */
+/* False: the node has no time or no memory for it. The request is answered then, with *served. */
 bool cr_dry_run_admit(struct cr_request *request, enum cr_served *served);
+/* The same for a transaction with a module that this node may not load. Takes a snapshot itself. */
+bool cr_dry_run_admit_modules(struct cr_request *request, const struct cr_tx *tx,
+                              enum cr_served *served);
 /* Afterwards, between cr_read_begin and cr_read_end: runs `tx` as cr_trial_run does. Returns
  * `result`, `operations` and `commit_index`, and `trace` and `logs` if it has any. With an
  * `order` it runs as cr_quote_run does, and adds `quote`. */

@@ -81,6 +81,10 @@ struct cr_request {
     bool failed;                    /* out of memory: the connection closes */
     struct cr_answer answer;        /* until it is sent */
     struct cr_request *next;        /* in the work queue, or on its way back */
+    /* turns.c */
+    uint64_t queued_us;
+    bool is_over_budget;
+
     size_t path_count;
     char path[]; /* decoded, without the query; zero-terminated, but may contain zero bytes */
 };

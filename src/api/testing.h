@@ -61,6 +61,7 @@ static inline void start_server(struct cr_api_backend backend)
         snprintf(listen, sizeof listen, "127.0.0.1:%u", (unsigned)ntohs(port));
         const struct cr_api_config config = {.listen = listen,
                                              .connections_max = CONNECTIONS,
+                                             .dry_run_percent = 100,
                                              .version = "test",
                                              .backend = backend};
         err = cr_api_open(&config, &api, &failure);

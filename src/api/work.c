@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "api/request.h"
+#include "api/turns.h"
 #include "os/clock.h"
 #include "os/thread.h"
 
@@ -20,6 +21,7 @@ struct cr_work {
     uint64_t rest_until_us; /* until then only lone requests are served */
     uint64_t used_us;       /* since the last rest */
     long preemptions;
+    struct cr_turns turns; /* with a percent, it replaces `queues` */
 };
 
 enum { GIVE_WAY_US = 1000 * 1000, REST_FACTOR = 8, WORK_US_MAX = 2000 };
@@ -65,27 +67,58 @@ static struct cr_request *take(struct cr_work *work)
     return request;
 }
 
-static void *run(void *context)
+static void serve_queues(struct cr_work *work)
 {
-    struct cr_work *work = context;
-    struct cr_request *request;
-    /* On Linux this changes only this thread. */
-    if (work->niceness > 0) (void)setpriority(PRIO_PROCESS, 0, work->niceness);
-    while ((request = take(work)) != NULL) {
+    for (struct cr_request *request; (request = take(work)) != NULL;) {
         const uint64_t began_us = cr_now_us();
         work->serve(request);
         rest_if_preempted(work, began_us);
     }
+}
+
+static void serve_turns(struct cr_work *work)
+{
+    struct cr_turns *turns = &work->turns;
+    cr_thread_lock(&work->thread);
+    while (turns->first || !work->thread.stopping) {
+        const uint64_t began_us = cr_now_us(), due_us = cr_turns_due_us(turns);
+        if (began_us < due_us && !work->thread.stopping) {
+            (void)cr_thread_wait_until(&work->thread, due_us);
+            continue;
+        }
+        struct cr_request *request = cr_turns_take(turns, began_us);
+        const uint32_t client = request->client;
+        const bool is_charged = !request->is_over_budget;
+        cr_thread_unlock(&work->thread);
+        const uint64_t before_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID);
+        work->serve(request);
+        const uint64_t processor_us = cr_clock_us(CLOCK_THREAD_CPUTIME_ID) - before_us;
+        cr_thread_lock(&work->thread);
+        if (is_charged) cr_turns_charge(turns, client, began_us, cr_now_us(), processor_us);
+    }
+    cr_thread_unlock(&work->thread);
+}
+
+static void *run(void *context)
+{
+    struct cr_work *work = context;
+    /* On Linux this changes only this thread. */
+    if (work->niceness > 0) (void)setpriority(PRIO_PROCESS, 0, work->niceness);
+    if (work->turns.percent > 0)
+        serve_turns(work);
+    else
+        serve_queues(work);
     return NULL;
 }
 
-struct cr_work *cr_work_start(const char *name, int niceness,
+struct cr_work *cr_work_start(const char *name, int niceness, uint32_t percent,
                               void (*serve)(struct cr_request *request))
 {
     struct cr_work *work = calloc(1, sizeof *work);
     if (!work) return NULL;
     work->serve = serve;
     work->niceness = niceness;
+    work->turns.percent = percent;
     cr_thread_init(&work->thread);
     if (cr_thread_start(&work->thread, name, run, work)) return work;
     cr_work_free(work);
@@ -96,7 +129,9 @@ bool cr_work_put(struct cr_work *work, struct cr_request *request)
 {
     cr_thread_lock(&work->thread);
     const bool open = !work->thread.stopping;
-    if (open) {
+    if (open && work->turns.percent > 0) {
+        cr_turns_put(&work->turns, request, cr_now_us());
+    } else if (open) {
         struct queue *queue = &work->queues[request->is_lone];
         request->next = NULL;
         if (queue->first)
@@ -104,8 +139,8 @@ bool cr_work_put(struct cr_work *work, struct cr_request *request)
         else
             queue->first = request;
         queue->last = request;
-        cr_thread_wake(&work->thread);
     }
+    cr_thread_wake(&work->thread);
     cr_thread_unlock(&work->thread);
     return open;
 }
@@ -113,7 +148,7 @@ bool cr_work_put(struct cr_work *work, struct cr_request *request)
 bool cr_work_has_requests(struct cr_work *work)
 {
     cr_thread_lock(&work->thread);
-    const bool has = work->queues[false].first || work->queues[true].first;
+    const bool has = work->queues[false].first || work->queues[true].first || work->turns.first;
     cr_thread_unlock(&work->thread);
     return has;
 }

@@ -21,8 +21,9 @@ enum cr_work_queue {
 struct cr_request;
 struct cr_work;
 
-/* NULL: the thread could not be started. */
-struct cr_work *cr_work_start(const char *name, int niceness,
+/* Unless `percent` is 0, clients take turns within that share of a processor (turns.h). NULL: the
+ * thread could not be started. */
+struct cr_work *cr_work_start(const char *name, int niceness, uint32_t percent,
                               void (*serve)(struct cr_request *request));
 /* False: it is stopping. */
 CR_MUST_CHECK bool cr_work_put(struct cr_work *work, struct cr_request *request);

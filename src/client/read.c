@@ -46,6 +46,7 @@ static enum cr_found take_problem(const struct cr_pool_reply *reply, const char 
     const enum cr_err err = is_pruned ? CR_ERR_UNAVAILABLE : error_of(reply->status);
     out->err = cr_client_fail(out->why, err, "%s answers %d%s%s", origin, reply->status,
                               detail[0] != 0 ? ": " : "", detail);
+    if (strcmp(cr_client_result(out->problem), "no-dry-run") == 0) out->err = CR_ERR_UNAVAILABLE;
     return is_pruned ? CR_PRUNED : err == CR_ERR_NOT_FOUND ? CR_ABSENT : CR_FAILED;
 }
 

@@ -39,6 +39,8 @@ struct cr_config {
     char api_hosts[CR_PATH_BYTES_MAX];
     uint32_t api_streams_max;
     bool api_page;
+    uint32_t api_dry_run_percent;
+    bool api_dry_run_new_modules;
     char api_certificate[CR_PATH_BYTES_MAX], api_key[CR_PATH_BYTES_MAX];
     char api_client_ca[CR_PATH_BYTES_MAX], api_tokens[CR_PATH_BYTES_MAX];
     uint32_t api_connections_max;          /* [api] connections_max = 1024 */

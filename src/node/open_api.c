@@ -23,6 +23,8 @@ int cr_node_open_api(struct cr_node *node)
                                 .origins = config->api_origins,
                                 .hosts = config->api_tokens[0] ? NULL : config->api_hosts,
                                 .has_page = config->api_page,
+                                .dry_run_percent = config->api_dry_run_percent,
+                                .dry_run_new_modules = config->api_dry_run_new_modules,
                                 .version = CR_VERSION};
     cr_node_backend(node, &api.backend);
     if (cr_api_open(&api, &node->api, &failure) != CR_OK)

@@ -81,8 +81,11 @@ static void start_server(void)
     static char listen[32];
     static struct cr_api *api;
     struct cr_store_failure failure;
-    const struct cr_api_config config = {
-        .listen = listen, .connections_max = 64, .backend = make_backend()};
+    const struct cr_api_config config = {.listen = listen,
+                                         .connections_max = 64,
+                                         .dry_run_percent = 100,
+                                         .dry_run_new_modules = true,
+                                         .backend = make_backend()};
     enum cr_err err = CR_ERR_BUSY;
     for (uint16_t port = 19000; err == CR_ERR_BUSY; port++) {
         (void)snprintf(listen, sizeof listen, "127.0.0.1:%u", (unsigned)port);

@@ -124,6 +124,7 @@ enum cr_served cr_serve_trial(struct cr_request *request)
         cr_tx_decode_unsigned(request->body, request->body_count, &tx) != CR_OK)
         return cr_answer_malformed(request, "the body must be the signed part of a transaction");
     if (!cr_dry_run_admit(request, &served)) return served;
+    if (!cr_dry_run_admit_modules(request, &tx, &served)) return served;
     if (!cr_read_begin(request)) return CR_NOT_SERVED;
     json_t *json = cr_read_view(request, &view)
                        ? try_tx(request, &view, &tx, quote.value ? &order : NULL)

@@ -56,7 +56,9 @@ static int try_proposal(struct cr_urls *urls, const struct cr_tx_builder *builde
                                             .body_bytes = builder->bytes_count};
     struct cr_read read;
     const enum cr_found found = cr_cli_read(urls, &(struct cr_question){.request = request}, &read);
-    const bool is_crowded = read.status == 429; /* strangers' dry runs must not block a vote */
+    /* Neither strangers' dry runs nor a node that makes none may block a vote. */
+    const bool is_crowded =
+        read.status == 429 || strcmp(cr_client_result(read.problem), "no-dry-run") == 0;
     const bool is_declined = found == CR_ABSENT || read.err == CR_ERR_CONFIG || is_crowded;
     if (is_crowded) cr_network_warn("no node says whether this proposal can be executed");
     if (found != CR_FOUND && !is_declined) return cr_cli_read_failure(&read);

@@ -230,7 +230,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'nodes without a connection to the standby {{ $labels.validator }}: {{ $value }}'
+          summary: >-
+            nodes without a connection to the standby {{ $labels.validator }}: {{ $value }}.
+            Before protocol 4 a dead standby can get votes: start it, or have the decider run
+            'creto validator remove {{ $labels.validator }}'
           runbook: docs/guides/runbooks-chain.md#cretostandbyunreachable
 
       - alert: CretoValidatorLate

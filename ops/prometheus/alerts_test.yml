@@ -477,7 +477,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, validator: spare}
             exp_annotations:
-              summary: 'nodes without a connection to the standby spare: 1'
+              summary: >-
+                nodes without a connection to the standby spare: 1.
+                Before protocol 4 a dead standby can get votes: start it, or have the decider run
+                'creto validator remove spare'
               runbook: docs/guides/runbooks-chain.md#cretostandbyunreachable
 
   - name: a validator is late; not one that is down, or has no votes

@@ -59,13 +59,20 @@ void cr_chain_watch(struct cr_chain *chain, const struct cr_silence_rule *rule,
     if (rule->limit_ms == 0) return;
     chain->rule = rule;
     chain->silence = silence;
+    chain->watched_since_ms = chain->timestamp_ms;
     silence->alarm_index = 0;
     memcpy(silence->ms, rule->carried_ms, sizeof silence->ms);
 }
 
+/* By the time of the last commit. */
+static bool alarms_wait(const struct cr_chain *chain)
+{
+    return chain->timestamp_ms - chain->watched_since_ms < chain->rule->wait_ms;
+}
+
 bool cr_chain_has_silent(const struct cr_chain *chain, uint32_t divisor)
 {
-    if (chain->rule == NULL) return false;
+    if (chain->rule == NULL || alarms_wait(chain)) return false;
     const struct cr_authors silent = cr_silence_find(chain->rule, chain->silence, divisor);
     return !cr_authors_is_empty(&silent);
 }
@@ -74,13 +81,15 @@ bool cr_chain_has_silent(const struct cr_chain *chain, uint32_t divisor)
  * pause, an outage or a change of the clocks, and no member had a commit to miss in that time. */
 static void count_silence(const struct cr_chain *chain, const struct cr_commit *commit)
 {
+    const uint32_t most_ms =
+        alarms_wait(chain) ? cr_silence_before_alarm_ms(chain->rule) : chain->rule->limit_ms;
     struct cr_silence *silence = chain->silence;
     const uint64_t limit_ms = chain->rule->limit_ms;
     const uint64_t step_ms =
         cr_min(commit->timestamp_ms - chain->timestamp_ms, limit_ms / SILENT_COMMITS_LEAST);
     for (uint32_t a = 0; a < chain->committee->validators_count; a++) {
         if (chain->committee->stake[a] > 0)
-            silence->ms[a] = (uint32_t)cr_min(silence->ms[a] + step_ms, limit_ms);
+            silence->ms[a] = (uint32_t)cr_min(silence->ms[a] + step_ms, most_ms);
     }
     for (uint32_t i = 0; i < commit->vertices_count; i++)
         silence->ms[commit->vertices[i].author] = 0;

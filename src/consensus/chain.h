@@ -22,6 +22,7 @@ struct cr_chain {
     uint64_t end_ms;
     const struct cr_silence_rule *rule; /* borrowed; NULL: silence is not counted */
     struct cr_silence *silence;         /* borrowed */
+    uint64_t watched_since_ms;          /* the beginning of the epoch */
     /* The last commit. */
     uint64_t index;
     struct cr_hash digest;
@@ -44,7 +45,8 @@ void cr_chain_begin(struct cr_chain *chain, const struct cr_epoch *epoch, uint32
  * epoch (docs/spec/replacement.md). Both are borrowed, and outlive the chain. */
 void cr_chain_watch(struct cr_chain *chain, const struct cr_silence_rule *rule,
                     struct cr_silence *silence);
-/* Whether a watched member has been silent for the limit / `divisor`, or longer. */
+/* Whether a watched member has been silent for the limit / `divisor`, or longer. It is false
+ * during the wait of the rule. */
 bool cr_chain_has_silent(const struct cr_chain *chain, uint32_t divisor);
 /* Whether a commit with these values, and the silence counted so far, is the last of the epoch. */
 bool cr_chain_ends(const struct cr_chain *chain, uint32_t leader_round, uint64_t timestamp_ms);

@@ -254,7 +254,7 @@ static void every_epoch_of_protocol_2_ends(void **state)
 }
 
 /* Ten commits, with the times 101, 101, 201, 301 and so on. d has a vertex only in `rest`. */
-static void play_without_d(uint64_t limit_ms, uint32_t carried_ms, uint32_t watched,
+static void play_without_d(uint32_t limit_ms, uint32_t carried_ms, uint32_t watched,
                            const char *rest)
 {
     char dag[256];
@@ -262,7 +262,8 @@ static void play_without_d(uint64_t limit_ms, uint32_t carried_ms, uint32_t watc
              "r1: a b c; r2: a b c; r3: a b c; r4: a b c; r5: a b c; r6: a b c; r7: a b c %s;"
              "r8: a b c; r9: a b c; r10: a b c; r11: a b c; r12: a b c",
              rest);
-    rule = (struct cr_silence_rule){.limit_ms = limit_ms, .carried_ms[3] = carried_ms};
+    rule.limit_ms = limit_ms;
+    rule.carried_ms[3] = carried_ms;
     cr_authors_add(&rule.watched, watched);
     play(dag, 60);
     rule = (struct cr_silence_rule){0};
@@ -291,6 +292,20 @@ static void a_vertex_ends_silence_and_alarm(void **state)
     play_without_d(10000, 2500 - 301, 3, "d");
     assert_int_equal(silence.alarm_index, 0);
     assert_int_equal(silence.ms[3], 200);
+}
+
+/* Goal: during the wait the silence stops at three quarters, and raises no alarm. */
+static void the_alarm_waits_after_many_early_ends(void **state)
+{
+    (void)state;
+    rule.wait_ms = 1000;
+    play_without_d(10000, 7400, 3, "");
+    assert_int_equal(silence.ms[3], 7500);
+    assert_int_equal(silence.alarm_index, 0);
+    rule.wait_ms = 501;
+    play_without_d(10000, 7400, 3, "");
+    assert_int_equal(silence.ms[3], 7900);
+    assert_int_equal(silence.alarm_index, 7);
 }
 
 /* Goal: nine steps of 100 ms count for a 64th of the limit each. */
@@ -324,6 +339,7 @@ int main(void)
         cmocka_unit_test(every_epoch_of_protocol_2_ends),
         cmocka_unit_test(a_silent_member_ends_the_epoch),
         cmocka_unit_test(a_vertex_ends_silence_and_alarm),
+        cmocka_unit_test(the_alarm_waits_after_many_early_ends),
         cmocka_unit_test(a_jump_of_the_time_is_no_silence),
     };
     return cmocka_run_group_tests(tests, NULL, free_scene);

@@ -49,7 +49,7 @@ bool cr_core_quorum(const struct cr_core *core, const struct cr_authors *set)
 static bool is_newly_suspected(const struct cr_core *core, uint32_t p)
 {
     if (core->peers[p].up) return cr_authors_has(&core->suspected, p);
-    return core->now_us - core->peers[p].down_us < 1000 * core->config.silence.limit_ms;
+    return core->now_us - core->peers[p].down_us < UINT64_C(1000) * core->config.silence.limit_ms;
 }
 
 /* Only commits can show that a member is silent, and an idle network makes two in a minute. */

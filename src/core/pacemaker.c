@@ -256,7 +256,7 @@ static uint64_t earliest_idle_us(const struct cr_core *core, uint32_t round)
         return proposed_us + config->round_delay_us;
     }
     if (!cr_core_is_idle(core)) { /* a member may have to be replaced */
-        const uint64_t step_us = 1000 * config->silence.limit_ms / SILENCE_ROUNDS;
+        const uint64_t step_us = UINT64_C(1000) * config->silence.limit_ms / SILENCE_ROUNDS;
         return proposed_us + cr_max(config->round_delay_us, cr_min(step_us, config->idle_delay_us));
     }
     const uint64_t first_us = proposed_us + config->idle_delay_us;

@@ -7,6 +7,7 @@
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/replacement.h"
 #include "ledger/staking/stake.h"
+#include "ledger/view.h"
 #include "wire/features.h"
 
 /* What one snapshot of the state shows. It is used only if all of it could be read. */
@@ -16,7 +17,7 @@ struct reading {
     bool is_waiting;
     enum cr_op_type request;
     struct cr_hash id;
-    uint64_t ready_commit;
+    uint64_t ready_commit, ready_until_ms, renew_us;
     struct cr_replacement replacement;
 };
 
@@ -48,7 +49,8 @@ static bool awaits_votes(const struct cr_own_sender *s, const struct cr_state *s
 {
     struct cr_entry_committee next;
     struct cr_vote_goals goals;
-    return cr_rules_next_votes(s->config->genesis, state, s->view->epoch.number, &next, &goals) &&
+    return cr_rules_next_votes(s->config->genesis, state, s->view->epoch.number, 0, &next,
+                               &goals) &&
            goals.goal[s->view->self] > 0;
 }
 
@@ -88,6 +90,39 @@ static void read_standby(const struct cr_jail_watch *watch, const struct cr_own_
     out->ready_commit = stake.ready_commit;
     if ((stake.ready_epoch < epoch || is_asked) && cr_standby_is_eligible(&stake, 0, &settings))
         out->request = CR_OP_READY;
+}
+
+static bool has_new_ready(const struct cr_jail_watch *watch, const struct reading *reading)
+{
+    return watch->ready_commit != reading->ready_commit ||
+           watch->ready_until_ms != reading->ready_until_ms;
+}
+
+/* On an idle chain the last commit is long ago, so our own clock says when READY is renewed. The
+ * ledger time matters after it has jumped. */
+static void read_renewal(const struct cr_jail_watch *watch, const struct cr_own_sender *s,
+                         const struct cr_state *state, struct reading *out)
+{
+    enum { RENEWALS_IN_PERIOD = 3 };
+    const struct cr_genesis *genesis = s->config->genesis;
+    if (!cr_protocol_has(s->view->committee.protocol, CR_FEATURE_LIVE_SEATS) ||
+        s->view->self == CR_VALIDATORS_MAX || cr_host_is_member(s->view))
+        return;
+    struct cr_view ledger;
+    cr_view_init(&ledger, genesis, state, s->io->head(s->io->context), 0);
+    const struct cr_stake stake =
+        cr_stake_get(genesis, state, s->view->epoch.number, s->view->self);
+    const struct cr_settings next = cr_settings_next(genesis, state);
+    const uint64_t period_ms = cr_ready_period_ms(&ledger.settings);
+    const uint64_t now_us = s->io->now_us(s->io->context);
+    out->is_waiting = true;
+    out->ready_commit = stake.ready_commit;
+    out->ready_until_ms = stake.ready_until_ms;
+    const bool is_renewed = watch->request == CR_OP_READY && has_new_ready(watch, out);
+    out->renew_us = is_renewed ? now_us + 1000 * period_ms / RENEWALS_IN_PERIOD : watch->renew_us;
+    const bool is_due =
+        now_us >= out->renew_us || stake.ready_until_ms < ledger.context.now_ms + period_ms / 2;
+    if (is_due && cr_standby_is_eligible(&stake, 0, &next)) out->request = CR_OP_READY;
 }
 
 static void report_early_end(const struct cr_host_io *io, const struct cr_replacement *entry)
@@ -150,11 +185,14 @@ void cr_jail_watch_run(struct cr_jail_watch *watch, const struct cr_own_sender *
     read_own_seat(s, log->state(log->context), &reading);
     reading.replacement = cr_replacement_get(log->state(log->context));
     read_standby(watch, s, log->state(log->context), &reading);
+    read_renewal(watch, s, log->state(log->context), &reading);
     if (log->end(log->context) != CR_OK) return;
     if (reads_all) take_seats(watch, s, &reading);
-    const bool is_executed = watch->ready_commit != reading.ready_commit;
+    const bool is_executed = has_new_ready(watch, &reading);
     if (watch->request != reading.request || is_executed) watch->sent = (struct cr_own_tx){0};
     watch->ready_commit = reading.ready_commit;
+    watch->ready_until_ms = reading.ready_until_ms;
+    watch->renew_us = reading.renew_us;
     watch->is_waiting = reading.is_waiting;
     watch->request = reading.request;
     watch->id = reading.id;

@@ -3,7 +3,8 @@
  * back, and sends UNJAIL if this node was jailed for an absence. After an offence it sends nothing:
  * an operator has to find the cause first. It sends READY if this node waits for votes in a
  * committee that is too small to do without it. A standby sends READY in each epoch, and again
- * after each alarm (docs/spec/replacement.md). */
+ * after each alarm. From protocol 4 on, a seat that could get votes also keeps its READY recent
+ * (docs/spec/replacement.md). */
 #ifndef CR_HOST_JAIL_WATCH_H
 #define CR_HOST_JAIL_WATCH_H
 
@@ -23,6 +24,8 @@ struct cr_jail_watch {
     struct cr_hash id;       /* of our validator, while there is a request */
     uint64_t alarm_index;    /* cr_core_alarm_index; the caller sets it before each run */
     uint64_t ready_commit;   /* of our last READY */
+    uint64_t ready_until_ms; /* of the same */
+    uint64_t renew_us;       /* when the next one is due, by our own clock */
     struct cr_own_tx sent;
     struct cr_watched_seat seats[CR_VALIDATORS_MAX];
 };

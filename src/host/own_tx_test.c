@@ -446,6 +446,33 @@ static void a_standby_answers_each_alarm_once(void **state)
     expect_news(2, CR_HOST_REPLACED, 1);
 }
 
+/* Goal: in protocol 4, also while nobody is watched: after 50 of the 150 s without any commit, and
+ * at once after a jump of the ledger time. */
+static void a_standby_keeps_its_ready_recent(void **state)
+{
+    (void)state;
+    world = chain_new(MEMBERS, VOTES, 0);
+    world->genesis.protocol = world->host.newest_protocol = CR_PROTOCOL_4;
+    world->genesis.params.epoch_ms = 600000;
+    world->genesis.validators[SELF].stake = 0;
+    world->genesis.validators[SELF].standby_votes = VOTES;
+    chain_set(world, "replace_ms", 0);
+    chain_start(world);
+    (void)open_host();
+    assert_int_equal(run(), 1);
+    execute();
+    assert_int_equal(run(), 0);
+    clock_us += UINT64_C(49) * SECOND_US;
+    assert_int_equal(run(), 0);
+    clock_us += SECOND_US;
+    assert_int_equal(run(), 1);
+    execute();
+    assert_int_equal(run(), 0);
+    world->waited_ms += 75000;
+    world_commit(world);
+    assert_int_equal(run(), 1);
+}
+
 /* ---- the message TRANSACTION ---- */
 
 /* Goal: a node without votes passes evidence on, but never where version 0.1 may receive it. */
@@ -549,6 +576,7 @@ int main(void)
         cmocka_unit_test_teardown(a_newcomer_to_a_small_committee_says_that_it_is_ready, tear_down),
         cmocka_unit_test_teardown(a_newcomer_behind_an_absent_one_says_that_it_is_ready, tear_down),
         cmocka_unit_test_teardown(a_standby_answers_each_alarm_once, tear_down),
+        cmocka_unit_test_teardown(a_standby_keeps_its_ready_recent, tear_down),
         TEST(nothing_is_forwarded_in_protocol_1),
         TEST(a_member_takes_one_own_transaction_a_second),
         TEST(a_member_takes_no_call_from_a_peer),

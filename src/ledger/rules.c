@@ -149,7 +149,7 @@ void cr_rules_close_epoch(const struct cr_context *context, const struct cr_epoc
         cr_decider_close_epoch(&at_end);
         cr_proposals_expire(&at_end);
         cr_contracts_close_epoch(&at_end);
-        cr_staking_close_epoch(&at_end, counts);
+        cr_staking_close_epoch(&at_end, counts, context->now_ms);
     }
     cr_settings_advance(context->state);
 }
@@ -249,7 +249,7 @@ void cr_rules_settle_proposal(const struct cr_context *context, enum cr_result r
 /* ---- for readers ---- */
 
 bool cr_rules_next_votes(const struct cr_genesis *genesis, const struct cr_state *state,
-                         uint64_t epoch, struct cr_entry_committee *next,
+                         uint64_t epoch, uint64_t now_ms, struct cr_entry_committee *next,
                          struct cr_vote_goals *goals)
 {
     struct cr_entry_committee now;
@@ -259,7 +259,7 @@ bool cr_rules_next_votes(const struct cr_genesis *genesis, const struct cr_state
     if (cr_protocol_is_draft(now.protocol))
         return cr_draft_next_votes(genesis, state, epoch, next, goals);
     if (cr_protocol_has(now.protocol, CR_FEATURE_GOVERNANCE))
-        return cr_staking_next_votes(genesis, state, epoch, next, goals);
+        return cr_staking_next_votes(genesis, state, epoch, now_ms, next, goals);
     if (!cr_validators_stakes(genesis, state, epoch + 1, next)) return false;
     *goals = (struct cr_vote_goals){0};
     memcpy(goals->goal, next->stake, next->count * sizeof next->stake[0]);

@@ -13,8 +13,9 @@ enum {
 
 /* Constant during an epoch. Zeros: nothing is counted. */
 struct cr_silence_rule {
-    uint64_t limit_ms;
-    struct cr_authors watched;              /* one of these at the limit ends the epoch */
+    uint32_t limit_ms;
+    uint32_t wait_ms;          /* no alarm begins before the epoch has lasted so long */
+    struct cr_authors watched; /* one of these at the limit ends the epoch */
     uint32_t carried_ms[CR_VALIDATORS_MAX]; /* by seat: its silence as the epoch begins */
 };
 
@@ -22,6 +23,12 @@ struct cr_silence {
     uint64_t alarm_index;           /* the commit since which the alarm is on; 0: it is off */
     uint32_t ms[CR_VALIDATORS_MAX]; /* by seat; at most the limit */
 };
+
+/* The longest silence before an alarm can begin. The last quarter is the time to answer it. */
+static inline uint32_t cr_silence_before_alarm_ms(const struct cr_silence_rule *rule)
+{
+    return rule->limit_ms * 3 / 4;
+}
 
 /* The watched members that have been silent for the limit / `divisor`, or longer. */
 static inline struct cr_authors cr_silence_find(const struct cr_silence_rule *rule,

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Goal: a network changes from protocol 3 to 4, and goes on giving receipts.
+# Goal: a network changes from protocol 3 to 4, and goes on giving receipts. Then only a standby that runs gets votes.
 # Method: four members and a standby, whose programs know the protocol that is not frozen.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
@@ -10,7 +10,8 @@ shows() { [ "$(get 0 "$1" | jq -c "$2")" = "$3" ]; }
 has_receipt() { works put 0 "$1" x --receipt "$1.r" && works "$creto-verify" "$1.r" --trust trust.json; }
 
 idle_ms=50
-must 'a network of protocol 3 comes up' up 4 --standbys 1 --protocol 3 --epoch-rounds 30
+must 'a network of protocol 3 comes up' up 4 --standbys 1 --protocol 3 --epoch-rounds 30 --set absent_epochs=0
+localnet kill 4
 must 'it has a trust file' works at trust new
 must 'the decider chooses protocol 4' works at settings set protocol=4 token_decimals=2
 must 'the chain changes' wait_until 60 shows /v1/protocol .protocol 4
@@ -18,6 +19,16 @@ check 'the settings are kept' shows /v1/settings '.settings | [.protocol, .token
 check 'there is no way back' fails_with 1 bad-setting at settings set protocol=3
 check 'a new receipt verifies with the old trust file' has_receipt after
 check 'certificates lead across the change' works at trust update
+
+seats_show() { shows /v1/validators ".validators | sort_by(.name) | $1" "$2"; }
+pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol | jq .epoch)" true; }
+must 'absent members are to be jailed soon' works at settings set absent_epochs=1
+localnet kill 3
+must 'a member is jailed' wait_until 60 seats_show '.[3].state' '"jailed"'
+check 'the dead standby does not get its vote' eval 'pass_epoch && seats_show "map(.stake)" "[1,1,1,1,0]"'
+check 'and is not expected to' seats_show '.[4].next_stake' 0
+localnet restart 4
+check 'it does once it runs' wait_until 60 seats_show '[.[3,4].stake]' '[0,1]'
 
 must 'a new genesis is made' works "$creto" genesis new new.json --chain new --validator node0/validator.json
 check 'it has protocol 4' equal "$(jq .protocol new.json)" 4

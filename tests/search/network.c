@@ -114,11 +114,24 @@ static void report_for_node(struct history *h, uint32_t seat)
             send_report(h, key, &op);
     } else if (has_revised_rules(h) && net->votes.stake[seat] == 0 &&
                cr_votes_members(&net->votes) < CR_VALIDATORS_LEAST &&
-               cr_rules_next_votes(&h->world->genesis, state_of(h), epoch_of(h), &next, &goals) &&
+               cr_rules_next_votes(&h->world->genesis, state_of(h), epoch_of(h), 0, &next,
+                                   &goals) &&
                goals.goal[seat] > 0) {
         op.type = CR_OP_READY;
         send_report(h, key, &op);
     }
+}
+
+/* Only the last renewal of an epoch matters. */
+static void renew_ready(struct history *h, uint32_t seat)
+{
+    const struct node *node = &h->net.nodes[seat];
+    if (!has_feature(h, CR_FEATURE_LIVE_SEATS) || !node->runs) return;
+    const struct cr_stake stake = stake_at(h->world, seat);
+    const struct cr_settings next = cr_settings_next(&h->world->genesis, state_of(h));
+    if (cr_standby_is_eligible(&stake, h->net.votes.stake[seat], &next))
+        send_report(h, node->identity.consensus,
+                    &(struct cr_op){.type = CR_OP_READY, .to = node->id});
 }
 
 /* ---- the end of an epoch ---- */
@@ -148,12 +161,13 @@ static struct cr_silence raise_alarm(struct history *h)
     struct network *net = &h->net;
     const struct cr_silence_rule rule = cr_replacement_get(state_of(h)).rule;
     const uint64_t step_ms = cr_min(net->round_us / 1000, rule.limit_ms / 64);
+    const bool waits = net->round * net->round_us / 1000 < rule.wait_ms;
+    const uint32_t most_ms = waits ? cr_silence_before_alarm_ms(&rule) : rule.limit_ms;
     struct cr_silence silence = {.alarm_index = world_head(h->world)->index + 1};
     for (uint32_t seat = 0; seat < net->votes.count; seat++) {
         const struct node *node = &net->nodes[seat];
         if (!node->runs && net->votes.stake[seat] > 0)
-            silence.ms[seat] =
-                (uint32_t)cr_min((net->round - node->last_seen) * step_ms, rule.limit_ms);
+            silence.ms[seat] = (uint32_t)cr_min((net->round - node->last_seen) * step_ms, most_ms);
     }
     const struct cr_authors silent = cr_silence_find(&rule, &silence, 1);
     net->ends_early = !cr_authors_is_empty(&silent);
@@ -171,8 +185,10 @@ void finish_epoch(struct history *h, enum pace next)
     struct network *net = &h->net;
     pass_rounds(h, net->rounds - 1 - net->round, 0);
     h->interfere(h);
-    for (uint32_t seat = 0; seat < net->votes.count; seat++)
+    for (uint32_t seat = 0; seat < net->votes.count; seat++) {
         if (net->nodes[seat].runs) report_for_node(h, seat);
+        renew_ready(h, seat);
+    }
     const struct cr_silence silence = raise_alarm(h);
     const bool signals = h->signals && !is_protocol(h, h->plan->protocol);
     for (uint32_t seat = 0; seat < net->votes.count && signals; seat++)

@@ -21,6 +21,7 @@
     X(COMMIT, "commit")       /* the nodes that run are a quorum of each epoch */         \
     X(HANDOVER, "handover")   /* at most F changes hands in an epoch */                   \
     X(JAIL, "jail")           /* absent members are jailed, and no others */              \
+    X(READY, "ready")         /* a seat gets votes only after a sign of life */           \
     X(PERIOD, "period")       /* no period ends before its time */                        \
     X(EMISSION, "emission")   /* it follows the time */                                   \
     X(QUOTA, "quota")         /* it holds, and is renewed in time */                      \
@@ -104,6 +105,7 @@ struct node {
     uint64_t absent_epochs;
     uint64_t absences; /* for which it was jailed, by the beginning of the epoch */
     uint64_t jailed_until_ms;
+    uint64_t ready_ms; /* 1 + the time of its last READY */
 };
 
 struct network {
@@ -224,7 +226,7 @@ bool one_in(struct history *h, uint32_t count);
 /* The draws for one part of a history, which do not depend on the other parts. */
 void begin_part(struct history *h, uint32_t part);
 __attribute__((format(printf, 2, 3))) void note(const struct history *h, const char *format, ...);
-/* Whether the running epoch has the protocol of the plan, or protocol 2 on the way to it. */
+/* Whether the running epoch has the protocol of the plan, or 2 or 3 on the way to it. */
 bool is_judged(const struct history *h);
 /* Ends the history. In an epoch that is not judged it returns. */
 __attribute__((format(printf, 3, 4))) void violate(struct history *h, enum oracle oracle,
@@ -259,6 +261,17 @@ static inline bool has_revised_rules(const struct history *h)
 static inline bool plans_contracts(const struct history *h)
 {
     return cr_protocol_has(h->plan->protocol, CR_FEATURE_CONTRACTS);
+}
+
+static inline bool has_feature(const struct history *h, enum cr_feature feature)
+{
+    return cr_protocol_has(h->net.votes.protocol, feature);
+}
+
+/* Such a history begins in protocol 3, and has contracts before it changes over. */
+static inline bool plans_protocol_4(const struct history *h)
+{
+    return h->plan->protocol == CR_PROTOCOL_4;
 }
 
 static inline uint64_t faulty_of(const struct cr_entry_committee *votes)

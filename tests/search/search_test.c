@@ -3,14 +3,16 @@
  *
  *   CR_SEEDS=N          so many histories of protocol 2
  *   CR_CONTRACT_SEEDS=N so many of protocol 3 and no others; A-B: the seeds from A to below B
+ *   CR_NEXT_SEEDS=N     the same for histories that change from protocol 3 to 4
  *   CR_SEED=N           prints one, shrunk if it has a violation; draft-N: one of protocol 1003;
- *                       contracts-N: one of protocol 3
+ *                       contracts-N: one of protocol 3; next-N: one that changes to 4
  *   CR_DRAFT_SEEDS=N    lists the violations in so many histories of protocol 1003 */
 #include "tests/search/search.h"
 
 enum {
     SEEDS = 200,
     CONTRACT_SEEDS = 40,
+    NEXT_SEEDS = 20,
     RESTARTS_EVERY = 8,
     BOUNDS = 2 * 128 /* two for each id of a setting */
 };
@@ -206,20 +208,21 @@ static void expect_reach_of_contracts(void)
     assert_true(tally.noticed_upgrades > 0 && tally.spared_seats > 0);
 }
 
-/* The state is the text of CR_CONTRACT_SEEDS, or NULL. */
-static void histories_with_contracts_break_no_principle(void **state)
+/* `wanted` is a count or a range of seeds, or NULL for `usual` ones. Returns how many have run. */
+static uint32_t search_with_contracts(uint32_t protocol, const char *kind, char *wanted,
+                                      uint32_t usual)
 {
-    struct plan plan = {.protocol = CR_PROTOCOL_3};
-    char *wanted = *state, *dash = wanted ? strchr(wanted, '-') : NULL;
+    struct plan plan = {.protocol = protocol};
+    char *dash = wanted ? strchr(wanted, '-') : NULL;
     uint32_t violations = 0;
     if (dash != NULL) *dash = 0;
     const uint32_t first = dash ? read_number(wanted) : 0;
-    const uint32_t end = wanted ? read_number(dash ? dash + 1 : wanted) : CONTRACT_SEEDS;
+    const uint32_t end = wanted ? read_number(dash ? dash + 1 : wanted) : usual;
     tally = (struct tally){0};
     digests = (struct cr_hash){0};
     for (plan.seed = first; plan.seed < end; plan.seed++) {
         if (run_history(&plan) == ORACLE_NONE) continue;
-        printf("CR_SEED=contracts-%u %s: %s\n", plan.seed, oracle_label(history.violated),
+        printf("CR_SEED=%s-%u %s: %s\n", kind, plan.seed, oracle_label(history.violated),
                history.reason);
         violations++;
     }
@@ -231,9 +234,25 @@ static void histories_with_contracts_break_no_principle(void **state)
            tally.noticed_upgrades, tally.results[CR_RESULT_OVER_FUEL]);
     assert_int_equal(violations, 0);
     if (end - first >= CONTRACT_SEEDS) expect_reach_of_contracts();
+    return end - first;
+}
+
+/* The state is the text of CR_CONTRACT_SEEDS, or NULL. */
+static void histories_with_contracts_break_no_principle(void **state)
+{
+    (void)search_with_contracts(CR_PROTOCOL_3, "contracts", *state, CONTRACT_SEEDS);
     /* Protocol 3 is frozen. After a change of the draws, get this from the ledger of 0.4.0. */
-    if (first == 0 && end == CONTRACT_SEEDS)
+    if (*state == NULL)
         expect_hash(&digests, "137cda79e1506ddd3a77cef05fc4e5ae614c426c75c4951cd51b228896897838");
+}
+
+/* The state is the text of CR_NEXT_SEEDS, or NULL. */
+static void histories_across_the_change_to_4_break_no_principle(void **state)
+{
+    const uint32_t count = search_with_contracts(CR_PROTOCOL_4, "next", *state, NEXT_SEEDS);
+    if (count < NEXT_SEEDS) return;
+    assert_true(tally.changeovers >= count - count / 10);
+    assert_true(tally.passed[ORACLE_READY] > 0 && tally.nested_calls > 0);
 }
 
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS
@@ -267,7 +286,10 @@ static void one_history_is_printed(void **state)
     static const struct {
         const char *prefix;
         uint32_t protocol;
-    } kinds[] = {{"draft-", CR_PROTOCOL_DRAFT}, {"contracts-", CR_PROTOCOL_3}, {"", CR_PROTOCOL_2}};
+    } kinds[] = {{"draft-", CR_PROTOCOL_DRAFT},
+                 {"contracts-", CR_PROTOCOL_3},
+                 {"next-", CR_PROTOCOL_4},
+                 {"", CR_PROTOCOL_2}};
     const char *text = *state;
     size_t i = 0;
     while (strncmp(text, kinds[i].prefix, strlen(kinds[i].prefix)) != 0)
@@ -294,14 +316,19 @@ int main(void)
     char *contract_seeds = getenv("CR_CONTRACT_SEEDS");
     const struct CMUnitTest contracts[] = {
         cmocka_unit_test_prestate(histories_with_contracts_break_no_principle, contract_seeds)};
+    char *next_seeds = getenv("CR_NEXT_SEEDS");
+    const struct CMUnitTest next[] = {
+        cmocka_unit_test_prestate(histories_across_the_change_to_4_break_no_principle, next_seeds)};
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(histories_of_protocol_2_break_no_principle),
         cmocka_unit_test(histories_with_contracts_break_no_principle),
+        cmocka_unit_test(histories_across_the_change_to_4_break_no_principle),
         cmocka_unit_test(the_faults_of_the_draft_are_found),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (seed != NULL) return cmocka_run_group_tests(replay, NULL, NULL);
     if (draft_seeds != NULL) return cmocka_run_group_tests(list, NULL, NULL);
     if (contract_seeds != NULL) return cmocka_run_group_tests(contracts, NULL, NULL);
+    if (next_seeds != NULL) return cmocka_run_group_tests(next, NULL, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

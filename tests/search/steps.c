@@ -129,16 +129,16 @@ static void take_step(struct history *h, uint32_t step)
     if (step == STEP_HABIT && h->habits_count < HABITS_MAX) h->habits[h->habits_count++] = h->prng;
 }
 
-/* The way to protocol 3, if the deciding account can take it, and the first contracts. */
+/* The way to the protocol of the plan, if the deciding account can take it, and the first contracts. */
 static void begin_contracts(struct history *h)
 {
     struct action a = {.op.type = CR_OP_SETTINGS};
-    if (!is_protocol(h, CR_PROTOCOL_3)) {
-        add_setting(&a, cr_setting_named("protocol"), CR_PROTOCOL_3);
+    if (!is_protocol(h, h->plan->protocol)) {
+        add_setting(&a, cr_setting_named("protocol"), h->plan->protocol);
         (void)act_honestly(h, h->view.settings.decider, &a.op);
         wait_for_epoch(h);
     }
-    deploy_first_contracts(h);
+    if (!plans_protocol_4(h)) deploy_first_contracts(h);
 }
 
 void run_steps(struct history *h)
@@ -151,7 +151,8 @@ void run_steps(struct history *h)
     const struct mix mix = draw_mix(h);
     const uint32_t count = 2 * SET_UP_STEPS + draw(h, STEPS_MAX - 2 * SET_UP_STEPS);
     uint32_t upgrade_at = draw(h, count);
-    if (plans_contracts(h)) upgrade_at = is_protocol(h, CR_PROTOCOL_3) ? 0 : upgrade_at / 2;
+    if (plans_contracts(h)) upgrade_at = is_protocol(h, h->plan->protocol) ? 0 : upgrade_at / 2;
+    if (plans_protocol_4(h)) deploy_first_contracts(h);
     for (uint32_t i = 0; i < count; i++) {
         h->signals = !cr_protocol_is_draft(h->plan->protocol) && i >= upgrade_at;
         if (h->plan->omits[i]) continue;

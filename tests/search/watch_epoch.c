@@ -92,6 +92,21 @@ static void check_jail(struct history *h, const struct ended *ended, uint32_t se
     node->absences = absences;
 }
 
+/* A seat that was taken in this epoch has had no time for READY. */
+static void check_ready(struct history *h, uint32_t seat)
+{
+    enum { RECENT_MS_MAX = 5 * 60 * 1000 };
+    const struct network *net = &h->net;
+    const struct node *node = &net->nodes[seat];
+    if (!has_feature(h, CR_FEATURE_LIVE_SEATS) || net->votes.stake[seat] > 0 ||
+        votes_in(h->world, epoch_of(h)).stake[seat] == 0 || seat_of(h, &node->id) != seat)
+        return;
+    const uint64_t now_ms = net->agreed_ms == net->began_agreed_ms ? net->began_ms : net->now_ms;
+    if (node->ready_ms == 0 || node->ready_ms + RECENT_MS_MAX <= now_ms)
+        violate(h, ORACLE_READY, "v%u gets votes without a recent READY", node->identity.name);
+    h->tally->passed[ORACLE_READY]++;
+}
+
 /* A new machine runs only if it was made ready. For keys or an address that the owner has not
  * named, the model assumes that it is not. Returns whether the seat has changed hands. */
 static bool move_node(struct history *h, struct node *node, const struct cr_seat *holder)
@@ -194,8 +209,10 @@ void watch_closing(struct history *h)
     check_takeover(h, &ended);
     check_theft(h);
     check_contracts(h, false);
-    for (uint32_t seat = 0; seat < h->net.votes.count; seat++)
+    for (uint32_t seat = 0; seat < h->net.votes.count; seat++) {
         check_jail(h, &ended, seat);
+        check_ready(h, seat);
+    }
     renew_counts(h, &ended);
     read_nodes(h);
 }

@@ -154,6 +154,7 @@ static void watch_seat(struct history *h, const struct cr_hash *sender, const st
                                                      h->net.votes.stake[seat] > faulty);
     } else if (op->type == CR_OP_READY) {
         node->may_return = true;
+        node->ready_ms = 1 + h->net.now_ms;
     } else {
         if (op->type == CR_OP_UNJAIL && h->net.now_ms < node->jailed_until_ms)
             violate(h, ORACLE_PERIOD, "v%u leaves jail %" PRIu64 " ms early", node->identity.name,
@@ -243,7 +244,7 @@ static bool is_work(const struct cr_tx *tx)
 
 static uint64_t paid_fuel(const struct history *h, const struct cr_tx *tx)
 {
-    return tx->signature != NULL && is_protocol(h, CR_PROTOCOL_3) ? declared_fuel(tx) : 0;
+    return tx->signature != NULL && has_feature(h, CR_FEATURE_CONTRACTS) ? declared_fuel(tx) : 0;
 }
 
 static void count_work(struct history *h, struct person *organisation, const struct cr_quota *quota,

@@ -25,7 +25,7 @@ static bool read_seats(const struct cr_view *view, struct inquiry *inquiry)
     struct cr_entry_committee now, next;
     q->epoch = view->epoch.number;
     if (!cr_validators_stakes(genesis, state, q->epoch, &now) ||
-        !cr_rules_next_votes(genesis, state, q->epoch, &next, NULL))
+        !cr_rules_next_votes(genesis, state, q->epoch, view->context.now_ms, &next, NULL))
         return false;
     memcpy(q->votes, now.stake, now.count * sizeof now.stake[0]);
     memcpy(q->next_votes, next.stake, next.count * sizeof next.stake[0]);

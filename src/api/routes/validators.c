@@ -103,7 +103,7 @@ static void add_standing(struct listing *l, uint32_t seat, uint64_t votes, json_
             cr_max(stake.jailed_until, has_time_left ? cr_view_epoch_at(l->view, until_ms) : 0));
         if (until_ms > 0) set_number(json, "unjail_from_ms", cr_view_unix_ms(l->view, until_ms));
     }
-    if (cr_standby_is_ready(l->genesis, l->state, l->epoch, &stake, votes))
+    if (cr_standby_is_ready(&l->view->context, &stake, votes))
         json_object_set_new(json, "ready", json_true());
     if (cr_authors_has(&l->replacement.replaced, seat))
         json_object_set_new(json, "replaced", json_true());
@@ -174,7 +174,7 @@ static json_t *describe(const struct cr_view *view)
     const uint64_t epoch = view->epoch.number;
     struct listing l = {.genesis = genesis, .state = state, .view = view, .epoch = epoch};
     if (!cr_validators_stakes(genesis, state, epoch, &l.now) ||
-        !cr_rules_next_votes(genesis, state, epoch, &l.next, NULL))
+        !cr_rules_next_votes(genesis, state, epoch, view->context.now_ms, &l.next, NULL))
         return NULL;
     l.replacement = cr_replacement_get(state);
     l.economy = cr_economy_get(genesis, state);

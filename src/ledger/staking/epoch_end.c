@@ -264,7 +264,7 @@ static struct cr_authors elect(const struct cr_election *e, struct cr_authors li
 }
 
 bool cr_staking_next_votes(const struct cr_genesis *genesis, const struct cr_state *state,
-                           uint64_t epoch, struct cr_entry_committee *next,
+                           uint64_t epoch, uint64_t now_ms, struct cr_entry_committee *next,
                            struct cr_vote_goals *goals)
 {
     struct cr_election e;
@@ -275,12 +275,13 @@ bool cr_staking_next_votes(const struct cr_genesis *genesis, const struct cr_sta
         if (e.now.stake[seat] > 0 ? stake.absent_epochs == 0 : is_ready(&e, seat, &stake))
             cr_authors_add(&live, seat);
     }
+    cr_election_find_unready(&e, now_ms);
     (void)elect(&e, live, next, goals);
     return true;
 }
 
 static void fix_votes(const struct cr_context *context, struct cr_authors live,
-                      const struct cr_early_end *early)
+                      const struct cr_early_end *early, uint64_t commit_ms)
 {
     const uint64_t epoch = context->epoch->number;
     struct cr_election e;
@@ -289,6 +290,7 @@ static void fix_votes(const struct cr_context *context, struct cr_authors live,
     if (!cr_election_begin(&e, context->genesis, context->state, epoch, &next))
         return; /* the backend has failed */
     e.passed_over = early->passed_over;
+    cr_election_find_unready(&e, commit_ms);
     live = cr_authors_without(live, &early->silent);
     for (uint32_t seat = 0; seat < e.now.count; seat++) {
         const struct cr_stake stake = stake_of(context, seat);
@@ -302,7 +304,8 @@ static void fix_votes(const struct cr_context *context, struct cr_authors live,
 
 /* ---- all of it ---- */
 
-void cr_staking_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts)
+void cr_staking_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts,
+                            uint64_t commit_ms)
 {
     const struct cr_settings *settings = context->settings;
     const struct cr_settings next = cr_settings_next(context->genesis, context->state);
@@ -322,6 +325,6 @@ void cr_staking_close_epoch(const struct cr_context *context, const struct cr_ep
     cr_economy_close_epochs(economy, context);
     cr_service_put(context->state, &closing.service);
     cr_economy_put(context->state, economy);
-    fix_votes(context, live, &closing.early);
+    fix_votes(context, live, &closing.early, commit_ms);
     cr_replacement_close_epoch(context, &counts->silence, &closing.early);
 }

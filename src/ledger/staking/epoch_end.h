@@ -8,12 +8,14 @@
 #include "ledger/staking/slashing.h"
 #include "ledger/staking/votes.h"
 
-/* Call it before the settings advance. */
-void cr_staking_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts);
+/* Call it before the settings advance. `commit_ms` is the ledger time of the closing commit. If the
+ * agreed time has stood still, the epoch ends later, by a step that no READY could have followed. */
+void cr_staking_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts,
+                            uint64_t commit_ms);
 /* The votes of the epoch after the running one if it began now, and if the members that were absent
  * in the last epoch were the only ones down. False: the epoch is not known. */
 bool cr_staking_next_votes(const struct cr_genesis *genesis, const struct cr_state *state,
-                           uint64_t epoch, struct cr_entry_committee *next,
+                           uint64_t epoch, uint64_t now_ms, struct cr_entry_committee *next,
                            struct cr_vote_goals *goals);
 
 /* ---- the steps that the draft shares ---- */

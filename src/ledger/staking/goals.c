@@ -2,9 +2,10 @@
 #include "ledger/staking/goals.h"
 
 #include "ledger/epochs/validators.h"
+#include "ledger/governance/seats.h"
 #include "ledger/staking/amounts.h"
 #include "ledger/staking/economy.h"
-#include "ledger/staking/stake.h"
+#include "ledger/staking/replacement.h"
 
 bool cr_election_begin(struct cr_election *e, const struct cr_genesis *genesis,
                        const struct cr_state *state, uint64_t epoch,
@@ -33,7 +34,27 @@ static struct cr_stake stake_of(const struct cr_election *e, uint32_t seat)
     return stake;
 }
 
-/* Each standby takes the place of one barred member, lower seats first. */
+/* Its node cannot send READY before the next epoch. */
+static bool is_newly_taken(const struct cr_election *e, uint32_t seat)
+{
+    struct cr_seat now, next;
+    return !cr_seats_find(e->genesis, e->state, e->now.epoch, seat, &now) ||
+           (cr_seats_find(e->genesis, e->state, e->now.epoch + 1, seat, &next) &&
+            !cr_hash_equal(&now.id, &next.id));
+}
+
+void cr_election_find_unready(struct cr_election *e, uint64_t now_ms)
+{
+    if (!cr_has_live_seats(&e->settings)) return;
+    for (uint32_t seat = 0; seat < e->now.count; seat++) {
+        if (e->now.stake[seat] > 0) continue;
+        const struct cr_stake stake = stake_of(e, seat);
+        if (stake.ready_until_ms >= now_ms && !cr_authors_has(&e->passed_over, seat)) continue;
+        if (stake.is_standby || !is_newly_taken(e, seat)) cr_authors_add(&e->unready, seat);
+    }
+}
+
+/* Each standby takes the place of one barred or unready member, lower seats first. */
 static void find_granted_goals(const struct cr_election *e, struct cr_vote_goals *goals)
 {
     bool is_standby[CR_VALIDATORS_MAX] = {0};
@@ -43,9 +64,10 @@ static void find_granted_goals(const struct cr_election *e, struct cr_vote_goals
         const struct cr_stake stake = stake_of(e, seat);
         merits[seat] = !cr_authors_has(&e->passed_over, seat);
         goals->is_barred[seat] = cr_stake_is_barred(&stake);
-        goals->goal[seat] = goals->is_barred[seat] ? 0 : stake.granted;
+        const bool is_out = goals->is_barred[seat] || cr_authors_has(&e->unready, seat);
+        goals->goal[seat] = is_out ? 0 : stake.granted;
         is_standby[seat] = stake.is_standby;
-        if (goals->is_barred[seat] && stake.granted > 0 && !stake.is_standby) vacancies++;
+        if (is_out && stake.granted > 0 && !stake.is_standby) vacancies++;
     }
     for (uint32_t seat = 0; seat < e->now.count; seat++) {
         if (!is_standby[seat] || goals->goal[seat] == 0) continue;
@@ -82,6 +104,7 @@ static void find_bonded_goals(const struct cr_election *e, struct cr_vote_goals 
             (cr_u128)staying * (CR_REPUTATION_ONE + cr_reputation_value(&stake.reputation));
         goals->is_barred[seat] = cr_stake_is_barred(&stake) || stake.is_expelled;
         goals->goal[seat] = goals->is_barred[seat] ? 0 : staying;
+        if (cr_authors_has(&e->unready, seat)) goals->goal[seat] = 0;
         has_minimum[seat] =
             goals->goal[seat] >= cr_max(1, cr_bps_of(e->settings.min_stake, share_bps));
         reached += has_minimum[seat];

@@ -10,6 +10,7 @@
 #include "ledger/governance/seats.h"
 #include "ledger/named_entry.h"
 #include "ledger/staking/economy.h"
+#include "ledger/staking/replacement.h"
 #include "ledger/staking/staking.h"
 #include "ledger/staking/target.h"
 #include "ledger/staking/vacancy.h"
@@ -248,6 +249,8 @@ enum cr_result cr_rule_ready(const struct cr_context *context, const struct cr_o
     /* Otherwise a member could raise alarms until the standbys cannot answer any more. */
     target.stake.ready_commit =
         cr_allowance_is_half_used(context) ? UINT64_MAX : context->commit_index;
+    if (cr_has_live_seats(context->settings))
+        target.stake.ready_until_ms = context->now_ms + cr_ready_period_ms(context->settings);
     cr_target_save(context, &target);
     return CR_RESULT_OK;
 }

@@ -10,11 +10,23 @@
 
 enum { WATCHED = 1, SILENT = 2, REPLACED = 4 };
 
+/* Then the wait is longer than any epoch, so no further one can end early. */
+enum { DOUBLINGS_MAX = 20, EARLY_ENDS_MOST = CR_EARLY_ENDS_MAX + DOUBLINGS_MAX };
+
 static const struct cr_entry_name name = {CR_ENTRY_REPLACEMENT, "", 0};
+
+/* Before protocol 4 nobody is watched after so many early ends, and so there is no wait. */
+static uint32_t wait_of(const struct cr_replacement *entry)
+{
+    if (entry->early_ends < CR_EARLY_ENDS_MAX || cr_authors_is_empty(&entry->rule.watched))
+        return 0;
+    const uint32_t doublings = entry->early_ends - CR_EARLY_ENDS_MAX;
+    return (uint32_t)cr_min((uint64_t)entry->rule.limit_ms << doublings, UINT32_MAX);
+}
 
 bool cr_replacement_read(struct cr_reader *body, struct cr_replacement *out)
 {
-    *out = (struct cr_replacement){.rule.limit_ms = cr_read_le(body, 4)};
+    *out = (struct cr_replacement){.rule.limit_ms = (uint32_t)cr_read_le(body, 4)};
     out->early_ends = (uint32_t)cr_read_le(body, 1);
     out->count = (uint32_t)cr_read_le(body, 2);
     if (out->count > CR_VALIDATORS_MAX || cr_named_is_version_2(body)) return false;
@@ -27,8 +39,9 @@ bool cr_replacement_read(struct cr_reader *body, struct cr_replacement *out)
         if (flags & SILENT) cr_authors_add(&out->silent, seat);
         if (flags & REPLACED) cr_authors_add(&out->replaced, seat);
     }
-    return out->rule.limit_ms <= CR_SILENCE_MS_MAX && out->early_ends <= CR_EARLY_ENDS_MAX &&
-           cr_reader_end(body) == CR_OK;
+    if (out->rule.limit_ms > CR_SILENCE_MS_MAX || out->early_ends > EARLY_ENDS_MOST) return false;
+    out->rule.wait_ms = wait_of(out);
+    return cr_reader_end(body) == CR_OK;
 }
 
 void cr_replacement_put(const struct cr_state *state, const struct cr_replacement *entry)
@@ -58,6 +71,14 @@ struct cr_replacement cr_replacement_get(const struct cr_state *state)
 
 /* ---- standbys ---- */
 
+/* With slow rounds a quarter of epoch_ms could be over before the next READY is committed. */
+uint64_t cr_ready_period_ms(const struct cr_settings *settings)
+{
+    enum { PERIOD_MS_MAX = 5 * 60 * 1000 };
+    const uint64_t rounds_ms = CR_EPOCH_ROUNDS_LEAST * settings->idle_delay_us / 1000;
+    return cr_min(cr_max(settings->epoch_ms / 4, rounds_ms), PERIOD_MS_MAX);
+}
+
 /* A seat that is jailed for an absence counts: its node can return at any moment. */
 static bool is_spare(const struct cr_stake *stake, uint64_t votes,
                      const struct cr_settings *settings)
@@ -72,12 +93,14 @@ bool cr_standby_is_eligible(const struct cr_stake *stake, uint64_t votes,
     return is_spare(stake, votes, settings) && !cr_stake_is_barred(stake);
 }
 
-bool cr_standby_is_ready(const struct cr_genesis *genesis, const struct cr_state *state,
-                         uint64_t epoch, const struct cr_stake *stake, uint64_t votes)
+bool cr_standby_is_ready(const struct cr_context *context, const struct cr_stake *stake,
+                         uint64_t votes)
 {
-    if (stake->ready_epoch != epoch) return false;
-    const struct cr_settings next = cr_settings_next(genesis, state);
-    const struct cr_replacement entry = cr_replacement_get(state);
+    if (stake->ready_epoch != context->epoch->number) return false;
+    if (cr_has_live_seats(context->settings) && stake->ready_until_ms < context->now_ms)
+        return false;
+    const struct cr_settings next = cr_settings_next(context->genesis, context->state);
+    const struct cr_replacement entry = cr_replacement_get(context->state);
     return !cr_authors_is_empty(&entry.rule.watched) && cr_standby_is_eligible(stake, votes, &next);
 }
 
@@ -125,16 +148,17 @@ static bool make_rule(const struct cr_context *context, uint64_t epoch,
         !cr_validators_stakes(context->genesis, context->state, epoch, &votes) ||
         cr_votes_members(&votes) < CR_VALIDATORS_LEAST)
         return false;
-    /* The last quarter is the time for the standbys to answer the alarm of the new epoch. */
-    const uint32_t carried_ms_max = (uint32_t)(settings.replace_ms * 3 / 4);
     entry->count = votes.count;
-    entry->rule.limit_ms = settings.replace_ms;
+    entry->rule.limit_ms = (uint32_t)settings.replace_ms;
+    const uint32_t carried_ms_max = cr_silence_before_alarm_ms(&entry->rule);
+    const bool watches_all = cr_has_live_seats(&settings);
     for (uint32_t seat = 0; seat < votes.count; seat++) {
         const struct cr_stake stake = cr_stake_get(context->genesis, context->state, epoch, seat);
         has_spare |= is_spare(&stake, votes.stake[seat], &settings);
-        if (votes.stake[seat] == 0 || cr_stake_is_barred(&stake)) continue;
+        if (votes.stake[seat] == 0 || (cr_stake_is_barred(&stake) && !watches_all)) continue;
         entry->rule.carried_ms[seat] = (uint32_t)cr_min(silence->ms[seat], carried_ms_max);
-        if (entry->early_ends < CR_EARLY_ENDS_MAX) cr_authors_add(&entry->rule.watched, seat);
+        if (watches_all || entry->early_ends < CR_EARLY_ENDS_MAX)
+            cr_authors_add(&entry->rule.watched, seat);
     }
     if (!has_spare) entry->rule.watched = (struct cr_authors){0};
     return has_spare || entry->early_ends > 0;

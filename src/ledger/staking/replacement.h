@@ -9,8 +9,17 @@
 #include "ledger/context.h"
 #include "ledger/staking/stake.h"
 
-/* After so many early ends in a row, an epoch has its full length. */
+/* After so many early ends in a row, an epoch has its full length. From protocol 4 on its alarms
+ * wait instead, twice as long after each further one. */
 enum { CR_EARLY_ENDS_MAX = 3 };
+
+static inline bool cr_has_live_seats(const struct cr_settings *settings)
+{
+    return cr_protocol_has((uint32_t)settings->rules, CR_FEATURE_LIVE_SEATS);
+}
+
+/* For how long a READY is recent, in ledger time. */
+uint64_t cr_ready_period_ms(const struct cr_settings *settings);
 
 /* The entry. Without one, all of it is zero. */
 struct cr_replacement {
@@ -29,9 +38,10 @@ bool cr_replacement_read(struct cr_reader *body, struct cr_replacement *out);
 /* Whether this seat could get the votes of a member. `votes`: its own, of the running epoch. */
 bool cr_standby_is_eligible(const struct cr_stake *stake, uint64_t votes,
                             const struct cr_settings *settings);
-/* For operators: it is eligible, has sent READY in the running `epoch`, and members are watched. */
-bool cr_standby_is_ready(const struct cr_genesis *genesis, const struct cr_state *state,
-                         uint64_t epoch, const struct cr_stake *stake, uint64_t votes);
+/* For operators: it is eligible, has sent READY in the running epoch, and members are watched.
+ * From protocol 4 on that READY must be recent. */
+bool cr_standby_is_ready(const struct cr_context *context, const struct cr_stake *stake,
+                         uint64_t votes);
 
 /* What a closing commit decides. All sets are empty unless the epoch ends early. */
 struct cr_early_end {

@@ -234,6 +234,105 @@ static void the_sixteenth_answer_holds_until_the_epoch_ends(void **state)
     }
 }
 
+/* ---- protocol 4 ---- */
+
+/* Its epochs end as soon as a test says so, and a READY is recent for 150 s. */
+static struct world *start_protocol_4(bool has_economy)
+{
+    struct world *world = network_new(4, has_economy);
+    world->genesis.protocol = world->host.newest_protocol = CR_PROTOCOL_4;
+    world->genesis.params.epoch_ms = 600000;
+    world->epoch_ms = 0;
+    chain_set(world, "absent_epochs", 1);
+    return chain_start(world);
+}
+
+/* Goal: also one of an earlier epoch, to the millisecond. A commit takes 10 ms. */
+static void an_ordinary_end_asks_for_a_recent_ready(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 4; i++) {
+        const bool is_late = i % 2;
+        struct world *world = start_protocol_4(i / 2);
+        say_ready(world, 5);
+        end_epochs(world, 1);
+        set_running(world, 3, false);
+        world->waited_ms += 150000u - 20 + is_late;
+        end_epochs(world, 1);
+        EXPECT_VOTES(world, 1, 1, 1, is_late, 0, !is_late);
+        world_close(world);
+    }
+}
+
+static void a_standby_stays_until_its_member_is_ready(void **state)
+{
+    (void)state;
+    struct world *world = start_protocol_4(false);
+    assert_int_equal(add_validator(world, 6, 1), CR_RESULT_OK);
+    end_epochs(world, 1);
+    say_ready(world, 4);
+    set_running(world, 3, false);
+    end_epochs(world, 2);
+    assert_int_equal(by_owner(world, CR_OP_UNJAIL, 3, 0), CR_RESULT_OK);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 1, 0, 1);
+    say_ready(world, 3);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 1, 0, 0, 1);
+    world_close(world);
+}
+
+static void only_a_new_member_needs_no_ready(void **state)
+{
+    (void)state;
+    for (uint32_t is_standby = 0; is_standby < 2; is_standby++) {
+        struct world *world = start_protocol_4(false);
+        assert_int_equal(add_validator(world, 6, 1), CR_RESULT_OK);
+        if (is_standby) assert_int_equal(name_standby(world, 6, 1), CR_RESULT_OK);
+        set_running(world, 3, false);
+        end_epochs(world, 1);
+        EXPECT_VOTES(world, 1, 1, 1, is_standby, 0, 0, !is_standby);
+        world_close(world);
+    }
+}
+
+static void the_wait_doubles_until_an_ordinary_end(void **state)
+{
+    static const uint32_t limits[] = {0, 0, 1, 2, 4, 8};
+    (void)state;
+    struct world *world = start_protocol_4(false);
+    for (size_t i = 0; i < CR_COUNT_OF(limits); i++) {
+        fall_silent(world, 3);
+        end_epochs(world, 1);
+        assert_int_equal(cr_replacement_get(&world->host.state).rule.wait_ms / LIMIT_MS, limits[i]);
+    }
+    world->counts.silence = (struct cr_silence){0};
+    end_epochs(world, 1);
+    assert_int_equal(cr_replacement_get(&world->host.state).rule.wait_ms, 0);
+    world_close(world);
+}
+
+/* Goal: but not by a seat whose READY is from before the alarm, and its sentence stays. */
+static void a_silent_offender_is_replaced(void **state)
+{
+    (void)state;
+    struct world *world = start_protocol_4(true);
+    assert_int_equal(report(world, 3, CR_CONFLICT_EQUIVOCATION, 1), CR_RESULT_OK);
+    const struct cr_stake before = stake_at(world, 3);
+    end_epochs(world, 1);
+    say_ready(world, 4);
+    fall_silent(world, 3);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 1, 0, 0);
+    fall_silent(world, 3);
+    say_ready(world, 5);
+    end_epochs(world, 1);
+    EXPECT_VOTES(world, 1, 1, 1, 0, 0, 1);
+    assert_int_equal(stake_at(world, 3).jailed_for, before.jailed_for);
+    assert_int_equal(stake_at(world, 3).jailed_until, before.jailed_until);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +348,11 @@ int main(void)
         cmocka_unit_test(silence_is_carried_over_an_ordinary_end),
         cmocka_unit_test(either_setting_turns_the_rule_off_from_the_next_epoch),
         cmocka_unit_test(members_are_watched_only_beside_a_standby),
+        cmocka_unit_test(an_ordinary_end_asks_for_a_recent_ready),
+        cmocka_unit_test(a_standby_stays_until_its_member_is_ready),
+        cmocka_unit_test(only_a_new_member_needs_no_ready),
+        cmocka_unit_test(the_wait_doubles_until_an_ordinary_end),
+        cmocka_unit_test(a_silent_offender_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 #include "ledger/named_entry.h"
 #include "ledger/staking/amounts.h"
 
-enum { STANDBY = 1, TOMBSTONED = 2, EXPELLED = 4 };
+enum { STANDBY = 1, TOMBSTONED = 2, EXPELLED = 4, READY_UNTIL = 8 };
 
 /* The u64 members, in the order of the entry. */
 #define AT(member)         offsetof(struct cr_stake, member)
@@ -75,8 +75,13 @@ bool cr_stake_read(struct cr_reader *body, struct cr_stake *out)
         out->ready_epoch = cr_read_le(body, 8);
         out->ready_commit = cr_read_le(body, 8);
     }
+    if (flags & READY_UNTIL) {
+        out->ready_until_ms = cr_read_le(body, 8);
+        if (out->ready_until_ms == 0) return false;
+    }
     if (cr_named_is_version_2(body) != needs_version_2(out)) return false;
-    return flags <= (STANDBY | TOMBSTONED | EXPELLED) && out->commission_bps <= CR_BPS_ALL &&
+    return flags <= (STANDBY | TOMBSTONED | EXPELLED | READY_UNTIL) &&
+           out->commission_bps <= CR_BPS_ALL &&
            cr_max(out->jailed_for, out->gravest.conflict) < CR_VIOLATIONS &&
            cr_reader_end(body) == CR_OK;
 }
@@ -87,7 +92,8 @@ void cr_stake_put(const struct cr_state *state, uint32_t seat, const struct cr_s
     struct cr_writer entry = cr_named_begin(name_of(seat, name), bytes);
     cr_write_le(&entry,
                 (stake->is_standby ? STANDBY : 0u) | (stake->is_tombstoned ? TOMBSTONED : 0u) |
-                    (stake->is_expelled ? EXPELLED : 0u),
+                    (stake->is_expelled ? EXPELLED : 0u) |
+                    (stake->ready_until_ms > 0 ? READY_UNTIL : 0u),
                 1);
     cr_write_hash(&entry, &stake->commission_account);
     for (size_t i = 0; i < CR_COUNT_OF(numbers); i++) {
@@ -106,6 +112,7 @@ void cr_stake_put(const struct cr_state *state, uint32_t seat, const struct cr_s
         cr_write_le(&entry, stake->ready_epoch, 8);
         cr_write_le(&entry, stake->ready_commit, 8);
     }
+    if (stake->ready_until_ms > 0) cr_write_le(&entry, stake->ready_until_ms, 8);
     cr_named_put(state, &entry);
 }
 

@@ -47,6 +47,7 @@ struct cr_stake {
     uint64_t jailed_until_ms; /* and the first ledger time */
     uint64_t ready_epoch;     /* the last one in which its node has sent READY */
     uint64_t ready_commit;    /* its commit; UINT64_MAX: it answers all alarms of that epoch */
+    uint64_t ready_until_ms;  /* from protocol 4 on: the last ledger time at which it is recent */
     uint64_t jailed_for;      /* while it is jailed: the last violation */
     uint64_t absent_epochs;   /* in a row */
     uint64_t last_used;       /* the last epoch with votes, or that in which it took the seat */

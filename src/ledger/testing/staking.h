@@ -120,12 +120,12 @@ static inline struct cr_entry_committee votes_in(const struct world *world, uint
     return votes;
 }
 
-/* If the epoch ended now, with all its members running. */
+/* If the epoch ended now, with all its nodes running. */
 static inline struct cr_entry_committee next_votes(const struct world *world)
 {
     struct cr_entry_committee next;
-    assert_true(
-        cr_rules_next_votes(&world->genesis, &world->host.state, chain_epoch(world), &next, NULL));
+    assert_true(cr_rules_next_votes(&world->genesis, &world->host.state, chain_epoch(world), 0,
+                                    &next, NULL));
     return next;
 }
 

@@ -33,7 +33,8 @@ static void scrape(const struct world *world)
                                      .total = cr_votes_total(&votes)};
     committee.quorum = committee.total - (committee.total - 1) / 3;
     memcpy(committee.stake, votes.stake, votes.count * sizeof votes.stake[0]);
-    assert_true(cr_economy_sample_read(&world->genesis, &world->host.state, &committee, &sample));
+    assert_true(cr_economy_sample_read(&world->genesis, &world->host.state, world_head(world),
+                                       &committee, &sample));
     cr_meter_add_sample(&meter, &sample);
     print_page();
 }

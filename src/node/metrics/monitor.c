@@ -133,18 +133,18 @@ static bool is_sample_due(const struct cr_node *node, const struct cr_ledger_hea
 }
 
 /* After a failed read the old values stay; the executor reports a damaged state. */
-static void sample_state(struct cr_node *node, uint64_t index)
+static void sample_state(struct cr_node *node, const struct cr_ledger_head *head)
 {
     struct cr_monitor *monitor = &node->monitor;
     if (cr_state_reader_begin(node->reader) != CR_OK) return;
     const struct cr_state *state = cr_state_reader_state(node->reader);
     const uint64_t proposals_open = cr_proposals_count_open(state);
-    const bool is_read =
-        cr_economy_sample_read(node->genesis, state, &node->view->committee, &monitor->sample);
+    const bool is_read = cr_economy_sample_read(node->genesis, state, head, &node->view->committee,
+                                                &monitor->sample);
     if (cr_state_reader_end(node->reader) != CR_OK || !is_read) return;
     cr_meter_add_sample(&monitor->measures.meter, &monitor->sample);
     monitor->measures.proposals_open = proposals_open;
-    monitor->sampled_index = index;
+    monitor->sampled_index = head->index;
     monitor->sampled_us = node->now_us;
 }
 
@@ -152,6 +152,6 @@ void cr_monitor_update(struct cr_node *node)
 {
     const struct cr_ledger_head *head = cr_executor_head(node->executor);
     cr_executor_set_meter(node->executor, &node->monitor.measures.meter);
-    if (is_sample_due(node, head)) sample_state(node, head->index);
+    if (is_sample_due(node, head)) sample_state(node, head);
     read_core(node);
 }

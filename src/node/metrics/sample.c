@@ -37,11 +37,15 @@ static bool read_seat(const struct cr_genesis *genesis, const struct cr_state *s
 }
 
 bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_state *state,
-                            const struct cr_committee *committee, struct cr_economy_sample *out)
+                            const struct cr_ledger_head *head, const struct cr_committee *committee,
+                            struct cr_economy_sample *out)
 {
     struct cr_entry_committee next;
     struct cr_vote_goals goals;
-    if (!cr_rules_next_votes(genesis, state, committee->epoch, &next, &goals)) return false;
+    struct cr_view view;
+    cr_view_init(&view, genesis, state, head, 0);
+    if (!cr_rules_next_votes(genesis, state, committee->epoch, view.context.now_ms, &next, &goals))
+        return false;
     out->epoch = committee->epoch;
     out->protocol = committee->protocol;
     out->total = committee->total;
@@ -56,7 +60,7 @@ bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_st
         if (!read_seat(genesis, state, out->epoch, i, seat)) return false;
         seat->votes = i < committee->validators_count ? committee->stake[i] : 0;
         seat->goal = goals.goal[i];
-        seat->is_ready = cr_standby_is_ready(genesis, state, out->epoch, &seat->stake, seat->votes);
+        seat->is_ready = cr_standby_is_ready(&view.context, &seat->stake, seat->votes);
         /* Protocol 1 has no STAKE entries: the operator writes the votes of the next epoch. */
         if (!cr_protocol_has(out->protocol, CR_FEATURE_GOVERNANCE))
             seat->stake.granted = seat->goal;

@@ -6,6 +6,7 @@
 #include "consensus/committee.h"
 #include "ledger/staking/economy.h"
 #include "ledger/staking/stake.h"
+#include "ledger/view.h"
 
 struct cr_seat_sample {
     struct cr_hash id;
@@ -31,6 +32,7 @@ struct cr_economy_sample {
 
 /* `committee` is that of the state's running epoch. False: the state cannot be read. */
 bool cr_economy_sample_read(const struct cr_genesis *genesis, const struct cr_state *state,
-                            const struct cr_committee *committee, struct cr_economy_sample *out);
+                            const struct cr_ledger_head *head, const struct cr_committee *committee,
+                            struct cr_economy_sample *out);
 
 #endif

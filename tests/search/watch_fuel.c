@@ -107,6 +107,15 @@ static bool uses_all(enum cr_result result)
     return result == CR_RESULT_TRAPPED || result == CR_RESULT_OUT_OF_FUEL;
 }
 
+/* The least that an operation takes from the budgets. From protocol 4 on they may not pay for the
+ * bytes of its puppets, whose runs no trace shows after a failure. */
+static uint64_t least_taken(const struct history *h, uint64_t used)
+{
+    enum { LOADING_FUEL_MAX = 1000 * 1000 };
+    if (!has_feature(h, CR_FEATURE_LOADED_MODULES)) return used;
+    return used - cr_min(used, LOADING_FUEL_MAX);
+}
+
 void watch_fuel(struct history *h, const struct cr_ledger_tx_result *result)
 {
     const struct cr_tx *tx = result->tx;
@@ -116,15 +125,16 @@ void watch_fuel(struct history *h, const struct cr_ledger_tx_result *result)
         violate(h, ORACLE_SHARE, "a transaction without code gets over-fuel");
     if (result->result == CR_RESULT_OVER_FUEL) watch_refusal(h, result->commit_index);
     if (!result->authentic || !tx->needs_budget) return;
-    uint64_t fuel = stored_fuel(tx);
+    uint64_t fuel = stored_fuel(tx), least = fuel;
     for (size_t i = 0, position = 0; cr_tx_op_next(tx, &position, &op); i++) {
         if (!cr_trace_find(result->trace, (uint32_t)i, &step)) continue;
         if (step.fuel_used > op.fuel || (uses_all(result->ops[i]) && step.fuel_used != op.fuel))
             violate(h, ORACLE_FUEL, "an operation uses %u of %" PRIu64 " fuel", step.fuel_used,
                     op.fuel);
         fuel += step.fuel_used;
+        least += least_taken(h, step.fuel_used);
     }
-    watch_run(h, result->commit_index, fuel, fuel);
+    watch_run(h, result->commit_index, least, fuel);
 }
 
 void watch_failed_fuel(struct history *h, const struct attempt *attempt, enum cr_result result)
@@ -132,6 +142,6 @@ void watch_failed_fuel(struct history *h, const struct attempt *attempt, enum cr
     const bool was_refused = result == CR_RESULT_OVER_QUOTA || result == CR_RESULT_ABOVE_QUOTA ||
                              result == CR_RESULT_FEE_UNPAID || result == CR_RESULT_NOT_ADMITTED;
     if (!attempt->needs_budget || was_refused) return;
-    watch_run(h, world_head(h->world)->index, uses_all(result) ? attempt->least_fuel : 0,
-              attempt->most_fuel);
+    watch_run(h, world_head(h->world)->index,
+              uses_all(result) ? least_taken(h, attempt->least_fuel) : 0, attempt->most_fuel);
 }

@@ -84,8 +84,11 @@ static const struct cr_op_form forms[] = {
 
 const struct cr_op_form *cr_op_form_find(enum cr_op_type type)
 {
-    for (size_t i = 0; type >= CR_OP_CHECK && i < CR_COUNT_OF(forms); i++)
-        if (forms[i].type == type) return &forms[i];
+    /* Each call looks up the last rows many times, for itself and its actions. */
+    for (size_t i = 0; type >= CR_OP_CHECK && i < CR_COUNT_OF(forms); i++) {
+        const size_t row = type >= CR_OP_CODE ? CR_COUNT_OF(forms) - 1 - i : i;
+        if (forms[row].type == type) return &forms[row];
+    }
     return NULL;
 }
 

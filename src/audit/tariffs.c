@@ -28,7 +28,7 @@ static struct cr_settings apply(struct cr_tariff tariff, const struct cr_op *op)
         const struct cr_setting *setting = cr_setting_find((uint32_t)cr_read_le(&reader, 2));
         const uint64_t value = cr_read_le(&reader, 8);
         if (setting != NULL && cr_settings_store(&settings, setting) &&
-            cr_setting_allows(setting, value))
+            cr_setting_allows(setting, CR_PROTOCOL_DRAFT, value))
             cr_setting_set(&settings, setting, value);
     }
     return settings;

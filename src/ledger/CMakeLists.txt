@@ -4,7 +4,7 @@ cr_layer(ledger
         quote.c result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
         contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_entry.c
         contracts/contract_rules.c
-        contracts/imports.c contracts/runner.c contracts/steps.c contracts/writers.c
+        contracts/imports.c contracts/loaded.c contracts/runner.c contracts/steps.c contracts/writers.c
         draft/account_rules.c draft/decisions.c draft/elections.c draft/members.c
         epochs/clock.c epochs/eras.c epochs/protocol.c epochs/recovery.c epochs/signal.c epochs/validators.c
         governance/account_keys.c governance/admission.c governance/allowance.c governance/approvals.c
@@ -21,7 +21,7 @@ cr_layer(ledger
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
         state_proof_test.c summary_test.c tlog_test.c trial_test.c
         contracts/budgets_test.c contracts/calls_test.c contracts/code_cache_test.c contracts/contract_rules_test.c
-        contracts/facts_test.c contracts/host_checks_test.c
+        contracts/facts_test.c contracts/host_checks_test.c contracts/loaded_test.c
         draft/changeover_test.c draft/draft_digests_test.c
         epochs/features_test.c epochs/protocol_test.c epochs/recovery_test.c epochs/signal_test.c
         epochs/validators_test.c

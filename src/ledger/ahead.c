@@ -152,17 +152,18 @@ static void rehearse_call(struct cr_ahead *ahead, const struct cr_tx *tx, const 
     if (cr_calls_find(context.state, &op->to, &op->other, &contract) != CR_RESULT_OK) return;
     const uint64_t loading = (uint64_t)contract.code_bytes * CR_FUEL_PER_CODE_BYTE;
     if (op->fuel < loading) return;
+    cr_calls_begin_tx(runner, ahead->commit);
+    runner->is_rehearsal = true;
+    cr_calls_use_list(runner, &context);
     /* This may wait. Otherwise each part of a cold module would take a round. */
-    (void)cr_code_cache_load(runner->cache, (uint32_t)context.settings->rules, context.state,
-                             &contract.code, 0);
+    (void)cr_calls_load(runner, &context, &contract.code);
     context.state = &ahead->state;
     context.cache = &ahead->cache;
     context.tx = tx;
-    cr_calls_begin_tx(runner, ahead->commit);
-    runner->is_rehearsal = true;
     (void)cr_calls_run(&context, &contract, &call, op->fuel);
-    ahead->credit -= (int64_t)runner->steps.fuel_used;
-    ahead->wasted_fuel += (int64_t)runner->steps.fuel_used - (int64_t)loading;
+    ahead->credit -= (int64_t)(runner->steps.fuel_used - runner->listed_fuel);
+    ahead->wasted_fuel +=
+        (int64_t)runner->steps.fuel_used - (int64_t)cr_max(loading, runner->listed_fuel);
 }
 
 /* Returns how many entries were not in memory. */

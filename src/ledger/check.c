@@ -5,6 +5,7 @@
 
 #include "ledger/contracts/budgets.h"
 #include "ledger/contracts/contract.h"
+#include "ledger/contracts/loaded.h"
 #include "ledger/entry.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/named_entry.h"
@@ -92,6 +93,7 @@ static void check_named(const struct cr_state_value *value)
     struct cr_economy economy;
     struct cr_contract contract;
     struct cr_budgets budgets;
+    struct cr_loaded loaded;
     const enum cr_err err = cr_named_open(value->bytes, value->count, &name, &body);
     CR_ASSERT(err == CR_OK);
     CR_ASSERT(name.kind != CR_ENTRY_STAKE || cr_stake_read(&body, &stake));
@@ -99,7 +101,9 @@ static void check_named(const struct cr_state_value *value)
     CR_ASSERT(name.kind != CR_ENTRY_SERVICE || cr_service_read(&body, &service));
     CR_ASSERT(name.kind != CR_ENTRY_ECONOMY || cr_economy_read(&body, &economy));
     CR_ASSERT(name.kind != CR_ENTRY_CONTRACT || cr_contract_read(&body, &contract));
-    CR_ASSERT(name.kind != CR_ENTRY_BUDGETS || cr_budgets_read(&body, &budgets));
+    if (name.kind == CR_ENTRY_BUDGETS)
+        CR_ASSERT(name.count == 0 ? cr_budgets_read(&body, &budgets)
+                                  : cr_loaded_read(&body, &loaded));
 }
 
 static void check_entry(void *context, const struct cr_hash *key,

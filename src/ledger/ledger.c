@@ -7,6 +7,7 @@
 #include "ledger/ahead.h"
 #include "ledger/check.h"
 #include "ledger/contracts/budgets.h"
+#include "ledger/contracts/calls.h"
 #include "ledger/effects.h"
 #include "ledger/entry.h"
 #include "ledger/epochs/clock.h"
@@ -53,10 +54,11 @@ struct cr_ledger {
     uint32_t position;                     /* of the next transaction in it */
     uint32_t author;                       /* of the payload in execution */
     uint64_t fuel_spent;                   /* in the commit so far */
-    uint64_t fuel_used;                    /* the same, without what modules count */
-    struct cr_budgets budgets;             /* between check_budget and run_ops */
-    struct cr_public_key signer;           /* of the transaction in execution, once needed */
-    struct known known[KNOWN_MAX];         /* by the first byte of the account */
+    uint64_t fuel_taken;       /* from the budgets, by the running transaction and its proposals */
+    uint64_t fuel_used;        /* the same, without what modules count */
+    struct cr_budgets budgets; /* between check_budget and run_ops */
+    struct cr_public_key signer;   /* of the transaction in execution, once needed */
+    struct known known[KNOWN_MAX]; /* by the first byte of the account */
     struct cr_rule_cache cache;
     struct cr_movement_notes movements; /* that the host has not got yet */
     struct cr_hash expired[EXPIRIES_AT_ONCE];
@@ -497,7 +499,9 @@ static enum cr_result run_ops(struct cr_ledger *ledger, const struct cr_tx *tx,
     const uint64_t fuel = cr_fuel_spent(tx, ledger->ops.fuel_used);
     ledger->fuel_spent += fuel;
     ledger->fuel_used += ledger->ops.fuel_used;
-    cr_budgets_take(&ledger->budgets, ledger->author, fuel);
+    const uint64_t taken = fuel - cr_calls_end_tx(ledger->host->runner, &ledger->host->state);
+    ledger->fuel_taken += taken;
+    cr_budgets_take(&ledger->budgets, ledger->author, taken);
     cr_budgets_put(&ledger->host->state, &ledger->budgets);
     return result;
 }
@@ -644,11 +648,11 @@ static void execute_watched(struct cr_ledger *ledger, const struct cr_tx *tx,
                             const struct cr_tx_keys *keys, enum cr_sig_verdict verdict)
 {
     const bool may_call = tx->needs_budget || tx->needs_protocol_2; /* by a proposal */
-    const uint64_t spent = ledger->fuel_spent;
+    ledger->fuel_taken = 0;
     if (may_call) cr_ahead_begin_call(ledger->ahead);
     execute_tx(ledger, tx, keys, verdict);
-    if (ledger->fuel_spent > spent)
-        cr_ahead_end_call(ledger->ahead, &tx->id, ledger->author, ledger->fuel_spent - spent);
+    if (ledger->fuel_taken > 0)
+        cr_ahead_end_call(ledger->ahead, &tx->id, ledger->author, ledger->fuel_taken);
 }
 
 static void read_ahead(const struct cr_state *state, const struct cr_hash *keys, uint32_t count)
@@ -805,6 +809,13 @@ int64_t cr_ledger_fuel_available(const struct cr_ledger *ledger, uint32_t seat)
     context.commit_index = ledger->head.index + 1;
     cr_budgets_get(&context, &budgets);
     return cr_budgets_available(&budgets, seat);
+}
+
+uint64_t cr_ledger_fuel_wait_us(const struct cr_ledger *ledger, uint32_t seat)
+{
+    struct cr_context context = ledger->context;
+    context.commit_index = ledger->head.index + 1;
+    return cr_budgets_wait_us(&context, seat);
 }
 
 void cr_ledger_check(const struct cr_ledger *ledger)

@@ -18,6 +18,7 @@ REQUIRED = {
     "nested call", "trap without function", "receipt without signed part", "module of several parts",
     "ACCOUNT.balance", "CODE.bytes", "CONTRACT.code", "CONTRACT.upgrade", "CONTRACTS.count", "CONTRACTS.id",
     "BUDGETS.seats", "WRITER.writer", "WRITER.last_commit", "PAUSE.time",
+    "BUDGETS.codes", "emptied list", "PAUSE.total",
 }
 FUEL = 200_000
 DAY_MS = 86_400_000
@@ -302,6 +303,24 @@ class Scenario:
         chain.charge_budgets(commit, (2 if is_closing else 3) * fuel)
         chain.compare_entries(commit)
 
+    def pause_in_protocol_4(self) -> None:
+        chain, entries = self.chain, self.chain.state.entries
+        wait_for(lambda: chain.get("/v1/protocol")["next"]["stake"])
+        chain.change_settings(protocol=4)
+        before, last = chain.change_settings(fuel_per_second=0), chain.change_settings(fuel_per_second=10**9)
+        chain.model["PAUSE", None] = entries["CLOCK", last]
+        chain.model["PAUSE", b"total"] = {"total": entries["CLOCK", last]["time"] - entries["CLOCK", before]["time"]}
+        chain.compare_entries(chain.state.commit)
+
+    def list_modules(self) -> None:
+        """A failure lists the first module, and the 33rd empties the list."""
+        answer = call(self.main, "answer")
+        self.send_cases((call(self.main, "unreachable"), trapped("unreachable", "unreachable")))
+        modules = [Module({f"f{number}": []}) for number in range(32)]
+        self.chain.send(*map(store, modules))
+        for half in modules[:16], modules[16:]:
+            self.chain.send(answer, *(deploy(module.code, self.me) for module in half), answer, answer)
+
 
 def main() -> None:
     creto, home, url = sys.argv[1:]
@@ -318,6 +337,8 @@ def main() -> None:
     scenario.upgrade_contracts()
     scenario.execute_proposal()
     scenario.pause_and_overdraw()
+    scenario.pause_in_protocol_4()
+    scenario.list_modules()
     same("the kinds that were never seen", sorted(REQUIRED - scenario.chain.seen), [])
 
 

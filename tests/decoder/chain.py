@@ -211,7 +211,27 @@ class Chain:
                     self.add_balance(action["account"], -action["amount"])
                     self.add_balance(action["to"], action["amount"])
         module_bytes = sum(len(op.get("module", "")) // 2 for op in ops)
-        self.charge_budgets(commit, 8 * module_bytes + sum(step["fuel_used"] for step in outcome.steps.values()))
+        used = sum(step["fuel_used"] for step in outcome.steps.values())
+        listed_bytes = self.apply_runs(outcome) if self.settings["protocol"] == 4 else 0
+        self.charge_budgets(commit, 8 * module_bytes + used - 4 * listed_bytes)
+
+    def apply_runs(self, outcome: Outcome) -> int:
+        """Returns the bytes that take nothing from the budgets. A failed step must be a trap of its only run."""
+        loaded = self.model.setdefault(("BUDGETS", b"loaded"), {"bytes": 0, "codes": []})
+        listed_bytes, was_emptied = 0, False
+        for step in outcome.steps.values():
+            for run in [step["trap"]] if "trap" in step else [one for one in step["actions"] if one["op"] == "start"]:
+                size = self.model["CODE", (run["code"], 0)]["size"]
+                if run["code"] in loaded["codes"]:
+                    listed_bytes += 0 if was_emptied else size
+                    continue
+                if len(loaded["codes"]) == 32 or loaded["bytes"] + size > 1_000_000:
+                    loaded.update(bytes=0, codes=[])
+                    was_emptied = True
+                    self.seen.add("emptied list")
+                loaded["codes"].append(run["code"])
+                loaded["bytes"] += size
+        return listed_bytes
 
     def add_balance(self, account: str, amount: int) -> None:
         if ("ACCOUNT", account) in self.model:

@@ -217,6 +217,9 @@ def decode_named(kind: str, name: Reader, body: Reader) -> tuple[Name, Fields]:
             return (kind, name.number(8)), {"id": body.id()}
         case "CONTRACTS":
             return (kind, None), {"count": body.number(8, least=1)}
+        case "BUDGETS" if name.rest == b"loaded":
+            return (kind, name.take(6)), {"bytes": body.number(4, most=1_000_000),
+                                          "codes": [body.id() for _ in range(body.number(1, 1, 32))]}
         case "BUDGETS":
             return (kind, None), {
                 "clock": body.number(8), "commit": body.number(8), "pool": body.number(8, most=FUEL_MAX),
@@ -226,6 +229,8 @@ def decode_named(kind: str, name: Reader, body: Reader) -> tuple[Name, Fields]:
                 "writer": body.id(), "version": body.number(8), "value_hash": body.id()}
         case "WRITER":
             return (kind, None), {"last_commit": body.number(8)}
+        case "PAUSE" if name.rest == b"total":
+            return (kind, name.take(5)), {"total": body.number(8)}
         case "PAUSE":
             return (kind, None), {"time": body.number(8)}
         case "CLOCK":

@@ -61,6 +61,9 @@ sed -e '1s/^/\xef\xbb\xbf/' -e 's/$/\r/' s.test >windows.test
 check 'also when Windows has saved them' works creto contract test windows.test
 check 'a code is the hash that check prints' \
     contains "$(script 'a: call c echo ${c.code}')" "output $(creto contract check echo.wasm --json | jq -r .code)"
+check 'a pause ends' works script 'pause 10d' 'a: call c echo x'
+check 'and voids an announcement' works script 'a: upgrade c --notice 1d' 'a: upgrade c --freeze' 'pause 2d' \
+    'a: upgrade c --freeze' 'a: upgrade c --freeze' 'expect result too-early'
 check 'ids are shown as names' contains "$(script 'a: call c echo $a')" '$c: put $c/k $a'
 check 'control characters are not' contains "$(script 'a: call c echo hex:1b5b324a')" 'log hex:1b5b324a'
 

@@ -13,9 +13,17 @@ idle_ms=50
 must 'a network of protocol 3 comes up' up 4 --standbys 1 --protocol 3 --epoch-rounds 30 --set absent_epochs=0
 localnet kill 4
 must 'it has a trust file' works at trust new
+printf '\0asm\1\0\0\0\1\5\1\x60\0\1\x7e\2\x11\1\6creto1\6paused\0\0' >new.wasm
+check 'a module with a new import names its protocol' contains "$("$creto" contract check new.wasm)" 'protocol 4'
+check 'also without the variable' fails_with 2 '(paused) needs protocol 4' \
+    env -u CR_NEXT_PROTOCOL "$creto" contract check new.wasm
+check 'the chain refuses it' fails_with 1 'needs protocol 4, and this chain has protocol 3' at contract deploy new.wasm
+check 'and a high budget' fails_with 2 'out of range' at settings set fuel_per_second=200000000
 must 'the decider chooses protocol 4' works at settings set protocol=4 token_decimals=2
 must 'the chain changes' wait_until 60 shows /v1/protocol .protocol 4
 check 'the settings are kept' shows /v1/settings '.settings | [.protocol, .token_decimals, .deployers]' '[4,2,0]'
+check 'the module is deployed now' works at contract deploy new.wasm
+check 'a high budget has a warning' fails_with 0 'one caller can keep' at settings set fuel_per_second=200000000
 check 'there is no way back' fails_with 1 bad-setting at settings set protocol=3
 check 'a new receipt verifies with the old trust file' has_receipt after
 check 'certificates lead across the change' works at trust update

@@ -154,7 +154,7 @@ static struct cr_settings draw_settings(struct history *h, const struct cr_setti
         const uint64_t value = draw_setting(h, setting);
         if (is_corner)
             draw_bound(h, setting, &s);
-        else if (one_in(h, is_switch ? 2 : 5) && cr_setting_allows(setting, value))
+        else if (one_in(h, is_switch ? 2 : 5) && cr_setting_allows(setting, setting->since, value))
             cr_setting_set(&s, setting, value);
     }
     h->prng = rest;

@@ -10,6 +10,7 @@
 #include "cli/tx/tx.h"
 #include "config/quantity.h"
 #include "ledger/governance/settings.h"
+#include "os/protocol.h"
 
 /* ---- the list ---- */
 
@@ -102,7 +103,7 @@ static int run_settings(const struct cr_command *command, int words, char **word
 /* ---- changing settings ---- */
 
 /* The result bad-setting does not say what is wrong, so the command checks what it can. */
-static int check_bounds(json_t *values)
+static int check_bounds(json_t *values, uint32_t protocol)
 {
     const char *name;
     json_t *value;
@@ -114,11 +115,12 @@ static int check_bounds(json_t *values)
                                "'%s' is not a setting that can change; see: %s settings show", name,
                                cr_shell_program());
         }
-        if (cr_setting_allows(setting, cr_client_number(values, name))) continue;
+        if (cr_setting_allows(setting, protocol, cr_client_number(values, name))) continue;
         char least[CR_QUANTITY_BYTES], most[CR_QUANTITY_BYTES];
-        return cr_cli_fail(CR_EXIT_USAGE, "%s is out of range; it must be %s to %s", name,
-                           cr_quantity_text(setting->least, cr_quantity_unit_of(name), least),
-                           cr_quantity_text(setting->most, cr_quantity_unit_of(name), most));
+        return cr_cli_fail(
+            CR_EXIT_USAGE, "%s is out of range; it must be %s to %s", name,
+            cr_quantity_text(setting->least, cr_quantity_unit_of(name), least),
+            cr_quantity_text(cr_setting_most(setting, protocol), cr_quantity_unit_of(name), most));
     }
     return CR_EXIT_OK;
 }
@@ -156,11 +158,22 @@ static void close_joining_for_admission(json_t *values, struct cr_settings *next
         CR_EXIT_OK, "admission=1 also sets open_joining=0: new validators then need an invitation");
 }
 
+static void warn_of_much_fuel(const json_t *values)
+{
+    enum { BUSY_FUEL = 200 * 1000 * 1000 }; /* the slowest code takes about 5 ns for a unit */
+    if (cr_client_number(values, "fuel_per_second") < BUSY_FUEL) return;
+    (void)cr_cli_fail(
+        CR_EXIT_OK,
+        "warning: from fuel_per_second=%d on, one caller can keep every node busy, and delay all transactions until an epoch ends with a lower setting",
+        BUSY_FUEL);
+}
+
 static int check_together(json_t *values, struct cr_urls *urls)
 {
     json_t *answer = NULL;
     uint32_t protocol; /* the setting of this name may be a choice that still waits */
     int code = cr_cli_running_protocol(urls, &protocol);
+    if (code == CR_EXIT_OK) code = check_bounds(values, protocol);
     if (code == CR_EXIT_OK) code = cr_cli_get_json(urls, "/v1/settings", &answer);
     if (code != CR_EXIT_OK) return code;
     struct cr_settings running = {.rules = protocol};
@@ -169,6 +182,7 @@ static int check_together(json_t *values, struct cr_urls *urls)
     copy_values(json_object_get(json_object_get(answer, "next"), "settings"), &next);
     copy_values(values, &next);
     close_joining_for_admission(values, &next);
+    warn_of_much_fuel(values);
     json_decref(answer);
     if (json_object_get(values, "protocol") != NULL &&
         next.protocol == cr_protocol_after(protocol)) {
@@ -185,7 +199,7 @@ static int check_together(json_t *values, struct cr_urls *urls)
 static json_t *make_settings(const struct cr_words *words, struct cr_urls *urls, int *code)
 {
     json_t *values = cr_assignments_read(words);
-    *code = values != NULL ? check_bounds(values) : CR_EXIT_USAGE;
+    *code = values != NULL ? check_bounds(values, cr_newest_protocol()) : CR_EXIT_USAGE;
     if (*code == CR_EXIT_OK) *code = check_together(values, urls);
     if (*code == CR_EXIT_OK) return json_pack("{s:s,s:o}", "op", "settings", "settings", values);
     json_decref(values);

@@ -167,11 +167,11 @@ enum cr_err cr_genesis_check_parameters(const struct cr_genesis *genesis,
     for (uint32_t i = 0; i < genesis->settings_count; i++) {
         const struct cr_setting *setting = cr_setting_find(genesis->settings[i].id);
         const uint64_t value = genesis->settings[i].value;
-        if (cr_setting_allows(setting, value)) continue;
-        return cr_genesis_fail(failure, CR_ERR_CONFIG,
-                               "parameters.%s: %" PRIu64 " is out of range; it must be %" PRIu64
-                               " to %" PRIu64,
-                               setting->name, value, setting->least, setting->most);
+        if (cr_setting_allows(setting, genesis->protocol, value)) continue;
+        return cr_genesis_fail(
+            failure, CR_ERR_CONFIG,
+            "parameters.%s: %" PRIu64 " is out of range; it must be %" PRIu64 " to %" PRIu64,
+            setting->name, value, setting->least, cr_setting_most(setting, genesis->protocol));
     }
     const struct cr_settings settings = cr_settings_of_genesis(genesis);
     const char *conflict = cr_settings_conflict(&settings, &settings);

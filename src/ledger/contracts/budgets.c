@@ -166,3 +166,23 @@ void cr_budgets_take(struct cr_budgets *budgets, uint32_t seat, uint64_t fuel)
     budgets->pool -= (int64_t)of_pool;
     budgets->seats[seat] -= (int64_t)(fuel - of_pool);
 }
+
+/* Bisects the refill, because the pool gets more of it with each seat that becomes full. */
+uint64_t cr_budgets_wait_us(const struct cr_context *context, uint32_t seat)
+{
+    const uint64_t per_second = context->settings->fuel_per_second;
+    struct cr_entry_committee votes __attribute__((uninitialized));
+    struct cr_budgets now;
+    cr_budgets_get(context, &now);
+    if (per_second == 0 || cr_budgets_available(&now, seat) > 0 ||
+        !cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes))
+        return 0;
+    uint64_t too_little = 0, enough = UINT64_C(1) << 40;
+    while (enough - too_little > 1) {
+        const uint64_t fuel = (too_little + enough) / 2;
+        struct cr_budgets later = now;
+        share(&later, &votes, fuel);
+        *(cr_budgets_available(&later, seat) > 0 ? &enough : &too_little) = fuel;
+    }
+    return enough * 1000000 / per_second;
+}

@@ -47,4 +47,9 @@ bool cr_budgets_read(struct cr_reader *body, struct cr_budgets *out);
 int64_t cr_budgets_available(const struct cr_budgets *budgets, uint32_t seat);
 void cr_budgets_take(struct cr_budgets *budgets, uint32_t seat, uint64_t fuel);
 
+/* The ledger time until the seat may go on, if nobody spends fuel meanwhile. 0 during a pause. */
+uint64_t cr_budgets_wait_us(const struct cr_context *context, uint32_t seat);
+/* The same, between two commits. */
+uint64_t cr_ledger_fuel_wait_us(const struct cr_ledger *ledger, uint32_t seat);
+
 #endif

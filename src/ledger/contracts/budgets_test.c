@@ -146,6 +146,23 @@ static void commits_refill_budgets_without_time(void **unused)
     world_close(world);
 }
 
+/* The other seats are full, so all of the refill helps. */
+static void a_seat_knows_when_it_can_go_on(void **unused)
+{
+    (void)unused;
+    struct world *world = contracts_world_open();
+    const struct cr_op op = op_burn(deploy_puppet(world), 7000000);
+    assert_int_equal(cr_ledger_fuel_wait_us(world->ledger, 0), 0);
+    set_setting(world, "fuel_per_second", 1000000);
+    assert_int_equal(burn(world, 0, op, 4), 3);
+    const uint64_t wait_us = cr_ledger_fuel_wait_us(world->ledger, 0);
+    assert_int_equal(wait_us, 1 - cr_ledger_fuel_available(world->ledger, 0));
+    world->waited_ms += wait_us / 1000 - 10; /* a commit takes 10 ms */
+    assert_int_equal(burn(world, 0, op, 1), 0);
+    assert_int_equal(burn(world, 0, op, 1), 1);
+    world_close(world);
+}
+
 static uint64_t used_bytes(const struct world *world)
 {
     const struct cr_hash id = test_account(CALLER);
@@ -224,6 +241,7 @@ int main(void)
         cmocka_unit_test(stored_code_and_closing_commits_are_limited),
         cmocka_unit_test(a_pause_stops_contracts_and_not_its_own_end),
         cmocka_unit_test(commits_refill_budgets_without_time),
+        cmocka_unit_test(a_seat_knows_when_it_can_go_on),
         cmocka_unit_test(declared_fuel_counts_for_quota_and_fee_at_any_depth),
         cmocka_unit_test(a_node_sees_the_fuel_behind_an_approval),
     };

@@ -16,7 +16,51 @@ void cr_calls_begin_tx(struct cr_runner *runner, const struct cr_ledger_commit *
 {
     runner->commit = commit;
     runner->is_rehearsal = false;
+    runner->has_list = false;
+    runner->listed_fuel = 0;
     cr_steps_begin(&runner->steps);
+}
+
+/* ---- loaded modules ----
+ * With a list, the cache of a ledger has only listed modules, so nothing displaces them. */
+
+void cr_calls_use_list(struct cr_runner *runner, const struct cr_context *context)
+{
+    if (runner->has_list) return;
+    runner->has_list =
+        cr_protocol_has((uint32_t)context->settings->rules, CR_FEATURE_LOADED_MODULES);
+    if (runner->has_list) cr_loaded_get(context->state, &runner->loaded);
+}
+
+/* The cache cannot be emptied while a module runs. So once the list was, the cache may be full
+ * until the transaction ends, and each run pays. */
+static void note_paid_module(struct cr_runner *runner, const struct cr_contract *contract,
+                             uint64_t fuel)
+{
+    if (!runner->has_list) return;
+    if (cr_loaded_has(&runner->loaded, &contract->code))
+        runner->listed_fuel += runner->loaded.was_emptied ? 0 : fuel;
+    else if (!runner->is_rehearsal)
+        cr_loaded_add(&runner->loaded, &contract->code, contract->code_bytes);
+}
+
+const struct cr_wasm_module *cr_calls_load(struct cr_runner *runner,
+                                           const struct cr_context *context,
+                                           const struct cr_hash *code)
+{
+    const uint32_t protocol = (uint32_t)context->settings->rules, depth = runner->depth;
+    if (runner->has_list && !cr_loaded_has(&runner->loaded, code)) /* in a rehearsal */
+        return cr_code_cache_load_aside(runner->cache, protocol, context->state, code, depth);
+    return cr_code_cache_load(runner->cache, protocol, context->state, code, depth);
+}
+
+uint64_t cr_calls_end_tx(struct cr_runner *runner, const struct cr_state *state)
+{
+    if (!runner->has_list) return 0;
+    if (runner->loaded.is_changed) cr_loaded_put(state, &runner->loaded);
+    if (runner->loaded.was_emptied) cr_code_cache_empty(runner->cache);
+    CR_ASSERT(runner->listed_fuel <= runner->steps.fuel_used);
+    return runner->listed_fuel;
 }
 
 /* ---- actions ---- */
@@ -134,9 +178,8 @@ static enum cr_result run(struct cr_runner *runner, const struct cr_contract *co
     const uint64_t loading = (uint64_t)contract->code_bytes * CR_FUEL_PER_CODE_BYTE;
     enum cr_result result = cr_calls_pay(runner, CR_FUEL_PER_RUN + loading);
     if (result != CR_RESULT_OK) return result;
-    const struct cr_wasm_module *module =
-        cr_code_cache_load(runner->cache, (uint32_t)runner->context->settings->rules,
-                           runner->context->state, &contract->code, runner->depth);
+    note_paid_module(runner, contract, loading);
+    const struct cr_wasm_module *module = cr_calls_load(runner, runner->context, &contract->code);
     if (module == NULL) return CR_RESULT_NO_SUCH_CODE; /* the backend has failed */
     bool runs;
     result = find_function(module, call, &function, &runs);
@@ -200,6 +243,7 @@ enum cr_result cr_calls_run(const struct cr_context *context, const struct cr_co
     struct cr_runner *runner = context->host->runner;
     CR_ASSERT(runner->depth == 0 && fuel <= CR_FUEL_MAX);
     runner->context = context;
+    cr_calls_use_list(runner, context);
     cr_wasm_set_fuel(runner->machine, fuel);
     enum cr_result result = run(runner, contract, call);
     if (result == CR_RESULT_OK) result = pay_for_trace(runner, 0, runner->frames[0].output_bytes);

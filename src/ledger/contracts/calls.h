@@ -7,6 +7,7 @@
 
 #include "ledger/contracts/code.h"
 #include "ledger/contracts/contract.h"
+#include "ledger/contracts/loaded.h"
 #include "ledger/contracts/runner.h"
 #include "ledger/contracts/steps.h"
 #include "ledger/entry.h"
@@ -50,6 +51,9 @@ struct cr_runner {
     const struct cr_ledger_commit *commit;
     struct cr_steps steps;
     bool is_rehearsal; /* ledger/ahead.h */
+    bool has_list;     /* the protocol has `loaded`, and cr_calls_use_list has read it */
+    struct cr_loaded loaded;
+    uint64_t listed_fuel; /* what runs have paid for the bytes of listed modules */
     /* Of the operation. */
     const struct cr_context *context;
     uint32_t depth;
@@ -62,6 +66,15 @@ struct cr_runner {
 
 /* Before the operations of a transaction that needs a budget. `commit` is borrowed. */
 void cr_calls_begin_tx(struct cr_runner *runner, const struct cr_ledger_commit *commit);
+/* Reads the list of loaded modules, once in a transaction. cr_calls_run does so itself. */
+void cr_calls_use_list(struct cr_runner *runner, const struct cr_context *context);
+/* The module for the next run, as cr_code_cache_load returns it. */
+const struct cr_wasm_module *cr_calls_load(struct cr_runner *runner,
+                                           const struct cr_context *context,
+                                           const struct cr_hash *code);
+/* After its operations, whatever their results: writes the list. Returns the part of the used fuel
+ * that the budgets do not pay. */
+uint64_t cr_calls_end_tx(struct cr_runner *runner, const struct cr_state *state);
 /* Runs the outermost call of an operation, and ends its step. */
 enum cr_result cr_calls_run(const struct cr_context *context, const struct cr_contract *contract,
                             const struct cr_call *call, uint64_t fuel);

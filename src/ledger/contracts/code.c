@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "ledger/contracts/loaded.h"
 #include "ledger/entry.h"
 #include "ledger/named_entry.h"
 
@@ -14,6 +15,9 @@ enum {
 };
 
 _Static_assert(4 + NAME_BYTES + 4 + CR_CODE_PART_BYTES <= CR_ENTRY_BYTES_MAX, "a part is an entry");
+/* A loaded module has up to 16 times its length, and 17 KiB for its head and table. */
+_Static_assert(16 * CR_LOADED_BYTES_MAX + CR_LOADED_MODULES_MAX * 17 * 1024 < CACHE_BYTES,
+               "the listed modules do not fill the cache");
 
 /* ---- in the state ---- */
 
@@ -79,6 +83,10 @@ struct cr_code_cache {
     struct cr_hash codes[CACHE_MODULES];
     const struct cr_wasm_module *modules[CACHE_MODULES];
     uint8_t *spare[CR_CALL_DEPTH_MAX];
+    struct {
+        struct cr_hash code;
+        const struct cr_wasm_module *module; /* NULL: none */
+    } in_spare[CR_CALL_DEPTH_MAX];
     uint8_t *module_bytes;
 };
 
@@ -96,6 +104,12 @@ struct cr_code_cache *cr_code_cache_init(struct cr_arena *arena, cr_environment_
     return cache;
 }
 
+void cr_code_cache_empty(struct cr_code_cache *cache)
+{
+    cache->bytes_used = cache->count = 0;
+    memset(cache->in_spare, 0, sizeof cache->in_spare);
+}
+
 /* A module that one protocol has accepted may be invalid in another. */
 static void use_protocol(struct cr_code_cache *cache, uint32_t protocol)
 {
@@ -104,7 +118,7 @@ static void use_protocol(struct cr_code_cache *cache, uint32_t protocol)
     CR_ASSERT(environment.limits == cache->environment.limits);
     cache->environment = environment;
     cache->protocol = protocol;
-    cache->bytes_used = cache->count = 0;
+    cr_code_cache_empty(cache);
 }
 
 bool cr_code_cache_accepts(struct cr_code_cache *cache, uint32_t protocol, const uint8_t *module,
@@ -112,6 +126,7 @@ bool cr_code_cache_accepts(struct cr_code_cache *cache, uint32_t protocol, const
 {
     struct cr_wasm_refusal refusal;
     use_protocol(cache, protocol);
+    cache->in_spare[0].module = NULL;
     return count <= CR_MODULE_BYTES_MAX &&
            cr_wasm_load(&cache->environment, module, count, cache->spare[0], &refusal) != NULL;
 }
@@ -121,23 +136,44 @@ static bool is_full(const struct cr_code_cache *cache)
     return cache->count == CACHE_MODULES || cache->bytes_used >= CACHE_BYTES;
 }
 
+static const struct cr_wasm_module *load_into(struct cr_code_cache *cache,
+                                              const struct cr_state *state,
+                                              const struct cr_hash *code, uint8_t *memory)
+{
+    struct cr_wasm_refusal refusal;
+    const uint32_t count = cr_code_read(state, code, cache->module_bytes);
+    return cr_wasm_load(&cache->environment, cache->module_bytes, count, memory, &refusal);
+}
+
+const struct cr_wasm_module *cr_code_cache_load_aside(struct cr_code_cache *cache,
+                                                      uint32_t protocol,
+                                                      const struct cr_state *state,
+                                                      const struct cr_hash *code, uint32_t depth)
+{
+    CR_ASSERT(depth < CR_CALL_DEPTH_MAX);
+    use_protocol(cache, protocol);
+    if (!cache->in_spare[depth].module || !cr_hash_equal(&cache->in_spare[depth].code, code)) {
+        cache->in_spare[depth].code = *code;
+        cache->in_spare[depth].module = load_into(cache, state, code, cache->spare[depth]);
+    }
+    return cache->in_spare[depth].module;
+}
+
 const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache, uint32_t protocol,
                                                 const struct cr_state *state,
                                                 const struct cr_hash *code, uint32_t depth)
 {
-    struct cr_wasm_refusal refusal;
     CR_ASSERT(depth < CR_CALL_DEPTH_MAX);
     CR_ASSERT(depth == 0 || protocol == cache->protocol);
     use_protocol(cache, protocol);
     for (uint32_t i = 0; i < cache->count; i++)
         if (cr_hash_equal(&cache->codes[i], code)) return cache->modules[i];
-    if (is_full(cache) && depth == 0) cache->bytes_used = cache->count = 0;
+    if (is_full(cache) && depth == 0) cr_code_cache_empty(cache);
+    if (is_full(cache)) return cr_code_cache_load_aside(cache, protocol, state, code, depth);
 
-    const uint32_t count = cr_code_read(state, code, cache->module_bytes);
-    uint8_t *memory = is_full(cache) ? cache->spare[depth] : cache->memory + cache->bytes_used;
     const struct cr_wasm_module *module =
-        cr_wasm_load(&cache->environment, cache->module_bytes, count, memory, &refusal);
-    if (module == NULL || is_full(cache)) return module;
+        load_into(cache, state, code, cache->memory + cache->bytes_used);
+    if (module == NULL) return NULL;
     cache->codes[cache->count] = *code;
     cache->modules[cache->count++] = module;
     cache->bytes_used += (cr_wasm_module_bytes(module) + 63) / 64 * 64;

@@ -39,5 +39,12 @@ bool cr_code_cache_accepts(struct cr_code_cache *cache, uint32_t protocol, const
 const struct cr_wasm_module *cr_code_cache_load(struct cr_code_cache *cache, uint32_t protocol,
                                                 const struct cr_state *state,
                                                 const struct cr_hash *code, uint32_t depth);
+/* The same, but it leaves the cached modules as they are. */
+const struct cr_wasm_module *cr_code_cache_load_aside(struct cr_code_cache *cache,
+                                                      uint32_t protocol,
+                                                      const struct cr_state *state,
+                                                      const struct cr_hash *code, uint32_t depth);
+/* Only while no module runs. Afterwards all modules of a list (loaded.h) fit. */
+void cr_code_cache_empty(struct cr_code_cache *cache);
 
 #endif

@@ -28,7 +28,7 @@ static bool read_values(const struct cr_op *op, struct cr_settings *settings)
         const struct cr_setting *setting = cr_setting_find((uint32_t)cr_read_le(&reader, 2));
         const uint64_t value = cr_read_le(&reader, 8);
         if (reader.bad || setting == NULL || !cr_settings_know(settings, setting) ||
-            !cr_setting_allows(setting, value))
+            !cr_setting_allows(setting, (uint32_t)settings->rules, value))
             return false;
         const uint64_t bit = UINT64_C(1) << (setting - cr_setting_at(0));
         if (seen & bit) return false;

@@ -18,6 +18,7 @@ enum {
     BODY_BYTES_MAX = 4 + 2 * CR_HASH_BYTES + 2 + CR_COUNT_OF(table) * (2 + 8),
     TAKEOVER_EPOCHS = 8,            /* the default of takeover_ms */
     TTL_US_LEAST = 2 * 1000 * 1000, /* for a client to read the newest commit, sign and send */
+    RAISED_FUEL_PER_SECOND_MAX = 1000 * 1000 * 1000,
 };
 static const struct cr_entry_name running_name = {CR_ENTRY_SETTINGS, "\0", 1};
 static const struct cr_entry_name next_name = {CR_ENTRY_SETTINGS, "\1", 1};
@@ -119,9 +120,16 @@ void cr_setting_set(struct cr_settings *settings, const struct cr_setting *setti
     store(settings, setting, value);
 }
 
-bool cr_setting_allows(const struct cr_setting *setting, uint64_t value)
+uint64_t cr_setting_most(const struct cr_setting *setting, uint32_t protocol)
 {
-    return setting->least <= value && value <= setting->most;
+    const bool is_raised = setting->offset == offsetof(struct cr_settings, fuel_per_second) &&
+                           cr_protocol_has(protocol, CR_FEATURE_LOADED_MODULES);
+    return is_raised ? RAISED_FUEL_PER_SECOND_MAX : setting->most;
+}
+
+bool cr_setting_allows(const struct cr_setting *setting, uint32_t protocol, uint64_t value)
+{
+    return setting->least <= value && value <= cr_setting_most(setting, protocol);
 }
 
 /* A genesis may have a shorter life of transactions, but no change may bring one about. */

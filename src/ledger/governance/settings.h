@@ -106,7 +106,9 @@ bool cr_settings_store(const struct cr_settings *settings, const struct cr_setti
 uint64_t cr_setting_get(const struct cr_settings *settings, const struct cr_setting *setting);
 void cr_setting_set(struct cr_settings *settings, const struct cr_setting *setting, uint64_t value);
 
-bool cr_setting_allows(const struct cr_setting *setting, uint64_t value);
+/* The table has the bounds of a setting's first protocol. A later one may allow more. */
+uint64_t cr_setting_most(const struct cr_setting *setting, uint32_t protocol);
+bool cr_setting_allows(const struct cr_setting *setting, uint32_t protocol, uint64_t value);
 /* Says why `next` cannot follow `running`, though each value is within its bounds; NULL: it can. */
 const char *cr_settings_conflict(const struct cr_settings *running, const struct cr_settings *next);
 

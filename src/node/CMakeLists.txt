@@ -10,7 +10,8 @@ cr_layer(node
         peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/roll_caller.c peers/snapshot_server.c
         pipeline/background.c
-        pipeline/body.c pipeline/call_timer.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c pipeline/mempool.c
+        pipeline/body.c pipeline/call_timer.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c
+        pipeline/fuel_guess.c pipeline/mempool.c
         pipeline/vertex_signer.c
         signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
         upkeep/degraded_mode.c upkeep/degraded_text.c upkeep/forecast.c

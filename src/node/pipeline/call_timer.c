@@ -18,6 +18,7 @@ static void begin_call(void *context)
 static void end_call(void *context, const struct cr_hash *id, uint32_t author, uint64_t fuel)
 {
     struct cr_call_timer *timer = context;
+    if (fuel > 0) cr_mempool_learn_fuel(timer->mempool, id, fuel); /* not a rehearsal */
     const uint64_t reads = cr_state_db_slow_reads(timer->db) - timer->reads_before;
     if (reads == 0) return;
     const uint64_t now_us = timer->now_us(), paid_until_us = timer->began_us + fuel / FUEL_PER_US;

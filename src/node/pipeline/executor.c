@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "audit/manifest.h"
+#include "ledger/contracts/budgets.h"
 #include "ledger/contracts/runner.h"
 #include "ledger/epochs/protocol.h"
 #include "ledger/epochs/validators.h"
@@ -26,6 +27,7 @@ enum {
     EXPIRED_PER_RUN = 1024,
     LARGE_RUN_BYTES = 128 * 1024, /* of payloads; less is not worth waking the thread */
     LARGE_RUN_FUEL = 500 * 1000,  /* about a millisecond */
+    IDLE_US_LEAST = 500 * 1000,   /* an idle node looks at its mempool so often */
     RUN_BYTES = 4 * 1024 * 1024, /* a run takes no further commit: its payloads cannot be evicted */
     EXPIRY_BYTES = 128,          /* of payloads, that an expiring id counts as */
     COLD_FACTOR = 8,             /* so much earlier a run is large if it may wait for the disk */
@@ -84,6 +86,7 @@ struct cr_executor {
     struct cr_ledger *ledger;
     struct cr_ledger_host host;
     struct cr_call_timer timer;
+    uint64_t budget_changes; /* as expect_fuel has last seen them */
     struct cr_checkpoint *checkpoint;
     uint64_t first, end; /* pending commits, modulo CR_EXECUTOR_COMMITS_MAX */
     uint64_t due;        /* those from here on are put off */
@@ -633,15 +636,25 @@ static void expire(struct cr_executor *e)
     }
 }
 
+/* Only spending and new epochs put the time off. The ledger time of an idle chain lags, and it may
+ * even stand, so that only commits refill the budgets. */
+static void expect_fuel(struct cr_executor *e, int64_t available)
+{
+    const uint64_t changes = e->stats.fuel_used + cr_ledger_head(e->ledger)->epoch.number;
+    if (changes == e->budget_changes && available >= e->stats.fuel_available) return;
+    e->budget_changes = changes;
+    const uint64_t wait_us = cr_ledger_fuel_wait_us(e->ledger, e->run.seat);
+    cr_mempool_expect_fuel(e->config.mempool, wait_us < IDLE_US_LEAST ? 0 : cr_now_us() + wait_us);
+}
+
 static void measure_fuel(struct cr_executor *e)
 {
-    if (e->host.runner == NULL || e->run.seat == CR_VALIDATORS_MAX ||
-        !cr_mempool_wants_fuel(e->config.mempool))
-        return;
+    if (e->host.runner == NULL || e->run.seat == CR_VALIDATORS_MAX) return;
+    cr_mempool_set_cold(e->config.mempool, cr_state_db_is_cold(e->config.db));
+    if (!cr_mempool_wants_fuel(e->config.mempool)) return;
     const int64_t available = cr_ledger_fuel_available(e->ledger, e->run.seat);
-    /* A call's time for the disk is known only afterwards, so less is under way at once. */
-    const bool is_limited = available > CR_FUEL_MAX && cr_state_db_is_cold(e->config.db);
-    cr_mempool_set_fuel(e->config.mempool, is_limited ? CR_FUEL_MAX : available);
+    if (available <= 0 && available != INT64_MIN) expect_fuel(e, available);
+    cr_mempool_set_fuel(e->config.mempool, available);
     e->stats.fuel_available = available == INT64_MIN ? 0 : available;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ledger/contracts/budgets.h"
+#include "node/pipeline/fuel_guess.h"
 #include "os/clock.h"
 
 #define NONE UINT32_MAX
@@ -37,6 +38,9 @@ struct entry {
     uint32_t bytes_count;
     uint32_t queue;
     uint32_t fuel;           /* the most that it can take from the budget */
+    uint32_t reserved;       /* of that, by its last carrier */
+    uint32_t least_reserved; /* by the next one */
+    uint64_t shape;          /* fuel_guess.h */
     uint32_t carrier;        /* the vertex that carries it; NONE: it is waiting */
     uint32_t next, previous; /* neighbours in the list of waiting or unused entries */
     uint32_t older, newer;   /* neighbours among all but calls, by arrival */
@@ -56,7 +60,9 @@ struct calls {
     uint32_t count, waiting;
     uint64_t bytes;
     int64_t available; /* in the budget, before the carried ones */
-    uint64_t carried_fuel;
+    uint64_t due_us;   /* when that should be above 0 again */
+    uint64_t carried_fuel, reserved;
+    bool is_cold;
     uint64_t served; /* of the queue that went last: one that was empty has saved nothing */
     uint64_t seed;   /* senders cannot choose their queue */
     bool go_first;   /* the last payload had no room for one */
@@ -71,6 +77,7 @@ struct cr_mempool {
     uint64_t oldest_valid_until; /* lower bound: no transaction expires before this commit */
     struct queue queues[1 + CALL_QUEUES];
     struct calls calls;
+    struct cr_fuel_guesses guesses;
     uint32_t free_first;
     uint32_t oldest, newest;
     uint64_t final_bytes_total;
@@ -180,11 +187,25 @@ static void give_sender(struct cr_mempool *m, uint32_t i)
     m->free_sender = i;
 }
 
+static void reserve_fuel(struct cr_mempool *m, struct entry *e)
+{
+    const uint32_t guess = cr_fuel_guess(&m->guesses, e->shape);
+    e->reserved = (uint32_t)cr_min(e->fuel, cr_max(guess, e->least_reserved));
+    m->calls.reserved += e->reserved;
+    m->calls.carried_fuel += e->fuel;
+}
+
+static void release_fuel(struct cr_mempool *m, const struct entry *e)
+{
+    m->calls.reserved -= e->reserved;
+    m->calls.carried_fuel -= e->fuel;
+}
+
 static void link_waiting(struct cr_mempool *m, uint32_t i, bool front)
 {
     struct entry *e = &m->entries[i];
     struct queue *queue = &m->queues[e->queue];
-    if (e->carrier != NONE) m->calls.carried_fuel -= e->fuel;
+    if (e->carrier != NONE) release_fuel(m, e);
     queue->served = cr_max(queue->served, m->calls.served);
     e->carrier = NONE;
     e->previous = front ? NONE : queue->last;
@@ -266,6 +287,7 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
         e->queue = queue;
         e->fuel =
             (uint32_t)(cr_fuel_spent(tx, tx->fuel) + proposals_fuel) + 1; /* no turn is free */
+        e->shape = proposals_fuel == 0 ? cr_fuel_guess_shape(tx, m->calls.seed) : 0;
         m->calls.count++;
         m->calls.bytes += tx->bytes_count;
         m->queues[queue].count++;
@@ -301,7 +323,7 @@ static void discard(struct cr_mempool *m, uint32_t i)
     if (e->carrier == NONE)
         unlink_waiting(m, i);
     else
-        m->calls.carried_fuel -= e->fuel;
+        release_fuel(m, e);
     m->count--;
     m->bytes -= e->bytes_count;
     free(e->bytes);
@@ -385,7 +407,7 @@ static bool carry(struct cr_mempool *m, const struct queue *queue, struct fillin
     if (e->arrived_us > f->carrier.arrived_us_max) return false;
     unlink_waiting(m, i);
     e->carrier = f->carrier.round;
-    m->calls.carried_fuel += e->fuel;
+    reserve_fuel(m, e);
     cr_histogram_add(&m->delays.proposed_us, f->now_us - e->arrived_us);
     cr_store_le(f->payload + f->bytes, e->bytes_count, 4);
     memcpy(f->payload + f->bytes + 4, e->bytes, e->bytes_count);
@@ -406,10 +428,16 @@ static struct queue *next_in_turn(struct cr_mempool *m, int64_t now_us)
     return next;
 }
 
+static bool has_fuel(const struct calls *calls)
+{
+    if (calls->is_cold && calls->carried_fuel >= CR_FUEL_MAX) return false;
+    return calls->available > (int64_t)calls->reserved;
+}
+
 /* False: one is left that the budget would cover. */
 static bool carry_calls(struct cr_mempool *m, struct filling *f)
 {
-    while (m->calls.waiting > 0 && m->calls.available > (int64_t)m->calls.carried_fuel) {
+    while (m->calls.waiting > 0 && has_fuel(&m->calls)) {
         struct queue *queue = next_in_turn(m, (int64_t)f->now_us);
         if (queue == NULL) break;
         const uint32_t fuel = m->entries[queue->first].fuel;
@@ -485,6 +513,28 @@ void cr_mempool_set_fuel(struct cr_mempool *m, int64_t available)
     pthread_mutex_unlock(&m->lock);
 }
 
+void cr_mempool_expect_fuel(struct cr_mempool *m, uint64_t due_us)
+{
+    pthread_mutex_lock(&m->lock);
+    m->calls.due_us = due_us;
+    pthread_mutex_unlock(&m->lock);
+}
+
+void cr_mempool_set_cold(struct cr_mempool *m, bool is_cold)
+{
+    pthread_mutex_lock(&m->lock);
+    m->calls.is_cold = is_cold;
+    pthread_mutex_unlock(&m->lock);
+}
+
+void cr_mempool_learn_fuel(struct cr_mempool *m, const struct cr_hash *id, uint64_t fuel)
+{
+    pthread_mutex_lock(&m->lock);
+    const uint32_t i = find(m, id);
+    if (i != NONE) cr_fuel_guess_learn(&m->guesses, m->entries[i].shape, (uint32_t)fuel);
+    pthread_mutex_unlock(&m->lock);
+}
+
 bool cr_mempool_wants_fuel(struct cr_mempool *m)
 {
     pthread_mutex_lock(&m->lock);
@@ -497,7 +547,11 @@ void cr_mempool_retry(struct cr_mempool *m, const struct cr_hash *id)
 {
     pthread_mutex_lock(&m->lock);
     const uint32_t i = find(m, id);
-    if (i != NONE && m->entries[i].carrier != NONE) link_waiting(m, i, true);
+    if (i != NONE && m->entries[i].carrier != NONE) {
+        /* A client that misleads the guesses cannot fill vertices with the same calls for long. */
+        m->entries[i].least_reserved = 2 * m->entries[i].reserved;
+        link_waiting(m, i, true);
+    }
     pthread_mutex_unlock(&m->lock);
 }
 
@@ -563,12 +617,18 @@ uint32_t cr_mempool_expire(struct cr_mempool *m, uint64_t index, struct cr_mempo
     return count;
 }
 
+static bool need_rounds(const struct calls *calls)
+{
+    if (calls->available == INT64_MIN) return false;
+    return calls->available > 0 || cr_now_us() >= calls->due_us;
+}
+
 void cr_mempool_stats(struct cr_mempool *m, struct cr_mempool_stats *out)
 {
     pthread_mutex_lock(&m->lock);
     *out = (struct cr_mempool_stats){
         .txs = m->count - m->calls.count,
-        .waiting = m->waiting - (m->calls.available == INT64_MIN ? m->calls.waiting : 0),
+        .waiting = m->waiting - (need_rounds(&m->calls) ? 0 : m->calls.waiting),
         .calls = m->calls.count,
         .bytes = m->bytes - m->calls.bytes,
         .final_bytes_total = m->final_bytes_total,

@@ -9,7 +9,8 @@
  *
  * A *call* is a transaction that needs the budget of fuel, or approves a proposal that does. Calls
  * wait apart, so that the others pass them, and have at most half of the room. Their senders take
- * turns, by the fuel that they declare. A vertex takes only as many as the budget should cover. */
+ * turns, by the fuel that they declare. A vertex takes only as many as the budget should cover,
+ * by what such calls have lately taken (fuel_guess.h). */
 #ifndef CR_NODE_PIPELINE_MEMPOOL_H
 #define CR_NODE_PIPELINE_MEMPOOL_H
 
@@ -71,7 +72,14 @@ void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
 /* ---- calls ---- */
 /* As cr_ledger_fuel_available returns it. Until the first time, one call fits. */
 void cr_mempool_set_fuel(struct cr_mempool *mempool, int64_t available);
-/* Whether that is worth computing again: there are calls, or the budget was not full. */
+/* While no fuel is available, calls ask for no rounds before this time. */
+void cr_mempool_expect_fuel(struct cr_mempool *mempool, uint64_t due_us);
+/* While the state is cold, no call is added to carried ones that declare CR_FUEL_MAX together,
+ * because their time for the disk is known only afterwards. */
+void cr_mempool_set_cold(struct cr_mempool *mempool, bool is_cold);
+/* A transaction has taken this much from the budgets. Unknown ids are ignored. */
+void cr_mempool_learn_fuel(struct cr_mempool *mempool, const struct cr_hash *id, uint64_t fuel);
+/* Whether the available fuel is worth computing again: there are calls, or the budget was not full. */
 bool cr_mempool_wants_fuel(struct cr_mempool *mempool);
 /* A call that a vertex of this node has carried got `over-fuel`: it waits again. */
 void cr_mempool_retry(struct cr_mempool *mempool, const struct cr_hash *id);
@@ -93,7 +101,7 @@ uint32_t cr_mempool_expire(struct cr_mempool *mempool, uint64_t index,
                            struct cr_mempool_expired *out, uint32_t max);
 
 /* Calls wait for fuel, which is no sign of overload. So only `calls` and `waiting` count them; the
- * latter not during a pause. */
+ * latter neither during a pause, nor before fuel is due. */
 struct cr_mempool_stats {
     uint32_t txs, waiting, calls;
     uint64_t bytes;

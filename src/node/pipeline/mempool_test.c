@@ -355,6 +355,76 @@ static void calls_wait_for_their_budget_and_others_pass_them(void **state)
     cr_mempool_free(m);
 }
 
+static void calls_need_no_rounds_before_fuel_is_due(void **state)
+{
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&wide);
+    assert_int_equal(add_call(m, 'a', 1), CR_OK);
+    cr_mempool_expect_fuel(m, UINT64_MAX);
+    assert_int_equal(waiting(m), 1);
+    cr_mempool_set_fuel(m, 0);
+    assert_int_equal(waiting(m), 0);
+    cr_mempool_expect_fuel(m, cr_now_us());
+    assert_int_equal(waiting(m), 1);
+    cr_mempool_free(m);
+}
+
+/* Adds a call for each letter of `ids`. They declare the most fuel. */
+static void add_greedy_calls(struct cr_mempool *m, const char *ids, const char function[3])
+{
+    uint8_t signed_part[512], bytes[TX_BYTES];
+    struct cr_op op = op_call((struct cr_hash){{1}}, &nothing);
+    struct cr_tx_builder builder;
+    struct cr_tx tx = tx_of(0, 1, 10);
+    op.key = (const uint8_t *)function;
+    op.fuel = CR_FUEL_MAX;
+    cr_tx_begin(&builder, signed_part, sizeof signed_part, &tx);
+    cr_tx_add(&builder, &op);
+    assert_int_equal(cr_tx_end(&builder, &tx.id), CR_OK);
+    assert_int_equal(cr_tx_decode_unsigned(signed_part, builder.bytes_count, &tx), CR_OK);
+    tx.bytes_count = TX_BYTES;
+    for (; *ids != 0; ids++) {
+        memset(tx.id.bytes, *ids, CR_HASH_BYTES);
+        memset(bytes, *ids, sizeof bytes);
+        assert_int_equal(cr_mempool_add(m, &tx, bytes), CR_OK);
+    }
+}
+
+static void finish_calls(struct cr_mempool *m, const char *ids, uint32_t fuel)
+{
+    for (; *ids != 0; ids++) {
+        const struct cr_tx tx = tx_of((uint8_t)*ids, 0, 0);
+        cr_mempool_learn_fuel(m, &tx.id, fuel);
+        cr_mempool_remove(m, &tx.id);
+    }
+}
+
+static void a_call_reserves_what_its_function_has_lately_taken(void **state)
+{
+    (void)state;
+    struct cr_mempool *m = cr_mempool_new(&wide);
+    cr_mempool_begin_epoch(m, CR_PROTOCOL_3, FRAMED);
+    add_greedy_calls(m, "abcdefghij", "pay");
+    add_greedy_calls(m, "xy", "new");
+    cr_mempool_set_fuel(m, INT64_C(4) * FUEL);
+    assert_string_equal(take_ids(m, 16), "a");
+    finish_calls(m, "a", FUEL);
+    assert_string_equal(take_ids(m, 16), "bcde");
+    finish_calls(m, "bcd", FUEL);
+    const struct cr_tx refused = tx_of('e', 0, 0);
+    cr_mempool_retry(m, &refused.id);
+    assert_string_equal(take_ids(m, 16), "efg");
+    finish_calls(m, "efg", 2 * FUEL);
+    assert_string_equal(take_ids(m, 16), "hi");
+
+    cr_mempool_set_fuel(m, CR_FUEL_MAX);
+    cr_mempool_set_cold(m, true);
+    assert_string_equal(take_ids(m, 16), "");
+    cr_mempool_set_cold(m, false);
+    assert_string_equal(take_ids(m, 16), "jx");
+    cr_mempool_free(m);
+}
+
 /* Party 1 sends calls from many accounts. Of eight other parties, those that have not got its queue
  * by chance go next. */
 static void a_flood_of_calls_takes_one_turn(void **state)
@@ -484,6 +554,8 @@ int main(void)
         cmocka_unit_test(proposals_do_not_pass_the_calls_of_others),
         cmocka_unit_test(no_party_fills_the_room_of_calls),
         cmocka_unit_test(calls_wait_for_their_budget_and_others_pass_them),
+        cmocka_unit_test(calls_need_no_rounds_before_fuel_is_due),
+        cmocka_unit_test(a_call_reserves_what_its_function_has_lately_taken),
         cmocka_unit_test(a_flood_of_calls_takes_one_turn),
         cmocka_unit_test(full_payloads_starve_neither_kind),
         cmocka_unit_test(the_oldest_transaction_is_known),

@@ -9,8 +9,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from . import peers
-from .experiment import (ROOT, SECONDS, Figures, Rows, Unavailable, experiment, ms_since, notes, require, run, run_json,
+from .experiment import (ROOT, SECONDS, Figures, Rows, Unavailable, experiment, ms_since, require, run, run_json,
                          wait_for)
 from .network import Network, fetch, network
 
@@ -59,8 +58,8 @@ def fuel() -> Rows:
 
 
 @contextmanager
-def chain(fuel_per_second: int) -> Iterator[Network]:
-    with network(genesis=f"--profile lan --set fuel_per_second={fuel_per_second}") as net:
+def chain(fuel_per_second: int, options: str = "") -> Iterator[Network]:
+    with network(genesis=f"--profile lan --set fuel_per_second={fuel_per_second} {options}") as net:
         yield net
 
 
@@ -83,10 +82,12 @@ def cpu_ns(net: Network) -> int:
 
 
 def token() -> Rows:
-    with chain(100 * 10**6) as net:
+    receiver = run_json("bin/creto key new receiver.key --json")[0]["account"]
+    with chain(100 * 10**6, "--account receiver.key=1") as net:
         contract = deploy(net, module("token"), json.dumps({"supply": 10**12}))
         call = {"op": "call", "contract": contract, "function": "transfer", "fuel": 200_000,
-                "input": json.dumps({"to": contract, "amount": 1}, separators=(",", ":"))}
+                "input": json.dumps({"to": receiver, "amount": 1}, separators=(",", ":"))}
+        submit(net, **call)  # opens the balance
         used = submit(net, **call)["trace"][0]["fuel_used"]
         Path("transfer").write_text(json.dumps(call))
         key = f"--key {net.home}/client.key --clients 4"
@@ -98,11 +99,9 @@ def token() -> Rows:
                 final = net.load(f"{key} --rate 1000 {options}", SECONDS // TURNS)["final"]
                 us[name].append((cpu_ns(net) - before) / 1000 / final)
         yield "two puts", {"CPU for one, µs": median(us["two puts"])}
-        full = net.load(f"{key} --rate max --in-flight 128 --operation transfer")
         yield "token transfers", {
             "CPU for one, µs": median(us["token transfers"]), "fuel": used,
-            "against two puts, ratio": median(b / a for a, b in zip(us["two puts"], us["token transfers"])),
-            "transfers/s": full["transactions_per_second"]}
+            "against two puts, ratio": median(b / a for a, b in zip(us["two puts"], us["token transfers"]))}
 
 
 def worst_module() -> bytes:
@@ -143,17 +142,11 @@ def contracts() -> Rows:
     """Networks of protocol 3. *Token transfers* call the example in C, which reads and writes two balances and emits an
     event; one account pays another, and the budget is 100 million fuel a second. *Two puts* write the same records
     again, with the same key. The two take turns at 1,000 transactions a second, and CPU is that of all four nodes, with
-    that of their rounds. *Transfers/s* are at full load, and include the fuel that the budgets had saved. Redis does
-    the same in a Lua script, with two replicas and `appendfsync always`; no client signs, and only its primary runs the
-    script.
+    that of their rounds.
 
     Then the budget is 10 million a second, and one validator gets more calls than it can propose. Each uses 10
     million fuel for the slowest instructions. Meanwhile all four get 200 puts a second."""
     yield from token()
-    try:
-        yield "Redis", {"transfers/s": peers.redis_transfers()}
-    except Unavailable as cause:
-        notes.append(str(cause))
     yield from flood()
 
 

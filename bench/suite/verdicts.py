@@ -108,6 +108,12 @@ PROMISES = [
             "fuel", None, "against ordinary code, ratio", 5),
     Promise("a token transfer for 1.5 times two puts", "the CPU of four validators, with signatures and consensus",
             "contracts", "token transfers", "against two puts, ratio", 1.5),
+    Promise("1,200 token transfers a second", "one in each transaction, for 60 s with the default budget",
+            "tokens", "default budget, pay", "transfers/s", 1200),
+    Promise("5,000 token transfers a second in batches", "100 in each call, for 60 s with the default budget",
+            "tokens", "default budget, pay 100", "transfers/s", 5000),
+    Promise("token transfers at 0.5 times the rate of payments", "with protocol 4 and its greatest budget",
+            "tokens", "raised budget, pay", "against payments, times", 0.5),
     Promise("puts 3 times slower in a flood of calls", "their p50, while one validator spends 10 million fuel a second "
             "on the slowest instructions",
             "contracts", "puts, flooded", "against calm, ratio", 3),

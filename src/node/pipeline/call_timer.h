@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* call_timer.h: measures the time that contracts take for the disk, beyond what their fuel pays
- * for. The mempool then holds further calls back (docs/spec/pages.md#pacing). It belongs to the
- * thread that executes. */
+ * for. The mempool then holds further calls back (docs/spec/pages.md#pacing). It also tells the
+ * mempool their fuel. It belongs to the thread that executes. */
 #ifndef CR_NODE_PIPELINE_CALL_TIMER_H
 #define CR_NODE_PIPELINE_CALL_TIMER_H
 

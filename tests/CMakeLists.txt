@@ -59,7 +59,7 @@ endif()
 
 # The day of a contract's author. The kits need Rust and npm.
 cr_e2e(SCRIPTS contract_interfaces contract_scripts)
-cr_e2e(LONG SCRIPTS contract_builds contract_kits)
+cr_e2e(LONG SCRIPTS contract_builds contract_convert contract_kits)
 
 cr_e2e(LONG SCRIPTS backup_replay last_history log_repair lost_records lost_sectors pages_repair stranded_log)
 cr_e2e(LONG SCRIPTS discard)

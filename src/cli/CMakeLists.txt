@@ -16,7 +16,7 @@ cr_layer(cli
         context/chosen.c context/make.c context/network_file.c context/stored.c
         contract/cost.c contract/module.c contract/new.c contract/sandbox.c contract/script.c contract/script_command.c
         contract/script_expect.c contract/script_show.c contract/script_steps.c contract/script_words.c
-        contract/templates.c
+        contract/templates.c contract/convert.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c
         contract/guard.c contract/script_import.c
         gateway.c

@@ -20,6 +20,7 @@ extern const struct cr_command cr_record_commands[], cr_query_commands[], cr_his
     cr_policy_commands[], cr_tlog_commands[], cr_receipt_commands[], cr_reconcile_commands[],
     cr_gateway_commands[], cr_token_commands[], cr_bench_commands[], cr_repair_commands[],
     cr_key_copies_commands[], cr_version_commands[], cr_statement_commands[];
+extern const struct cr_command cr_contract_convert_commands[];
 extern const struct cr_command cr_contract_new_commands[], cr_contract_test_commands[],
     cr_contract_check_commands[], cr_contract_send_commands[], cr_contract_read_commands[],
     cr_contract_interface_commands[], cr_contract_verify_commands[], cr_link_new_commands[],
@@ -36,6 +37,7 @@ static const struct cr_command *const tables[] = {cr_record_commands,
                                                   cr_seal_readers_commands,
                                                   cr_seal_show_commands,
                                                   cr_contract_send_commands,
+                                                  cr_contract_convert_commands,
                                                   cr_contract_read_commands,
                                                   cr_contract_interface_commands,
                                                   cr_contract_verify_commands,

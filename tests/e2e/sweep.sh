@@ -8,5 +8,5 @@ also_ended() {
     local list
     for list in "$home"/world*/*/localnet.json; do "$creto" localnet down --home "${list%/*}" &>/dev/null; done
 }
-must 'the contracts are built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home"/{counter,link}.wasm
+must 'the contracts are built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home"/{counter,link,steps}.wasm
 check 'each command bears each disturbance' python3 -B "$CRETO_ROOT/tests/sweep/sweep.py" "$home" "$api_port" "$@"

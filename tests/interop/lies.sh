@@ -17,6 +17,6 @@ bundle() {
     printf 'export * from "%s";\n' "$clients"/js/src/{,sealed/}index.ts >"$home/all.ts"
     esbuild "$home/all.ts" --bundle --packages=external --format=esm --platform=node --outfile="$home/creto.mjs"
 }
-must 'the contracts are built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home"/{counter,link}.wasm
+must 'the contracts are built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home"/{counter,link,steps}.wasm
 must 'the JavaScript library is bundled' works bundle
 check 'no lie changes a result' "$CRETO_ROOT/.deps/python/bin/python" -m lies "$home" "$api_port" "$@"

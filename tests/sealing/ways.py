@@ -20,7 +20,7 @@ NO_CONTRACT = "cc" * 32
 # These sign, but take no key of a record. The commands `seal` write the own records of collections.
 WITHOUT_RECORDS = {f"{noun} {verb}" for noun, verbs in {
     "account": "register key lock cancel recovery enrol leave show",
-    "contract": "upgrade publish",
+    "contract": "upgrade publish convert",
     "decider": "set",
     "group": "new change",
     "link": "new trust freeze relay import",

@@ -166,6 +166,8 @@ scenario("contract upgrade, of the code", lambda w: f"{w.new_contract('--notice 
 scenario("contract receipt", lambda w: f"{w.contract} --out receipt")
 scenario("contract test", lambda w: str(w.file(f"import counter {w.contract}\nquery counter show\n")),
          varies=r"\S+(?=: passed)")
+scenario("contract convert", lambda w: w.json(f"contract deploy {w.modules}/steps.wasm")["contract"],
+         counted=lambda transactions: [])  # a further step changes nothing
 scenario("contract query", lambda w: f"{w.contract} show")
 scenario("contract show", lambda w: f"{w.contract} --out contract")
 scenario("contract list", lambda w: w.contract and "--limit 2")

@@ -131,7 +131,7 @@ def sweep_share(number, options):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", type=Path, help="has counter.wasm and link.wasm, and gets the networks")
+    parser.add_argument("folder", type=Path, help="has the contracts, and gets the networks")
     parser.add_argument("port", type=int, help="the first of 40")
     parser.add_argument("--kind", action="append", choices=KINDS, help="of disturbance; default: all")
     parser.add_argument("--only", default="", metavar="PATTERN", help="of the titles of the scenarios")

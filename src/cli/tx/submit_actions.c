@@ -178,6 +178,7 @@ static int fail_paid_earlier(const struct cr_tx *tx)
 /* Names the two cases in which the same command would not continue with this transaction. */
 static void warn_of_repetition(const struct cr_submit *s)
 {
+    if (s->own->repeats != NULL) return;
     if (s->pending.fd < 0 && s->end.delivery == CR_DELIVERY_FINAL && !cr_submit_is_exact(s))
         fputs("creto: it is final and has no pending file: do not repeat the command\n", stderr);
     else if (s->again && s->client_id == NULL)

@@ -28,6 +28,12 @@ static bool read_lifetime(struct cr_submit *s)
     return cr_quantity_read(s->lifetime, count, 1000, &s->ttl_ms) && s->ttl_ms > 0;
 }
 
+static bool names_one_transaction(const struct cr_submit *s)
+{
+    return s->client_id != NULL || s->as != NULL || s->receipt.path != NULL ||
+           strcmp(s->wait, "final") != 0;
+}
+
 /* Checks the values, and opens the nodes that they name. */
 static int apply_options(const struct cr_command *command, const struct cr_tx_command *own,
                          struct cr_submit *s)
@@ -43,6 +49,12 @@ static int apply_options(const struct cr_command *command, const struct cr_tx_co
     }
     if (s->is_unique && s->client_id == NULL)
         return cr_cli_fail(CR_EXIT_USAGE, "--unique needs --id");
+    if (own->repeats != NULL && names_one_transaction(s)) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "this command sends many transactions and waits for each; "
+                           "leave out --id, --as, --receipt and --wait");
+    }
+    s->again |= own->repeats != NULL;
     s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
     int code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
     if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
@@ -208,6 +220,23 @@ static bool may_fail_in_part(const struct cr_tx_file *file)
     return file->independent;
 }
 
+/* Each repetition begins as the first transaction did, with a new id, lifetime and timeout. */
+static int perform_all(struct cr_submit *s)
+{
+    static struct cr_submit first;
+    if (s->own->repeats == NULL) return cr_submit_perform(s);
+    first = *s;
+    for (;;) {
+        int code = cr_submit_perform(s);
+        if (code != CR_EXIT_OK || !*s->own->repeats) return code;
+        *s = first;
+        s->begin_us = cr_now_us();
+        code = set_client_id(s);
+        if (code == CR_EXIT_OK) code = cr_cli_chain(&s->urls, &s->chain);
+        if (code != CR_EXIT_OK) return code;
+    }
+}
+
 static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *root)
 {
     struct cr_tx_file_failure failure;
@@ -240,7 +269,7 @@ static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *roo
     memcpy(s->fields.chain, s->chain.chain, sizeof s->fields.chain);
     if (s->is_dry) return cr_submit_sign(s);
     if (s->registers) code = cr_submit_register(s);
-    return code == CR_EXIT_OK ? cr_submit_perform(s) : code;
+    return code == CR_EXIT_OK ? perform_all(s) : code;
 }
 
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,

@@ -67,6 +67,9 @@ struct cr_tx_command {
     int (*check_proposal)(const struct cr_hash *sender);
     /* May be NULL. Says what the outcome means for this command, and returns the exit code. */
     int (*conclude)(const struct cr_tx_outcome *outcome, int code);
+    /* May be NULL. `conclude` sets it to have the operations signed and sent once more. They must
+     * be safe to repeat. */
+    const bool *repeats;
 };
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own);

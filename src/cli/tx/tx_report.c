@@ -390,6 +390,8 @@ int cr_tx_report(const struct cr_tx_report *r)
         r->outcome->is_executed = is_executed;
         (void)snprintf(r->outcome->contract, sizeof r->outcome->contract, "%s",
                        cr_client_text(runs.description, "contract"));
+        (void)snprintf(r->outcome->output, sizeof r->outcome->output, "%s",
+                       cr_client_text(cr_client_step(runs.trace, 0), "output"));
     }
     if (r->json) {
         print_json(r, id, client_id, effect, &runs, has_results);

@@ -21,6 +21,7 @@ struct cr_tx_outcome {
     bool is_executed;                     /* by this run; false also for a proposal that is open */
     bool prints;                          /* the output is text, so more lines may follow */
     char contract[2 * CR_HASH_BYTES + 1]; /* that it has deployed, or empty */
+    char output[32]; /* the beginning of that of its first operation, if that is text */
     /* The transaction, if it is executed but the run that signed it has not concluded; else
      * NULL. */
     const struct cr_tx *resumed;

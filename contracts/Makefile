@@ -6,6 +6,7 @@
 #     make c                 those in one language; also rust and assemblyscript
 #     make bridges           the contracts that Creto ships: link, attestors, and the example judge
 #     make lint              rustfmt and clippy
+#     make test-kit          the unit tests of the kit for Rust
 
 OUT  ?= ../build/contracts
 DEPS := $(abspath ../.deps)
@@ -37,14 +38,21 @@ $(OUT)/link.wasm: WASM_LDFLAGS += -Wl,--max-memory=3145728
 $(OUT)/link.wasm: $(LINK_FILES) $(C_KIT_FILES) | c-toolchain $(OUT)
 	$(BUILD_C)
 
-CARGO_OPTIONS := --config kits/rust/config.toml --target-dir $(OUT)/cargo --release --locked --examples
+CARGO_OPTIONS := --config kits/rust/config.toml --target-dir $(OUT)/cargo --release --locked
 CARGO_OUT     := $(OUT)/cargo/wasm32-unknown-unknown/release/examples
 
-rust: | rust-toolchain $(OUT)
-	@$(BUILD_RUST) $(CARGO_OPTIONS)
+rust: credit | rust-toolchain $(OUT)
+	@$(BUILD_RUST) $(CARGO_OPTIONS) --example escrow --example counter --example probe
 	$(call FINISH_RUST,$(CARGO_OUT)/escrow.wasm,$(OUT)/escrow.wasm,examples/escrow/escrow.interface.json)
 	$(call FINISH_RUST,$(CARGO_OUT)/counter.wasm,$(OUT)/counter-rust.wasm,examples/counter/counter.interface.json)
 	$(call FINISH_RUST,$(CARGO_OUT)/probe.wasm,$(OUT)/probe-rust.wasm)
+
+# The flags come last once more, since the last --config wins.
+CREDIT_FLAGS := $(shell cat examples/credit/credit.flags)
+credit: RUST_OPTIONS += $(CREDIT_FLAGS)
+credit: | rust-toolchain $(OUT)
+	@$(BUILD_RUST) $(CARGO_OPTIONS) $(CREDIT_FLAGS) --example credit
+	$(call FINISH_RUST,$(CARGO_OUT)/credit.wasm,$(OUT)/credit.wasm,examples/credit/credit.interface.json)
 
 assemblyscript: $(OUT)/counter-assemblyscript.wasm
 
@@ -54,9 +62,12 @@ $(OUT)/counter-assemblyscript.wasm: examples/counter/counter.ts kits/assemblyscr
 
 lint: | rust-toolchain
 	$(CARGO) fmt --all --check
-	$(CARGO) clippy $(CARGO_OPTIONS) -- --deny warnings
+	$(CARGO) clippy $(RUST_OPTIONS) $(CARGO_OPTIONS) --examples -- --deny warnings
+
+test-kit: | rust-toolchain
+	$(CARGO) test --target-dir $(OUT)/cargo --locked --package creto --test kit
 
 $(OUT):
 	mkdir -p $@
 
-.PHONY: all c bridges rust assemblyscript lint
+.PHONY: all c bridges rust credit assemblyscript lint test-kit

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # `make` builds @NAME@.wasm, and `make test` runs the scripts *.test.
+# A file @NAME@.flags has further options for cargo.
 
 CRETO ?= creto
 
@@ -8,7 +9,9 @@ all: | rust-toolchain
 	@$(BUILD_RUST) --release --target-dir target
 	$(call FINISH_RUST,target/wasm32-unknown-unknown/release/contract.wasm,@NAME@.wasm,@NAME@.interface.json)
 
-include kit/kit.mk
+include kit/kit.mk $(wildcard *.mk)
+
+RUST_OPTIONS += $(shell cat @NAME@.flags 2>/dev/null)
 
 test: all
 	$(CRETO) contract test $(wildcard *.test)

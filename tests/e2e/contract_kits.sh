@@ -23,7 +23,7 @@ memory_of() { # memory_of MODULE: its first pages, and whether it stops growing 
 # ---- the examples ----
 must 'all examples are built' works make -C "$root/contracts" OUT="$modules"
 check 'rustfmt and clippy find nothing' works make -C "$root/contracts" OUT="$modules" lint
-for name in counter escrow token registry swap; do
+for name in counter escrow credit token registry swap; do
     check "the $name passes its script" passes "$modules" "$examples/$name/$name.test"
 done
 for language in rust assemblyscript; do
@@ -55,7 +55,7 @@ is_refused() { # is_refused FOLDER ID WHAT
     sed "s/WRONG/$2/; s/WHAT/$3/" "$root/tests/contracts/wrong_ids.test" >wrong.test && passes "$1" wrong.test
 }
 check 'no example pays an unknown id' is_refused "$modules" '${token.code}' 'no account'
-for name in token registry swap holder; do
+for name in token registry swap holder credits; do
     check "or the $name" is_refused "$modules" "\$$name" 'a contract'
 done
 
@@ -98,3 +98,37 @@ check 'a new swap passes' new_passes market --example swap
 check 'its token is the shipped one' cmp market/token.wasm "$modules/token.wasm"
 sed -i 's/TEXT("count")), 1)/TEXT("count")), 2)/' test/test.c
 check 'a changed contract is built again, and fails' fails_with 2 'expected the output 1, but got 2' make -C test test
+
+# ---- the kit for Rust ----
+check 'it passes its unit tests' works make -C "$root/contracts" OUT="$modules" test-kit
+check 'a new contract passes cargo test' fails_with 0 '1 passed' env -C 1st-try cargo test
+sed -i 's/path = "kit"/&, features = ["std"]/' 1st-try/Cargo.toml
+awk '/^```/ {inside = $0 == "```rust"; next} inside' "$root/docs/reference/rust-kit.md" |
+    cat - "$root/tests/contracts/with_std.rs" >1st-try/src/lib.rs
+cat >1st-try/1st-try.test <<'TXT'
+account a
+a: deploy it 1st-try.wasm
+a: call it offer {"seller":"$a"}
+expect event offered {"seller":"$a","price":null}
+query it distinct banana
+expect output 3
+query it distinct aaa
+expect message "only 1"
+a: call it report
+expect output "4000 bytes"
+TXT
+check 'it can use std, and freed memory' works make -C 1st-try test
+
+# So many keys make a leaf and the root of the list split in one call.
+terms='"beneficiary":"$seller","examiner":"$bank","amount":1,"days":30,"goods":"'$(printf %0500d 0)'"'
+{
+    sed '/deposit/q' "$examples/credit/credit.test"
+    echo 'owner: call credits grant {"role":"issuer","account":"$bank"}'
+    printf "bank: call credits issue {\"credit\":\"LC-%d\",$terms}\nexpect fuel 300000\n" {100001..100500}
+} >issue.test
+check 'a letter of credit with 500 bytes of goods takes at most 300,000 fuel' passes "$modules" issue.test
+
+if [ "${CR_EXHAUSTIVE:-}" = 1 ]; then
+    must 'the examples are built for protocol 4' works make -C "$root/contracts" OUT="$modules" PROTOCOL=4 rust
+    CR_NEXT_PROTOCOL=1 check 'they know contracts and pauses' passes "$modules" "$root/tests/contracts/pauses.test"
+fi

@@ -17,3 +17,11 @@ fn add() {
 fn show() {
     creto::output(creto::get_amount("count").to_text());
 }
+
+#[test]
+fn it_counts() {
+    let (mut ledger, caller) = (creto::testing::Ledger::default(), creto::Id([1; 32]));
+    assert_eq!(ledger.call(caller, add, ""), Ok("1".into()));
+    assert_eq!(ledger.call(caller, add, ""), Ok("2".into()));
+    assert_eq!(ledger.events.len(), 2);
+}

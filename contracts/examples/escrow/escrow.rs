@@ -3,7 +3,8 @@
 //!
 //! The seller can refund the buyer at any time, and after the deadline anybody can. The time of the
 //! ledger proves that a moment has passed, but not that it lies ahead. So the deadline forbids
-//! nothing: it allows `close`, and the first of `release` and `close` decides.
+//! nothing: it allows `close`, and the first of `release` and `close` decides. With the kit's feature
+//! `protocol-4`, a pause of all contracts moves the deadline by its length.
 //!
 //! The record `deal/NAME` has the state: `open`, `released`, `refunded` or `closed`. `terms/NAME`
 //! never changes. Anybody can open a deal of any free name, so a seller reads the terms first.
@@ -15,7 +16,7 @@ use alloc::string::String;
 use creto::json::{Object, Writer};
 use creto::{fail, join, require, Amount, Id};
 
-creto::export!(open, show, release, refund, close);
+creto::export!(init, open, show, release, refund, close);
 
 struct Deal {
     name: String,
@@ -24,6 +25,8 @@ struct Deal {
     amount: Amount,
     /// In Unix milliseconds.
     deadline: Option<Amount>,
+    /// The milliseconds that the network had paused before the deal.
+    paused: Amount,
 }
 
 impl Deal {
@@ -42,6 +45,7 @@ impl Deal {
             seller: terms.take("seller").id(),
             amount: terms.take("amount").amount(),
             deadline: terms.optional("deadline").map(|deadline| deadline.amount()),
+            paused: terms.optional("paused").map_or(Amount::ZERO, |paused| paused.amount()),
         }
     }
 
@@ -52,6 +56,9 @@ impl Deal {
             .put("amount", &self.amount);
         if let Some(deadline) = &self.deadline {
             terms = terms.put("deadline", deadline);
+        }
+        if self.paused > Amount::ZERO {
+            terms = terms.put("paused", &self.paused);
         }
         creto::put(join(&["terms/", &self.name]), terms.finish());
     }
@@ -79,6 +86,10 @@ fn take_name(input: &mut Object) -> String {
     name
 }
 
+fn init() {
+    creto::mark_contract();
+}
+
 /// `{"deal":NAME,"seller":ID,"deadline":UNIX_MS}`, paid by the buyer. The deadline is optional.
 fn open() {
     let context = creto::context();
@@ -90,6 +101,7 @@ fn open() {
         seller: input.take("seller").id(),
         amount: creto::amount(),
         deadline: input.optional("deadline").map(|deadline| deadline.amount()),
+        paused: Amount::new(creto::known_paused_ms()),
     };
     input.close();
 
@@ -97,6 +109,7 @@ fn open() {
     require(deal.amount > Amount::ZERO, "the buyer must pay");
     require(creto::balance(&deal.seller).is_some(), "the seller is no account");
     require(deal.seller != context.id, "the seller is the escrow itself");
+    require(!creto::is_contract(&deal.seller), "the seller is a contract");
     if let Some(deadline) = deal.deadline {
         require(deadline.get() > context.time_ms, "the deadline (Unix milliseconds) has passed");
     }
@@ -130,6 +143,7 @@ fn refund() {
 fn close() {
     let deal = Deal::from_input();
     let deadline = deal.deadline.unwrap_or_else(|| fail("the deal has no deadline"));
+    let deadline = deadline + Amount::new(creto::known_paused_ms()).saturating_sub(deal.paused);
     require(creto::context().time_ms >= deadline.get(), "the deadline has not passed");
     deal.settle(&deal.buyer, "closed");
 }

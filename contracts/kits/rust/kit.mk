@@ -12,17 +12,20 @@ STAMP       := sh $(firstword $(wildcard $(RUST_KIT)stamp.sh) $(RUST_KIT)../stam
 # These would replace the options of config.toml.
 unexport RUSTFLAGS CARGO_ENCODED_RUSTFLAGS
 
+# With PROTOCOL=4 a module uses the host functions of that protocol, and older chains refuse it.
+RUST_OPTIONS = --target wasm32-unknown-unknown $(if $(filter-out 3,$(PROTOCOL)),--features creto/protocol-$(PROTOCOL))
+
 # A panic names its source file. The paths of this folder, of crates and of Rust's library are replaced, so that
 # everybody builds the same bytes.
 RUST_COMMIT = $$($(RUSTC) -vV | sed -n 's/^commit-hash: //p')
-BUILD_RUST  = $(CARGO) build --config "target.wasm32-unknown-unknown.rustflags = [ \
+BUILD_RUST  = $(CARGO) build $(RUST_OPTIONS) --config "target.wasm32-unknown-unknown.rustflags = [ \
     \"--remap-path-prefix=$$(pwd -P)=.\", \
     \"--remap-path-prefix=$${CARGO_HOME:-$$HOME/.cargo}=cargo\", \
     \"--remap-path-prefix=$$($(RUSTC) --print sysroot)/lib/rustlib/src/rust=/rustc/$(RUST_COMMIT)\"]"
 
 # $(call FINISH_RUST,BUILT,MODULE,INTERFACE) copies what cargo has built, and stamps the copy.
 FINISH_RUST = @cp $1 $2 && $(STAMP) $2 "$$($(RUSTC) --version | cut -d ' ' -f 1,2)" \
-    "$$(sed -n '/^ *[]["a-z]/p' $(RUST_CONFIG))" "$(strip $3)"
+    "$$(sed -n '/^ *[]["a-z]/p' $(RUST_CONFIG)) $(RUST_OPTIONS)" "$(strip $3)"
 
 .PHONY: rust-toolchain
 rust-toolchain:

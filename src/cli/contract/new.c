@@ -10,7 +10,8 @@
 #include "cli/contract/templates.h"
 #include "cli/shell.h"
 
-#define EXAMPLES "counter (c, rust), escrow (rust), token (c), registry (c), swap (c)"
+#define EXAMPLES \
+    "counter (c, rust), escrow (rust), token (c), registry (c), swap (c), credit (rust)"
 
 enum { NAME_BYTES_MAX = 64 };
 
@@ -56,11 +57,12 @@ static int choose_folder(struct project *project, const char *path)
 
 static bool name_collides(const struct project *project)
 {
-    char source[NAME_BYTES_MAX + sizeof ".c"];
+    char source[NAME_BYTES_MAX + sizeof ".c"], rules[NAME_BYTES_MAX + sizeof ".mk"];
     (void)snprintf(source, sizeof source, "%s.c", project->name);
+    (void)snprintf(rules, sizeof rules, "%s.mk", project->name);
     for (const struct cr_template_file *file = project->template->others; file && file->path;
          file++)
-        if (strcmp(file->path, source) == 0) return true;
+        if (strcmp(file->path, source) == 0 || strcmp(file->path, rules) == 0) return true;
     return false;
 }
 
@@ -197,7 +199,7 @@ const struct cr_command cr_contract_new_commands[] = {
      "  $ creto contract new escrow --language rust && make -C escrow test\n"
      "  $ creto contract new points --example token\n"
      "\n"
-     "  The examples are " EXAMPLES ".\n",
+     "  The examples are\n  " EXAMPLES ".\n",
      NULL},
     {0},
 };

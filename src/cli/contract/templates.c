@@ -41,6 +41,13 @@ EMBED(kit_rust_json_rs, "kits/rust/src/json.rs");
 EMBED(kit_rust_ledger_rs, "kits/rust/src/ledger.rs");
 EMBED(kit_rust_map_rs, "kits/rust/src/map.rs");
 EMBED(kit_rust_runtime_rs, "kits/rust/src/runtime.rs");
+EMBED(kit_rust_binary_rs, "kits/rust/src/binary.rs");
+EMBED(kit_rust_control_rs, "kits/rust/src/control.rs");
+EMBED(kit_rust_heap_rs, "kits/rust/src/heap.rs");
+EMBED(kit_rust_ordered_rs, "kits/rust/src/ordered.rs");
+EMBED(kit_rust_testing_rs, "kits/rust/src/testing.rs");
+EMBED(kit_rust_testing_host_rs, "kits/rust/src/testing_host.rs");
+EMBED(kit_rust_tree_rs, "kits/rust/src/tree.rs");
 
 EMBED(example_counter_c, "examples/counter/counter.c");
 EMBED(example_counter_interface, "examples/counter/counter.interface.json");
@@ -48,6 +55,13 @@ EMBED(example_counter_rs, "examples/counter/counter.rs");
 EMBED(example_counter_test, "examples/counter/counter.test");
 EMBED(example_escrow_rs, "examples/escrow/escrow.rs");
 EMBED(example_escrow_test, "examples/escrow/escrow.test");
+EMBED(example_escrow_interface, "examples/escrow/escrow.interface.json");
+EMBED(example_credit_rs, "examples/credit/credit.rs");
+EMBED(example_credit_test, "examples/credit/credit.test");
+EMBED(example_credit_flags, "examples/credit/credit.flags");
+EMBED(example_credit_interface, "examples/credit/credit.interface.json");
+EMBED(example_credit_patch, "examples/credit/faulty.patch");
+EMBED(example_credit_token, "examples/credit/token.mk");
 EMBED(example_token_c, "examples/token/token.c");
 EMBED(example_token_flags, "examples/token/token.flags");
 EMBED(example_token_interface, "examples/token/token.interface.json");
@@ -94,6 +108,13 @@ static const struct cr_template_file rust_kit[] = {
     {"kit/src/ledger.rs", cr_kit_rust_ledger_rs},
     {"kit/src/map.rs", cr_kit_rust_map_rs},
     {"kit/src/runtime.rs", cr_kit_rust_runtime_rs},
+    {"kit/src/binary.rs", cr_kit_rust_binary_rs},
+    {"kit/src/control.rs", cr_kit_rust_control_rs},
+    {"kit/src/heap.rs", cr_kit_rust_heap_rs},
+    {"kit/src/ordered.rs", cr_kit_rust_ordered_rs},
+    {"kit/src/testing.rs", cr_kit_rust_testing_rs},
+    {"kit/src/testing_host.rs", cr_kit_rust_testing_host_rs},
+    {"kit/src/tree.rs", cr_kit_rust_tree_rs},
     {0},
 };
 
@@ -118,12 +139,26 @@ static const struct cr_template_file swap_others[] = {
 static const struct cr_template_file counter_others[] = {
     {"@NAME@.interface.json", cr_example_counter_interface}, {0}};
 
+static const struct cr_template_file escrow_others[] = {
+    {"@NAME@.interface.json", cr_example_escrow_interface}, {0}};
+
+static const struct cr_template_file credit_others[] = {
+    {"@NAME@.interface.json", cr_example_credit_interface},
+    {"@NAME@.flags", cr_example_credit_flags},
+    {"faulty.patch", cr_example_credit_patch},
+    {"token.mk", cr_example_credit_token},
+    {0},
+};
+
 const struct cr_template cr_templates[] = {
     {"counter", "c", "@NAME@.c", cr_example_counter_c, cr_example_counter_test, c_kit,
      counter_others},
     {"counter", "rust", "src/lib.rs", cr_example_counter_rs, cr_example_counter_test, rust_kit,
      counter_others},
-    {"escrow", "rust", "src/lib.rs", cr_example_escrow_rs, cr_example_escrow_test, rust_kit, NULL},
+    {"escrow", "rust", "src/lib.rs", cr_example_escrow_rs, cr_example_escrow_test, rust_kit,
+     escrow_others},
+    {"credit", "rust", "src/lib.rs", cr_example_credit_rs, cr_example_credit_test, rust_kit,
+     credit_others},
     {"token", "c", "@NAME@.c", cr_example_token_c, cr_example_token_test, c_kit, token_others},
     {"registry", "c", "@NAME@.c", cr_example_registry_c, cr_example_registry_test, c_kit,
      registry_others},

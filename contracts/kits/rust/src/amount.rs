@@ -36,9 +36,29 @@ impl Amount {
     }
 
     pub fn to_text(self) -> String {
-        let mut text = if self.0 < 10 { String::new() } else { Amount(self.0 / 10).to_text() };
-        text.push(char::from(b'0' + (self.0 % 10) as u8));
-        text
+        let (mut digits, mut rest, mut start) = ([0; 19], self.0, 0);
+        for (i, digit) in digits.iter_mut().enumerate().rev() {
+            (*digit, rest, start) = (b'0' + (rest % 10) as u8, rest / 10, i);
+            if rest == 0 {
+                break;
+            }
+        }
+        // SAFETY: Digits are UTF-8.
+        crate::join(&[unsafe {
+            core::str::from_utf8_unchecked(digits.get(start..).unwrap_or_default())
+        }])
+    }
+
+    /// `self * factor / divisor`, rounded down. Only the result must be an amount.
+    pub fn mul_div(self, factor: Amount, divisor: Amount) -> Amount {
+        require(divisor.0 > 0, "division by 0");
+        let result = u128::from(self.0) * u128::from(factor.0) / u128::from(divisor.0);
+        Amount::new(result.try_into().unwrap_or(u64::MAX))
+    }
+
+    /// The difference, or 0 if `other` is larger.
+    pub fn saturating_sub(self, other: Amount) -> Amount {
+        Amount(self.0.saturating_sub(other.0))
     }
 }
 

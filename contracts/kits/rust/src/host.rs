@@ -15,6 +15,10 @@ extern "C" {
     pub fn read(key: *const u8, key_count: usize, out: *mut u8, room: usize) -> i32;
     pub fn balance(account: *const u8) -> i64;
     pub fn weight(group: *const u8, member: *const u8) -> i64;
+    /// From protocol 4 on.
+    pub fn kind(id: *const u8) -> i32;
+    /// From protocol 4 on.
+    pub fn paused() -> i64;
     pub fn put(key: *const u8, key_count: usize, value: *const u8, value_count: usize);
     pub fn delete(key: *const u8, key_count: usize);
     pub fn transfer(to: *const u8, amount: i64);

@@ -9,7 +9,8 @@ use alloc::vec::Vec;
 const VALUE_BYTES_MAX: usize = 8192;
 
 /// What a host function with `out` returns. It never has more than `room` bytes.
-fn receive(room: usize, function: impl FnOnce(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
+#[inline(never)]
+fn receive(room: usize, function: &dyn Fn(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
     let mut bytes = Vec::with_capacity(room);
     let count = usize::try_from(function(bytes.as_mut_ptr(), room)).ok()?;
     // SAFETY: The host has written this many bytes.
@@ -45,7 +46,7 @@ pub fn context() -> Context {
 }
 
 pub fn input() -> Vec<u8> {
-    receive(VALUE_BYTES_MAX, |out, room| unsafe { host::input(out, room) }).unwrap_or_default()
+    receive(VALUE_BYTES_MAX, &|out, room| unsafe { host::input(out, room) }).unwrap_or_default()
 }
 
 pub fn output(output: impl AsRef<[u8]>) {
@@ -78,8 +79,17 @@ pub fn log(line: impl AsRef<[u8]>) {
 
 /// An own record. Its key has 1 to 191 bytes, without the contract's id and the slash.
 pub fn get(key: impl AsRef<[u8]>) -> Option<Vec<u8>> {
+    get_bytes(key.as_ref())
+}
+
+fn get_bytes(key: &[u8]) -> Option<Vec<u8>> {
+    receive(VALUE_BYTES_MAX, &|out, room| unsafe { host::get(key.as_ptr(), key.len(), out, room) })
+}
+
+/// Whether there is such an own record.
+pub fn has(key: impl AsRef<[u8]>) -> bool {
     let key = key.as_ref();
-    receive(VALUE_BYTES_MAX, |out, room| unsafe { host::get(key.as_ptr(), key.len(), out, room) })
+    unsafe { host::get(key.as_ptr(), key.len(), [].as_mut_ptr(), 0) >= 0 }
 }
 
 pub fn put(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
@@ -118,7 +128,7 @@ pub struct Record {
 /// Any record of the ledger, by its whole key.
 pub fn read(key: impl AsRef<[u8]>) -> Option<Record> {
     let key = key.as_ref();
-    let bytes = receive(32 + 32 + 8 + VALUE_BYTES_MAX, |out, room| unsafe {
+    let bytes = receive(32 + 32 + 8 + VALUE_BYTES_MAX, &|out, room| unsafe {
         host::read(key.as_ptr(), key.len(), out, room)
     })?;
     let (owner, rest) = bytes.split_first_chunk()?;
@@ -142,6 +152,55 @@ pub fn weight(group: &Id, member: &Id) -> Option<u64> {
     u64::try_from(unsafe { host::weight(group.0.as_ptr(), member.0.as_ptr()) }).ok()
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Account,
+    Group,
+    Contract,
+}
+
+/// `None`: nothing has this id. A module that calls it needs protocol 4.
+pub fn kind(id: &Id) -> Option<Kind> {
+    match unsafe { host::kind(id.0.as_ptr()) } {
+        1 => Some(Kind::Account),
+        2 => Some(Kind::Group),
+        3 => Some(Kind::Contract),
+        _ => None,
+    }
+}
+
+/// The ledger time that has passed in pauses. A module that calls it needs protocol 4.
+pub fn paused_ms() -> u64 {
+    unsafe { host::paused() as u64 }
+}
+
+/// For `init`: lets [`is_contract`] of others know this contract in protocol 3.
+pub fn mark_contract() {
+    put("contract", "1")
+}
+
+/// Without the feature `protocol-4` it knows only contracts that have marked themselves.
+pub fn is_contract(id: &Id) -> bool {
+    if cfg!(feature = "protocol-4") {
+        return kind(id) == Some(Kind::Contract);
+    }
+    // Anybody can write this key for an account, so the writer decides.
+    let key = crate::join(&[&id.to_hex(), "/contract"]);
+    let mut owner_and_writer = [Id::ZERO; 2];
+    let count =
+        unsafe { host::read(key.as_ptr(), key.len(), (&raw mut owner_and_writer).cast(), 64) };
+    count >= 0 && owner_and_writer[1] == *id
+}
+
+/// For a source that serves both protocols: always 0 without the feature `protocol-4`.
+pub fn known_paused_ms() -> u64 {
+    if cfg!(feature = "protocol-4") {
+        paused_ms()
+    } else {
+        0
+    }
+}
+
 /// Pays from the contract's balance.
 pub fn transfer(to: &Id, amount: Amount) {
     unsafe { host::transfer(to.0.as_ptr(), amount.get() as i64) }
@@ -162,7 +221,7 @@ pub fn call(
     input: impl AsRef<[u8]>,
 ) -> Vec<u8> {
     let (code, input) = (code.unwrap_or(&Id::ZERO), input.as_ref());
-    let output = receive(VALUE_BYTES_MAX, |out, room| unsafe {
+    let output = receive(VALUE_BYTES_MAX, &|out, room| unsafe {
         host::call(
             contract.0.as_ptr(),
             code.0.as_ptr(),

@@ -40,7 +40,8 @@ void cr_rules_settle_proposal(const struct cr_context *context, enum cr_result r
                               uint32_t position);
 
 /* The votes that the epoch after `epoch`, the running one, would have if it began now; in any
- * protocol. `now_ms` is the ledger time; with 0 each seat counts as having a recent READY. `goals` may be NULL. False: the epoch is not known. */
+ * protocol. `now_ms` is the ledger time; with 0 each seat counts as having a recent READY.
+ * `goals` may be NULL. False: the epoch is not known. */
 bool cr_rules_next_votes(const struct cr_genesis *genesis, const struct cr_state *state,
                          uint64_t epoch, uint64_t now_ms, struct cr_entry_committee *next,
                          struct cr_vote_goals *goals);

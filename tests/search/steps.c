@@ -129,7 +129,7 @@ static void take_step(struct history *h, uint32_t step)
     if (step == STEP_HABIT && h->habits_count < HABITS_MAX) h->habits[h->habits_count++] = h->prng;
 }
 
-/* The way to the protocol of the plan, if the deciding account can take it, and the first contracts. */
+/* The way to the planned protocol, if the decider can take it, and the first contracts. */
 static void begin_contracts(struct history *h)
 {
     struct action a = {.op.type = CR_OP_SETTINGS};

@@ -9,7 +9,7 @@
 #include "ledger/staking/votes.h"
 
 /* Call it before the settings advance. `commit_ms` is the ledger time of the closing commit. If the
- * agreed time has stood still, the epoch ends later, by a step that no READY could have followed. */
+ * agreed time has stood still, the epoch ends later, by a step that no READY can follow. */
 void cr_staking_close_epoch(const struct cr_context *context, const struct cr_epoch_counts *counts,
                             uint64_t commit_ms);
 /* The votes of the epoch after the running one if it began now, and if the members that were absent

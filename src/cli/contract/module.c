@@ -43,10 +43,10 @@ static int report_refusal(const char *path, const struct cr_wasm_refusal *refusa
         (void)snprintf(name, sizeof name, " (%.*s)", (int)cr_min(refusal->name_bytes, 80),
                        (const char *)refusal->name);
     if (needed != 0) {
-        return cr_cli_fail(
-            CR_EXIT_USAGE,
-            "%s: bad-module: an import%s needs protocol %u, and this program has protocol %u; build the module without it",
-            path, name, needed, cr_newest_protocol());
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "%s: bad-module: an import%s needs protocol %u, and this "
+                           "program has protocol %u; build the module without it",
+                           path, name, needed, cr_newest_protocol());
     }
     return cr_cli_fail(CR_EXIT_USAGE, "%s: bad-module: at byte 0x%x%s: %s%s%s", path,
                        refusal->offset, name, refusal->reason, refusal->advice ? "; " : "",

@@ -162,10 +162,11 @@ static void warn_of_much_fuel(const json_t *values)
 {
     enum { BUSY_FUEL = 200 * 1000 * 1000 }; /* the slowest code takes about 5 ns for a unit */
     if (cr_client_number(values, "fuel_per_second") < BUSY_FUEL) return;
-    (void)cr_cli_fail(
-        CR_EXIT_OK,
-        "warning: from fuel_per_second=%d on, one caller can keep every node busy, and delay all transactions until an epoch ends with a lower setting",
-        BUSY_FUEL);
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: from fuel_per_second=%d on, one caller can keep every node "
+                      "busy, and delay all transactions until an epoch ends with a "
+                      "lower setting",
+                      BUSY_FUEL);
 }
 
 static int check_together(json_t *values, struct cr_urls *urls)

@@ -79,7 +79,7 @@ void cr_mempool_expect_fuel(struct cr_mempool *mempool, uint64_t due_us);
 void cr_mempool_set_cold(struct cr_mempool *mempool, bool is_cold);
 /* A transaction has taken this much from the budgets. Unknown ids are ignored. */
 void cr_mempool_learn_fuel(struct cr_mempool *mempool, const struct cr_hash *id, uint64_t fuel);
-/* Whether the available fuel is worth computing again: there are calls, or the budget was not full. */
+/* Whether the fuel is worth computing again: there are calls, or the budget was not full. */
 bool cr_mempool_wants_fuel(struct cr_mempool *mempool);
 /* A call that a vertex of this node has carried got `over-fuel`: it waits again. */
 void cr_mempool_retry(struct cr_mempool *mempool, const struct cr_hash *id);

@@ -98,8 +98,10 @@ static void check_ready(struct history *h, uint32_t seat)
     enum { RECENT_MS_MAX = 5 * 60 * 1000 };
     const struct network *net = &h->net;
     const struct node *node = &net->nodes[seat];
+    struct cr_seat holder;
     if (!has_feature(h, CR_FEATURE_LIVE_SEATS) || net->votes.stake[seat] > 0 ||
-        votes_in(h->world, epoch_of(h)).stake[seat] == 0 || seat_of(h, &node->id) != seat)
+        votes_in(h->world, epoch_of(h)).stake[seat] == 0 || !find_holder(h, seat, false, &holder) ||
+        !cr_hash_equal(&holder.id, &node->id))
         return;
     const uint64_t now_ms = net->agreed_ms == net->began_agreed_ms ? net->began_ms : net->now_ms;
     if (node->ready_ms == 0 || node->ready_ms + RECENT_MS_MAX <= now_ms)

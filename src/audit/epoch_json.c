@@ -69,11 +69,11 @@ static bool take_list(const struct parse *parse, const json_t *object, const cha
  * newest one: the signed hash of the table shows whether it still has that format. */
 static bool take_protocol(const struct parse *parse, const json_t *json)
 {
-    uint64_t protocol = CR_PROTOCOL_1;
-    if (json_object_get(json, "protocol") && !take_number(parse, json, "protocol", 1, &protocol))
+    uint64_t number = CR_PROTOCOL_1;
+    if (json_object_get(json, "protocol") && !take_number(parse, json, "protocol", 1, &number))
         return false;
-    if (protocol > UINT32_MAX) return refuse(parse, "'protocol' has more than 32 bits");
-    parse->out->protocol = (uint32_t)protocol;
+    if (number > UINT32_MAX) return refuse(parse, "'protocol' has more than 32 bits");
+    parse->out->protocol = (uint32_t)number;
     return !cr_protocol_has(parse->out->protocol, CR_FEATURE_GOVERNANCE) ||
            take_bytes(parse, json, "settings", parse->out->settings.bytes, CR_HASH_BYTES);
 }

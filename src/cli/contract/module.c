@@ -174,7 +174,7 @@ const struct cr_command cr_contract_check_commands[] = {
      "  $ creto contract check escrow/escrow.wasm\n"
      "\n"
      "  It needs no node. It lists the exports that have no parameters and no results.\n"
-     "  It also prints the fuel that each call pays for the module's size, the calls a second that\n"
+     "  It prints the fuel that each call pays for the module's size, the calls a second that\n"
      "  this allows in protocol 3 with the default budget, and the largest functions.\n",
      NULL},
     {0},

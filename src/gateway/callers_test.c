@@ -158,7 +158,10 @@ static void a_journal_serves_one_account_on_one_chain(void **state)
     assert_non_null(strstr(why, "another account"));
 }
 
-enum { SHARE = CR_TRIALS_PLACES / 2 };
+enum {
+    SHARE = CR_TRIALS_PLACES / 2,
+    SLOW_US = 1000 * 1000 * 1000, /* more than a test takes */
+};
 
 static struct caller *send_query(const char *token)
 {
@@ -177,13 +180,36 @@ static uint32_t count_calls(void)
     return count;
 }
 
+static void open_with_silent_node(void)
+{
+    OPEN_GATEWAY(.callers_file = callers_file);
+    node->answer = NULL;
+    free(gateway->trials);
+    gateway->trials = cr_trials_new(SLOW_US);
+    assert_non_null(gateway->trials);
+}
+
+static void a_slow_answer_leaves_fewer_places(void **state)
+{
+    (void)state;
+    enum { SMALL_SHARE = CR_TRIALS_FEW_PLACES / 2 };
+    open_with_silent_node();
+    send_query("reader");
+    const uint64_t late_us = cr_now_us() + SLOW_US;
+    cr_trials_advance(gateway->trials, late_us);
+    for (uint32_t i = 0; i < SMALL_SHARE; i++)
+        send_query("reader");
+    assert_int_equal(count_calls(), SMALL_SHARE);
+    send_query("writer");
+    assert_int_equal(count_calls(), SMALL_SHARE + 1);
+}
+
 /* The node answers nothing. The reader sends two queries more than its share, and later gives up
  * one that the node has. */
 static void callers_share_the_places_for_queries(void **state)
 {
     (void)state;
-    OPEN_GATEWAY(.callers_file = callers_file);
-    node->answer = NULL;
+    open_with_silent_node();
     for (uint32_t i = 0; i < SHARE + 2; i++)
         send_query("reader");
     assert_int_equal(count_calls(), SHARE);
@@ -218,6 +244,7 @@ int main(void)
         GATEWAY_TEST(it_signs_only_everyday_operations_and_chosen_contracts),
         GATEWAY_TEST(a_request_to_sign_needs_json_and_a_key),
         GATEWAY_TEST(a_journal_serves_one_account_on_one_chain),
+        GATEWAY_TEST(a_slow_answer_leaves_fewer_places),
         GATEWAY_TEST(callers_share_the_places_for_queries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -110,7 +110,7 @@ enum cr_err cr_gateway_open(struct cr_client *client, const struct cr_gateway_op
     gateway->client = client;
     gateway->options = *options;
     gateway->followers = cr_followers_new(client);
-    gateway->trials = cr_trials_new();
+    gateway->trials = cr_trials_new(CR_TRIALS_SLOW_US);
     const enum cr_err err = gateway->followers && gateway->trials
                                 ? open_files(gateway, why)
                                 : cr_client_fail(why, CR_ERR_FULL, "out of memory");

@@ -10,7 +10,7 @@ struct cr_gateway_trial {
     struct cr_forward *forward; /* NULL: it has left, and its call is `orphan` */
     struct cr_call *orphan;
     void (*ask)(struct cr_forward *forward);
-    uint64_t deadline_us;
+    uint64_t deadline_us, started_us;
     uint32_t caller;
     bool is_running;
 };
@@ -19,12 +19,14 @@ struct cr_trials {
     TAILQ_HEAD(, cr_gateway_trial) waiting, running;
     uint32_t places_of[CR_CALLERS];
     uint32_t callers_count; /* that have a place */
+    uint64_t slow_us, few_until_us;
 };
 
-struct cr_trials *cr_trials_new(void)
+struct cr_trials *cr_trials_new(uint64_t slow_us)
 {
     struct cr_trials *trials = calloc(1, sizeof *trials);
     if (!trials) return NULL;
+    trials->slow_us = slow_us;
     TAILQ_INIT(&trials->waiting);
     TAILQ_INIT(&trials->running);
     return trials;
@@ -47,9 +49,10 @@ void cr_trials_add(struct cr_forward *forward, void (*ask)(struct cr_forward *fo
 }
 
 /* One share stays free for the next caller, and each caller gets at least one place. */
-static bool has_place(const struct cr_trials *trials, uint32_t caller)
+static bool has_place(const struct cr_trials *trials, uint32_t caller, uint64_t now_us)
 {
-    return trials->places_of[caller] < cr_max(CR_TRIALS_PLACES / (trials->callers_count + 1), 1);
+    const uint32_t places = now_us < trials->few_until_us ? CR_TRIALS_FEW_PLACES : CR_TRIALS_PLACES;
+    return trials->places_of[caller] < cr_max(places / (trials->callers_count + 1), 1);
 }
 
 static void start_trial(struct cr_trials *trials, struct cr_gateway_trial *trial)
@@ -76,11 +79,15 @@ static void free_trial(struct cr_trials *trials, struct cr_gateway_trial *trial)
 
 void cr_trials_advance(struct cr_trials *trials, uint64_t now_us)
 {
+    const struct cr_gateway_trial *oldest = TAILQ_FIRST(&trials->running);
+    if (oldest && now_us >= oldest->started_us + trials->slow_us)
+        trials->few_until_us = now_us + CR_TRIALS_FEW_US;
     struct cr_gateway_trial *next;
     for (struct cr_gateway_trial *trial = TAILQ_FIRST(&trials->waiting); trial; trial = next) {
         struct cr_forward *forward = trial->forward;
         next = TAILQ_NEXT(trial, entry);
-        if (has_place(trials, trial->caller)) {
+        if (has_place(trials, trial->caller, now_us)) {
+            trial->started_us = now_us;
             start_trial(trials, trial);
         } else if (now_us >= trial->deadline_us) {
             free_trial(trials, trial);

@@ -77,3 +77,5 @@ changes=$(at contract upgrade echo.json v2.wasm 2>&1)
 check 'an upgrade lists a member that goes away' contains "$changes" 'echo.input.from goes away'
 check 'and an event' contains "$changes" 'the event import goes away'
 check 'after it the folder differs' fails_with 4 'does not build the code' at contract verify echo.json source
+sed s/v1.wasm/v2.wasm/ source/Makefile >source/GNUmakefile
+check 'only the Makefile counts' fails_with 4 'does not build the code' at contract verify echo.json source

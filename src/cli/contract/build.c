@@ -95,7 +95,9 @@ int cr_build_folder(const char *folder, cr_built_visit *visit, void *context)
 
     int code = visit_entries(folder, is_source, copy_entry, copy);
     (void)run_program((const char *[]){"chmod", "-R", "u+w", copy, NULL});
-    if (code == CR_EXIT_OK) code = run_program((const char *[]){"make", "-s", "-C", copy, NULL});
+    /* By itself, make would prefer a GNUmakefile to the Makefile that the user has reviewed. */
+    if (code == CR_EXIT_OK)
+        code = run_program((const char *[]){"make", "-s", "-C", copy, "-f", "Makefile", NULL});
     if (code == CR_EXIT_OK) code = visit_entries(copy, is_module, visit, context);
     (void)run_program((const char *[]){"rm", "-rf", "--", copy, NULL});
     return code;

@@ -145,6 +145,50 @@ fn a_record_has_fixed_bytes_and_no_others_are_read() {
     assert_eq!(failure(|| First::from_record(record)), "a record has an unknown version");
 }
 
+#[derive(Default)]
+struct Mixed {
+    flag: bool,
+    number: i64,
+    amounts: Vec<Option<Amount>>,
+    texts: Vec<Vec<String>>,
+    id: Option<Id>,
+}
+creto::binary!(Mixed { flag, number, amounts, texts, id });
+creto::version!(Mixed = 1);
+
+#[test]
+fn a_changed_record_is_refused_or_has_the_only_bytes_of_its_value() {
+    let refusals =
+        ["a record does not fit its type", "a record has an unknown version", "amount too large"];
+    let value = Mixed {
+        amounts: vec![Some(Amount::MAX), None],
+        texts: vec![vec![], vec!["ü€".into(), "".into()]],
+        id: Some(Id::ZERO),
+        ..Mixed::default()
+    };
+    let (mut random, mut accepted) = (Random(3), 0);
+    for _ in 0..3000 {
+        let mut record = value.to_record();
+        for _ in 0..=random.below(3) {
+            let (place, bound) = (random.below(record.len()), [3, 256][random.below(2)]);
+            match random.below(4) {
+                0 => record.insert(place, random.below(bound) as u8),
+                1 => drop(record.remove(place)),
+                _ => record[place] = random.below(bound) as u8,
+            }
+        }
+        let rewrite = || creto::output(Mixed::from_record(&record).to_record());
+        match Ledger::default().call(Id::ZERO, rewrite, "") {
+            Ok(output) => {
+                assert_eq!(output, record);
+                accepted += 1;
+            }
+            Err(message) => assert!(refusals.contains(&message.as_str()), "{message}"),
+        }
+    }
+    assert!((300..2700).contains(&accepted));
+}
+
 #[test]
 fn json_keeps_each_character_at_each_place_of_a_word() {
     for (character, place) in ('\0'..='ÿ').flat_map(|c| (0..9).map(move |place| (c, place))) {

@@ -71,6 +71,13 @@ EXPORT(init)
     creto_mark_contract();
 }
 
+/* An earlier code may have left no mark. */
+EXPORT(migrate)
+{
+    REQUIRE(creto_input().count == 0, "migrate takes no input");
+    creto_mark_contract();
+}
+
 /* {"asset":NAME,"about":TEXT}: in the caller's organisation. The caller holds it. */
 EXPORT(register)
 {

@@ -81,6 +81,13 @@ EXPORT(init)
     creto_mark_contract();
 }
 
+/* An earlier code may have left no mark. */
+EXPORT(migrate)
+{
+    REQUIRE(creto_input().count == 0, "migrate takes no input");
+    creto_mark_contract();
+}
+
 /* {ASSET,"price":N}, by the holder, after it has made the swap the asset's agent. */
 EXPORT(offer)
 {

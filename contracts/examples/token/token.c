@@ -106,9 +106,14 @@ static _Noreturn void refuse_member(const char *name, const char *problem)
     host_fail(text, text_count);
 }
 
-static void check_syntax(bool holds)
+__attribute__((noinline)) static void check_syntax(bool holds)
 {
     if (!holds) fail("invalid input");
+}
+
+static void check_end(void)
+{
+    check_syntax(at == input + input_count);
 }
 
 /* Skips white space, and takes the next byte if it is `c`. */
@@ -180,7 +185,7 @@ static void begin_with(unsigned wanted)
     } while (take(','));
     check_syntax(take('}'));
     take(' ');
-    check_syntax(at == input + input_count);
+    check_end();
     check_syntax((missing & ~(HAS(WAS) | HAS(RESERVE))) == 0);
 }
 
@@ -355,6 +360,14 @@ EXPORT(init)
     if (supply != 0) change_supply(supply);
 }
 
+/* An earlier code may have left no mark. */
+EXPORT(migrate)
+{
+    begin_call();
+    check_end();
+    set_record("contract", 1);
+}
+
 /* {"to":ID,"amount":N} */
 EXPORT(transfer)
 {
@@ -362,22 +375,30 @@ EXPORT(transfer)
     move_from(caller);
 }
 
+/* Pays the rest of the input, from the last receiver to the first. The caller gives the total
+ * before that, so that it cannot pay itself with tokens that it does not have. */
+static void pay_rest(uint64_t total)
+{
+    char *to = at;
+    at = to + ID_DIGITS + 1;
+    int64_t amount = take_amount(names[AMOUNT]);
+    total += (uint64_t)amount;
+    check_syntax((to[ID_DIGITS] == '=') & (total <= AMOUNT_MAX));
+    if (take(',')) {
+        pay_rest(total);
+    } else {
+        check_end();
+        change_balance(caller, -(int64_t)total);
+    }
+    change_balance(to, amount);
+}
+
 /* ID=N,ID=N,...: one or more transfers, for the least fuel. It emits no event. */
 EXPORT(pay)
 {
-    uint64_t total = 0;
     begin_call();
     require_running();
-    do {
-        char *to = at;
-        at = to + ID_DIGITS + 1;
-        int64_t amount = take_amount(names[AMOUNT]);
-        total += (uint64_t)amount;
-        check_syntax((to[ID_DIGITS] == '=') & (total <= AMOUNT_MAX));
-        change_balance(to, amount);
-    } while (take(','));
-    check_syntax(at == input + input_count);
-    change_balance(caller, -(int64_t)total);
+    pay_rest(0);
 }
 
 /* {"spender":ID,"amount":N,"was":N}: sets an allowance. Unless the amount is 0, the present one

@@ -72,3 +72,9 @@ send() { # send MEMBERS: prints the status
 before=$(money client.key)
 check 'it refuses a higher fee' equal "$(send '{fuel: 200000}')" 403
 check 'and finds fuel within its limit' equal "$(send '{}') $(money client.key)" "200 $((before - fee - 20))"
+
+# ---- a repetition from another machine; the lower limit stands for a fee that has risen ----
+payment=("$creto" transfer clerk.key 1 --id "$(printf %032d 1)" --valid-until $(($(commit_of 0) + 500)))
+check 'the limit stops the first run' fails_with 1 'above the limit' "${payment[@]}" --max-fee 9
+must 'the payment is made' works "${payment[@]}" --max-fee 10
+check 'a repetition finds its outcome' says final "${payment[@]}" --max-fee 9 --pending elsewhere

@@ -87,6 +87,10 @@ int cr_submit_store_entry(struct cr_submit *s);
 /* ---- submit_sign.c ---- */
 /* Makes `tx`. With --dry-run it signs nothing. */
 int cr_submit_sign(struct cr_submit *s);
+/* Looks for an outcome that one node of three cannot have invented. */
+enum cr_found cr_submit_find_outcome(struct cr_submit *s, const struct cr_hash *id);
+/* The exit code of a check: it is a failure only if no earlier run has an outcome. */
+int cr_submit_doubt_refusal(int code, enum cr_found found);
 
 /* ---- submit_send.c ---- */
 /* Sends `tx`, and replaces `end`. */

@@ -29,33 +29,18 @@ bool cr_submit_is_unfinished(int code, const struct cr_delivery_end *end)
 
 /* ---- before a transaction is sent ---- */
 
-/* Looks for an outcome that one node of three cannot have invented. */
-static enum cr_found find_outcome(struct cr_submit *s)
-{
-    char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
-    struct cr_read read;
-    cr_hex_encode(s->tx.id.bytes, CR_HASH_BYTES, path + strlen(path));
-    const enum cr_found found = cr_read(s->urls.client, CR_GET(path), &read);
-    const enum cr_delivery delivery = cr_delivery_judge(200, read.json);
-    cr_read_free(&read);
-    if (found != CR_FOUND) return found;
-    if (delivery != CR_DELIVERY_FINAL && delivery != CR_DELIVERY_REJECTED) return CR_ABSENT;
-    return read.warning[0] == 0 ? CR_FOUND : CR_FAILED;
-}
-
 /* Runs the command's check of a new transaction, unless this one has executed already. */
 static int check_new(struct cr_submit *s, bool may_have_executed)
 {
     if (s->own->check_new == NULL) return CR_EXIT_OK;
-    const enum cr_found found = may_have_executed ? find_outcome(s) : CR_ABSENT;
+    const enum cr_found found =
+        may_have_executed ? cr_submit_find_outcome(s, &s->tx.id) : CR_ABSENT;
     if (found == CR_FOUND) return CR_EXIT_OK;
     const int code = s->own->check_new(&(struct cr_tx_check){.urls = &s->urls,
                                                              .signer = &s->fields.account,
                                                              .until_us = cr_submit_deadline_us(s),
                                                              .json = s->json});
-    if (code != CR_EXIT_FAILED || found == CR_ABSENT) return code;
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "the nodes do not say whether an earlier run of this "
-                                        "command was executed; run the same command again");
+    return cr_submit_doubt_refusal(code, found);
 }
 
 /* The receipt of an earlier run must not keep the command from asking again after a recovery. */

@@ -69,6 +69,38 @@ static int guard(struct cr_submit *s, const struct cr_tx *fields, bool is_propos
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(&s->urls, &tx) : code;
 }
 
+enum cr_found cr_submit_find_outcome(struct cr_submit *s, const struct cr_hash *id)
+{
+    char path[32 + 2 * CR_HASH_BYTES] = "/v1/transactions/";
+    struct cr_read read;
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, path + strlen(path));
+    const enum cr_found found = cr_read(s->urls.client, CR_GET(path), &read);
+    const enum cr_delivery delivery = cr_delivery_judge(200, read.json);
+    cr_read_free(&read);
+    if (found != CR_FOUND) return found;
+    if (delivery != CR_DELIVERY_FINAL && delivery != CR_DELIVERY_REJECTED) return CR_ABSENT;
+    return read.warning[0] == 0 ? CR_FOUND : CR_FAILED;
+}
+
+int cr_submit_doubt_refusal(int code, enum cr_found found)
+{
+    if (code != CR_EXIT_FAILED || found == CR_ABSENT) return code;
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "the nodes do not say whether an earlier run of this "
+                                        "command was executed; run the same command again");
+}
+
+/* A transaction that has executed costs nothing more, whatever the fees are now. */
+static int limit_fee(struct cr_submit *s, const struct cr_tx_builder *builder)
+{
+    struct cr_tx_builder ended = *builder;
+    struct cr_hash id;
+    enum cr_found found = CR_ABSENT;
+    if (s->fee_max < UINT64_MAX && cr_submit_is_exact(s) && cr_tx_end(&ended, &id) == CR_OK)
+        found = cr_submit_find_outcome(s, &id);
+    if (found == CR_FOUND) return CR_EXIT_OK;
+    return cr_submit_doubt_refusal(cr_dry_run_limit_fee(&s->urls, *builder, s->fee_max), found);
+}
+
 /* Of the operations themselves, before any PROPOSE is put around them. */
 static int build(struct cr_submit *s, const struct cr_group_path *path, const json_t *operations,
                  struct cr_tx_builder *builder)
@@ -170,6 +202,6 @@ int cr_submit_sign(struct cr_submit *s)
     if (path.count > 0 && s->own->check_proposal != NULL) code = s->own->check_proposal(&s->from);
     if (code == CR_EXIT_OK) code = cr_cli_try_out(&s->urls, &builder, path.count > 0);
     if (code == CR_EXIT_OK) code = cr_proposing_wrap(&path, &s->fields, &builder);
-    if (code == CR_EXIT_OK) code = cr_dry_run_limit_fee(&s->urls, builder, s->fee_max);
+    if (code == CR_EXIT_OK) code = limit_fee(s, &builder);
     return code == CR_EXIT_OK ? sign(s, &builder) : code;
 }

@@ -29,6 +29,7 @@ struct asking {
     struct cr_subject subject;
     struct cr_poll poll;
     bool is_compared;
+    bool prefers_new;     /* nodes of version 0.4.0 count only if too few newer ones agree */
     uint64_t at, time_ms; /* that this round asks for; 0: the newest state */
     uint64_t answered_us; /* when the first answer was complete; 0: there is none */
     struct witness *witnesses[CR_VALIDATORS_MAX];
@@ -88,6 +89,25 @@ static void begin_round(struct asking *a, const struct cr_ruling *ruling)
     }
 }
 
+/* Whether version 0.4.0 may refuse or ignore a part of the question. A cursor can name a writer. */
+static bool needs_new_nodes(const struct asking *a)
+{
+    if (cr_subject_is(&a->subject, "/v1/trials", ""))
+        return strstr(a->path, "max_fee=") || strstr(a->path, "notice=");
+    if (cr_subject_is(&a->subject, "/v1/state", ""))
+        return strstr(a->path, "writer=") || strstr(a->path, "cursor=");
+    return cr_subject_is(&a->subject, "/v1/accounts/", "/statement") ||
+           cr_subject_is(&a->subject, "/v1/contracts/", "/receipt");
+}
+
+static bool is_too_old(const struct asking *a, const struct witness *w)
+{
+    if (!a->prefers_new || !w || w->word != CR_WORD_ANSWER || w->reply.height.commit > 0)
+        return false;
+    return w->reply.status == 400 ||
+           (cr_subject_is(&a->subject, "/v1/trials", "") && !json_object_get(w->json, "quote"));
+}
+
 /* Gives the poll what the pool knows now. */
 static void update_voices(struct asking *a)
 {
@@ -105,6 +125,7 @@ static void update_voices(struct asking *a)
         }
         voice->is_avoided = cr_pool_is_avoided(node);
         voice->word = w ? w->word : CR_WORD_NONE;
+        if (is_too_old(a, w)) voice->word = CR_WORD_STALE; /* so another node is asked */
         if (a->is_compared) {
             voice->weight =
                 w ? cr_pool_weigh(pool, w->reply.seat, &counted) : cr_pool_guess_weight(node);
@@ -309,6 +330,10 @@ static void conclude(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
     update_voices(a);
+    if (a->prefers_new && cr_rule_end(&a->poll).step != CR_RULE_ACCEPT) {
+        a->prefers_new = false; /* or one liar among old nodes would be believed */
+        update_voices(a);
+    }
     const struct cr_ruling ruling = prefer_archive(a, cr_rule_end(&a->poll));
     const struct witness *w = a->witnesses[ruling.chosen];
     if (ruling.step == CR_RULE_ACCEPT) {
@@ -578,6 +603,7 @@ struct cr_call *cr_ask_nodes(struct cr_client *client, const struct cr_question 
     a->call.slow_us = SLOW_US + r->wait_seconds * UINT64_C(1000000);
     a->call.preferred = has_favourite ? client->favourite : CR_NO_NODE;
     complete_subject(a);
+    a->prefers_new = needs_new_nodes(a);
     begin_poll(a, client);
     cr_call_start(client, &a->call);
     return &a->call;

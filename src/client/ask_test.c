@@ -337,6 +337,20 @@ static void a_doubt_carries_no_value_and_no_outcome(void **state)
     }
 }
 
+static void old_nodes_give_way_to_enough_new_ones(void **state)
+{
+    static const char refusal[] = "{\"type\":\"urn:creto:problem:malformed\"}";
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, refusal)->status = 400;
+    add(1, refusal)->status = 400;
+    add(2, PAGE("9", ".61"))->commit = 9;
+    assert_int_equal(cr_call_status(get("/v1/state?writer=" ID)), 400);
+    add(3, PAGE("9", ".61"))->commit = 9;
+    expect_body(get("/v1/state?writer=" ID), PAGE("9", ".61"), false);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -358,6 +372,7 @@ int main(void)
         cmocka_unit_test(one_archive_extends_a_pruned_history),
         cmocka_unit_test(a_node_that_names_no_commit_confirms_an_answer_without_it),
         cmocka_unit_test(a_doubt_carries_no_value_and_no_outcome),
+        cmocka_unit_test(old_nodes_give_way_to_enough_new_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

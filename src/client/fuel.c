@@ -103,7 +103,7 @@ struct cr_question cr_quote_question(const uint8_t *signed_part, size_t count,
         at += (size_t)snprintf(path + at, CR_QUOTE_PATH_BYTES - at, "%s%u", before, i);
         before = ".";
     }
-    if (order->fee_max < INT64_MAX)
+    if (order->fee_max <= INT64_MAX)
         (void)snprintf(path + at, CR_QUOTE_PATH_BYTES - at, "&max_fee=%" PRIu64, order->fee_max);
     return (struct cr_question){.request = {.method = "POST",
                                             .path = path,

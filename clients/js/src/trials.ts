@@ -6,7 +6,8 @@ import type { Likeness } from "./likeness.js";
 import type { Nodes } from "./nodes.js";
 import { checkLabel, encodeId, FUEL_MAX, type Operation, runsCode } from "./operations.js";
 import { type Outcome, readLabels } from "./outcomes.js";
-import { askNodes } from "./reads.js";
+import { plainWordOf } from "./poll.js";
+import { askNodes, type Question } from "./reads.js";
 import { resultOf } from "./reply.js";
 import type { Json } from "./shape.js";
 import type { Ending, TraceStep, Trap } from "./steps.js";
@@ -126,6 +127,19 @@ function questionOf(account: string, given: Operation[], terms: Terms, options?:
   return { path: `/v1/trials${options ? parametersOf(open, options) : ""}`, body, read };
 }
 
+/** Passes over the nodes of version 0.4.0. Undefined: too few others agree. */
+async function findQuoted(nodes: Nodes, question: Question<Trial>): Promise<Trial | undefined> {
+  const confirmed: Trial[] = [];
+  await askNodes<Trial>(nodes, {
+    ...question,
+    survey: { wordOf: (reply) => (reply.value?.quote ? plainWordOf(reply) : "doubt") },
+    onConfirmed: (trial) => confirmed.push(trial),
+  }).catch((error) => {
+    if (!(error instanceof NodeError)) throw error;
+  });
+  return confirmed[0];
+}
+
 /** `compare` is for answers that say nothing of a quote. Others must be equal. */
 export async function runDry(
   nodes: Nodes,
@@ -148,6 +162,8 @@ export async function runDry(
   let run = await ask(insists);
   if (run.needsQuote) run = await ask(true);
   if (!insists || run.result !== "ok") return run;
+  if (!run.quote)
+    run = (await findQuoted(nodes, questionOf(account, operations, terms, options))) ?? run;
   if (!run.quote) throw new NodeError("maxFee and skipNotice need nodes newer than 0.4.0");
   return maxFee !== undefined && run.quote.fee > maxFee ? { ...run, result: "fee-too-high" } : run;
 }

@@ -92,6 +92,14 @@ test("the fuel is that of the agreed quote", async (t) => {
   }
 });
 
+test("old nodes give way to enough that quote", async (t) => {
+  const sent = [];
+  const [old, newer] = [quoting(undefined, sent), quoting({ fee: 9, fuel: [170_000] }, sent)];
+  await assert.rejects(call(t, [old, old, old, newer], {}, { maxFee: 9 }), /newer than/);
+  await call(t, [old, old, newer, newer], {}, { maxFee: 9 });
+  assert.equal(sent.at(-1).operations[0].fuel, 170_000);
+});
+
 test("nothing is signed above maxFee, or if the fee is unknown", async (t) => {
   const [sent, paths] = [[], []];
   const nodes = [quoting({ fee: 9, fuel: [170_000] }, sent, paths)];

@@ -6,10 +6,11 @@ from typing import Any, cast
 from ._bytes import Text, demand, encode_id, to_bytes
 from ._errors import Error, NodeError
 from ._likeness import result_of
-from ._nodes import Nodes
+from ._nodes import Nodes, Reply
 from ._operations import FUEL_MAX, Operation, check_label, runs_code
 from ._reading import Reading
 from ._results import DryRun, Outcome, QueryResult, Trap
+from ._rule import Word
 from ._steps import fits_operations, is_ending, is_text, read_trace
 from ._transaction import decode_signed_part
 
@@ -76,6 +77,21 @@ class DryTrial(Reading):
                and fits_operations(answer["trace"], tx.operations, results), "its answer is about something else")
 
 
+class QuotingTrial(DryTrial):
+    """Passes over the nodes of version 0.4.0."""
+
+    def word_of(self, reply: Reply[Any]) -> Word:
+        if isinstance(reply.content, dict) and "quote" not in reply.content:
+            raise NodeError(f"{reply.peer.url} makes no quote")
+        return super().word_of(reply)
+
+    async def find_confirmed(self) -> DryRun:
+        ruling = await self.decide()
+        if ruling.step != "accept" or ruling.chosen.word != "answer" or self.nodes.are_divided():
+            raise NodeError("max_fee and skip_notice need nodes newer than 0.4.0")
+        return cast(DryRun, ruling.chosen.says.value())
+
+
 def find_open(given: Sequence[Operation], signed_part: bytes) -> list[int]:
     """The numbers of the operations without fuel. They are not those of `given`, because `once` adds some."""
     operations = decode_signed_part(signed_part)[0].operations[:RULE_OPERATIONS_MAX]
@@ -98,7 +114,7 @@ async def run_dry(nodes: Nodes, operations: Sequence[Operation], encode: Callabl
     run = cast(DryRun, await trial(nodes, signed_part, "?quote=1" + parameters, len(numbers)).run())
     if insists and run["result"] == "ok":
         if "quote" not in run:
-            raise NodeError("max_fee and skip_notice need nodes newer than 0.4.0")
+            run = await QuotingTrial(nodes, signed_part, "?quote=1" + parameters, len(numbers)).find_confirmed()
         if max_fee is not None and run["quote"]["fee"] > max_fee:
             run["result"] = "fee-too-high"
     return run

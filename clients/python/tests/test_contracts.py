@@ -71,6 +71,13 @@ class Contracts(NodeTest):
             self.call(liar, honest, honest)
             self.assert_signed(170_000)
 
+    def test_old_nodes_give_way_to_enough_that_quote(self):
+        old, new = self.quoting(), self.quoting(quote={"fee": 9, "fuel": [170_000]})
+        with self.assertRaisesRegex(Exception, "newer than"):
+            self.client(old, old, old, new).call(KEY, CONTRACT, "f", valid_until=9, max_fee=9)
+        self.client(old, old, new, new).call(KEY, CONTRACT, "f", valid_until=9, max_fee=9)
+        self.assert_signed(170_000)
+
     def test_nothing_is_signed_above_max_fee_or_if_the_fee_is_unknown(self):
         with self.assertRaisesRegex(Exception, "newer than"):
             self.client(self.quoting()).call(KEY, CONTRACT, "f", valid_until=9, max_fee=9)

@@ -165,6 +165,10 @@ static int judge_upgrade(const struct guard *guard, const struct cr_tx *tx, cons
     if (drops_input)
         (void)cr_cli_fail(code, "warning: nothing reads the input: %s", change.no_migration);
     if (!(drops_input || may_strand) || !freezes(tx, &op->to) || cr_cli_is_unguarded) return code;
+    const bool only_announces = tx == guard->outer && cr_client_number(contract, "notice_ms") > 0 &&
+                                json_object_get(contract, "upgrade") == NULL;
+    if (only_announces)
+        return cr_cli_fail(code, "warning: it also freezes, so applying it will need --unguarded");
     return cr_cli_fail(CR_EXIT_USAGE,
                        "this upgrade %s and freezes the contract %s, so nobody could repair it. "
                        "Freeze it when you have tried the new code, or add --unguarded if you "

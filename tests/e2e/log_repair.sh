@@ -33,7 +33,10 @@ localnet down
 check 'then its log is whole' is_whole 2
 
 spoil 1 commit:4 2 && spoil 2 commit:4 2 && rm -r node2/data/state
+works at 1 repair --apply # if an epoch has just ended, its start does not read these records
+: >node1/node.log
 must 'two nodes repair at once, one of them without a state' eval 'start_network 3; write 2 after-two'
+check 'the other one says so' logs 1 log-repaired
 localnet down
 check 'both logs are whole' eval 'is_whole 1 && is_whole 2'
 

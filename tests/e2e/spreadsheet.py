@@ -220,3 +220,5 @@ if __name__ == "__main__":
     with office() as opened:
         for word in sys.argv[1:]:
             run(opened, int(word))
+    sys.stdout.flush()
+    os._exit(0)  # the threads of uno can crash while Python cleans up

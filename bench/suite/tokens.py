@@ -31,9 +31,9 @@ def token_chain(receivers: list[str], options: str = "", next_protocol: str = "0
                  creto=f"env CR_NEXT_PROTOCOL={next_protocol} bin/creto") as net:
         call = {"op": "call", "contract": deploy(net, module("token"), json.dumps({"supply": 10**9})),
                 "function": "pay", "fuel": 200_000}
-        payment = {"to": receivers[0], "amount": 1}
+        payment: dict[str, object] = {"to": receivers[0], "amount": 1}
         batch = call | {"input": ",".join(f"{one}=1" for one in receivers), "fuel": 3 * 10**6}
-        operations = {"payment": {"op": "transfer", **payment}, "batch": batch,
+        operations = {"payment": payment | {"op": "transfer"}, "batch": batch,
                       "pay": call | {"input": f"{receivers[0]}=1"},
                       "transfer": call | {"function": "transfer", "input": json.dumps(payment, separators=(",", ":"))}}
         for name, operation in operations.items():

@@ -28,7 +28,9 @@ static size_t count_marks(const char *text, size_t count)
 /* Moves `bytes` ahead, and then past white space. */
 static void advance(struct cr_json_parser *parser, size_t bytes)
 {
-    const size_t end = parser->at + bytes + strspn(parser->text + parser->at + bytes, " \t\r\n");
+    size_t end = parser->at + bytes;
+    while (end < parser->count && memchr(" \t\r\n", parser->text[end], 4) != NULL)
+        end++;
     for (; parser->at < end; parser->at++)
         parser->line += parser->text[parser->at] == '\n';
 }

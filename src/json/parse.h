@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* parse.h: parses JSON that people have written, and explains their usual mistakes. The text is in
- * its plain form (base/text.h), and a zero byte follows it. */
+ * its plain form (base/text.h). */
 #ifndef CR_JSON_PARSE_H
 #define CR_JSON_PARSE_H
 

@@ -14,7 +14,7 @@ struct cr_spelling cr_bindings_spell(const char *label)
         const int letter = (uint8_t)label[i];
         const bool begins_word = i == 0 || out.snake[i - 1] == '_';
         out.snake[i] = (char)(isalnum(letter) ? letter : '_');
-        if (isalnum(letter)) out.camel[count++] = (char)(begins_word ? toupper(letter) : letter);
+        if (isalnum(letter)) out.camel[count++] = (char)(begins_word ? (toupper)(letter) : letter);
     }
     return out;
 }

@@ -23,15 +23,12 @@ static int run_program(const char *const words[])
     posix_spawn_file_actions_t actions;
     pid_t child = 0;
     int status = 0;
-    const union {
-        const char *const *given;
-        char *const *declared; /* posix_spawnp does not change them */
-    } list = {words};
+    char *const *list; /* posix_spawnp does not change the words */
+    memcpy(&list, &words, sizeof list);
     if (posix_spawn_file_actions_init(&actions) != 0)
         return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     int number = posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-    if (number == 0)
-        number = posix_spawnp(&child, words[0], &actions, NULL, list.declared, environ);
+    if (number == 0) number = posix_spawnp(&child, words[0], &actions, NULL, list, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     while (number == 0 && waitpid(child, &status, 0) < 0)
         if (errno != EINTR) number = errno;

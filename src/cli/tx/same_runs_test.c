@@ -121,7 +121,7 @@ static struct batch *draw_batch(void)
     for (uint32_t i = 0; i < count; i++) {
         if (draw(8) == 0) batch->ops[i].amount = draw(300);
         if (draw(6) > 0) continue;
-        batch->ops[i].fuel = draw(100 * 1000);
+        batch->ops[i].fuel = draw(100000);
         batch->order.open &= ~(1U << i);
     }
     return batch;
@@ -238,7 +238,7 @@ static void dry_run_sandbox_and_ledger_agree(void **unused)
         open_sandbox();
         group = create_group(world, &rule);
         const struct cr_op gift = {.type = CR_OP_TRANSFER, .to = group, .amount = draw(400)};
-        const struct cr_quota quota = {INT64_MAX, 5000 + draw(100 * 1000), INT64_MAX};
+        const struct cr_quota quota = {INT64_MAX, 5000 + draw(100000), INT64_MAX};
         EXPECT(send_op(world, 0, gift), OK);
         if (draw(2)) EXPECT(send_op(world, 0, op_quota(test_account(CALLER), quota)), OK);
         for (uint32_t i = 0; i < BATCHES; i++)

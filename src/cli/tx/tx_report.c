@@ -242,11 +242,12 @@ static int advise_on_proposal(const json_t *proposal, const struct cr_read *resu
     if (strcmp(state, "gone") == 0 || strcmp(state, "expired") == 0)
         return cr_cli_fail(CR_EXIT_FAILED, "the proposal was withdrawn or has expired");
     if (strcmp(state, "failed") == 0) {
-        if (strcmp(failure, "contract-failed") == 0) /* a failed proposal has no trace */
+        if (strcmp(failure, "contract-failed") == 0) { /* a failed proposal has no trace */
             (void)cr_cli_fail(CR_EXIT_FAILED,
                               "the contract has refused; a dry run has its message");
-        else
+        } else {
             cr_tx_explain(failure);
+        }
         return cr_cli_fail(
             CR_EXIT_FAILED,
             "the execution has failed (%s), which ends the proposal; to try again, make a new one",

@@ -218,7 +218,7 @@ static void calls_share_their_questions(void **state)
             assert_int_equal(submit(CR_OP_PUT, key, "plain", 0), CR_OK);
             if (i == 0) cr_call_free(call);
         }
-        UNTIL(client->open.tqh_first == NULL);
+        UNTIL(TAILQ_EMPTY(&client->open)) continue;
         assert_int_equal(ledger.reads, is_old ? 2 + CALLS : 1);
         assert_int_equal(ledger.submissions, CALLS);
         stop();

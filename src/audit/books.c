@@ -66,9 +66,11 @@ void cr_books_begin(struct cr_books *books, const struct cr_genesis *genesis, ui
     books->balances = json_object();
     books->unproven_of = json_object();
     books->wraps_of = json_object();
+    books->signers = json_object();
     for (uint32_t i = 0; i < genesis->accounts_count; i++) {
         const struct cr_hash account = cr_public_key_account(&genesis->accounts[i].key);
         cr_books_change(books, &account, genesis->accounts[i].balance);
+        cr_signers_add(books->signers, &genesis->accounts[i].key);
     }
 }
 
@@ -77,7 +79,8 @@ void cr_books_end(struct cr_books *books)
     json_decref(books->balances);
     json_decref(books->unproven_of);
     json_decref(books->wraps_of);
-    books->balances = books->unproven_of = books->wraps_of = NULL;
+    json_decref(books->signers);
+    books->balances = books->unproven_of = books->wraps_of = books->signers = NULL;
 }
 
 static bool read_movements(struct cr_books *books, const json_t *list, struct cr_books_line *line)
@@ -98,6 +101,8 @@ static bool add_movements(struct cr_books *books, const json_t *list, const stru
                           const uint8_t *results)
 {
     struct cr_books_line *line = &(struct cr_books_line){.tx = tx, .results = results};
+    if (tx != NULL) line->algs = cr_signers_algs(books->signers, &tx->account);
+    if (!books->may_execute) line->algs &= ~(uint32_t)CR_ALGS_UNSIGNED;
     books->may_execute = cr_causes_may_execute(line);
     if (!read_movements(books, list, line)) return false;
     if (line->count > 0) books->unnoted_until = 0;
@@ -186,6 +191,7 @@ static void add_operations(struct cr_books *books, const struct cr_tx *tx, const
     for (cr_applied_begin(&applied, tx, results, trace); cr_applied_next(&applied);) {
         if (applied.op.type == CR_OP_SETTINGS && books->unlogged == 0) /* else it is not proven */
             cr_tariffs_change(&books->tariffs, &applied.op);
+        cr_signers_follow(books->signers, &applied.op);
         if (applied.op.type != CR_OP_TRANSFER) continue;
         cr_books_change(books, &applied.account, -applied.op.amount);
         cr_books_change(books, &applied.op.to, applied.op.amount);
@@ -197,6 +203,7 @@ void cr_books_take_anchor(struct cr_books *books, const json_t *line)
     struct cr_tlog anchor;
     CR_ASSERT(!books->has_tx);
     if (cr_anchor_read(json_object_get(line, "anchor"), &anchor)) books->log = anchor;
+    if (books->log.size > 0) json_object_clear(books->signers); /* keys may have changed since */
 }
 
 static bool check_anchor(struct cr_books *books, const json_t *json)

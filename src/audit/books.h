@@ -25,6 +25,7 @@ struct cr_books {
     uint64_t recomputed, unproven;             /* movements */
     uint64_t unnoted;                          /* transactions whose movements are missing */
     json_t *balances, *unproven_of, *wraps_of; /* {ID: N} */
+    json_t *signers;                           /* see signers.h */
     bool has_wrong_movements;                  /* `why` is about them */
     char why[CR_JSON_WHY_BYTES];
     uint8_t tx[CR_TX_BYTES_MAX], trace[CR_TRACE_BYTES_MAX];

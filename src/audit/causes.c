@@ -46,6 +46,20 @@ static uint64_t price_of(const struct cr_tx *tx, struct cr_tariff tariff)
     return cr_tariff_price(tariff, tx, tx->fuel + cr_tx_proposed_fuel(tx));
 }
 
+/* Those of the sender's algorithms that give the same price as the signature in the export. */
+static uint32_t algs_of_price(const struct cr_books_line *line, struct cr_tariff tariff)
+{
+    const uint64_t price = price_of(line->tx, tariff);
+    const uint64_t fuel = line->tx->fuel + cr_tx_proposed_fuel(line->tx);
+    struct cr_tx tx = *line->tx;
+    uint32_t algs = price == tx.ops_count * tariff.operation ? CR_ALGS_UNSIGNED : 0;
+    for (enum cr_alg alg = CR_ALG_MLDSA44; alg <= CR_ALG_MLDSA87; alg++) {
+        tx.bytes_count = (uint32_t)cr_tx_signed_bytes(line->tx) + 1 + 2 + cr_alg_sig_bytes(alg);
+        if (price == cr_tariff_price(tariff, &tx, fuel)) algs |= 1U << alg;
+    }
+    return algs & line->algs;
+}
+
 static bool is_price(const struct cr_tx *tx, struct cr_tariff tariff, uint32_t first_protocol,
                      uint64_t fee)
 {
@@ -98,8 +112,9 @@ static bool check_fees(struct cr_books_line *line, struct cr_tariffs *tariffs,
     CR_ASSERT(tariffs->count > 0);
     for (uint32_t i = 0; i < tariffs->count; i++) {
         const struct cr_tariff_pair pair = tariffs->list[i];
-        is_certain &= fee == price_of(line->tx, pair.running);
-        if (fits(line, pair.running, first_protocol)) tariffs->list[kept++] = pair;
+        const uint32_t algs = algs_of_price(line, pair.running);
+        is_certain &= fee == price_of(line->tx, pair.running) && algs == line->algs;
+        if (algs != 0 && fits(line, pair.running, first_protocol)) tariffs->list[kept++] = pair;
     }
     if (kept > 0) {
         tariffs->count = kept;
@@ -107,6 +122,8 @@ static bool check_fees(struct cr_books_line *line, struct cr_tariffs *tariffs,
         return true;
     }
     const struct cr_tariff tariff = tariffs->list[0].running;
+    if (algs_of_price(line, tariff) == 0)
+        return cr_json_refuse(why, "the size of its signature fits no key of its account");
     if (is_price(line->tx, tariff, first_protocol, fee))
         return cr_json_refuse(why, "its \"movements\" have a fee without a cause");
     return cr_json_refuse(

@@ -4,12 +4,14 @@
 #ifndef CR_AUDIT_CAUSES_H
 #define CR_AUDIT_CAUSES_H
 
+#include "audit/signers.h"
 #include "audit/tariffs.h"
 #include "json/value.h"
 
 struct cr_books_line {
     const struct cr_tx *tx; /* NULL: the end of an epoch */
     const uint8_t *results;
+    uint32_t algs; /* the set of those with which its sender can have signed */
     uint32_t count;
     struct cr_movement movements[CR_MOVEMENTS_MAX];
     bool is_recomputed[CR_MOVEMENTS_MAX]; /* cr_causes_check sets those that must be exactly so */

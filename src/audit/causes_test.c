@@ -9,6 +9,7 @@ enum verdict { REFUSED, POSSIBLE, RECOMPUTED };
 static struct cr_tariffs tariffs;
 static struct world *world;
 static struct cr_tx payment;
+static uint32_t algs;
 
 static int begin(void **state)
 {
@@ -21,6 +22,7 @@ static int begin(void **state)
     tx_transfer(world, 1, 5);
     tx_end(world);
     assert_int_equal(cr_tx_decode(world->payload + 4, world->payload_bytes - 4, &payment), CR_OK);
+    algs = 1U << payment.sig_alg;
     return 0;
 }
 
@@ -43,7 +45,8 @@ static enum verdict judge(uint64_t fee)
 {
     static const uint8_t results[] = {CR_RESULT_OK};
     char why[CR_JSON_WHY_BYTES];
-    struct cr_books_line line = {.tx = &payment, .results = results, .count = fee > 0};
+    struct cr_books_line line = {
+        .tx = &payment, .results = results, .algs = algs, .count = fee > 0};
     line.movements[0] = (struct cr_movement){CR_MOVEMENT_FEE, payment.account, fee};
     if (!cr_causes_check(&line, &tariffs, CR_PROTOCOL_3, why)) return REFUSED;
     return line.is_recomputed[0] ? RECOMPUTED : POSSIBLE;
@@ -85,6 +88,23 @@ static void with_too_many_possibilities_no_fee_counts_as_recomputed(void **state
     assert_int_equal(judge(100 + CR_TARIFFS_MAX - 1), POSSIBLE);
 }
 
+static void only_a_known_key_proves_the_price_of_a_signature(void **state)
+{
+    const uint64_t fee = 7 + (payment.bytes_count + 1023) / 1024;
+    const uint32_t own = algs, longer = 1U << CR_ALG_MLDSA87;
+    (void)state;
+    algs = own | longer;
+    assert_int_equal(judge(7), RECOMPUTED);
+    tariffs.list[0].running.kib = 1;
+    assert_int_equal(judge(fee), POSSIBLE);
+    algs = own;
+    assert_int_equal(judge(fee), RECOMPUTED);
+    algs = longer;
+    assert_int_equal(judge(fee), REFUSED);
+    algs = CR_ALGS_UNSIGNED;
+    assert_int_equal(judge(fee), REFUSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +112,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_change_may_have_been_dropped, begin, end),
         cmocka_unit_test_setup_teardown(with_too_many_possibilities_no_fee_counts_as_recomputed,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(only_a_known_key_proves_the_price_of_a_signature, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

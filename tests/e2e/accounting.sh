@@ -167,3 +167,25 @@ close_third() { reconcile "$1" shop.{new,last} --period --fees 20,2,1; }
 check 'its export may begin early' works close_third all
 check 'but that brings no old fee back' fails_with 4 'settings give' close_third \
     <(jq -c '(select(.operations[0].key == "third").movements[0].amount) += 11' all)
+
+# ---- no digest covers a signature, but its size has a price ----
+# The chosen lines lose the bytes of their signature, get one of ML-DSA-87, and pay for it.
+forge() { # forge EXPORT CONDITION BYTES FURTHER_UNITS
+    jq -c "select($2) |= (.binary |= .[:length - 2 * $3] + \"031312\" + \"00\" * 4627
+        | .movements[0].amount -= $4)" "$1"
+}
+refuses_forged() { fails_with 4 signature reconcile <(forge all "${@:2}") "$1"; }
+third='.operations[0].key == "third"'
+check 'a longer signature of an account of the genesis' refuses_forged shop.last "$third" 2423 2
+check 'of a registered one' refuses_forged owner.last '.result == "overdraft"' 2423 2
+check 'and of a group' refuses_forged shop.last ".account == \"$group\"" 0 14
+closed=$("$creto-verify" owner.new --trust trust.json --json | jq .commit_index)
+"$creto" export --books --from $((closed + 1)) >year
+check 'a period that does not show the key proves no such fee' equal \
+    "$(reconcile <(forge year "$third" 2423 2) owner.{new,last} --period --fees 20,2,1 --json |
+        jq .recomputed_movements)" 0
+works "$creto" key new long.key --alg ml-dsa-87
+must 'the shop takes a longer key' works "$creto" account key long.key --key next.key --account "$shop"
+must 'and signs with it' wait_until 30 eval '"$creto" put long x --key long.key --account "$shop" &>/dev/null'
+must 'a fourth year' receipts long
+check 'its higher fee is true' works reconcile <("$creto" export --books) shop.long

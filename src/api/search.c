@@ -281,11 +281,14 @@ static bool is_put(const struct cr_search *search, const struct cr_version *vers
            (version->commit > search->floor || version->place.vertex.sequence > 0);
 }
 
+/* The state misses a PUT of the same value after a GIVE in one commit. So its writer stays only if
+ * this node does not have the last PUT. */
 static void complete_writer(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                             const struct cr_version *version, struct cr_written_record *found)
 {
     struct cr_write write;
-    if (!cr_hash_is_zero(&found->writer)) return;
+    if (cr_hash_is_zero(&version->given_to) && cr_hash_equal(&found->writer, &found->record.owner))
+        return;
     if (is_put(search, version))
         found->writer = found->record.owner;
     else if (cr_search_write(search, key, key_bytes, version, &write))
@@ -342,8 +345,8 @@ bool cr_search_record(struct cr_search *search, const uint8_t *key, uint32_t key
     return true;
 }
 
-struct cr_hash cr_search_old_writer(struct cr_request *request, struct cr_state_value key,
-                                    uint64_t version)
+struct cr_hash cr_search_writer(struct cr_request *request, struct cr_state_value key,
+                                uint64_t version)
 {
     struct cr_search *search = request->api->config.backend.index ? new_search(request) : NULL;
     struct cr_written_record found;

@@ -63,10 +63,10 @@ bool cr_search_current(struct cr_search *search, const uint8_t *key, uint32_t ke
  * Keys must ascend, and the versions of one key descend. False: as for cr_search_write. */
 bool cr_search_record(struct cr_search *search, const uint8_t *key, uint32_t key_bytes,
                       const struct cr_version *version, struct cr_written_record *out);
-/* Searches for the writer of a version from before protocol 3, which the state does not have. It
+/* Searches for the writer of a version that was given, or is from before protocol 3. It
  * never answers the request. Zero: not known. */
-struct cr_hash cr_search_old_writer(struct cr_request *request, struct cr_state_value key,
-                                    uint64_t version);
+struct cr_hash cr_search_writer(struct cr_request *request, struct cr_state_value key,
+                                uint64_t version);
 /* NULL if it is not known, or not needed. */
 json_t *cr_search_writer_json(const struct cr_search *search, const struct cr_hash *writer);
 /* Like cr_paging_answer. It also says where the history begins, if that is pruned. */

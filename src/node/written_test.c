@@ -37,6 +37,13 @@ static void add_give(const char *key, uint32_t to)
                                                .to = test_account(to)});
 }
 
+static void give_as(uint32_t account, const char *key)
+{
+    tx_begin(world, account, 0);
+    add_give(key, !account);
+    tx_end(world);
+}
+
 static void put_as(uint32_t account, const char *key, const char *value)
 {
     tx_begin(world, account, 0);
@@ -50,9 +57,7 @@ static void write_and_give(void)
 {
     put_as(ANNA, "own", "1");
     put_as(CLEO, "given", "2");
-    tx_begin(world, CLEO, 0);
-    add_give("given", ANNA);
-    tx_end(world);
+    give_as(CLEO, "given");
     execute();
 }
 
@@ -95,6 +100,48 @@ static void a_give_keeps_the_writer(void **state)
     expect_writer("/v1/state/given", ANNA);
     forget_recent_commits();
     check_writers();
+}
+
+static void expect_anna_everywhere(void)
+{
+    wait_for_index();
+    expect_writer("/v1/state/same", ANNA);
+    expect_writer("/v1/state/same?at=2", ANNA);
+    expect_writer("/v1/state?prefix=same", ANNA);
+    expect_writer("/v1/history/same?limit=1", ANNA);
+    get(with_id("/v1/state?writer=", test_account(ANNA), ""), "'same'");
+    get(with_id("/v1/state?writer=", test_account(CLEO), ""), "'records':[]");
+}
+
+/* The state has the same bytes as without the PUT of Anna. */
+static void give_and_put_again(void)
+{
+    put_as(CLEO, "same", "1");
+    give_as(CLEO, "same");
+    put_as(ANNA, "same", "1");
+}
+
+static void an_equal_put_in_the_commit_of_a_give_counts(void **state)
+{
+    (void)state;
+    give_and_put_again();
+    expect_anna_everywhere();
+    give_as(ANNA, "same");
+    execute();
+    expect_anna_everywhere();
+    rebuild_index();
+    expect_anna_everywhere();
+}
+
+static void the_index_knows_an_equal_put_after_pruning(void **state)
+{
+    (void)state;
+    give_and_put_again();
+    prune();
+    expect_anna_everywhere();
+    put_as(ANNA, "same", "2");
+    forget_recent_commits();
+    expect_anna_everywhere();
 }
 
 static void the_state_has_the_writers_of_protocol_3(void **state)
@@ -250,6 +297,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_PROTOCOL(2, a_give_keeps_the_writer),
         WITH_PROTOCOL(3, a_give_keeps_the_writer),
+        WITH_PROTOCOL(2, an_equal_put_in_the_commit_of_a_give_counts),
+        WITH_PROTOCOL(3, an_equal_put_in_the_commit_of_a_give_counts),
+        WITH_PROTOCOL(3, the_index_knows_an_equal_put_after_pruning),
         WITH_PROTOCOL(3, the_state_has_the_writers_of_protocol_3),
         WITH_PROTOCOL(2, an_unknown_writer_is_not_the_owner_and_fails_a_filter),
         WITH_PROTOCOL(3, pruning_changes_no_later_table),

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: routes, gateway, command and libraries name the same writer of a record, and filter by it.
-# Method: Anna, a group and a contract write a record each. Cleo writes two, and gives them to Anna. With --libraries,
-# tests/interop/libraries.sh asks JavaScript and Python instead, from the folder in which it has installed the packages.
+# Method: Anna, a group and a contract write a record each. Cleo writes two, and gives them to Anna. Dora takes a
+# third, and puts its value again. With --libraries, tests/interop/libraries.sh asks JavaScript, Python and the mirror
+# instead, from the folder in which it has installed the packages.
 . "$(dirname "$0")/lib.sh"
 ln -s "$PWD/node_modules" "$home"
 cd "$home" || exit 1
@@ -27,6 +28,14 @@ must 'a contract writes' works c tx submit - <<EOF
 EOF
 group=$(c get t/group --json | jq -r .owner)
 must 'the group is not its member' test "$group" != "$anna"
+dora=$(c key new dora.key --json | jq -r .account)
+works c account register --key dora.key
+must 'Dora gets a prefix' works c tx submit - <<<'{"op":"prefix","prefix":"u/","account":"'"$dora"'"}'
+works c put u/same 0 --key dora.key && works c record give u/same cleo.key --key dora.key
+must 'in which Cleo writes' works c put u/same 5 --key cleo.key
+must 'Dora takes that record and puts the same value, in one commit' works c tx submit - --key dora.key <<EOF
+[{"op":"give","key":"u/same","account":"$dora"},{"op":"put","key":"u/same","value":"5"}]
+EOF
 
 # Each way prints: the keys that an account has written, the writer of the first one by get and by history, and the
 # first key that the account puts in the events.
@@ -82,16 +91,23 @@ check_ways() {
         check "$way: a stranger" has_written "$way" "$cleo" t/given t/quick
         check "$way: a group" has_written "$way" "$group" t/group
         check "$way: a contract" has_written "$way" "$contract" "$contract/note"
+        check "$way: an equal put after a give" has_written "$way" "$dora" u/same
     done
 }
 if [ "${1:-}" = --libraries ]; then
     check_ways javascript python
+    must 'a mirror' works "$PYTHON" -m creto.mirror mirror.db --once --genesis genesis.json
+    check 'has the same writers' equal "$(c list --json | jq -r .writer | xargs)" "$("$PYTHON" -c 'import sqlite3
+print(*(row[0] for row in sqlite3.connect("mirror.db").execute("SELECT writer FROM creto_records ORDER BY key")))')"
     exit
 fi
 env -u CRETO_KEY "$creto" gateway --listen "127.0.0.1:$((api_port + 9))" 2>gateway.log &
 started+=($!)
 must 'a gateway comes up' wait_until 20 is_ready 9
 check_ways node gateway command
+must 'a trust file' works c trust new --genesis genesis.json --out trust.json
+check 'receipts name the same writer' equal \
+    "$(c proof get u/same --receipt same.r --trust trust.json --json | jq -r .writer)" "$dora"
 
 check 'get refuses another writer' fails_with 4 "written by $cleo" c get t/given --writer client.key
 check 'owner and writer together' equal "$(c list --owner "$cleo" --writer "$cleo")" ''

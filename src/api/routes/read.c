@@ -40,7 +40,9 @@ enum cr_served cr_serve_state(struct cr_request *request)
     const bool needs_writer = cr_request_prefers_writer(request);
     struct cr_hash writer = {{0}};
     const bool found = cr_ledger_find_record(state, key.bytes, key.count, &record);
-    if (found && needs_writer)
+    const bool has_index = request->api->config.backend.index != NULL;
+    if (found && needs_writer &&
+        !(has_index && cr_writers_is_given(state, key.bytes, key.count, &record)))
         writer = cr_writers_read(genesis, state, key.bytes, key.count, &record);
     json_t *json =
         found ? json_pack("{s:o, s:o, s:o, s:I, s:o*}", "key", cr_json_bytes(key.bytes, key.count),
@@ -54,7 +56,7 @@ enum cr_served cr_serve_state(struct cr_request *request)
     }
     if (!found) return cr_answer_no_record(request);
     if (needs_writer && cr_hash_is_zero(&writer))
-        writer = cr_search_old_writer(request, key, record.version);
+        writer = cr_search_writer(request, key, record.version);
     if (!cr_hash_is_zero(&writer)) json_object_set_new(json, "writer", cr_json_id(&writer));
     if (moment->has_at) json_object_set_new(json, "at", cr_json_number(moment->at));
     return cr_answer_json(request, CR_HTTP_OK, json);

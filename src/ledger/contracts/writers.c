@@ -49,6 +49,13 @@ struct cr_hash cr_writers_read(const struct cr_genesis *genesis, const struct cr
     return find_given(state, name_of(key, key_bytes), record, &writer) ? writer : record->owner;
 }
 
+bool cr_writers_is_given(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
+                         const struct cr_record *record)
+{
+    struct cr_hash writer;
+    return find_given(state, name_of(key, key_bytes), record, &writer);
+}
+
 void cr_writers_touch(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes)
 {
     struct cr_reader body;

@@ -18,6 +18,9 @@ struct cr_hash cr_writers_find(const struct cr_state *state, const uint8_t *key,
 struct cr_hash cr_writers_read(const struct cr_genesis *genesis, const struct cr_state *state,
                                const uint8_t *key, uint32_t key_bytes,
                                const struct cr_record *record);
+/* Whether the commit of this version has given its value. An equal PUT may have followed. */
+bool cr_writers_is_given(const struct cr_state *state, const uint8_t *key, uint32_t key_bytes,
+                         const struct cr_record *record);
 /* Whether this commit has protocol 3 or a later one. */
 bool cr_writers_are_kept(const struct cr_genesis *genesis, const struct cr_state *state,
                          uint64_t commit);

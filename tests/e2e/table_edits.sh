@@ -48,6 +48,35 @@ check 'its table is not published under other keys' fails_with 2 'add --seal' cr
 for option in --no-header '--first-line 2'; do
     check "nor by $option" fails_with 2 'saved for editing' creto import saved.csv --prefix x/ --make-key row $option
 done
+
+# ---- sealed values in a plain list ----
+undo() { eval "$(sed -n 's/FILE/deals.json/g; s/.*have the history: //p' said)"; }
+is_kept_secret() { fails_with 2 'plain text of a sealed record' creto import - "$@"; }
+seal=(--seal deals.json)
+begin deals/u/
+write 4 yes
+creto list $p --json "${seal[@]}" >open.jsonl
+check 'opened JSON is not published' is_kept_secret < <(sed s,deals/,j/, open.jsonl)
+check 'nor if it is unproven' is_kept_secret < <(creto list $p --json --unproven "${seal[@]}" | sed s,deals/,j/n,)
+check 'nor as whole objects' is_kept_secret --prefix k/ --key-column key <open.jsonl
+rm -rf data/creto/opened
+creto list $p --csv "${seal[@]}" >open.csv 2>said
+check 'opened CSV comes with a warning' contains "$(<said)" 'can publish them'
+check 'and is not published' is_kept_secret < <(sed "s,deals/,c/,; $rename" open.csv)
+check 'nor without its keys' is_kept_secret --prefix d/ --key-column name < <(head -n 4 open.csv | cut -d , -f 2-)
+check 'nor without its header' is_kept_secret --prefix e/ --no-header --make-key row <open.csv
+check 'no node has got it' equal "$(creto export | grep -cE '"key": ?"[jkcde]/')" 0
+check 'only the user reads the fingerprints' equal "$(stat -c %a data/creto/opened/*)" 600
+check 'other rows and short values pass' works creto import <(sed 's,deals/,f/,; s/10/11/' open.csv)
+check 'it can be sealed again' works creto import <(sed s,/u/,/v/, open.csv) "${seal[@]}"
+check 'or published on purpose' works creto import <(sed s,deals/,g/, open.csv) --unguarded
+works creto put ${p}5 unreadable --unguarded
+head -n 2 open.csv | import --delete-missing --yes &>said
+check 'deleted sealed records come back' eval 'fails_with 0 "3 new" undo && holds 4 yes'
+check 'but no value is invented' fails_with 2 'could not be read' \
+    import --only-new <<<'{"key":"deals/u/6","pruned":true}'
+seal=()
+rm -rf data/creto/opened # the public tables below have the same rows
 unset CRETO_TRUST CRETO_IDENTITY
 
 # ---- conflicts ----
@@ -90,6 +119,23 @@ save
 check 'an edit does not make it our own' fails_with 2 --adopt merge "$rename" --prefer table
 check 'nor does an update' fails_with 2 --adopt import --keep-members <<<$'_key,paid\ngiven/1,no'
 check 'unless that is meant' fails_with 0 '1 changed' merge "$rename" --adopt
+
+# ---- a part of a plain list ----
+begin "it's/"
+works creto put "${p}4" theirs --key eve.key
+part() { creto list "$p" "$@" | import --delete-missing --yes; }
+for filter in '--limit 1' '--owner eve.key' '--writer eve.key'; do
+    check "JSON of $filter deletes nothing" fails_with 2 'with a filter' part --json $filter
+    part --csv $filter &>said
+    check 'its CSV is warned of' contains "$(<said)" 'of your 3 records'
+    check 'and can be undone' eval 'works undo && equal "$(creto list "$p" | wc -l)" 4'
+done
+check 'a filter that hides nothing is harmless' works part --json --writer client.key
+creto list "$p" --json --owner client.key --limit 9 | head -n 1 | import --delete-missing --yes &>said
+check 'a list that is cut is warned of' contains "$(<said)" 'deletes 2 of your 3 records'
+write 1 later
+check 'its records come back' eval 'works undo && holds 3 "{\"name\":\"C\",\"total\":10,\"paid\":false}"'
+check 'and later changes stay' holds 1 later
 
 # ---- files that do not know their commit ----
 begin other/

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from world import ID
 
 DATE = r"(?!1970)\d{4}-\d\d-\d\dT[\d:.]+Z"
-COUNTED = r'(commits?|version|_ms|_index|_commit|entry|until|leaf)("?[:= ]+)'
+COUNTED = r'(commits?|version|_ms|_index|_commit|entry|until|leaf|--at)("?[:= ]+)'
 
 # What differs from run to run, and names and estimates, which a command may do without. A zero stays, because that is
 # what a missing member would look like.

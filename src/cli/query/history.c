@@ -7,6 +7,7 @@
 
 #include "cli/account_word.h"
 #include "cli/query/query.h"
+#include "cli/query/whole_list.h"
 #include "cli/table/write_csv.h"
 
 enum { VALUE_COLUMNS = 16 };
@@ -98,6 +99,39 @@ static void print_own_record(const json_t *record)
     json_decref(own);
 }
 
+struct json_list {
+    const struct cr_query *query;
+    uint64_t count;
+};
+
+static bool is_opened_unproven(const struct cr_collection *collection, const json_t *record)
+{
+    struct cr_record_key key;
+    if (collection == NULL || !collection->is_unproven || !json_object_get(record, "value") ||
+        !cr_json_read_bytes(json_object_get(record, "key"), key.bytes, sizeof key.bytes,
+                            &key.count))
+        return false;
+    const struct cr_state_value bytes = {key.bytes, (uint32_t)key.count};
+    return cr_seal_place_of(&collection->pin, bytes) == CR_SEAL_VALUE;
+}
+
+/* It tells an import that the list is only a part, or that a value without a sender was sealed. */
+static int print_json_record(void *context, json_t *record)
+{
+    struct json_list *list = context;
+    const char *filter = NULL;
+    if (list->query->owner != NULL) filter = "owner";
+    if (list->query->writer != NULL) filter = "writer";
+    if (++list->count == list->query->limit) filter = "limit";
+    json_object_del(record, "filter");
+    json_object_del(record, "opened");
+    if (is_opened_unproven(list->query->collection, record))
+        json_object_set_new(record, "opened", json_true());
+    if (filter != NULL) json_object_set_new(record, "filter", json_string(filter));
+    cr_cli_print_json(json_incref(record));
+    return CR_EXIT_OK;
+}
+
 static int write_list_path(struct cr_query *query, char *path, size_t path_bytes)
 {
     static char whole_collection[CR_STATE_KEY_BYTES_MAX + 1];
@@ -145,6 +179,11 @@ static int run_list(const struct cr_command *command, int words, char **word)
     if (code == CR_EXIT_OK) code = write_list_path(&query, path, sizeof path);
     if (code != CR_EXIT_OK) return code;
     if (csv.is_on) return cr_cli_print_table(&query, path, &csv);
+    if (query.json) {
+        cr_list_begin(CR_LIST_JSON);
+        return cr_cli_visit_pages(&query, path, "records", print_json_record,
+                                  &(struct json_list){.query = &query});
+    }
     return cr_cli_print_pages(&query, path, "records",
                               query.contract != NULL ? print_own_record : print_record);
 }

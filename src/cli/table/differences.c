@@ -90,7 +90,7 @@ static int note_missing(struct cr_import *import, const struct cr_import_record 
 {
     const size_t prefix_bytes = strlen(import->source.prefix) / (import->query.hex ? 2 : 1);
     struct cr_table_row *row;
-    if (prefix_bytes == 0) return CR_EXIT_OK;
+    if (prefix_bytes == 0 || import->source.takes_only_new) return CR_EXIT_OK;
     /* A table cannot have what its maker could not open. */
     if (record->is_unreadable || is_key_of_collection(record->key, prefix_bytes)) {
         import->sealed += import->deletes_missing;
@@ -256,6 +256,13 @@ static int compare(void *context, json_t *item)
     if (row == NULL && record.is_own) check_lost_zeros(import, record.key);
     if (row == NULL) return note_missing(import, &record);
     row->version = record.version;
+    import->matched += record.is_own;
+    if (import->source.takes_only_new) {
+        row->state = CR_TABLE_UNCHANGED;
+        import->foreign += !record.is_own;
+        return CR_EXIT_OK;
+    }
+    import->has_foreign_row |= !record.is_own;
     const int code = compare_row(import, &record, row);
     if (code != CR_EXIT_OK || record.is_own) return code;
     import->foreign++;
@@ -276,6 +283,10 @@ int cr_import_compare(struct cr_import *import)
     for (uint32_t i = 0; i < rows->count; i++) {
         if (rows->list[i].deletes && rows->list[i].version == 0)
             rows->list[i].state = CR_TABLE_UNCHANGED;
+        if (code == CR_EXIT_OK && rows->list[i].is_unreadable && rows->list[i].version == 0) {
+            (void)cr_source_refuse(&import->source, rows->list[i].line,
+                                   "its value could not be read when it was listed");
+        }
     }
     return code == CR_EXIT_OK ? cr_source_judge(&import->source) : code;
 }

@@ -11,6 +11,7 @@
 #include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "cli/table/merge.h"
+#include "cli/table/opened.h"
 #include "wire/features.h"
 
 enum { CHANGES_SHOWN = 10, ROUNDS_MAX = 5, ROUND_PAUSE_US = 200 * 1000 };
@@ -110,6 +111,40 @@ static int guard_rows(void)
     return code;
 }
 
+/* The guard goes by keys, so it does not see a sealed value that has got another key. */
+static int check_opened(void)
+{
+    struct cr_source *source = &import.source;
+    if (import.query.collection != NULL || cr_cli_is_unguarded || source->path == NULL)
+        return CR_EXIT_OK;
+    const int code = cr_opened_recognise(&source->rows);
+    if (code != CR_EXIT_OK) return code;
+    for (uint32_t i = 0; i < source->rows.count; i++) {
+        const struct cr_table_row *row = &source->rows.list[i];
+        if (!row->was_sealed || row->state != CR_TABLE_PENDING || row->deletes) continue;
+        (void)cr_source_refuse(source, row->line,
+                               "it has the plain text of a sealed record; add --seal FILE, "
+                               "or --unguarded to publish it for ever");
+    }
+    return cr_source_judge(source);
+}
+
+/* The list of one owner is whole for that owner, and for a copy of it on another chain. */
+static int check_filter(void)
+{
+    const struct cr_source *source = &import.source;
+    const bool is_of_another =
+        source->is_of_one_owner && import.has_foreign_row && import.matched == 0;
+    if (!import.deletes_missing || import.missing == 0) return CR_EXIT_OK;
+    if (!source->is_partial && !is_of_another) return CR_EXIT_OK;
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s was listed with a filter, and does not have %" PRIu64
+        " of your records; nothing was signed. Leave out --delete-missing, or remove the "
+        "member \"filter\" if you mean to delete them",
+        source->name, import.missing);
+}
+
 /* ---- what would change ---- */
 
 enum change { NEW, CHANGED, DELETED, UNCHANGED, CHANGES };
@@ -153,6 +188,8 @@ static int show_changes(uint64_t counts[CHANGES])
                change + 1 < CHANGES ? ", " : "\n");
     (void)fflush(stdout);
     cr_import_show_losses(&import);
+    const bool may_be_cut = import.source.path != NULL && !import.source.saved.is_present;
+    if (may_be_cut && import.deletes_missing && import.missing > 0) cr_import_show_undo(&import);
     if (import.kept > 0) {
         (void)cr_cli_fail(
             CR_EXIT_OK,
@@ -290,6 +327,8 @@ static int run(void)
     if (code == CR_EXIT_OK) code = check_collections();
     if (code == CR_EXIT_OK) code = cr_import_compare(&import);
     if (code == CR_EXIT_OK) code = guard_rows();
+    if (code == CR_EXIT_OK) code = check_opened();
+    if (code == CR_EXIT_OK) code = check_filter();
     if (code == CR_EXIT_OK) code = show_changes(counts);
     if (code == CR_EXIT_OK) code = check_conflicts(counts);
     if (code == CR_EXIT_OK && !given.is_dry) code = confirm(counts[DELETED]);
@@ -336,6 +375,8 @@ static int run_import(const struct cr_command *command, int words, char **word)
         CR_OPT_SOURCE_SHAPE(source),
         CR_OPT_SWITCH("delete-missing", &import.deletes_missing,
                       "delete own records below --prefix that the file does not have"),
+        CR_OPT_SWITCH("only-new", &source->takes_only_new,
+                      "leave all records that exist as they are"),
         CR_OPT_SWITCH("reformatted", &import.takes_reformatted,
                       "accept changes such as 007 to 7, or 1.50 to 1.5"),
         CR_OPT_SWITCH("retype", &import.takes_retyped,
@@ -352,6 +393,8 @@ static int run_import(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     if (import.deletes_missing && source->prefix[0] == 0)
         return cr_cli_fail(CR_EXIT_USAGE, "--delete-missing needs --prefix");
+    if (import.deletes_missing && source->takes_only_new)
+        return cr_cli_fail(CR_EXIT_USAGE, "give either --delete-missing or --only-new");
     if (import.query.collection != NULL) import.query.collection->uses_marks = true;
     import.prefers_table = given.preferred != NULL && strcmp(given.preferred, "table") == 0;
     if (given.preferred != NULL && !import.prefers_table && strcmp(given.preferred, "ledger") != 0)

@@ -33,10 +33,12 @@ struct cr_import {
     struct cr_hash account;
     struct cr_client_chain chain;
     bool has_checks;      /* protocol 1 has none */
+    bool has_foreign_row; /* the record of a row belongs to another account */
     bool has_listed_head; /* the compared records may include that of a sealed collection */
 
     uint32_t rows_max; /* in a transaction, after a quota has refused one; 0: no such limit */
 
+    uint64_t matched;      /* own records that have a row */
     uint64_t missing;      /* own records below the prefix that the table does not have */
     uint64_t foreign;      /* records of others that are equal to their row, or missing */
     uint64_t sealed;       /* missing ones that are unreadable, or are the keys of a collection */
@@ -86,5 +88,7 @@ void cr_import_show(struct cr_import *import, const char *change, struct cr_stat
 void cr_import_note_loss(struct cr_import *import, const struct cr_import_record *record,
                          const struct cr_state_value *now);
 void cr_import_show_losses(const struct cr_import *import);
+/* Warns that the file may be a part of a list, and says how the missing records come back. */
+void cr_import_show_undo(const struct cr_import *import);
 
 #endif

@@ -15,7 +15,7 @@ static void begin_row(size_t line, bool is_of_log)
 {
     row.line = line;
     row.key.count = row.value.count = 0;
-    row.deletes = row.is_of_cells = false;
+    row.deletes = row.is_of_cells = row.was_sealed = row.is_unreadable = false;
     row.is_of_log = is_of_log;
 }
 
@@ -101,7 +101,7 @@ static int read_record(struct cr_source *source, const json_t *object, const jso
 {
     static const char *const members[] = {"op",      "key",          "value",  "owner", "account",
                                           "version", "timestamp_ms", "sender", "at",    "writer",
-                                          NULL};
+                                          "filter",  "opened",       NULL};
     const char *op = json_object_get(object, "op") ? cr_client_text(object, "op") : "put";
     const char *unknown = cr_json_find_unknown(object, members);
     const json_t *value = json_object_get(object, "value");
@@ -112,7 +112,11 @@ static int read_record(struct cr_source *source, const json_t *object, const jso
         return cr_source_refuse(source, row.line,
                                 "only put and delete are imported; 'creto tx submit' sends %s", op);
     }
-    if (json_object_get(object, "unreadable") || json_object_get(object, "pruned"))
+    row.is_unreadable = json_object_get(object, "unreadable") || json_object_get(object, "pruned");
+    if (row.is_unreadable && source->takes_only_new &&
+        add_bytes(json_object_get(object, "key"), &row.key))
+        return cr_source_add(source, &row); /* no value is needed if its record exists */
+    if (row.is_unreadable)
         return cr_source_refuse(source, row.line, "its value could not be read when it was listed");
     if (unknown != NULL || !add_bytes(json_object_get(object, "key"), &row.key)) {
         return cr_source_refuse(source, row.line,
@@ -127,6 +131,22 @@ static int read_record(struct cr_source *source, const json_t *object, const jso
     else if (!row.deletes && !add_bytes(value, &row.value))
         return cr_source_refuse(source, row.line, "its \"value\" is missing, or not text");
     return cr_source_add(source, &row);
+}
+
+/* What a record of `list --json` says about that list. */
+static void note_origin(struct cr_source *source, const json_t *object)
+{
+    if (!json_object_get(object, "key") || !json_object_get(object, "value")) return;
+    /* A table from elsewhere may have columns with these names. */
+    if (cr_source_makes_keys(source) &&
+        !(json_object_get(object, "version") && json_object_get(object, "owner")))
+        return;
+    row.was_sealed = json_object_get(object, "sender") ||
+                     json_object_get(object, "sender_unknown") || json_object_get(object, "opened");
+    if (strcmp(cr_client_text(object, "filter"), "owner") == 0)
+        source->is_of_one_owner = true;
+    else if (json_object_get(object, "filter") != NULL)
+        source->is_partial = true;
 }
 
 static int read_object(struct cr_source *source, json_t *object,
@@ -146,6 +166,7 @@ static int read_object(struct cr_source *source, json_t *object,
     }
     json_t *written = cr_members_as_written(object, stream->text);
     begin_row(stream->line, false);
+    note_origin(source, object);
     code = cr_source_makes_keys(source) ? read_columns(source, object, written, stream->text)
                                         : read_record(source, object, written);
     json_decref(written);

@@ -25,7 +25,9 @@ struct cr_table_row {
     uint16_t key_bytes, value_bytes;
     uint8_t state; /* enum cr_table_state */
     bool deletes : 1, is_of_cells : 1, is_sparse : 1, is_listed : 1;
-    bool was_saved : 1; /* with this key, by --for-edit */
+    bool was_saved     : 1; /* with this key, by --for-edit */
+    bool was_sealed    : 1; /* a list has opened its value */
+    bool is_unreadable : 1; /* a list could not read its value */
 };
 
 /* It begins as all zero. */

@@ -120,3 +120,24 @@ void cr_import_show_losses(const struct cr_import *import)
                           name, json_integer_value(loss));
     }
 }
+
+void cr_import_show_undo(const struct cr_import *import)
+{
+    char prefix[4 * CR_STATE_KEY_BYTES_MAX + 1] = "", *end = prefix, owner[CR_ID_TEXT_BYTES];
+    const char *seal = import->query.collection != NULL ? " --seal FILE" : "";
+    CR_ASSERT(strlen(import->source.prefix) <= CR_STATE_KEY_BYTES_MAX);
+    for (const char *at = import->source.prefix; *at != 0; at++) {
+        if (*at == '\'') end = mempcpy(end, "'\\'", 3); /* for a shell */
+        *end++ = *at;
+    }
+    cr_hex_encode(import->account.bytes, CR_HASH_BYTES, owner);
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: this deletes %" PRIu64 " of your %" PRIu64 " records below %s. "
+                      "Only a table of --for-edit shows whether it was filtered or cut",
+                      import->missing, import->missing + import->matched, import->source.prefix);
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "to bring them back while the nodes have the history: "
+                      "creto list '%s' --json --owner %s --at %" PRIu64 "%s | "
+                      "creto import - --only-new%s",
+                      prefix, owner, import->query.listed_commit, seal, seal);
+}

@@ -202,6 +202,8 @@ int cr_source_add(struct cr_source *source, struct cr_source_row *row)
     stored->deletes = row->deletes;
     stored->is_of_cells = row->is_of_cells;
     stored->is_sparse = row->is_sparse;
+    stored->was_sealed = row->was_sealed;
+    stored->is_unreadable = row->is_unreadable;
     if (source->rows.count % 4096 == 0) cr_progress("checking line %zu", row->line);
     return add_saved(source, row->saved, key, stored);
 }

@@ -17,12 +17,14 @@ struct cr_source {
     const char *made_key_word, *delimiter_word;
     uint64_t first_line, footer_rows; /* 0: not given */
     bool has_no_header, is_ragged;
+    bool takes_only_new;
     size_t value_bytes_max;
 
     enum cr_made_key made_key;
     char delimiter;   /* 0: not given */
     const char *name; /* for messages */
     bool is_csv;
+    bool is_partial, is_of_one_owner; /* as the member "filter" of a list says */
     struct cr_sheet rows;
     json_t *members; /* the set of columns that make the values of a table */
     struct cr_saved_table saved;
@@ -82,7 +84,7 @@ struct cr_chosen_column cr_source_chosen(const struct cr_source *source, uint32_
 struct cr_source_row {
     size_t line;
     struct cr_value_text key, value;
-    bool deletes;
+    bool deletes, was_sealed, is_unreadable;
     bool is_of_cells;  /* its value is an object that was made of cells */
     bool is_sparse;    /* its empty cells are left out of that */
     bool is_of_log;    /* a later operation replaces an earlier one */

@@ -7,6 +7,7 @@
 
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
+#include "cli/table/opened.h"
 #include "cli/table/saved.h"
 #include "json/movements.h"
 #include "json/op.h"
@@ -213,12 +214,22 @@ static int note_origin(struct cr_query *query, const char *path, struct cr_saved
     return code;
 }
 
+static void note_opened(struct table *t)
+{
+    cr_opened_remember(&t->rows);
+    if (t->is_for_edit || isatty(STDOUT_FILENO)) return;
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: this table does not say that its values were sealed, so "
+                      "an import elsewhere can publish them; one of --for-edit does");
+}
+
 int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr_csv_words *words)
 {
     struct table t = {.query = query, .columns = json_array(), .known = json_object()};
     t.is_for_edit = words->is_for_edit;
     int code = t.is_for_edit ? note_origin(query, path, &t.saved) : CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = cr_cli_visit_pages(query, path, "records", gather, &t);
+    if (code == CR_EXIT_OK && query->collection != NULL) note_opened(&t);
     if (code == CR_EXIT_OK) code = print_rows(&t, words);
     cr_sheet_free(&t.rows);
     free(t.writers);

@@ -20,7 +20,7 @@ from .kinds import DECADES_MS, MARK, transactions_of
 from .setups import Stage
 
 RECEIPT = "c2sp.org/tlog-proof"
-COUNTED = r'(commits?|version|index|entry|[uU]ntil|leaf|size|round)(\\?"?[:= ]+"?)'
+COUNTED = r'(commits?|version|index|entry|[uU]ntil|leaf|size|round|--at)(\\?"?[:= ]+"?)'
 LIFETIMES = range(5000, 65537)  # in commits; a liar may shorten the usual one by half
 
 # None of these hides a zero, or a value that kinds.py has made far higher.
@@ -86,6 +86,8 @@ def describe_file(stage: Stage, path: Path) -> str:
         return f"module {hashlib.sha256(content).hexdigest()[:12]}"
     if path.parent.name == "stamps":  # it has a hash of the key, which is new in each run
         return f"a stamp of {len(content)} bytes"
+    if path.parent.name == "opened":
+        return f"{len(content) // 8} fingerprints"
     if b"\0" in content:
         return "signed bytes"
     return describe_value(stage, content.decode())

@@ -24,6 +24,8 @@ check 'also after a dot' is_plain a put deals/ab/.draft TOPSECRET
 check 'others get a warning' contains "$(by m put deals/ab/m public 2>&1)" 'has begun a sealed collection deals/ab'
 works by m record give deals/ab/m b.key
 check 'a gift frees nobody' is_plain b put deals/ab/1 TOPSECRET
+must 'the head becomes younger than that plain record' works by a seal renew ab.json
+check 'which frees nobody either' is_plain b put deals/ab/1 TOPSECRET
 check 'there is a way out' works by w put deals/ab/notice public --unguarded
 check 'for one command' is_plain w put deals/ab/1 TOPSECRET
 
@@ -85,7 +87,8 @@ check 'its writer is not bound by the outer one' works by w put deals/w public
 
 # ---- a stranger's head ----
 works by a put invoice/1 public
-must 'a stranger names a reader' works by m seal new invoice --reader m.key --reader a.key --out invoice.json
+must 'a stranger names readers' \
+    works by m seal new invoice --reader m.key --reader a.key --reader b.key --out invoice.json
 must 'and gives it the head' works by m record give invoice/.seal a.key --unguarded
 for person in a b; do check "$person writes on" works by $person put invoice/$person public; done
 

@@ -81,5 +81,7 @@ def make_roles(stage: Stage) -> list[Case]:
         Case("a newcomer below a reserved prefix", [put("reserved/1")], "not-sealed", newcomer),
         Case("a newcomer who was given a ciphertext", [put(f"given/{stage.name()}")], sender=newcomer),
         Case("a reader of a stranger's head", [put(f"planted/{stage.name()}")]),
+        Case("a named reader's first record in an older table", [put(f"{stage.plant_head_on_table()}/new")]),
+        Case("a reader, among records that are no older table", [put("aged/1")], "not-sealed", stage.reader),
         Case("no head", [put(f"free/{stage.name()}")]),
     ]

@@ -26,6 +26,7 @@ class Stage(World):
         self._plant_heads()
         self._crowd_out()
         self._reserve_late()
+        self._precede_collection()
 
     def _make_collections(self) -> None:
         self.do(f"prefix set reserved/ {self.manager}")
@@ -71,6 +72,21 @@ class Stage(World):
         self.do(f"account enrol {clerk} --key {firm}")
         self.do(f"prefix set firm/ {firm}")
         self._write(clerk, {"firm/.seal": self.old_head})
+
+    def _precede_collection(self) -> None:
+        """None of these records makes `aged` a plain table, although all are older than its head."""
+        self._write(self.manager, {"aged/0": "plain"})
+        self._write(self.writer, {"aged/in/.seal": self.old_head, "aged/in/1": self.value_of("deals/1")})
+        self._write(self.manager, {"aged/.grant/1": self.value_of("deals/1")})
+        self._write(self.stranger, {f"aged/-{n}": "" for n in range(101)})  # a page before the grant
+        self._write(self.manager, {"aged/.seal": self.old_head})
+
+    def plant_head_on_table(self) -> str:
+        """Returns its name. The stranger's records fill the first page."""
+        name = self.name()
+        self._write(self.writer, {f"{name}/old": "plain"})
+        self._write(self.stranger, {f"{name}/.seal": self.old_head} | {f"{name}/{n}": "" for n in range(100)})
+        return name
 
     def plant_head_for(self, reader: Path) -> str:
         """Returns its name. The head has two readers, of which the first stays."""

@@ -2,7 +2,7 @@
 // Keeps plain values out of sealed collections, and their own records whole
 // (docs/spec/sealed-guard.md). It needs no cryptography.
 import { toBytes, toHex } from "./bytes.js";
-import { printable } from "./errors.js";
+import { NodeError, printable } from "./errors.js";
 import type { Nodes } from "./nodes.js";
 import { encodeId, type Operation } from "./operations.js";
 import { fromBinary, type Hazard, isHead, toBinary } from "./seal_hazards.js";
@@ -133,7 +133,7 @@ export class SealGuard {
 }
 
 async function concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead): Promise<boolean> {
-  const { name, sealedFor } = hazard;
+  const { name, key, sealedFor } = hazard;
   const accounts = hazard.accounts.map((each) => toHex(encodeId(each)));
   if (accounts.includes(head.writer) || (await survey.isReservedFor(name, head))) return true;
   if (sealedFor) {
@@ -142,6 +142,14 @@ async function concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead): Pr
     if (outer?.writer === head.writer) return true;
     if (!outer?.readers.includes(head.writer)) return false;
   }
-  for (const account of accounts) if (await survey.takesPart(name, head, account)) return true;
+  for (const account of accounts) {
+    try {
+      if (await survey.takesPart(name, head, account)) return true;
+    } catch (error) {
+      // Without lists, only the record itself shows that the account writes plain values.
+      const hasNoIndex = error instanceof NodeError && error.result === "not-indexed";
+      if (!(hasNoIndex && key && (await survey.hasPlainValueOf(key, account)))) throw error;
+    }
+  }
   return false;
 }

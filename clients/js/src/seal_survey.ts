@@ -18,6 +18,8 @@ const FEW_NAMES = 4;
 /** The limits of /v1/seals. */
 const NAMES_MAX = 256;
 const CHARACTERS_MAX = 7000;
+const ENDLESS =
+  "cannot find out whether a key is in a sealed collection: the list of records does not end";
 
 export interface FoundHead {
   owner: string;
@@ -33,6 +35,7 @@ export function readersOf(head: Uint8Array): string[] {
 }
 
 const writerOf = (record: LedgerRecord) => record.writer ?? record.owner;
+const isPlain = ({ value }: LedgerRecord) => value !== undefined && !isCiphertext(value);
 
 function* splitIntoRequests(names: string[]): Generator<string[]> {
   const longest = names.reduce((most, { length }) => Math.max(most, length), 0);
@@ -70,6 +73,11 @@ export class SealSurvey {
     return record !== undefined && isCiphertext(record.value);
   }
 
+  async hasPlainValueOf(key: string, account: string): Promise<boolean> {
+    const record = await this.#read<LedgerRecord>(pathOf("state", fromBinary(key)), "no-such-key");
+    return record !== undefined && isPlain(record) && writerOf(record) === account;
+  }
+
   /** Row 4 of the rule. */
   isReservedFor(name: string, { writer }: FoundHead): Promise<boolean> {
     const answer = this.#reservations.get(name) ?? this.#readReservation(name, writer);
@@ -77,7 +85,7 @@ export class SealSurvey {
     return answer;
   }
 
-  /** Rows 5 to 8 of the rule. */
+  /** Rows 5 to 9 of the rule. */
   takesPart(name: string, head: FoundHead, id: string): Promise<boolean> {
     const bond = this.#bonds.get(id + name) ?? this.#readBond(name, head, id);
     this.#bonds.set(id + name, bond);
@@ -139,22 +147,56 @@ export class SealSurvey {
     return isMember || ofWriter?.organisation === owner;
   }
 
-  /** The first records below the name that the account owns and has written. */
-  async #readWritten(name: string, account: string): Promise<LedgerRecord[]> {
-    const written = [];
-    let query = `prefix=${percent(fromBinary(`${name}/`))}&owner=${account}&limit=${RECORDS_MAX}`;
-    for (let pages = 0; pages < PAGES_MAX; pages++) {
+  /** Passes on the records below the name until one is enough. False: there are too many pages. */
+  async #scan(
+    name: string,
+    filters: string,
+    isEnough: (record: LedgerRecord) => boolean,
+    pagesMax = PAGES_MAX,
+  ): Promise<boolean> {
+    let query = `prefix=${percent(fromBinary(`${name}/`))}${filters}`;
+    for (let pages = 0; pages < pagesMax; pages++) {
       const page = await this.#read<{ records: LedgerRecord[]; next?: string }>(
         `/v1/state?${query}`,
       );
-      for (const record of page?.records ?? [])
-        if (writerOf(record) === account) written.push(record);
-      if (written.length >= RECORDS_MAX || !page?.next) return written.slice(0, RECORDS_MAX);
+      if (page?.records.some(isEnough) || !page?.next) return true;
       query = `cursor=${encodeURIComponent(page.next)}&limit=1000`;
     }
-    throw new NodeError(
-      "cannot find out whether a key is in a sealed collection: the list of records does not end",
-    );
+    return false;
+  }
+
+  /** The first records below the name that the account owns and has written. */
+  async #readWritten(name: string, account: string): Promise<LedgerRecord[]> {
+    let written: LedgerRecord[] = [];
+    const add = (record: LedgerRecord) => {
+      if (writerOf(record) === account) written.push(record);
+      return written.length === RECORDS_MAX;
+    };
+    const collect = (more: string, pagesMax?: number) => {
+      written = [];
+      return this.#scan(name, `&owner=${account}&limit=${RECORDS_MAX}${more}`, add, pagesMax);
+    };
+    let isWhole = (await collect("", 1)) || (await collect(`&writer=${account}`).catch(asFailure));
+    // The nodes are too old for this filter, or have pruned a writer.
+    if (isWhole instanceof NodeError) isWhole = await collect("");
+    if (!isWhole) throw new NodeError(ENDLESS);
+    return written;
+  }
+
+  async #wasPlainTable(name: string, manager: string): Promise<boolean> {
+    let [plainSince, sealedSince, hasPassedHead] = [Infinity, Infinity, false];
+    const wasTable = () => hasPassedHead && plainSince < sealedSince;
+    const add = (record: LedgerRecord) => {
+      const [rest, version] = [toBinary(record.key).slice(name.length), Number(record.version)];
+      hasPassedHead ||= rest === "/.seal"; // The grants come before it.
+      if (rest === "/.seal" || rest.startsWith("/.grant/"))
+        sealedSince = Math.min(sealedSince, version);
+      else if (!rest.includes("/.") && isPlain(record) && writerOf(record) !== manager)
+        plainSince = Math.min(plainSince, version);
+      return wasTable();
+    };
+    if (!(await this.#scan(name, "", add))) throw new NodeError(ENDLESS);
+    return wasTable();
   }
 
   async #readBond(name: string, head: FoundHead, account: string): Promise<boolean> {
@@ -172,6 +214,7 @@ export class SealSurvey {
     }
     if (writesPlain || sealsNested) return !writesPlain;
     if (!head.readers.includes(account)) return false;
-    return (await this.#readWritten(`readers/${account}`, account)).length > 0;
+    const keys = await this.#readWritten(`readers/${account}`, account);
+    return keys.length > 0 && !(await this.#wasPlainTable(name, head.writer));
   }
 }

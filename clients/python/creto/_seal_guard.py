@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from ._bytes import Text, encode_id, to_bytes
-from ._errors import Error, warn
+from ._errors import Error, NodeError, warn
 from ._nodes import Nodes
 from ._operations import Operation
 from ._receipt_fetch import Receipts
@@ -83,8 +83,13 @@ async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:
         if not outer or head.writer not in outer.readers:
             return False
     for account in accounts:
-        if await survey.takes_part(hazard.name, head, account):
-            return True
+        try:
+            if await survey.takes_part(hazard.name, head, account):
+                return True
+        except NodeError as error:  # without lists, only the record itself shows that the account writes plain values
+            if not (error.result == "not-indexed" and hazard.key
+                    and await survey.has_plain_value_of(hazard.key, account)):
+                raise
     return False
 
 

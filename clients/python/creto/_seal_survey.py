@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Asks the ledger which sealed collections bind an account (docs/spec/sealed-guard.md)."""
+import math
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
 from ._bytes import to_bytes
@@ -16,6 +17,7 @@ HEAD_READERS_AT, HEAD_READER_BYTES = 1265, 72
 RECORDS_MAX, PAGES_MAX = 100, 1000
 FEW_NAMES = 4  # so many are asked for one by one
 NAMES_MAX, CHARACTERS_MAX = 256, 7000  # the limits of /v1/seals
+ENDLESS = "cannot find out whether a key is in a sealed collection: the list of records does not end"
 
 
 class FoundHead(NamedTuple):
@@ -59,6 +61,10 @@ class SealSurvey:
         record = await self._read(path_of_key("/v1/state/", key), "no-such-key")
         return bool(record) and is_sealed(record)
 
+    async def has_plain_value_of(self, key: bytes, account: str) -> bool:
+        record = await self._read(path_of_key("/v1/state/", key), "no-such-key")
+        return bool(record) and not is_sealed(record) and writer_of(record) == account
+
     async def is_reserved_for(self, name: bytes, writer: str) -> bool:
         """Row 4 of the rule."""
         if (name, writer) not in self._reservations:
@@ -66,7 +72,7 @@ class SealSurvey:
         return self._reservations[name, writer]
 
     async def takes_part(self, name: bytes, head: FoundHead, account: str) -> bool:
-        """Rows 5 to 8 of the rule."""
+        """Rows 5 to 9 of the rule."""
         if (name, account) not in self._bonds:
             self._bonds[name, account] = await self._read_bond(name, head, account)
         return self._bonds[name, account]
@@ -108,16 +114,57 @@ class SealSurvey:
         members = [each["account"] for each in of_owner.get("members", [])]
         return writer in members or of_writer.get("organisation") == owner
 
+    async def _scan(self, name: bytes, filters: str, is_enough: Callable[[Any], bool],
+                    pages_max: int = PAGES_MAX) -> bool:
+        """Passes on the records below the name until one is enough. False: there are too many pages."""
+        query = f"prefix={percent(name + b'/')}{filters}"
+        for _ in range(pages_max):
+            page = await self._read("/v1/state?" + query)
+            if any(map(is_enough, page["records"])) or "next" not in page:
+                return True
+            query = f"cursor={percent(page['next'])}&limit=1000"
+        return False
+
     async def _read_written(self, name: bytes, account: str) -> list[Any]:
         """The first records below the name that the account owns and has written."""
-        query, written = f"prefix={percent(name + b'/')}&owner={account}&limit={RECORDS_MAX}", []
-        for _ in range(PAGES_MAX):
-            page = await self._read("/v1/state?" + query)
-            written += [record for record in page["records"] if writer_of(record) == account]
-            if len(written) >= RECORDS_MAX or "next" not in page:
-                return written[:RECORDS_MAX]
-            query = f"cursor={percent(page['next'])}&limit=1000"
-        raise NodeError("cannot find out whether a key is in a sealed collection: the list of records does not end")
+        written: list[Any] = []
+
+        def add(record: Any) -> bool:
+            if writer_of(record) == account:
+                written.append(record)
+            return len(written) == RECORDS_MAX
+
+        async def collect(more: str, pages_max: int = PAGES_MAX) -> bool:
+            written.clear()
+            return await self._scan(name, f"&owner={account}&limit={RECORDS_MAX}{more}", add, pages_max)
+
+        is_whole = await collect("", 1)
+        try:
+            is_whole = is_whole or await collect(f"&writer={account}")
+        except NodeError:  # the nodes are too old for this filter, or have pruned a writer
+            is_whole = await collect("")
+        if not is_whole:
+            raise NodeError(ENDLESS)
+        return written
+
+    async def _was_plain_table(self, name: bytes, manager: str) -> bool:
+        plain_since = sealed_since = math.inf
+        has_passed_head = was_table = False
+
+        def add(record: Any) -> bool:
+            nonlocal plain_since, sealed_since, has_passed_head, was_table
+            rest = to_bytes(record["key"])[len(name):]
+            has_passed_head |= rest == b"/.seal"  # the grants come before it
+            if rest == b"/.seal" or rest.startswith(b"/.grant/"):
+                sealed_since = min(sealed_since, record["version"])
+            elif b"/." not in rest and "value" in record and not is_sealed(record) and writer_of(record) != manager:
+                plain_since = min(plain_since, record["version"])
+            was_table = has_passed_head and plain_since < sealed_since
+            return was_table
+
+        if not await self._scan(name, "", add):
+            raise NodeError(ENDLESS)
+        return was_table
 
     async def _read_bond(self, name: bytes, head: FoundHead, account: str) -> bool:
         def longer_names(record: Any) -> list[bytes]:
@@ -138,4 +185,6 @@ class SealSurvey:
                 seals_nested = True
         if writes_plain or seals_nested:
             return not writes_plain
-        return account in head.readers and bool(await self._read_written(b"readers/" + account.encode(), account))
+        if account not in head.readers or not await self._read_written(b"readers/" + account.encode(), account):
+            return False
+        return not await self._was_plain_table(name, head.writer)

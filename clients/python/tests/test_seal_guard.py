@@ -17,6 +17,9 @@ TX = sign([put("d/1")])
 FINAL = {"id": TX.id, "state": "final", "result": "ok", "commit_index": 3, "position": 0}
 SEALED = {"state/d/.seal": {"key": "d/.seal", "value": "CSH1", "owner": KEY.account, "version": 1}}
 USUAL = {"node/status": STATUS, "transactions": {"results": [FINAL]}, "seals": problem(404, "no-such-resource")}
+PLANTED = {"state/d/.seal": SEALED["state/d/.seal"] | {"owner": "ab" * 32},
+           "prefixes/d/": problem(404, "no-such-prefix")}
+CIPHERTEXT = {"key": "d/sealed", "value": "age-encryption.org/v1\n", "owner": KEY.account, "version": 1}
 
 
 class Guard(NodeTest):
@@ -62,6 +65,24 @@ class Guard(NodeTest):
     def test_a_head_that_is_put_alone_gets_a_warning(self) -> None:
         self.start(SEALED).sign(KEY, [put("d/.seal", "CSH1")])
         self.assert_warned("damages-collection")
+
+    def test_without_an_index_only_own_plain_records_change(self) -> None:
+        client = self.start(PLANTED | {"state": problem(404, "not-indexed", "unknown"), "state/d/sealed": CIPHERTEXT,
+                                       "state/d/plain": CIPHERTEXT | {"key": "d/plain", "value": ""}})
+        client.sign(KEY, [put("d/plain")])
+        for key in "d/sealed", "d/new":
+            self.assertRaises(NodeError, client.sign, KEY, [put(key)])
+
+    def test_gifts_are_left_out_by_the_node_or_else_by_the_client(self) -> None:
+        def list_records(request: Any) -> Any:
+            if is_old and "writer=" in request.path:
+                return problem(400, "malformed")(request)
+            if ("cursor=" if is_old else "writer=") in request.path:
+                return 200, {"commit_index": 1, "records": [CIPHERTEXT]}, {}
+            return 200, {"commit_index": 1, "records": [], "next": "1.61.."}, {}
+
+        for is_old in False, True:
+            self.assertRaises(SealError, self.start(PLANTED | {"state": list_records}).sign, KEY, [put("d/1")])
 
     def test_an_unguarded_client_asks_nothing(self) -> None:
         self.start(SEALED, unguarded=True).submit(TX)

@@ -19,8 +19,9 @@ static const struct {
 } questions[] = {
     [CR_FACT_HEAD] = {"/v1/state/", "/.seal", "no-such-key"},
     [CR_FACT_RECORDS] = {"/v1/state?prefix=", "/", NULL},
+    [CR_FACT_TABLE] = {"/v1/state?prefix=", "/", NULL},
     [CR_FACT_RESERVED] = {"/v1/prefixes/", "/", "no-such-prefix"},
-    [CR_FACT_SEALED] = {"/v1/state/", "", "no-such-key"},
+    [CR_FACT_VALUE] = {"/v1/state/", "", "no-such-key"},
     [CR_FACT_ACCOUNT] = {"/v1/accounts/", NULL, "unknown-account"},
     [CR_FACT_EXECUTED] = {"/v1/transactions/", NULL, "unknown-transaction"},
 };
@@ -49,7 +50,7 @@ static const char *write_subject(enum cr_seal_fact kind, struct cr_state_value n
     char *end = out + 1 + (size_t)2 * name.count;
     out[0] = (char)('0' + kind);
     cr_hex_encode(name.bytes, name.count, out + 1);
-    if (kind == CR_FACT_RECORDS) {
+    if (account != NULL) {
         *end = '.';
         cr_hex_encode(account->bytes, CR_HASH_BYTES, end + 1);
     }
@@ -64,6 +65,11 @@ static enum cr_seal_fact kind_of(const char *subject)
 static const char *account_of(const char *subject)
 {
     return subject + strlen(subject) - ID_DIGITS;
+}
+
+static size_t name_bytes_of(const char *subject)
+{
+    return strcspn(subject + 1, ".") / 2;
 }
 
 static void fail(struct cr_seal_facts *facts, enum cr_err err, const char *why)
@@ -105,7 +111,7 @@ static void write_path(const char *subject, char path[PATH_BYTES])
     const char *ending = questions[kind].ending;
     (void)snprintf(path, PATH_BYTES, "%s%s", questions[kind].route, ending ? "" : subject + 1);
     if (ending == NULL) return;
-    struct cr_record_key key = {.count = strcspn(subject + 1, ".") / 2};
+    struct cr_record_key key = {.count = name_bytes_of(subject)};
     CR_ASSERT(key.count + strlen(ending) <= sizeof key.bytes);
     CR_ASSERT(cr_hex_decode(subject + 1, 2 * key.count, key.bytes, key.count) == CR_OK);
     while (*ending != 0)
@@ -167,6 +173,7 @@ static void begin_read(struct cr_seal_facts *facts, struct cr_facts_read *read,
                        struct cr_call *whole)
 {
     char path[PATH_BYTES];
+    read->plain_since = read->sealed_since = UINT64_MAX;
     read->subjects = choose_subjects(facts, path);
     for (size_t i = 0; i < json_array_size(read->subjects); i++)
         json_object_del(facts->wanted, subject_at(read, i));
@@ -232,6 +239,34 @@ static bool read_records(struct cr_facts_read *read, const json_t *page)
     return json_is_array(records);
 }
 
+/* Whether the pages so far show a plain table. The grants come before the head. */
+static json_t *read_table(struct cr_facts_read *read, const json_t *page)
+{
+    const json_t *records = json_object_get(page, "records");
+    const char *subject = subject_at(read, 0);
+    const size_t name = name_bytes_of(subject);
+    if (!json_is_array(records)) return NULL;
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        const json_t *record = json_array_get(records, i);
+        const uint64_t version = cr_client_number(record, "version");
+        struct cr_record_key key;
+        if (!cr_json_read_bytes(json_object_get(record, "key"), key.bytes, sizeof key.bytes,
+                                &key.count) ||
+            key.count <= name)
+            return NULL;
+        const struct cr_state_value rest = {key.bytes + name, (uint32_t)(key.count - name)};
+        const bool is_head = rest.count == strlen("/.seal") && begins_with(rest, "/.seal");
+        read->has_passed_head |= is_head;
+        if (is_head || begins_with(rest, "/.grant/"))
+            read->sealed_since = cr_min(read->sealed_since, version);
+        if (memmem(rest.bytes, rest.count, "/.", 2) != NULL) continue;
+        const json_t *is_sealed = read_sealed(record);
+        if (json_is_false(is_sealed) && strcmp(writer_of(record), account_of(subject)) != 0)
+            read->plain_since = cr_min(read->plain_since, version);
+    }
+    return json_boolean(read->has_passed_head && read->plain_since < read->sealed_since);
+}
+
 static json_t *read_fact(struct cr_facts_read *read, const json_t *answer)
 {
     const enum cr_seal_fact kind = kind_of(subject_at(read, 0));
@@ -239,12 +274,16 @@ static json_t *read_fact(struct cr_facts_read *read, const json_t *answer)
     const char *absence = questions[kind].absence;
     if (status == 404 && absence && strcmp(cr_client_result(answer), absence) == 0)
         return json_false();
+    if (kind == CR_FACT_RECORDS && strcmp(cr_client_result(answer), "not-indexed") == 0)
+        return json_false();
     if (status != 200) return NULL;
     switch (kind) {
     case CR_FACT_HEAD: return read_head(answer);
     case CR_FACT_RECORDS: return read_records(read, answer) ? json_incref(read->records) : NULL;
     case CR_FACT_RESERVED: return json_string(cr_client_text(answer, "owner"));
-    case CR_FACT_SEALED: return read_sealed(answer);
+    case CR_FACT_TABLE: return read_table(read, answer);
+    case CR_FACT_VALUE:
+        return json_pack("{s:s, s:o}", "writer", writer_of(answer), "sealed", read_sealed(answer));
     case CR_FACT_ACCOUNT:
         return json_pack("{s:s, s:O*}", "organisation", cr_client_text(answer, "organisation"),
                          "members", json_object_get(answer, "members"));
@@ -252,6 +291,19 @@ static json_t *read_fact(struct cr_facts_read *read, const json_t *answer)
         return cr_client_number(answer, "commit_index") > 0 ? json_true() : NULL;
     }
     CR_UNREACHABLE();
+}
+
+/* Begins the list anew: with the filter by writer, or without it if that has failed. */
+static void restart_records(struct cr_facts_read *read, char path[PATH_BYTES])
+{
+    const char *subject = subject_at(read, 0);
+    read->gifts = read->gifts == CR_GIFTS_UNSEEN ? CR_GIFTS_FILTERED : CR_GIFTS_LISTED;
+    read->pages = 0;
+    json_array_clear(read->records);
+    write_path(subject, path);
+    const size_t at = strlen(path);
+    if (read->gifts == CR_GIFTS_FILTERED)
+        (void)snprintf(path + at, PATH_BYTES - at, "&writer=%s", account_of(subject));
 }
 
 /* False: the list goes on at `path`. */
@@ -262,7 +314,15 @@ static bool take_fact(struct cr_seal_facts *facts, struct cr_facts_read *read, c
     const int status = call->reply.status;
     json_t *fact = answer ? read_fact(read, answer) : NULL;
     const char *next = cr_client_text(answer, "next");
-    if (json_is_array(fact) && json_array_size(fact) < RECORDS_MAX && next[0] != 0) {
+    const enum cr_seal_fact kind = kind_of(subject_at(read, 0));
+    const bool is_short = json_is_array(fact) && json_array_size(fact) < RECORDS_MAX && next[0];
+    if ((is_short && read->gifts == CR_GIFTS_UNSEEN) ||
+        (!fact && read->gifts == CR_GIFTS_FILTERED)) {
+        json_decref(fact);
+        restart_records(read, path);
+        return false;
+    }
+    if (is_short || (kind == CR_FACT_TABLE && json_is_false(fact) && next[0] != 0)) {
         json_decref(fact);
         fact = NULL;
         (void)snprintf(path, PATH_BYTES, "/v1/state?cursor=%s&limit=1000", next);

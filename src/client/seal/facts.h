@@ -8,9 +8,11 @@
 
 enum cr_seal_fact {
     CR_FACT_HEAD,     /* false, or {"owner": ID, "writer": ID, "readers": [ID]} */
-    CR_FACT_RECORDS,  /* of an account below the name: [{"key": BYTES, "sealed": BOOLEAN}] */
+    CR_FACT_RECORDS,  /* of an account below the name: [{"key": BYTES, "sealed": BOOLEAN}];
+                       * false: the nodes have no index */
+    CR_FACT_TABLE,    /* whether the name had a plain table before this account's collection */
     CR_FACT_RESERVED, /* false, or the ID that owns the prefix */
-    CR_FACT_SEALED,   /* of a key: whether its value is a ciphertext */
+    CR_FACT_VALUE,    /* of a key: false, or {"writer": ID, "sealed": BOOLEAN} */
     CR_FACT_ACCOUNT,  /* of an id: false, or {"organisation": ID, "members": [{"account": ID}]} */
     CR_FACT_EXECUTED, /* of the id of a transaction: a boolean */
 };
@@ -27,6 +29,9 @@ struct cr_seal_facts {
         json_t *subjects;     /* more than one: it asks the filter */
         json_t *records;      /* of the earlier pages of a list */
         uint32_t pages;
+        enum { CR_GIFTS_UNSEEN, CR_GIFTS_FILTERED, CR_GIFTS_LISTED } gifts;
+        uint64_t plain_since, sealed_since; /* the lowest versions in those pages */
+        bool has_passed_head;
     } reads[CR_FACTS_READS_MAX];
     /* Of a read that has failed. Its fact is then JSON's null. */
     enum cr_err err;
@@ -37,7 +42,7 @@ struct cr_seal_facts {
 bool cr_seal_is_ciphertext(struct cr_state_value value);
 bool cr_seal_is_head(struct cr_state_value value);
 
-/* Borrowed. NULL: it is unknown. Only CR_FACT_RECORDS has an account. */
+/* Borrowed. NULL: it is unknown. Only CR_FACT_RECORDS and CR_FACT_TABLE have an account. */
 const json_t *cr_seal_facts_find(const struct cr_seal_facts *facts, enum cr_seal_fact kind,
                                  struct cr_state_value name, const struct cr_hash *account);
 void cr_seal_facts_want(struct cr_seal_facts *facts, enum cr_seal_fact kind,

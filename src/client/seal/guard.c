@@ -25,7 +25,7 @@ struct cr_seal_doubt {
     struct cr_record_key key;
 };
 
-enum truth { NO, YES, UNKNOWN };
+enum truth { NO, YES, UNKNOWN, NEEDS_INDEX };
 
 enum cr_err cr_seal_protect(struct cr_seal_guard *guard, const struct cr_seal_pin *pin,
                             char why[CR_WHY_BYTES])
@@ -196,14 +196,29 @@ static enum truth has_published_key(struct cr_seal_check *check, const struct cr
     const struct cr_state_value name = {(const uint8_t *)text, sizeof text - 1};
     const json_t *keys = find_fact(check, CR_FACT_RECORDS, name, account);
     if (keys == NULL) return UNKNOWN;
+    if (json_is_false(keys)) return NEEDS_INDEX;
     return json_array_size(keys) > 0 ? YES : NO;
 }
 
-/* Rows 5 to 8. */
+/* Row 8. */
+static enum truth binds_as_reader(struct cr_seal_check *check, struct cr_state_value name,
+                                  const json_t *head, const struct cr_hash *account)
+{
+    struct cr_hash manager;
+    const enum truth is_reader = has_reader(head, account) ? has_published_key(check, account) : NO;
+    if (is_reader != YES || !cr_json_read_hex(writer_of(head), manager.bytes, CR_HASH_BYTES))
+        return is_reader;
+    const json_t *was_table = find_fact(check, CR_FACT_TABLE, name, &manager);
+    if (was_table == NULL) return UNKNOWN;
+    return json_is_true(was_table) ? NO : YES;
+}
+
+/* Rows 5 to 9. */
 static enum truth takes_part(struct cr_seal_check *check, struct cr_state_value name,
                              const json_t *head, const struct cr_hash *account)
 {
     const json_t *records = find_fact(check, CR_FACT_RECORDS, name, account);
+    if (json_is_false(records)) return NEEDS_INDEX;
     enum sign highest = records ? LEFT_OUT : UNCLEAR;
     for (size_t i = 0; i < json_array_size(records) && highest != SEALS; i++) {
         const enum sign sign =
@@ -212,7 +227,7 @@ static enum truth takes_part(struct cr_seal_check *check, struct cr_state_value 
     }
     if (highest == UNCLEAR) return UNKNOWN;
     if (highest != LEFT_OUT) return highest == WRITES_PLAIN ? NO : YES;
-    const enum truth is_reader = has_reader(head, account) ? has_published_key(check, account) : NO;
+    const enum truth is_reader = binds_as_reader(check, name, head, account);
     if (is_reader != NO) return is_reader;
     check->guard->unbound.count = name.count;
     memcpy(check->guard->unbound.bytes, name.bytes, name.count);
@@ -221,13 +236,28 @@ static enum truth takes_part(struct cr_seal_check *check, struct cr_state_value 
 
 /* ---- deciding doubts ---- */
 
+static const json_t *find_value(struct cr_seal_check *check, const struct cr_seal_doubt *doubt)
+{
+    return find_fact(check, CR_FACT_VALUE, first_bytes(&doubt->key, doubt->key.count), NULL);
+}
+
 static enum truth replaces_ciphertext(struct cr_seal_check *check, struct cr_seal_doubt *doubt)
 {
     if (!doubt->reads_key && check->keys_read == KEYS_READ_MAX) return NO;
     check->keys_read += !doubt->reads_key;
     doubt->reads_key = true;
-    return truth_of(
-        find_fact(check, CR_FACT_SEALED, first_bytes(&doubt->key, doubt->key.count), NULL));
+    const json_t *value = find_value(check, doubt);
+    return truth_of(json_is_object(value) ? json_object_get(value, "sealed") : value);
+}
+
+/* Without lists, only the record itself can show that the account writes plain values there. */
+static enum truth exposes_without_index(struct cr_seal_check *check,
+                                        const struct cr_seal_doubt *doubt)
+{
+    const json_t *value = find_value(check, doubt);
+    if (value == NULL) return UNKNOWN;
+    if (json_is_true(json_object_get(value, "sealed"))) return NEEDS_INDEX;
+    return is_account(writer_of(value), &doubt->account) ? NO : NEEDS_INDEX;
 }
 
 /* A stranger's head within a collection must not stop those who seal to it. */
@@ -258,7 +288,9 @@ static enum truth is_harmful(struct cr_seal_check *check, struct cr_seal_doubt *
     if (binds != NO) return binds;
     if (doubt->harm == SEALS_TO_OUTER) return is_inner_collection(check, doubt, name, head);
     binds = takes_part(check, name, head, &doubt->account);
-    return binds == NO && doubt->harm == EXPOSES ? replaces_ciphertext(check, doubt) : binds;
+    if (doubt->harm != EXPOSES) return binds;
+    if (binds == NEEDS_INDEX) return exposes_without_index(check, doubt);
+    return binds == NO ? replaces_ciphertext(check, doubt) : binds;
 }
 
 static enum truth is_refused(struct cr_seal_check *check, struct cr_seal_doubt *doubt,
@@ -294,6 +326,14 @@ static void refuse(struct cr_seal_check *check, const struct cr_seal_doubt *doub
                                 (int)name, key, effect);
 }
 
+static void fail_without_index(struct cr_seal_check *check)
+{
+    if (!check->is_waiting || check->err != CR_OK) return;
+    check->err = cr_client_fail(check->why, CR_ERR_UNAVAILABLE,
+                                "cannot find out whether a key is in a sealed collection: the "
+                                "nodes have no index (storage.index); ask another one");
+}
+
 /* False: the doubt remains. A refusal names the innermost collection that is known to bind. */
 static bool decide(struct cr_seal_check *check, struct cr_seal_doubt *doubt)
 {
@@ -302,7 +342,8 @@ static bool decide(struct cr_seal_check *check, struct cr_seal_doubt *doubt)
     for (uint32_t name = doubt->above; next_name(key, &name) && name <= doubt->up_to;) {
         const enum truth truth = is_refused(check, doubt, first_bytes(&doubt->key, name));
         if (truth == YES) refuse(check, doubt, name);
-        is_known &= truth != UNKNOWN;
+        if (truth == NEEDS_INDEX) fail_without_index(check);
+        is_known &= truth == YES || truth == NO;
     }
     return is_known || check->err != CR_OK;
 }

@@ -20,7 +20,7 @@ struct cr_seal_guard {
     size_t pins_count;
     struct cr_seal_facts facts;
     TAILQ_HEAD(, cr_seal_waiter) waiters;
-    struct cr_record_key unbound; /* the last name that row 8 has decided, for a warning */
+    struct cr_record_key unbound; /* the last name that row 9 has decided, for a warning */
 };
 
 struct cr_seal_check {

@@ -225,6 +225,73 @@ static void calls_share_their_questions(void **state)
     }
 }
 
+/* ---- a stranger has written the head ---- */
+
+#define OWN_RECORD(key, value) \
+    "{\"key\":\"" key "\",\"value\":\"" value "\",\"version\":1,\"owner\":\"" ZEROS "\"}"
+#define OWN_CIPHERTEXT          OWN_RECORD("deals/sealed", "age-encryption.org/v1\\n")
+#define PROBLEM_OF(label, more) "{\"type\":\"urn:creto:problem:" label "\"" more "}"
+
+static const struct reply {
+    const char *part; /* of the path. The first that fits counts, and the last one is empty */
+    unsigned status;
+    const char *answer;
+} * replies;
+
+static void serve_replies(struct mock *mock, const char *path)
+{
+    static const struct reply head = {
+        .status = 200,
+        .answer =
+            "{\"key\":\"deals/.seal\",\"value\":\"CSH1\",\"version\":1,\"owner\":" SOME_HASH "}"};
+    static const struct reply prefix = {.status = 404, .answer = PROBLEM_OF("no-such-prefix", "")};
+    const struct reply *reply = replies;
+    serve(mock, path);
+    if (strstr(path, "/v1/transactions")) return;
+    while (!strstr(path, reply->part))
+        reply++;
+    if (strstr(path, ".seal")) reply = &head;
+    if (strstr(path, "/v1/prefixes")) reply = &prefix;
+    mock->status = reply->status;
+    mock->answer = reply->answer;
+}
+
+static enum cr_err put_with_replies(const char *key, const struct reply *given)
+{
+    replies = given;
+    start_nodes(1, (struct ledger){0});
+    mocks[0].prepare = serve_replies;
+    const enum cr_err err = put_and_wait(key);
+    stop();
+    return err;
+}
+
+static void without_an_index_only_own_plain_records_change(void **state)
+{
+    static const struct reply node[] = {
+        {"plain", 200, OWN_RECORD("deals/plain", "")},
+        {"sealed", 200, OWN_CIPHERTEXT},
+        {"new", 404, PROBLEM_OF("no-such-key", "")},
+        {"", 404, PROBLEM_OF("not-indexed", ",\"outcome\":\"unknown\"")},
+    };
+    (void)state;
+    assert_int_equal(put_with_replies("deals/plain", node), CR_ERR_PERMISSION);
+    assert_int_equal(put_with_replies("deals/sealed", node), CR_ERR_UNAVAILABLE);
+    assert_int_equal(put_with_replies("deals/new", node), CR_ERR_UNAVAILABLE);
+}
+
+static void gifts_are_left_out_by_the_node_or_else_by_the_client(void **state)
+{
+    static const char gifts[] = "{\"commit_index\":1,\"records\":[],\"next\":\"1.61..\"}";
+    static const char own[] = "{\"commit_index\":1,\"records\":[" OWN_CIPHERTEXT "]}";
+    static const struct reply node[] = {{"writer=", 200, own}, {"", 200, gifts}};
+    static const struct reply old_node[] = {
+        {"writer=", 400, PROBLEM_OF("malformed", "")}, {"cursor=", 200, own}, {"", 200, gifts}};
+    (void)state;
+    assert_int_equal(put_with_replies("deals/1", node), CR_ERR_MALFORMED);
+    assert_int_equal(put_with_replies("deals/1", old_node), CR_ERR_MALFORMED);
+}
+
 /* The node leaves the question for the head open. */
 static void serve_writer(struct mock *mock, const char *path)
 {
@@ -267,6 +334,8 @@ int main(void)
         cmocka_unit_test(an_executed_transaction_is_sent_again),
         cmocka_unit_test(an_old_answer_is_not_used),
         cmocka_unit_test(calls_share_their_questions),
+        cmocka_unit_test(without_an_index_only_own_plain_records_change),
+        cmocka_unit_test(gifts_are_left_out_by_the_node_or_else_by_the_client),
         cmocka_unit_test(a_shared_write_waits_for_the_guard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,7 +36,7 @@ cr_layer(cli
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
         setup/saved_protocol.c setup/signer_folder.c setup/token.c
         table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
-        table/header.c table/names.c table/opened.c table/short_rows.c
+        table/header.c table/names.c table/short_rows.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
         table/edit.c table/merge.c table/saved.c table/saved_import.c table/show.c table/spelling.c
         tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
@@ -49,7 +49,7 @@ cr_layer(cli
         help/manual_golden_test.c
         query/status_test.c
         setup/explain_test.c
-        table/table_merge_test.c table/table_opened_test.c
+        table/table_merge_test.c
         tx/same_runs_test.c
     USES base crypto crypto_ossl wasm wire consensus ledger peer core os json age store config audit client link gateway node repair
     LIBS cr_dep_jansson cr_dep_lmdb cr_dep_openssl Threads::Threads)

@@ -59,24 +59,17 @@ creto list $p --json "${seal[@]}" >open.jsonl
 check 'opened JSON is not published' is_kept_secret < <(sed s,deals/,j/, open.jsonl)
 check 'nor if it is unproven' is_kept_secret < <(creto list $p --json --unproven "${seal[@]}" | sed s,deals/,j/n,)
 check 'nor as whole objects' is_kept_secret --prefix k/ --key-column key <open.jsonl
-rm -rf data/creto/opened
 creto list $p --csv "${seal[@]}" >open.csv 2>said
 check 'opened CSV comes with a warning' contains "$(<said)" 'can publish them'
-check 'and is not published' is_kept_secret < <(sed "s,deals/,c/,; $rename" open.csv)
-check 'nor without its keys' is_kept_secret --prefix d/ --key-column name < <(head -n 4 open.csv | cut -d , -f 2-)
-check 'nor without its header' is_kept_secret --prefix e/ --no-header --make-key row <open.csv
-check 'no node has got it' equal "$(creto export | grep -cE '"key": ?"[jkcde]/')" 0
-check 'only the user reads the fingerprints' equal "$(stat -c %a data/creto/opened/*)" 600
-check 'other rows and short values pass' works creto import <(sed 's,deals/,f/,; s/10/11/' open.csv)
+check 'no node has got it' equal "$(creto export | grep -cE '"key": ?"[jk]/')" 0
 check 'it can be sealed again' works creto import <(sed s,/u/,/v/, open.csv) "${seal[@]}"
-check 'or published on purpose' works creto import <(sed s,deals/,g/, open.csv) --unguarded
+check 'or published on purpose' works creto import <(sed s,deals/,g/, open.jsonl) --unguarded
 works creto put ${p}5 unreadable --unguarded
 head -n 2 open.csv | import --delete-missing --yes &>said
 check 'deleted sealed records come back' eval 'fails_with 0 "3 new" undo && holds 4 yes'
 check 'but no value is invented' fails_with 2 'could not be read' \
     import --only-new <<<'{"key":"deals/u/6","pruned":true}'
 seal=()
-rm -rf data/creto/opened # the public tables below have the same rows
 unset CRETO_TRUST CRETO_IDENTITY
 
 # ---- conflicts ----

@@ -11,7 +11,6 @@
 #include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "cli/table/merge.h"
-#include "cli/table/opened.h"
 #include "wire/features.h"
 
 enum { CHANGES_SHOWN = 10, ROUNDS_MAX = 5, ROUND_PAUSE_US = 200 * 1000 };
@@ -117,8 +116,6 @@ static int check_opened(void)
     struct cr_source *source = &import.source;
     if (import.query.collection != NULL || cr_cli_is_unguarded || source->path == NULL)
         return CR_EXIT_OK;
-    const int code = cr_opened_recognise(&source->rows);
-    if (code != CR_EXIT_OK) return code;
     for (uint32_t i = 0; i < source->rows.count; i++) {
         const struct cr_table_row *row = &source->rows.list[i];
         if (!row->was_sealed || row->state != CR_TABLE_PENDING || row->deletes) continue;

@@ -7,7 +7,6 @@
 
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
-#include "cli/table/opened.h"
 #include "cli/table/saved.h"
 #include "json/movements.h"
 #include "json/op.h"
@@ -214,9 +213,8 @@ static int note_origin(struct cr_query *query, const char *path, struct cr_saved
     return code;
 }
 
-static void note_opened(struct table *t)
+static void warn_of_opened(const struct table *t)
 {
-    cr_opened_remember(&t->rows);
     if (t->is_for_edit || isatty(STDOUT_FILENO)) return;
     (void)cr_cli_fail(CR_EXIT_OK,
                       "warning: this table does not say that its values were sealed, so "
@@ -229,7 +227,7 @@ int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr
     t.is_for_edit = words->is_for_edit;
     int code = t.is_for_edit ? note_origin(query, path, &t.saved) : CR_EXIT_OK;
     if (code == CR_EXIT_OK) code = cr_cli_visit_pages(query, path, "records", gather, &t);
-    if (code == CR_EXIT_OK && query->collection != NULL) note_opened(&t);
+    if (code == CR_EXIT_OK && query->collection != NULL) warn_of_opened(&t);
     if (code == CR_EXIT_OK) code = print_rows(&t, words);
     cr_sheet_free(&t.rows);
     free(t.writers);

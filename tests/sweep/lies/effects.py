@@ -86,8 +86,6 @@ def describe_file(stage: Stage, path: Path) -> str:
         return f"module {hashlib.sha256(content).hexdigest()[:12]}"
     if path.parent.name == "stamps":  # it has a hash of the key, which is new in each run
         return f"a stamp of {len(content)} bytes"
-    if path.parent.name == "opened":
-        return f"{len(content) // 8} fingerprints"
     if b"\0" in content:
         return "signed bytes"
     return describe_value(stage, content.decode())

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/known_page.h"
 #include "client/likeness.h"
 #include "client/subject.h"
 #include "os/clock.h"
@@ -14,6 +15,8 @@ enum {
     PAUSE_US = 50 * 1000,  /* before a node gets the same question again */
     LOOK_US = 250 * 1000,
     QUERY_ROW_BYTES = 24,
+    FEW_NODES = 4,                   /* so many may all send a page of hashes */
+    FIRST_PAGE_US = 3 * 1000 * 1000, /* of more nodes, one has this long to send it alone */
 };
 
 /* The last word of a node. */
@@ -29,9 +32,11 @@ struct asking {
     struct cr_subject subject;
     struct cr_poll poll;
     bool is_compared;
-    bool prefers_new;     /* nodes of version 0.4.0 count only if too few newer ones agree */
-    uint64_t at, time_ms; /* that this round asks for; 0: the newest state */
-    uint64_t answered_us; /* when the first answer was complete; 0: there is none */
+    bool prefers_new;        /* nodes of version 0.4.0 count only if too few newer ones agree */
+    uint64_t at, time_ms;    /* that this round asks for; 0: the newest state */
+    uint64_t answered_us;    /* when the first answer was complete; 0: there is none */
+    uint64_t alone_until_us; /* 0: each node sends its whole answer */
+    struct cr_known_page known;
     struct witness *witnesses[CR_VALIDATORS_MAX];
     char *path;
     char copies[];
@@ -58,7 +63,7 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
 {
     struct asking *a = (struct asking *)call;
     const struct witness *before = a->witnesses[node];
-    const size_t bytes = strlen(a->path) + 64;
+    const size_t bytes = strlen(a->path) + sizeof a->known.parameter + 64;
     struct asked *asked = calloc(1, sizeof *asked + bytes);
     a->poll.voices[node].state = asked ? CR_VOICE_ASKED : CR_VOICE_OUT;
     if (!asked) return NULL;
@@ -66,12 +71,13 @@ static struct cr_call_attempt *prepare(struct cr_call *call, uint32_t node)
     *request = a->question.request;
     asked->at = takes_at(a, node) ? a->at : 0;
     if (asked->at > 0 || (a->subject.is_fixed && before)) request->wait_seconds = 1;
+    request->path = asked->path;
+    size_t count = (size_t)snprintf(asked->path, bytes, "%s%s", a->path, a->known.parameter);
     if (asked->at == 0) return &asked->attempt;
-    const size_t count = (size_t)snprintf(asked->path, bytes, "%s%cat=%" PRIu64, a->path,
-                                          strchr(a->path, '?') ? '&' : '?', a->at);
+    count += (size_t)snprintf(asked->path + count, bytes - count, "%cat=%" PRIu64,
+                              strchr(a->path, '?') ? '&' : '?', a->at);
     if (!before || before->reply.height.commit > 0)
         (void)snprintf(asked->path + count, bytes - count, "&time=%" PRIu64, a->time_ms);
-    request->path = asked->path;
     return &asked->attempt;
 }
 
@@ -161,6 +167,13 @@ static bool have_voices(struct asking *a)
     return true;
 }
 
+static bool awaits_first_page(const struct asking *a)
+{
+    const struct cr_call_attempt *first = LIST_FIRST(&a->call.attempts);
+    return a->known.records == NULL && a->call.client->pool.loop.now_us < a->alone_until_us &&
+           first != NULL && !first->attempt.node->is_suspected;
+}
+
 static uint64_t plan(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
@@ -181,6 +194,7 @@ static uint64_t plan(struct cr_call *call)
     case CR_RULE_WAIT: return wake_us;
     case CR_RULE_ROUND: begin_round(a, &ruling); return 0;
     case CR_RULE_ADD:
+        if (awaits_first_page(a)) return cr_min(wake_us, a->alone_until_us);
         for (uint32_t i = 0; i < a->poll.count; i++)
             if (!cr_authors_has(&ruling.voices, i)) cr_authors_add(&excluded, i);
         cr_call_try(call, cr_pool_choose(pool, &excluded, call->preferred));
@@ -460,6 +474,7 @@ static void add_witness(struct asking *a, struct cr_pool_reply *reply, json_t *j
 {
     const uint32_t node = reply->node;
     struct cr_voice *voice = &a->poll.voices[node];
+    if (a->alone_until_us > 0 && !cr_known_page_complete(&a->known, reply, json)) return;
     if (at > 0 && !remove_at(reply, json)) return;
     struct witness *w = malloc(sizeof *w);
     if (!w) return;
@@ -520,6 +535,7 @@ static void release(struct cr_call *call)
     struct asking *a = (struct asking *)call;
     for (uint32_t i = 0; i < a->poll.count; i++)
         free_witness(a->witnesses[i]);
+    json_decref(a->known.records);
     free(a->poll.voices);
     free(a->path);
 }
@@ -605,6 +621,9 @@ struct cr_call *cr_ask_nodes(struct cr_client *client, const struct cr_question 
     complete_subject(a);
     a->prefers_new = needs_new_nodes(a);
     begin_poll(a, client);
+    if (a->is_compared && a->subject.is_list && strstr(a->path, "hashes=1") &&
+        !strstr(a->path, "known=") && cr_pool_count(&client->pool) > FEW_NODES)
+        a->alone_until_us = now_us + cr_min(FIRST_PAGE_US, (a->call.deadline_us - now_us) / 2);
     cr_call_start(client, &a->call);
     return &a->call;
 }

@@ -251,6 +251,7 @@ static const struct cr_shape_member listed_record_shape[] = {
 static const struct cr_shape_member records_shape[] = {
     NEEDS("commit_index", COUNT),
     NEEDS("records", OBJECT, .shape = listed_record_shape, LIST),
+    MAY("known", FLAG),
     MAY("next", TEXT),
     MAY("first_commit", COUNT),
     {0}};

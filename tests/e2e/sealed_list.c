@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sealed_list URLS PREFIX proven|unproven|small-cache: prints the pages of a list as the library
- * opens them. For sealed_tables.sh. */
+/* sealed_list URLS PREFIX proven|unproven|small-cache|full-cache: prints the pages of a list as
+ * the library opens them. For sealed_tables.sh. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -44,7 +44,8 @@ int main(int count, char **word)
                                                 .is_unproven = strcmp(word[3], "unproven") == 0};
     CR_ASSERT(cr_client_open(&options, &client, why) == CR_OK);
     CR_ASSERT(cr_collection_open(client, &files, &collection, why) == CR_OK);
-    if (strcmp(word[3], "small-cache") == 0) cr_write_cache_open(&collection->prover.cache, 1);
+    if (strstr(word[3], "-cache")) cr_write_cache_open(&collection->prover.cache, 1);
+    if (strcmp(word[3], "full-cache") == 0) collection->prover.cache.entries_max = 0;
     (void)snprintf(query, sizeof query, "prefix=%s", word[2]);
     while (query[0] != 0)
         print_page(client, collection, query);

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a sealed table costs at most 3 times its bytes and one receipt for each transaction, in any order of rows. Its
 # rows open after pruning, an auditor can verify one, and a writer who is no reader writes only what has changed.
-# Method: three proxies (seal_liar.py) before one node count the bytes; PROXIES names another number, up to 10. a reads,
-# w only writes, and m copies.
+# Method: proxies (seal_liar.py) before one node count the bytes: three, or 36; PROXIES names another number than 36.
+# a reads, w only writes, and m copies.
 # With --libraries the readers are JavaScript and Python; otherwise the command and the C library.
 . "$(dirname "$0")/lib.sh"
 tests=$(cd "$(dirname "$0")" && pwd) clients='command c'
@@ -20,15 +20,12 @@ for person in a w m; do
 done
 must 'a collection begins' works by a seal new deals --reader a.key --out deals.json
 : >lies
-numbers=$(seq 7 $((6 + ${PROXIES:-3})))
-for n in $numbers; do
-    python3 "$tests/seal_liar.py" "$(url 0)" $((api_port + n)) $([ $n != 7 ] || echo first) 2>proxy.log &
-    started+=($!)
-done
-for n in $numbers; do must 'a proxy answers' wait_until 20 alive $n; done
-proxies=$(urls $numbers)
+python3 "$tests/seal_liar.py" "$(url 0)" $(seq "${PROXIES:-36}" | sed 's/.*/0/') 2>proxy.log &
+started+=($!)
+must 'the proxies listen' wait_until 20 test -s proxies
+many=$(<proxies) proxies=$(cut -d, -f-3 proxies)
 
-list_by() { # list_by CLIENT PREFIX proven|unproven|small-cache
+list_by() { # list_by CLIENT PREFIX proven|unproven|small-cache|full-cache
     : >sizes
     case $1 in
     command) by a list "$2" --seal deals.json --json --api "$proxies" $([ "$3" = proven ] || echo --unproven) ;;
@@ -45,11 +42,17 @@ reads_once() { # reads_once CLIENT TABLE MODE: all rows are right, and no transa
         "$(tail -n +2 "$2.csv" | sort)" &&
         equal "$(awk '$1 == 200 && $3 ~ /transactions/ {print $3}' sizes | sort | uniq -d)" ''
 }
-is_cheap() { # is_cheap CLIENT: after it has read the large table
-    awk -v client="$1" -v sealed="$sealed_bytes" '$3 !~ /\/receipt$/ {sum += $2} {all += $2} END {
-        printf "      %s: %.2f times %d sealed bytes, %.2f with receipts, %d requests\n", client, sum / sealed, sealed,
-            all / sealed, NR
-        exit !(sum > sealed && sum <= 3 * sealed) }' sizes
+# A large transaction comes beside its receipt. It counts against the factor, unless `whole` makes it a part of that.
+is_cheap() { # is_cheap CLIENT [whole]: after it has read the large table
+    awk -v client="$1" -v whole="${2-}" -v sealed="$sealed_bytes" '
+        $3 ~ /\/contents$/ {contents += $2}
+        $3 !~ /\/(receipt|contents)$/ {rest += $2}
+        {all += $2}
+        END {
+            printf "      %s: %.2f times %d sealed bytes, %.2f with transactions, %.2f with receipts, %d requests\n",
+                client, rest / sealed, sealed, (rest + contents) / sealed, all / sealed, NR
+            exit !(all > sealed && rest + (whole ? 0 : contents) <= 3 * sealed)
+        }' sizes
 }
 
 # ---- the cost of a list: neighbouring rows are in different transactions ----
@@ -68,15 +71,19 @@ must 'some rows get another owner' works by w tx submit gives.json
 get 0 '/v1/state?prefix=deals/small/&hashes=1' | jq --arg old "$(<old-hash)" '.records[3].value_sha256 = $old' >old.json
 for client in $clients; do
     : >lies
-    check "$client fetches each transaction once" reads_once $client large proven
+    proxies=$many check "$client fetches each transaction once" reads_once $client large proven
     check 'and at most 3 times the sealed bytes' is_cheap $client
     check 'it reads changed and given rows' reads_once $client small proven
-    check 'an unproven list is as cheap' eval "reads_once $client large unproven && is_cheap $client"
+    proxies=$many check 'an unproven list is as cheap' eval \
+        "reads_once $client large unproven && is_cheap $client"
     if [ $client != command ]; then
-        check 'and one beyond the cache' eval "reads_once $client large small-cache && is_cheap $client"
+        check 'with fingerprints alone it fetches no transaction twice' reads_once $client small full-cache
+        check 'a list beyond the cache is cheap' eval "reads_once $client large small-cache && is_cheap $client"
         check 'without a temporary file it fetches values again' eval \
             "TMPDIR=$home/none reads_once $client small small-cache && grep -q 'state/deals/small.*at=' sizes"
     fi
+    echo 'prefix=deals/small other-keys' >lies
+    proxies=$many check 'the node that sends a page first cannot change it' reads_once $client small proven
     printf '%s other-values\n' prefix=deals/small cursor= >lies
     check 'one node cannot change the values of an unproven list' reads_once $client small unproven
     echo 'hashes=1 400' >lies
@@ -86,6 +93,24 @@ for client in $clients; do
         "$(list_by $client deals/small/ proven 2>/dev/null | jq -r 'select(.key < "deals/small/0005").value // empty' |
             xargs)" 'old new old'
 done
+
+# ---- most rows are replaced; then all get another owner ----
+if [ "${CR_EXHAUSTIVE:-0}" = 1 ]; then
+    : >lies
+    seq -f "{\"op\":\"give\",\"key\":\"deals/large/%04g\",\"account\":\"$(id_of a)\"}" 0 $((rows - 1)) |
+        split -l 32 - gives.part
+    sed -i '2~10!s/50$/75/' large.csv
+    must 'most rows are replaced' works load large
+    for state in replaced given; do
+        [ $state = replaced ] || for part in gives.part*; do must 'rows are given' works by w tx submit "$part"; done
+        for client in $clients; do
+            proxies=$many check "$client reads $state rows" eval \
+                "reads_once $client large proven && is_cheap $client whole"
+            [ $client = command ] || proxies=$many check 'also with fingerprints alone' eval \
+                "reads_once $client large full-cache && is_cheap $client whole"
+        done
+    done
+fi
 
 # ---- after pruning ----
 works by w put deals/old/given 39.00 --seal deals.json

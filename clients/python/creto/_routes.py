@@ -177,7 +177,7 @@ SHAPES: dict[str, list[str]] = {
         "owner => value?bytes owner?hash version:any",
     ],
     "Records": [
-        "commit_index?count records:[ListedRecord] next?text first_commit?count",
+        "commit_index?count records:[ListedRecord] known?flag next?text first_commit?count",
     ],
     "Record": [
         "key:bytes value:bytes writer?hash version?count timestamp_ms?integer at?count",

@@ -50,6 +50,8 @@ class Wanted(NamedTuple):
     hash: str
     version: int
     value: bytes | None  # None: a list has given only the hash
+    owner: str = ""  # as the nodes agree on it, like the next
+    writer: str = ""
 
 
 def value_hash_of(entry: Mapping[str, Any]) -> str | None:
@@ -139,7 +141,8 @@ class Proofs:
                 raise NodeError(f"the receipt of {peer.url} is over 2 minutes old", 200, "too-old")
             return record
 
-        return max(await self.source.gather(self.source.witnesses, attempt), key=lambda each: each["commit_index"])
+        count = self.source.witnesses if present.shown is None else 2  # an agreed read shows what is current
+        return max(await self.source.gather(count, attempt), key=lambda each: each["commit_index"])
 
     def _ask_evidence(self, peer: Peer, tx_id: str) -> Steps[Evidence]:
         path, signed_part = "/v1/transactions/" + encode_id(tx_id).hex(), b""
@@ -168,7 +171,7 @@ class Proofs:
 
     def _recall_put(self, wanted: Wanted, cache: WriteCache | None) -> FoundPut | None:
         if cache:
-            put = cache.take_put(wanted.version, wanted.key, wanted.hash)
+            put = cache.take_put(wanted.version, wanted.key, wanted.hash, wanted.writer or wanted.owner)
             return FoundPut(*put) if put else None
         last = self._last
         return last[0].put_of(wanted) if last and last[1] is self.trust else None
@@ -177,7 +180,7 @@ class Proofs:
         """Proves that a PUT of this value has made this version. None: a GIVE has made it."""
         def attempt(peer: Peer) -> Steps[Evidence | None]:
             tx_id = yield from self._ask_id(peer, wanted)
-            if cache and cache.take_give(wanted.version, wanted.key, tx_id):
+            if cache and cache.knows_give(wanted.version, wanted.key, tx_id):
                 return None
             found = yield from self._ask_evidence(peer, tx_id)
             with judging(peer):
@@ -204,10 +207,25 @@ class Proofs:
         put = await self._find_write(Wanted(key, hash_of(value), record["version"], value))
         return put is not None and put.author == account
 
+    async def _find_put_of_writer(self, wanted: Wanted, cache: WriteCache | None) -> FoundPut | None:
+        """If the nodes name the writer of a given record, one of them can lead to its PUT in the cache."""
+        def attempt(peer: Peer) -> Steps[list[Any]]:
+            return self.source.ask_page(peer, Versions(wanted.key, wanted.version, 1, hashes=True))
+
+        if not (cache and wanted.writer and wanted.value is None):
+            return None
+        older = (await self.source.gather(1, attempt))[0]
+        put = self._recall_put(wanted._replace(version=older[0]["version"]), cache) if older else None
+        return put if put and put.author == wanted.writer else None
+
     async def find_put(self, wanted: Wanted, cache: WriteCache | None) -> FoundPut | None:
         """The PUT of the value of this version, perhaps before some GIVEs.
         None: the history does not name it, as when it shares its commit with a GIVE."""
-        if put := await self._find_write(wanted, cache):
+        if cache and cache.knows_give(wanted.version, wanted.key):
+            put = await self._find_put_of_writer(wanted, cache) or await self._find_write(wanted, cache)
+        else:
+            put = await self._find_write(wanted, cache) or await self._find_put_of_writer(wanted, cache)
+        if put:
             return put
         cursor, count = Versions(wanted.key, wanted.version, hashes=wanted.value is None), 0
         while not cursor.has_ended:

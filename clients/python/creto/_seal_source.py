@@ -23,6 +23,7 @@ from ._transport import Flights
 WAIT_SECONDS = 2
 SHORT_LIST_PAGES_MAX = 16
 EMPTY_PAGES_MAX = 256  # in a row
+FEW_NODES = 4  # so many may all send a page of hashes
 AGREED_PAGE_ITEMS = 32  # a node ends a page after 20 ms, so nodes would disagree on long ones
 
 
@@ -262,6 +263,19 @@ class Source:
     async def _find_agreed(self, path: str, check: Callable[[Any], object]) -> Any:
         return await Reading(self.nodes, path, WAIT_SECONDS, check).run("no-such-key")
 
+    async def _find_agreed_once(self, cursor: Cursor) -> Any:
+        """One node sends the records. The others get their hash, and leave them out if they agree."""
+        def check(page: Any) -> None:
+            if page.pop("known", False):
+                page["records"] = json.loads(b"[" + known + b"]")
+            cursor.check(page)
+
+        if len(self.nodes.all) <= FEW_NODES or not cursor.hashes or cursor.member != "records":
+            return await self._find_agreed(cursor.full_path, cursor.check)
+        body = (await self.gather(1, lambda peer: self.ask(peer, cursor.full_path, bytes)))[0]
+        known = body.partition(b"[")[2].rpartition(b"]")[0]
+        return await self._find_agreed(f"{cursor.full_path}&known={hash_of(known)}", check)
+
     async def get(self, key: bytes, at: int | None = None) -> Record | None:
         path = with_query(path_of_key("/v1/state/", key), "" if at is None else f"at={at}")
         return cast(Record | None, await self._find_agreed(path, check_entry))
@@ -284,7 +298,7 @@ class Source:
 
     async def fetch_page(self, cursor: Cursor, needs_values: bool = False) -> list[Any]:
         try:
-            page = await self._find_agreed(cursor.full_path, cursor.check)
+            page = await self._find_agreed_once(cursor)
         except NodeError as error:
             cursor.give_up_hashes(error)
             page = await self._find_agreed(cursor.path, cursor.check)

@@ -93,7 +93,7 @@ class Opener:
         value, writer = to_bytes(entry["value"]) if "value" in entry else None, entry.get("writer")
         if self.unproven and value is not None:
             return await self._open_put(Put(key, value, writer or entry["owner"]), version, is_guess=not writer)
-        proofs, wanted = self._heads.proofs, Wanted(key, value_hash, version, value)
+        proofs, wanted = self._heads.proofs, Wanted(key, value_hash, version, value, entry["owner"], writer or "")
         try:
             if not (put := await proofs.find_put(wanted, cache)):
                 return Opened({**place, "unreadable": "no-author"})

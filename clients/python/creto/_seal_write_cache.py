@@ -8,7 +8,8 @@ from typing import IO, NamedTuple
 
 from ._seal_formats import hash_of
 
-WRITES_MAX = 500_000  # then the cache starts over
+WRITES_MAX = 500_000  # of further ones it keeps only fingerprints
+FINGERPRINTS_MAX = 16_000_000  # then it forgets these
 VALUE_BYTES_MAX = 128 << 20  # further values wait in a temporary file
 SPILLED_BYTES_MAX = 2000 << 20  # further puts are kept without their values
 
@@ -59,38 +60,57 @@ def name_of(commit: int, key: bytes, detail: str) -> bytes:
     return sha256(f"{commit} {detail} ".encode() + key).digest()
 
 
+class Fingerprints:
+    """A set of names that takes 16 bytes for each. Two further bytes choose its bucket."""
+
+    def __init__(self) -> None:
+        self._buckets: dict[bytes, bytes] = {}
+        self._count = 0
+
+    def add(self, name: bytes) -> None:
+        self._count += 1
+        if self._count % FINGERPRINTS_MAX == 0:
+            self._buckets.clear()
+        self._buckets[name[:2]] = self._buckets.get(name[:2], b"") + name[2:18]
+
+    def __contains__(self, name: bytes) -> bool:
+        return name[2:18] in self._buckets.get(name[:2], b"")
+
+
 class WriteCache:
     """A list has each record once, so an entry is removed when it is used."""
 
     def __init__(self) -> None:
         self._puts: dict[bytes, CachedPut | Spilled] = {}
-        self._gives: dict[bytes, bool] = {}
+        self._fingerprints = Fingerprints()
         self._value_bytes = 0
         self._spill = Spill()
-
-    def _make_room(self) -> None:
-        if len(self._puts) + len(self._gives) >= WRITES_MAX:
-            self._puts, self._gives, self._value_bytes, self._spill = {}, {}, 0, Spill()
 
     def add_put(self, commit: int, key: bytes, value: bytes, author: str) -> None:
         name = name_of(commit, key, hash_of(value))
         if name in self._puts:
             return
-        self._make_room()
+        if len(self._puts) >= WRITES_MAX:
+            self._fingerprints.add(name_of(commit, key, hash_of(value) + author))
+            return
         fits = self._value_bytes + len(value) <= VALUE_BYTES_MAX
         self._puts[name] = CachedPut(author, value) if fits else self._spill.write(author, value)
         self._value_bytes += len(value) if fits else 0
 
-    def take_put(self, commit: int, key: bytes, value_hash: str) -> CachedPut | None:
+    def take_put(self, commit: int, key: bytes, value_hash: str, author: str) -> CachedPut | None:
+        """A fingerprint can only confirm an `author`."""
         put = self._puts.pop(name_of(commit, key, value_hash), None)
+        if not put and author and name_of(commit, key, value_hash + author) in self._fingerprints:
+            return CachedPut(author, None)
         if isinstance(put, Spilled):
             return CachedPut(put.author, self._spill.read(put, value_hash))
         self._value_bytes -= len(put.value) if put and put.value else 0
         return put
 
     def add_give(self, commit: int, key: bytes, tx_id: str) -> None:
-        self._make_room()
-        self._gives[name_of(commit, key, tx_id)] = True
+        self._fingerprints.add(name_of(commit, key, tx_id))
+        self._fingerprints.add(name_of(commit, key, ""))
 
-    def take_give(self, commit: int, key: bytes, tx_id: str) -> bool:
-        return self._gives.pop(name_of(commit, key, tx_id), False)
+    def knows_give(self, commit: int, key: bytes, tx_id: str = "") -> bool:
+        """Without a transaction, any of that commit counts."""
+        return name_of(commit, key, tx_id) in self._fingerprints

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/search.h"
+#include "crypto/sha256.h"
 
 /* ---- GET /v1/state ---- */
 
@@ -16,6 +17,7 @@ struct list {
     bool has_cursor, has_owner, has_writer, without_values;
     struct cr_hash owner, writer;
     uint64_t hashes;
+    struct cr_hash known;  /* the SHA-256 of records that the client has; or zero */
     bool is_writer_pruned; /* that of the next key, so the filter cannot go on */
 };
 
@@ -88,18 +90,21 @@ static bool read_cursor(const char *text, size_t count, struct list *out)
 /* False: the request is malformed. */
 static bool read_list(struct cr_request *request, struct list *out, uint64_t *limit)
 {
-    struct cr_param params[] = {{.name = "limit"}, {.name = "cursor"}, {.name = "prefix"},
-                                {.name = "owner"}, {.name = "values"}, {.name = "hashes"},
-                                {.name = "writer"}};
+    struct cr_param params[] = {{.name = "limit"},  {.name = "cursor"}, {.name = "prefix"},
+                                {.name = "owner"},  {.name = "values"}, {.name = "hashes"},
+                                {.name = "writer"}, {.name = "known"}};
     uint64_t values = 1;
     const struct cr_param *cursor = &params[1], *prefix = &params[2], *owner = &params[3];
-    const struct cr_param *writer = &params[6];
+    const struct cr_param *writer = &params[6], *known = &params[7];
     if (!cr_request_params(request, params, CR_COUNT_OF(params)) ||
         !cr_param_limit(&params[0], limit))
         return false;
     if (params[4].text && !cr_param_number(params[4].text, params[4].count, 1, &values))
         return false;
     if (params[5].text && !cr_param_number(params[5].text, params[5].count, 1, &out->hashes))
+        return false;
+    if (known->text &&
+        cr_hex_decode(known->text, known->count, out->known.bytes, CR_HASH_BYTES) != CR_OK)
         return false;
     out->without_values = values == 0;
     out->has_cursor = cursor->text != NULL;
@@ -198,6 +203,17 @@ static enum cr_err find_records(struct cr_search *search, struct list *list)
     return CR_OK;
 }
 
+/* Empties the page if the client has these very records. */
+static bool drop_known(struct cr_paging *paging, const struct cr_hash *known)
+{
+    if (paging->text == NULL || cr_hash_is_zero(known)) return false;
+    const struct cr_hash hash = cr_sha256((const uint8_t *)paging->text, paging->bytes);
+    if (!cr_hash_equal(&hash, known)) return false;
+    paging->text[0] = 0;
+    paging->bytes = 0;
+    return true;
+}
+
 static enum cr_served answer_list(struct cr_search *search, struct list *list)
 {
     list->commit = search->newest;
@@ -210,9 +226,12 @@ static enum cr_served answer_list(struct cr_search *search, struct list *list)
     if (err != CR_OK && err != CR_ERR_NOT_FOUND)
         return err == CR_ERR_UNAVAILABLE ? cr_answer_unreadable(search->request) : CR_NOT_SERVED;
     if (cr_paging_yield(search->request, &list->key)) return CR_SERVED;
+    const bool is_known = drop_known(search->request->paging, &list->known);
     return cr_paging_answer(search->request, "records",
-                            json_pack("{s:I, s:[], s:o*}", "commit_index", (json_int_t)list->commit,
-                                      "records", "next", err == CR_OK ? cursor_json(list) : NULL));
+                            json_pack("{s:I, s:[], s:o*, s:o*}", "commit_index",
+                                      (json_int_t)list->commit, "records", "next",
+                                      err == CR_OK ? cursor_json(list) : NULL, "known",
+                                      is_known ? json_true() : NULL));
 }
 
 enum cr_served cr_serve_list(struct cr_request *request)
@@ -225,7 +244,7 @@ enum cr_served cr_serve_list(struct cr_request *request)
             request,
             "the parameters are 'prefix', 'owner' and 'writer' (account ids), 'at' (a commit) and "
             "'limit', from 1 to 1000; or 'cursor', which is the 'next' of an answer, and 'limit'. "
-            "Both may have 'values=0' or 'hashes=1'");
+            "Both may have 'values=0' or 'hashes=1', and 'known' (a SHA-256)");
     }
     if (!cr_moment_await(request, list.commit, &result)) return result;
     if (list.has_cursor) cr_moment_show(request, list.commit);

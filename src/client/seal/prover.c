@@ -158,10 +158,16 @@ static bool recall_put(struct cr_prover *p, const struct cr_written *written, ui
                        struct cr_proven_put *out)
 {
     struct cr_applied put;
-    const bool is_cached =
+    bool is_cached =
         cr_write_cache_take_put(&p->cache, commit, written->key, &written->value_sha256, out) &&
         may_be_author(written, &out->author);
     if (is_cached && out->has_value) return true;
+    if (!is_cached && written->writer != NULL &&
+        cr_write_cache_knows_put(&p->cache, commit, written->key, &written->value_sha256,
+                                 written->writer)) {
+        *out = (struct cr_proven_put){*written->writer, .commit = commit};
+        is_cached = true;
+    }
     if (!p->has_put || p->put.leaf.commit_index != commit ||
         !cr_receipt_find_put(&p->put, written->key, &put) ||
         !may_be_author(written, &put.account) ||
@@ -231,7 +237,7 @@ static enum cr_err find_put(struct cr_prover *p, const struct cr_written *writte
         const uint64_t commit = version.commit;
         if (gives == 0 ? commit != written->version : commit >= written->version) break;
         if (gives > 0 && recall_put(p, written, commit, out)) return CR_OK;
-        if (!cr_write_cache_take_give(&p->cache, commit, written->key, &version.transaction)) {
+        if (!cr_write_cache_knows_give(&p->cache, commit, written->key, &version.transaction)) {
             err = prove_transaction(p, &version.transaction);
             if (err != CR_OK || recall_put(p, written, commit, out)) return err;
             if (p->put.leaf.commit_index != commit || !shows_give(&p->put, written->key)) break;

@@ -8,8 +8,12 @@
 #include "crypto/hash.h"
 #include "crypto/sha256.h"
 
-/* The entry of a PUT is a string with the used bytes of its struct. That of a GIVE is `true`. */
-enum { PUT_HEADER_BYTES = offsetof(struct cr_proven_put, value) };
+/* The entry of a PUT is a string with the used bytes of its struct. */
+enum {
+    PUT_HEADER_BYTES = offsetof(struct cr_proven_put, value),
+    BUCKET_BYTES = 2,
+    FINGERPRINT_BYTES = 16
+};
 
 struct name {
     char bytes[CR_HASH_BYTES];
@@ -30,15 +34,48 @@ static struct name name_entry(uint8_t op_type, uint64_t commit, struct cr_state_
     return name;
 }
 
+static struct name name_with_author(struct name name, const struct cr_hash *author)
+{
+    uint8_t bytes[sizeof name + CR_HASH_BYTES];
+    memcpy(mempcpy(bytes, name.bytes, sizeof name), author->bytes, CR_HASH_BYTES);
+    memcpy(name.bytes, cr_hash_of(bytes, sizeof bytes).bytes, sizeof name);
+    return name;
+}
+
+static bool has_fingerprint(const struct cr_write_cache *cache, struct name name)
+{
+    const json_t *bucket = json_object_getn(cache->fingerprints, name.bytes, BUCKET_BYTES);
+    return bucket != NULL && memmem(json_string_value(bucket), json_string_length(bucket),
+                                    name.bytes + BUCKET_BYTES, FINGERPRINT_BYTES) != NULL;
+}
+
+static void add_fingerprint(struct cr_write_cache *cache, struct name name)
+{
+    if (++cache->fingerprints_count % CR_FINGERPRINTS_MAX == 0)
+        json_object_clear(cache->fingerprints);
+    const json_t *bucket = json_object_getn(cache->fingerprints, name.bytes, BUCKET_BYTES);
+    const size_t count = json_string_length(bucket);
+    char *bytes = malloc(count + FINGERPRINT_BYTES);
+    if (bytes == NULL) return;
+    if (count > 0) memcpy(bytes, json_string_value(bucket), count);
+    memcpy(bytes + count, name.bytes + BUCKET_BYTES, FINGERPRINT_BYTES);
+    json_object_setn_new_nocheck(cache->fingerprints, name.bytes, BUCKET_BYTES,
+                                 json_stringn_nocheck(bytes, count + FINGERPRINT_BYTES));
+    free(bytes);
+}
+
 void cr_write_cache_open(struct cr_write_cache *cache, size_t value_bytes_max)
 {
-    if (cache->entries == NULL)
-        *cache = (struct cr_write_cache){json_object(), .value_bytes_max = value_bytes_max};
+    if (cache->entries != NULL) return;
+    json_decref(cache->fingerprints);
+    *cache = (struct cr_write_cache){json_object(), json_object(), CR_CACHED_WRITES_MAX,
+                                     .value_bytes_max = value_bytes_max};
 }
 
 void cr_write_cache_close(struct cr_write_cache *cache)
 {
     json_decref(cache->entries);
+    json_decref(cache->fingerprints);
     if (cache->has_file) (void)close(cache->file);
     *cache = (struct cr_write_cache){0};
 }
@@ -80,6 +117,10 @@ static void add_put(struct cr_write_cache *cache, const struct cr_receipt *r,
     const struct cr_hash hash = cr_sha256(op->value, op->value_bytes);
     const struct name name = name_entry(CR_OP_PUT, r->leaf.commit_index, key, &hash);
     if (json_object_getn(cache->entries, name.bytes, sizeof name) != NULL) return;
+    if (json_object_size(cache->entries) >= cache->entries_max) {
+        add_fingerprint(cache, name_with_author(name, &applied->account));
+        return;
+    }
 
     struct cr_proven_put put = {applied->account, r->leaf.id, .commit = r->leaf.commit_index};
     put.has_value = cache->value_bytes + op->value_bytes <= cache->value_bytes_max;
@@ -96,18 +137,12 @@ void cr_write_cache_add(struct cr_write_cache *cache, const struct cr_receipt *r
 {
     struct cr_applied applied;
     if (cache->entries == NULL) return;
-    if (json_object_size(cache->entries) >= CR_CACHED_WRITES_MAX) {
-        json_object_clear(cache->entries);
-        cache->value_bytes = 0;
-        cache->file_bytes = 0;
-    }
     for (cr_applied_begin(&applied, &r->tx, r->results.bytes, r->trace);
          cr_applied_next(&applied);) {
         if (applied.op.type == CR_OP_PUT) add_put(cache, r, &applied);
         if (applied.op.type != CR_OP_GIVE) continue;
         const struct cr_state_value key = {applied.op.key, applied.op.key_bytes};
-        const struct name name = name_entry(CR_OP_GIVE, r->leaf.commit_index, key, &r->leaf.id);
-        json_object_setn_new_nocheck(cache->entries, name.bytes, sizeof name, json_true());
+        add_fingerprint(cache, name_entry(CR_OP_GIVE, r->leaf.commit_index, key, &r->leaf.id));
     }
 }
 
@@ -127,9 +162,16 @@ bool cr_write_cache_take_put(struct cr_write_cache *cache, uint64_t commit,
     return true;
 }
 
-bool cr_write_cache_take_give(struct cr_write_cache *cache, uint64_t commit,
-                              struct cr_state_value key, const struct cr_hash *transaction)
+bool cr_write_cache_knows_put(const struct cr_write_cache *cache, uint64_t commit,
+                              struct cr_state_value key, const struct cr_hash *value_sha256,
+                              const struct cr_hash *author)
 {
-    const struct name name = name_entry(CR_OP_GIVE, commit, key, transaction);
-    return json_object_deln(cache->entries, name.bytes, sizeof name) == 0;
+    const struct name name = name_entry(CR_OP_PUT, commit, key, value_sha256);
+    return has_fingerprint(cache, name_with_author(name, author));
+}
+
+bool cr_write_cache_knows_give(const struct cr_write_cache *cache, uint64_t commit,
+                               struct cr_state_value key, const struct cr_hash *transaction)
+{
+    return has_fingerprint(cache, name_entry(CR_OP_GIVE, commit, key, transaction));
 }

@@ -10,14 +10,17 @@
 #include "receipt/sealed.h"
 
 enum {
-    CR_CACHED_WRITES_MAX = 500 * 1000,     /* then the cache starts over */
-    CR_CACHED_VALUE_BYTES_MAX = 128 << 20, /* further values wait in a temporary file */
-    CR_SPILLED_BYTES_MAX = 2000 << 20,     /* further writes are kept without their values */
+    CR_CACHED_WRITES_MAX = 500 * 1000,      /* of further ones it keeps only fingerprints */
+    CR_FINGERPRINTS_MAX = 16 * 1000 * 1000, /* then it forgets these */
+    CR_CACHED_VALUE_BYTES_MAX = 128 << 20,  /* further values wait in a temporary file */
+    CR_SPILLED_BYTES_MAX = 2000 << 20,      /* further writes are kept without their values */
 };
 
 /* All zero: it is closed, and keeps nothing. */
 struct cr_write_cache {
     json_t *entries;
+    json_t *fingerprints; /* strings of them, by two further bytes of their hashes */
+    size_t entries_max, fingerprints_count;
     size_t value_bytes, value_bytes_max;
     bool has_file;
     int file; /* it has no name, and only what the ledger shows to everybody */
@@ -26,7 +29,7 @@ struct cr_write_cache {
 
 /* A PUT that is the last write of its key in a transaction. */
 struct cr_proven_put {
-    struct cr_hash author, transaction;
+    struct cr_hash author, transaction; /* a fingerprint names no transaction */
     uint64_t commit;
     bool has_value;
     size_t value_bytes;
@@ -43,7 +46,11 @@ void cr_write_cache_add(struct cr_write_cache *cache, const struct cr_receipt *r
 bool cr_write_cache_take_put(struct cr_write_cache *cache, uint64_t commit,
                              struct cr_state_value key, const struct cr_hash *value_sha256,
                              struct cr_proven_put *out);
-bool cr_write_cache_take_give(struct cr_write_cache *cache, uint64_t commit,
-                              struct cr_state_value key, const struct cr_hash *transaction);
+/* Whether it has the fingerprint of this PUT, for which it had no room. */
+bool cr_write_cache_knows_put(const struct cr_write_cache *cache, uint64_t commit,
+                              struct cr_state_value key, const struct cr_hash *value_sha256,
+                              const struct cr_hash *author);
+bool cr_write_cache_knows_give(const struct cr_write_cache *cache, uint64_t commit,
+                               struct cr_state_value key, const struct cr_hash *transaction);
 
 #endif

@@ -75,12 +75,33 @@ static void a_damaged_file_gives_the_author_without_the_value(void **state)
     cr_write_cache_close(&cache);
 }
 
+static bool knows(uint64_t commit, uint8_t key, uint8_t value, uint8_t author)
+{
+    const struct cr_hash hash = cr_sha256(&value, 1);
+    return cr_write_cache_knows_put(&cache, commit, (struct cr_state_value){&key, 1}, &hash,
+                                    &(struct cr_hash){{author}});
+}
+
+static void a_fingerprint_fits_only_its_own_write(void **state)
+{
+    (void)state;
+    cr_write_cache_open(&cache, 100);
+    cache.entries_max = 0;
+    add_transaction();
+    assert_true(knows(7, 'a', '2', 9) && knows(7, 'b', '3', 9));
+    assert_false(knows(7, 'a', '2', 8));
+    assert_false(knows(7, 'a', '1', 9));
+    assert_false(knows(8, 'a', '2', 9));
+    cr_write_cache_close(&cache);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_last_write_of_that_commit_is_found),
         cmocka_unit_test(a_full_cache_keeps_values_in_a_file),
         cmocka_unit_test(a_damaged_file_gives_the_author_without_the_value),
+        cmocka_unit_test(a_fingerprint_fits_only_its_own_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

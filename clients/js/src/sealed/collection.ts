@@ -283,7 +283,7 @@ export class Collection {
           yield (await opener.openVersion(key, record, cache)).result;
       }
     } finally {
-      cache.clear();
+      cache.close();
     }
   }
 

@@ -58,6 +58,9 @@ export interface Wanted {
   version: number;
   /** Missing if a list has given only the hash. */
   value?: Uint8Array;
+  /** As the nodes agree on them. */
+  owner?: string;
+  writer?: string;
 }
 
 /** A put from the cache has no `evidence`. */
@@ -185,14 +188,14 @@ export class Proofs {
 
   /** Proves that a PUT of this value has made this version. Undefined: a GIVE has made it. */
   async #findWrite(wanted: Wanted, cache?: WriteCache): Promise<FoundPut | undefined> {
-    const { key, hash, version } = wanted;
+    const { key, hash, version, owner, writer = owner } = wanted;
     const { trust } = this;
     const last = this.#last?.trust === trust ? this.#last.evidence : undefined;
-    const known = cache ? cache.takePut(version, key, hash) : last && putIn(last, wanted);
+    const known = cache ? cache.takePut(version, key, hash, writer) : last && putIn(last, wanted);
     if (known) return known;
     const [evidence] = await this.source.gather("one", async (node) => {
       const id = await this.#askId(node, wanted);
-      if (cache?.takeGive(version, key, id)) return "given";
+      if (cache?.knowsGive(version, key, id)) return "given";
       const found = await this.#askEvidence(node, id);
       const fits = putIn(found, wanted) || givenKeys(found).some((given) => equal(given, key));
       judge(node, () => demand(fits && found.proven.commit_index === version, "it is another one"));
@@ -210,6 +213,15 @@ export class Proofs {
     const [key, value] = [toBytes(record.key), toBytes(record.value)];
     const put = await this.#findWrite({ key, value, hash: hashOf(value), version: record.version });
     return put?.author === account;
+  }
+
+  /** If the nodes name the writer of a given record, one can lead to its PUT in the cache. */
+  async #findPutOfWriter(wanted: Wanted, cache?: WriteCache) {
+    if (!cache || !wanted.writer || wanted.value) return undefined;
+    const question = questionOfVersions(wanted.key, wanted.version, 1);
+    const [{ items }] = await this.source.gather("one", (node) => askForHashes(question, node.ask));
+    const put = items[0] && cache.takePut(items[0].version, wanted.key, wanted.hash, wanted.writer);
+    return put?.author === wanted.writer ? put : undefined;
   }
 
   async #findPutBeforeGives(wanted: Wanted, cache?: WriteCache) {
@@ -239,8 +251,12 @@ export class Proofs {
    * Undefined: the history does not name it, as when it shares its commit with a GIVE.
    */
   async findPut(wanted: Wanted, cache?: WriteCache) {
-    const put =
-      (await this.#findWrite(wanted, cache)) ?? (await this.#findPutBeforeGives(wanted, cache));
+    const isGiven = cache?.knowsGive(wanted.version, wanted.key);
+    const put: FoundPut | undefined =
+      (isGiven ? await this.#findPutOfWriter(wanted, cache) : undefined) ??
+      (await this.#findWrite(wanted, cache)) ??
+      (isGiven ? undefined : await this.#findPutOfWriter(wanted, cache)) ??
+      (await this.#findPutBeforeGives(wanted, cache));
     if (!put) return undefined;
     const value = put.value ?? wanted.value ?? (await this.#fetchValue(wanted));
     return { ...put, key: wanted.key, value };

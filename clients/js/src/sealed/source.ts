@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads records so that hostile nodes can neither invent nor hide one. What proves itself is taken
 // from enough nodes to include an honest one, and everything else needs as many that agree.
-import { type Text, toBytes, toHex } from "../bytes.js";
+import { parseJson, type Text, toBytes, toHex } from "../bytes.js";
 import { asFailure, demand, mostTelling, NodeError } from "../errors.js";
 import type { Nodes, Peer, Query } from "../nodes.js";
 import { poll } from "../poll.js";
 import { askNodes, explainTooFew, orAbsent, type Question } from "../reads.js";
 import { type ReceiptSource, UPDATES_MAX } from "../receipt_source.js";
 import { NOWHERE } from "../rule.js";
+import type { Json } from "../shape.js";
 import { isText } from "../steps.js";
 import { pathOf, percent, questionOf } from "../subject.js";
 import { pause, unlessAborted } from "../tasks.js";
@@ -18,6 +19,7 @@ const SHORT_LIST_PAGES_MAX = 16;
 const EMPTY_PAGES_MAX = 256; // in a row
 /** A node ends a page after 20 ms, so nodes would disagree on long ones. */
 const AGREED_PAGE_ITEMS = 32;
+const FEW_NODES = 4; // so many may all send a page of hashes
 const ID = /^[0-9a-f]{64}$/;
 
 export interface Page<Item> {
@@ -181,6 +183,23 @@ export class Source {
     return hashes ? askForHashes(question, ask) : ask(question);
   }
 
+  /** One node sends the records. The others get their hash, and leave them out if they agree. */
+  async #askAgreedOnce<T>(question: Question<T>): Promise<T> {
+    if (this.nodes.all.length <= FEW_NODES || !question.path.endsWith("&hashes=1"))
+      return this.#askAgreed(question);
+    const readRecords = (text: string) => text.slice(text.indexOf("[") + 1, text.lastIndexOf("]"));
+    const [known] = await this.gather("one", (node) =>
+      node.ask({ ...question, read: readRecords }),
+    );
+    const read = (text: string, json: Json) => {
+      if (json.known === true) json.records = parseJson(`[${known}]`);
+      delete json.known;
+      return question.read(text, json);
+    };
+    const path = `${question.path}&known=${hashOf(toBytes(known))}`;
+    return this.#askAgreed({ ...question, path, read });
+  }
+
   get(key: Uint8Array, at?: number): Promise<LedgerRecord | undefined> {
     const path = pathOf("state", key) + (at === undefined ? "" : `?at=${at}`);
     const read = (record: LedgerRecord) => {
@@ -220,7 +239,9 @@ export class Source {
     let [query, last]: [string, LedgerRecord?] = [`prefix=${percent(prefix)}${filter}`];
     for (let empty = 0; empty < EMPTY_PAGES_MAX; ) {
       const question = questionOfRecords(prefix, `limit=${AGREED_PAGE_ITEMS}&${query}`, last);
-      let page: Page<LedgerRecord> = await this.#askAgreed(question, hashes);
+      let page: Page<LedgerRecord> = await (hashes
+        ? askForHashes(question, (asked) => this.#askAgreedOnce(asked))
+        : this.#askAgreed(question));
       hashes &&= page.items.every(({ value }) => value === undefined);
       if (form === "values-once") page = await this.#addValues(page, question);
       const { items, next } = page;

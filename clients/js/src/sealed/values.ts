@@ -68,7 +68,7 @@ export class Opener {
     if (this.unproven && value)
       return this.openPut({ key, value, author: writer ?? owner }, version, !writer);
     const put = await this.heads.proofs
-      .findPut({ key, hash, version, value }, cache)
+      .findPut({ key, hash, version, value, owner, writer }, cache)
       .catch(asPruned);
     if (put === "pruned") return fail("pruned");
     if (!put) return fail("no-author");

@@ -7,7 +7,8 @@ import { hashOf } from "./formats.js";
 import { type Place, Spill } from "./spill.js";
 
 export const LIMITS = {
-  writes: 500_000, // then the cache starts over
+  writes: 500_000, // of further ones it keeps only fingerprints
+  fingerprints: 16_000_000, // then it forgets these
   valueBytes: 128 << 20, // further values wait in a temporary file
 };
 
@@ -20,37 +21,52 @@ export interface CachedPut {
 const nameOf = (commit: number, key: Uint8Array, detail: string) =>
   String.fromCharCode(...sha256(toBytes(`${commit} ${toHex(key)} ${detail}`)));
 
+/** A set of names that takes 16 bytes for each. Two further bytes choose its bucket. */
+class Fingerprints {
+  readonly #buckets = new Map<string, string>();
+  #count = 0;
+
+  add(name: string): void {
+    if (++this.#count % LIMITS.fingerprints === 0) this.#buckets.clear();
+    const bucket = name.slice(0, 2);
+    // With `+` the engine would keep each part as an object of its own.
+    this.#buckets.set(bucket, [this.#buckets.get(bucket), name.slice(2, 18)].join(""));
+  }
+
+  has(name: string): boolean {
+    return this.#buckets.get(name.slice(0, 2))?.includes(name.slice(2, 18)) ?? false;
+  }
+}
+
 /** A list has each record once, so an entry is removed when it is used. */
 export class WriteCache {
   readonly #puts = new Map<string, CachedPut & { place?: Place }>();
-  readonly #gives = new Set<string>();
+  readonly #fingerprints = new Fingerprints();
   readonly #spill = new Spill();
   #valueBytes = 0;
 
-  #makeRoom(): void {
-    if (this.#puts.size + this.#gives.size >= LIMITS.writes) this.clear();
-  }
-
-  /** It also closes the file. */
-  clear(): void {
+  close(): void {
     this.#spill.clear();
-    this.#puts.clear();
-    this.#gives.clear();
-    this.#valueBytes = 0;
   }
 
   addPut(commit: number, key: Uint8Array, value: Uint8Array, author: string): void {
     const name = nameOf(commit, key, hashOf(value));
     if (this.#puts.has(name)) return;
-    this.#makeRoom();
+    if (this.#puts.size >= LIMITS.writes) {
+      this.#fingerprints.add(nameOf(commit, key, hashOf(value) + author));
+      return;
+    }
     const fits = this.#valueBytes + value.length <= LIMITS.valueBytes;
     this.#puts.set(name, fits ? { author, value } : { author, place: this.#spill.write(value) });
     if (fits) this.#valueBytes += value.length;
   }
 
-  takePut(commit: number, key: Uint8Array, valueHash: string): CachedPut | undefined {
+  /** A fingerprint can only confirm an `author`. */
+  takePut(commit: number, key: Uint8Array, valueHash: string, author = ""): CachedPut | undefined {
     const name = nameOf(commit, key, valueHash);
     const put = this.#puts.get(name);
+    if (!put && author && this.#fingerprints.has(nameOf(commit, key, valueHash + author)))
+      return { author };
     this.#puts.delete(name);
     if (put?.place) return { author: put.author, value: this.#spill.read(put.place, valueHash) };
     this.#valueBytes -= put?.value?.length ?? 0;
@@ -58,11 +74,12 @@ export class WriteCache {
   }
 
   addGive(commit: number, key: Uint8Array, transaction: string): void {
-    this.#makeRoom();
-    this.#gives.add(nameOf(commit, key, transaction));
+    this.#fingerprints.add(nameOf(commit, key, transaction));
+    this.#fingerprints.add(nameOf(commit, key, ""));
   }
 
-  takeGive(commit: number, key: Uint8Array, transaction: string): boolean {
-    return this.#gives.delete(nameOf(commit, key, transaction));
+  /** Without a transaction, any of that commit counts. */
+  knowsGive(commit: number, key: Uint8Array, transaction = ""): boolean {
+    return this.#fingerprints.has(nameOf(commit, key, transaction));
   }
 }

@@ -4,119 +4,82 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Self } from "./attestor.js";
 import { Bridge } from "./bridge.js";
-import { acrossEras, chainOf } from "./creto.js";
-import { explain, Failure, HALTED, log } from "./errors.js";
+import { explain, Failure, log } from "./errors.js";
+import { checkCreto, checkEvm } from "./history.js";
 import { contextOf, evmKeyOf, needed, type Options, readFile, senderOf } from "./options.js";
-import { type Entry, Progress } from "./progress.js";
+import { Progress } from "./progress.js";
 import { Signer } from "./signatures.js";
 import { Voter } from "./votes.js";
 
 const ROUND_MS = 500;
 
-/** Prints the keys of the entries that the present history no longer has. */
-async function halt(
-  self: Self,
-  cause: string,
-  isLost: (entry: Entry) => Promise<boolean>,
-): Promise<never> {
-  const lost = new Set<string>();
-  for await (const entry of self.progress.entries()) if (await isLost(entry)) lost.add(entry.key);
-  for (const key of lost) console.log(key);
-  throw new Failure(
-    HALTED,
-    `${cause}. This attestor has signed for ${lost.size} records of what is gone, listed above. ` +
-      "Tell the other members; after that, --resume goes on",
-  );
-}
+export class RunningAttestor {
+  /** The parts that have failed in the last round, each with its cause. */
+  readonly failures = new Map<string, string>();
+  readonly #voter: Voter;
+  readonly #signer: Signer;
 
-/** Returns the final block. */
-async function checkEvm(self: Self): Promise<number> {
-  const { evm, chain } = self.bridge;
-  const { saved } = self.progress;
-  const final = await evm.finalBlock(chain.depth);
-  if (saved.final && (await evm.block(saved.final.number)).hash !== saved.final.hash) {
-    const hashes = new Map<number, string>();
-    const isLost = async (entry: Entry) => {
-      if (!("block" in entry)) return false;
-      if (!hashes.has(entry.block)) hashes.set(entry.block, (await evm.block(entry.block)).hash);
-      return hashes.get(entry.block) !== entry.hash;
-    };
-    await halt(self, `the final block ${saved.final.number} of the EVM chain has changed`, isLost);
+  private constructor(readonly self: Self) {
+    [this.#voter, this.#signer] = [new Voter(self), new Signer(self)];
   }
-  if (final.number > (saved.final?.number ?? -1)) {
-    saved.final = final;
-    self.progress.save();
-  }
-  return final.number;
-}
 
-/** Returns a recent commit. */
-async function checkCreto(self: Self): Promise<number> {
-  const client = acrossEras(self.bridge.client);
-  const { saved } = self.progress;
-  const { era, commit } = await chainOf(client);
-  if (saved.era === undefined) {
-    saved.era = era;
-    self.progress.save();
+  /** Takes the word and the options of the command. It throws if a node does not answer. */
+  static async open(word: string, options: Options): Promise<RunningAttestor> {
+    const [sender, evmKey] = [await senderOf(options), evmKeyOf(needed(options, "evm-key"))];
+    const folder = needed(options, "state");
+    const hasTrust = contextOf(options) && !options.trust;
+    const trust = hasTrust ? undefined : readFile(needed(options, "trust"));
+    const bridge = await Bridge.open(word, options, trust);
+    const progress = new Progress(folder, bridge.id);
+    if (options.resume) progress.saved = { bridge: bridge.id, scanned: {} };
+    return new RunningAttestor({ ...sender, bridge, evmKey, progress });
   }
-  if (era < saved.era) throw new Error("the node of Creto has missed a recovery");
-  if (era > saved.era) {
-    const { commit_index: first } = await client.read<{ commit_index: number }>(
-      `/v1/epochs/${era}`,
+
+  /** Does a part of the work, and returns whether there is more. It throws only a Failure. */
+  async round(): Promise<boolean> {
+    const { self, failures } = this;
+    const hasVotes = await tolerate(failures, "votes", async () => {
+      await checkCreto(self);
+      return this.#voter.work(await checkEvm(self));
+    });
+    const hasMessages = await tolerate(failures, "signatures", async () =>
+      this.#signer.work(await checkCreto(self)),
     );
-    const isLost = async (entry: Entry) => "commit" in entry && entry.commit >= first;
-    await halt(self, `Creto has recovered, and abandoned its commits from ${first} on`, isLost);
+    return Boolean(hasVotes || hasMessages);
   }
-  return commit;
+
+  close(): void {
+    this.#signer.close();
+  }
 }
 
-/** Logs a failure once while it lasts. `work` returns whether there is more to do. */
-function tolerant(part: string, work: () => Promise<boolean>): () => Promise<boolean> {
-  let last = "";
-  return async () => {
-    try {
-      const hasMore = await work();
-      last = "";
-      return hasMore;
-    } catch (error) {
-      if (error instanceof Failure) throw error;
-      const text = explain(error);
-      if (text !== last) log("warn", "failed", `in=${part} text=${JSON.stringify(text)}`);
-      last = text;
-      return false;
-    }
-  };
+/** Logs a failure once while it lasts. */
+async function tolerate<T>(failures: Map<string, string>, part: string, work: () => Promise<T>) {
+  try {
+    const result = await work();
+    failures.delete(part);
+    return result;
+  } catch (error) {
+    if (error instanceof Failure) throw error;
+    const text = explain(error);
+    if (text !== failures.get(part))
+      log("warn", "failed", `in=${part} text=${JSON.stringify(text)}`);
+    failures.set(part, text);
+    return undefined;
+  }
 }
 
 /** A service may start before its nodes. */
-async function awaitBridge(word: string, options: Options): Promise<Bridge> {
-  const hasTrust = contextOf(options) && !options.trust;
-  const trust = hasTrust ? undefined : readFile(needed(options, "trust"));
-  let bridge: Bridge | undefined;
-  const open = tolerant("start", async () => {
-    bridge = await Bridge.open(word, options, trust);
-    return false;
-  });
-  for (await open(); !bridge; await open()) await pause(ROUND_MS);
-  return bridge;
+async function awaitNodes(word: string, options: Options): Promise<RunningAttestor> {
+  for (const failures = new Map(); ; await pause(ROUND_MS)) {
+    const attestor = await tolerate(failures, "start", () => RunningAttestor.open(word, options));
+    if (attestor) return attestor;
+  }
 }
 
 export async function attest([word]: string[], options: Options): Promise<never> {
-  const [sender, evmKey] = [await senderOf(options), evmKeyOf(needed(options, "evm-key"))];
-  const folder = needed(options, "state");
-  const bridge = await awaitBridge(word, options);
-  const progress = new Progress(folder, bridge.id);
-  if (options.resume) progress.saved = { bridge: bridge.id, scanned: {} };
-  const self: Self = { ...sender, bridge, evmKey, progress };
-  const [voter, signer] = [new Voter(self), new Signer(self)];
-  const vote = tolerant("votes", async () => {
-    await checkCreto(self);
-    return voter.work(await checkEvm(self));
-  });
-  const sign = tolerant("signatures", async () => signer.work(await checkCreto(self)));
-  log("info", "started", `bridge=${bridge.id} account=${self.account} address=${evmKey.address}`);
-  for (;;) {
-    const hasMore = [await vote(), await sign()];
-    if (!hasMore.includes(true)) await pause(ROUND_MS);
-  }
+  const attestor = await awaitNodes(word, options);
+  const { bridge, account, evmKey } = attestor.self;
+  log("info", "started", `bridge=${bridge.id} account=${account} address=${evmKey.address}`);
+  for (;;) if (!(await attestor.round())) await pause(ROUND_MS);
 }

@@ -17,6 +17,7 @@ export class Signer {
   /** The set of the inbox for which all messages have been listed. */
   #listedFor?: bigint;
   #isFollowing = false;
+  readonly #closing = new AbortController();
   /** The newest one whose anchor it has looked for. */
   #epoch?: number;
 
@@ -49,6 +50,10 @@ export class Signer {
     return done > 0 && this.#open.size > 0;
   }
 
+  close(): void {
+    this.#closing.abort();
+  }
+
   /** A caller may have asked for an anchor long before its epoch, and cannot ask again. */
   async #openDueAnchors(): Promise<void> {
     const { bridge } = this.#self;
@@ -66,14 +71,19 @@ export class Signer {
     const prefix = `${id}/out/`;
     [this.#isFollowing, this.#listedFor] = [true, undefined];
     try {
-      for await (const event of client.events({ prefix, after: `${Math.max(0, commit - 1)}.0` })) {
+      for await (const event of client.events({
+        prefix,
+        after: `${Math.max(0, commit - 1)}.0`,
+        signal: this.#closing.signal,
+      })) {
         for (const each of event.event === "transaction" ? event.operations : []) {
           const key = each.op === "put" ? String(each.key) : "";
           if (key.startsWith(prefix)) this.#open.add(key.slice(prefix.length));
         }
       }
     } catch (error) {
-      log("warn", "failed", `in=events text=${JSON.stringify(explain(error))}`);
+      if (!this.#closing.signal.aborted)
+        log("warn", "failed", `in=events text=${JSON.stringify(explain(error))}`);
     }
     this.#isFollowing = false;
   }

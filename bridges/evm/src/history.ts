@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// An attestor halts when one of the two chains abandons what was final.
+import type { Self } from "./attestor.js";
+import { acrossEras, chainOf } from "./creto.js";
+import { Failure, HALTED } from "./errors.js";
+import type { Entry } from "./progress.js";
+
+/** Prints the keys of the entries that the present history no longer has. */
+async function halt(
+  self: Self,
+  cause: string,
+  isLost: (entry: Entry) => Promise<boolean>,
+): Promise<never> {
+  const lost = new Set<string>();
+  for await (const entry of self.progress.entries()) if (await isLost(entry)) lost.add(entry.key);
+  for (const key of lost) console.log(key);
+  throw new Failure(
+    HALTED,
+    `${cause}. This attestor has signed for ${lost.size} records of what is gone, listed above. ` +
+      "Tell the other members; after that, --resume goes on",
+  );
+}
+
+/** Returns the final block. */
+export async function checkEvm(self: Self): Promise<number> {
+  const { evm, chain } = self.bridge;
+  const { saved } = self.progress;
+  const final = await evm.finalBlock(chain.depth);
+  if (saved.final && (await evm.block(saved.final.number)).hash !== saved.final.hash) {
+    const hashes = new Map<number, string>();
+    const isLost = async (entry: Entry) => {
+      if (!("block" in entry)) return false;
+      if (!hashes.has(entry.block)) hashes.set(entry.block, (await evm.block(entry.block)).hash);
+      return hashes.get(entry.block) !== entry.hash;
+    };
+    await halt(self, `the final block ${saved.final.number} of the EVM chain has changed`, isLost);
+  }
+  if (final.number > (saved.final?.number ?? -1)) {
+    saved.final = final;
+    self.progress.save();
+  }
+  return final.number;
+}
+
+/** Returns a recent commit. */
+export async function checkCreto(self: Self): Promise<number> {
+  const client = acrossEras(self.bridge.client);
+  const { saved } = self.progress;
+  const { era, commit } = await chainOf(client);
+  if (saved.era === undefined) {
+    saved.era = era;
+    self.progress.save();
+  }
+  if (era < saved.era) throw new Error("the node of Creto has missed a recovery");
+  if (era > saved.era) {
+    const { commit_index: first } = await client.read<{ commit_index: number }>(
+      `/v1/epochs/${era}`,
+    );
+    const isLost = async (entry: Entry) => "commit" in entry && entry.commit >= first;
+    await halt(self, `Creto has recovered, and abandoned its commits from ${first} on`, isLost);
+  }
+  return commit;
+}

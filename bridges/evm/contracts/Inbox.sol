@@ -2,13 +2,19 @@
 pragma solidity ^0.8.28;
 
 import {ECDSA} from "@openzeppelin/contracts/utils/cryptography/ECDSA.sol";
-import {EIP712} from "@openzeppelin/contracts/utils/cryptography/EIP712.sol";
+import {IERC5267} from "@openzeppelin/contracts/interfaces/IERC5267.sol";
 
 /// Takes the messages of a Creto network that more than two thirds of its attestors have signed, each once.
 /// It calls nobody, holds nothing, and has no owner or upgrade. See docs/spec/attestors.md.
-contract Inbox is EIP712 {
+contract Inbox is IERC5267 {
     uint256 public constant SET_DELAY = 24 hours;
     uint256 private constant SIGNATURE_BYTES = 65;
+
+    // OpenZeppelin's EIP712 needs the rules of Cancun, and this contract runs with those of Berlin.
+    string private constant NAME = "Creto inbox";
+    string private constant VERSION = "1";
+    bytes32 private constant DOMAIN =
+        keccak256("EIP712Domain(string name,string version,uint256 chainId,address verifyingContract)");
     bytes32 private constant MESSAGE =
         keccak256("Message(bytes32 genesis,uint64 set,bytes32 caller,bytes32 id,address receiver,bytes data)");
 
@@ -55,7 +61,7 @@ contract Inbox is EIP712 {
     error InvalidSet();
     error NotRising();
 
-    constructor(bytes32 genesis_, address[] memory attestors) EIP712("Creto inbox", "1") {
+    constructor(bytes32 genesis_, address[] memory attestors) {
         genesis = genesis_;
         stored.number = 1;
         stored.size = addSet(1, attestors);
@@ -111,6 +117,15 @@ contract Inbox is EIP712 {
         emit Stopped();
     }
 
+    /// ERC-5267. The first value says that the domain has the next four.
+    function eip712Domain()
+        external
+        view
+        returns (bytes1, string memory, string memory, uint256, address, bytes32, uint256[] memory)
+    {
+        return (0x0f, NAME, VERSION, block.chainid, address(this), 0, new uint256[](0));
+    }
+
     function ownId(uint256 kind, uint64 number) private pure returns (bytes32) {
         return bytes32((kind << 248) | number);
     }
@@ -137,7 +152,9 @@ contract Inbox is EIP712 {
         returns (bytes32)
     {
         bytes32 message = keccak256(abi.encode(MESSAGE, genesis, s.number, caller, id, receiver, keccak256(data)));
-        return _hashTypedDataV4(message);
+        bytes32 domain =
+            keccak256(abi.encode(DOMAIN, keccak256(bytes(NAME)), keccak256(bytes(VERSION)), block.chainid, this));
+        return keccak256(abi.encodePacked(hex"1901", domain, message));
     }
 
     function requireQuorum(Sets memory s, bytes32 hash, bytes calldata signatures) private view {

@@ -13,7 +13,7 @@ const input = {
   language: "Solidity",
   sources: Object.fromEntries(paths.map((path) => [path, { content: read(path) }])),
   settings: {
-    evmVersion: "cancun",
+    evmVersion: "berlin", // consortium chains seldom change the rules of their genesis
     optimizer: { enabled: true, runs: 10_000 },
     outputSelection: Object.fromEntries(
       paths.map((path) => [path, { "*": ["abi", "evm.bytecode.object"] }]),

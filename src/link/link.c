@@ -110,6 +110,9 @@ bool cr_link_read_import(const json_t *value, struct cr_link_import *out)
     const bool is_read = cr_link_read_commit(at, &import.commit) &&
                          (!import.exists || (cr_link_read_hash(at, "owner", &import.owner) &&
                                              read_any_number(at, "version", &import.version)));
+    const char *doubt = cr_client_text(at, "doubt");
+    if (doubt[0] != 0)
+        import.doubt = strcmp(doubt, "unproven") == 0 ? CR_LINK_UNPROVEN : CR_LINK_STRANGER;
     json_decref(at);
     import.commit.is_impossible |= import.version > INT64_MAX;
     if (is_read) *out = import;
@@ -173,6 +176,7 @@ static bool read_status(struct cr_link *link)
     const json_t *status = link->status;
     link->validators_hash = (struct cr_hash){{0}};
     link->expires_ms = 0;
+    link->format = cr_client_number(status, "format");
     if (!read_any_number(status, "commit", &link->epoch_commit)) link->epoch_commit = 0;
     const bool has_table = cr_link_read_hash(status, "validators_hash", &link->validators_hash) &&
                            read_any_number(status, "expires_ms", &link->expires_ms);

@@ -19,6 +19,7 @@ struct cr_link {
     json_t *status;   /* owned */
     uint64_t read_at; /* a commit of the home chain */
     enum cr_link_state state;
+    uint64_t format; /* 0: the contract of version 0.4.0 */
     uint64_t generation, epoch, period_ms, expires_ms, time_ms;
     uint64_t epoch_commit; /* of the source; 0 while the link waits */
     struct cr_hash genesis_id, origin, validators_hash;
@@ -53,6 +54,7 @@ struct cr_link_commit {
 /* What a record "at" says about the last import of a key. */
 struct cr_link_import {
     struct cr_link_commit commit;
+    enum cr_link_doubt doubt;
     bool exists; /* else the source had no such record, and the rest is zero */
     struct cr_hash owner;
     uint64_t version;

@@ -9,10 +9,19 @@ enum {
     CR_LINK_KEY_BYTES_MAX = 176, /* of the source; "GENERATION/is/" goes before it */
     CR_LINK_RECORDS_MAX = 64,    /* of an import */
     CR_LINK_WATCHERS_MAX = 16,
+    CR_LINK_WRITERS_MAX = 80,
+    CR_LINK_FORMAT = 2,      /* in `status`; the contract of version 0.4.0 names none */
     CR_LINK_PARTS_MAX = 127, /* records that hold one bundle */
     CR_LINK_BUNDLE_BYTES_MAX = CR_LINK_PARTS_MAX * CR_STATE_VALUE_BYTES_MAX,
     CR_LINK_SKEW_MS = 10 * 60 * 1000, /* between the times of the two chains */
     CR_LINK_MARK_BYTES = 16,
+};
+
+/* Why an import does not pass `check`. */
+enum cr_link_doubt {
+    CR_LINK_SURE,
+    CR_LINK_UNPROVEN, /* it has come without witnesses */
+    CR_LINK_STRANGER, /* it is not known to be from a writer of the link */
 };
 
 /* In the output of `seats`. A mark is the beginning of a BLAKE3. */

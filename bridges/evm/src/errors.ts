@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Failures, and the exit codes of docs/reference/exit-codes.md.
 import { BaseError, ContractFunctionRevertedError } from "viem";
-import { printable } from "./creto.js";
+import { NodeError, OutcomeOpen, printable } from "./creto.js";
 
 export const FAILED = 1;
 export const USAGE = 2;
@@ -27,6 +27,18 @@ export function explain(error: unknown): string {
   const name = (reverted as ContractFunctionRevertedError | null)?.data?.errorName;
   const text = `EVM: ${error.shortMessage} ${name ?? error.details ?? ""}`;
   return printable(text.slice(0, 300).replace(/\s+/g, " ").trim());
+}
+
+/** Waits for a command, and prints its failure. */
+export async function exitCodeOf(program: string, command: Promise<unknown>): Promise<number> {
+  try {
+    await command;
+    return 0;
+  } catch (error) {
+    console.error(`${program}: ${explain(error)}`);
+    if (error instanceof Failure) return error.code;
+    return error instanceof NodeError || error instanceof OutcomeOpen ? UNKNOWN : FAILED;
+  }
 }
 
 export function log(level: "info" | "warn", event: string, fields: string): void {

@@ -22,7 +22,10 @@ for name in attestors judge; do
     check "the rules of $name.wasm" \
         works "$creto" contract test "$CRETO_ROOT/contracts/attestors/$name.test" --modules "$package/dist/modules"
 done
-check 'the inbox and the escrow' node_test contracts
+for file in "$package"/test/*.test.js; do
+    name=$(basename "$file" .test.js)
+    [ "$name" = bridge ] || check "$name.test.js" node_test "$name" # these start their own nodes
+done
 must 'a validator comes up' up 1 --epoch-rounds 40
 works "$creto" trust new --home "$home"
 check 'attestors beside anvil and hardhat' node_test bridge

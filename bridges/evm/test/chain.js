@@ -2,6 +2,7 @@
 // Real development nodes on the loopback, from the port EVM_PORT on.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
@@ -23,8 +24,10 @@ export function start(program, words, options = {}) {
   return child;
 }
 
-export function kill(child) {
-  if (groups.delete(child)) process.kill(-child.pid, "SIGKILL");
+export async function kill(child) {
+  if (!groups.delete(child)) return;
+  process.kill(-child.pid, "SIGKILL");
+  await once(child, "exit");
 }
 
 export async function until(what, condition) {
@@ -33,10 +36,10 @@ export async function until(what, condition) {
 }
 
 /** With anvil, a block is final when four others have followed it. With hardhat at once. */
-export async function startChain(kind) {
+export async function startChain(kind, hardfork = "osaka") {
   const port = takePort();
   const words = {
-    anvil: "--host 127.0.0.1 --hardfork osaka --slots-in-an-epoch 2",
+    anvil: `--host 127.0.0.1 --hardfork ${hardfork} --slots-in-an-epoch 2 --quiet`,
     hardhat: "node --hostname 127.0.0.1 --config test/hardhat.config.cjs",
   }[kind].split(" ");
   const env = { ...process.env, CI: "true" }; // so hardhat asks and reports nothing

@@ -107,15 +107,18 @@ export class Bridge {
     return origin ? ownMessage(kind, number, `0x${origin}`) : undefined;
   }
 
+  /** All that are stored for a message, under any set. They are not verified. */
+  async signaturesOf(message: Message): Promise<Hex[]> {
+    const stored: Hex[] = [];
+    for await (const { value } of this.client.list(`${this.id}/signed/${nameOf(message)}/`))
+      stored.push(bytesToHex(bytesOf(value)));
+    return stored;
+  }
+
   /** The signatures of a quorum of the inbox's set. Undefined: there are too few so far. */
   async collect(message: Message): Promise<Hex | undefined> {
     const { number, size } = await this.inbox.sets();
-    const stored: Hex[] = [];
-    for await (const { value } of this.client.list(
-      `${this.id}/signed/${nameOf(message)}/${number}/`,
-    ))
-      stored.push(bytesToHex(bytesOf(value)));
-    const valid = await this.inbox.order(message, number, stored);
+    const valid = await this.inbox.order(message, number, await this.signaturesOf(message));
     const quorum = Math.floor((2 * size) / 3) + 1;
     return valid.length >= quorum ? concatHex(valid.slice(0, quorum)) : undefined;
   }

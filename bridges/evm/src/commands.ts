@@ -3,8 +3,9 @@
 import { parseArgs } from "node:util";
 import { attest } from "./attest.js";
 import { exitCodeOf, explain, Failure, USAGE } from "./errors.js";
-import { anchor, deliverSet, message, send, stop } from "./messages.js";
+import { anchor, message, send, stop } from "./messages.js";
 import { OPTIONS, type Options } from "./options.js";
+import { deliverSet } from "./sets.js";
 import { configuration, makeKey, newBridge } from "./setup.js";
 
 interface Command {

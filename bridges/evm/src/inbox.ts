@@ -5,9 +5,10 @@ import {
   concatHex,
   encodeAbiParameters,
   type Hex,
+  hashTypedData,
   numberToHex,
   type PrivateKeyAccount,
-  recoverTypedDataAddress,
+  recoverAddress,
   zeroAddress,
   zeroHash,
 } from "viem";
@@ -25,6 +26,7 @@ export interface Sets {
   size: number;
   stopped: boolean;
   nextNumber: bigint;
+  nextSize: number;
   nextFrom: bigint;
   stops: number;
 }
@@ -105,15 +107,26 @@ export class Inbox {
     } as const;
   }
 
+  isAttestor(set: bigint, address: Address): Promise<boolean> {
+    return this.read<boolean>("isAttestor", [set, address]);
+  }
+
+  /** By their signers, in lower case. A signature of anything else gives a random address. */
+  async signersOf(message: Message, set: bigint, signatures: Hex[]): Promise<Map<Address, Hex>> {
+    const signers = new Map<Address, Hex>();
+    const hash = hashTypedData(this.typedData(set, message));
+    for (const signature of signatures.filter(isCanonical)) {
+      const signer = await recoverAddress({ hash, signature }).catch(() => undefined);
+      if (signer) signers.set(signer.toLowerCase() as Address, signature);
+    }
+    return signers;
+  }
+
   /** Keeps the valid ones, one for each attestor of this set, in the order that the inbox wants. */
   async order(message: Message, set: bigint, signatures: Hex[]): Promise<Hex[]> {
-    const valid = new Map<string, Hex>();
-    const data = this.typedData(set, message);
-    for (const signature of signatures.filter(isCanonical)) {
-      const signer = await recoverTypedDataAddress({ ...data, signature }).catch(() => zeroAddress);
-      if (await this.read<boolean>("isAttestor", [set, signer]))
-        valid.set(signer.toLowerCase(), signature);
-    }
-    return [...valid].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, signature]) => signature);
+    const valid: [Address, Hex][] = [];
+    for (const [signer, signature] of await this.signersOf(message, set, signatures))
+      if (await this.isAttestor(set, signer)) valid.push([signer, signature]);
+    return valid.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, signature]) => signature);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // creto-evm send, message, anchor, set and stop
 import { setTimeout as pause } from "node:timers/promises";
-import { concatHex, decodeAbiParameters, type Hex, hexToBytes } from "viem";
+import { concatHex, type Hex, hexToBytes } from "viem";
 import { Bridge, nameOf } from "./bridge.js";
 import { ContractError } from "./creto.js";
 import { CONFLICT, Failure, NOT_FOUND, UNKNOWN } from "./errors.js";
@@ -106,25 +106,6 @@ export async function anchor([word]: string[], options: Options): Promise<void> 
     signatures,
   ]);
   console.log(`${epoch}:${origin}  in block ${blockNumber}`);
-}
-
-/** Brings the newest set of attestors to the inbox. */
-export async function deliverSet([word]: string[], options: Options): Promise<void> {
-  const payer = evmKeyOf(needed(options, "payer"));
-  const bridge = await Bridge.open(word, options);
-  const number = BigInt(await bridge.json<number>("set"));
-  let sets = await bridge.inbox.sets();
-  if (number === sets.nextNumber && sets.nextFrom === 0n)
-    throw new Failure(CONFLICT, `a stop has dropped set ${number}; the admin must name a new one`);
-  if (number !== sets.number && number !== sets.nextNumber) {
-    const chosen = await find(bridge, nameOf(ownMessage(OWN.set, number)));
-    const [addresses] = decodeAbiParameters([{ type: "address[]" }], chosen.data);
-    const signatures = await awaitSignatures(bridge, chosen, options);
-    await bridge.inbox.write(payer, "chooseSet", [number, addresses, signatures]);
-    sets = await bridge.inbox.sets();
-  }
-  const from = new Date(1000 * Number(sets.nextFrom)).toISOString();
-  console.log(`set ${number}  in force${number === sets.number ? "" : ` from ${from}`}`);
 }
 
 /** It needs no node of Creto, which may be what has failed. Signatures go from hand to hand. */

@@ -4,6 +4,7 @@
  *   chain                          what `init` has pinned, as JSON
  *   filters                        the events that attestors report, as JSON
  *   callers/ID                     may send messages
+ *   successors/ID                  the lost caller under whose id it sends
  *   set, set/N, members/N          the number of the present set; a set as JSON; its accounts
  *   votes/0xTX/POSITION            set u64 | the hash of each attestor's vote, or zeros
  *   in/0xTX/POSITION               an event, once a quorum has voted for the same bytes
@@ -17,6 +18,7 @@ enum {
     ADDRESS_BYTES = 20,
     DATA_BYTES_MAX = 4096,
     SIGNATURE_BYTES = 65,
+    FINGERPRINT_BYTES = 16,
 };
 
 /* The first byte of the id of the inbox's own messages, whose caller is zeros. */
@@ -128,6 +130,13 @@ static void require_listed_caller(void)
     REQUIRE(creto_get(key).data != NULL, "the admin has not allowed this caller");
 }
 
+static const struct id *sender(void)
+{
+    const struct id *caller = &creto_context()->caller;
+    const struct bytes lost = creto_get(path(TEXT("successors"), id_to_hex(caller)));
+    return lost.data ? (const void *)lost.data : caller;
+}
+
 /* id [32] | receiver [20] | data */
 EXPORT(send)
 {
@@ -137,7 +146,7 @@ EXPORT(send)
     REQUIRE(input.count >= id_bytes + ADDRESS_BYTES, "a message begins with its id and receiver");
     REQUIRE(input.count <= id_bytes + ADDRESS_BYTES + DATA_BYTES_MAX,
             "a message has at most 4,096 bytes of data");
-    add_message(&creto_context()->caller, (const void *)input.data,
+    add_message(sender(), (const void *)input.data,
                 bytes_of(input.data + id_bytes, input.count - id_bytes));
 }
 
@@ -210,22 +219,91 @@ EXPORT(attest)
 
 /* ---- the admin ---- */
 
-/* [{"address":"0x...","topics":[...],"from":N}] */
-static void save_filters(struct bytes array)
+/* Checks {"address":"0x...","topics":[...],"from":N}. The result does not depend on its layout. */
+static struct bytes fingerprint_filter(struct bytes text)
 {
-    struct json item, filter;
-    for (size_t at = 0; json_next(array, &at, &item);) {
-        struct json topic;
-        json_open(&filter, json_raw(&item, "item"));
-        (void)json_hex(&filter, "address", ADDRESS_BYTES);
-        (void)json_amount(&filter, "from");
-        const struct bytes topics = json_raw(&filter, "topics");
-        for (size_t next = 0; json_next(topics, &next, &topic);)
-            if (!bytes_equal(json_raw(&topic, "item"), TEXT("null")))
-                (void)json_hex(&topic, "item", sizeof(struct id));
-        json_close(&filter);
+    struct json filter, topic;
+    json_open(&filter, text);
+    struct bytes parts = json_hex(&filter, "address", ADDRESS_BYTES);
+    const struct bytes topics = json_raw(&filter, "topics");
+    for (size_t at = 0; json_next(topics, &at, &topic);) {
+        const bool is_any = bytes_equal(json_raw(&topic, "item"), TEXT("null"));
+        parts = path(parts, is_any ? TEXT("null") : json_hex(&topic, "item", sizeof(struct id)));
     }
-    creto_put(TEXT("filters"), array);
+    parts = path(parts, amount_to_text(json_amount(&filter, "from")));
+    json_close(&filter);
+    return bytes_of(id_to_hex(creto_blake3(NULL, parts)).data, FINGERPRINT_BYTES);
+}
+
+/* Checks an array of filters, and returns their fingerprints in a row. */
+static struct bytes fingerprint_filters(struct bytes array)
+{
+    struct bytes row = TEXT("");
+    struct json item;
+    for (size_t at = 0; json_next(array, &at, &item);)
+        row = bytes_join(row, fingerprint_filter(json_raw(&item, "item")));
+    return row;
+}
+
+static struct bytes fingerprint_at(struct bytes row, size_t position)
+{
+    return bytes_of(row.data + position * FINGERPRINT_BYTES, FINGERPRINT_BYTES);
+}
+
+static bool has_fingerprint(struct bytes row, struct bytes fingerprint)
+{
+    for (size_t i = 0; i < row.count / FINGERPRINT_BYTES; i++)
+        if (bytes_equal(fingerprint_at(row, i), fingerprint)) return true;
+    return false;
+}
+
+/* Removes from the present filters, and adds to them, only what differs between old and wanted. */
+static struct bytes merge_filters(struct bytes old_array, struct bytes wanted_array)
+{
+    const struct bytes present_array = creto_get(TEXT("filters"));
+    const struct bytes present = fingerprint_filters(present_array);
+    const struct bytes wanted = fingerprint_filters(wanted_array);
+    struct bytes old = TEXT("");
+    struct json item;
+    for (size_t at = 0; json_next(old_array, &at, &item);) {
+        const struct bytes fingerprint = json_text(&item, "item");
+        REQUIRE(fingerprint.count == FINGERPRINT_BYTES, "a fingerprint has 16 digits");
+        old = bytes_join(old, fingerprint);
+    }
+    struct json_writer merged = {0};
+    for (size_t at = 0, i = 0; json_next(present_array, &at, &item); i++) {
+        const struct bytes each = fingerprint_at(present, i);
+        if (has_fingerprint(wanted, each) || !has_fingerprint(old, each))
+            json_put_raw(&merged, NULL, json_raw(&item, "item"));
+    }
+    for (size_t at = 0, i = 0; json_next(wanted_array, &at, &item); i++) {
+        const struct bytes each = fingerprint_at(wanted, i);
+        if (!has_fingerprint(old, each) && !has_fingerprint(present, each))
+            json_put_raw(&merged, NULL, json_raw(&item, "item"));
+    }
+    return json_array(&merged);
+}
+
+static void save_filters(struct json *input)
+{
+    struct bytes filters = json_raw(input, "filters");
+    if (json_has(input, "old_filters"))
+        filters = merge_filters(json_raw(input, "old_filters"), filters);
+    else
+        (void)fingerprint_filters(filters);
+    creto_put(TEXT("filters"), filters);
+}
+
+/* {"caller":ID,"of":ID}. A contract that a recovery has lost never gets its id again, but receivers
+ * on the EVM chain have pinned that id. */
+static void save_successor(struct bytes text)
+{
+    struct json successor;
+    json_open(&successor, text);
+    const struct id *caller = json_id(&successor, "caller"), *lost = json_id(&successor, "of");
+    json_close(&successor);
+    REQUIRE(!id_is_zero(lost) && creto_balance(lost) < 0, "only a lost caller has a successor");
+    creto_put(path(TEXT("successors"), id_to_hex(caller)), bytes_of(lost, sizeof *lost));
 }
 
 static void list_callers(struct bytes array, bool are_allowed)
@@ -242,7 +320,8 @@ static void list_callers(struct bytes array, bool are_allowed)
 
 static void configure(struct json *input)
 {
-    if (json_has(input, "filters")) save_filters(json_raw(input, "filters"));
+    if (json_has(input, "filters")) save_filters(input);
+    if (json_has(input, "successor")) save_successor(json_raw(input, "successor"));
     if (json_has(input, "allow")) list_callers(json_raw(input, "allow"), true);
     if (json_has(input, "forbid")) list_callers(json_raw(input, "forbid"), false);
 }
@@ -256,18 +335,32 @@ EXPORT(init)
     creto_put(TEXT("chain"), json_raw(&input, "chain"));
     creto_put(TEXT("filters"), TEXT("[]"));
     (void)add_set(json_raw(&input, "attestors"));
+    /* This message is never sent. Attestors sign it to prove their keys. */
+    const struct id first_set = {{[0] = NEW_SET, [sizeof first_set - 1] = 1}};
+    creto_put(path(TEXT("out"), message_name(&nobody, &first_set)), TEXT(""));
     configure(&input);
     json_close(&input);
 }
 
-/* Any of {"filters":[...],"allow":[ID],"forbid":[ID],"attestors":[...]}. */
+/* Any of {"filters":[...],"allow":[ID],"forbid":[ID],"attestors":[...],"successor":{...}}, and
+ * what the change was made from: {"old_filters":[FINGERPRINT],"old_set":N}. */
 EXPORT(configure)
 {
     struct json input;
     json_open(&input, creto_input());
     REQUIRE(is_from_admin(), "only the admin configures the bridge");
+    if (json_has(&input, "old_set")) {
+        REQUIRE(json_amount(&input, "old_set") == creto_get_amount(TEXT("set")),
+                "another set has been named since; prepare this change again");
+    }
     configure(&input);
     if (json_has(&input, "attestors"))
         add_own_message(NEW_SET, add_set(json_raw(&input, "attestors")));
     json_close(&input);
+}
+
+/* Version 1 does not have this function. */
+EXPORT(version)
+{
+    creto_output(TEXT("2"));
 }

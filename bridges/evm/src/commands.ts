@@ -2,11 +2,12 @@
 // The commands of creto-evm (docs/guides/evm.md).
 import { parseArgs } from "node:util";
 import { attest } from "./attest.js";
+import { configuration } from "./configuration.js";
 import { exitCodeOf, explain, Failure, USAGE } from "./errors.js";
 import { anchor, message, send, stop } from "./messages.js";
 import { OPTIONS, type Options } from "./options.js";
 import { deliverSet } from "./sets.js";
-import { configuration, makeKey, newBridge } from "./setup.js";
+import { makeKey, newBridge } from "./setup.js";
 
 interface Command {
   /** Its words in capitals, and then its options. */
@@ -18,7 +19,8 @@ interface Command {
 const NODES = "(--context NAME | --api URLS) --rpc URL";
 const SENDER = "--key FILE [--account ID]";
 const FILTERS = "[--watch FILTER]... [--from BLOCK] [--caller ID]...";
-const GOVERNANCE = "[--depth BLOCKS] [--admin ID] [--as GROUP]";
+const REMOVALS = "[--unwatch FILTER]... [--forbid ID]... [--in-place-of ID]";
+const GOVERNANCE = "[--depth BLOCKS] [--admin ID] [--as GROUP] [--inbox ADDRESS]";
 const WAIT = "[--timeout SECONDS]";
 
 const COMMANDS: Record<string, Command> = {
@@ -53,7 +55,7 @@ const COMMANDS: Record<string, Command> = {
     run: anchor,
   },
   configuration: {
-    usage: `BRIDGE ${FILTERS} [--attestor FILE]... ${NODES}`,
+    usage: `BRIDGE ${FILTERS} ${REMOVALS} [--attestor FILE]... ${NODES}`,
     meaning: "Print the input of the admin's function configure",
     run: configuration,
   },

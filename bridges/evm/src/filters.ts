@@ -46,14 +46,14 @@ function topicsOf(signature: string, conditions: string[]): (Hex | null)[] {
 }
 
 /** `word` is ADDRESS:EVENT[:NAME=VALUE]..., where EVENT is "Transfer" or a whole signature. */
-export function parseFilter(word: string, from: number): Filter {
+export function parseFilter(word: string, from: number, option = "--watch"): Filter {
   const [first, signature = "", ...conditions] = word.split(":");
-  const address = addressOf(first, "--watch");
+  const address = addressOf(first, option);
   try {
     return { address, topics: topicsOf(signature, conditions), from };
   } catch (error) {
     const examples = "0xTOKEN:Transfer:to=0xVAULT or '0xSHOP:Paid(uint256 indexed id)'";
-    throw new Failure(USAGE, `--watch: write it like ${examples}; ${explain(error)}`);
+    throw new Failure(USAGE, `${option}: write it like ${examples}; ${explain(error)}`);
   }
 }
 

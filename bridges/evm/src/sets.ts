@@ -12,7 +12,7 @@ import {
 } from "viem";
 import { callAll, type Self } from "./attestor.js";
 import { type Attestor, Bridge, nameOf } from "./bridge.js";
-import { bytesOf } from "./creto.js";
+import { bytesOf, chainOf } from "./creto.js";
 import { CONFLICT, Failure, log, UNKNOWN } from "./errors.js";
 import { encodeSet, type Message, OWN, ownMessage, type Sets } from "./inbox.js";
 import { evmKeyOf, needed, numberOf, type Options } from "./options.js";
@@ -154,12 +154,21 @@ async function describeUnproven(bridge: Bridge, set: bigint): Promise<string | u
   );
 }
 
+async function isNamedBeforeRecovery(bridge: Bridge, set: bigint): Promise<boolean> {
+  const { era } = await chainOf(bridge.client);
+  if (era === 0) return false;
+  const first = await bridge.client.read<{ commit_index: number }>(`/v1/epochs/${era}`);
+  return ((await bridge.get(`set/${set}`))?.version ?? 0) < first.commit_index;
+}
+
 async function report(bridge: Bridge, { number, sets, state }: Standing): Promise<void> {
   const warn = (text?: string) => text && console.error(`creto-evm: warning: ${text}`);
   const from = new Date(1000 * Number(sets.nextFrom)).toISOString();
   console.log(`set ${number}  in force${state === "chosen" ? ` from ${from}` : ""}`);
   if (state === "in-force" && sets.stopped) warn("the inbox is stopped; only a new set ends that");
   if (await takesProofs(bridge, number)) warn(await describeUnproven(bridge, number));
+  if (await isNamedBeforeRecovery(bridge, number))
+    warn("a recovery may have lost a later set that was signed; name a new set to void it");
 }
 
 /** Returns the transaction. Undefined: too few have signed. */

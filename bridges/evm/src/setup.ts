@@ -6,9 +6,10 @@ import { type Address, bytesToHex, zeroAddress } from "viem";
 import { generatePrivateKey } from "viem/accounts";
 import type { Attestor } from "./bridge.js";
 import { type Client, ContractError, chainOf, type Operation } from "./creto.js";
-import { CONFLICT, FAILED, Failure, NOT_FOUND, USAGE } from "./errors.js";
+import { CONFLICT, FAILED, Failure, USAGE } from "./errors.js";
 import { Evm, packaged } from "./evm.js";
 import { type Filter, parseFilter } from "./filters.js";
+import { Inbox } from "./inbox.js";
 import {
   addressOf,
   clientOf,
@@ -29,12 +30,14 @@ const MODULE = "modules/attestors.wasm";
 /** Makes the key if the file is new, and prints what the admin needs of an attestor. */
 export async function makeKey([path]: string[], options: Options): Promise<void> {
   const { account } = await senderOf(options);
-  if (!existsSync(path))
+  if (!existsSync(path)) {
     writeFileSync(path, `${generatePrivateKey()}\n`, { flag: "wx", mode: 0o600, flush: true });
+    console.error(`creto-evm: ${path} is a new key; keep a copy of it`);
+  }
   console.log(JSON.stringify({ account, address: evmKeyOf(path).address.toLowerCase() }));
 }
 
-function attestorOf(path: string): Attestor {
+export function attestorOf(path: string): Attestor {
   const { account, address } = readJson(path);
   return {
     account: hexOf(String(account), `the account in ${path}`, 32).slice(2),
@@ -42,27 +45,13 @@ function attestorOf(path: string): Attestor {
   };
 }
 
-async function filtersOf(options: Options): Promise<Filter[]> {
+export async function filtersOf(options: Options): Promise<Filter[]> {
   if (!options.watch) return [];
   const from =
     options.from === undefined
       ? (await new Evm(needed(options, "rpc")).block("latest")).number + 1
       : numberOf(options.from, "--from");
   return options.watch.map((word) => parseFilter(word, from));
-}
-
-/** Prints the input of the function `configure`. New filters come after those that it has. */
-export async function configuration([word]: string[], options: Options): Promise<void> {
-  const record = await clientOf(options).get(`${idOf(word)}/filters`);
-  if (!record) throw new Failure(NOT_FOUND, `${word} is no bridge of this chain`);
-  const filters = [...JSON.parse(String(record.value)), ...(await filtersOf(options))];
-  console.log(
-    JSON.stringify({
-      filters: options.watch && filters,
-      allow: options.caller?.map(idOf),
-      attestors: options.attestor?.map(attestorOf),
-    }),
-  );
 }
 
 async function submit(client: Client, transaction: Parameters<Client["submit"]>[0]): Promise<void> {
@@ -93,6 +82,13 @@ async function planInput(evm: Evm, attestors: Attestor[], options: Options) {
     JSON.stringify({ chain: { ...identity, depth, inbox }, attestors, filters, allow });
 }
 
+/** The inbox of a bridge whose contract a recovery of Creto has lost. */
+async function adoptInbox(evm: Evm, word: string, genesisId: string): Promise<Address> {
+  const { address, genesis } = await Inbox.open(evm, addressOf(word, "--inbox"));
+  if (genesis === `0x${genesisId}`) return address;
+  throw new Failure(USAGE, `--inbox: ${address} is for another Creto network`);
+}
+
 export async function newBridge([path]: string[], options: Options): Promise<void> {
   if (existsSync(path)) throw new Failure(CONFLICT, `${path} exists already; name a new file`);
   const [client, evm] = [clientOf(options), new Evm(needed(options, "rpc"))];
@@ -110,11 +106,15 @@ export async function newBridge([path]: string[], options: Options): Promise<voi
   const { result, trace } = await client.dryRun(group ?? sender.account, trial);
   if (result !== "ok") throw new ContractError(result, trace[0]);
   const { genesisId } = await chainOf(client);
-  const inbox = await evm.deploy(payer, "Inbox", [
-    `0x${genesisId}`,
-    attestors.map(({ address }) => address),
-  ]);
+  const inbox =
+    options.inbox !== undefined
+      ? await adoptInbox(evm, options.inbox, genesisId)
+      : await evm.deploy(payer, "Inbox", [
+          `0x${genesisId}`,
+          attestors.map(({ address }) => address),
+        ]);
   console.log(`inbox     ${inbox}`);
+  console.error("creto-evm: before any deposit, check the running attestors by 'creto-evm set'");
 
   const input = inputFor(inbox);
   if (group) {

@@ -180,11 +180,8 @@ async function chooseSet(bridge: Bridge, payer: PrivateKeyAccount, number: bigin
   return (await bridge.inbox.write(payer, "chooseSet", args)).transactionHash;
 }
 
-/** Brings the newest set of attestors to the inbox. */
-export async function deliverSet([word]: string[], options: Options): Promise<void> {
-  const payer = evmKeyOf(needed(options, "payer"));
-  const until = Date.now() + 1000 * numberOf(options.timeout ?? "60", "--timeout");
-  const bridge = await Bridge.open(word, options);
+/** Returns when the inbox has the newest set. It waits for attestors up to the time `until`. */
+export async function bringSet(bridge: Bridge, payer: PrivateKeyAccount, until: number) {
   let sent: Hex | undefined;
   for (;;) {
     const standing = await standingOf(bridge);
@@ -193,7 +190,7 @@ export async function deliverSet([word]: string[], options: Options): Promise<vo
     // Nobody signs the first set, so this command is its only check.
     const needsProofs = state === "waiting" || (number === 1n && (await takesProofs(bridge, 1n)));
     const unproven = needsProofs ? await describeUnproven(bridge, number) : undefined;
-    if (!unproven && state !== "waiting") return report(bridge, standing);
+    if (!unproven && state !== "waiting") return standing;
     if (!unproven && !sent) {
       sent = await chooseSet(bridge, payer, number);
       if (sent) continue;
@@ -206,4 +203,12 @@ export async function deliverSet([word]: string[], options: Options): Promise<vo
     }
     await pause(250);
   }
+}
+
+/** Brings the newest set of attestors to the inbox. */
+export async function deliverSet([word]: string[], options: Options): Promise<void> {
+  const payer = evmKeyOf(needed(options, "payer"));
+  const until = Date.now() + 1000 * numberOf(options.timeout ?? "60", "--timeout");
+  const bridge = await Bridge.open(word, options);
+  await report(bridge, await bringSet(bridge, payer, until));
 }

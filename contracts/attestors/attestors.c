@@ -9,6 +9,8 @@
  *   votes/0xTX/POSITION            set u64 | the hash of each attestor's vote, or zeros
  *   in/0xTX/POSITION               an event, once a quorum has voted for the same bytes
  *   out/CALLER/ID                  a message: receiver [20] | data
+ *   open/CALLER/ID                 until the inbox has taken it: nothing, or who has reported that
+ *   open                           exists if each message of a caller has had such a record
  *   signed/CALLER/ID/SET/NUMBER    the signature of an attestor for it */
 #include "creto.h"
 
@@ -107,6 +109,11 @@ static struct bytes message_name(const struct id *caller, const struct id *id)
     return path(id_to_hex(caller), id_to_hex(id));
 }
 
+static struct bytes open_key(const struct id *caller, const struct id *id)
+{
+    return path(TEXT("open"), message_name(caller, id));
+}
+
 static void add_message(const struct id *caller, const struct id *id, struct bytes message)
 {
     const struct bytes name = message_name(caller, id), key = path(TEXT("out"), name);
@@ -148,6 +155,7 @@ EXPORT(send)
             "a message has at most 4,096 bytes of data");
     add_message(sender(), (const void *)input.data,
                 bytes_of(input.data + id_bytes, input.count - id_bytes));
+    creto_put(open_key(&creto_context()->caller, (const void *)input.data), TEXT(""));
 }
 
 /* {"epoch":N} */
@@ -177,6 +185,37 @@ EXPORT(sign)
     REQUIRE(creto_get(path(TEXT("out"), name)).data != NULL, "there is no such message");
     creto_put(path(path(TEXT("signed"), name), signer),
               bytes_of(input.data + input.count - SIGNATURE_BYTES, SIGNATURE_BYTES));
+}
+
+struct reports {
+    uint64_t set;
+    uint64_t attestors; /* a bit for each place */
+};
+
+static void report_taken(struct bytes key, uint64_t set, struct attestor attestor)
+{
+    const struct bytes kept = creto_get(key);
+    struct reports reports = {0};
+    if (kept.data == NULL) return;
+    if (kept.count == sizeof reports) memcpy(&reports, kept.data, sizeof reports);
+    if (reports.set != set) reports = (struct reports){.set = set};
+    reports.attestors |= UINT64_C(1) << attestor.number;
+    if (3 * (size_t)__builtin_popcountll(reports.attestors) > 2 * attestor.count)
+        creto_delete(key);
+    else
+        creto_put(key, bytes_of(&reports, sizeof reports));
+}
+
+/* Any number of caller [32] | id [32]. A message that is not open can still be signed. */
+EXPORT(taken)
+{
+    const struct bytes input = creto_input();
+    const struct id *ids = (const void *)input.data;
+    const uint64_t set = creto_get_amount(TEXT("set"));
+    const struct attestor attestor = find_caller_in(set);
+    REQUIRE(input.count % (2 * sizeof *ids) == 0, "expected pairs of caller and id");
+    for (size_t i = 0; i < input.count / sizeof *ids; i += 2)
+        report_taken(open_key(&ids[i], &ids[i + 1]), set, attestor);
 }
 
 /* ---- events ---- */
@@ -334,6 +373,7 @@ EXPORT(init)
     REQUIRE(!id_is_zero(&creto_context()->owner), "a bridge needs an owner, who is its admin");
     creto_put(TEXT("chain"), json_raw(&input, "chain"));
     creto_put(TEXT("filters"), TEXT("[]"));
+    creto_put(TEXT("open"), TEXT("all"));
     (void)add_set(json_raw(&input, "attestors"));
     /* This message is never sent. Attestors sign it to prove their keys. */
     const struct id first_set = {{[0] = NEW_SET, [sizeof first_set - 1] = 1}};

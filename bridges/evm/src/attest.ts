@@ -6,32 +6,55 @@ import type { Self } from "./attestor.js";
 import { Bridge } from "./bridge.js";
 import { explain, Failure, log } from "./errors.js";
 import { checkCreto, checkEvm } from "./history.js";
-import { contextOf, evmKeyOf, needed, type Options, readFile, senderOf } from "./options.js";
+import {
+  clientOf,
+  contextOf,
+  evmKeyOf,
+  idOf,
+  needed,
+  type Options,
+  readFile,
+  senderOf,
+} from "./options.js";
 import { Progress } from "./progress.js";
+import { proveKey } from "./sets.js";
 import { Signer } from "./signatures.js";
+import { TakenReporter } from "./taken.js";
 import { Voter } from "./votes.js";
+import { Walk } from "./walk.js";
 
 const ROUND_MS = 500;
+const ROUNDS_OF_A_REVIEW = 10;
+const OPEN_IN_A_REVIEW = 16;
+const OTHERS_IN_A_REVIEW = 4;
 
 export class RunningAttestor {
   /** The parts that have failed in the last round, each with its cause. */
   readonly failures = new Map<string, string>();
   readonly #voter: Voter;
   readonly #signer: Signer;
+  readonly #reporter: TakenReporter;
+  readonly #open: Walk;
+  readonly #all: Walk;
+  #rounds = 0;
 
   private constructor(readonly self: Self) {
     [this.#voter, this.#signer] = [new Voter(self), new Signer(self)];
+    this.#reporter = new TakenReporter(self);
+    [this.#open, this.#all] = [new Walk(self.bridge, "open"), new Walk(self.bridge, "out")];
   }
 
   /** Takes the word and the options of the command. It throws if a node does not answer. */
   static async open(word: string, options: Options): Promise<RunningAttestor> {
     const [sender, evmKey] = [await senderOf(options), evmKeyOf(needed(options, "evm-key"))];
-    const folder = needed(options, "state");
+    const [id, folder] = [idOf(word), needed(options, "state")];
     const hasTrust = contextOf(options) && !options.trust;
     const trust = hasTrust ? undefined : readFile(needed(options, "trust"));
+    const progress = new Progress(folder, id);
+    if (options.resume) progress.saved = { bridge: id, scanned: {} };
+    // After a recovery no receipt passes, but the attestor must say what is lost.
+    if (progress.saved.era !== undefined) await checkCreto(clientOf(options, trust), progress);
     const bridge = await Bridge.open(word, options, trust);
-    const progress = new Progress(folder, bridge.id);
-    if (options.resume) progress.saved = { bridge: bridge.id, scanned: {} };
     return new RunningAttestor({ ...sender, bridge, evmKey, progress });
   }
 
@@ -39,13 +62,30 @@ export class RunningAttestor {
   async round(): Promise<boolean> {
     const { self, failures } = this;
     const hasVotes = await tolerate(failures, "votes", async () => {
-      await checkCreto(self);
+      await this.#checkCreto();
       return this.#voter.work(await checkEvm(self));
     });
+    await tolerate(failures, "keys", () => proveKey(self));
     const hasMessages = await tolerate(failures, "signatures", async () =>
-      this.#signer.work(await checkCreto(self)),
+      this.#signer.work(await this.#checkCreto()),
     );
+    if (++this.#rounds % ROUNDS_OF_A_REVIEW === 0)
+      await tolerate(failures, "review", () => this.#review());
+    const [failed] = [...this.#signer.failed].sort();
+    noteFailure(failures, "message", failed?.join(": "));
     return Boolean(hasVotes || hasMessages);
+  }
+
+  #checkCreto(): Promise<number> {
+    return checkCreto(this.self.bridge.client, this.self.progress);
+  }
+
+  /** Looks again at a few messages, so that no false answer drops one for good. */
+  async #review(): Promise<void> {
+    const commit = await this.#checkCreto();
+    const open = await this.#open.step(OPEN_IN_A_REVIEW, commit);
+    await this.#signer.review([...open, ...(await this.#all.step(OTHERS_IN_A_REVIEW, commit))]);
+    await this.#reporter.work(open);
   }
 
   close(): void {
@@ -53,7 +93,16 @@ export class RunningAttestor {
   }
 }
 
-/** Logs a failure once while it lasts. */
+/** Logs a failure once while it lasts. Without `text` it is over. */
+function noteFailure(failures: Map<string, string>, part: string, text?: string): void {
+  if (text === undefined) {
+    failures.delete(part);
+  } else if (text !== failures.get(part)) {
+    log("warn", "failed", `in=${part} text=${JSON.stringify(text)}`);
+    failures.set(part, text);
+  }
+}
+
 async function tolerate<T>(failures: Map<string, string>, part: string, work: () => Promise<T>) {
   try {
     const result = await work();
@@ -61,10 +110,7 @@ async function tolerate<T>(failures: Map<string, string>, part: string, work: ()
     return result;
   } catch (error) {
     if (error instanceof Failure) throw error;
-    const text = explain(error);
-    if (text !== failures.get(part))
-      log("warn", "failed", `in=${part} text=${JSON.stringify(text)}`);
-    failures.set(part, text);
+    noteFailure(failures, part, explain(error));
     return undefined;
   }
 }

@@ -1,16 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 // The records of a bridge's contract in Creto (docs/spec/attestors.md).
 import { type Address, bytesToHex, concatHex, type Hex, zeroHash } from "viem";
-import { bytesOf, type Client, chainOf, NodeError, type Text, verifyReceipt } from "./creto.js";
+import { bytesOf, type Client, chainOf, NodeError, type Text } from "./creto.js";
 import { Failure, NOT_FOUND, USAGE } from "./errors.js";
 import { type Chain, Evm } from "./evm.js";
 import { encodeSet, Inbox, type Message, OWN, ownMessage, partsOfId } from "./inbox.js";
 import { clientOf, idOf, needed, type Options } from "./options.js";
+import { Proofs, type Value } from "./proofs.js";
 
 export interface Attestor {
   account: string;
   address: Address;
 }
+
+export interface Sent {
+  message: Message;
+  commit: number;
+}
+
+/** Proofs, or the word of the nodes. */
+type Source = Pick<Proofs, "record" | "origin">;
 
 /** CALLER/ID, the end of the keys of a message's records. */
 export const nameOf = ({ caller, id }: Pick<Message, "caller" | "id">) =>
@@ -23,50 +32,66 @@ export function parseName(name: string): Pick<Message, "caller" | "id"> {
 
 const parse = <T>(value: Text): T => JSON.parse(new TextDecoder().decode(bytesOf(value)));
 
+async function ownRecord(client: Client, id: string, key: string): Promise<Value | undefined> {
+  const record = await client.get(`${id}/${key}`);
+  return record?.owner === id ? record : undefined;
+}
+
 export class Bridge {
+  readonly #word: Source = {
+    record: (key) => this.get(key),
+    origin: async (epoch) => (await this.originOf(BigInt(epoch)))?.origin,
+  };
+
   private constructor(
     readonly client: Client,
     readonly evm: Evm,
     readonly id: string,
     readonly chain: Chain,
     readonly inbox: Inbox,
+    /** Absent if the client has no trust file. */
+    readonly proofs?: Proofs,
   ) {}
 
-  /** Checks that both nodes have the chains of this bridge. With `trust`, messages need receipts. */
+  /** Checks that both nodes have the chains of this bridge. */
   static async open(word: string, options: Options, trust?: Uint8Array): Promise<Bridge> {
     const [id, client, evm] = [
       idOf(word),
       clientOf(options, trust),
       new Evm(needed(options, "rpc")),
     ];
-    const record = await client.get(`${id}/chain`);
-    if (record?.owner !== id) throw new Failure(NOT_FOUND, `this chain has no bridge ${id}`);
+    const proofs = client.trust && new Proofs(client, id);
+    const record = await (proofs ? proofs.record("chain") : ownRecord(client, id, "chain"));
+    if (!record) throw new Failure(NOT_FOUND, `this chain has no bridge ${id}`);
     const chain = parse<Chain>(record.value);
     await evm.checkChain(chain);
     const inbox = await Inbox.open(evm, chain.inbox);
+    if (inbox.chainId !== chain.chain_id) throw new Error("the EVM node names two chain ids");
     if (inbox.genesis !== `0x${(await chainOf(client)).genesisId}`)
       throw new Failure(USAGE, `the inbox ${chain.inbox} is for another Creto network`);
-    return new Bridge(client, evm, id, chain, inbox);
+    return new Bridge(client, evm, id, chain, inbox, proofs);
   }
 
-  /** A record of the contract. */
+  /** A record of the contract, by the word of the nodes. */
   get(key: string) {
     return this.client.get(`${this.id}/${key}`);
   }
 
+  /** A record that is never erased; by a receipt, if the client has a trust file. */
   async json<T>(key: string): Promise<T> {
-    const record = await this.get(key);
+    const record = await (this.proofs ? this.proofs.setting(key) : this.get(key));
     if (!record) throw new Error(`the bridge has no record ${key}`);
     return parse<T>(record.value);
   }
 
   /** Its value by a receipt, if the client has a trust file. */
-  async #proven(key: string): Promise<Text | undefined> {
-    if (!this.client.trust) return (await this.get(key))?.value;
-    const whole = `${this.id}/${key}`;
-    const receipt = await this.client.recordReceipt(whole);
-    const proven = verifyReceipt(receipt, this.client.trust, { expect: { key: whole, age: 600 } });
-    return "owner" in proven && proven.owner === this.id ? proven.value : undefined;
+  async proven(key: string): Promise<Text | undefined> {
+    return (await (this.proofs ?? this.#word).record(key))?.value;
+  }
+
+  /** False: the contract has begun as that of version 0.4.0, which wrote nothing below open/. */
+  async listsAllOpen(): Promise<boolean> {
+    return (await this.get("open")) !== undefined;
   }
 
   /** The keys below a folder, without it. */
@@ -86,8 +111,26 @@ export class Bridge {
 
   /** Undefined: it was not sent, or is the anchor of an epoch still to come. */
   async message(name: string): Promise<Message | undefined> {
-    const value = await this.#proven(`out/${name}`);
-    if (value === undefined) return undefined;
+    return (await this.sent(name))?.message;
+  }
+
+  /** All of it is proven, if the client has a trust file. */
+  sent(name: string): Promise<Sent | undefined> {
+    return this.#read(name, this.proofs ?? this.#word);
+  }
+
+  /** By the word of the nodes. It serves to check signatures, and must never be signed. */
+  async claimed(name: string): Promise<Message | undefined> {
+    return (await this.#read(name, this.#word))?.message;
+  }
+
+  async #read(name: string, source: Source): Promise<Sent | undefined> {
+    const record = await source.record(`out/${name}`);
+    const message = record && (await this.#decode(name, record.value, source));
+    return message && { message, commit: record.version };
+  }
+
+  async #decode(name: string, value: Text, source: Source): Promise<Message | undefined> {
     const { caller, id } = parseName(name);
     if (caller !== zeroHash) {
       const bytes = bytesOf(value);
@@ -100,10 +143,10 @@ export class Bridge {
     }
     const { kind, number } = partsOfId(id);
     if (kind === OWN.set) {
-      const attestors = parse<Attestor[]>((await this.#proven(`set/${number}`)) ?? "");
+      const attestors = await this.json<Attestor[]>(`set/${number}`);
       return ownMessage(kind, number, encodeSet(attestors.map(({ address }) => address)));
     }
-    const origin = (await this.originOf(number))?.origin;
+    const origin = await source.origin(Number(number));
     return origin ? ownMessage(kind, number, `0x${origin}`) : undefined;
   }
 

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // An attestor halts when one of the two chains abandons what was final.
 import type { Self } from "./attestor.js";
-import { acrossEras, chainOf } from "./creto.js";
+import { acrossEras, type Client, chainOf, eraOf } from "./creto.js";
 import { Failure, HALTED } from "./errors.js";
-import type { Entry } from "./progress.js";
+import type { Entry, Progress } from "./progress.js";
 
 /** Prints the keys of the entries that the present history no longer has. */
 async function halt(
-  self: Self,
+  progress: Progress,
   cause: string,
   isLost: (entry: Entry) => Promise<boolean>,
 ): Promise<never> {
   const lost = new Set<string>();
-  for await (const entry of self.progress.entries()) if (await isLost(entry)) lost.add(entry.key);
+  for await (const entry of progress.entries()) if (await isLost(entry)) lost.add(entry.key);
   for (const key of lost) console.log(key);
   throw new Failure(
     HALTED,
@@ -33,7 +33,11 @@ export async function checkEvm(self: Self): Promise<number> {
       if (!hashes.has(entry.block)) hashes.set(entry.block, (await evm.block(entry.block)).hash);
       return hashes.get(entry.block) !== entry.hash;
     };
-    await halt(self, `the final block ${saved.final.number} of the EVM chain has changed`, isLost);
+    await halt(
+      self.progress,
+      `the final block ${saved.final.number} of the EVM chain has changed`,
+      isLost,
+    );
   }
   if (final.number > (saved.final?.number ?? -1)) {
     saved.final = final;
@@ -43,13 +47,15 @@ export async function checkEvm(self: Self): Promise<number> {
 }
 
 /** Returns a recent commit. */
-export async function checkCreto(self: Self): Promise<number> {
-  const client = acrossEras(self.bridge.client);
-  const { saved } = self.progress;
+export async function checkCreto(ofOneEra: Client, progress: Progress): Promise<number> {
+  const client = acrossEras(ofOneEra);
+  const { saved } = progress;
   const { era, commit } = await chainOf(client);
   if (saved.era === undefined) {
+    if (era !== eraOf(client.trust?.committees.at(-1)?.epoch ?? era))
+      throw new Error("the trust file or the node of Creto has missed a recovery; update that one");
     saved.era = era;
-    self.progress.save();
+    progress.save();
   }
   if (era < saved.era) throw new Error("the node of Creto has missed a recovery");
   if (era > saved.era) {
@@ -57,7 +63,7 @@ export async function checkCreto(self: Self): Promise<number> {
       `/v1/epochs/${era}`,
     );
     const isLost = async (entry: Entry) => "commit" in entry && entry.commit >= first;
-    await halt(self, `Creto has recovered, and abandoned its commits from ${first} on`, isLost);
+    await halt(progress, `Creto has recovered, and abandoned its commits from ${first} on`, isLost);
   }
   return commit;
 }

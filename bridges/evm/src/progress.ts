@@ -22,6 +22,8 @@ interface Saved {
   final?: Block;
   /** For which it has voted. */
   set?: number;
+  /** For this set of the inbox, it has looked at all messages up to this commit. */
+  messages?: { set: number; commit: number };
   /** For each filter, as JSON: the last block that is done. */
   scanned: Record<string, number>;
 }

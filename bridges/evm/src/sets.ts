@@ -73,14 +73,22 @@ export async function storedAt(bridge: Bridge, message: Message, { set, place }:
   return record && bytesToHex(bytesOf(record.value));
 }
 
-export async function store(self: Self, message: Message, { set }: Seat, signature: Hex) {
-  const input = concatBytes([
-    hexToBytes(message.caller),
-    hexToBytes(message.id),
-    numberToBytes(set, { size: 8 }).reverse(),
-    hexToBytes(signature),
-  ]);
-  await callAll(self, "sign", [{ input, fuel: FUEL }]);
+/** Stores signatures, in one transaction. */
+export async function store(
+  self: Self,
+  { set }: Seat,
+  signed: { message: Message; signature: Hex }[],
+) {
+  const calls = signed.map(({ message, signature }) => {
+    const input = concatBytes([
+      hexToBytes(message.caller),
+      hexToBytes(message.id),
+      numberToBytes(set, { size: 8 }).reverse(),
+      hexToBytes(signature),
+    ]);
+    return { input, fuel: FUEL };
+  });
+  await callAll(self, "sign", calls);
 }
 
 /** A member of the newest set signs that set in its own name, which the inbox never accepts. */
@@ -95,7 +103,7 @@ export async function proveKey(self: Self): Promise<void> {
   if (stored === proof) return;
   // An attestor without another seat keeps its signature for the inbox here.
   if (stored && stored === (await signFor((await bridge.inbox.sets()).number))) return;
-  await store(self, message, seat, proof);
+  await store(self, seat, [{ message, signature: proof }]);
   log("info", "proved-key", `set=${set}`);
 }
 

@@ -1,123 +1,160 @@
 // SPDX-License-Identifier: Apache-2.0
-// The half of an attestor that signs messages for the inbox.
-import { concatBytes, hexToBytes, numberToBytes, zeroHash } from "viem";
-import { callAll, type Self } from "./attestor.js";
-import { type Attestor, nameOf, parseName } from "./bridge.js";
+// The half of an attestor that signs messages for the inbox. What it signs is proven. What it leaves
+// out rests on the word of a node, so a slow review comes back to each message again and again.
+import { type Hex, verifyTypedData, zeroHash } from "viem";
+import { Agenda } from "./agenda.js";
+import type { Self } from "./attestor.js";
+import { nameOf, parseName, type Sent } from "./bridge.js";
+import { bytesOf } from "./creto.js";
 import { explain, log } from "./errors.js";
 import { OWN, ownMessage, partsOfId } from "./inbox.js";
+import { type Seat, seatOf, store, storedAt, unprovenOf } from "./sets.js";
 
-const FUEL = 250_000;
-const MESSAGES_IN_A_ROUND = 32;
-const ANCHORS_KEPT = 1000;
+const MESSAGES_IN_A_STEP = 16;
+const FAILED_MAX = 1000;
+/** Only so many of the newest epochs get an anchor. */
+const ANCHOR_EPOCHS = 1000;
+/** Of these, so many are looked for at a start. The review finds the others. */
+const ANCHOR_EPOCHS_AT_ONCE = 4;
+
+/** It signs for the set of the inbox, and stores that under its place in a set of the ledger. */
+type Role = Seat & { inboxSet: bigint };
+type Signed = Sent & { name: string; signature: Hex };
 
 export class Signer {
+  /** The messages that it could not sign, with the causes. The longest wait is first. */
+  readonly failed = new Map<string, string>();
   readonly #self: Self;
-  /** The names of the messages to look at. */
-  readonly #open = new Set<string>();
-  /** The set of the inbox for which all messages have been listed. */
-  #listedFor?: bigint;
-  #isFollowing = false;
-  readonly #closing = new AbortController();
+  /** In the journal, but not stored yet. */
+  readonly #noted = new Set<string>();
+  #agenda?: Agenda;
   /** The newest one whose anchor it has looked for. */
-  #epoch?: number;
+  #epoch = 0;
 
   constructor(self: Self) {
     this.#self = self;
   }
 
+  close(): void {
+    this.#agenda?.close();
+    [this.#agenda, this.#epoch] = [undefined, 0];
+  }
+
   /** `commit` is one that the node has reached. Returns whether there is more work. */
   async work(commit: number): Promise<boolean> {
-    const { bridge, evmKey, account } = this.#self;
-    const { number: set } = await bridge.inbox.sets();
-    const address = evmKey.address.toLowerCase();
-    const attestors = await bridge.json<Attestor[]>(`set/${set}`);
-    const place = attestors.findIndex(
-      (each) => each.account === account && each.address === address,
-    );
-    if (place < 0) throw new Error(`the inbox has set ${set}, without this account and EVM key`);
-    if (!this.#isFollowing) this.#follow(commit);
-    if (this.#listedFor !== set) {
-      for await (const name of bridge.names("out")) this.#open.add(name);
-      this.#listedFor = set;
-    }
-    await this.#openDueAnchors();
-    let done = 0;
-    for (const name of [...this.#open].slice(0, MESSAGES_IN_A_ROUND)) {
-      this.#open.delete(name);
-      this.#open.add(name); // at the end, so that one that fails holds up no other
-      if ((await this.#sign(name, set, place)) && this.#open.delete(name)) done++;
-    }
-    return done > 0 && this.#open.size > 0;
+    const role = await this.#findRole();
+    const fault = this.#agenda?.fault;
+    if (fault || this.#agenda?.set !== role.inboxSet) this.close();
+    if (fault) throw fault;
+    this.#agenda ??= await Agenda.open(this.#self, role.inboxSet, commit);
+    const agenda = this.#agenda;
+    await this.#signAll(agenda.takeNew(MESSAGES_IN_A_STEP), role);
+    await this.#signAll(await agenda.takeOld(MESSAGES_IN_A_STEP, commit), role);
+    await this.#signAll(await this.#findOwn(role), role);
+    if (this.failed.size === 0) agenda.save();
+    return !agenda.isEmpty;
   }
 
-  close(): void {
-    this.#closing.abort();
+  /** Looks again at these messages, and at some that have failed. */
+  async review(names: string[]): Promise<void> {
+    if (!this.#agenda) return;
+    const role = await this.#findRole();
+    if (role.inboxSet !== this.#agenda.set) return;
+    const failed = [...this.failed.keys()].slice(0, MESSAGES_IN_A_STEP);
+    const others = new Set(names.filter((name) => !failed.includes(name)));
+    await this.#signAll([...others], role);
+    await this.#signAll(failed, role);
   }
 
-  /** A caller may have asked for an anchor long before its epoch, and cannot ask again. */
-  async #openDueAnchors(): Promise<void> {
+  async #findRole(): Promise<Role> {
+    const { number: inboxSet } = await this.#self.bridge.inbox.sets();
+    return { inboxSet, ...(await seatOf(this.#self, inboxSet)) };
+  }
+
+  /** A set waits for the proofs of its keys, and an anchor may be asked for before its epoch. */
+  async #findOwn({ inboxSet }: Role): Promise<string[]> {
     const { bridge } = this.#self;
+    const newest = await bridge.json<number>("set");
+    const names = newest > inboxSet ? [nameOf(ownMessage(OWN.set, newest))] : [];
     const latest = (await bridge.originOf("latest"))?.epoch ?? 0;
-    const done = Math.max(this.#epoch ?? latest - 1, latest - ANCHORS_KEPT);
-    for (let epoch = Math.max(done + 1, 0); epoch <= latest; epoch++) {
-      const name = nameOf(ownMessage(OWN.anchor, epoch));
-      if (await bridge.get(`out/${name}`)) this.#open.add(name);
+    const most = this.#epoch === 0 ? ANCHOR_EPOCHS_AT_ONCE : MESSAGES_IN_A_STEP;
+    for (let age = 0; age < most && latest - age > this.#epoch; age++) {
+      const name = nameOf(ownMessage(OWN.anchor, latest - age));
+      if (await bridge.get(`out/${name}`)) names.push(name);
     }
     this.#epoch = latest;
+    return names.filter((name) => !this.failed.has(name));
   }
 
-  async #follow(commit: number): Promise<void> {
-    const { client, id } = this.#self.bridge;
-    const prefix = `${id}/out/`;
-    [this.#isFollowing, this.#listedFor] = [true, undefined];
+  /** In one transaction. A message that fails is set aside, and holds up no other. */
+  async #signAll(names: string[], role: Role): Promise<void> {
+    for (const name of names) this.failed.delete(name);
+    const attempts = names.map((name) =>
+      this.#sign(name, role).catch((error) => this.#setAside(name, error)),
+    );
+    const signed = (await Promise.all(attempts)).filter((each) => each !== undefined);
+    if (signed.length === 0) return;
     try {
-      for await (const event of client.events({
-        prefix,
-        after: `${Math.max(0, commit - 1)}.0`,
-        signal: this.#closing.signal,
-      })) {
-        for (const each of event.event === "transaction" ? event.operations : []) {
-          const key = each.op === "put" ? String(each.key) : "";
-          if (key.startsWith(prefix)) this.#open.add(key.slice(prefix.length));
-        }
-      }
+      this.#note(signed);
+      await store(this.#self, role, signed);
+      this.#noted.clear();
+      for (const { name } of signed) log("info", "signed", `message=${name} set=${role.inboxSet}`);
     } catch (error) {
-      if (!this.#closing.signal.aborted)
-        log("warn", "failed", `in=events text=${JSON.stringify(explain(error))}`);
+      for (const { name } of signed) this.#setAside(name, error);
     }
-    this.#isFollowing = false;
+  }
+
+  #note(signed: Signed[]): void {
+    const fresh = signed.filter(({ name }) => !this.#noted.has(name));
+    this.#self.progress.note(fresh.map(({ name, commit }) => ({ key: `out/${name}`, commit })));
+    for (const { name } of fresh) if (this.#noted.size < FAILED_MAX) this.#noted.add(name);
+  }
+
+  #setAside(name: string, error: unknown): undefined {
+    if (this.failed.size < FAILED_MAX) this.failed.set(name, explain(error));
   }
 
   /** Of sets only the newest, and of anchors only recent ones. */
-  async #isWanted(name: string, set: bigint): Promise<boolean> {
+  async #isWanted(name: string, inboxSet: bigint): Promise<boolean> {
     const { bridge } = this.#self;
+    if (!/^[0-9a-f]{64}\/[0-9a-f]{64}$/.test(name)) return false;
     const message = parseName(name);
-    if (await bridge.inbox.isTaken(message)) return false;
-    if (message.caller !== zeroHash) return true;
+    if (message.caller !== zeroHash) return !(await bridge.inbox.isTaken(message));
     const { kind, number } = partsOfId(message.id);
-    if (kind === OWN.set)
-      return number > set && number === BigInt(await bridge.json<number>("set"));
+    if (kind === OWN.set) {
+      if (number <= inboxSet || number !== BigInt(await bridge.json<number>("set"))) return false;
+      if (await bridge.inbox.isTaken(message)) return false;
+      return (await unprovenOf(bridge, number)).length === 0;
+    }
     const latest = (await bridge.originOf("latest"))?.epoch ?? 0;
-    return number > latest - ANCHORS_KEPT && number <= latest + 2;
+    if (number <= latest - ANCHOR_EPOCHS || !(await bridge.originOf(number))) return false;
+    return bridge.proofs?.canProveOrigin(Number(number)) ?? false;
   }
 
-  /** False: it must be tried again. */
-  async #sign(name: string, set: bigint, place: number): Promise<boolean> {
-    const { bridge, evmKey, progress } = this.#self;
-    if (!(await this.#isWanted(name, set)) || (await bridge.get(`signed/${name}/${set}/${place}`)))
-      return true;
-    const [message, record] = [await bridge.message(name), await bridge.get(`out/${name}`)];
-    if (!message || !record) return false;
-    progress.note([{ key: `out/${name}`, commit: record.version }]);
-    const signature = await evmKey.signTypedData(bridge.inbox.typedData(set, message));
-    const input = concatBytes([
-      hexToBytes(message.caller),
-      hexToBytes(message.id),
-      numberToBytes(set, { size: 8 }).reverse(),
-      hexToBytes(signature),
-    ]);
-    await callAll(this.#self, "sign", [{ input, fuel: FUEL }]);
-    log("info", "signed", `message=${name} set=${set}`);
-    return true;
+  /** This saves a receipt. The stored signature may be for another set of the inbox. */
+  async #hasSigned(name: string, { inboxSet, set, place }: Role): Promise<boolean> {
+    const { bridge, evmKey } = this.#self;
+    const stored = await bridge.get(`signed/${name}/${set}/${place}`);
+    const message = stored && (await bridge.claimed(name));
+    if (!message) return false;
+    const claim = { address: evmKey.address, signature: bytesOf(stored.value) };
+    const data = bridge.inbox.typedData(inboxSet, message);
+    return verifyTypedData({ ...data, ...claim }).catch(() => false);
+  }
+
+  /** Undefined: it needs no signature, or has it. */
+  async #sign(name: string, role: Role): Promise<Signed | undefined> {
+    const { bridge, evmKey } = this.#self;
+    const { inboxSet } = role;
+    if (!(await this.#isWanted(name, inboxSet))) return undefined;
+    if (await this.#hasSigned(name, role)) return undefined;
+    const sent = await bridge.sent(name);
+    if (!sent) {
+      if (await bridge.get(`out/${name}`)) throw new Error("no node of Creto proves it");
+      return undefined;
+    }
+    const signature = await evmKey.signTypedData(bridge.inbox.typedData(inboxSet, sent.message));
+    if (signature === (await storedAt(bridge, sent.message, role))) return undefined;
+    return { ...sent, name, signature };
   }
 }

@@ -185,7 +185,7 @@ async function listChanges(nodes: Nodes, after: number) {
 }
 
 /** A node may have pruned the summary, or hide it. Then the others are asked, too. */
-async function fetchChange(nodes: Nodes, epoch: number, trust: Trust): Promise<Change | undefined> {
+export async function fetchChange(nodes: Nodes, epoch: number, trust: Trust) {
   let change: Change | undefined;
   const read = (text: string) => {
     change = readCertificate(text, epoch, trust);

@@ -4,6 +4,7 @@ import { parseArgs } from "node:util";
 import { attest } from "./attest.js";
 import { configuration } from "./configuration.js";
 import { exitCodeOf, explain, Failure, USAGE } from "./errors.js";
+import { look } from "./look.js";
 import { anchor, message, send, stop } from "./messages.js";
 import { OPTIONS, type Options } from "./options.js";
 import { deliverSet } from "./sets.js";
@@ -38,6 +39,11 @@ const COMMANDS: Record<string, Command> = {
     usage: `BRIDGE --evm-key FILE --state FOLDER [--trust FILE] [--resume] ${SENDER} ${NODES}`,
     meaning: "Vote for final events and sign messages, until it is ended",
     run: attest,
+  },
+  look: {
+    usage: `BRIDGE TRANSACTION [--block NUMBER] ${WAIT} ${SENDER} ${NODES}`,
+    meaning: "Ask the attestors to look at a transaction whose events have not arrived",
+    run: look,
   },
   send: {
     usage: `BRIDGE RECEIVER DATA --id HEX ${WAIT} ${SENDER} ${NODES}`,

@@ -12,6 +12,7 @@ export {
   Client,
   ContractError,
   Key,
+  type LedgerRecord,
   NodeError,
   type Operation,
   OutcomeOpen,

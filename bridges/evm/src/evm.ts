@@ -9,7 +9,6 @@ import {
   createWalletClient,
   type Hex,
   http,
-  numberToHex,
   type PrivateKeyAccount,
   type PublicClient,
   type TransactionReceipt,
@@ -93,18 +92,9 @@ export class Evm {
     return createPublicClient({ transport: transportOf(this.#url, gas) });
   }
 
-  /** The transactions that have such logs. An answer for one block cannot be split any further. */
-  async transactionsWith(
-    { address, topics }: { address: Address; topics: (Hex | null)[] },
-    first: number,
-    last: number,
-  ): Promise<Set<Hex>> {
-    const block = first === last && (await this.reader.getBlock({ blockNumber: BigInt(first) }));
-    const logs = await (block ? this.#readerFor(block.gasUsed) : this.reader).request({
-      method: "eth_getLogs",
-      params: [{ address, topics, fromBlock: numberToHex(first), toBlock: numberToHex(last) }],
-    });
-    return new Set(logs.map((each) => each.transactionHash as Hex));
+  /** The result as the node has sent it. `gas` is how much gas its logs can have used. */
+  request<T>(method: string, params: unknown[], gas: bigint): Promise<T> {
+    return transportOf(this.#url, gas)({}).request({ method, params }) as Promise<T>;
   }
 
   async receipt(hash: Hex): Promise<TransactionReceipt | undefined> {

@@ -6,7 +6,6 @@ import {
   encodeEventTopics,
   type Hex,
   keccak256,
-  type Log,
   parseAbiItem,
   size,
 } from "viem";
@@ -19,6 +18,13 @@ export interface Filter {
   topics: (Hex | null)[];
   /** The first block. */
   from: number;
+}
+
+export interface Log {
+  address: Address;
+  topics: Hex[];
+  data: Hex;
+  blockNumber: Hex | number;
 }
 
 const DATA_BYTES_MAX = 2048;
@@ -63,6 +69,16 @@ export function matches({ address, topics, from }: Filter, log: Log): boolean {
     Number(log.blockNumber) >= from &&
     topics.every((topic, i) => topic === null || log.topics[i]?.toLowerCase() === topic)
   );
+}
+
+/** Whether a bloom has all values of the filter. Each sets three of its 2,048 bits. */
+export function mayMatch({ address, topics }: Filter, logsBloom?: Hex): boolean {
+  const bloom = logsBloom?.length === 514 ? BigInt(logsBloom) : 0n;
+  return [address, ...topics].every((value) => {
+    if (value === null) return true;
+    const hash = BigInt(keccak256(value));
+    return [240n, 224n, 208n].every((shift) => (bloom >> ((hash >> shift) & 2047n)) & 1n);
+  });
 }
 
 /** Honest attestors must write the same bytes, whatever their nodes are. */

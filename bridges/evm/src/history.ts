@@ -3,6 +3,7 @@
 import type { Self } from "./attestor.js";
 import { acrossEras, type Client, chainOf, eraOf } from "./creto.js";
 import { Failure, HALTED } from "./errors.js";
+import { withBackOff } from "./logs.js";
 import type { Entry, Progress } from "./progress.js";
 
 /** Prints the keys of the entries that the present history no longer has. */
@@ -25,12 +26,13 @@ async function halt(
 export async function checkEvm(self: Self): Promise<number> {
   const { evm, chain } = self.bridge;
   const { saved } = self.progress;
-  const final = await evm.finalBlock(chain.depth);
-  if (saved.final && (await evm.block(saved.final.number)).hash !== saved.final.hash) {
+  const hashOf = async (block: number) => (await withBackOff(() => evm.block(block))).hash;
+  const final = await withBackOff(() => evm.finalBlock(chain.depth));
+  if (saved.final && (await hashOf(saved.final.number)) !== saved.final.hash) {
     const hashes = new Map<number, string>();
     const isLost = async (entry: Entry) => {
       if (!("block" in entry)) return false;
-      if (!hashes.has(entry.block)) hashes.set(entry.block, (await evm.block(entry.block)).hash);
+      if (!hashes.has(entry.block)) hashes.set(entry.block, await hashOf(entry.block));
       return hashes.get(entry.block) !== entry.hash;
     };
     await halt(

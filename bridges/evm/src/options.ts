@@ -30,6 +30,7 @@ export const OPTIONS = {
   admin: text,
   as: text,
   depth: text,
+  block: text,
   from: text,
   id: text,
   timeout: text,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The folder of an attestor: how far it has come, and all that it has signed.
+import assert from "node:assert";
 import {
   createReadStream,
   existsSync,
@@ -13,6 +14,7 @@ import { createInterface } from "node:readline";
 import type { Hex } from "viem";
 import { CONFLICT, Failure, USAGE } from "./errors.js";
 import type { Block } from "./evm.js";
+import { isSpan, type Span } from "./spans.js";
 
 interface Saved {
   bridge: string;
@@ -20,12 +22,12 @@ interface Saved {
   era?: number;
   /** The newest final block that it has seen. */
   final?: Block;
-  /** For which it has voted. */
-  set?: number;
   /** For this set of the inbox, it has looked at all messages up to this commit. */
   messages?: { set: number; commit: number };
-  /** For each filter, as JSON: the last block that is done. */
+  /** For each filter, as JSON: the last block that is done or open. */
   scanned: Record<string, number>;
+  /** For each filter: the blocks that must be read again. */
+  open?: Record<string, Span[]>;
 }
 
 /** A vote has the block of its event, and a signature the commit of its message. */
@@ -43,9 +45,14 @@ export class Progress {
     try {
       if (existsSync(this.#path))
         this.saved = { scanned: {}, ...JSON.parse(readFileSync(this.#path, "utf8")) };
+      const { scanned, open = {} } = this.saved;
+      assert(Object.values(scanned).every(Number.isSafeInteger));
+      assert(Object.values(open).every((spans) => spans.every(isSpan)));
     } catch {
       throw new Failure(USAGE, `${this.#path} is damaged; name a new folder with --state`);
     }
+    // The clock of an earlier process means nothing here.
+    for (const span of Object.values(this.saved.open ?? {}).flat()) [span.tries, span.due] = [0, 0];
     if (this.saved.bridge !== bridge)
       throw new Failure(CONFLICT, `--state: ${folder} is that of another bridge`);
   }

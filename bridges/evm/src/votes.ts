@@ -1,117 +1,100 @@
 // SPDX-License-Identifier: Apache-2.0
-// The half of an attestor that votes for final events.
-import type { Hex } from "viem";
-import { callAll, type Self } from "./attestor.js";
+// The half of an attestor that votes for final events (docs/spec/attestor-events.md).
+import type { Self } from "./attestor.js";
+import { Ballots } from "./ballots.js";
 import type { Attestor } from "./bridge.js";
+import { clock } from "./clock.js";
 import { log } from "./errors.js";
-import { eventOf, type Filter, matches } from "./filters.js";
+import type { Filter } from "./filters.js";
+import { LogReader } from "./logs.js";
+import { Reporter } from "./reports.js";
+import { Reviewer } from "./reviews.js";
+import { attempt, type Counters, type Round } from "./round.js";
+import { Scan } from "./scan.js";
 
-const BLOCKS_MAX = 2000;
-/** Of one transaction. With the records of 32 attestors its trace stays below 32 KiB. */
-const CALLS_MAX = 20;
-const INPUT_BYTES_MAX = 6_000;
-/** Any vote may be the deciding one, which writes its event. So a dry run would find too little. */
-const fuelFor = (input: string) => 250_000 + 250 * input.length;
-
-interface Vote {
-  key: string;
-  block: number;
-  hash: Hex;
-  input: string;
-}
+/** Ethereum has a block every 12 seconds, and a final one every 6.4 minutes. */
+const NEWEST_STALLED_MS = 60_000;
+const FINAL_STALLED_MS = 1_800_000;
 
 export class Voter {
+  readonly counters: Counters = {
+    votes: 0,
+    missed: 0,
+    settled: 0,
+    reviews: 0,
+    reports: 0,
+    throttled: 0,
+  };
+  /** `scanned` is that of the slowest filter, and `openBlocks` the sum over all. */
+  readonly gauges = { final: 0, scanned: 0, openBlocks: 0, stalled: false };
   readonly #self: Self;
-  #waiting: Vote[] = [];
-  /** For one request of logs. It shrinks while the answers are too large or too late. */
-  #blocks = BLOCKS_MAX;
+  readonly #reader: LogReader;
+  #set?: number;
+  #reviewer = new Reviewer();
+  #reporter = new Reporter();
+  #finalSince = clock.now();
+  #newest = { hash: "", due: 0 };
 
   constructor(self: Self) {
     this.#self = self;
+    this.#reader = new LogReader(self.bridge.evm);
   }
 
   /** Does a part of the work up to this final block. Returns whether there is more. */
   async work(final: number): Promise<boolean> {
-    const { bridge, progress, account } = this.#self;
-    const set = await bridge.json<number>("set");
-    const attestors = await bridge.json<Attestor[]>(`set/${set}`);
-    if (!attestors.some((each) => each.account === account))
+    const [self, reader, { counters, gauges }] = [this.#self, this.#reader, this];
+    const set = await self.bridge.json<number>("set");
+    const attestors = await self.bridge.json<Attestor[]>(`set/${set}`);
+    const place = attestors.findIndex(({ account }) => account === self.account);
+    if (place < 0)
       throw new Error(
         `the account is not in set ${set}; after a change of its key, give --account`,
       );
-    const filters = await bridge.json<Filter[]>("filters");
-    this.#waiting = [];
-    if (progress.saved.set !== set) await this.#voteAgain(filters, final, set);
-    let hasMore = false;
-    const failures: unknown[] = []; // one filter holds up no other
-    for (const filter of filters) {
-      try {
-        hasMore = (await this.#scan(filter, final)) || hasMore;
-      } catch (error) {
-        failures.push(error);
-      }
+    const round: Round = { self, final, reader, counters, ballots: new Ballots(self, set, place) };
+    const filters = await self.bridge.json<Filter[]>("filters");
+    const scans = filters.map((filter) => new Scan(round, filter));
+    if (set !== this.#set) {
+      // Votes and reports count only in their set.
+      for (const scan of scans) scan.wake();
+      [this.#set, this.#reviewer, this.#reporter] = [set, new Reviewer(), new Reporter()];
     }
-    if (failures.length > 0) throw failures[0];
+    try {
+      return await this.#run(round, scans);
+    } finally {
+      counters.votes += round.ballots.sent;
+      counters.throttled = reader.throttled;
+      gauges.scanned = Math.min(final, ...scans.map((scan) => scan.scanned));
+      const open = scans.flatMap((scan) => scan.open);
+      gauges.openBlocks = open.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+    }
+  }
+
+  async #run(round: Round, scans: Scan[]): Promise<boolean> {
+    let hasMore = false;
+    this.#reader.forgetHeaders();
+    await attempt(round, () => this.#checkStall(round.final));
+    await attempt(round, () => this.#reporter.read(round, scans));
+    for (const scan of scans) await attempt(round, () => scan.readNew());
+    await attempt(round, () => this.#reviewer.review(round, scans));
+    for (const scan of scans) hasMore = (await scan.readOpen()) || hasMore;
+    await attempt(round, () => this.#reporter.write(round, scans));
+    if (round.failure) throw round.failure;
     return hasMore;
   }
 
-  /** Votes count only in their set. So a new one looks at all events that have no quorum yet. */
-  async #voteAgain(filters: Filter[], final: number, set: number): Promise<void> {
-    const { bridge, progress } = this.#self;
-    const transactions = new Set<Hex>();
-    for await (const name of bridge.names("votes")) transactions.add(name.split("/")[0] as Hex);
-    for (const transaction of transactions) await this.#lookAt(transaction, filters, final);
-    await this.#flush();
-    progress.saved.set = set;
-    progress.save();
-  }
-
-  async #scan(filter: Filter, final: number): Promise<boolean> {
-    const { bridge, progress } = this.#self;
-    const name = JSON.stringify(filter);
-    const first = (progress.saved.scanned[name] ?? filter.from - 1) + 1;
-    const last = Math.min(final, first + this.#blocks - 1);
-    if (first > last) return false;
-
-    this.#blocks = Math.ceil((last - first + 1) / 2);
-    const transactions = await bridge.evm.transactionsWith(filter, first, last);
-    this.#blocks = Math.min(8 * this.#blocks, BLOCKS_MAX);
-    for (const hash of transactions) {
-      if (!(await this.#lookAt(hash, [filter], final)))
-        throw new Error(`the EVM node has no final receipt of ${hash}`);
+  /** Logs once when the node stops getting blocks, and once when it has a new final one. */
+  async #checkStall(final: number): Promise<void> {
+    const { gauges } = this;
+    if (final > gauges.final) {
+      if (gauges.stalled) log("info", "advancing", `final=${final}`);
+      [gauges.final, gauges.stalled, this.#finalSince] = [final, false, clock.now()];
     }
-    await this.#flush();
-    progress.saved.scanned[name] = last;
-    progress.save();
-    return last < final;
-  }
-
-  /** Only a receipt has the position of a log in its transaction. False: there is no final one. */
-  async #lookAt(hash: Hex, filters: Filter[], final: number): Promise<boolean> {
-    const { bridge } = this.#self;
-    const [receipt, transaction] = [await bridge.evm.receipt(hash), hash.toLowerCase()];
-    const block = Number(receipt?.blockNumber);
-    if (receipt?.status !== "success" || block > final) return false;
-    for (const [position, each] of receipt.logs.entries()) {
-      const key = `in/${transaction}/${position}`;
-      if (!filters.some((filter) => matches(filter, each)) || (await bridge.get(key))) continue;
-      const input = JSON.stringify({ transaction, position, event: eventOf(each) });
-      const bytes = this.#waiting.reduce((sum, vote) => sum + vote.input.length, input.length);
-      if (this.#waiting.length === CALLS_MAX || bytes > INPUT_BYTES_MAX) await this.#flush();
-      this.#waiting.push({ key, block, hash: receipt.blockHash, input });
-    }
-    return true;
-  }
-
-  async #flush(): Promise<void> {
-    const votes = this.#waiting.splice(0);
-    if (votes.length === 0) return;
-    this.#self.progress.note(votes.map(({ key, block, hash }) => ({ key, block, hash })));
-    await callAll(
-      this.#self,
-      "attest",
-      votes.map(({ input }) => ({ input, fuel: fuelFor(input) })),
-    );
-    log("info", "voted", `events=${votes.length} block=${votes[votes.length - 1].block}`);
+    if (gauges.stalled || clock.now() < this.#newest.due) return;
+    const { hash } = await this.#reader.header("latest");
+    const limitMs = hash === this.#newest.hash ? NEWEST_STALLED_MS : FINAL_STALLED_MS;
+    this.#newest = { hash, due: clock.now() + NEWEST_STALLED_MS };
+    gauges.stalled = clock.now() - this.#finalSince >= limitMs;
+    const text = "the EVM node gets no new final blocks; check that it is in sync";
+    if (gauges.stalled) log("warn", "stalled", `final=${final} text="${text}"`);
   }
 }

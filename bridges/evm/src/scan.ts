@@ -62,10 +62,11 @@ export class Scan {
     if (block > this.scanned) this.#save([...this.open, unread([this.scanned + 1, block])], block);
   }
 
-  /** Takes these final blocks as done. */
+  /** Takes these final blocks as done. New blocks after a gap are left to `readNew`. */
   adopt(done: Range[]): void {
     if (done.length === 0) return;
-    this.#skipTo(Math.max(...done.map(([, last]) => last)));
+    this.#skipTo(this.#round.final - NEW_BLOCKS);
+    for (const [first, last] of done) if (first <= this.scanned + 1) this.#skipTo(last);
     this.#save(without(this.open, done));
   }
 

@@ -265,6 +265,7 @@ static const struct cr_shape_member record_shape[] = {
     MAY("at", COUNT),
     {0}};
 static const struct cr_shape_member key_proof_shape[] = {
+    MAY("witnesses", HEX),
     NEEDS("key", BYTES),
     NEEDS("entry", HEX, OR(NULL)),
     NEEDS("proof", HEX),

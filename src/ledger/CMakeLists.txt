@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(ledger
-    SOURCES accounts.c ahead.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c postings.c prepare.c read.c
-        quote.c result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
+    SOURCES accounts.c ahead.c authorship.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c
+        postings.c prepare.c read.c quote.c result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
         contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_entry.c
         contracts/contract_rules.c
         contracts/imports.c contracts/loaded.c contracts/runner.c contracts/steps.c contracts/writers.c

@@ -186,7 +186,7 @@ export const SHAPES: Record<string, string[]> = {
     "timestamp_ms => owner:hash version:any",
   ],
   "KeyProof": [
-    "key:bytes entry:hex|null proof:hex",
+    "witnesses?hex key:bytes entry:hex|null proof:hex",
   ],
   "Proofs": [
     "genesis_id:hash commit_index:count effects_digest:hash summary:hex proofs:[KeyProof]",

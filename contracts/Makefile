@@ -31,7 +31,8 @@ bridges: $(patsubst %,$(OUT)/%.wasm,link attestors judge)
 
 # The link checks proofs with the code of the node. A table of 128 validators alone has 8 pages.
 LINK_FILES := $(wildcard link/*.[ch] link/libc/*) \
-    $(addprefix ../src/,wire/link_format.h ledger/entry.c ledger/state_proof.c ledger/summary.c wire/commit.c wire/cursor.c)
+    $(addprefix ../src/,wire/link_format.h ledger/authorship.c ledger/entry.c ledger/named_entry.c \
+        ledger/state_proof.c ledger/summary.c wire/commit.c wire/cursor.c wire/features.c)
 
 $(OUT)/link.wasm: WASM_CFLAGS += -Ilink/libc -I../src
 $(OUT)/link.wasm: WASM_LDFLAGS += -Wl,--max-memory=3145728

@@ -47,12 +47,13 @@ static void enter(struct cr_epoch epoch, const struct cr_summary *summary, struc
         REQUIRE(cr_hash_equal(&given, &epoch.committee), "the table is not that of the epoch");
         save_table(table);
     }
+    if (state.phase == WAITING && now_ms >= state.kept_until_ms) begin_generation();
     epoch.timestamp_ms = summary->timestamp_ms;
     state.epoch = epoch;
     state.origin = cr_epoch_origin(&state.genesis_id, &epoch);
     state.phase = OPEN;
     save_state();
-    emit_accepted(summary);
+    emit_accepted(summary, true);
 }
 
 EXPORT(advance)

@@ -4,6 +4,7 @@
  *   input   parts u8 | bytes u8, name | the end of the bundle
  *
  * The records are NAME0, NAME1 and so on. Their owner does not matter: all is verified. */
+#include "ledger/state_proof.h"
 #include "link.h"
 
 struct cr_reader open_bundle(void)
@@ -61,4 +62,16 @@ struct cr_summary take_summary(struct cr_reader *bundle)
     REQUIRE(cr_summary_decode(encoded.data, encoded.count, &summary) == CR_OK,
             "the summary has an unknown format");
     return summary;
+}
+
+struct cr_state_value take_proven(struct cr_reader *bundle, const struct cr_hash *top,
+                                  const struct cr_hash *key)
+{
+    const struct bytes proof = take_sized(bundle, 2), encoded = take_sized(bundle, 2);
+    const struct cr_state_value entry = {encoded.data, encoded.count};
+    REQUIRE(entry.count <= CR_ENTRY_BYTES_MAX, "an entry has an unknown format");
+    REQUIRE(cr_state_proof_check(top, key, entry.count > 0 ? &entry : NULL, proof.data,
+                                 proof.count) == CR_OK,
+            "a proof is false");
+    return entry;
 }

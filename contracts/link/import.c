@@ -2,9 +2,8 @@
 /* import.c: takes records of the source, and their absence.
  *
  *   summary [196] | count u16 | count x {seat u16 | cosignature}
- *   | count u8 | count x {bytes u16, key | bytes u16, proof | bytes u16, entry or nothing} */
-#include "ledger/entry.h"
-#include "ledger/state_proof.h"
+ *   | count u8 | count x {bytes u16, key | bytes u16, proof | bytes u16, entry or nothing}
+ *   | witnesses */
 #include "link.h"
 
 /* ---- cosignatures (docs/spec/receipts.md) ---- */
@@ -67,20 +66,35 @@ static void take_cosignatures(struct cr_reader *bundle, const struct cr_summary 
 
 /* ---- records ---- */
 
-static bool is_news(struct bytes key, uint64_t commit)
+struct fact {
+    struct bytes key;
+    struct cr_entry_record *record; /* NULL for an absence */
+    enum cr_link_doubt doubt;
+};
+
+/* Anybody can leave out the witnesses. That must not undo what is known of an unchanged key, so
+ * the fact may take over the doubt of the last import. False: it is no news. */
+static bool merge_with_last(struct fact *fact, uint64_t commit)
 {
-    const struct bytes last = creto_get(key_of(TEXT("/at/"), key));
+    const struct bytes last = creto_get(key_of(TEXT("/at/"), fact->key));
     struct json at;
     if (last.data == NULL) return true;
     json_open(&at, last);
-    return commit > json_amount(&at, "commit");
+    const uint64_t last_commit = json_amount(&at, "commit");
+    const enum cr_link_doubt last_doubt = doubt_of(&at);
+    if (fact->doubt != CR_LINK_UNPROVEN)
+        return last_doubt == CR_LINK_UNPROVEN ? commit >= last_commit : commit > last_commit;
+    if (!json_has(&at, "version")) return fact->record != NULL && commit > last_commit;
+    if (fact->record != NULL && fact->record->version == json_amount(&at, "version"))
+        fact->doubt = last_doubt;
+    return commit > last_commit;
 }
 
-/* `record` is NULL for an absence. */
-static void save_record(struct bytes key, const struct cr_entry_record *record,
-                        const struct cr_summary *summary, const struct cr_hash *effects)
+static void save_fact(const struct fact *fact, const struct cr_summary *summary,
+                      const struct cr_hash *effects)
 {
-    const struct bytes value_key = key_of(TEXT("/is/"), key);
+    const struct cr_entry_record *record = fact->record;
+    const struct bytes value_key = key_of(TEXT("/is/"), fact->key);
     struct json_writer at = {0};
     json_put_amount(&at, "commit", summary->index);
     json_put_amount(&at, "time_ms", summary->timestamp_ms);
@@ -95,29 +109,22 @@ static void save_record(struct bytes key, const struct cr_entry_record *record,
     } else {
         creto_delete(value_key);
     }
-    creto_put(key_of(TEXT("/at/"), key), json_object(&at));
+    if (fact->doubt == CR_LINK_UNPROVEN) json_put_text(&at, "doubt", TEXT("unproven"));
+    if (fact->doubt == CR_LINK_STRANGER) json_put_text(&at, "doubt", TEXT("stranger"));
+    creto_put(key_of(TEXT("/at/"), fact->key), json_object(&at));
 }
 
-static void take_record(struct cr_reader *bundle, const struct cr_summary *summary,
-                        const struct cr_hash *effects)
+static struct fact take_fact(struct cr_reader *bundle, const struct cr_hash *top)
 {
-    const struct bytes key = take_sized(bundle, 2), proof = take_sized(bundle, 2);
-    const struct bytes encoded = take_sized(bundle, 2);
-    const struct cr_state_value entry = {encoded.data, encoded.count};
-    const bool exists = entry.count > 0;
-    struct cr_entry_record record;
-    REQUIRE(key.count <= CR_LINK_KEY_BYTES_MAX, "a key is too long for the link");
-    REQUIRE(key.count >= state.prefix_bytes &&
-                memcmp(key.data, state.prefix, state.prefix_bytes) == 0,
-            "a key is not below the prefix");
-    REQUIRE(!exists || cr_entry_decode_record(entry.bytes, entry.count, &record) == CR_OK,
+    struct fact fact = {.key = take_sized(bundle, 2)};
+    require_linked(fact.key);
+    const struct cr_hash name = cr_entry_key(CR_ENTRY_RECORD, fact.key.data, fact.key.count);
+    const struct cr_state_value entry = take_proven(bundle, top, &name);
+    if (entry.count == 0) return fact;
+    fact.record = creto_allocate(sizeof *fact.record);
+    REQUIRE(cr_entry_decode_record(entry.bytes, entry.count, fact.record) == CR_OK,
             "an entry has an unknown format");
-
-    const struct cr_hash entry_key = cr_entry_key(CR_ENTRY_RECORD, key.data, key.count);
-    REQUIRE(cr_state_proof_check(&summary->top, &entry_key, exists ? &entry : NULL, proof.data,
-                                 proof.count) == CR_OK,
-            "a proof is false");
-    if (is_news(key, summary->index)) save_record(key, exists ? &record : NULL, summary, effects);
+    return fact;
 }
 
 EXPORT(import)
@@ -136,8 +143,48 @@ EXPORT(import)
 
     const uint64_t count = take_number(&bundle, 1);
     REQUIRE(count >= 1 && count <= CR_LINK_RECORDS_MAX, "an import has 1 to 64 records");
+    struct fact facts[CR_LINK_RECORDS_MAX];
     for (uint64_t i = 0; i < count; i++)
-        take_record(&bundle, &summary, &effects);
+        facts[i] = take_fact(&bundle, &summary.top);
+    struct witnesses witnesses = take_witnesses(&bundle, &summary.top);
+    for (struct fact *fact = facts; fact < facts + count; fact++) {
+        fact->doubt = judge_writer(&witnesses, fact->key, fact->record);
+        if (merge_with_last(fact, summary.index)) save_fact(fact, &summary, &effects);
+    }
+    emit_accepted(&summary, false);
+}
+
+/* ---- removal ---- */
+
+/* An absence bars older proofs of its record, until the link refuses them for their epoch. */
+static void remove_old_absence(struct bytes key)
+{
+    const struct bytes own = key_of(TEXT("/at/"), key), last = creto_get(own);
+    struct json at;
+    if (last.data == NULL) return;
+    json_open(&at, last);
+    if (json_has(&at, "version")) return;
+    if (json_amount(&at, "time_ms") + state.period_ms >= creto_context()->time_ms) return;
+    if (json_amount(&at, "commit") <= state.epoch.index) creto_delete(own);
+}
+
+/* generation u64 | count u8 | count x {bytes u16, key} */
+EXPORT(remove)
+{
+    load_state();
+    struct cr_reader bundle = open_bundle();
+    const uint64_t generation = take_number(&bundle, 8), count = take_number(&bundle, 1);
+    REQUIRE(generation <= state.generation, "the link has no such generation");
+    REQUIRE(count >= 1 && count <= CR_LINK_RECORDS_MAX, "a removal has 1 to 64 keys");
+    for (uint64_t i = 0; i < count; i++) {
+        const struct bytes key = take_sized(&bundle, 2);
+        require_linked(key);
+        if (generation == state.generation) {
+            remove_old_absence(key);
+        } else {
+            creto_delete(key_in(generation, TEXT("/at/"), key));
+            creto_delete(key_in(generation, TEXT("/is/"), key));
+        }
+    }
     close_bundle(&bundle);
-    emit_accepted(&summary);
 }

@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link.h: a light client of another Creto network, the source (docs/spec/link.md).
  *
- *   link.c      its state, and the functions for people: init, trust, freeze, check, status
+ *   link.c      its state, and the functions for people: init, trust, freeze, check, want, status
  *   bundle.c    inputs that exceed one call
  *   table.c     the one table of validators that it holds, and their cosigner keys
  *   advance.c   certificates of epochs
- *   import.c    records */
+ *   import.c    records, and their removal
+ *   writers.c   whose records count */
 #ifndef LINK_H
 #define LINK_H
 
 #include "creto.h"
+#include "ledger/entry.h"
 #include "ledger/summary.h"
 #include "wire/cursor.h"
 #include "wire/link_format.h"
 
 enum phase { WAITING, OPEN, FROZEN };
+
+/* What shows that a record is from a writer. Each level demands more. */
+enum proof { PROOF_NONE, PROOF_OWNER, PROOF_PREFIX, PROOF_WRITER };
 
 /* The record "state", as it lies in memory. */
 struct state {
@@ -27,6 +32,11 @@ struct state {
     struct cr_hash origin;
     uint8_t chain_bytes, chain[CR_NAME_BYTES_MAX];
     uint8_t prefix_bytes, prefix[CR_LINK_KEY_BYTES_MAX];
+
+    /* The record of version 0.4.0 ends here. After an upgrade the rest is zeros. */
+    uint64_t proof;
+    uint64_t protocol;      /* of the held table */
+    uint64_t kept_until_ms; /* while it is WAITING: when the imports of this generation expire */
 };
 
 /* ---- link.c ---- */
@@ -38,10 +48,19 @@ void save_state(void);
 void require_open(void);
 /* `cause` is for the event. */
 void freeze(struct bytes cause);
-/* Tells watchers which commit of the source the link has believed. */
-void emit_accepted(const struct cr_summary *summary);
+/* Hides all imports. */
+void begin_generation(void);
+/* Tells watchers which commit of the source the link has believed, and perhaps which epoch. */
+void emit_accepted(const struct cr_summary *summary, bool begins_epoch);
+/* Fails unless the link takes this key of the source. */
+void require_linked(struct bytes key);
 /* The own key for a key of the source. `kind` is "/at/" or "/is/". */
 struct bytes key_of(struct bytes kind, struct bytes key);
+struct bytes key_in(uint64_t generation, struct bytes kind, struct bytes key);
+/* Of a record "at". */
+enum cr_link_doubt doubt_of(struct json *at);
+/* `list` has one id after the other. */
+bool has_id(struct bytes list, const struct id *id);
 
 static inline struct bytes bytes_of(const void *data, size_t count)
 {
@@ -64,6 +83,23 @@ struct cr_hash take_hash(struct cr_reader *bundle);
 /* Its length comes first, in `length_bytes`. */
 struct bytes take_sized(struct cr_reader *bundle, size_t length_bytes);
 struct cr_summary take_summary(struct cr_reader *bundle);
+/* Takes a proof, and the entry that it shows under this key. An absent one has no bytes. */
+struct cr_state_value take_proven(struct cr_reader *bundle, const struct cr_hash *top,
+                                  const struct cr_hash *key);
+
+/* ---- writers.c ---- */
+
+struct witnesses {
+    struct bytes writers; /* of the link */
+    size_t count;
+    struct witness *list;
+};
+
+/* Takes the rest of the bundle. */
+struct witnesses take_witnesses(struct cr_reader *bundle, const struct cr_hash *top);
+/* `record` is NULL for an absence. */
+enum cr_link_doubt judge_writer(struct witnesses *witnesses, struct bytes key,
+                                const struct cr_entry_record *record);
 
 /* ---- table.c ---- */
 
@@ -80,7 +116,7 @@ struct table {
 };
 
 struct table load_table(void);
-/* `encoded` is what the validators' hash of a certificate covers. */
+/* `encoded` is what the validators' hash of a certificate covers. Sets state.protocol. */
 void save_table(struct bytes encoded);
 
 /* Counts the stake of a list of signers. It begins with zeros. */

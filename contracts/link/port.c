@@ -20,6 +20,11 @@ int memcmp(const void *a, const void *b, size_t count)
     return 0;
 }
 
+bool cr_hash_is_zero(const struct cr_hash *hash)
+{
+    return cr_hash_equal(hash, &(struct cr_hash){{0}});
+}
+
 struct cr_hash cr_hash_of(const void *bytes, size_t count)
 {
     struct cr_hash hash;

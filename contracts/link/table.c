@@ -63,7 +63,8 @@ void save_table(struct bytes encoded)
     struct seat *seats = allocate_seats();
     uint64_t total = 0;
     REQUIRE(bytes_equal(take_bytes(&in, 4), TEXT("CVT3")), "the table has an unknown format");
-    (void)take_bytes(&in, 4 + CR_HASH_BYTES); /* protocol and settings */
+    state.protocol = take_number(&in, 4);
+    (void)take_hash(&in); /* of the settings */
     const size_t count = (size_t)take_number(&in, 2);
     REQUIRE(count <= CR_VALIDATORS_MAX, "the table has an unknown format");
     for (size_t i = 0; i < count; i++) {

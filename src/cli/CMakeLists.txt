@@ -23,7 +23,7 @@ cr_layer(cli
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c
-        link/commands.c link/condition.c link/new.c link/relay_commands.c link/words.c
+        link/commands.c link/condition.c link/new.c link/refresh.c link/relay_commands.c link/words.c link/writers.c
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/localnet_network.c localnet/process.c
         query/history.c query/moment.c query/operations.c query/pages.c query/protocol.c query/query.c query/rewards.c

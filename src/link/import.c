@@ -16,9 +16,11 @@ enum {
     FUEL = 7500 * 1000,
     FUEL_PER_SIGNER = 125 * 1000,
     FUEL_PER_RECORD = 90 * 1000,
+    FUEL_PER_WITNESS_BYTE = 60,
     FUEL_PER_KEY = 400 * 1000,
     KEYS_PER_TX = 16,
     KEY_PAGES_MAX = 8,
+    WITNESSES_BYTES_MAX = 24 * 1024, /* of one record */
 };
 
 struct proven {
@@ -26,6 +28,8 @@ struct proven {
     bool is_hearsay;
     size_t proof_bytes, entry_bytes;
     uint8_t proof[CR_STATE_PROOF_BYTES_MAX], entry[CR_ENTRY_BYTES_MAX];
+    size_t witnesses_bytes; /* later records may need them, too */
+    uint8_t witnesses[WITNESSES_BYTES_MAX];
 };
 
 /* The import that is being prepared. */
@@ -56,9 +60,16 @@ void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *ke
 
 /* ---- proofs ---- */
 
+static bool needs_witnesses(const struct cr_link *link)
+{
+    const char *proof = cr_client_text(link->status, "proof");
+    return strcmp(proof, "writer") == 0 || strcmp(proof, "prefix") == 0;
+}
+
 static void choose_keys(const struct cr_relay *relay, struct batch *batch, char path[PATH_BYTES])
 {
-    size_t end = (size_t)snprintf(path, PATH_BYTES, "/v1/proofs?keys=");
+    size_t end = (size_t)snprintf(
+        path, PATH_BYTES, "/v1/proofs?%skeys=", needs_witnesses(relay->link) ? "witnesses=1&" : "");
     const char *hex;
     json_t *is_hearsay;
     json_object_foreach(relay->changed, hex, is_hearsay)
@@ -90,6 +101,17 @@ static bool read_proof(const json_t *json, const struct cr_hash *top, struct pro
                                 r->proof_bytes) == CR_OK;
 }
 
+/* The dry run verifies them, and fails if some are missing but not all. */
+static bool read_witnesses(const json_t *proofs, struct batch *batch)
+{
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct proven *r = &batch->records[i];
+        const json_t *text = json_object_get(json_array_get(proofs, i), "witnesses");
+        if (!read_hex(text, r->witnesses, sizeof r->witnesses, &r->witnesses_bytes)) return false;
+    }
+    return batch->records[0].witnesses_bytes > 0;
+}
+
 static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
 {
     const char *url = cr_relay_url(relay);
@@ -106,6 +128,8 @@ static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
     for (uint32_t i = 0; i < batch->count && are_true; i++)
         are_true = read_proof(json_array_get(json_object_get(json, "proofs"), i),
                               &batch->summary.top, &batch->records[i]);
+    if (are_true && needs_witnesses(relay->link))
+        are_true = read_witnesses(json_object_get(json, "proofs"), batch);
     json_decref(json);
     if (!are_true) return cr_link_fail(relay->link, "%s has sent a false proof", url);
     return batch->summary.index >= relay->commit_least ||
@@ -323,18 +347,23 @@ static uint32_t write_bundle(struct batch *batch, struct cr_writer *out)
     cr_write_le(out, 0, 1);
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct proven *r = &batch->records[i];
-        if (is_invented(r)) continue;
-        fuel += FUEL_PER_RECORD + 32 * r->entry_bytes;
-        trace += TRACE_BYTES_PER_RECORD + r->key.count + r->entry_bytes;
-        if (written > 0 && (fuel > FUEL || trace > TRACE_BYTES)) {
+        fuel += FUEL_PER_WITNESS_BYTE * r->witnesses_bytes;
+        if (!is_invented(r)) {
+            fuel += FUEL_PER_RECORD + 32 * r->entry_bytes;
+            trace += TRACE_BYTES_PER_RECORD + r->key.count + r->entry_bytes;
+        }
+        if (i > 0 && (fuel > FUEL || trace > TRACE_BYTES)) {
             batch->count = i;
             break;
         }
+        if (is_invented(r)) continue;
         write_sized(out, r->key.bytes, r->key.count);
         write_sized(out, r->proof, r->proof_bytes);
         write_sized(out, r->entry, r->entry_bytes);
         *count_at = (uint8_t)++written;
     }
+    for (uint32_t i = 0; i < batch->count; i++)
+        cr_write_bytes(out, batch->records[i].witnesses, batch->records[i].witnesses_bytes);
     return written;
 }
 

@@ -24,6 +24,11 @@ enum cr_link_doubt {
     CR_LINK_STRANGER, /* it is not known to be from a writer of the link */
 };
 
+/* The failures of `check` that a new import can cure. */
+#define CR_LINK_NOT_IMPORTED "the link has not imported this key"
+#define CR_LINK_TOO_OLD      "the import of this key is too old"
+#define CR_LINK_NO_WITNESSES "the import of this key proves no writer; its relayer needs an upgrade"
+
 /* In the output of `seats`. A mark is the beginning of a BLAKE3. */
 struct cr_link_seat {
     uint8_t stake[8];

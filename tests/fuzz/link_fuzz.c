@@ -12,10 +12,11 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "ledger/entry.h"
+#include "ledger/authorship.h"
 #include "ledger/state_proof.h"
 #include "ledger/summary.h"
 #include "wire/epoch_cert.h"
+#include "wire/features.h"
 
 enum { FALSE_SIGNATURES = 1, REAL_HASHES = 2, FROM_STRANGER = 4, EXPIRED = 8 };
 enum { CALLS_MAX = 16, PAGES = 48, OWN_KEY_BYTES_MAX = 191 };
@@ -100,6 +101,7 @@ static struct bytes copy_exactly(struct bytes bytes)
 #include <link/import.c>
 #include <link/link.c>
 #include <link/table.c>
+#include <link/writers.c>
 /* NOLINTEND(bugprone-*,readability-identifier-naming) */
 
 /* ---- the host ---- */
@@ -228,8 +230,8 @@ static void call_link(void (*function)(void), uint64_t flags, struct bytes input
 static void run_calls(struct cr_reader in)
 {
     static void (*const functions[])(void) = {
-        export_advance, export_key,    export_import, export_check, export_seats,
-        export_status,  export_freeze, export_trust,  export_init,  put_part};
+        export_advance, export_key,   export_import, export_check, export_seats, export_status,
+        export_freeze,  export_trust, export_init,   put_part,     export_want,  export_remove};
     call_link(export_init, 0,
               TEXT("{\"genesis_id\":" ID ",\"chain\":\"port\",\"prefix\":\"c/\","
                    "\"period_ms\":9000,\"epoch\":5,\"origin\":" ID "}"));

@@ -4,9 +4,11 @@
 #include "base/prng.h"
 #include "crypto/verifier.h"
 #include "home.h"
+#include "witnessed.h"
 
 enum { SEATS = 4, QUORUM = 3, COSIGNER_BYTES = 2 + CR_MLDSA44_SIG_BYTES };
 #define FALSE_TIME "the time of the commit is not within 10 minutes of ours"
+#define STRANGER   "no writer of the link stands behind this key"
 #define EXPECT     assert_string_equal
 
 static const char *module_path;
@@ -30,6 +32,7 @@ static const char *supply_table(const struct certificate *trusted)
 static void open_link(uint32_t seats, uint32_t members)
 {
     make_source(seats, members);
+    entries.count = 0;
     const struct certificate first = deploy_link(module_path);
     EXPECT(supply_table(&first), "ok");
     send_keys(0);
@@ -55,13 +58,20 @@ static const char *check(const char *value)
     return call(&home.stranger, "check", input);
 }
 
-static const char *trust(const struct cr_hash *sender, const struct certificate *c)
+/* `members` are further ones, each after a comma. */
+static const char *trust_with(const struct cr_hash *sender, const struct certificate *c,
+                              const char *members)
 {
     const struct cr_hash origin = cr_epoch_origin(&source.genesis_id, &c->epoch);
-    char input[128];
-    (void)snprintf(input, sizeof input, "{\"epoch\":%llu,\"origin\":\"%s\"}",
-                   (unsigned long long)c->epoch.number, hex_of(&origin));
+    char input[256];
+    (void)snprintf(input, sizeof input, "{\"epoch\":%llu,\"origin\":\"%s\"%s}",
+                   (unsigned long long)c->epoch.number, hex_of(&origin), members);
     return call(sender, "trust", input);
+}
+
+static const char *trust(const struct cr_hash *sender, const struct certificate *c)
+{
+    return trust_with(sender, c, "");
 }
 
 static void reopen(uint64_t epoch)
@@ -317,9 +327,10 @@ static void an_unknown_format_is_named(void **unused)
     write_import(prove("cargo/7", "x"), QUORUM, 1);
     bundle.bytes[3] = '3';
     EXPECT(send_bundle("import"), "the summary has an unknown format");
-    struct fact *fact = prove("cargo/7", "x");
-    fact->entry.count = 1;
-    EXPECT(import(fact, QUORUM), "an entry has an unknown format");
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, (const uint8_t *)"cargo/7", 7);
+    put_known(NULL, &key, (const uint8_t *)"x", 1);
+    (void)write_witnessed("cargo/7", QUORUM);
+    EXPECT(send_bundle("import"), "an entry has an unknown format");
 }
 
 static struct bundle table;
@@ -431,7 +442,7 @@ static void old_certificates_do_not_keep_it_open(void **unused)
     EXPECT(trust(&home.admin, &old), "ok");
     EXPECT(supply_table(&old), "the epoch is older than the trusting period");
     reopen(FIRST_EPOCH + 2);
-    EXPECT(check("cleared"), "ok"); /* the same generation */
+    EXPECT(check("cleared"), CR_LINK_NOT_IMPORTED);
 }
 
 static void a_freeze_ends_the_generation(void **unused)
@@ -465,6 +476,234 @@ static void a_recovery_freezes_the_link(void **unused)
     EXPECT(import(prove("cargo/7", "x"), QUORUM), "ok");
 }
 
+static void imports_outlast_a_trust_but_no_expiry(void **unused)
+{
+    (void)unused;
+    open_link(SEATS, SEATS);
+    EXPECT(import(prove("cargo/7", "cleared"), QUORUM), "ok");
+    cr_sandbox_wait(home.sandbox, PERIOD_MS - 1);
+    reopen(FIRST_EPOCH + 1);
+    EXPECT(check("cleared"), "ok");
+
+    cr_sandbox_wait(home.sandbox, PERIOD_MS - 1);
+    const struct certificate trusted = begin_epoch(FIRST_EPOCH + 2, next_summary());
+    EXPECT(trust(&home.admin, &trusted), "ok");
+    cr_sandbox_wait(home.sandbox, 1); /* they expire while the link waits */
+    EXPECT(supply_table(&trusted), "ok");
+    EXPECT(check("cleared"), CR_LINK_NOT_IMPORTED);
+}
+
+static void reopen_with(const char *members)
+{
+    const struct certificate trusted = begin_epoch(FIRST_EPOCH, next_summary());
+    EXPECT(trust_with(&home.admin, &trusted, members), "ok");
+    EXPECT(supply_table(&trusted), "ok");
+}
+
+static void the_period_can_be_changed(void **unused)
+{
+    (void)unused;
+    open_link(SEATS, SEATS);
+    EXPECT(import(prove("cargo/7", "cleared"), QUORUM), "ok");
+    reopen_with(",\"period_ms\":1000");
+    EXPECT(check("cleared"), "ok");
+    cr_sandbox_wait(home.sandbox, 1000);
+    EXPECT(check("cleared"), "the link has expired");
+    reopen_with(",\"period_ms\":9000"); /* revives nothing */
+    EXPECT(check("cleared"), CR_LINK_NOT_IMPORTED);
+}
+
+/* ---- removal ---- */
+
+/* Returns how many records the link deletes. */
+static uint32_t remove_key(uint64_t generation)
+{
+    struct cr_writer *out = begin_bundle();
+    struct cr_hash actor;
+    struct cr_op action;
+    uint32_t deleted = 0;
+    cr_write_le(out, generation, 8);
+    cr_write_le(out, 1, 1);
+    write_sized(out, "cargo/7", 7);
+    EXPECT(send_bundle("remove"), "ok");
+    while (cr_action_next(&home.outcome.step.actions, &actor, &action))
+        deleted += action.type == CR_OP_DELETE;
+    return deleted;
+}
+
+static void pass_a_second(uint64_t epoch)
+{
+    cr_sandbox_wait(home.sandbox, 999);
+    EXPECT(advance(epoch, QUORUM), "ok");
+    cr_sandbox_wait(home.sandbox, 2);
+}
+
+/* The period is far below the 10 minutes for which a proof is taken. */
+static void a_removal_allows_no_replay(void **unused)
+{
+    (void)unused;
+    static struct bundle replay;
+    open_link(SEATS, SEATS);
+    reopen_with(",\"period_ms\":1000");
+    EXPECT(import(prove("cargo/7", "cleared"), QUORUM), "ok");
+    pass_a_second(FIRST_EPOCH + 1);
+    assert_int_equal(remove_key(1), 0);
+    write_import(prove("cargo/7", "cleared"), QUORUM, 1);
+    replay = bundle;
+    EXPECT(import(prove("cargo/7", NULL), QUORUM), "ok");
+    EXPECT(advance(FIRST_EPOCH + 2, QUORUM), "ok");
+    assert_int_equal(remove_key(1), 0);
+    pass_a_second(FIRST_EPOCH + 3);
+    assert_int_equal(remove_key(1), 1);
+    bundle = replay;
+    EXPECT(send_bundle("import"), "the commit is before the epoch of the link");
+
+    EXPECT(import(prove("cargo/7", "cleared"), QUORUM), "ok");
+    EXPECT(call(&home.watcher, "freeze", ""), "ok");
+    reopen(FIRST_EPOCH + 4);
+    EXPECT(import(prove("cargo/7", "cleared"), QUORUM), "ok");
+    assert_int_equal(remove_key(1), 2);
+    EXPECT(check("cleared"), "ok");
+}
+
+/* ---- writers ---- */
+
+static const struct cr_hash nobody, port = {{1}}, shop = {{2}};
+
+static void pin_port(const char *proof)
+{
+    char members[128];
+    (void)snprintf(members, sizeof members, ",\"writers\":[\"%s\"],\"proof\":\"%s\"", hex_of(&port),
+                   proof);
+    reopen_with(members);
+    reserve("cargo/", &port, 1);
+}
+
+static void open_with_writers(void)
+{
+    open_link(SEATS, SEATS);
+    pin_port("writer");
+    begin_protocol_3();
+}
+
+static const char *judge_record(void)
+{
+    (void)write_witnessed("cargo/7", QUORUM);
+    EXPECT(send_bundle("import"), "ok");
+    return check("cleared");
+}
+
+static const char *judge_absence(void)
+{
+    (void)write_witnessed("cargo/a/b/7", QUORUM);
+    EXPECT(send_bundle("import"), "ok");
+    return call(&home.stranger, "check", "{\"key\":\"cargo/a/b/7\",\"absent\":true}");
+}
+
+static void only_the_record_of_a_writer_counts(void **unused)
+{
+    (void)unused;
+    open_with_writers();
+    put_record("cargo/7", &shop);
+    EXPECT(judge_record(), STRANGER);
+    give_record("cargo/7", &shop, &port);
+    EXPECT(judge_record(), STRANGER);
+    put_record("cargo/7", &port);
+    EXPECT(judge_record(), "ok");
+    give_record("cargo/7", &port, &shop);
+    EXPECT(judge_record(), "ok");
+    put_record("cargo/7", &shop);
+    EXPECT(judge_record(), STRANGER);
+
+    (void)write_witnessed("cargo/7", QUORUM);
+    bundle.bytes[entries.last_witness_at + 100] ^= 1;
+    EXPECT(send_bundle("import"), "a proof is false");
+    bundle.out.position = entries.last_witness_at;
+    EXPECT(send_bundle("import"), "a witness is missing");
+}
+
+static void an_enrolled_account_counts_until_it_leaves(void **unused)
+{
+    (void)unused;
+    open_with_writers();
+    enrol(&shop, &port, false);
+    put_record("cargo/7", &shop);
+    EXPECT(judge_record(), "ok");
+    enrol(&shop, &port, true);
+    EXPECT(judge_record(), "ok");
+    put_record("cargo/7", &shop);
+    EXPECT(judge_record(), STRANGER);
+}
+
+static void an_absence_counts_below_a_prefix_of_a_writer(void **unused)
+{
+    (void)unused;
+    open_with_writers();
+    EXPECT(judge_absence(), "ok");
+    reserve("cargo/", &nobody, 3);
+    EXPECT(judge_absence(), STRANGER);
+    reserve("cargo/", &port, 3);
+    EXPECT(judge_absence(), "ok");
+    reserve("cargo/a/b/", &shop, 3);
+    EXPECT(judge_absence(), STRANGER);
+}
+
+static void weaker_proofs_serve_a_source_without_writers(void **unused)
+{
+    (void)unused;
+    open_link(SEATS, SEATS);
+    pin_port("writer");
+    put_record("cargo/7", &port);
+    EXPECT(judge_record(), STRANGER);
+    begin_protocol_3();
+    EXPECT(judge_record(), STRANGER);
+
+    pin_port("prefix");
+    EXPECT(check("cleared"), CR_LINK_NOT_IMPORTED);
+    EXPECT(judge_record(), "ok");
+    pin_port("prefix"); /* changes nothing */
+    EXPECT(check("cleared"), "ok");
+    reserve("cargo/", &shop, 1);
+    EXPECT(judge_record(), STRANGER);
+    reserve("cargo/", &port, 1);
+    give_record("cargo/7", &shop, &port);
+    EXPECT(judge_record(), STRANGER);
+
+    pin_port("owner");
+    EXPECT(judge_record(), "ok");
+    put_record("cargo/7", &shop);
+    EXPECT(judge_record(), STRANGER);
+}
+
+/* As a relayer of version 0.4.0 does. Afterwards the bundle has the witnesses again. */
+static void import_without_witnesses(const char *key)
+{
+    const size_t witnesses_at = write_witnessed(key, QUORUM), end = bundle.out.position;
+    bundle.out.position = witnesses_at;
+    EXPECT(send_bundle("import"), "ok");
+    bundle.out.position = end;
+}
+
+static void an_import_without_witnesses_undoes_no_proof(void **unused)
+{
+    (void)unused;
+    open_with_writers();
+    put_record("cargo/7", &port);
+    import_without_witnesses("cargo/7");
+    EXPECT(check("cleared"), CR_LINK_NO_WITNESSES);
+    EXPECT(send_bundle("import"), "ok");
+    EXPECT(check("cleared"), "ok");
+    import_without_witnesses("cargo/7");
+    EXPECT(check("cleared"), "ok");
+    give_record("cargo/7", &shop, &port);
+    import_without_witnesses("cargo/7");
+    EXPECT(check("cleared"), CR_LINK_NO_WITNESSES);
+
+    EXPECT(judge_absence(), "ok");
+    import_without_witnesses("cargo/a/b/7");
+    EXPECT(call(&home.stranger, "check", "{\"key\":\"cargo/a/b/7\",\"absent\":true}"), "ok");
+}
+
 /* ---- size ---- */
 
 static void print_cost(const char *what)
@@ -495,6 +734,11 @@ static void one_call_passes_5000_epochs_of_64_members_in_128_seats(void **unused
         add_table();
         EXPECT(send_bundle("advance"), "ok");
         print_cost("advance with a new table");
+        pin_port("prefix");
+        put_record("cargo/7", &port);
+        (void)write_witnessed("cargo/7", quorum);
+        EXPECT(send_bundle("import"), "ok");
+        print_cost("import with four witnesses");
     }
 }
 
@@ -517,6 +761,14 @@ int main(int count, char **words)
         cmocka_unit_test(old_certificates_do_not_keep_it_open),
         cmocka_unit_test(a_freeze_ends_the_generation),
         cmocka_unit_test(a_recovery_freezes_the_link),
+        cmocka_unit_test(only_the_record_of_a_writer_counts),
+        cmocka_unit_test(an_enrolled_account_counts_until_it_leaves),
+        cmocka_unit_test(an_absence_counts_below_a_prefix_of_a_writer),
+        cmocka_unit_test(weaker_proofs_serve_a_source_without_writers),
+        cmocka_unit_test(an_import_without_witnesses_undoes_no_proof),
+        cmocka_unit_test(imports_outlast_a_trust_but_no_expiry),
+        cmocka_unit_test(the_period_can_be_changed),
+        cmocka_unit_test(a_removal_allows_no_replay),
         cmocka_unit_test(one_call_passes_5000_epochs_of_64_members_in_128_seats),
     };
     if (count != 2) return 2;

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "cli/contract/send.h"
-#include "cli/link/words.h"
+#include "cli/link/writers.h"
 #include "config/config_text.h"
 #include "config/quantity.h"
 
@@ -15,6 +15,8 @@ static struct {
     struct cr_nodes nodes;
     bool json;
     struct cr_hash admin;
+    struct cr_link_writers writers;
+    uint64_t period_ms;
 } given;
 
 /* -1: go on. Else the exit code. */
@@ -69,6 +71,13 @@ static int print_import(const json_t *text, json_t *value)
     struct cr_link_import import;
     if (!cr_link_read_import(text, &import) || import.exists != (value != NULL))
         return fail_malformed();
+    if (import.doubt == CR_LINK_UNPROVEN) return cr_cli_fail(CR_EXIT_FAILED, CR_LINK_NO_WITNESSES);
+    if (import.doubt == CR_LINK_STRANGER) {
+        return cr_cli_fail(
+            CR_EXIT_FAILED,
+            "no writer of the link stands behind this %s; 'creto link show' lists them",
+            import.exists ? "record" : "absence");
+    }
     const uint64_t commit = import.commit.index;
     const uint64_t age_s = (the.time_ms - cr_min(import.commit.time_ms, the.time_ms)) / 1000;
     if (age_s > 0) (void)cr_quantity_text(age_s, 1000000, age);
@@ -118,6 +127,8 @@ static int run_show(const struct cr_command *command, int words, char **word)
     const int code = open_link(command, words, word);
     if (code >= 0) return code;
     const json_t *status = the.status, *watchers = json_object_get(status, "watchers");
+    const json_t *writers = json_object_get(status, "writers");
+    const char *proof = cr_client_text(status, "proof");
     if (given.json) {
         cr_cli_print_json(json_incref(the.status));
         return CR_EXIT_OK;
@@ -132,6 +143,10 @@ static int run_show(const struct cr_command *command, int words, char **word)
     printf("admin       %s\n", cr_network_account(cr_client_text(status, "admin")).text);
     for (size_t i = 0; i < json_array_size(watchers); i++)
         printf("watcher     %s\n", cr_client_word(json_array_get(watchers, i)));
+    for (size_t i = 0; i < json_array_size(writers); i++)
+        printf("writer      %s\n", cr_client_word(json_array_get(writers, i)));
+    printf("proof       %s\n", proof[0] != 0 ? proof : "none");
+    cr_link_warn_of_proof(proof);
     return CR_EXIT_OK;
 }
 
@@ -166,21 +181,60 @@ static json_t *make_trust(const struct cr_words *words, struct cr_urls *urls, in
         return NULL;
     }
     *code = CR_EXIT_OK;
-    json_t *watchers = given.watchers.count > 0 ? cr_link_watchers(&given.watchers, code) : NULL;
+    json_t *watchers = given.watchers.count > 0 ? cr_link_accounts(&given.watchers, code) : NULL;
     json_t *input = json_pack("{s:o, s:o, s:o*}", "epoch", cr_json_number(trusted.number), "origin",
                               cr_json_id(&trusted.origin), "watchers", watchers);
+    if (given.period_ms > 0)
+        json_object_set_new(input, "period_ms", cr_json_number(given.period_ms));
+    if (*code == CR_EXIT_OK) *code = cr_link_add_writers(&given.writers, input);
     json_t *op = *code == CR_EXIT_OK ? make_call(words->list[0], "trust", urls, code) : NULL;
     if (op != NULL) cr_cli_set_input(op, input);
     json_decref(input);
     return op;
 }
 
+/* The contract of version 0.4.0 keeps its imports after an expiry, but not after a freeze. */
+static int amend_old_trust(struct cr_tx_draft *draft)
+{
+    if (given.period_ms > 0 || given.writers.proof != NULL || given.writers.accounts.count > 0) {
+        return cr_cli_fail(CR_EXIT_FAILED,
+                           "the contract of version 0.4.0 takes no --writer, --proof or --period; "
+                           "first run 'creto contract upgrade' (docs/guides/link-writers.md)");
+    }
+    if (the.state != CR_LINK_EXPIRED && the.state != CR_LINK_WAITING) return CR_EXIT_OK;
+    json_t *freeze =
+        json_pack("{s:s, s:s, s:s}", "op", "call", "contract", the.id, "function", "freeze");
+    json_array_insert_new(draft->operations, 0, freeze);
+    return CR_EXIT_OK;
+}
+
+static int amend_trust(struct cr_tx_draft *draft)
+{
+    const json_t *op = json_array_get(draft->operations, 0);
+    (void)snprintf(the.id, sizeof the.id, "%s", cr_client_text(op, "contract"));
+    the.home = draft->urls->client;
+    const enum cr_found found = cr_link_read(&the);
+    if (found != CR_FOUND)
+        return cr_cli_fail(found == CR_ABSENT ? CR_EXIT_FAILED : CR_EXIT_UNKNOWN, "%s", the.why);
+    if (the.format == 0) return amend_old_trust(draft);
+    if (given.writers.proof != NULL) cr_link_warn_of_proof(given.writers.proof);
+    if (given.period_ms <= the.period_ms) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK, "warning: a longer period is safe only up to two thirds of the "
+                                   "source's unbonding_ms, which this command does not read");
+}
+
 static int run_trust(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_option options[] = {CR_OPT_WATCHERS(&given.watchers)};
+    const struct cr_option options[] = {
+        CR_OPT_WATCHERS(&given.watchers),
+        CR_OPT_WRITERS(&given.writers),
+        CR_OPT_NUMBER("period", "TIME", &given.period_ms, 1, INT64_MAX,
+                      "how long an epoch is trusted from now on", .unit_us = 1000),
+    };
     const struct cr_tx_command own = {.options = options,
                                       .options_count = CR_COUNT_OF(options),
                                       .make = make_trust,
+                                      .amend = amend_trust,
                                       .from = &given.admin};
     return cr_tx_submit_with(command, words, word, &own);
 }
@@ -202,8 +256,9 @@ const struct cr_command cr_link_commands[] = {
      "  $ creto link show port.json\n", NULL},
     {"link trust", "LINK NUMBER:ORIGIN", run_trust, "As its admin, open a link at an epoch",
      "  $ creto link trust port.json 412:9d02...\n\n"
-     "Ask members of the source for the epoch. After a freeze or a recovery, the link forgets all\n"
-     "records, and a relayer imports them again. --watcher replaces the list of watchers.\n",
+     "Ask members of the source for the epoch. --watcher and --writer replace their lists. After\n"
+     "a freeze, an expiry or a recovery, and for other writers or another proof, the link forgets\n"
+     "all records, and a relayer imports them again.\n",
      NULL},
     {"link freeze", "LINK", run_freeze, "As a watcher or the admin, stop a link",
      "  $ creto link freeze port.json --key watcher.key\n", NULL},

@@ -7,11 +7,26 @@
 
 struct cr_linked cr_linked;
 
-/* A value that is not UTF-8 goes as its hash. NULL: the key is not UTF-8. */
-static json_t *make_input(const char *key, uint64_t age_ms)
+/* Sets *rest to what follows the key. NULL: it is not UTF-8, or badly quoted. */
+static json_t *read_key(const char *word, const char **rest)
 {
-    const char *equals = strchrnul(key, '=');
-    json_t *input = json_pack("{s:s%}", "key", key, (size_t)(equals - key));
+    json_error_t end;
+    *rest = strchrnul(word, '=');
+    if (word[0] != '"') return json_stringn(word, (size_t)(*rest - word));
+    json_t *key = json_loads(word, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &end);
+    if (key == NULL) return NULL;
+    *rest = word + end.position;
+    if (**rest == 0 || **rest == '=') return key;
+    json_decref(key);
+    return NULL;
+}
+
+/* A value that is not UTF-8 goes as its hash. NULL: the key cannot be read. */
+static json_t *make_input(const char *word, uint64_t age_ms)
+{
+    const char *equals;
+    json_t *input = json_pack("{s:o}", "key", read_key(word, &equals));
+    if (input == NULL) return NULL;
     if (*equals == 0) {
         json_object_set_new(input, "absent", json_true());
     } else {
@@ -29,8 +44,10 @@ static int add_call(json_t *operations, const char *word, uint64_t age_ms)
     char link[CR_PATH_BYTES_MAX], id[CR_ID_TEXT_BYTES];
     const char *colon = strchr(word, ':');
     json_t *input = colon != NULL ? make_input(colon + 1, age_ms) : NULL;
-    if (input == NULL)
-        return cr_cli_fail(CR_EXIT_USAGE, "--if-linked: write it like port.json:cargo/7=cleared");
+    if (input == NULL) {
+        return cr_cli_fail(CR_EXIT_USAGE, "--if-linked: write it like port.json:cargo/7=cleared, "
+                                          "or 'port.json:\"cargo/Nw==\"=cleared'");
+    }
     (void)snprintf(link, sizeof link, "%.*s", (int)(colon - word), word);
     const int code = cr_cli_contract_id(link, id);
     json_t *op = json_pack("{s:s, s:s, s:s}", "op", "call", "contract", id, "function", "check");

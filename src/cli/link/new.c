@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/contract/module.h"
 #include "cli/contract/send.h"
-#include "cli/link/words.h"
+#include "cli/link/writers.h"
 #include "client/trust/gap.h"
 #include "config/config_text.h"
 #include "config/genesis/genesis_file.h"
@@ -27,6 +28,7 @@ enum {
 static struct {
     const char *genesis, *prefix, *trusted, *admin, *module;
     struct cr_words watchers;
+    struct cr_link_writers writers;
     struct cr_nodes source;
     uint64_t period_ms;
 } given;
@@ -38,6 +40,7 @@ static struct {
     struct cr_epoch_proof proof;
     uint64_t next_epoch; /* to try after the last one; UINT64_MAX: the node has failed */
     json_t *input;
+    bool has_old_module; /* that of version 0.4.0 */
 } the;
 
 /* ---- the epoch to trust ---- */
@@ -140,7 +143,7 @@ static int fail_member(const char *path, const char *member)
                        path);
 }
 
-/* Sets *out to a member of the answer, or to NULL if the thing is absent. A link lasts, so a
+/* Sets *out to the answer or a member of it, or to NULL if the thing is absent. A link lasts, so a
  * warning does not replace a confirmation, unless the context has too few nodes to give one. */
 static int ask_source(const char *path, const char *member, json_t **out)
 {
@@ -155,9 +158,10 @@ static int ask_source(const char *path, const char *member, json_t **out)
                            path, read.status == 0 ? read.why : read.warning);
     }
     if (found != CR_FOUND && found != CR_ABSENT) return cr_cli_read_failure(&read);
-    *out = json_incref(json_object_get(read.json, member));
+    *out = json_incref(member != NULL ? json_object_get(read.json, member) : read.json);
     cr_read_free(&read);
-    return found == CR_ABSENT || *out != NULL ? CR_EXIT_OK : fail_member(path, member);
+    const bool is_missing = found == CR_FOUND && member != NULL && *out == NULL;
+    return is_missing ? fail_member(path, member) : CR_EXIT_OK;
 }
 
 /* A validator that signs a false epoch within the period can still be slashed. */
@@ -250,6 +254,84 @@ static int show_records(const struct cr_record_key *prefix, const char *owner)
                        count);
 }
 
+/* ---- the writers ---- */
+
+/* The members of a group may write below its prefix. */
+static int choose_writers(const char *owner)
+{
+    char path[32 + CR_ID_TEXT_BYTES];
+    json_t *account;
+    (void)snprintf(path, sizeof path, "/v1/accounts/%s", owner);
+    const int code = ask_source(path, NULL, &account);
+    if (code != CR_EXIT_OK) return code;
+    if (account == NULL) return fail_member(path, "account");
+    const json_t *members = json_object_get(account, "members");
+    json_t *writers = json_pack("[s]", owner);
+    for (size_t i = 0; i < json_array_size(members); i++)
+        json_array_append(writers, json_object_get(json_array_get(members, i), "account"));
+    json_object_set_new(the.input, "writers", writers);
+    json_decref(account);
+    return CR_EXIT_OK;
+}
+
+/* Nodes of version 0.4.0 refuse the parameter. Any other failure must not weaken the link. */
+static bool refuse_witnesses(void)
+{
+    bool all_refuse = true;
+    for (uint32_t node = 0; node < the.source.count && all_refuse; node++) {
+        const struct cr_question *question = CR_SOURCE_GET(node, "/v1/proofs?keys=00&witnesses=1");
+        struct cr_read read;
+        all_refuse = cr_read(the.source.client, question, &read) == CR_FAILED &&
+                     strstr(cr_client_text(read.problem, "detail"), "the only parameter") != NULL;
+        cr_read_free(&read);
+    }
+    return all_refuse;
+}
+
+static const char *choose_proof(void)
+{
+    if (the.has_old_module) return "";
+    if (given.writers.proof != NULL) return given.writers.proof;
+    if (refuse_witnesses()) return "owner";
+    return cr_protocol_has(the.chain.committee.protocol, CR_FEATURE_CONTRACTS) ? "writer"
+                                                                               : "prefix";
+}
+
+static int pin_writers(const char *owner)
+{
+    const char *proof = choose_proof();
+    const bool needs_writers = strcmp(proof, "writer") == 0;
+    if (needs_writers && !cr_protocol_has(the.chain.committee.protocol, CR_FEATURE_CONTRACTS))
+        return cr_cli_fail(CR_EXIT_FAILED, "--proof writer needs protocol 3 at the source");
+    if (needs_writers && !cr_protocol_has(the.genesis.protocol, CR_FEATURE_CONTRACTS)) {
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: records from before protocol 3 of the source count "
+                                      "only if they are put again, or with --proof prefix");
+    }
+    cr_link_warn_of_proof(proof);
+    if (the.has_old_module || strcmp(proof, "none") == 0) return CR_EXIT_OK;
+    json_object_set_new(the.input, "proof", json_string(proof));
+    const int code = given.writers.accounts.count == 0 ? choose_writers(owner) : CR_EXIT_OK;
+    const json_t *writers = json_object_get(the.input, "writers");
+    for (size_t i = 0; i < json_array_size(writers); i++) {
+        (void)cr_cli_fail(CR_EXIT_OK, "it counts the records of %s",
+                          cr_client_word(json_array_get(writers, i)));
+    }
+    return code;
+}
+
+/* The module of version 0.4.0 refuses an input with "writers", and does not have that word. */
+static int add_given_writers(const char *module_path)
+{
+    static uint8_t module[CR_MODULE_BYTES_MAX];
+    size_t count;
+    const int code = cr_cli_module_load(module_path, module, &count);
+    if (code != CR_EXIT_OK) return code;
+    the.has_old_module = memmem(module, count, "writers", strlen("writers")) == NULL;
+    if (the.has_old_module && (given.writers.proof != NULL || given.writers.accounts.count > 0))
+        return cr_cli_fail(CR_EXIT_USAGE, "--writer and --proof need a newer --module");
+    return cr_link_add_writers(&given.writers, the.input);
+}
+
 /* ---- the command ---- */
 
 static int look_at_source(void)
@@ -266,7 +348,8 @@ static int look_at_source(void)
     (void)cr_cli_fail(CR_EXIT_OK, "the link trusts %" PRIu64 ":%s, and each epoch for %s",
                       the.chain.epoch, origin, cr_quantity_text(given.period_ms, 1000, period));
     (void)cr_cli_fail(CR_EXIT_OK, "new records below its prefix come from %s", owner);
-    return show_records(&prefix, owner);
+    code = pin_writers(owner);
+    return code == CR_EXIT_OK ? show_records(&prefix, owner) : code;
 }
 
 /* The epoch changes from run to run, so it must not name the pending file. */
@@ -324,7 +407,7 @@ static json_t *make_link(const struct cr_words *words, struct cr_urls *urls, int
     (void)urls;
     *code = load_genesis();
     if (*code == CR_EXIT_OK && given.module == NULL) *code = find_module(module);
-    if (*code == CR_EXIT_OK) watchers = cr_link_watchers(&given.watchers, code);
+    if (*code == CR_EXIT_OK) watchers = cr_link_accounts(&given.watchers, code);
     if (*code != CR_EXIT_OK) return NULL;
     the.input = json_pack("{s:o, s:s, s:s, s:o}", "genesis_id", cr_json_id(&the.genesis.id),
                           "chain", the.genesis.chain, "prefix", given.prefix, "watchers", watchers);
@@ -332,8 +415,10 @@ static json_t *make_link(const struct cr_words *words, struct cr_urls *urls, int
         *code = cr_cli_fail(CR_EXIT_USAGE, "--prefix: it is not UTF-8");
         return NULL;
     }
-    json_t *list =
-        cr_deploy_make(given.module ? given.module : module, given.admin, words->list[0], code);
+    if (given.module == NULL) given.module = module;
+    *code = add_given_writers(given.module);
+    if (*code != CR_EXIT_OK) return NULL;
+    json_t *list = cr_deploy_make(given.module, given.admin, words->list[0], code);
     if (list != NULL) cr_cli_set_input(json_array_get(list, 0), the.input);
     return list;
 }
@@ -352,6 +437,7 @@ static int run_new(const struct cr_command *command, int words, char **word)
                       "how long an epoch is trusted; default: up to 14d", .unit_us = 1000),
         CR_OPT_TEXT("admin", "ACCOUNT", &given.admin, "who owns the link; default: the sender"),
         CR_OPT_WATCHERS(&given.watchers),
+        CR_OPT_WRITERS(&given.writers),
         CR_OPT_TEXT("module", "FILE", &given.module, "link.wasm; default: the installed one"),
     };
     const struct cr_tx_command own = {.options = options,
@@ -366,7 +452,8 @@ const struct cr_command cr_link_new_commands[] = {
     {"link new", "FILE", run_new, "Deploy a link to another Creto network, the source",
      "  $ creto link new port.json --genesis port-genesis.json --prefix cargo/ \\\n"
      "      --from https://a.port.example --as board.json\n\n"
-     "Other commands take the new FILE as a LINK. Then start 'creto link relay'.\n",
+     "Other commands take the new FILE as a LINK. Then start 'creto link relay'.\n"
+     "Without --writer, the records of the prefix's owner count, and of its present members.\n",
      NULL},
     {0},
 };

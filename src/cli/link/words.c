@@ -41,7 +41,7 @@ bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_re
     return false;
 }
 
-json_t *cr_link_watchers(const struct cr_words *words, int *code)
+json_t *cr_link_accounts(const struct cr_words *words, int *code)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < words->count && *code == CR_EXIT_OK; i++) {

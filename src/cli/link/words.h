@@ -17,8 +17,8 @@ bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_re
 
 #define CR_OPT_WATCHERS(list) \
     CR_OPT_LIST("watcher", "ACCOUNT", list, "may freeze the link; up to 16")
-/* Their ids, for an input. NULL: it has printed a failure, and set *code. */
-json_t *cr_link_watchers(const struct cr_words *words, int *code);
+/* The ids of accounts, for an input. NULL: it has printed a failure, and set *code. */
+json_t *cr_link_accounts(const struct cr_words *words, int *code);
 
 #define CR_OPT_SOURCE(nodes) \
     CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source, or its context")

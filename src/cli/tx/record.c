@@ -5,6 +5,7 @@
 
 #include "cli/account_word.h"
 #include "cli/link/condition.h"
+#include "cli/link/refresh.h"
 #include "cli/record_word.h"
 #include "cli/seal/put.h"
 #include "cli/table/import.h"
@@ -135,9 +136,19 @@ static int explain_condition(const struct cr_tx_outcome *outcome, int code)
 
 /* ---- the commands ---- */
 
+static int (*amend_first)(struct cr_tx_draft *draft); /* that of the command, or NULL */
+
+static int amend_linked(struct cr_tx_draft *draft)
+{
+    const int code = amend_first != NULL ? amend_first(draft) : CR_EXIT_OK;
+    return code == CR_EXIT_OK ? cr_linked_refresh(draft) : code;
+}
+
 static int submit(const struct cr_command *command, int words, char **word,
                   struct cr_tx_command own)
 {
+    amend_first = own.amend;
+    if (cr_options_have(words, word, "if-linked")) own.amend = amend_linked;
     own.check_proposal = cr_once_check;
     own.former = cr_linked_former_operations;
     own.conclude = explain_condition;

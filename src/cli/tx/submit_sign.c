@@ -190,6 +190,8 @@ int cr_submit_sign(struct cr_submit *s)
     const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
     s->from = fields.account;
     json_t *operations = json_deep_copy(s->sender.file.operations);
+    if (s->own->amend != NULL && !json_is_array(operations))
+        operations = json_pack("[o]", operations);
     if (s->own->amend != NULL) code = amend(s, path.count > 0, operations);
     if (code == CR_EXIT_OK) code = guard(s, &fields, path.count > 0, operations);
     if (code == CR_EXIT_OK) code = try_and_add_fuel(s, &path, &operations);

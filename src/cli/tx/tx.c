@@ -18,7 +18,7 @@ enum { TIMEOUT_PRESET_S = 30 };
 
 static struct cr_submit running; /* a process runs one command */
 
-enum { OWN_OPTIONS_MAX = 8 };
+enum { OWN_OPTIONS_MAX = 16 };
 
 static bool read_lifetime(struct cr_submit *s)
 {

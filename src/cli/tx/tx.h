@@ -36,7 +36,7 @@ struct cr_tx_check {
 
 /* A command with options of its own. */
 struct cr_tx_command {
-    const struct cr_option *options; /* besides those of `tx submit`; at most 8 */
+    const struct cr_option *options; /* besides those of `tx submit`; at most 16 */
     uint32_t options_count;
     cr_tx_make *make;
     /* May be NULL. `make` sets it to the account from which the operations must come, or leaves it

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/link/refresh.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+#include "cli/contract/send.h"
+#include "cli/link/condition.h"
+#include "cli/link/writers.h"
+#include "client/trace.h"
+#include "os/clock.h"
+
+enum {
+    AGE_MS_MIN = 1000,    /* no relayer meets a lower one */
+    MARGIN_MS_MAX = 2000, /* from the last look until the transaction is executed */
+    WAIT_US = 15 * 1000 * 1000,
+    POLL_MS = 100,
+    WANT_FUEL = 300 * 1000,
+};
+
+static json_t *input_of(const json_t *check)
+{
+    return json_loads(cr_client_text(check, "input"), 0, NULL);
+}
+
+/* Warns of a link that checks no writers. The dry run reports a contract that is no link. */
+static bool takes_requests(struct cr_client *home, const json_t *check)
+{
+    struct cr_link link = {.home = home};
+    (void)snprintf(link.id, sizeof link.id, "%s", cr_client_text(check, "contract"));
+    const enum cr_found found = cr_link_read(&link);
+    if (found == CR_FAILED)
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: what the link checks is unknown: %s", link.why);
+    if (found != CR_FOUND) return false;
+    const char *proof = cr_client_text(link.status, "proof");
+    if (link.format == 0 || strcmp(proof, "none") == 0) cr_link_warn_of_proof(proof);
+    json_t *input = input_of(check);
+    const char *key = cr_client_text(input, "key");
+    const bool is_linked = strlen(key) >= link.prefix.count &&
+                           strlen(key) <= CR_LINK_KEY_BYTES_MAX &&
+                           memcmp(key, link.prefix.bytes, link.prefix.count) == 0;
+    json_decref(input);
+    json_decref(link.status);
+    return is_linked && link.format >= CR_LINK_FORMAT && link.state == CR_LINK_OPEN;
+}
+
+/* Sets *is_stale if the check needs a new import, or is about to. Returns the exit code. */
+static int try_check(struct cr_client *home, const json_t *check, bool *is_stale)
+{
+    char path[CR_QUERY_PATH_BYTES], why[CR_WHY_BYTES];
+    struct cr_question question;
+    struct cr_read read;
+    CR_ASSERT(cr_query_question(cr_client_text(check, "contract"), "check", path, &question, why) ==
+              CR_OK);
+    const uint64_t margin_ms = cr_min(cr_linked.age_ms / 4, MARGIN_MS_MAX);
+    json_t *input = input_of(check);
+    json_object_set_new(input, "age_ms", cr_json_number(cr_linked.age_ms - margin_ms));
+    char *body = json_dumps(input, JSON_COMPACT);
+    json_decref(input);
+    if (body == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
+    question.request.body = (const uint8_t *)body;
+    question.request.body_bytes = strlen(body);
+    const enum cr_found found = cr_read(home, &question, &read);
+    free(body);
+    if (found != CR_FOUND) return cr_cli_unknown("the age of the import", &read);
+    const char *message = cr_client_text(read.json, "message");
+    *is_stale = strcmp(message, CR_LINK_TOO_OLD) == 0 ||
+                strcmp(message, CR_LINK_NOT_IMPORTED) == 0 ||
+                strcmp(message, CR_LINK_NO_WITNESSES) == 0;
+    cr_read_free(&read);
+    return CR_EXIT_OK;
+}
+
+static int find_stale(struct cr_client *home, const json_t *checks, bool *is_stale)
+{
+    int code = CR_EXIT_OK;
+    *is_stale = false;
+    for (size_t i = 0; i < json_array_size(checks) && code == CR_EXIT_OK && !*is_stale; i++)
+        code = try_check(home, json_array_get(checks, i), is_stale);
+    return code;
+}
+
+/* Of all keys, because the others get older meanwhile. */
+static int request_imports(const json_t *checks)
+{
+    json_t *calls = json_array();
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const json_t *check = json_array_get(checks, i);
+        json_t *checked = input_of(check);
+        json_t *input = json_pack("{s:O}", "key", json_object_get(checked, "key"));
+        json_t *call =
+            json_pack("{s:s, s:s, s:s, s:i}", "op", "call", "contract",
+                      cr_client_text(check, "contract"), "function", "want", "fuel", WANT_FUEL);
+        cr_cli_set_input(call, input);
+        json_array_append_new(calls, call);
+        json_decref(input);
+        json_decref(checked);
+    }
+    const int code = cr_tx_send_aside(calls, "the request for a new import is not final, and "
+                                             "nothing else was sent");
+    json_decref(calls);
+    return code;
+}
+
+static int refresh(struct cr_client *home, const json_t *checks)
+{
+    bool is_stale;
+    int code = find_stale(home, checks, &is_stale);
+    if (code == CR_EXIT_OK && is_stale) code = request_imports(checks);
+    const uint64_t until_us = cr_now_us() + WAIT_US;
+    while (code == CR_EXIT_OK && is_stale) {
+        if (cr_now_us() >= until_us) {
+            return cr_cli_fail(CR_EXIT_OK, "warning: no relayer has made an import that is young "
+                                           "enough; start one, or run 'creto link import'");
+        }
+        cr_progress("waiting for a relayer of the link");
+        (void)poll(NULL, 0, POLL_MS);
+        code = find_stale(home, checks, &is_stale);
+    }
+    return code;
+}
+
+int cr_linked_refresh(const struct cr_tx_draft *draft)
+{
+    int code = cr_cli_need_contracts(draft->urls);
+    if (code != CR_EXIT_OK || draft->is_exact) return code;
+    json_t *checks = json_array();
+    for (size_t i = 0; i < json_array_size(draft->operations); i++) {
+        json_t *op = json_array_get(draft->operations, i);
+        if (strcmp(cr_client_text(op, "op"), "call") == 0 &&
+            takes_requests(draft->urls->client, op))
+            json_array_append(checks, op);
+    }
+    if (cr_linked.age_ms >= AGE_MS_MIN) code = refresh(draft->urls->client, checks);
+    json_decref(checks);
+    return code;
+}

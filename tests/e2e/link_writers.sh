@@ -1,0 +1,100 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Goal: a condition on a link holds only by the word of its writers, also after an upgrade from the contract of 0.4.0
+# (docs/guides/link-writers.md).
+# Method: one network of one validator links to itself. The shop tries to get its own records counted.
+. "$(dirname "$0")/lib.sh"
+cd "$home" || exit 1
+idle_ms=40
+export XDG_DATA_HOME=$home/data XDG_STATE_HOME=$home/state
+build_old() {
+    mkdir old && git -C "$CRETO_ROOT" archive 01a3bd4 contracts src | tar -x -C old &&
+        make -C old/contracts OUT="$home/old" "$home/old/link.wasm"
+}
+must 'the contract is built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home/link.wasm"
+must 'and that of 0.4.0' works build_old
+must 'the network comes up' up 1 --epoch-rounds 30 --set unbonding_ms=1d
+export CRETO_API=$(url 0) CRETO_KEY=$home/client.key
+
+run() { must "creto $1 $2" works "$creto" "$@"; }
+new_link() { "$creto" link new "$link" --genesis genesis.json --from "$CRETO_API" --home "$home" "$@"; }
+import() { run link import "$link" "$@" --from "$CRETO_API"; }
+trust() { "$creto" link trust "$link" "$(get 0 /v1/epochs/latest | jq -r '"\(.epoch):\(.origin)"')" "$@"; }
+pay_if() { "$creto" put credit released --if-linked "$link:$1" "${@:2}"; }
+is_foreign() { fails_with 7 'no writer of the link' pay_if "$1"; }
+shown() { "$creto" link show "$link" --json | jq -r "$1"; }
+has_certificate() { [ "$(field 0 .epoch)" -gt 2 ]; }
+
+for name in shop member clerk; do run key new $name.key; done
+for name in shop member; do run account register --key $name.key; done
+run put cargo/early cleared --key shop.key
+run prefix set cargo/ client.key
+must 'the source has a certificate' wait_until 30 has_certificate
+
+# ---- strangers ----
+link=port.json
+must 'a link names its writer' fails_with 0 'it counts the records of' new_link --prefix cargo/ --module link.wasm
+run prefix release cargo/
+run put cargo/given cleared --key shop.key
+run record give cargo/given client.key --key shop.key
+run prefix set cargo/ client.key
+run prefix set cargo/shop/ shop.key
+run put cargo/shop/7 cleared --key shop.key
+run organisation set client.key --accounts 1 --transactions 10000 --bytes 100000000
+"$creto" account prove clerk.key client.key >clerk.json
+run account enrol clerk.json
+run put cargo/clerk cleared --key clerk.key
+run put cargo/7 cleared
+run put cargo/Nw== a=b
+import cargo/{7,8,early,given,clerk,shop/7,shop/8,Nw==}
+check 'its record and an absence count' works pay_if cargo/7=cleared --if-linked $link:cargo/8
+check 'so does the record of an account that it has enrolled' works pay_if cargo/clerk=cleared
+check 'but not one from before the reservation' is_foreign cargo/early=cleared
+check 'nor one that it was given while the prefix was free' is_foreign cargo/given=cleared
+check 'nor one below a longer prefix' is_foreign cargo/shop/7=cleared
+check 'nor an absence there' is_foreign cargo/shop/8
+check 'link get shows none of these' fails_with 1 'no writer' "$creto" link get $link cargo/given
+check 'a key in quotes may have =' works pay_if '"cargo/Nw=="=a=b'
+check 'and is not absent' fails_with 7 'the source has this key' pay_if '"cargo/Nw=="'
+for word in '"cargo/7' '"cargo/7"x' '"cargo/\u0000"'; do
+    check "$word is refused" fails_with 2 'write it like' pay_if "$word"
+done
+
+check 'an unknown proof is refused' fails_with 2 --proof trust --proof some
+must 'the admin names another writer and period' works trust --writer shop.key --period 1h
+import cargo/7 cargo/shop/7
+check 'its record counts' works pay_if cargo/shop/7=cleared
+check 'that of the former one does not' is_foreign cargo/7=cleared
+check 'the period has changed' equal "$(shown .period_ms)" 3600000
+
+# ---- a contract and a group as writers ----
+contract=$("$creto" contract show port.json --json | jq -r .id)
+link=contract.json
+must 'a link reads a contract' works new_link --prefix "$contract/" --module link.wasm
+import "$contract/2/is/cargo/7" "$contract/none"
+check 'its records and absences count' works pay_if "$contract/2/is/cargo/7=cleared" --if-linked "$link:$contract/none"
+
+group=$("$creto" group new --threshold 1 --member member.key --json | jq -r .group)
+run prefix set customs/ "$group"
+run put customs/7 cleared --key member.key
+link=group.json
+must 'a link reads a group' works new_link --prefix customs/ --module link.wasm
+import customs/7
+check 'the record of a member counts' works pay_if customs/7=cleared
+
+# ---- from 0.4.0 ----
+link=old.json
+must 'a link has the contract of 0.4.0' works new_link --prefix cargo/ --module old/link.wasm
+import cargo/7
+must 'it waits for an epoch, for any time' works trust
+must 'the admin trusts another one' works trust --new
+import cargo/given
+check 'which ends its imports' fails_with 7 'not imported' pay_if cargo/7=cleared
+check 'it works, and says what it does not check' fails_with 0 'does not check who' pay_if cargo/given=cleared
+check 'it takes no writer' fails_with 1 'creto contract upgrade' trust --writer client.key
+run contract upgrade $link link.wasm
+check 'an upgrade keeps its records' fails_with 0 'does not check who' pay_if cargo/given=cleared
+must 'then it takes a writer' works trust --writer client.key
+import cargo/7 cargo/given
+check 'whose record counts' works pay_if cargo/7=cleared
+check 'and no other' is_foreign cargo/given=cleared

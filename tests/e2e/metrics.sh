@@ -30,6 +30,7 @@ alerts=$(sed -n 's/^ *- alert: //p' "$rules/alerts.yml")
 check 'the rules are valid' eval 'promtool check rules "$rules/alerts.yml" >/dev/null'
 check 'and pass their tests' promtool test rules "$rules/alerts_test.yml"
 check 'so do those of links' promtool test rules "$rules/link-alerts_test.yml"
+check 'and of attestors' promtool test rules "$rules/evm-alerts_test.yml"
 check 'each alert is tested' equal "$(grep -oP '^ *alertname: \K\w+' "$rules/alerts_test.yml" | uniq)" "$alerts"
 books=(docs/guides/runbooks.md docs/guides/runbooks-chain.md)
 runbooks=$(cd "$root" && grep -H '^## ' "${books[@]}" | sed 's/:## /#/; s/.*/\L&/' | sort)

@@ -22,11 +22,15 @@ import { Signer } from "./signatures.js";
 import { TakenReporter } from "./taken.js";
 import { Voter } from "./votes.js";
 import { Walk } from "./walk.js";
+import { type Metric, metricOfFailures, metricsOfBridge, metricsOfInbox, metricsOfWork, serveMetrics } from "./metrics.js";
+import { survey } from "./survey.js";
 
 const ROUND_MS = 500;
 const ROUNDS_OF_A_REVIEW = 10;
 const OPEN_IN_A_REVIEW = 16;
 const OTHERS_IN_A_REVIEW = 4;
+const SURVEY_MS = 60_000;
+const MESSAGES_IN_A_SURVEY = 100;
 
 export class RunningAttestor {
   /** The parts that have failed in the last round, each with its cause. */
@@ -37,6 +41,8 @@ export class RunningAttestor {
   readonly #open: Walk;
   readonly #all: Walk;
   #rounds = 0;
+  #ofInbox: Metric[] = [];
+  #ofBridge: Metric[] = [];
 
   private constructor(readonly self: Self) {
     [this.#voter, this.#signer] = [new Voter(self), new Signer(self)];
@@ -88,6 +94,24 @@ export class RunningAttestor {
     await this.#reporter.work(open);
   }
 
+  /** Renews the metrics of the whole bridge. It may run beside a round. */
+  async survey(): Promise<void> {
+    const { bridge, account } = this.self;
+    // The inbox must be watched also while Creto does not answer.
+    await tolerate(this.failures, "inbox", async () => {
+      this.#ofInbox = metricsOfInbox(await bridge.inbox.sets());
+    });
+    await tolerate(this.failures, "survey", async () => {
+      const balance = (await bridge.client.account(account))?.balance ?? 0n;
+      this.#ofBridge = metricsOfBridge(await survey(bridge, MESSAGES_IN_A_SURVEY), balance);
+    });
+  }
+
+  metrics(): Metric[] {
+    const own = [metricOfFailures(this.failures.size), ...metricsOfWork(this.#voter, this.#signer)];
+    return [...own, ...this.#ofInbox, ...this.#ofBridge];
+  }
+
   close(): void {
     this.#signer.close();
   }
@@ -123,9 +147,20 @@ async function awaitNodes(word: string, options: Options): Promise<RunningAttest
   }
 }
 
+async function runRounds(attestor: RunningAttestor): Promise<never> {
+  for (;;) if (!(await attestor.round())) await pause(ROUND_MS);
+}
+
+async function runSurveys(attestor: RunningAttestor): Promise<never> {
+  for (; ; await pause(SURVEY_MS)) await attestor.survey();
+}
+
 export async function attest([word]: string[], options: Options): Promise<never> {
-  const attestor = await awaitNodes(word, options);
+  let attestor: RunningAttestor | undefined;
+  const read = () => attestor?.metrics() ?? [metricOfFailures(1)];
+  if (options.metrics !== undefined) await serveMetrics(options.metrics, idOf(word), read);
+  attestor = await awaitNodes(word, options);
   const { bridge, account, evmKey } = attestor.self;
   log("info", "started", `bridge=${bridge.id} account=${account} address=${evmKey.address}`);
-  for (;;) if (!(await attestor.round())) await pause(ROUND_MS);
+  return Promise.race([runRounds(attestor), ...(options.metrics ? [runSurveys(attestor)] : [])]);
 }

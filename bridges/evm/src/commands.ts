@@ -9,6 +9,7 @@ import { anchor, message, send, stop } from "./messages.js";
 import { OPTIONS, type Options } from "./options.js";
 import { deliverSet } from "./sets.js";
 import { makeKey, newBridge } from "./setup.js";
+import { status } from "./status.js";
 
 interface Command {
   /** Its words in capitals, and then its options. */
@@ -19,6 +20,7 @@ interface Command {
 
 const NODES = "(--context NAME | --api URLS) --rpc URL";
 const SENDER = "--key FILE [--account ID]";
+const SERVICE = "[--trust FILE] [--resume] [--metrics HOST:PORT]";
 const FILTERS = "[--watch FILTER]... [--from BLOCK] [--caller ID]...";
 const REMOVALS = "[--unwatch FILTER]... [--forbid ID]... [--in-place-of ID]";
 const GOVERNANCE = "[--depth BLOCKS] [--admin ID] [--as GROUP] [--inbox ADDRESS]";
@@ -36,7 +38,7 @@ const COMMANDS: Record<string, Command> = {
     run: newBridge,
   },
   attest: {
-    usage: `BRIDGE --evm-key FILE --state FOLDER [--trust FILE] [--resume] ${SENDER} ${NODES}`,
+    usage: `BRIDGE --evm-key FILE --state FOLDER ${SERVICE} ${SENDER} ${NODES}`,
     meaning: "Vote for final events and sign messages, until it is ended",
     run: attest,
   },
@@ -44,6 +46,11 @@ const COMMANDS: Record<string, Command> = {
     usage: `BRIDGE TRANSACTION [--block NUMBER] ${WAIT} ${SENDER} ${NODES}`,
     meaning: "Ask the attestors to look at a transaction whose events have not arrived",
     run: look,
+  },
+  status: {
+    usage: `BRIDGE [--json] ${NODES}`,
+    meaning: "Show the sets, the attestors, and what waits for votes or signatures",
+    run: status,
   },
   send: {
     usage: `BRIDGE RECEIVER DATA --id HEX ${WAIT} ${SENDER} ${NODES}`,

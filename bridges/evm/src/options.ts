@@ -19,6 +19,7 @@ export const OPTIONS = {
   "evm-key": text,
   payer: text,
   state: text,
+  metrics: text,
   attestor: list,
   watch: list,
   unwatch: list,
@@ -35,6 +36,7 @@ export const OPTIONS = {
   id: text,
   timeout: text,
   resume: { type: "boolean" },
+  json: { type: "boolean" },
   help: { type: "boolean" },
 } as const;
 

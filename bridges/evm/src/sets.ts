@@ -40,7 +40,7 @@ const messageOf = (set: bigint, members: Attestor[]) =>
   ownMessage(OWN.set, set, encodeSet(addressesOf(members)));
 
 /** The contract of 0.4.0 has written no message for the first set. */
-const takesProofs = async (bridge: Bridge, set: bigint) =>
+export const takesProofs = async (bridge: Bridge, set: bigint) =>
   set > 1n || (await bridge.get(`out/${nameOf(ownMessage(OWN.set, set))}`)) !== undefined;
 
 const placeIn = (members: Attestor[], { account, evmKey }: Self) =>

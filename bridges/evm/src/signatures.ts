@@ -24,6 +24,8 @@ type Signed = Sent & { name: string; signature: Hex };
 export class Signer {
   /** The messages that it could not sign, with the causes. The longest wait is first. */
   readonly failed = new Map<string, string>();
+  /** How many signatures the ledger has taken. */
+  stored = 0;
   readonly #self: Self;
   /** In the journal, but not stored yet. */
   readonly #noted = new Set<string>();
@@ -98,6 +100,7 @@ export class Signer {
       this.#note(signed);
       await store(this.#self, role, signed);
       this.#noted.clear();
+      this.stored += signed.length;
       for (const { name } of signed) log("info", "signed", `message=${name} set=${role.inboxSet}`);
     } catch (error) {
       for (const { name } of signed) this.#setAside(name, error);

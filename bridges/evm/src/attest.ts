@@ -7,6 +7,14 @@ import { Bridge } from "./bridge.js";
 import { explain, Failure, log } from "./errors.js";
 import { checkCreto, checkEvm } from "./history.js";
 import {
+  type Metric,
+  metricOfFailures,
+  metricsOfBridge,
+  metricsOfInbox,
+  metricsOfWork,
+  serveMetrics,
+} from "./metrics.js";
+import {
   clientOf,
   contextOf,
   evmKeyOf,
@@ -19,11 +27,10 @@ import {
 import { Progress } from "./progress.js";
 import { proveKey } from "./sets.js";
 import { Signer } from "./signatures.js";
+import { survey } from "./survey.js";
 import { TakenReporter } from "./taken.js";
 import { Voter } from "./votes.js";
 import { Walk } from "./walk.js";
-import { type Metric, metricOfFailures, metricsOfBridge, metricsOfInbox, metricsOfWork, serveMetrics } from "./metrics.js";
-import { survey } from "./survey.js";
 
 const ROUND_MS = 500;
 const ROUNDS_OF_A_REVIEW = 10;
@@ -59,8 +66,9 @@ export class RunningAttestor {
     const progress = new Progress(folder, id);
     if (options.resume) progress.saved = { bridge: id, scanned: {} };
     // After a recovery no receipt passes, but the attestor must say what is lost.
-    if (progress.saved.era !== undefined) await checkCreto(clientOf(options, trust), progress);
+    await checkCreto(clientOf(options, trust), progress);
     const bridge = await Bridge.open(word, options, trust);
+    progress.save(); // only now, so that a mistyped bridge does not claim the folder
     return new RunningAttestor({ ...sender, bridge, evmKey, progress });
   }
 

@@ -57,7 +57,6 @@ export async function checkCreto(ofOneEra: Client, progress: Progress): Promise<
     if (era !== eraOf(client.trust?.committees.at(-1)?.epoch ?? era))
       throw new Error("the trust file or the node of Creto has missed a recovery; update that one");
     saved.era = era;
-    progress.save();
   }
   if (era < saved.era) throw new Error("the node of Creto has missed a recovery");
   if (era > saved.era) {

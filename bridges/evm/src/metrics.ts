@@ -68,7 +68,11 @@ function format(bridge: string, [ending, value, help]: Metric): string {
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${sample}\n`;
 }
 
-export async function serveMetrics(address: string, bridge: string, read: () => Metric[]): Promise<Server> {
+export async function serveMetrics(
+  address: string,
+  bridge: string,
+  read: () => Metric[],
+): Promise<Server> {
   const [, ipv6, name, port] = /^(?:\[(.+)\]|([^:/\s]+)):([1-9]\d*)$/.exec(address) ?? [];
   if (!port || Number(port) > 65535)
     throw new Failure(USAGE, "--metrics: write it like 127.0.0.1:7091");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The folder of an attestor: how far it has come, and all that it has signed.
+// The folder of an attestor: how far it has come, and what it has signed.
 import assert from "node:assert";
 import {
   createReadStream,
@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readFileSync,
   renameSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -15,6 +16,8 @@ import type { Hex } from "viem";
 import { CONFLICT, Failure, USAGE } from "./errors.js";
 import type { Block } from "./evm.js";
 import { isSpan, type Span } from "./spans.js";
+
+const JOURNAL_BYTES_MAX = 64 << 20;
 
 interface Saved {
   bridge: string;
@@ -37,10 +40,12 @@ export class Progress {
   saved: Saved;
   readonly #path: string;
   readonly #journal: string;
+  readonly #oldJournal: string;
 
   constructor(folder: string, bridge: string) {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     [this.#path, this.#journal] = [join(folder, "progress.json"), join(folder, "signed.jsonl")];
+    this.#oldJournal = join(folder, "signed.old.jsonl");
     this.saved = { bridge, scanned: {} };
     try {
       if (existsSync(this.#path))
@@ -64,13 +69,16 @@ export class Progress {
 
   /** Before they are sent. The first line end closes a line that a crash has cut. */
   note(entries: Entry[]): void {
+    const bytes = statSync(this.#journal, { throwIfNoEntry: false })?.size ?? 0;
+    if (bytes >= JOURNAL_BYTES_MAX) renameSync(this.#journal, this.#oldJournal);
     const lines = entries.map((entry) => `\n${JSON.stringify(entry)}`).join("");
     writeFileSync(this.#journal, lines, { flag: "a", flush: true });
   }
 
   async *entries(): AsyncGenerator<Entry> {
-    if (!existsSync(this.#journal)) return;
-    for await (const line of createInterface(createReadStream(this.#journal)))
-      if (line.endsWith("}")) yield JSON.parse(line);
+    for (const path of [this.#oldJournal, this.#journal].filter(existsSync)) {
+      for await (const line of createInterface(createReadStream(path)))
+        if (line.endsWith("}")) yield JSON.parse(line);
+    }
   }
 }

@@ -51,8 +51,8 @@ export class Signer {
     this.#agenda ??= await Agenda.open(this.#self, role.inboxSet, commit);
     const agenda = this.#agenda;
     await this.#signAll(agenda.takeNew(MESSAGES_IN_A_STEP), role);
-    await this.#signAll(await agenda.takeOld(MESSAGES_IN_A_STEP, commit), role);
     await this.#signAll(await this.#findOwn(role), role);
+    await this.#signAll(await agenda.takeOld(MESSAGES_IN_A_STEP, commit), role);
     if (this.failed.size === 0) agenda.save();
     return !agenda.isEmpty;
   }

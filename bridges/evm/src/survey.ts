@@ -76,7 +76,8 @@ async function surveyMessage(bridge: Bridge, name: string, sets: Sets, members: 
   const { inbox } = bridge;
   if (await inbox.isTaken(parseName(name))) return undefined;
   const message = await bridge.claimed(name);
-  if (!message) throw new Error(`the node of Creto lists the message ${name}, but does not have it`);
+  if (!message)
+    throw new Error(`the node of Creto lists the message ${name}, but does not have it`);
   const stored = await bridge.signaturesOf(message);
   const signers = await inbox.signersOf(message, sets.number, stored);
   const missing = members.filter((address) => !signers.has(address));

@@ -29,7 +29,7 @@ export async function provenRecord(client: Client, key: string): Promise<Proven>
   return (await receipts.fetch(nodes, { key })).proven as Proven;
 }
 
-/** Undefined: no node has a certificate that the newest validators of the trust file have signed. */
+/** Undefined: no node has a certificate signed by the newest validators of the trust file. */
 export async function certifiedOrigin(client: Client, epoch: number): Promise<string | undefined> {
   const { nodes } = PARTS.get(client) as Parts;
   return (await fetchChange(nodes, epoch, client.trust as Trust))?.origin;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The half of an attestor that signs messages for the inbox. What it signs is proven. What it leaves
-// out rests on the word of a node, so a slow review comes back to each message again and again.
+// The half of an attestor that signs messages for the inbox. What it signs is proven. What it
+// leaves out rests on the word of a node, so a slow review keeps coming back to each message.
 import { type Hex, verifyTypedData, zeroHash } from "viem";
 import { Agenda } from "./agenda.js";
 import type { Self } from "./attestor.js";

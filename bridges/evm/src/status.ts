@@ -32,8 +32,9 @@ function* describeOpen({ open_votes, unsigned_messages, not_examined, inbox }: S
   const rest = (count: number) => (count > 0 ? `; ${count} older records were not examined` : "");
   yield `open votes: ${open_votes.length}${rest(not_examined.votes)}`;
   for (const { event, since_ms, set, votes, differ, missing } of open_votes) {
+    const remark = differ ? ", which DIFFER" : "";
     yield `  ${event}`;
-    yield `    votes: ${votes} in set ${set}${differ ? ", which DIFFER" : ""}; last: ${timeOf(since_ms)}`;
+    yield `    votes: ${votes} in set ${set}${remark}; last: ${timeOf(since_ms)}`;
     for (const address of missing) yield `    not voted: ${address}`;
   }
   yield `unsigned messages: ${unsigned_messages.length}${rest(not_examined.messages)}`;

@@ -213,7 +213,7 @@ test("no false answer, reorganisation or false report drops a message", async ()
   assert.ok(!(await hasSigned(bridge, taken)));
 });
 
-/** The requests to both nodes, until a message from before the start is signed and nothing is left. */
+/** The requests to both nodes, until an earlier message is signed and nothing is left. */
 async function countStart(bridge, folder) {
   const [message] = await send(bridge);
   [creto.requests, evm.requests] = [[], []];
@@ -246,7 +246,7 @@ test("a start needs at most twice the requests at ten times the age", async (t) 
   }
 });
 
-test("with the contract of 0.4.0, old messages hold up neither new ones nor a restart", async () => {
+test("on a bridge of 0.4.0, old messages hold up neither new ones nor a restart", async () => {
   const attestors = [a, b, c, d].map(entryOf);
   const input = JSON.stringify({
     chain: (await newBridge()).chain,

@@ -30,7 +30,7 @@ static bool get_witness(void *context, const struct cr_hash *key, struct cr_stat
 {
     const struct witnesses *all = context;
     for (size_t i = 0; i < all->count; i++) {
-        if (!id_equal(id_of(&all->list[i].key), id_of(key))) continue;
+        if (!cr_hash_equal(&all->list[i].key, key)) continue;
         *out = all->list[i].entry;
         return out->count > 0;
     }

@@ -84,8 +84,9 @@ works port put cargo/7 arrived
 works port put cargo/gone revoked
 hex_of() { printf %s "$1" | od -An -tx1 | tr -d ' '; }
 keep_proof() { # keep_proof KEY
+    local path="/v1/proofs?witnesses=1&keys=$(hex_of "$1")"
     fetch_from 7 /v1/node/status &&
-        fetch_from 7 "/v1/tlog/state?summary=$(fetch_from 7 "/v1/proofs?witnesses=1&keys=$(hex_of "$1")" | jq -r .summary)"
+        fetch_from 7 "/v1/tlog/state?summary=$(fetch_from 7 "$path" | jq -r .summary)"
 }
 wait_until 30 eval 'there get 0 /v1/state/cargo/gone | grep -q revoked'
 keep_proof cargo/gone >/dev/null

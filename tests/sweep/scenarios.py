@@ -54,6 +54,7 @@ scenario("put, with a new account and a time", lambda w: f"{w.name()} value --ke
 scenario("put, if absent but present", lambda w: f"{w.invoices}1 value --if-absent", code=7, details="last written")
 scenario("put, if present but absent", lambda w: f"{w.name()} value --if-version 1", code=7, details="no such record")
 scenario("put, if linked", lambda w: f"{w.name()} value --if-linked {w.link}:cargo/7=arrived")
+scenario("put, if linked lately", lambda w: f"{w.name()} value --if-linked {w.link}:cargo/7=arrived --linked-age 1d")
 scenario("get", lambda w: f"{w.invoices}1 --details")
 scenario("get, absent", lambda w: "nothing", code=3)
 scenario("get, at a date", lambda w: f"{w.invoices}1 --at 2099-01-01")

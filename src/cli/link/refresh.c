@@ -23,17 +23,27 @@ static json_t *input_of(const json_t *check)
     return json_loads(cr_client_text(check, "input"), 0, NULL);
 }
 
-/* Warns of a link that checks no writers. The dry run reports a contract that is no link. */
-static bool takes_requests(struct cr_client *home, const json_t *check)
+/* It does not ask for `status`, which has a clock: nodes of version 0.4.0 seldom agree on that. */
+static int warn_without_writers(struct cr_urls *home, const json_t *check)
+{
+    char path[32 + CR_ID_TEXT_BYTES];
+    json_t *writers;
+    (void)snprintf(path, sizeof path, "/v1/state/%s/writers", cr_client_text(check, "contract"));
+    const int code = cr_cli_look_up(home, path, &writers);
+    if (code == CR_EXIT_OK && writers == NULL) cr_link_warn_of_proof("none");
+    json_decref(writers);
+    return code;
+}
+
+/* Adds the check to `wanted` if its link takes a request for its key. Returns the exit code. */
+static int add_if_taken(struct cr_client *home, json_t *check, json_t *wanted)
 {
     struct cr_link link = {.home = home};
     (void)snprintf(link.id, sizeof link.id, "%s", cr_client_text(check, "contract"));
     const enum cr_found found = cr_link_read(&link);
-    if (found == CR_FAILED)
-        (void)cr_cli_fail(CR_EXIT_OK, "warning: what the link checks is unknown: %s", link.why);
-    if (found != CR_FOUND) return false;
-    const char *proof = cr_client_text(link.status, "proof");
-    if (link.format == 0 || strcmp(proof, "none") == 0) cr_link_warn_of_proof(proof);
+    if (found == CR_ABSENT) return CR_EXIT_OK;
+    if (found != CR_FOUND)
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "the state of the link is unknown: %s", link.why);
     json_t *input = input_of(check);
     const char *key = cr_client_text(input, "key");
     const bool is_linked = strlen(key) >= link.prefix.count &&
@@ -41,7 +51,11 @@ static bool takes_requests(struct cr_client *home, const json_t *check)
                            memcmp(key, link.prefix.bytes, link.prefix.count) == 0;
     json_decref(input);
     json_decref(link.status);
-    return is_linked && link.format >= CR_LINK_FORMAT && link.state == CR_LINK_OPEN;
+    if (link.format < CR_LINK_FORMAT)
+        return cr_cli_fail(CR_EXIT_OK,
+                           "a link of version 0.4.0 needs 'creto link import' for an age");
+    if (is_linked && link.state == CR_LINK_OPEN) json_array_append(wanted, check);
+    return CR_EXIT_OK;
 }
 
 /* Sets *is_stale if the check needs a new import, or is about to. Returns the exit code. */
@@ -62,7 +76,8 @@ static int try_check(struct cr_client *home, const json_t *check, bool *is_stale
     question.request.body_bytes = strlen(body);
     const enum cr_found found = cr_read(home, &question, &read);
     free(body);
-    if (found != CR_FOUND) return cr_cli_unknown("the age of the import", &read);
+    if (found != CR_FOUND && found != CR_ABSENT)
+        return cr_cli_unknown("the age of the import", &read);
     const char *message = cr_client_text(read.json, "message");
     *is_stale = strcmp(message, CR_LINK_TOO_OLD) == 0 ||
                 strcmp(message, CR_LINK_NOT_IMPORTED) == 0 ||
@@ -102,11 +117,10 @@ static int request_imports(const json_t *checks)
     return code;
 }
 
-static int refresh(struct cr_client *home, const json_t *checks)
+static int await_imports(struct cr_client *home, const json_t *checks)
 {
-    bool is_stale;
-    int code = find_stale(home, checks, &is_stale);
-    if (code == CR_EXIT_OK && is_stale) code = request_imports(checks);
+    bool is_stale = true;
+    int code = request_imports(checks);
     const uint64_t until_us = cr_now_us() + WAIT_US;
     while (code == CR_EXIT_OK && is_stale) {
         if (cr_now_us() >= until_us) {
@@ -120,18 +134,32 @@ static int refresh(struct cr_client *home, const json_t *checks)
     return code;
 }
 
+static int refresh(struct cr_client *home, const json_t *checks)
+{
+    bool is_stale;
+    int code = find_stale(home, checks, &is_stale);
+    if (code != CR_EXIT_OK || !is_stale) return code;
+    json_t *wanted = json_array();
+    for (size_t i = 0; i < json_array_size(checks) && code == CR_EXIT_OK; i++)
+        code = add_if_taken(home, json_array_get(checks, i), wanted);
+    if (code == CR_EXIT_OK && json_array_size(wanted) > 0) code = await_imports(home, wanted);
+    json_decref(wanted);
+    return code;
+}
+
 int cr_linked_refresh(const struct cr_tx_draft *draft)
 {
     int code = cr_cli_need_contracts(draft->urls);
     if (code != CR_EXIT_OK || draft->is_exact) return code;
     json_t *checks = json_array();
-    for (size_t i = 0; i < json_array_size(draft->operations); i++) {
+    for (size_t i = 0; i < json_array_size(draft->operations) && code == CR_EXIT_OK; i++) {
         json_t *op = json_array_get(draft->operations, i);
-        if (strcmp(cr_client_text(op, "op"), "call") == 0 &&
-            takes_requests(draft->urls->client, op))
-            json_array_append(checks, op);
+        if (strcmp(cr_client_text(op, "op"), "call") != 0) continue;
+        json_array_append(checks, op);
+        code = warn_without_writers(draft->urls, op);
     }
-    if (cr_linked.age_ms >= AGE_MS_MIN) code = refresh(draft->urls->client, checks);
+    if (code == CR_EXIT_OK && cr_linked.age_ms >= AGE_MS_MIN)
+        code = refresh(draft->urls->client, checks);
     json_decref(checks);
     return code;
 }

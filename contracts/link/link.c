@@ -249,6 +249,7 @@ EXPORT(check)
     json_open(&at, imported);
     const enum cr_link_doubt doubt = doubt_of(&at);
     REQUIRE(doubt != CR_LINK_UNPROVEN, CR_LINK_NO_WITNESSES);
+    REQUIRE(doubt != CR_LINK_STRANGER || json_has(&at, "version"), CR_LINK_NOT_RESERVED);
     REQUIRE(doubt != CR_LINK_STRANGER, "no writer of the link stands behind this key");
     check_value(&input, creto_get(key_of(TEXT("/is/"), key)));
     if (json_has(&input, "age_ms")) {

@@ -26,6 +26,7 @@ enum cr_link_doubt {
 
 /* The failures of `check` that a new import can cure. */
 #define CR_LINK_NOT_IMPORTED "the link has not imported this key"
+#define CR_LINK_NOT_RESERVED "no writer of the link had the prefix of this absent key"
 #define CR_LINK_TOO_OLD      "the import of this key is too old"
 #define CR_LINK_NO_WITNESSES "the import of this key proves no writer; its relayer needs an upgrade"
 

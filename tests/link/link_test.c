@@ -641,11 +641,11 @@ static void an_absence_counts_below_a_prefix_of_a_writer(void **unused)
     open_with_writers();
     EXPECT(judge_absence(), "ok");
     reserve("cargo/", &nobody, 3);
-    EXPECT(judge_absence(), STRANGER);
+    EXPECT(judge_absence(), CR_LINK_NOT_RESERVED);
     reserve("cargo/", &port, 3);
     EXPECT(judge_absence(), "ok");
     reserve("cargo/a/b/", &shop, 3);
-    EXPECT(judge_absence(), STRANGER);
+    EXPECT(judge_absence(), CR_LINK_NOT_RESERVED);
 }
 
 static void weaker_proofs_serve_a_source_without_writers(void **unused)

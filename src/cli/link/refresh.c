@@ -79,9 +79,9 @@ static int try_check(struct cr_client *home, const json_t *check, bool *is_stale
     if (found != CR_FOUND && found != CR_ABSENT)
         return cr_cli_unknown("the age of the import", &read);
     const char *message = cr_client_text(read.json, "message");
-    *is_stale = strcmp(message, CR_LINK_TOO_OLD) == 0 ||
-                strcmp(message, CR_LINK_NOT_IMPORTED) == 0 ||
-                strcmp(message, CR_LINK_NO_WITNESSES) == 0;
+    *is_stale =
+        strcmp(message, CR_LINK_TOO_OLD) == 0 || strcmp(message, CR_LINK_NOT_IMPORTED) == 0 ||
+        strcmp(message, CR_LINK_NO_WITNESSES) == 0 || strcmp(message, CR_LINK_NOT_RESERVED) == 0;
     cr_read_free(&read);
     return CR_EXIT_OK;
 }
@@ -124,8 +124,8 @@ static int await_imports(struct cr_client *home, const json_t *checks)
     const uint64_t until_us = cr_now_us() + WAIT_US;
     while (code == CR_EXIT_OK && is_stale) {
         if (cr_now_us() >= until_us) {
-            return cr_cli_fail(CR_EXIT_OK, "warning: no relayer has made an import that is young "
-                                           "enough; start one, or run 'creto link import'");
+            return cr_cli_fail(CR_EXIT_OK, "warning: no import that counts has come; if no "
+                                           "relayer runs, start one, or run 'creto link import'");
         }
         cr_progress("waiting for a relayer of the link");
         (void)poll(NULL, 0, POLL_MS);

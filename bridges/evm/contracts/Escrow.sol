@@ -28,17 +28,27 @@ contract Escrow is ReentrancyGuard {
     uint256 public immutable dailyLimit;
 
     mapping(bytes32 id => Deal) public deals;
+    /// With what is booked for that day.
     mapping(uint256 day => uint256) public paidOn;
+    mapping(bytes32 id => uint256 day) public bookedFor;
+    mapping(bytes32 id => mapping(address party => address)) public redirected;
+    uint256 private lastBookedDay;
     uint256 private count;
 
     event Deposited(bytes32 indexed deal, bytes32 indexed judge, address buyer, address seller, uint256 amount);
     event Settled(bytes32 indexed deal, address receiver, uint256 amount);
+    event Booked(bytes32 indexed deal, uint256 day);
+    event Redirected(bytes32 indexed deal, address party, address receiver);
 
     error InvalidDeal();
     error TokenDeliveredLess();
     error NoSuchDeal();
     error UnknownDecision();
     error OverDailyLimit();
+    error BookedForLater();
+    error TokenRefused();
+    error NotAParty();
+    error InvalidReceiver();
 
     constructor(IERC20 token_, Inbox inbox_, bytes32 sender_, uint256 dailyLimit_) {
         (token, inbox, sender, dailyLimit) = (token_, inbox_, sender_, dailyLimit_);
@@ -46,7 +56,7 @@ contract Escrow is ReentrancyGuard {
 
     /// `judge` is the account or group in Creto that decides. An amount above the limit could never leave.
     function deposit(address seller, uint256 amount, bytes32 judge) external nonReentrant returns (bytes32 id) {
-        require(amount > 0 && amount <= dailyLimit && seller != address(0) && judge != 0, InvalidDeal());
+        require(amount > 0 && amount <= dailyLimit && canReceive(seller) && judge != 0, InvalidDeal());
         id = keccak256(abi.encode(block.chainid, this, count++, msg.sender, seller, amount, judge));
         deals[id] = Deal(msg.sender, seller, amount);
         uint256 held = token.balanceOf(address(this));
@@ -63,11 +73,49 @@ contract Escrow is ReentrancyGuard {
         inbox.consume(sender, id, decision, signatures);
 
         uint256 day = block.timestamp / 1 days;
-        paidOn[day] += deal.amount;
+        require(bookedFor[id] <= day, BookedForLater()); // or the same tokens could book day after day
+        if (bookedFor[id] != day) paidOn[day] += deal.amount;
         require(paidOn[day] <= dailyLimit, OverDailyLimit());
         delete deals[id];
         address receiver = decision[0] == RELEASE ? deal.seller : deal.buyer;
+        if (redirected[id][receiver] != address(0)) receiver = redirected[id][receiver];
         emit Settled(id, receiver, deal.amount);
-        token.safeTransfer(receiver, deal.amount);
+        require(token.trySafeTransfer(receiver, deal.amount), TokenRefused());
+    }
+
+    /// If only the limit is in the way, the deal gets its room on a later day, so that others cannot starve it.
+    /// That does not take the message: a stop of the inbox also stops what is booked.
+    function settleOrBook(bytes32 id, bytes calldata decision, bytes calldata signatures) external {
+        try this.settle(id, decision, signatures) {}
+        catch (bytes memory reason) {
+            if (bytes4(reason) != OverDailyLimit.selector) {
+                assembly {
+                    revert(add(reason, 32), mload(reason))
+                }
+            }
+            book(id);
+        }
+    }
+
+    /// The buyer or the seller names another address for what this deal pays to it.
+    function redirect(bytes32 id, address receiver) external {
+        require(deals[id].amount > 0, NoSuchDeal());
+        require(msg.sender == deals[id].buyer || msg.sender == deals[id].seller, NotAParty());
+        require(canReceive(receiver), InvalidReceiver());
+        redirected[id][msg.sender] = receiver;
+        emit Redirected(id, msg.sender, receiver);
+    }
+
+    function book(bytes32 id) private {
+        uint256 day = block.timestamp / 1 days + 1;
+        if (day < lastBookedDay) day = lastBookedDay;
+        if (paidOn[day] + deals[id].amount > dailyLimit) day++;
+        paidOn[day] += deals[id].amount;
+        (bookedFor[id], lastBookedDay) = (day, day);
+        emit Booked(id, day);
+    }
+
+    function canReceive(address receiver) private view returns (bool) {
+        return receiver != address(0) && receiver != address(this) && receiver != address(token);
     }
 }

@@ -3,10 +3,11 @@
 import { parseArgs } from "node:util";
 import { attest } from "./attest.js";
 import { configuration } from "./configuration.js";
-import { exitCodeOf, explain, Failure, USAGE } from "./errors.js";
+import { exitCodeOf, explain, Failure, USAGE, warn } from "./errors.js";
 import { look } from "./look.js";
-import { anchor, message, send, stop } from "./messages.js";
+import { anchor, cancel, message, send, stop } from "./messages.js";
 import { OPTIONS, type Options } from "./options.js";
+import { SENDING } from "./payer.js";
 import { deliverSet } from "./sets.js";
 import { makeKey, newBridge } from "./setup.js";
 import { status } from "./status.js";
@@ -24,6 +25,7 @@ const SERVICE = "[--trust FILE] [--resume] [--metrics HOST:PORT]";
 const FILTERS = "[--watch FILTER]... [--from BLOCK] [--caller ID]...";
 const REMOVALS = "[--unwatch FILTER]... [--forbid ID]... [--in-place-of ID]";
 const GOVERNANCE = "[--depth BLOCKS] [--admin ID] [--as GROUP] [--inbox ADDRESS]";
+const PAYER = `--payer FILE ${SENDING}`;
 const WAIT = "[--timeout SECONDS]";
 
 const COMMANDS: Record<string, Command> = {
@@ -33,7 +35,7 @@ const COMMANDS: Record<string, Command> = {
     run: makeKey,
   },
   new: {
-    usage: `FILE --attestor FILE... ${FILTERS} ${GOVERNANCE} --payer FILE ${SENDER} ${NODES}`,
+    usage: `FILE --attestor FILE... ${FILTERS} ${GOVERNANCE} ${PAYER} ${SENDER} ${NODES}`,
     meaning: "Deploy the inbox and the contract of a bridge",
     run: newBridge,
   },
@@ -63,7 +65,7 @@ const COMMANDS: Record<string, Command> = {
     run: message,
   },
   anchor: {
-    usage: `BRIDGE --payer FILE ${WAIT} ${SENDER} ${NODES}`,
+    usage: `BRIDGE ${PAYER} ${SENDER} ${NODES}`,
     meaning: "Write the origin of the newest epoch to the EVM chain",
     run: anchor,
   },
@@ -73,14 +75,19 @@ const COMMANDS: Record<string, Command> = {
     run: configuration,
   },
   set: {
-    usage: `BRIDGE --payer FILE ${WAIT} ${NODES}`,
+    usage: `BRIDGE ${PAYER} ${NODES}`,
     meaning: "Bring the newest set of attestors to the inbox",
     run: deliverSet,
   },
   stop: {
-    usage: "INBOX --evm-key FILE [--signature HEX]... [--payer FILE] --rpc URL",
+    usage: `INBOX --evm-key FILE [--signature HEX]... [--payer FILE] ${SENDING} --rpc URL`,
     meaning: "With more than a third of the attestors, stop the inbox",
     run: stop,
+  },
+  cancel: {
+    usage: `${PAYER.replace("[--nonce N]", "--nonce N")} --rpc URL`,
+    meaning: "Replace a stuck transaction by one that does nothing",
+    run: cancel,
   },
 };
 
@@ -101,7 +108,6 @@ function parse(args: string[]) {
 
 /** `names`: the options as they were typed, with repetitions. */
 function warnOfOptions(command: string, names: string[], options: Options): void {
-  const warn = (text: string) => console.error(`creto-evm: warning: ${text}`);
   for (const [name, value] of Object.entries(options)) {
     if (!Array.isArray(value) && names.indexOf(name) !== names.lastIndexOf(name))
       warn(`--${name} is given more than once; only the last value counts`);

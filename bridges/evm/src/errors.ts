@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Failures, and the exit codes of docs/reference/exit-codes.md.
-import { BaseError, ContractFunctionRevertedError } from "viem";
+import {
+  BaseError,
+  BlockNotFoundError,
+  ContractFunctionRevertedError,
+  HttpRequestError,
+  RpcError,
+  RpcRequestError,
+  TimeoutError,
+} from "viem";
 import { NodeError, OutcomeOpen, printable } from "./creto.js";
 
 export const FAILED = 1;
@@ -9,6 +17,8 @@ export const NOT_FOUND = 3;
 export const UNKNOWN = 5;
 export const CONFLICT = 7;
 export const HALTED = 8;
+
+const UNANSWERED = [HttpRequestError, RpcRequestError, RpcError, TimeoutError, BlockNotFoundError];
 
 export class Failure extends Error {
   constructor(
@@ -22,12 +32,27 @@ export class Failure extends Error {
 /** One line that is safe to print. The long messages of viem have the URL, which may be a secret. */
 export function explain(error: unknown): string {
   if (!(error instanceof BaseError))
-    return printable(error instanceof Error ? error.message : String(error)).slice(0, 500);
+    return printable(error instanceof Error ? error.message : String(error)).slice(0, 700);
   const reverted = error.walk((cause) => cause instanceof ContractFunctionRevertedError);
   const name = (reverted as ContractFunctionRevertedError | null)?.data?.errorName;
   const text = `EVM: ${error.shortMessage} ${name ?? error.details ?? ""}`;
   return printable(text.slice(0, 300).replace(/\s+/g, " ").trim());
 }
+
+/** Nodes give a failed execution many codes, so its text counts. */
+export const isReverted = (error: unknown): boolean =>
+  error instanceof BaseError &&
+  /revert|opcode|invalid jump|EVM error|VM Exception|out of gas|gas required|funds/i.test(
+    error.details ?? "",
+  );
+
+/** The EVM node has failed or is behind, which says nothing about the chain. */
+export const isUnanswered = (error: unknown): boolean =>
+  error instanceof BaseError &&
+  !isReverted(error) &&
+  error.walk((cause) => UNANSWERED.some((kind) => cause instanceof kind)) !== null;
+
+export const warn = (text: string) => console.error(`creto-evm: warning: ${text}`);
 
 /** Waits for a command, and prints its failure. */
 export async function exitCodeOf(program: string, command: Promise<unknown>): Promise<number> {
@@ -37,6 +62,7 @@ export async function exitCodeOf(program: string, command: Promise<unknown>): Pr
   } catch (error) {
     console.error(`${program}: ${explain(error)}`);
     if (error instanceof Failure) return error.code;
+    if (isUnanswered(error)) return UNKNOWN;
     return error instanceof NodeError || error instanceof OutcomeOpen ? UNKNOWN : FAILED;
   }
 }

@@ -6,15 +6,19 @@ import {
   type Abi,
   type Address,
   createPublicClient,
-  createWalletClient,
+  encodeDeployData,
+  encodeFunctionData,
   type Hex,
   http,
+  isAddressEqual,
   type PrivateKeyAccount,
   type PublicClient,
+  parseEventLogs,
   type TransactionReceipt,
   TransactionReceiptNotFoundError,
 } from "viem";
-import { FAILED, Failure, USAGE } from "./errors.js";
+import { Failure, USAGE } from "./errors.js";
+import { Payer } from "./payer.js";
 
 /** What the contract in Creto has pinned. */
 export interface Chain {
@@ -41,6 +45,19 @@ export function artifact(name: string): { abi: Abi; bytecode: Hex } {
   return JSON.parse(packaged(`artifacts/${name}.json`).toString());
 }
 
+/** The first such event of that contract. */
+export function emitted(
+  { logs }: TransactionReceipt,
+  [name, address]: Deployed,
+  eventName: string,
+) {
+  const events = parseEventLogs({ abi: artifact(name).abi, eventName, logs });
+  return events.find((event) => isAddressEqual(event.address, address));
+}
+
+/** A plain key has the default terms, and keeps no file. */
+export type Paying = Payer | PrivateKeyAccount;
+
 const ANSWER_MS = 10_000;
 const ANSWER_BYTES_MAX = 10 << 20;
 /** Two bytes for each unit of it still fit a string. */
@@ -61,14 +78,12 @@ function transportOf(url: string, covered = 0n) {
 export class Evm {
   readonly reader: PublicClient;
   readonly #url: string;
-  readonly #transport;
 
   constructor(url: string) {
     if (!/^https?:\/\//.test(url)) throw new Failure(USAGE, "--rpc: it is no URL of http or https");
     this.#url = url;
-    this.#transport = transportOf(url);
     this.reader = createPublicClient({
-      transport: this.#transport,
+      transport: transportOf(url),
       cacheTime: 0,
       pollingInterval: 250,
       ccipRead: false, // a node could name any URL
@@ -120,30 +135,23 @@ export class Evm {
       );
   }
 
-  async #included(hash: Hex): Promise<TransactionReceipt> {
-    const receipt = await this.reader.waitForTransactionReceipt({ hash });
-    if (receipt.status === "success") return receipt;
-    throw new Failure(FAILED, `the transaction ${hash} has reverted`);
+  #payerOf(payer: Paying): Payer {
+    return payer instanceof Payer ? payer : new Payer(this, payer);
   }
 
-  async deploy(payer: PrivateKeyAccount, name: string, args: unknown[]): Promise<Address> {
-    const wallet = createWalletClient({ account: payer, transport: this.#transport });
-    const hash = await wallet.deployContract({ ...artifact(name), args, chain: null });
-    return (await this.#included(hash)).contractAddress as Address;
+  /** A command deploys one contract, however often it is repeated. */
+  async deploy(by: Paying, name: string, args: unknown[]): Promise<Address> {
+    const [payer, data] = [this.#payerOf(by), encodeDeployData({ ...artifact(name), args })];
+    const receipt = payer.done("deploy") ?? (await payer.send({ step: "deploy", data }));
+    return receipt.contractAddress as Address;
   }
 
-  /** Calls a function, and waits for a block with that transaction. */
-  async write(
-    payer: PrivateKeyAccount,
-    [name, address]: Deployed,
-    functionName: string,
-    args: unknown[],
-  ) {
-    const wallet = createWalletClient({ account: payer, transport: this.#transport });
+  /** Calls a function, and waits for a block in which it has succeeded. */
+  async write(by: Paying, [name, to]: Deployed, functionName: string, args: unknown[]) {
     const errors = artifact("Inbox").abi.filter(({ type }) => type === "error"); // of a receiver, too
-    const call = { abi: [...artifact(name).abi, ...errors], address, functionName, args };
-    await this.reader.simulateContract({ ...call, account: payer }); // its error names the cause
-    return this.#included(await wallet.writeContract({ ...call, chain: null }));
+    const abi = [...artifact(name).abi, ...errors];
+    const data = encodeFunctionData({ abi, functionName, args });
+    return this.#payerOf(by).send({ step: functionName, to, data, abi });
   }
 
   read<T>([name, address]: Deployed, functionName: string, args: unknown[] = []): Promise<T> {

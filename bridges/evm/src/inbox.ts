@@ -7,12 +7,11 @@ import {
   type Hex,
   hashTypedData,
   numberToHex,
-  type PrivateKeyAccount,
   recoverAddress,
   zeroAddress,
   zeroHash,
 } from "viem";
-import type { Evm } from "./evm.js";
+import type { Evm, Paying } from "./evm.js";
 
 export interface Message {
   caller: Hex;
@@ -84,7 +83,7 @@ export class Inbox {
     return this.evm.read<T>(["Inbox", this.address], name, args);
   }
 
-  write(payer: PrivateKeyAccount, name: string, args: unknown[]) {
+  write(payer: Paying, name: string, args: unknown[]) {
     return this.evm.write(payer, ["Inbox", this.address], name, args);
   }
 

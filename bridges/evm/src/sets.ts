@@ -2,20 +2,14 @@
 // How a set of attestors gets from Creto to the inbox (docs/spec/attestor-sets.md). After a
 // recovery of Creto the two may have different sets under one number, so only addresses count.
 import { setTimeout as pause } from "node:timers/promises";
-import {
-  bytesToHex,
-  concatBytes,
-  type Hex,
-  hexToBytes,
-  numberToBytes,
-  type PrivateKeyAccount,
-} from "viem";
+import { bytesToHex, concatBytes, type Hex, hexToBytes, numberToBytes } from "viem";
 import { callAll, type Self } from "./attestor.js";
 import { type Attestor, Bridge, nameOf } from "./bridge.js";
 import { bytesOf, chainOf } from "./creto.js";
 import { CONFLICT, Failure, log, UNKNOWN } from "./errors.js";
 import { encodeSet, type Message, OWN, ownMessage, type Sets } from "./inbox.js";
 import { evmKeyOf, needed, numberOf, type Options } from "./options.js";
+import { type Payer, paying } from "./payer.js";
 
 const FUEL = 250_000;
 
@@ -180,7 +174,7 @@ async function report(bridge: Bridge, { number, sets, state }: Standing): Promis
 }
 
 /** Returns the transaction. Undefined: too few have signed. */
-async function chooseSet(bridge: Bridge, payer: PrivateKeyAccount, number: bigint) {
+async function chooseSet(bridge: Bridge, payer: Payer, number: bigint) {
   const members = await membersOf(bridge, number);
   const signatures = await bridge.collect(messageOf(number, members));
   if (!signatures) return undefined;
@@ -189,8 +183,8 @@ async function chooseSet(bridge: Bridge, payer: PrivateKeyAccount, number: bigin
 }
 
 /** Returns when the inbox has the newest set. It waits for attestors up to the time `until`. */
-export async function bringSet(bridge: Bridge, payer: PrivateKeyAccount, until: number) {
-  let sent: Hex | undefined;
+export async function bringSet(bridge: Bridge, payer: Payer, until: number) {
+  let sent = payer.done("chooseSet")?.transactionHash;
   for (;;) {
     const standing = await standingOf(bridge);
     const { number, state, problem } = standing;
@@ -213,10 +207,15 @@ export async function bringSet(bridge: Bridge, payer: PrivateKeyAccount, until: 
   }
 }
 
+async function deliver(bridge: Bridge, payer: Payer, options: Options): Promise<void> {
+  const until = Date.now() + 1000 * numberOf(options.timeout ?? "60", "--timeout");
+  await report(bridge, await bringSet(bridge, payer, until));
+}
+
 /** Brings the newest set of attestors to the inbox. */
 export async function deliverSet([word]: string[], options: Options): Promise<void> {
-  const payer = evmKeyOf(needed(options, "payer"));
-  const until = Date.now() + 1000 * numberOf(options.timeout ?? "60", "--timeout");
+  const key = evmKeyOf(needed(options, "payer"));
   const bridge = await Bridge.open(word, options);
-  await report(bridge, await bringSet(bridge, payer, until));
+  const purpose = { words: ["set", bridge.id, await newestOf(bridge)], isOnce: true };
+  await paying(bridge.evm, key, options, purpose, (payer) => deliver(bridge, payer, options));
 }

@@ -42,7 +42,7 @@ export function explain(error: unknown): string {
 /** Nodes give a failed execution many codes, so its text counts. */
 export const isReverted = (error: unknown): boolean =>
   error instanceof BaseError &&
-  /revert|opcode|invalid jump|EVM error|VM Exception|out of gas|gas required|funds/i.test(
+  /revert|opcode|invalid jump|VM (error|exception|execution)|out of gas|gas required|funds/i.test(
     error.details ?? "",
   );
 

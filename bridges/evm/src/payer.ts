@@ -108,7 +108,9 @@ export class Payer {
   /** Tries the call, and returns the gas that it needs. */
   async #estimate({ step, to, data, abi }: Call, head: bigint): Promise<bigint> {
     const { reader } = this.evm;
-    const block = this.#last ? { blockNumber: max(head, this.#last.receipt.blockNumber) } : {};
+    const block = this.#last
+      ? { blockNumber: max(head, this.#last.receipt.blockNumber) }
+      : { blockTag: "latest" as const }; // some nodes would include what is to be replaced
     const call = { account: this.account.address, to, data, ...block };
     if (to && abi) {
       const { data: result } = await reader.call(call).catch((error: BaseError) => {

@@ -7,9 +7,10 @@ import { callAll, type Self } from "./attestor.js";
 import { type Attestor, Bridge, nameOf } from "./bridge.js";
 import { bytesOf, chainOf } from "./creto.js";
 import { CONFLICT, Failure, log, UNKNOWN } from "./errors.js";
+import type { Paying } from "./evm.js";
 import { encodeSet, type Message, OWN, ownMessage, type Sets } from "./inbox.js";
 import { evmKeyOf, needed, numberOf, type Options } from "./options.js";
-import { type Payer, paying } from "./payer.js";
+import { Payer, paying } from "./payer.js";
 
 const FUEL = 250_000;
 
@@ -174,7 +175,7 @@ async function report(bridge: Bridge, { number, sets, state }: Standing): Promis
 }
 
 /** Returns the transaction. Undefined: too few have signed. */
-async function chooseSet(bridge: Bridge, payer: Payer, number: bigint) {
+async function chooseSet(bridge: Bridge, payer: Paying, number: bigint) {
   const members = await membersOf(bridge, number);
   const signatures = await bridge.collect(messageOf(number, members));
   if (!signatures) return undefined;
@@ -183,8 +184,8 @@ async function chooseSet(bridge: Bridge, payer: Payer, number: bigint) {
 }
 
 /** Returns when the inbox has the newest set. It waits for attestors up to the time `until`. */
-export async function bringSet(bridge: Bridge, payer: Payer, until: number) {
-  let sent = payer.done("chooseSet")?.transactionHash;
+export async function bringSet(bridge: Bridge, payer: Paying, until: number) {
+  let sent = payer instanceof Payer ? payer.done("chooseSet")?.transactionHash : undefined;
   for (;;) {
     const standing = await standingOf(bridge);
     const { number, state, problem } = standing;

@@ -41,17 +41,18 @@ const OPTIONS = Object.fromEntries(
 );
 
 /** As in the key of its record in Creto. */
-const nameOf = ({ transactionHash, logs }, { logIndex }) =>
-  `${transactionHash}/${logs.findIndex((log) => log.logIndex === logIndex)}`;
+const nameOf = ({ transactionHash }, { position }) => `${transactionHash}/${position}`;
 
 const transfersOf = ({ logs }, token) =>
   parseEventLogs({ abi: erc20Abi, eventName: "Transfer", logs }).filter((log) =>
     isAddressEqual(log.address, token),
   );
 
-/** Does not send what an earlier run has done. */
-const writeOnce = async (payer, contract, name, args) =>
-  payer.done(name) ?? payer.evm.write(payer, contract, name, args);
+/** Does not send what an earlier run has done. Each log of the receipt gets its position. */
+async function writeOnce(payer, contract, name, args) {
+  const receipt = payer.done(name) ?? (await payer.evm.write(payer, contract, name, args));
+  return { ...receipt, logs: receipt.logs.map((log, position) => ({ ...log, position })) };
+}
 
 const newToken = (payer, [supply]) => payer.evm.deploy(payer, "DemoToken", [supply, 0n]);
 

@@ -18,6 +18,7 @@ export const UNKNOWN = 5;
 export const CONFLICT = 7;
 export const HALTED = 8;
 
+const REPEAT = "run the same command again, which continues with any transaction that is open";
 const UNANSWERED = [HttpRequestError, RpcRequestError, RpcError, TimeoutError, BlockNotFoundError];
 
 export class Failure extends Error {
@@ -60,7 +61,8 @@ export async function exitCodeOf(program: string, command: Promise<unknown>): Pr
     await command;
     return 0;
   } catch (error) {
-    console.error(`${program}: ${explain(error)}`);
+    const advice = isUnanswered(error) ? `; ${REPEAT}` : "";
+    console.error(`${program}: ${explain(error)}${advice}`);
     if (error instanceof Failure) return error.code;
     if (isUnanswered(error)) return UNKNOWN;
     return error instanceof NodeError || error instanceof OutcomeOpen ? UNKNOWN : FAILED;

@@ -3,7 +3,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { blake3 } from "@noble/hashes/blake3.js";
-import { type Address, bytesToHex, HttpRequestError, TimeoutError, zeroAddress } from "viem";
+import { type Address, bytesToHex, zeroAddress } from "viem";
 import { generatePrivateKey } from "viem/accounts";
 import type { Attestor } from "./bridge.js";
 import { type Client, ContractError, chainOf, type Operation } from "./creto.js";
@@ -85,7 +85,10 @@ async function planInput(evm: Evm, attestors: Attestor[], options: Options) {
   const [filters, allow] = [await filtersOf(options), (options.caller ?? []).map(idOf)];
   const identity = await evm.identity();
   await evm.finalBlock(depth).catch((error) => {
-    if (error instanceof HttpRequestError || error instanceof TimeoutError) throw error;
+    const isAboutTag = /finalized|block|invalid (argument|param)/i.test(
+      error.details ?? error.name,
+    );
+    if (depth !== undefined || !isAboutTag) throw error;
     throw new Failure(USAGE, "the EVM node knows no block 'finalized'; give --depth");
   });
   return (inbox: Address) =>

@@ -37,7 +37,7 @@ async function signInCreto(name) {
   const message = await bridge.message(nameOf(name));
   const sign = async (member) => {
     const signature = await member.evmKey.signTypedData(bridge.inbox.typedData(1n, message));
-    await store({ ...member, bridge }, message, { set: 1n }, signature);
+    await store({ ...member, bridge }, { set: 1n }, [{ message, signature }]);
   };
   if (!(await bridge.collect(message))) await Promise.all(Object.values(members).map(sign));
 }
@@ -294,6 +294,28 @@ test("one run outlasts a drop and answers with 429", async () => {
   rules[RECEIPT] = (hash) => (refusals-- > 0 ? THROTTLED : ask(RECEIPT, hash));
   await exits(0, deposit.run());
   assert.ok(await deposit.isTrue());
+});
+
+test("an event is named by its position, whatever the node's index is", async () => {
+  rules[RECEIPT] = async (hash) => {
+    const receipt = await ask(RECEIPT, hash);
+    for (const log of receipt?.logs ?? []) log.logIndex = null;
+    return receipt;
+  };
+  await exits(0, (await COMMANDS.deposit()).run(), /\/1$/);
+});
+
+test("new tells a busy node from one without final blocks", async () => {
+  for (const [text, code, advice] of [
+    ["rate limit exceeded", 5, /same command again/],
+    ["Unknown block", 2, /give --depth/],
+  ]) {
+    rules.eth_getBlockByNumber = (tag) =>
+      tag === "finalized"
+        ? Promise.reject(new Error(text))
+        : ask("eth_getBlockByNumber", tag, false);
+    await exits(code, COMMANDS.new().run(), advice);
+  }
 });
 
 test("an old nonce does not pass off an equal payment as this one", async () => {

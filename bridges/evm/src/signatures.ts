@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The half of an attestor that signs messages for the inbox. What it signs is proven. What it
 // leaves out rests on the word of a node, so a slow review keeps coming back to each message.
-import { type Hex, verifyTypedData, zeroHash } from "viem";
+import { type Address, bytesToHex, type Hex, zeroHash } from "viem";
 import { Agenda } from "./agenda.js";
 import type { Self } from "./attestor.js";
 import { nameOf, parseName, type Sent } from "./bridge.js";
@@ -140,9 +140,9 @@ export class Signer {
     const stored = await bridge.get(`signed/${name}/${set}/${place}`);
     const message = stored && (await bridge.claimed(name));
     if (!message) return false;
-    const claim = { address: evmKey.address, signature: bytesOf(stored.value) };
-    const data = bridge.inbox.typedData(inboxSet, message);
-    return verifyTypedData({ ...data, ...claim }).catch(() => false);
+    const signature = bytesToHex(bytesOf(stored.value));
+    const signers = await bridge.inbox.signersOf(message, inboxSet, [signature]);
+    return signers.has(evmKey.address.toLowerCase() as Address);
   }
 
   /** Undefined: it needs no signature, or has it. */

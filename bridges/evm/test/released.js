@@ -47,7 +47,7 @@ export const releasedModule = (name) => pathOf(`${name}.wasm`);
 export const releasedArtifact = (name) =>
   JSON.parse(readFileSync(pathOf(`artifacts/${name}.json`), "utf8"));
 
-/** Returns the address. An account of the development node pays. */
+/** Returns the address. An account of the node pays. The chain needs the rules of Cancun. */
 export async function deployReleased({ ask, mine }, name, args) {
   const [from] = await ask("eth_accounts");
   const data = encodeDeployData({ ...releasedArtifact(name), args });

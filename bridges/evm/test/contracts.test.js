@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Inbox.sol and Escrow.sol on anvil. The test holds the keys of the attestors.
+// Inbox.sol and Escrow.sol with the rules of Berlin. The test holds the keys of the attestors.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { concatHex, numberToHex, parseEventLogs, parseSignature, zeroHash } from "viem";
@@ -10,7 +10,7 @@ import { encodeSet, Inbox, OWN, ownMessage } from "../dist/bridges/evm/src/inbox
 import { startChain } from "./chain.js";
 
 const DAY = 86_400;
-const { evm, fund, wait, stop } = await startChain("anvil");
+const { evm, fund, wait, stop } = await startChain("anvil", "berlin");
 after(stop);
 const [receiver, buyer, seller] = [await fund(), await fund(), await fund()];
 const word = (number) => numberToHex(number, { size: 32 });
@@ -74,6 +74,13 @@ test("a set has 4 to 32 different attestors", async () => {
   for (const set of [keys.slice(0, 3), keys, [...keys.slice(0, 3), keys[0]]])
     await assert.rejects(newInbox(set));
   await newInbox(keys.slice(1));
+});
+
+test("the inbox names the domain of its signatures", async () => {
+  const inbox = await newInbox(newKeys(4));
+  const { domain } = await evm.reader.getEip712Domain({ address: inbox.address });
+  domain.verifyingContract = domain.verifyingContract.toLowerCase();
+  assert.deepEqual(domain, { ...inbox.typedData(1n, newMessage()).domain, salt: zeroHash });
 });
 
 test("signatures hold for nothing else", async () => {

@@ -15,7 +15,8 @@ cr_layer(node
         pipeline/vertex_signer.c
         signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
         upkeep/degraded_mode.c upkeep/degraded_text.c upkeep/forecast.c
-        upkeep/historian.c upkeep/pruner.c upkeep/recorder.c upkeep/scrubber.c
+        upkeep/historian.c upkeep/pruner.c
+        upkeep/summarist.c upkeep/recorder.c upkeep/scrubber.c
         upkeep/shortage.c upkeep/space.c upkeep/watch_space.c
     TESTS epoch_state_test.c evidence_reporter_test.c files_test.c host_io_test.c limits_doc_test.c
         lists_test.c open_state_test.c pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c

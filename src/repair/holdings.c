@@ -8,6 +8,7 @@
 #include "repair/reach.h"
 #include "store/backup/backup_internal.h"
 #include "store/epochs_internal.h"
+#include "store/epochs_summaries.h"
 #include "store/repair/patient_disk.h"
 #include "store/state/state_check.h"
 #include "wire/commit_record.h"
@@ -331,6 +332,7 @@ static bool add_record(void *context, const uint8_t *record, size_t count)
     const enum cr_epochs_kind kind = cr_epochs_record_kind(record);
     size_t bytes = count - CR_EPOCHS_HEAD_BYTES;
     struct cr_epoch_cert cert = {0};
+    if (kind == CR_EPOCHS_KEPT && bytes == CR_EPOCHS_SUMMARY_BYTES) return true; /* no evidence */
     if (kind == CR_EPOCHS_KEY) bytes = cr_min(bytes, offsetof(struct cr_endorsement, signature));
     if (cr_epochs_record_cert(record, count, &cert)) {
         bytes = CR_EPOCH_CERT_HEAD_BYTES - sizeof(uint16_t);

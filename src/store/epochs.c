@@ -9,6 +9,7 @@
 
 #include "crypto/hash.h"
 #include "store/epochs_places.h"
+#include "store/epochs_summaries.h"
 
 enum {
     PATH_BYTES_MAX = 4096,
@@ -56,8 +57,9 @@ struct cr_epochs {
     pthread_mutex_t lock; /* protects the rest */
     int append_error;     /* errno of the last append; 0: it has worked */
     uint64_t end;
-    struct index certs; /* ascending by epoch: the numbers have gaps */
-    struct index keys;  /* in the order of the file */
+    struct index certs;     /* ascending by epoch: the numbers have gaps */
+    struct index keys;      /* in the order of the file */
+    struct index summaries; /* ascending by epoch */
 };
 
 static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
@@ -73,12 +75,12 @@ static uint64_t check_of(const uint8_t *a, size_t a_bytes, const uint8_t *b, siz
 /* ---- certificates ---- */
 
 /* How many places are of this epoch or an earlier one. */
-static size_t count_up_to(const struct cr_epochs *e, uint64_t epoch)
+static size_t count_up_to(const struct index *index, uint64_t epoch)
 {
     size_t low = 0;
-    for (size_t high = e->certs.count; low < high;) {
+    for (size_t high = index->count; low < high;) {
         const size_t middle = low + (high - low) / 2;
-        if (e->certs.items[middle].number <= epoch)
+        if (index->items[middle].number <= epoch)
             low = middle + 1;
         else
             high = middle;
@@ -86,11 +88,11 @@ static size_t count_up_to(const struct cr_epochs *e, uint64_t epoch)
     return low;
 }
 
-static struct place *find_place(const struct cr_epochs *e, uint64_t epoch)
+static struct place *find_place(const struct index *index, uint64_t epoch)
 {
-    const size_t count = count_up_to(e, epoch);
-    return count > 0 && e->certs.items[count - 1].number == epoch ? &e->certs.items[count - 1].place
-                                                                  : NULL;
+    const size_t count = count_up_to(index, epoch);
+    return count > 0 && index->items[count - 1].number == epoch ? &index->items[count - 1].place
+                                                                : NULL;
 }
 
 /* False, in both: out of memory. */
@@ -108,11 +110,11 @@ static bool insert(struct index *index, size_t at, uint64_t number, const struct
     return true;
 }
 
-static bool note(struct cr_epochs *e, uint64_t epoch, const struct place *place)
+static bool note(struct index *index, uint64_t epoch, const struct place *place)
 {
-    struct place *known = find_place(e, epoch);
+    struct place *known = find_place(index, epoch);
     if (known) *known = *place;
-    return known || insert(&e->certs, count_up_to(e, epoch), epoch, place);
+    return known || insert(index, count_up_to(index, epoch), epoch, place);
 }
 
 /* ---- the records of a file ---- */
@@ -133,6 +135,11 @@ static bool decode_head(const uint8_t head[HEAD_BYTES], struct cr_epochs_record 
     out->number = cr_load_le(head + 8, 8);
     out->bytes = (uint32_t)cr_load_le(head + 4, 4);
     return cr_epochs_record_fits(out);
+}
+
+static bool is_summary(const struct cr_epochs_record *record)
+{
+    return record->kind == CR_EPOCHS_KEPT && record->bytes == CR_EPOCHS_SUMMARY_BYTES;
 }
 
 static struct place place_of(const struct cr_epochs_record *record)
@@ -205,6 +212,8 @@ static bool take(struct cr_epochs *e, const struct cr_epochs_record *record)
     const struct place place = place_of(record);
     struct index *index = record->kind == CR_EPOCHS_KEY ? &e->keys : &e->certs;
     e->end = cr_epochs_record_end(record);
+    if (is_summary(record))
+        return insert(&e->summaries, e->summaries.count, record->number, &place);
     return record->kind == CR_EPOCHS_KEPT || insert(index, index->count, record->number, &place);
 }
 
@@ -255,7 +264,7 @@ static void load_places(struct cr_epochs *e, uint64_t size)
     fits = fits && e->places.blocks > 0 && e->end <= size &&
            cr_files_read_all(e->io, e->fd, head, sizeof head, last) == CR_OK &&
            memcmp(head, last_head, sizeof head) == 0;
-    if (!fits) e->end = e->places.blocks = e->certs.count = e->keys.count = 0;
+    if (!fits) e->end = e->places.blocks = e->certs.count = e->keys.count = e->summaries.count = 0;
     e->places.end = e->end;
 }
 
@@ -282,6 +291,7 @@ static enum cr_err scan(struct cr_epochs *e, const char *path, struct cr_store_f
     if (!enough) return cr_store_fail(failure, CR_ERR_FULL, "memory is out");
     if (walk.failed) return cr_store_fail_errno(failure, "read", path);
     sort_certs(&e->certs);
+    sort_certs(&e->summaries);
     if (e->io->resize(e->io->context, e->fd, e->end) < 0)
         return cr_store_fail_errno(failure, "cut", path);
     return CR_OK;
@@ -324,11 +334,11 @@ bool cr_epochs_note_places(struct cr_epochs *e)
 
 /* ---- reading and adding ---- */
 
-static struct place find(struct cr_epochs *e, uint64_t epoch)
+static struct place find(struct cr_epochs *e, const struct index *index, uint64_t epoch)
 {
     struct place place = {0};
     pthread_mutex_lock(&e->lock);
-    const struct place *known = find_place(e, epoch);
+    const struct place *known = find_place(index, epoch);
     if (known) place = *known;
     pthread_mutex_unlock(&e->lock);
     return place;
@@ -336,13 +346,13 @@ static struct place find(struct cr_epochs *e, uint64_t epoch)
 
 bool cr_epochs_has(struct cr_epochs *e, uint64_t epoch)
 {
-    return find(e, epoch).bytes > 0;
+    return find(e, &e->certs, epoch).bytes > 0;
 }
 
 uint64_t cr_epochs_latest(struct cr_epochs *e, uint64_t epoch_max)
 {
     pthread_mutex_lock(&e->lock);
-    size_t count = count_up_to(e, epoch_max);
+    size_t count = count_up_to(&e->certs, epoch_max);
     while (count > 0 && e->certs.items[count - 1].place.bytes == 0)
         count--;
     const uint64_t epoch = count > 0 ? e->certs.items[count - 1].number : 0;
@@ -353,7 +363,7 @@ uint64_t cr_epochs_latest(struct cr_epochs *e, uint64_t epoch_max)
 uint64_t cr_epochs_next(struct cr_epochs *e, uint64_t epoch)
 {
     pthread_mutex_lock(&e->lock);
-    size_t at = count_up_to(e, epoch);
+    size_t at = count_up_to(&e->certs, epoch);
     while (at < e->certs.count && e->certs.items[at].place.bytes == 0)
         at++;
     const uint64_t next = at < e->certs.count ? e->certs.items[at].number : 0;
@@ -365,14 +375,14 @@ uint64_t cr_epochs_next(struct cr_epochs *e, uint64_t epoch)
 static void lose(struct cr_epochs *e, uint64_t epoch, const struct place *place)
 {
     pthread_mutex_lock(&e->lock);
-    struct place *now = find_place(e, epoch);
+    struct place *now = find_place(&e->certs, epoch);
     if (now && now->offset == place->offset) *now = (struct place){0};
     pthread_mutex_unlock(&e->lock);
 }
 
 size_t cr_epochs_get(struct cr_epochs *e, uint64_t epoch, uint8_t *out)
 {
-    const struct place place = find(e, epoch);
+    const struct place place = find(e, &e->certs, epoch);
     if (place.bytes == 0) return 0;
     const enum cr_err err = read_body(e->io, e->fd, place, out);
     if (err == CR_OK) return place.bytes;
@@ -418,7 +428,7 @@ bool cr_epochs_put(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, si
     if (place.bytes == 0) return false;
     e->dirty = true;
     pthread_mutex_lock(&e->lock);
-    const bool noted = note(e, epoch, &place);
+    const bool noted = note(&e->certs, epoch, &place);
     pthread_mutex_unlock(&e->lock);
     return noted;
 }
@@ -427,6 +437,41 @@ bool cr_epochs_keep(struct cr_epochs *e, uint64_t epoch, const uint8_t *bytes, s
 {
     e->dirty = true;
     return append(e, kept_magic, epoch, bytes, count).bytes > 0;
+}
+
+/* ---- summaries ---- */
+
+bool cr_epochs_has_summary(struct cr_epochs *e, uint64_t epoch)
+{
+    return find(e, &e->summaries, epoch).bytes > 0;
+}
+
+bool cr_epochs_get_summary(struct cr_epochs *e, const struct cr_epoch *epoch,
+                           struct cr_summary *out)
+{
+    uint8_t bytes[CR_EPOCHS_SUMMARY_BYTES];
+    const uint8_t *summary = bytes + CR_EPOCH_CERT_HEAD_BYTES;
+    const struct place place = find(e, &e->summaries, epoch->number);
+    if (place.bytes == 0 || read_body(e->io, e->fd, place, bytes) != CR_OK) return false;
+    const struct cr_hash digest = cr_hash_of(summary, CR_SUMMARY_BYTES);
+    return cr_hash_equal(&digest, &epoch->effects_digest) &&
+           cr_summary_decode(summary, CR_SUMMARY_BYTES, out) == CR_OK;
+}
+
+bool cr_epochs_put_summary(struct cr_epochs *e, const struct cr_epoch *epoch,
+                           const struct cr_summary *summary)
+{
+    uint8_t bytes[CR_EPOCHS_SUMMARY_BYTES];
+    struct cr_writer writer = cr_writer_of(bytes, sizeof bytes);
+    cr_epoch_cert_write(&writer,
+                        &(struct cr_epoch_cert){.epoch = *epoch, .votes = (const uint8_t *)""});
+    cr_summary_encode(summary, bytes + CR_EPOCH_CERT_HEAD_BYTES);
+    const struct place place = append(e, kept_magic, epoch->number, bytes, sizeof bytes);
+    if (place.bytes == 0) return false;
+    pthread_mutex_lock(&e->lock);
+    const bool noted = note(&e->summaries, epoch->number, &place);
+    pthread_mutex_unlock(&e->lock);
+    return noted;
 }
 
 /* ---- cosigner keys ---- */
@@ -622,7 +667,7 @@ static bool visit_record(struct walk *walk, const struct cr_epochs_record *recor
     const enum cr_err err = read_body(walk->io, walk->fd, place_of(record), body);
     if (err == CR_ERR_UNAVAILABLE) walk->failed = true;
     if (err != CR_OK) return false;
-    if (record->kind == CR_EPOCHS_KEY) return true;
+    if (record->kind == CR_EPOCHS_KEY || is_summary(record)) return true;
     if (cr_epoch_cert_read(&reader, &cert) != CR_OK) return false;
     *go_on = visit(context, &cert);
     return true;
@@ -746,5 +791,6 @@ void cr_epochs_close(struct cr_epochs *e)
     pthread_mutex_destroy(&e->lock);
     free(e->certs.items);
     free(e->keys.items);
+    free(e->summaries.items);
     free(e);
 }

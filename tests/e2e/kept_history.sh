@@ -65,3 +65,11 @@ CRETO_STORAGE_KEEP_BYTES=0 localnet restart 2
 check 'a node forgets if its operator says so' wait_until 20 eval '[ "$(field 2 .first_commit)" -gt "$last" ]'
 check 'and says so' equal "$(curl -s "$(url 2)/v1/commits?from=1" | jq .status)" 410
 check 'also to followers' equal "$(curl -s -m 9 "$(url 2)/v1/events?after=0" | jq .status)" 410
+
+# A link needs the summary of an epoch with its certificate.
+summary_at() { get "$1" '/v1/epochs/2?full=1' | jq -er .summary; }
+last=$(get 0 /v1/epochs/3 | jq .commit_index)
+must 'it forgets the first epochs' wait_until 90 eval '[ "$(field 2 .first_commit)" -gt "$last" ] || { have_pruned; false; }'
+localnet kill 2
+CRETO_STORAGE_KEEP_BYTES=0 localnet restart 2
+check 'but keeps their summaries' equal "$(summary_at 2 || echo none)" "$(summary_at 0)"

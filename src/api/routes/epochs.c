@@ -8,6 +8,7 @@
 #include "api/request.h"
 #include "consensus/committee.h"
 #include "ledger/epochs/validators.h"
+#include "store/epochs_summaries.h"
 #include "wire/features.h"
 
 static enum cr_served missing(struct cr_request *request, const char *what)
@@ -104,7 +105,8 @@ static bool add_rest(struct cr_request *request, const struct cr_epoch *epoch, j
             json_object_set_new(vote, "consensus_key",
                                 cr_json_hex(signer.consensus_key, CR_MLDSA65_KEY_BYTES));
     }
-    if (cr_history_summary(backend->history, request->reader, epoch->index, &summary)) {
+    if (cr_epochs_get_summary(backend->epochs, epoch, &summary) ||
+        cr_history_summary(backend->history, request->reader, epoch->index, &summary)) {
         cr_summary_encode(&summary, bytes);
         json_object_set_new(json, "summary", cr_json_hex(bytes, sizeof bytes));
     }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "node/upkeep/summarist.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include "os/thread.h"
@@ -30,6 +31,7 @@ struct cr_historian {
     struct orders orders;
     bool is_woken, is_stalled;
     struct cr_pruner pruner;
+    struct cr_summarist summarist;
 };
 
 /* Whether a job has done something. After a failure it pauses until *retry_us. */
@@ -88,13 +90,15 @@ static void measure_growth(struct cr_historian *h)
 /* False: there is nothing to do until the next tick. */
 static bool work_once(struct cr_historian *h, const struct orders *orders)
 {
+    const bool is_copying =
+        cr_summarist_step(&h->summarist, h->pruner.epochs, h->history, h->pruner.reader);
     if (orders->is_new) cr_pruner_run(&h->pruner, &orders->retention, cr_now_us());
     measure_growth(h);
     bool worked =
         cr_history_trim(h->history, h->pruner.limits) || check_some(h) || merge_some(h, orders);
     worked = cr_epochs_note_places(h->pruner.epochs) || worked;
     worked = write_some(h, orders) || worked;
-    return cr_history_scrub(h->history, cr_wall_ms(), h->scrub_ms) || worked;
+    return cr_history_scrub(h->history, cr_wall_ms(), h->scrub_ms) || worked || is_copying;
 }
 
 static void *work(void *context)

@@ -34,3 +34,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="CretoLinkPassesOver"}', value: 1}
           - {labels: '{alertname="CretoLinkRelayerDown"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: creto_link_open, values: '1x30'}
+      - {series: creto_link_period_unsafe, values: '0x9 1x20'}
+      - {series: creto_link_prefix_lost, values: '0x9 1x20'}
+      - {series: creto_link_strangers_total, values: '0x9 1x20'}
+      - {series: creto_link_unchecked, values: '0x9 1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 27m
+        exp_samples:
+          - {labels: '{alertname="CretoLinkPeriodUnsafe"}', value: 1}
+          - {labels: '{alertname="CretoLinkPrefixLost"}', value: 1}
+          - {labels: '{alertname="CretoLinkStranger"}', value: 1}
+          - {labels: '{alertname="CretoLinkUnchecked"}', value: 1}

@@ -17,6 +17,7 @@ struct advance {
     uint64_t next_epoch; /* that may have a certificate */
     uint8_t bytes[CR_LINK_BUNDLE_BYTES_MAX + CR_VALIDATORS_MAX * 2048];
     char unknown[CR_WHY_BYTES]; /* why the read of some certificate has failed; or empty */
+    uint64_t without_summary;   /* an epoch whose certificate has come without one; 0: none */
 };
 
 /* Leaves out the votes of keys that the link does not hold, and those beyond a quorum. */
@@ -76,6 +77,14 @@ static bool write_bundle(struct advance *a, const struct cr_link *link, const js
     return cr_hash_equal(&effects, &began->effects_digest) && (!needs_table || write_table(a));
 }
 
+static bool fail_for_summary(struct cr_relay *relay, const struct advance *a)
+{
+    return cr_link_fail(relay->link,
+                        "%s has the certificate of epoch %" PRIu64 ", but not its summary; add an "
+                        "archive to --from, or have the admin send 'creto link trust'",
+                        cr_relay_url(relay), a->without_summary);
+}
+
 static bool fetch(struct cr_relay *relay, struct advance *a, uint64_t epoch)
 {
     struct cr_read read;
@@ -85,7 +94,12 @@ static bool fetch(struct cr_relay *relay, struct advance *a, uint64_t epoch)
     a->next_epoch = cr_gap_next(&read, epoch);
     if (found != CR_FOUND) return cr_link_fail_read(relay->link, &read);
     const bool fits = write_bundle(a, relay->link, read.json);
+    const bool has_summary = json_object_get(read.json, "summary") != NULL;
     cr_read_free(&read);
+    if (!has_summary) {
+        a->without_summary = epoch;
+        return fail_for_summary(relay, a);
+    }
     return fits || cr_link_fail(relay->link, "%s has no summary and table that fit epoch %" PRIu64,
                                 cr_relay_url(relay), epoch);
 }
@@ -95,7 +109,13 @@ static bool send_bundle(struct cr_relay *relay, struct advance *a)
     struct cr_link *link = relay->link;
     if (a->bundle.position > CR_LINK_BUNDLE_BYTES_MAX)
         return cr_link_fail(link, "the source has too many validators for a link");
+    /* A recovery freezes the link, which must not wait. */
+    if (cr_era_start(a->proof.cert.epoch.number) <= link->epoch) {
+        if (!cr_relay_has_turn(relay, &relay->turn.advance_us)) return true;
+        if (!cr_relay_settle(relay)) return false;
+    }
     if (!cr_relay_call(relay, json_array(), "advance", &a->bundle)) return false;
+    relay->turn.advance_us = 0;
     relay->known_keys = relay->fickle = (struct cr_authors){0}; /* keys may have been rotated */
     cr_report(CR_LOG_LEVEL_INFO, "link", "advanced", "epoch=%" PRIu64, a->proof.cert.epoch.number);
     return cr_link_read(link) == CR_FOUND;
@@ -123,6 +143,7 @@ static bool advance_towards(struct cr_relay *relay, struct advance *a, uint64_t 
         if (fetch(relay, a, a->next_epoch) && a->stake >= cr_link_quorum(link))
             return send_bundle(relay, a);
     if (a->unknown[0] != 0) return cr_link_fail(link, "%s", a->unknown);
+    if (a->without_summary != 0) return fail_for_summary(relay, a);
     return cr_link_fail(link,
                         "%s has no certificate after epoch %" PRIu64 " that the link's validators "
                         "have signed; if no node has one, the admin sends 'creto link trust'",

@@ -89,13 +89,23 @@ static bool open_list(struct cr_relay *relay, struct list *list, const struct cr
     return turn_page(relay, list);
 }
 
+static void note_difference(struct cr_relay *relay, const struct cr_record_key *key,
+                            const struct cr_link_import *listed, bool is_hearsay)
+{
+    const struct cr_relay_need need = {.commit = relay->commit_least,
+                                       .is_hearsay = is_hearsay,
+                                       .is_listed = true,
+                                       .listed = *listed};
+    cr_relay_note_change(relay, key, need);
+}
+
 static void compare_import(struct cr_relay *relay, const struct list *link,
                            const struct cr_link_import *listed)
 {
     const struct cr_link_import *held = &link->record;
-    if (held->exists != listed->exists || held->version != listed->version ||
-        !cr_hash_equal(&held->owner, &listed->owner))
-        cr_relay_note_change(relay, &link->key, !held->exists);
+    if (!cr_relay_is_same_record(held, listed))
+        note_difference(relay, &link->key, listed,
+                        !held->exists && held->doubt != CR_LINK_UNPROVEN);
 }
 
 static void watch_import(struct cr_relay *relay, const struct cr_link_commit *commit)
@@ -130,7 +140,8 @@ static void compare_next(struct cr_relay *relay, struct cr_relay_walk *walk)
     const struct cr_link_import absent = {0};
     int order = source->has_ended ? 1 : -1;
     if (!source->has_ended && !link->has_ended) order = compare_keys(&source->key, &link->key);
-    if (order < 0 && !walk->only_watches) cr_relay_note_change(relay, &source->key, true);
+    if (order < 0 && !walk->only_watches)
+        note_difference(relay, &source->key, &source->record, true);
     if (order >= 0 && !link->is_unreadable) {
         if (!walk->only_watches)
             compare_import(relay, link, order == 0 ? &source->record : &absent);
@@ -200,6 +211,9 @@ bool cr_relay_compare(struct cr_relay *relay, uint32_t node)
     struct list *source = &relay->walks[node]->source, *link = &relay->walks[node]->link;
     do {
         if (!make_room(relay, relay->walks[node])) return false;
+        if (!relay->walks[node]->only_watches &&
+            json_object_size(relay->changed) >= CR_LINK_RECORDS_MAX)
+            return true; /* it is another relayer's turn */
         if (!source->is_ready || !link->is_ready) {
             if (!step(relay, source->is_ready ? link : source)) return end_walk(relay, node);
         } else if (!source->has_ended || !link->has_ended) {

@@ -44,20 +44,6 @@ struct batch {
     uint8_t bundle[CR_LINK_BUNDLE_BYTES_MAX];
 };
 
-void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *key, bool is_hearsay)
-{
-    const struct cr_record_key *prefix = &relay->link->prefix;
-    char hex[2 * sizeof key->bytes + 1];
-    if (key->count < prefix->count || memcmp(key->bytes, prefix->bytes, prefix->count) != 0) return;
-    cr_hex_encode(key->bytes, key->count, hex);
-    if (key->count <= CR_LINK_KEY_BYTES_MAX) {
-        json_object_set_new(relay->changed, hex, json_boolean(is_hearsay));
-        return;
-    }
-    relay->passed_over++;
-    cr_report(CR_LOG_LEVEL_WARN, "link", "key-too-long", "hex=%s", hex);
-}
-
 /* ---- proofs ---- */
 
 static bool needs_witnesses(const struct cr_link *link)
@@ -71,15 +57,14 @@ static void choose_keys(const struct cr_relay *relay, struct batch *batch, char 
     size_t end = (size_t)snprintf(
         path, PATH_BYTES, "/v1/proofs?%skeys=", needs_witnesses(relay->link) ? "witnesses=1&" : "");
     const char *hex;
-    json_t *is_hearsay;
-    json_object_foreach(relay->changed, hex, is_hearsay)
+    json_t *need;
+    json_object_foreach(relay->changed, hex, need)
     {
         if (batch->count == CR_LINK_RECORDS_MAX || end + strlen(hex) + 2 > PATH_BYTES) break;
         end += (size_t)snprintf(path + end, PATH_BYTES - end, "%s%s", batch->count ? "," : "", hex);
         struct proven *record = &batch->records[batch->count++];
-        record->is_hearsay = json_is_true(is_hearsay);
-        record->key.count = strlen(hex) / 2;
-        CR_ASSERT(cr_hex_decode(hex, strlen(hex), record->key.bytes, record->key.count) == CR_OK);
+        record->is_hearsay = cr_relay_need_of(need).is_hearsay;
+        record->key = cr_relay_key_of(hex);
     }
 }
 
@@ -379,24 +364,44 @@ static bool import_some(struct cr_relay *relay, struct batch *batch)
                   written, batch->summary.index);
     }
     relay->imported += written;
-    for (uint32_t i = 0; i < batch->count; i++) {
-        char hex[2 * CR_LINK_KEY_BYTES_MAX + 1];
-        cr_hex_encode(batch->records[i].key.bytes, batch->records[i].key.count, hex);
-        json_object_del(relay->changed, hex);
-    }
+    for (uint32_t i = 0; i < batch->count; i++)
+        cr_relay_forget_change(relay, &batch->records[i].key);
     return true;
+}
+
+/* A key that a user wants needs a proof of the present. */
+static bool import_batch(struct cr_relay *relay)
+{
+    const uint64_t least = relay->commit_least;
+    uint64_t present;
+    struct batch *batch = calloc(1, sizeof *batch);
+    if (batch == NULL) return cr_link_fail(relay->link, "out of memory");
+    if (relay->is_wanted && cr_source_present(relay->source, &present, relay->link->why))
+        relay->commit_least = cr_max(least, present);
+    const bool is_done = import_some(relay, batch);
+    relay->commit_least = least;
+    free(batch);
+    return is_done;
 }
 
 bool cr_relay_import(struct cr_relay *relay)
 {
-    for (uint32_t failures = 0; json_object_size(relay->changed) > 0;) {
-        if (failures == cr_source_count(relay->source) || !cr_link_read_seats(relay->link))
-            return false;
-        struct batch *batch = calloc(1, sizeof *batch);
-        if (batch == NULL) return cr_link_fail(relay->link, "out of memory");
-        failures = import_some(relay, batch) ? 0 : failures + 1;
-        free(batch);
+    /* The link's events will say which keys that transaction has brought. */
+    if (relay->sent.open.bytes != NULL) return cr_relay_settle(relay);
+    /* Wishes that keep coming must not keep it from its other work. */
+    size_t keys_left = json_object_size(relay->changed);
+    for (uint32_t failures = 0; keys_left > 0;) {
+        cr_relay_take_link_news(relay);
+        if (json_object_size(relay->changed) == 0 ||
+            !cr_relay_has_turn(relay, &relay->turn.import_us))
+            break;
+        if (!cr_link_read_seats(relay->link)) return false;
+        const size_t before = json_object_size(relay->changed);
+        failures = import_batch(relay) ? 0 : failures + 1;
+        keys_left -= cr_min(keys_left, before - json_object_size(relay->changed));
         if (failures > 0) relay->node = cr_source_next(relay->source, relay->node);
+        if (failures == cr_source_count(relay->source) || relay->sent.open.bytes != NULL)
+            return false;
     }
     return true;
 }

@@ -98,6 +98,7 @@ bool cr_link_read_commit(const json_t *object, struct cr_link_commit *out)
     if (!read_any_number(object, "commit", &out->index) ||
         !read_any_number(object, "time_ms", &out->time_ms))
         return false;
+    out->epoch = 0;
     out->is_impossible = out->index > INT64_MAX || out->time_ms > INT64_MAX;
     return cr_link_read_hash(object, "effects_digest", &out->effects_digest);
 }

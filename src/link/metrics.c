@@ -28,6 +28,16 @@ static size_t write_metrics(const struct cr_relay *relay, char *out, size_t room
         {"imported_total", "counter", "Records and absences that were imported", relay->imported},
         {"passed_over_total", "counter", "Keys that are too long", relay->passed_over},
         {"failures_total", "counter", "Attempts that have failed", relay->failures},
+        {"active", "gauge", "0 while it leaves the work to another relayer",
+         relay->turn.role != CR_RELAY_STANDBY},
+        {"unchecked", "gauge", "Accepted commits and epochs that await the source's word",
+         relay->unchecked_count},
+        {"prefix_lost", "gauge", "1 if the prefix is free or has changed hands",
+         relay->premises.is_prefix_lost},
+        {"period_unsafe", "gauge", "1 if the period is too long for the source's unbonding time",
+         relay->premises.is_period_unsafe},
+        {"strangers_total", "counter", "Imports that are not from a writer", relay->strangers},
+        {"removed_total", "counter", "Old records that were removed", relay->removed},
     };
     size_t count = 0;
     for (size_t i = 0; i < CR_COUNT_OF(list); i++) {
@@ -59,7 +69,7 @@ static void on_end(void *context)
     static const struct cr_http_field type = {"Content-Type", "text/plain; version=0.0.4"};
     const struct request *request = context;
     struct cr_http_stream *stream = request->stream;
-    char text[4096];
+    char text[8192];
     const bool is_known = strcmp(cr_http_head_find(&stream->head, ":path"), "/metrics") == 0;
     cr_http_answer(
         stream, &(struct cr_http_message){

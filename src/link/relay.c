@@ -11,7 +11,7 @@
 
 enum {
     CHORES_US = 1000 * 1000,
-    FOLLOW_SECONDS = 5,
+    SEND_MS = 20 * 1000,
     REPEAT_US = 60 * 1000 * 1000,
 };
 
@@ -41,9 +41,12 @@ static void stop_following(struct cr_relay *relay)
     struct cr_relay_feeds *feeds = &relay->feeds;
     cr_call_free(feeds->changes);
     cr_call_free(feeds->accepted);
+    cr_call_free(feeds->past);
     *feeds = (struct cr_relay_feeds){.generation = feeds->generation};
     json_object_clear(relay->changed);
-    relay->commit_least = 0;
+    json_object_clear(relay->seen);
+    relay->commit_least = relay->turn.import_us = 0;
+    relay->removal.generation = relay->removal.due_us = 0;
     cr_relay_forget_comparisons(relay);
 }
 
@@ -59,11 +62,12 @@ static void start_following(struct cr_relay *relay)
 {
     struct cr_relay_feeds *feeds = &relay->feeds;
     char query[64 + 3 * CR_STATE_KEY_BYTES_MAX] = "limit=1000&type=transaction&prefix=";
-    const struct cr_follow_order order = {.query = query, .wait_seconds = FOLLOW_SECONDS};
+    const struct cr_follow_order order = {.query = query, .wait_seconds = CR_RELAY_FOLLOW_SECONDS};
     cr_record_key_add(&relay->link->prefix, query, sizeof query);
     feeds->generation = relay->link->generation;
     feeds->changes = cr_follow_start(relay->source, &order);
-    (void)snprintf(query, sizeof query, "limit=1000&event=accepted&account=%s", relay->link->id);
+    (void)snprintf(query, sizeof query, "limit=1000&event=accepted,wanted&account=%s",
+                   relay->link->id);
     feeds->accepted = cr_follow_start(relay->link->home, &order);
     relay->is_watcher = is_watcher(relay);
 }
@@ -94,27 +98,41 @@ static bool take_changes(struct cr_relay *relay)
             relay->commit_least = page.after.place.commit;
         if (!feeds->has_position) feeds->first_commit = page.after.place.commit;
         feeds->has_position = true;
-        const bool is_current = check(relay, cr_relay_import(relay)) && !page.more && !page.stale;
-        if (is_current && is_compared(relay)) relay->current_us = cr_now_us();
+        (void)check(relay, cr_relay_import(relay));
     }
-    feeds->is_held = json_object_size(relay->changed) > 0;
-    if (!feeds->is_held) cr_follow_again(feeds->changes, FOLLOW_SECONDS);
+    feeds->is_held = true;
     return true;
+}
+
+static void release_changes(struct cr_relay *relay)
+{
+    struct cr_relay_feeds *feeds = &relay->feeds;
+    if (!feeds->is_held || cr_relay_has_changes(relay)) return;
+    const struct cr_follow_page page = cr_follow_page_of(feeds->changes);
+    if (feeds->changes->err == CR_OK && !page.more && !page.stale && is_compared(relay))
+        relay->current_us = cr_now_us();
+    feeds->is_held = false;
+    cr_follow_again(feeds->changes, CR_RELAY_FOLLOW_SECONDS);
 }
 
 static void follow(struct cr_relay *relay)
 {
     struct cr_relay_feeds *feeds = &relay->feeds;
     bool goes_on = true;
+    (void)check(relay, cr_relay_review(relay));
     if (feeds->accepted != NULL && feeds->accepted->is_done) {
-        feeds->has_home_position |= feeds->accepted->err == CR_OK;
+        if (!feeds->has_home_position && feeds->accepted->err == CR_OK) {
+            feeds->has_home_position = true;
+            feeds->first_home_commit = cr_follow_page_of(feeds->accepted).after.place.commit;
+        }
         goes_on = take_events(relay, feeds->accepted, cr_relay_take_link_events) &&
                   check(relay, cr_relay_watch(relay));
-        if (goes_on) cr_follow_again(feeds->accepted, FOLLOW_SECONDS);
+        if (goes_on) cr_follow_again(feeds->accepted, CR_RELAY_FOLLOW_SECONDS);
     }
     if (goes_on && feeds->changes != NULL && feeds->changes->is_done && !feeds->is_held)
         goes_on = take_changes(relay);
     if (!goes_on) stop_following(relay);
+    release_changes(relay);
 }
 
 /* ---- once a second ---- */
@@ -130,14 +148,31 @@ static void report_state(struct cr_relay *relay)
               link->generation);
 }
 
+/* A relayer reads the link after its own advance, so a new epoch is the work of another one. */
+static bool read_link(struct cr_relay *relay)
+{
+    struct cr_link *link = relay->link;
+    const uint64_t epoch = link->epoch;
+    const enum cr_link_state state = link->state;
+    if (cr_link_read(link) != CR_FOUND) return false;
+    if (link->epoch == epoch && link->state == state) return true;
+    relay->turn.advance_us = 0;
+    relay->known_keys = relay->fickle = (struct cr_authors){0};
+    if (link->state == CR_LINK_OPEN) cr_relay_stand_by(relay);
+    return true;
+}
+
 /* Each time another node has its turn, so that one honest node is enough. */
 static void do_chores(struct cr_relay *relay)
 {
     struct cr_relay_feeds *feeds = &relay->feeds;
     struct cr_link *link = relay->link;
-    if (!check(relay, cr_link_read(link) == CR_FOUND)) return;
+    if (!check(relay, read_link(relay))) return;
     relay->node = cr_source_next(relay->source, relay->node);
-    if (link->generation != feeds->generation) relay->unchecked_count = 0;
+    if (link->generation != feeds->generation) {
+        relay->unchecked_count = 0;
+        relay->watched_origin = (struct cr_hash){{0}};
+    }
     (void)check(relay, cr_relay_watch(relay));
     (void)check(relay, cr_relay_keep_up(relay));
     report_state(relay);
@@ -145,13 +180,25 @@ static void do_chores(struct cr_relay *relay)
     if (link->state != CR_LINK_OPEN) return;
     if (feeds->changes == NULL) start_following(relay);
 
+    cr_relay_note_held_epoch(relay);
+    (void)check(relay, cr_relay_begin_review(relay));
     if (feeds->has_position && feeds->has_home_position && !is_compared(relay) &&
         !cr_authors_has(&relay->compared, relay->node))
         (void)check(relay, cr_relay_compare(relay, relay->node));
-    if (link->state == CR_LINK_OPEN && check(relay, cr_relay_import(relay)) && feeds->is_held) {
-        feeds->is_held = false;
-        cr_follow_again(feeds->changes, FOLLOW_SECONDS);
-    }
+    if (link->state == CR_LINK_OPEN && check(relay, cr_relay_import(relay)) && is_compared(relay))
+        (void)check(relay, cr_relay_remove_some(relay));
+    (void)check(relay, cr_relay_check_premises(relay));
+}
+
+/* A random wait must end on time, or two relayers would meet at their next chores. */
+static void plan_chores(struct cr_relay *relay, uint64_t due_us)
+{
+    if (due_us > cr_now_us()) relay->chores_us = cr_min(relay->chores_us, due_us);
+}
+
+static bool has_arrived(const struct cr_call *call)
+{
+    return call != NULL && call->is_done;
 }
 
 /* ---- relay.h ---- */
@@ -168,10 +215,14 @@ struct cr_relay *cr_relay_open(const struct cr_relay_config *config)
     relay->key = config->key;
     relay->account = config->account;
     relay->scratch = config->scratch;
+    relay->turn.role = config->takes_turns ? CR_RELAY_STARTING : CR_RELAY_ACTIVE;
+    relay->sent.timeout_ms = SEND_MS;
     relay->changed = json_object();
+    relay->seen = json_object();
     relay->logged.failures = json_object();
     relay->current_us = cr_now_us();
-    if (relay->changed != NULL && relay->logged.failures != NULL) return relay;
+    if (relay->changed != NULL && relay->seen != NULL && relay->logged.failures != NULL)
+        return relay;
     cr_relay_close(relay);
     return NULL;
 }
@@ -182,7 +233,11 @@ void cr_relay_close(struct cr_relay *relay)
     if (relay->metrics.server != NULL) cr_http_server_stop(relay->metrics.server);
     cr_http_tcp_listener_close(relay->metrics.listener);
     cr_http_server_free(relay->metrics.server);
+    if (relay->single.file != NULL) cr_pending_close(relay->single.file);
+    free(relay->single.file);
+    free(relay->sent.open.bytes);
     json_decref(relay->changed);
+    json_decref(relay->seen);
     json_decref(relay->logged.failures);
     free(relay);
 }
@@ -195,7 +250,10 @@ uint64_t cr_relay_step(struct cr_relay *relay)
         relay->chores_us = cr_now_us() + CHORES_US;
     }
     follow(relay);
-    const bool has_news = feeds->changes != NULL && feeds->changes->is_done && !feeds->is_held;
+    plan_chores(relay, relay->turn.import_us);
+    plan_chores(relay, relay->turn.advance_us);
+    const bool has_news =
+        has_arrived(feeds->accepted) || (has_arrived(feeds->changes) && !feeds->is_held);
     return has_news ? 0 : relay->chores_us;
 }
 
@@ -211,25 +269,4 @@ void cr_relay_wait(struct cr_relay *relay, uint64_t until_us)
     (void)poll(fds, CR_COUNT_OF(fds), (int)((cr_max(until_us, now_us) - now_us + 999) / 1000));
     for (size_t i = 0; i < CR_COUNT_OF(clients); i++)
         cr_client_run(clients[i]);
-}
-
-void cr_relay_request_key(struct cr_relay *relay, const struct cr_record_key *key)
-{
-    cr_relay_note_change(relay, key, false);
-}
-
-bool cr_relay_import_now(struct cr_relay *relay, uint64_t *commit)
-{
-    struct cr_link *link = relay->link;
-    if (cr_link_read(link) != CR_FOUND) return false;
-    relay->node = cr_source_next(relay->source, relay->node);
-    /* An open link may take the import with the table that it has. */
-    if (!cr_relay_keep_up(relay) && link->state != CR_LINK_OPEN) return false;
-    if (link->state != CR_LINK_OPEN)
-        return cr_link_fail(link, "the link is %s", cr_client_text(link->status, "state"));
-    if (!cr_source_present(relay->source, &relay->commit_least, link->why) ||
-        !cr_relay_import(relay))
-        return false;
-    *commit = relay->commit_least;
-    return true;
 }

@@ -18,6 +18,7 @@ struct cr_relay_config {
     const struct cr_client_key *key;
     const char *account; /* the id of the sender, in hexadecimal */
     const char *scratch; /* the beginning of the keys of its own records */
+    bool takes_turns;    /* it begins by waiting for another relayer */
 };
 
 /* NULL: out of memory. */
@@ -36,6 +37,11 @@ void cr_relay_wait(struct cr_relay *relay, uint64_t until_us);
 /* ---- single imports, instead of steps ---- */
 
 void cr_relay_request_key(struct cr_relay *relay, const struct cr_record_key *key);
+/* After the requests: stores each transaction in this folder of pending ones before it is sent, and
+ * goes on with one that an earlier run has left for the same keys. False: it cannot. */
+CR_MUST_CHECK bool cr_relay_keep_pending(struct cr_relay *relay, const char *folder);
+/* The id of a transaction whose outcome is unknown, or NULL. */
+const char *cr_relay_open_transaction(const struct cr_relay *relay);
 /* Makes one attempt to import the requested keys as they are now. True: the link has them all, as
  * of *commit or later. */
 CR_MUST_CHECK bool cr_relay_import_now(struct cr_relay *relay, uint64_t *commit);

@@ -8,9 +8,10 @@
 #include "client/trace.h"
 #include "ledger/ledger.h"
 #include "link/relay_internal.h"
+#include "os/clock.h"
+#include "os/report.h"
 
 enum {
-    TIMEOUT_MS = 20 * 1000,
     PART_BYTES = CR_STATE_VALUE_BYTES_MAX,
     /* With their deletes and the calls they fit a transaction that runs code. */
     PARTS_BESIDE_CALL = (CR_STEPS_RUN_MAX - 1 - CR_RELAY_CALLS_BEFORE_MAX) / 2,
@@ -42,23 +43,95 @@ json_t *cr_relay_small_call(const struct cr_relay *relay, const char *function,
 
 /* ---- one transaction ---- */
 
-static bool await_outcome(struct cr_relay *relay, const struct cr_bytes *tx)
+static enum cr_outcome await_outcome(struct cr_relay *relay, const struct cr_bytes *tx)
 {
     struct cr_link *link = relay->link;
     struct cr_call_result result;
     struct cr_call *call;
     /* Proofs are public, and no stranger's collection may hold them up. */
     cr_client_set_unguarded(link->home, true);
-    if (cr_client_submit(link->home, tx, 1, TIMEOUT_MS, &call) != CR_OK)
-        return cr_link_fail(link, "%s", cr_client_error(link->home));
+    if (cr_client_submit(link->home, tx, 1, relay->sent.timeout_ms, &call) != CR_OK) {
+        (void)cr_link_fail(link, "%s", cr_client_error(link->home));
+        return CR_OUTCOME_OPEN;
+    }
     const enum cr_err err = cr_call_wait(call);
-    const bool is_final = cr_call_outcome(call, 0, &result) == CR_OUTCOME_FINAL;
-    if (!is_final) {
+    const enum cr_outcome outcome = cr_call_outcome(call, 0, &result);
+    if (outcome != CR_OUTCOME_FINAL) {
         (void)cr_link_fail(link, "the transaction %s is not final: %s", result.id,
                            err == CR_OK || result.result[0] ? result.result : cr_call_error(call));
     }
     cr_call_free(call);
-    return is_final;
+    return outcome;
+}
+
+static struct cr_tx note_sent(struct cr_relay *relay, const struct cr_bytes *signed_tx)
+{
+    struct cr_tx tx;
+    CR_ASSERT(cr_tx_decode(signed_tx->bytes, signed_tx->count, &tx) == CR_OK);
+    relay->sent.ids[relay->sent.count++ % CR_RELAY_SENT_MAX] = tx.id;
+    return tx;
+}
+
+bool cr_relay_has_sent(const struct cr_relay *relay, const struct cr_hash *id)
+{
+    for (uint64_t i = 0; i < cr_min(relay->sent.count, CR_RELAY_SENT_MAX); i++)
+        if (cr_hash_equal(&relay->sent.ids[i], id)) return true;
+    return false;
+}
+
+bool cr_relay_hold_open(struct cr_relay *relay, const struct cr_bytes *tx)
+{
+    CR_ASSERT(relay->sent.open.bytes == NULL);
+    const struct cr_hash id = note_sent(relay, tx).id;
+    relay->sent.open = (struct cr_bytes){malloc(tx->count), tx->count};
+    if (relay->sent.open.bytes == NULL) return cr_link_fail(relay->link, "out of memory");
+    memcpy(relay->sent.open.bytes, tx->bytes, tx->count);
+    cr_hex_encode(id.bytes, sizeof id.bytes, relay->sent.open_id);
+    relay->sent.give_up_us = cr_now_us() + UINT64_C(1000) * CR_LINK_SKEW_MS;
+    return true;
+}
+
+/* It gives up when the proofs in the transaction have become too old for the link. */
+bool cr_relay_settle(struct cr_relay *relay)
+{
+    if (relay->sent.open.bytes == NULL) return true;
+    if (await_outcome(relay, &relay->sent.open) == CR_OUTCOME_OPEN &&
+        cr_now_us() < relay->sent.give_up_us)
+        return false;
+    free(relay->sent.open.bytes);
+    relay->sent.open.bytes = NULL;
+    return true;
+}
+
+/* Only a fee is at stake, so the transaction is sent even if this fails. */
+static void store_pending(struct cr_relay *relay, const struct cr_tx *tx, const uint8_t *bytes)
+{
+    struct cr_pending *file = relay->single.file;
+    char folder[sizeof file->folder], name[sizeof file->name];
+    memcpy(folder, file->folder, sizeof folder);
+    memcpy(name, file->name, sizeof name);
+    json_t *purpose =
+        json_pack("[{s:s, s:s, s:s, s:o}]", "op", "call", "contract", relay->link->id, "function",
+                  "import", "source_commit", cr_json_number(relay->single.commit));
+    const enum cr_err err = file->fd >= 0
+                                ? cr_pending_replace(file, tx, bytes)
+                                : cr_pending_create(folder, name, tx, bytes, purpose, false, file);
+    json_decref(purpose);
+    if (err == CR_OK || err == CR_ERR_BUSY) return; /* busy: the same command runs twice */
+    cr_report(CR_LOG_LEVEL_ERROR, "link", "not-stored",
+              "text=\"a repetition may pay again: the pending file cannot be written: %s\"",
+              cr_pending_error_text(err));
+}
+
+/* A freeze or a clean-up may pass an open transaction, and does not take its place. */
+static bool send_signed(struct cr_relay *relay, const struct cr_bytes *signed_tx)
+{
+    const struct cr_tx tx = note_sent(relay, signed_tx);
+    const bool is_alone = relay->sent.open.bytes == NULL;
+    if (is_alone && relay->single.file != NULL) store_pending(relay, &tx, signed_tx->bytes);
+    const enum cr_outcome outcome = await_outcome(relay, signed_tx);
+    if (is_alone && outcome == CR_OUTCOME_OPEN) (void)cr_relay_hold_open(relay, signed_tx);
+    return outcome == CR_OUTCOME_FINAL;
 }
 
 static bool has_result(const json_t *trial, enum cr_result result)
@@ -151,7 +224,7 @@ bool cr_relay_submit(struct cr_relay *relay, json_t *operations)
     const struct cr_tx_file file = {.operations = operations};
     struct cr_bytes tx = {0};
     if (operations == NULL) return cr_link_fail(relay->link, "out of memory");
-    const bool is_final = sign_with_fuel(relay, &file, &tx) && await_outcome(relay, &tx);
+    const bool is_final = sign_with_fuel(relay, &file, &tx) && send_signed(relay, &tx);
     free(tx.bytes);
     json_decref(operations);
     return is_final;

@@ -8,6 +8,8 @@
 
 enum verdict { UNKNOWN, CONFIRMED, CONTRADICTED, VERDICTS };
 
+enum { EPOCH_LAG_MS = 2000 }; /* the status of a node may name a new epoch a little late */
+
 static void remove_unchecked(struct cr_relay *relay, uint32_t index)
 {
     CR_ASSERT(index < relay->unchecked_count);
@@ -20,11 +22,32 @@ void cr_relay_note_accepted(struct cr_relay *relay, const struct cr_link_commit 
 {
     const uint32_t count = relay->unchecked_count;
     if (!relay->is_watcher) return;
-    if (count > 0 && !accepted->is_impossible &&
+    if (count > 0 && !accepted->is_impossible && accepted->epoch == 0 &&
         cr_hash_equal(&relay->unchecked[count - 1].effects_digest, &accepted->effects_digest))
         return;
     if (count == CR_RELAY_UNCHECKED_MAX) remove_unchecked(relay, count / 2); /* no node answers */
     relay->unchecked[relay->unchecked_count++] = *accepted;
+}
+
+/* A true summary does not make the table of an `advance` true. The origin covers both. */
+void cr_relay_note_held_epoch(struct cr_relay *relay)
+{
+    const struct cr_link *link = relay->link;
+    if (!relay->is_watcher || cr_hash_equal(&relay->watched_origin, &link->origin)) return;
+    const struct cr_link_commit held = {.index = link->epoch_commit,
+                                        .time_ms = link->expires_ms - link->period_ms,
+                                        .epoch = link->epoch,
+                                        .origin = link->origin};
+    relay->watched_origin = link->origin;
+    cr_relay_note_accepted(relay, &held);
+}
+
+/* The caller owns the answer. NULL: there is none. */
+static json_t *fetch_json(struct cr_relay *relay, uint32_t node, const char *path)
+{
+    struct cr_read read;
+    (void)!cr_read(relay->source, CR_SOURCE_GET(node, path), &read);
+    return cr_read_take(&read);
 }
 
 /* False: the node does not show this commit, which says nothing about whether it exists. */
@@ -72,14 +95,62 @@ static enum verdict judge_missing(struct cr_relay *relay, uint32_t node,
     return commit.time_ms > accepted->time_ms ? CONTRADICTED : UNKNOWN;
 }
 
-static enum verdict judge_at(struct cr_relay *relay, uint32_t node,
-                             const struct cr_link_commit *accepted)
+static enum verdict judge_commit(struct cr_relay *relay, uint32_t node,
+                                 const struct cr_link_commit *accepted)
 {
     struct cr_link_commit commit;
     if (!fetch_commit(relay, node, accepted->index, &commit))
         return judge_missing(relay, node, accepted);
     const bool is_same = cr_hash_equal(&commit.effects_digest, &accepted->effects_digest);
     return is_same ? CONFIRMED : CONTRADICTED;
+}
+
+/* A node that is past the time at which the epoch has begun must have reached that epoch. */
+static enum verdict judge_missing_epoch(struct cr_relay *relay, uint32_t node,
+                                        const struct cr_link_commit *accepted)
+{
+    struct cr_link_commit commit;
+    uint64_t epoch, newest;
+    json_t *status = fetch_json(relay, node, "/v1/node/status");
+    const bool is_earlier = json_is_true(json_object_get(status, "ready")) &&
+                            cr_link_read_number(status, "commit_index", &newest) &&
+                            cr_link_read_number(status, "epoch", &epoch) && epoch < accepted->epoch;
+    json_decref(status);
+    if (!is_earlier || !fetch_commit(relay, node, newest, &commit)) return UNKNOWN;
+    return commit.time_ms > accepted->time_ms + EPOCH_LAG_MS ? CONTRADICTED : UNKNOWN;
+}
+
+static enum verdict judge_epoch(struct cr_relay *relay, uint32_t node,
+                                const struct cr_link_commit *accepted)
+{
+    char path[48];
+    struct cr_hash origin;
+    (void)snprintf(path, sizeof path, "/v1/epochs/%" PRIu64, accepted->epoch);
+    json_t *certificate = fetch_json(relay, node, path);
+    const bool is_known = cr_client_number(certificate, "epoch") == accepted->epoch &&
+                          cr_link_read_hash(certificate, "origin", &origin);
+    json_decref(certificate);
+    if (!is_known) return judge_missing_epoch(relay, node, accepted);
+    return cr_hash_equal(&origin, &accepted->origin) ? CONFIRMED : CONTRADICTED;
+}
+
+static bool serves_source(struct cr_relay *relay, uint32_t node)
+{
+    struct cr_hash id;
+    json_t *status = fetch_json(relay, node, "/v1/node/status");
+    const bool is_named = cr_link_read_hash(status, "genesis_id", &id);
+    json_decref(status);
+    return is_named && cr_hash_equal(&id, &relay->link->genesis_id);
+}
+
+/* A node of another network contradicts everything, and a proxy may drop the header by which the
+ * client would refuse it. */
+static enum verdict judge_at(struct cr_relay *relay, uint32_t node,
+                             const struct cr_link_commit *accepted)
+{
+    const enum verdict verdict = accepted->epoch > 0 ? judge_epoch(relay, node, accepted)
+                                                     : judge_commit(relay, node, accepted);
+    return verdict == CONTRADICTED && !serves_source(relay, node) ? UNKNOWN : verdict;
 }
 
 /* All nodes are asked, because after a fork some of them confirm the commit. */

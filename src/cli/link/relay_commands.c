@@ -41,6 +41,20 @@ static int load_key(const char *path)
     return given.account != NULL ? cr_cli_account_hex(given.account, the.account) : CR_EXIT_OK;
 }
 
+/* Makes the client refuse nodes of any other network than the link's source. */
+static int pin_source(void)
+{
+    struct cr_credentials *known = &the.source.client->pool.credentials;
+    char chain[sizeof known->chain];
+    cr_hex_encode(the.link.genesis_id.bytes, CR_TX_CHAIN_BYTES, chain);
+    if (known->chain[0] != 0 && strcmp(known->chain, chain) != 0) {
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--from: this is not the link's source; 'creto link show' names that");
+    }
+    memcpy(known->chain, chain, sizeof chain);
+    return CR_EXIT_OK;
+}
+
 /* -1: go on. Else the exit code. */
 static int open_relay(const struct cr_command *command, int words, char **word, bool lasts)
 {
@@ -66,12 +80,14 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
     if (code == CR_EXIT_OK) code = cr_source_open(&given.source, &given.home, &the.source);
     if (code == CR_EXIT_OK)
         code = cr_link_open(&the.link, given.words.list[0], &given.home, &the.home);
+    if (code == CR_EXIT_OK) code = pin_source();
     if (code != CR_EXIT_OK) return code;
     const struct cr_relay_config config = {.link = &the.link,
                                            .source = the.source.client,
                                            .key = the.key,
                                            .account = the.account,
-                                           .scratch = given.scratch};
+                                           .scratch = given.scratch,
+                                           .takes_turns = lasts};
     the.relay = cr_relay_open(&config);
     return the.relay != NULL ? -1 : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
 }
@@ -93,6 +109,25 @@ static int run_relay(const struct cr_command *command, int words, char **word)
         cr_relay_wait(the.relay, cr_relay_step(the.relay));
 }
 
+static void keep_pending(void)
+{
+    char folder[CR_PATH_BYTES_MAX];
+    const bool has_folder =
+        cr_cli_data_folder("pending", folder) && cr_cli_make_folder(folder) == CR_OK;
+    if (has_folder && cr_relay_keep_pending(the.relay, folder)) return;
+    (void)cr_cli_fail(CR_EXIT_OK, "warning: a repetition of this command may pay again: %s",
+                      has_folder ? the.link.why : "there is no folder for pending transactions");
+}
+
+static int fail_unknown(void)
+{
+    const char *id = cr_relay_open_transaction(the.relay);
+    if (id == NULL) return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", the.link.why);
+    return cr_cli_fail(CR_EXIT_UNKNOWN,
+                       "%s; run the same command again, which goes on with the transaction %s",
+                       the.link.why, id);
+}
+
 static int run_import(const struct cr_command *command, int words, char **word)
 {
     const struct cr_link *link = &the.link;
@@ -103,12 +138,13 @@ static int run_import(const struct cr_command *command, int words, char **word)
         if (!cr_link_read_key(link, given.words.list[i], &key)) return CR_EXIT_USAGE;
         cr_relay_request_key(the.relay, &key);
     }
+    keep_pending();
     cr_report_level(CR_LOG_LEVEL_ERROR);
     const uint64_t until_us = cr_now_us() + IMPORT_US;
     uint64_t commit;
     while (!cr_relay_import_now(the.relay, &commit)) {
         if (link->state >= CR_LINK_FROZEN) return cr_link_fail_closed(link);
-        if (cr_now_us() >= until_us) return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", link->why);
+        if (cr_now_us() >= until_us) return fail_unknown();
         cr_progress("trying again: %s", link->why);
         cr_relay_wait(the.relay, cr_now_us() + RETRY_US);
     }

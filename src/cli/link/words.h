@@ -20,11 +20,17 @@ bool cr_link_read_key(const struct cr_link *link, const char *word, struct cr_re
 /* The ids of accounts, for an input. NULL: it has printed a failure, and set *code. */
 json_t *cr_link_accounts(const struct cr_words *words, int *code);
 
-#define CR_OPT_SOURCE(nodes) \
-    CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source, or its context")
+#define CR_OPT_SOURCE(nodes)                                                                \
+    CR_OPT_TEXT("from", "URL[,URL]", &(nodes)->api, "nodes of the source, or its context"), \
+        CR_OPT_TEXT("from-token-file", "FILE", &(nodes)->client.token_file,                 \
+                    "--token-file for the source alone"),                                   \
+        CR_OPT_TEXT("from-ca-file", "FILE", &(nodes)->client.ca_file,                       \
+                    "--ca-file for the source alone"),                                      \
+        CR_OPT_TEXT("from-cert-file", "FILE", &(nodes)->client.cert_file,                   \
+                    "--cert-file for the source alone")
 /* The context that --from names. NULL: it has URLs, or *code is set. */
 const struct cr_user_context *cr_source_context(const struct cr_nodes *nodes, int *code);
-/* Opens a second client, with the files for access that `home` names. Returns the exit code. */
+/* Opens a second client, by default with the files for access of `home`. Returns the exit code. */
 int cr_source_open(struct cr_nodes *nodes, const struct cr_nodes *home, struct cr_urls *out);
 
 #endif

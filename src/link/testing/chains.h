@@ -101,11 +101,17 @@ static inline bool is_repeated(const struct mock *mock)
     return false;
 }
 
+/* The route of epoch 9 is not that of epoch 90. */
+static inline bool is_on_route(const char *path, const struct route *route)
+{
+    const size_t count = strlen(route->path);
+    return strncmp(path, route->path, count) == 0 && strspn(path + count - 1, "0123456789") < 2;
+}
+
 static inline void answer_by_route(struct mock *mock, const char *path)
 {
     const struct route *route = &routes[routes_count - 1];
-    while (strncmp(path, route->path, strlen(route->path)) != 0 ||
-           (route->node != EVERY_NODE && &mocks[route->node] != mock))
+    while (!is_on_route(path, route) || (route->node != EVERY_NODE && &mocks[route->node] != mock))
         route--;
     if (strstr(path, "/v1/transactions?") && !is_repeated(mock)) note_transaction(mock);
     free(last_answer);
@@ -229,7 +235,7 @@ static inline json_t *serve_epoch(uint64_t number, uint32_t signers)
     json_object_set_new(json, "effects_digest", cr_json_id(&c.epoch.effects_digest));
     json_object_set_new(json, "validators_hash", cr_json_id(&c.epoch.committee));
     json_object_set_new(json, "settings", cr_json_id(&zero));
-    (void)snprintf(path, sizeof path, "/v1/epochs/%llu?", (unsigned long long)number);
+    (void)snprintf(path, sizeof path, "/v1/epochs/%llu", (unsigned long long)number);
     serve(path, json_incref(json));
     return serve("/v1/epochs/latest", json)->answer;
 }
@@ -301,6 +307,7 @@ static inline void start_relay(uint32_t nodes)
         add((uint8_t)node, NULL)->prepare = answer_by_route;
     memset(&pool->credentials.genesis_id, 0x11, CR_HASH_BYTES); /* ONES */
     make_source(SEATS, SEATS);
+    source.genesis_id = pool->credentials.genesis_id;
     memset(&sent, 0, sizeof sent);
     refuse("/", 404);
     serve_height(source.commit);

@@ -31,7 +31,7 @@ HINTS = {
 SKIPPED_ROUTES = {
     # It takes these from another node in each turn, so no lie is sure to arrive. "link import" has the same code.
     "link relay": {"/v1/epochs/{epoch}", "/v1/cosigners", "/v1/proofs", "/v1/tlog/state", "/v1/state",
-                   "/v1/contracts/{id}"},
+                   "/v1/contracts/{id}", "/v1/settings", "/v1/prefixes/{key}"},
 }
 
 # A liar can make a client update its context earlier than it would. So only invented values count in these files.

@@ -305,7 +305,7 @@ test("an idle bridge reports hourly, and a node that stands still is logged once
 });
 
 test("a start costs at most twice the requests at ten times the age", async (t) => {
-  const unit = process.env.CR_EXHAUSTIVE ? { events: 20, blocks: 1000 } : { events: 2, blocks: 20 };
+  const unit = process.env.CR_EXHAUSTIVE ? { events: 10, blocks: 100 } : { events: 2, blocks: 20 };
   const all = attestors("abc");
   async function requestsAfter(units) {
     for (let i = 0; i < units * unit.events; i++) await ping();

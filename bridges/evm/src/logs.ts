@@ -190,13 +190,14 @@ export class LogReader {
 
   /** Undefined: the node does not find it. With its block, that needs no index. */
   async receipt(transaction: Hex, block?: number): Promise<Receipt | undefined> {
-    if (block === undefined) return this.#indexed(transaction);
     const indexed = await this.#indexed(transaction, block).catch((error) => {
-      if (!isRefusal(error)) throw error;
+      if (block === undefined || !isRefusal(error)) throw error;
+      return undefined;
     });
-    if (indexed?.logs.length) return indexed;
-    const listed = await this.#listed(await this.header(block));
-    return listed.get(transaction) ?? indexed ?? undefined;
+    const known = block ?? indexed?.block;
+    if (indexed?.logs.length || known === undefined) return indexed;
+    const listed = await this.#listed(await this.header(known));
+    return listed.get(transaction) ?? indexed;
   }
 
   /** By eth_getBlockReceipts, which not all nodes have. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The progress of a bridge in the ledger: each attestor reports the blocks whose events have all
-// arrived (docs/spec/attestor-events.md). Reports are plain records, so any contract version works.
+// arrived (docs/spec/attestor-events.md). Reports are plain records, so old contracts work, too.
 import { keccak256, stringToBytes, verifyMessage } from "viem";
 import type { Self } from "./attestor.js";
 import type { Attestor, Bridge } from "./bridge.js";
@@ -100,7 +100,7 @@ export async function writeReport(self: Self, set: number, { block, done }: Repo
   if (state !== "final") throw new Error(`the report ${key} has failed in Creto: ${result}`);
 }
 
-/** Lets the scans skip what more than a third of a set reports. False: no quorum has reported. */
+/** Adopts what more than a third of a set reports. False: no quorum has reported. */
 async function adoptFrom(round: Round, scans: Scan[], set: number): Promise<boolean> {
   const { bridge } = round.self;
   const reports = await reportsOf(bridge, set);

@@ -19,7 +19,7 @@ export const requestsOf = (bridge: Bridge) => `evm/${bridge.id}/look/`;
 interface Hint {
   transaction: Hex;
   block?: number;
-  /** The places of its voters. All requests share one source, because anybody can make accounts. */
+  /** The places of its voters. All requests share one source, because accounts are cheap. */
   sources: (number | "request")[];
   version: number;
 }

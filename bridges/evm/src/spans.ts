@@ -4,7 +4,7 @@
 /** Both ends belong to it. */
 export type Range = [first: number, last: number];
 
-/** What a span still needs, from the least to the most thorough: readings of its logs, or blooms. */
+/** What a span still needs, the most thorough last: readings of its logs, or blooms. */
 const CHECKS = ["once", "twice", "blooms"] as const;
 export type Check = (typeof CHECKS)[number];
 
@@ -56,7 +56,7 @@ export function bounded(spans: Span[]): Span[] {
   return sorted;
 }
 
-/** The blocks that are in at least `least` of the lists. A list counts once, whatever it repeats. */
+/** The blocks that are in at least `least` of the lists. Each list counts only once. */
 export function agreed(lists: Range[][], least: number): Range[] {
   const edges = new Set(lists.flat().flatMap(([first, last]) => [first, last + 1]));
   const ranges: Range[] = [];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // No event is lost or held up by a bad node or a hostile attestor. Voters run round by round with a
-// virtual clock, behind a proxy with scripted faults. Each test has a new contract of release 0.4.0.
+// virtual clock, behind a proxy with scripted faults. Each test has a new contract of 0.4.0.
 import assert from "node:assert/strict";
 import { subscribe } from "node:diagnostics_channel";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -97,7 +97,7 @@ function attestor(name, folder = mkdtempSync(world.path(name))) {
 }
 const attestors = (names) => [...names].map((name) => attestor(name));
 
-/** Each works until it has no more to do, and then time passes. The last failure stays in `error`. */
+/** Each does all that is due, and then time passes. The last failure stays in `error`. */
 async function rounds(count, all, pauseMs = 20_000) {
   for (let round = 0; round < count; round++, now += pauseMs) {
     for (const each of all) {
@@ -249,6 +249,8 @@ test("anybody can ask for a transaction, and repeating that pays nothing", async
   const requests = async () => (await world.records(`evm/${bridge.id}`, "look")).size;
   assert.equal((await look("0x12")).code, 2);
   assert.equal((await look((await ping(2)).hash)).code, 3);
+  faults.eth_getTransactionReceipt = (raw) => ({ ...raw, logs: [] });
+  assert.equal((await look(event.hash)).code, 5);
   faults.eth_getTransactionReceipt = () => null;
   assert.match((await look(event.hash)).stderr, /--block/);
   for (const _ of ["first", "again"])

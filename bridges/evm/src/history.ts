@@ -2,8 +2,9 @@
 // An attestor halts when one of the two chains abandons what was final.
 import type { Self } from "./attestor.js";
 import { acrossEras, type Client, chainOf, eraOf } from "./creto.js";
-import { Failure, HALTED } from "./errors.js";
-import { withBackOff } from "./logs.js";
+import { Failure, HALTED, log } from "./errors.js";
+import type { Block, Evm } from "./evm.js";
+import { isPruned, withBackOff } from "./logs.js";
 import type { Entry, Progress } from "./progress.js";
 
 /** Prints the keys of the entries that the present history no longer has. */
@@ -22,18 +23,29 @@ async function halt(
   );
 }
 
+/** A block that the node has pruned can never be compared again, so it must not block the votes. */
+async function hasChanged(evm: Evm, { number, hash }: Block): Promise<boolean> {
+  try {
+    return (await withBackOff(() => evm.block(number))).hash !== hash;
+  } catch (error) {
+    if (!isPruned(error)) throw error;
+    log("warn", "unchecked", `block=${number} text="the EVM node has pruned this final block"`);
+    return false;
+  }
+}
+
 /** Returns the final block. */
 export async function checkEvm(self: Self): Promise<number> {
   const { evm, chain } = self.bridge;
   const { saved } = self.progress;
-  const hashOf = async (block: number) => (await withBackOff(() => evm.block(block))).hash;
   const final = await withBackOff(() => evm.finalBlock(chain.depth));
-  if (saved.final && (await hashOf(saved.final.number)) !== saved.final.hash) {
-    const hashes = new Map<number, string>();
+  if (saved.final && (await hasChanged(evm, saved.final))) {
+    const changed = new Map<string, boolean>();
     const isLost = async (entry: Entry) => {
       if (!("block" in entry)) return false;
-      if (!hashes.has(entry.block)) hashes.set(entry.block, await hashOf(entry.block));
-      return hashes.get(entry.block) !== entry.hash;
+      const { block: number, hash } = entry;
+      if (!changed.has(hash)) changed.set(hash, await hasChanged(evm, { number, hash }));
+      return changed.get(hash) === true;
     };
     await halt(
       self.progress,

@@ -62,6 +62,8 @@ function refusalOf(error: unknown): { status?: number; headers?: Headers } | und
 
 export const isRefusal = (error: unknown) => refusalOf(error) !== undefined;
 
+export const isPruned = (error: unknown) => isRefusal(error) && /pruned/i.test(explain(error));
+
 /** Providers use the code -32005 for rates and for sizes, so the text decides. */
 const isThrottling = (error: unknown) =>
   refusalOf(error)?.status === 429 || /\brate\b|too many requests|per second/i.test(explain(error));

@@ -93,7 +93,7 @@ async function ping(number = 1) {
 
 function attestor(name, folder = mkdtempSync(world.path(name))) {
   const self = { ...members[name], bridge, progress: new Progress(folder, bridge.id) };
-  return { self, folder, voter: new Voter(self), stderr: "" };
+  return { self, folder, voter: new Voter(self), stdout: "", stderr: "" };
 }
 const attestors = (names) => [...names].map((name) => attestor(name));
 
@@ -203,6 +203,20 @@ test("a filter from pruned blocks holds up nothing that the node still has", asy
   faults = { eth_getLogs: faults.eth_getLogs };
   await rounds(2, [a]);
   assert.ok(await hasVotes(pruned));
+});
+
+test("a pruned final block holds up no vote, and a changed one halts the attestor", async () => {
+  const [a, old] = [attestor("a"), await ping()];
+  await rounds(1, [a]);
+  const event = await ping();
+  const unlessOld = (block) => (Number(block.number) > old.block ? block : refuse("pruned"));
+  faults.eth_getBlockByNumber = unlessOld;
+  await rounds(1, [a]);
+  assert.ok(await hasVotes(event));
+  assert.match(a.stderr, /event=unchecked/);
+  faults.eth_getBlockByNumber = (block) => ({ ...unlessOld(block), hash: word(1) });
+  await rounds(1, [a]);
+  assert.deepEqual([a.error.code, a.stdout], [8, `in/${event.hash}/0\n`]);
 });
 
 test("a cap of 10 blocks is learnt, and 429 makes it wait", async (t) => {

@@ -6,6 +6,7 @@ import { bytesOf } from "../dist/bridges/evm/src/creto.js";
 import { artifact } from "../dist/bridges/evm/src/evm.js";
 import { matches } from "../dist/bridges/evm/src/filters.js";
 import { clientOf, contextOf } from "../dist/bridges/evm/src/options.js";
+import { isUntried } from "../dist/bridges/evm/src/sets.js";
 
 /** Returns why the tokens could stay in the escrow for ever, or nothing. */
 export async function obstacleOf(evm, address, judge, options) {
@@ -32,5 +33,11 @@ export async function obstacleOf(evm, address, judge, options) {
     return `the contract ${judge} cannot be a judge; name the account or group that decides`;
   if (!(await client.account(judge)) && !(await client.contract(judge)))
     return `the judge ${judge} does not exist in Creto; check the id, or register it`;
+  if (await isUntried(bridge)) {
+    console.error(
+      "creto-evm-escrow: warning: too few attestors have proved their keys, so deposits may " +
+        "never come back; the admin checks that by 'creto-evm set'",
+    );
+  }
   return undefined;
 }

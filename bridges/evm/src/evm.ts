@@ -154,8 +154,13 @@ export class Evm {
     return this.#payerOf(by).send({ step: functionName, to, data, abi });
   }
 
-  read<T>([name, address]: Deployed, functionName: string, args: unknown[] = []): Promise<T> {
-    const call = { abi: artifact(name).abi, address, functionName, args };
+  read<T>(
+    [name, address]: Deployed,
+    functionName: string,
+    args: unknown[] = [],
+    blockNumber?: bigint,
+  ): Promise<T> {
+    const call = { abi: artifact(name).abi, address, functionName, args, blockNumber };
     return this.reader.readContract(call) as Promise<T>;
   }
 }

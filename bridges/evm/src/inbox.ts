@@ -72,6 +72,8 @@ export class Inbox {
     readonly address: Address,
     readonly chainId: number,
     readonly genesis: Hex,
+    /** Absent: each read is of the newest block. */
+    readonly block?: bigint,
   ) {}
 
   static async open(evm: Evm, address: Address): Promise<Inbox> {
@@ -79,8 +81,14 @@ export class Inbox {
     return new Inbox(evm, address, await evm.reader.getChainId(), genesis);
   }
 
+  /** Behind one URL, several nodes may each have another newest block. */
+  async atOneBlock(): Promise<Inbox> {
+    const { number } = await this.evm.block("latest");
+    return new Inbox(this.evm, this.address, this.chainId, this.genesis, BigInt(number));
+  }
+
   read<T>(name: string, args: unknown[] = []): Promise<T> {
-    return this.evm.read<T>(["Inbox", this.address], name, args);
+    return this.evm.read<T>(["Inbox", this.address], name, args, this.block);
   }
 
   write(payer: Paying, name: string, args: unknown[]) {

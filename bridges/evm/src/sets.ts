@@ -8,7 +8,7 @@ import { type Attestor, Bridge, nameOf } from "./bridge.js";
 import { bytesOf, chainOf } from "./creto.js";
 import { CONFLICT, Failure, log, UNKNOWN } from "./errors.js";
 import type { Paying } from "./evm.js";
-import { encodeSet, type Message, OWN, ownMessage, type Sets } from "./inbox.js";
+import { encodeSet, type Inbox, type Message, OWN, ownMessage, type Sets } from "./inbox.js";
 import { evmKeyOf, needed, numberOf, type Options } from "./options.js";
 import { Payer, paying } from "./payer.js";
 
@@ -121,20 +121,20 @@ export async function unprovenOf(bridge: Bridge, set: bigint): Promise<Attestor[
   return unproven;
 }
 
-async function hasSameMembers(bridge: Bridge, set: bigint, size: number): Promise<boolean> {
+async function hasSameMembers(bridge: Bridge, inbox: Inbox, set: bigint, size: number) {
   const addresses = addressesOf(await membersOf(bridge, set));
-  const known = await Promise.all(addresses.map((each) => bridge.inbox.isAttestor(set, each)));
+  const known = await Promise.all(addresses.map((each) => inbox.isAttestor(set, each)));
   return addresses.length === size && !known.includes(false);
 }
 
-export async function standingOf(bridge: Bridge): Promise<Standing> {
-  const sets = await bridge.inbox.sets(); // first, so that Creto is not behind merely by time
+async function compare(bridge: Bridge, inbox: Inbox): Promise<Standing> {
+  const sets = await inbox.sets(); // first, so that Creto is not behind merely by time
   const number = await newestOf(bridge);
   const hasNext = sets.nextNumber > 0n;
   const [last, size] = hasNext ? [sets.nextNumber, sets.nextSize] : [sets.number, sets.size];
   if (number > last) return { number, sets, state: "waiting" };
   const isDropped = hasNext && sets.nextFrom === 0n;
-  if (number === last && !isDropped && (await hasSameMembers(bridge, number, size)))
+  if (number === last && !isDropped && (await hasSameMembers(bridge, inbox, number, size)))
     return { number, sets, state: hasNext ? "chosen" : "in-force" };
   const cause = isDropped
     ? `a stop has dropped set ${last}`
@@ -142,6 +142,19 @@ export async function standingOf(bridge: Bridge): Promise<Standing> {
   const times = number < last ? ` ${last + 1n - number} times, up to set ${last + 1n}` : "";
   const problem = `${cause}; the admin must name a new one${times}`;
   return { number, sets, state: "conflict", problem };
+}
+
+/** A conflict counts only if one block shows it. */
+export async function standingOf(bridge: Bridge): Promise<Standing> {
+  const standing = await compare(bridge, bridge.inbox);
+  return standing.problem ? compare(bridge, await bridge.inbox.atOneBlock()) : standing;
+}
+
+/** Whether the inbox has its first set, of which no quorum has proved its keys. */
+export async function isUntried(bridge: Bridge): Promise<boolean> {
+  const { number, size } = await bridge.inbox.sets();
+  if (number > 1n || !(await takesProofs(bridge, number))) return false;
+  return 3 * (await unprovenOf(bridge, number)).length >= size;
 }
 
 // ---- creto-evm set ----

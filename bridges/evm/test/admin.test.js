@@ -9,6 +9,7 @@ import { RunningAttestor } from "../dist/bridges/evm/src/attest.js";
 import { Bridge, nameOf } from "../dist/bridges/evm/src/bridge.js";
 import { chainOf } from "../dist/bridges/evm/src/creto.js";
 import { OWN, ownMessage } from "../dist/bridges/evm/src/inbox.js";
+import { standingOf } from "../dist/bridges/evm/src/sets.js";
 import { until } from "./chain.js";
 import { runEscrow, runEvm } from "./commands.js";
 import { deployReleased, releasedModule } from "./released.js";
@@ -182,8 +183,11 @@ async function expectMistypedKey(bridge) {
 test("a mistyped key is found in the first set, and no later set with it is signed", async () => {
   const attestor = [..."abcx"].map((name) => world.path(`${name}.json`));
   const bridge = await world.newBridge({ file: "keys.json", attestor });
+  const words = ["deposit", (await newMarket(bridge)).escrow, seller, 1, admin.account, nodes];
+  await exits(0, runEscrow(world.options.payer, words), /too few attestors have proved/);
   await attest(bridge, "abce");
   await expectMistypedKey(bridge);
+  await exits(0, runEscrow(world.options.payer, words), /^(?!.*too few attestors)/s);
   await configure(bridge, asSet("cbax"));
   await expectMistypedKey(bridge);
   stopAttestors();
@@ -193,6 +197,14 @@ test("a mistyped key is found in the first set, and no later set with it is sign
   assert.equal(signed.size, 0);
   await configure(bridge, asSet("abce"));
   await handOver(bridge);
+});
+
+test("answers of a node that lags make no conflict", async () => {
+  const bridge = await world.newBridge({ file: "lag.json" });
+  const read = bridge.evm.read.bind(bridge.evm);
+  bridge.evm.read = async (contract, name, args, block) =>
+    name === "isAttestor" && block === undefined ? false : read(contract, name, args, block);
+  assert.equal((await standingOf(bridge)).state, "in-force");
 });
 
 // ---- from 0.4.0 ----

@@ -68,6 +68,10 @@ export class RewindingInbox extends Inbox {
     });
   }
 
+  async atOneBlock() {
+    return this;
+  }
+
   read(name, args) {
     return this.ask([name, args], () => super.read(name, args));
   }

@@ -53,6 +53,7 @@ async function answer({ method, params = [] }) {
   if (data?.startsWith(toFunctionSelector("isTaken(bytes32,bytes32)")))
     await signInCreto({ caller: `0x${data.slice(10, 74)}`, id: `0x${data.slice(74)}` });
   if (method === SEND) sent.push(params[0]);
+  if (method === "eth_maxPriorityFeePerGas") return toHex(GWEI); // that of anvil follows its blocks
   const rule = rules[method] ?? rules["*"];
   return rule ? rule(...params) : ask(method, ...params);
 }

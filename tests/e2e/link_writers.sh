@@ -82,6 +82,17 @@ must 'a link reads a group' works new_link --prefix customs/ --module link.wasm
 import customs/7
 check 'the record of a member counts' works pay_if customs/7=cleared
 
+# ---- an age, beside a relayer ----
+"$creto" link relay $link --from "$CRETO_API" --key shop.key 2>relay.log &
+relayer=$!
+started+=($relayer)
+young='{"key":"customs/7","value":"cleared","age_ms":3000}'
+is_old() { [[ $("$creto" contract query $link check "$young" 2>&1) == *'too old'* ]]; }
+must 'an unchanged value gets old' wait_until 30 is_old
+check 'a condition has it imported again' wait_until 30 works pay_if customs/7=cleared --linked-age 3s
+check 'and an absence for the first time' wait_until 30 works pay_if customs/8 --linked-age 1h
+kill "$relayer"
+
 # ---- from 0.4.0 ----
 link=old.json
 must 'a link has the contract of 0.4.0' works new_link --prefix cargo/ --module old/link.wasm

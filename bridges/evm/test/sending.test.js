@@ -320,6 +320,7 @@ test("new tells a busy node from one without final blocks", async () => {
 });
 
 test("an old nonce does not pass off an equal payment as this one", async () => {
+  await evm.write(payer, token, "transfer", [seller, 1n]); // a first payment needs more gas
   const [nonce, fees] = [await nonceNow(), ["--max-fee", 9, "--tip", 1]];
   await exits(0, (await COMMANDS.pay()).run(...fees));
   const again = await COMMANDS.pay();

@@ -143,11 +143,9 @@ export async function stop([word]: string[], options: Options): Promise<void> {
   const valid = await validFor(stops);
   if (!isDone && 3 * valid.length <= size) {
     for (const signature of valid) console.log(`--signature ${signature}`);
+    const state = stopped ? "stopped before; for a further stop," : "not stopped:";
     const missing = Math.floor(size / 3) + 1 - valid.length;
-    throw new Failure(
-      UNKNOWN,
-      `${stopped ? "stopped before; for a further stop," : "not stopped:"} ${missing} more must run this, with the options above`,
-    );
+    throw new Failure(UNKNOWN, `${state} ${missing} more must run this, with the options above`);
   }
   const purpose = { words: ["stop", inbox.address, isDone ? stops - 1 : stops], isOnce: true };
   await paying(inbox.evm, evmKeyOf(needed(options, "payer")), options, purpose, async (payer) => {

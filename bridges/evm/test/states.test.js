@@ -68,6 +68,7 @@ class Game {
 
   static async start(module, deploy) {
     const game = new Game();
+    await chain.ask("evm_setAutomine", true);
     const first = addressesOf(setOf(FIRST));
     const inbox = await deploy("Inbox", [`0x${ADMIN}`, first]);
     const token = await chain.evm.deploy(buyer, "DemoToken", [1n, 0n]);

@@ -29,6 +29,7 @@ export class RewindingInbox extends Inbox {
     const { chainId, genesis } = await Inbox.open(chain.evm, address);
     const inbox = new RewindingInbox(chain.evm, address, chainId, genesis);
     [inbox.#chain, [inbox.#sender]] = [chain, await chain.ask("eth_accounts")];
+    await chain.ask("evm_setAutomine", false); // it could mine a transaction after a rewind
     inbox.state = await inbox.#identify([], { 1: members });
     return inbox;
   }

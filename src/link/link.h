@@ -49,7 +49,7 @@ struct cr_link_commit {
     uint64_t index, time_ms;
     struct cr_hash effects_digest;
     bool is_impossible; /* it has come with a number from 2^63 on, which no chain reaches */
-    /* Unless `epoch` is 0, the claim is instead that this epoch has begun then, with this origin. */
+    /* Unless `epoch` is 0, the claim is that this epoch has begun then, with this origin. */
     uint64_t epoch;
     struct cr_hash origin;
 };

@@ -69,7 +69,8 @@ check 'also to followers' equal "$(curl -s -m 9 "$(url 2)/v1/events?after=0" | j
 # A link needs the summary of an epoch with its certificate.
 summary_at() { get "$1" '/v1/epochs/2?full=1' | jq -er .summary; }
 last=$(get 0 /v1/epochs/3 | jq .commit_index)
-must 'it forgets the first epochs' wait_until 90 eval '[ "$(field 2 .first_commit)" -gt "$last" ] || { have_pruned; false; }'
+must 'it forgets the first epochs' \
+    wait_until 90 eval '[ "$(field 2 .first_commit)" -gt "$last" ] || { have_pruned; false; }'
 localnet kill 2
 CRETO_STORAGE_KEEP_BYTES=0 localnet restart 2
 check 'but keeps their summaries' equal "$(summary_at 2 || echo none)" "$(summary_at 0)"

@@ -52,7 +52,8 @@ unknown=$!
 relay 5 "${from[@]}"
 must 'a record arrives' arrives cargo/7 held
 relay 6 "${from[@]}"
-check 'a second relayer stands by' wait_until 30 eval 'arrives cargo/8 $RANDOM && { shows 5 active 0 || shows 6 active 0; }'
+check 'a second relayer stands by' \
+    wait_until 30 eval 'arrives cargo/8 $RANDOM && { shows 5 active 0 || shows 6 active 0; }'
 if shows 6 active 0; then active=5 spare=6; else active=6 spare=5; fi
 kill "${relayers[active]}"
 check 'and takes over' arrives cargo/7 cleared

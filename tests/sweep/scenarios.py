@@ -25,6 +25,7 @@ class Scenario:
     details: str = ""  # a pattern of the lines and files that a command may leave out with a warning
     drive: Callable | None = None  # for a command that does not end by itself, or has exit codes of its own
     takes_timeout: bool = True  # if its command has that option
+    is_slow: bool = False  # each run takes seconds, so only an exhaustive sweep has all disturbances
     counted: Callable = list  # chooses the transactions that a repetition must not add to
 
     def __str__(self):
@@ -185,7 +186,7 @@ def verify_copy(w):
 
 
 scenario("link new", lambda w: w.link and f"link {w.link_options(w.source.proxy)}")
-scenario("link relay", lambda w: f"{w.new_link()} --from {w.source.proxy}", drive=services.relay)
+scenario("link relay", lambda w: f"{w.new_link()} --from {w.source.proxy}", drive=services.relay, is_slow=True)
 scenario("link import", lambda w: f"{w.new_link()} cargo/7 --from {w.source.proxy}")
 scenario("link get", lambda w: f"{w.link} cargo/7")
 scenario("link show", lambda w: f"{w.link}")

@@ -108,6 +108,7 @@ def sweep(world, scenario, kinds):
     sampler = Sampler(scenario)
     cases = [(request, case) for number, request in enumerate(requests)
              for kind in kinds for case in KINDS[kind].cases(number, request, sampler)]
+    cases = [each for each in cases if not scenario.is_slow or sampler.takes()]
     faults = [f"request {case.number}, {request.method} {request.path[:60]}, {case}: {fault}"
               for request, case in cases if (fault := find_fault(world, scenario, expected, case))]
     return len(cases), faults and [f"undisturbed: {expected}", *faults]

@@ -11,7 +11,14 @@ idle_ms=50
 export XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
 export CRETO_TRUST=$home/trust.json EVM_PORT=$((api_port + 10))
 PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_ROOT/.deps/node/bin:$CRETO_BIN_DIR:$PATH
-node_test() { works timeout 600 node --test-reporter=spec "$package/test/$1.test.js"; }
+
+if [ "${CR_EXHAUSTIVE:-}" = 1 ]; then
+    seconds_max=3600
+else
+    seconds_max=600
+    export DEMO_VALIDATORS=1
+fi
+node_test() { works timeout "$seconds_max" node --test-reporter=spec "$package/test/$1.test.js"; }
 
 must 'the package is built, and installs' works "$CRETO_ROOT/tools/evm"
 check 'lint and types' works npm run --prefix "$package" check
@@ -26,7 +33,7 @@ for file in "$package"/test/*.test.js; do
     name=$(basename "$file" .test.js)
     [ "$name" = bridge ] || check "$name.test.js" node_test "$name" # these start their own nodes
 done
-must 'a validator comes up' up 1 --epoch-rounds 40
+must 'a validator comes up' up 1 --epoch-rounds 20
 works "$creto" trust new --home "$home"
 check 'attestors beside anvil and hardhat' node_test bridge
 localnet down

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The installed creto-evm between real nodes. It runs in the folder of tests/e2e/evm.sh, whose tests
-// build on each other.
+// build on each other. Only with CR_EXHAUSTIVE=1 is each short command a process of its own.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
@@ -15,17 +15,26 @@ import { Client } from "../dist/bridges/evm/src/creto.js";
 import { artifact } from "../dist/bridges/evm/src/evm.js";
 import { Inbox } from "../dist/bridges/evm/src/inbox.js";
 import { kill, start, startChain, takePort, until } from "./chain.js";
+import { runEvm } from "./commands.js";
 import { startProxy } from "./proxy.js";
 
+const IS_EXHAUSTIVE = process.env.CR_EXHAUSTIVE === "1";
+const EVENTS = IS_EXHAUSTIVE ? 1000 : 120;
 const PING = "Ping(uint256 indexed number, bytes data)";
 const client = new Client(process.env.CRETO_API, { onWarning() {} });
 const read = (path) => JSON.parse(readFileSync(path, "utf8"));
 const run = async (program, ...words) =>
   (await promisify(execFile)(program, words.flat(), { maxBuffer: 1 << 28 })).stdout.trim();
 const creto = (...words) => run("creto", ...words);
-const evmTool = (...words) => run("creto-evm", ...words);
 const failsWith = (attempt, code, stderr) => assert.rejects(attempt, { code, stderr });
 const word = (number) => numberToHex(number, { size: 32 });
+
+async function evmTool(...words) {
+  if (IS_EXHAUSTIVE) return run("creto-evm", ...words);
+  const outcome = await runEvm(...words);
+  if (outcome.code !== 0) throw Object.assign(new Error(outcome.stderr), outcome);
+  return outcome.stdout;
+}
 
 const chain = await startChain("anvil");
 const proxy = startProxy(chain.url);
@@ -125,11 +134,11 @@ test("a bridge is deployed, unless Creto would refuse it", async () => {
   await failsWith(evmTool(words, members("abcd")), 7, /exists already/);
 });
 
-test("1,000 events arrive once each, with a lying node, kills and a reorganisation", async () => {
+test("many events arrive once each, with a lying node, kills and a reorganisation", async () => {
   proxy.mode = "lying";
   for (const name of "abcd") attest(name);
   for (let round = 0; round < 20; round++) {
-    await ping(50 * round, 50);
+    await ping(50 * round, EVENTS / 20);
     if (round % 5 !== 4) continue;
     const name = "bcd"[round % 3];
     await until(`${name} votes`, () => attestors.get(name).logged.includes("event=voted"));
@@ -151,18 +160,18 @@ test("1,000 events arrive once each, with a lying node, kills and a reorganisati
   await expectArrivals();
 
   const events = (await creto("export")).match(/"name":"arrived"/g);
-  assert.deepEqual([expected.size, events.length], [1002, 1002]);
+  assert.deepEqual([expected.size, events.length], [EVENTS + 2, EVENTS + 2]);
   assert.ok((await recordsOf("votes")).has(`0x${"99".repeat(32)}/0`), "the liar has voted");
 });
 
 test("answers that are huge, cut or late only delay an attestor", async () => {
   kill(attestors.get("d"));
-  for (const mode of ["huge", "cut", "late"]) {
+  for (const mode of ["huge", "cut", ...(IS_EXHAUSTIVE ? ["late"] : [])]) {
     Object.assign(proxy, { mode, served: 0 });
     if (mode === "huge") await ping(2000, 3);
     await chain.mine(4);
     await until(`the answer is ${mode}`, () => proxy.served > 0);
-    assert.equal((await recordsOf("in")).size, 1002);
+    assert.equal((await recordsOf("in")).size, EVENTS + 2);
   }
   proxy.mode = "true";
   await expectArrivals();
@@ -235,7 +244,7 @@ test("an anchor has the origin of an epoch", async () => {
 });
 
 test("an anchor that was asked for too early is signed when its epoch comes", async () => {
-  const epoch = (await client.read("/v1/epochs/latest")).epoch + 6;
+  const epoch = (await client.read("/v1/epochs/latest")).epoch + 4;
   await creto("contract", "call", "eth.json", "anchor", JSON.stringify({ epoch }));
   const line = `/01${word(epoch).slice(4)} set=1`;
   await until("b has signed", () => attestors.get("b").logged.includes(line));

@@ -9,8 +9,10 @@ import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 import { Evm } from "../dist/bridges/evm/src/evm.js";
 
 const folder = fileURLToPath(new URL("..", import.meta.url));
-let nextPort = Number(process.env.EVM_PORT ?? 18545);
-export const takePort = () => nextPort++;
+/** The ports beyond belong to another test. */
+const PORTS = 90;
+let taken = 0;
+export const takePort = () => Number(process.env.EVM_PORT ?? 18545) + (taken++ % PORTS);
 
 const groups = new Set();
 process.on("exit", () => groups.forEach(kill));

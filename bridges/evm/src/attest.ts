@@ -48,6 +48,8 @@ export class RunningAttestor {
   readonly #open: Walk;
   readonly #all: Walk;
   #rounds = 0;
+  /** The set for which it has seen the proof of its key, since the last review. */
+  #provenFor?: number;
   #ofInbox: Metric[] = [];
   #ofBridge: Metric[] = [];
 
@@ -79,7 +81,7 @@ export class RunningAttestor {
       await this.#checkCreto();
       return this.#voter.work(await checkEvm(self));
     });
-    await tolerate(failures, "keys", () => proveKey(self));
+    await tolerate(failures, "keys", () => this.#proveKey());
     const hasMessages = await tolerate(failures, "signatures", async () =>
       this.#signer.work(await this.#checkCreto()),
     );
@@ -94,8 +96,15 @@ export class RunningAttestor {
     return checkCreto(this.self.bridge.client, this.self.progress);
   }
 
+  async #proveKey(): Promise<void> {
+    const set = await this.self.bridge.json<number>("set");
+    if (set !== this.#provenFor) await proveKey(this.self);
+    this.#provenFor = set;
+  }
+
   /** Looks again at a few messages, so that no false answer drops one for good. */
   async #review(): Promise<void> {
+    this.#provenFor = undefined;
     const commit = await this.#checkCreto();
     const open = await this.#open.step(OPEN_IN_A_REVIEW, commit);
     await this.#signer.review([...open, ...(await this.#all.step(OTHERS_IN_A_REVIEW, commit))]);

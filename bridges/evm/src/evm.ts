@@ -41,8 +41,11 @@ export type Deployed = [string, Address];
 export const packaged = (path: string): Buffer =>
   readFileSync(new URL(`../../../${path}`, import.meta.url));
 
-export function artifact(name: string): { abi: Abi; bytecode: Hex } {
-  return JSON.parse(packaged(`artifacts/${name}.json`).toString());
+const artifacts: Record<string, { abi: Abi; bytecode: Hex }> = {};
+
+export function artifact(name: string) {
+  artifacts[name] ??= JSON.parse(packaged(`artifacts/${name}.json`).toString());
+  return artifacts[name];
 }
 
 /** The first such event of that contract. */

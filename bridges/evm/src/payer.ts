@@ -66,6 +66,8 @@ const successOf = (outcome: Decided) =>
     : undefined;
 
 export class Payer {
+  /** The last transaction whose outcome it has found. */
+  decided?: Hex;
   readonly #terms;
   /** The open transaction, with each fee that was offered. */
   #signed: Hex[] = [];
@@ -205,7 +207,10 @@ export class Payer {
     const look = async () => {
       const { confirmations } = this.#terms;
       const outcome = await outcomeOf(this.evm, this.account.address, this.#signed, confirmations);
-      if (outcome.state !== "waiting") return outcome;
+      if (outcome.state !== "waiting") {
+        this.decided = successOf(outcome)?.transactionHash ?? keccak256(this.#newest);
+        return outcome;
+      }
       if (!isPrepared) await prepare?.();
       isPrepared = true;
       return this.#urge(outcome.nextNonce);
@@ -276,6 +281,13 @@ export async function paying(
   const pending = new Pending({ words: [chainId, account.address, words], isOnce });
   const payer = new Payer(evm, account, options, pending);
   await payer.resume();
-  await work(payer, pending);
+  await work(payer, pending).catch((error) => {
+    if (!isUnanswered(error) || !payer.decided) throw error;
+    const advice = "run the same command again, which continues from there";
+    throw new Failure(
+      UNKNOWN,
+      `after the transaction ${payer.decided}: ${explain(error)}; ${advice}`,
+    );
+  });
   pending.remove();
 }

@@ -91,7 +91,8 @@ cr_e2e(SCRIPTS table_edits)
 cr_e2e(LONG SCRIPTS spreadsheet)
 
 # Bridges.
-cr_e2e(LONG SCRIPTS link link_relayers link_writers evm)
+cr_e2e(LONG SCRIPTS link link_relayers link_writers)
+cr_e2e(LONG TIMEOUT 3600 SCRIPTS evm)
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load validators)

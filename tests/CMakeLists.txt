@@ -93,6 +93,9 @@ cr_e2e(LONG SCRIPTS spreadsheet)
 # Bridges.
 cr_e2e(LONG SCRIPTS link link_relayers link_writers)
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS evm)
+if(NOT CR_SANITIZE) # it preloads a clock
+    cr_e2e(LONG TIMEOUT 7200 SCRIPTS link_life)
+endif()
 
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load validators)

@@ -211,10 +211,18 @@ EXPORT(trust)
     trust_epoch(&input);
 }
 
+/* Perhaps {"generation":N}. No other input may hold up an emergency stop. */
 EXPORT(freeze)
 {
+    const struct bytes given = creto_input(), start = TEXT("{\"generation\":");
     REQUIRE(is_from_admin() || is_from_watcher(), "only the admin and watchers freeze the link");
     load_state();
+    if (given.count > start.count && memcmp(given.data, start.data, start.count) == 0) {
+        struct json input;
+        json_open(&input, given);
+        REQUIRE(json_amount(&input, "generation") == state.generation,
+                "the link has another generation");
+    }
     freeze(id_to_hex(&creto_context()->caller));
 }
 

@@ -169,13 +169,13 @@ static void do_chores(struct cr_relay *relay)
     struct cr_link *link = relay->link;
     if (!check(relay, read_link(relay))) return;
     relay->node = cr_source_next(relay->source, relay->node);
+    (void)check(relay, cr_relay_watch(relay));
+    (void)check(relay, cr_relay_keep_up(relay));
+    report_state(relay);
     if (link->generation != feeds->generation) {
         relay->unchecked_count = 0;
         relay->watched_origin = (struct cr_hash){{0}};
     }
-    (void)check(relay, cr_relay_watch(relay));
-    (void)check(relay, cr_relay_keep_up(relay));
-    report_state(relay);
     if (link->state != CR_LINK_OPEN || link->generation != feeds->generation) stop_following(relay);
     if (link->state != CR_LINK_OPEN) return;
     if (feeds->changes == NULL) start_following(relay);

@@ -16,6 +16,21 @@ static void a_node_of_another_network_contradicts_nothing(void **state)
     expect_watch("freeze ", 1);
 }
 
+/* The admin has opened the link again since the watcher has read it. */
+static void a_late_watcher_does_not_freeze_the_next_generation(void **state)
+{
+    (void)state;
+    start_watcher();
+    note_accepted();
+    serve_commit(ACCEPTED, NOW_MS, TWOS);
+    assert_int_equal(change_status("generation", json_integer(2)), CR_FOUND);
+    the_link.generation = 1;
+    expect_watch("", 1);
+    serve_events("/v1/events", json_array(), "1000");
+    STEP_UNTIL(relay->feeds.generation == 2 && relay->unchecked_count == 0);
+    assert_null(strstr(sent.calls, "freeze "));
+}
+
 /* Another table gives another origin. The event names a true commit. */
 static void a_false_table_freezes_the_link(void **state)
 {
@@ -218,6 +233,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_node_of_another_network_contradicts_nothing),
+        TEST(a_late_watcher_does_not_freeze_the_next_generation),
         TEST(a_false_table_freezes_the_link),
         TEST(an_invented_epoch_is_false_once_its_time_has_passed),
         TEST(a_watcher_finds_a_forgery_in_past_events),

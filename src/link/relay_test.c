@@ -466,6 +466,7 @@ static void a_watcher_freezes_before_an_import_replaces_the_forgery(void **state
     (void)state;
     start_relay(1);
     relay->is_watcher = true;
+    relay->feeds.generation = 1;
     serve_page(SOURCE_LIST, json_array(), NULL);
     serve_page(LINK_LIST, json_pack("[o]", link_record('7', 1)), NULL);
     serve_record("cargo/7", NULL);

@@ -165,11 +165,16 @@ static enum verdict judge(struct cr_relay *relay, const struct cr_link_commit *a
     return cr_source_are_enough(relay->source, nodes[CONFIRMED], asked) ? CONFIRMED : UNKNOWN;
 }
 
-static bool freeze(struct cr_relay *relay, uint64_t commit)
+/* The admin may have opened the link again since it accepted the commit. The contract of version
+ * 0.4.0 ignores the input, so the link is also read. */
+static bool freeze(struct cr_relay *relay, uint64_t generation, uint64_t commit)
 {
+    if (cr_link_read(relay->link) != CR_FOUND) return false;
+    if (relay->link->generation != generation) return true;
     cr_report(CR_LOG_LEVEL_ERROR, "link", "contradicted", "commit=%" PRIu64, commit);
-    json_t *call = json_pack("[{s:s, s:s, s:s}]", "op", "call", "contract", relay->link->id,
-                             "function", "freeze");
+    json_t *call =
+        json_pack("[{s:s, s:s, s:s, s:o}]", "op", "call", "contract", relay->link->id, "function",
+                  "freeze", "input", json_sprintf("{\"generation\":%" PRIu64 "}", generation));
     return cr_relay_submit(relay, call) && cr_link_read(relay->link) == CR_FOUND;
 }
 
@@ -178,11 +183,11 @@ bool cr_relay_watch(struct cr_relay *relay)
     const struct cr_link *link = relay->link;
     if (link->state != CR_LINK_OPEN) return true;
     if (relay->is_watcher && link->epoch_commit > INT64_MAX)
-        return freeze(relay, link->epoch_commit);
+        return freeze(relay, link->generation, link->epoch_commit);
     for (uint32_t i = 0; i < relay->unchecked_count;) {
         const struct cr_link_commit *accepted = &relay->unchecked[i];
         const enum verdict verdict = judge(relay, accepted);
-        if (verdict == CONTRADICTED) return freeze(relay, accepted->index);
+        if (verdict == CONTRADICTED) return freeze(relay, relay->feeds.generation, accepted->index);
         if (verdict == CONFIRMED)
             remove_unchecked(relay, i);
         else

@@ -82,6 +82,7 @@ static inline void note_accepted(void)
     assert_true(cr_link_read_commit(json, &commit));
     json_decref(json);
     relay->is_watcher = true;
+    relay->feeds.generation = 1;
     cr_relay_note_accepted(relay, &commit);
 }
 

@@ -44,7 +44,8 @@ async function live(life) {
   const dice = life.dice.for("steps");
   const steps = Array.from({ length: STEPS_IN_A_LIFE }, () => dice.pick(STEPS));
   await life.start();
-  for (const step of [found, backUp, firstDeposit, ...steps, awaitArrivals, repair, settleAll]) {
+  const end = [deposit, awaitArrivals, repair, settleAll];
+  for (const step of [found, backUp, firstDeposit, ...steps, ...end]) {
     life.note(step.name);
     meet(`step: ${step.name}`);
     await step(life);

@@ -92,7 +92,7 @@ export class Provider {
 
   async #serve(method, params) {
     this.onRequest();
-    // alchemy.com/docs/reference/throughput
+    // The page Throughput of Alchemy's reference.
     if (this.#oneIn(method === "eth_getTransactionReceipt" ? 12 : 200))
       this.#throttled = this.#dice.pick([1, 1, 1, 3]);
     if (this.#throttled-- > 0) refuse("429", 429, "Too Many Requests", 429);

@@ -3,15 +3,22 @@
 import { bytesToHex, bytesToString, encodeEventTopics } from "viem";
 import { Bridge } from "../dist/bridges/evm/src/bridge.js";
 import { bytesOf } from "../dist/bridges/evm/src/creto.js";
+import { explain, FAILED, Failure } from "../dist/bridges/evm/src/errors.js";
 import { artifact } from "../dist/bridges/evm/src/evm.js";
 import { matches } from "../dist/bridges/evm/src/filters.js";
 import { clientOf, contextOf } from "../dist/bridges/evm/src/options.js";
 import { isUntried } from "../dist/bridges/evm/src/sets.js";
 
-/** Returns why the tokens could stay in the escrow for ever, or nothing. */
-export async function obstacleOf(evm, address, judge, options) {
-  if (!contextOf(options) && !options.api && !process.env.CRETO_API)
-    return "the judge cannot be checked without a node of Creto; give --api or --context";
+const warn = (text) => console.error(`creto-evm-escrow: warning: ${text}`);
+
+class Refusal extends Failure {
+  constructor(obstacle) {
+    super(FAILED, `nothing is deposited: ${obstacle} (--unchecked skips this)`);
+  }
+}
+
+/** Returns what must be repaired before the tokens can leave. It throws if no repair exists. */
+async function obstacleOf(evm, address, judge, options) {
   const [client, escrow] = [clientOf(options), ["Escrow", address]];
   const sender = (await evm.read(escrow, "sender")).slice(2);
   const recordOf = async (key) => bytesOf((await client.get(`${sender}/${key}`))?.value ?? "");
@@ -20,7 +27,7 @@ export async function obstacleOf(evm, address, judge, options) {
 
   const bridge = await Bridge.open(bytesToHex(await recordOf("bridge")).slice(2), options);
   if ((await evm.read(escrow, "inbox")).toLowerCase() !== bridge.chain.inbox.toLowerCase())
-    return `this escrow does not use the bridge's inbox ${bridge.chain.inbox}`;
+    throw new Refusal(`this escrow does not use the bridge's inbox ${bridge.chain.inbox}`);
   if (!(await bridge.get(`callers/${sender}`)))
     return `the bridge's admin has not allowed the caller ${sender}`;
   const event = { eventName: "Deposited", args: { judge: `0x${judge}` } };
@@ -34,10 +41,26 @@ export async function obstacleOf(evm, address, judge, options) {
   if (!(await client.account(judge)) && !(await client.contract(judge)))
     return `the judge ${judge} does not exist in Creto; check the id, or register it`;
   if (await isUntried(bridge)) {
-    console.error(
-      "creto-evm-escrow: warning: too few attestors have proved their keys, so deposits may " +
-        "never come back; the admin checks that by 'creto-evm set'",
+    warn(
+      "too few attestors have proved their keys, so deposits may never come back; " +
+        "the admin checks that by 'creto-evm set'",
     );
   }
   return undefined;
+}
+
+/** Scripts for 0.4.0 have at most CRETO_API, and may deposit before the set-up is complete. */
+export async function checkDeposit(evm, address, judge, options) {
+  if (options.api || contextOf(options)) {
+    const obstacle = await obstacleOf(evm, address, judge, options);
+    if (obstacle) throw new Refusal(obstacle);
+  } else if (process.env.CRETO_API) {
+    const obstacle = await obstacleOf(evm, address, judge, options).catch((error) => {
+      if (error instanceof Refusal) throw error;
+      return `the deal is not checked: ${explain(error)}`;
+    });
+    if (obstacle) warn(`${obstacle} (with --api, nothing would be deposited)`);
+  } else {
+    warn("the judge and the escrow are not checked; give --api or --context, or --unchecked");
+  }
 }

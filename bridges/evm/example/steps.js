@@ -21,7 +21,7 @@ import {
   readJson,
 } from "../dist/bridges/evm/src/options.js";
 import { paying, SENDING } from "../dist/bridges/evm/src/payer.js";
-import { obstacleOf } from "./checks.js";
+import { checkDeposit } from "./checks.js";
 
 const HELP = `usage: creto-evm-escrow KEY-FILE STEP [--rpc URL]
          ${SENDING}
@@ -29,7 +29,7 @@ const HELP = `usage: creto-evm-escrow KEY-FILE STEP [--rpc URL]
   pay TOKEN RECEIVER AMOUNT               prints the name of the event
   deploy TOKEN INBOX SENDER DAILY-LIMIT   prints the address of a new escrow
   deposit ESCROW SELLER AMOUNT JUDGE      prints the name of the event
-         (--context NAME | --api URLS | --unchecked)
+         [--context NAME | --api URLS | --unchecked]
   settle MESSAGE-FILE                     prints who has got how much
   redirect ESCROW DEAL ADDRESS            what the deal pays to this key goes to that address`;
 
@@ -81,8 +81,7 @@ async function deposit(payer, [address, seller, amount, judge], options) {
   const escrow = ["Escrow", address];
   if (!payer.done("deposit")) {
     if (seller === address) throw new Error("the escrow cannot be the seller");
-    const obstacle = !options.unchecked && (await obstacleOf(payer.evm, address, judge, options));
-    if (obstacle) throw new Error(`nothing is deposited: ${obstacle} (--unchecked skips this)`);
+    if (!options.unchecked) await checkDeposit(payer.evm, address, judge, options);
     await allow(payer, address, amount);
   }
   const receipt = await writeOnce(payer, escrow, "deposit", [seller, amount, `0x${judge}`]);

@@ -118,7 +118,7 @@ test("an escrow of 0.4.0 takes deposits and pays", async () => {
   }
 });
 
-test("nothing is deposited unless a decision can come back", async () => {
+test("with --api, nothing is deposited unless a decision can come back", async (t) => {
   const [bridge, { token, inbox, balanceOf }] = [await world.newBridge(), await newMarket()];
   const api = ["--api", world.api];
   async function setUp({ address }) {
@@ -139,7 +139,8 @@ test("nothing is deposited unless a decision can come back", async () => {
     await world.call(bridge.id, "configure", JSON.parse(change));
   }
 
-  await exits(1, (await setUp(inbox)).deposit(), /does not use the bridge's inbox/);
+  const stray = await setUp(inbox);
+  await exits(1, stray.deposit(), /does not use the bridge's inbox/);
   const { contract, escrow, deposit } = await setUp(bridge.inbox);
   await exits(1, deposit(), /has not allowed the caller/);
   const event = "Deposited(bytes32 indexed deal, bytes32 indexed judge, address, address, uint256)";
@@ -148,7 +149,21 @@ test("nothing is deposited unless a decision can come back", async () => {
   await configure("--watch", `${escrow}:${event}`);
   await exits(1, deposit("77".repeat(32)), /does not exist/);
   await exits(1, deposit(contract), /cannot be a judge/);
-  await exits(1, deposit(undefined, []), /give --api/);
   await exits(0, deposit());
   assert.equal(await balanceOf(escrow), 5n);
+
+  // As scripts for 0.4.0 call it. The EVM node stands in for a node of Creto that fails.
+  t.after(() => delete process.env.CRETO_API);
+  for (const [nodes, warning] of [
+    ["", /warning: .* not checked; give --api/],
+    [chain.url, /warning: the deal is not checked/],
+    [world.api, /warning: the judge \w+ does not exist/],
+  ]) {
+    process.env.CRETO_API = nodes;
+    const { code, stderr } = await deposit("77".repeat(32), []);
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, warning);
+  }
+  assert.equal(await balanceOf(escrow), 20n);
+  await exits(1, stray.deposit(undefined, []), /does not use the bridge's inbox/);
 });

@@ -197,8 +197,8 @@ export class Payer {
   }
 
   #unknown(reason: string): Failure {
-    const hash = keccak256(this.#newest);
-    return this.pending?.unknown(hash, reason) ?? new Failure(UNKNOWN, `${hash}: ${reason}`);
+    const [hash, nonce] = [keccak256(this.#newest), nonceOf(this.#newest)];
+    return this.pending?.unknown(hash, reason, nonce) ?? new Failure(UNKNOWN, `${hash}: ${reason}`);
   }
 
   /** `prepare` runs once, when it is first seen to wait. */

@@ -13,9 +13,9 @@ import {
 } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
-import { bytesToHex, type Hex, hexToBytes, isHex, keccak256, stringify, toHex } from "viem";
+import { bytesToHex, type Hex, hexToBytes, keccak256, stringify, toHex } from "viem";
 import { ContractError, OutcomeOpen } from "./creto.js";
-import { explain, FAILED, Failure, UNKNOWN, warn } from "./errors.js";
+import { explain, Failure, UNKNOWN, warn } from "./errors.js";
 import { readJson } from "./options.js";
 
 export interface Purpose {
@@ -37,9 +37,15 @@ interface Kept {
 
 const FORMAT = 1;
 
+const digestOf = (value: unknown) => keccak256(toHex(stringify(value))).slice(2, 34);
+
 function folderOfFiles(): string {
   const state = process.env.XDG_STATE_HOME ?? "";
-  return join(isAbsolute(state) ? state : join(homedir(), ".local/state"), "creto/evm");
+  try {
+    return join(isAbsolute(state) ? state : join(homedir(), ".local/state"), "creto/evm");
+  } catch {
+    return "/nonexistent/creto/evm"; // the user of a container may have no home
+  }
 }
 
 function writeDurably(path: string, text: string): void {
@@ -55,44 +61,51 @@ function writeDurably(path: string, text: string): void {
 export class Pending {
   readonly path: string;
   kept: Kept;
+  /** What the file has. It is behind `kept` if a write has failed. */
+  #stored: Kept;
 
   constructor(readonly purpose: Purpose) {
-    const name = keccak256(toHex(stringify(purpose.words))).slice(2, 34);
-    this.path = join(folderOfFiles(), `${name}.json`);
-    this.kept = this.#read() ?? {};
+    this.path = join(folderOfFiles(), `${digestOf(purpose.words)}.json`);
+    this.kept = this.#stored = this.#read() ?? {};
   }
 
+  /** Without the checksum, a damaged transaction would look replaced, and be paid again. */
   #read(): Kept | undefined {
     if (!existsSync(this.path)) return undefined;
     try {
-      const { format, ...kept } = readJson(this.path) as Kept & { format?: unknown };
-      const all = [kept.creto ?? [], kept.signed ?? []].flat();
-      if (format === FORMAT && all.length > 0 && all.every((each) => isHex(each))) return kept;
+      const { format, checksum, ...kept } = readJson(this.path);
+      if (format === FORMAT && checksum === digestOf(kept)) return kept;
       throw new Error(`${this.path}: it is damaged, or from a later version`);
     } catch (error) {
+      if (this.purpose.isOnce) return undefined; // a bad disk must not hold up a stop
       const advice = "an earlier run may have paid, so look at the chain before you remove it";
       throw new Failure(UNKNOWN, `${explain(error)}; ${advice}`);
     }
   }
 
-  #isOurs = () => stringify(this.#read() ?? this.kept) === stringify(this.kept);
+  #isOurs = () => stringify(this.#read() ?? this.#stored) === stringify(this.#stored);
 
   keep(change: Kept): void {
     if (!this.#isOurs())
       throw new Failure(UNKNOWN, "the same command is running elsewhere; wait for its outcome");
-    const kept = { ...this.kept, ...change };
+    this.kept = { ...this.kept, ...change };
+    const contents = { format: FORMAT, checksum: digestOf(this.kept), ...this.kept };
     try {
-      writeDurably(this.path, `${JSON.stringify({ format: FORMAT, ...kept })}\n`);
+      writeDurably(this.path, `${JSON.stringify(contents)}\n`);
+      this.#stored = this.kept;
     } catch (error) {
-      const text = `cannot keep the transaction: ${explain(error)}; set XDG_STATE_HOME`;
-      if (!this.purpose.isOnce) throw new Failure(FAILED, text);
-      warn(text); // a full disk must not hold up a stop
+      const risk = this.purpose.isOnce ? "" : ", so repeating this command can pay twice";
+      warn(`cannot keep the transaction${risk}: ${explain(error)}; set XDG_STATE_HOME`);
     }
-    this.kept = kept;
   }
 
   remove(): void {
-    if (existsSync(this.path) && this.#isOurs()) rmSync(this.path);
+    try {
+      if (existsSync(this.path) && this.#isOurs()) rmSync(this.path);
+      this.#stored = {};
+    } catch (error) {
+      warn(`remove ${this.path}, or the same command repeats this outcome: ${explain(error)}`);
+    }
     this.kept = {};
   }
 
@@ -114,11 +127,22 @@ export class Pending {
     }
   }
 
-  unknown(id: string, reason: string): Failure {
+  #howToRepeat(nonce?: number): string {
+    if (this.kept === this.#stored)
+      return `run the same command again, which finds it in ${this.path}`;
+    if (this.purpose.isOnce) return "run the same command again";
+    if (nonce === undefined) return "it is not kept, so look it up before you repeat the command";
+    return (
+      `it is not kept, so repeat the command only with --nonce ${nonce}; ` +
+      `if that nonce is used, look up whether this '${this.kept.step}' has succeeded`
+    );
+  }
+
+  /** Only a transaction of the EVM chain has a `nonce`. */
+  unknown(id: string, reason: string, nonce?: number): Failure {
     return new Failure(
       UNKNOWN,
-      `the outcome of the transaction ${id} is not known; ` +
-        `run the same command again, which finds it in ${this.path}: ${reason}`,
+      `the outcome of the transaction ${id} is not known; ${this.#howToRepeat(nonce)}: ${reason}`,
     );
   }
 }

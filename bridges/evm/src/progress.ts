@@ -12,8 +12,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { Hex } from "viem";
-import { CONFLICT, Failure, USAGE } from "./errors.js";
+import { type Hex, isHash } from "viem";
+import { eraOf } from "./creto.js";
+import { CONFLICT, Failure, log, USAGE } from "./errors.js";
 import type { Block } from "./evm.js";
 import { isSpan, type Span } from "./spans.js";
 
@@ -36,6 +37,30 @@ interface Saved {
 /** A vote has the block of its event, and a signature the commit of its message. */
 export type Entry = { key: string } & ({ block: number; hash: Hex } | { commit: number });
 
+function checkSaved({ bridge, era = 0, final, messages, scanned, open = {} }: Saved): void {
+  const ofMessages = messages === undefined ? [] : [messages.set, messages.commit];
+  assert(typeof bridge === "string" && typeof scanned === "object");
+  assert([era, ...ofMessages, ...Object.values(scanned)].every(Number.isSafeInteger));
+  assert(era === eraOf(era));
+  assert(Object.values(open).every((spans) => spans.every(isSpan)));
+  if (final === undefined) return;
+  assert(Number.isSafeInteger(final.number) && isHash(final.hash));
+  for (const [filter, block] of Object.entries(scanned))
+    assert(block <= Math.max(final.number, JSON.parse(filter).from - 1));
+}
+
+/** Undefined: the line is damaged, or a crash has cut it. */
+function parseEntry(line: string): Entry | undefined {
+  try {
+    const { key, block, hash, commit } = JSON.parse(line);
+    if (typeof key !== "string") return undefined;
+    if (Number.isSafeInteger(block) && block >= 0 && isHash(hash)) return { key, block, hash };
+    return Number.isSafeInteger(commit) ? { key, commit } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 export class Progress {
   saved: Saved;
   readonly #path: string;
@@ -50,11 +75,9 @@ export class Progress {
     try {
       if (existsSync(this.#path))
         this.saved = { scanned: {}, ...JSON.parse(readFileSync(this.#path, "utf8")) };
-      const { scanned, open = {} } = this.saved;
-      assert(Object.values(scanned).every(Number.isSafeInteger));
-      assert(Object.values(open).every((spans) => spans.every(isSpan)));
+      checkSaved(this.saved);
     } catch {
-      throw new Failure(USAGE, `${this.#path} is damaged; name a new folder with --state`);
+      throw new Failure(USAGE, `${this.#path} is damaged; remove it, and start again`);
     }
     // The clock of an earlier process means nothing here.
     for (const span of Object.values(this.saved.open ?? {}).flat()) [span.tries, span.due] = [0, 0];
@@ -77,8 +100,13 @@ export class Progress {
 
   async *entries(): AsyncGenerator<Entry> {
     for (const path of [this.#oldJournal, this.#journal].filter(existsSync)) {
-      for await (const line of createInterface(createReadStream(path)))
-        if (line.endsWith("}")) yield JSON.parse(line);
+      let damaged = 0;
+      for await (const line of createInterface(createReadStream(path))) {
+        const entry = parseEntry(line);
+        if (entry) yield entry;
+        else if (line !== "") damaged++;
+      }
+      if (damaged > 0) log("warn", "unreadable", `file=${JSON.stringify(path)} lines=${damaged}`);
     }
   }
 }

@@ -396,7 +396,7 @@ test("new and send submit the same bytes to Creto again", async (t) => {
   assert.equal(await nonceNow(), nonce + 2);
 });
 
-test("bad options and files send nothing, but a stop needs no disk", async (t) => {
+test("bad options and files send nothing", async () => {
   const [stop, pay] = [await COMMANDS.stop(), await COMMANDS.pay()];
   for (const words of ["--tip 1,5", "--tip 2 --max-fee 1", "--nonce 0", "--confirmations 0"])
     await exits(2, stop.run(...words.split(" ")), new RegExp(words.split(" ")[0]));
@@ -408,11 +408,27 @@ test("bad options and files send nothing, but a stop needs no disk", async (t) =
   [rules, sent] = [{}, []];
   writeFileSync(world.path(`creto/evm/${keptFiles()[0]}`), "{");
   await exits(5, pay.run(), /may have paid/);
+  assert.deepEqual(sent, []);
+});
+
+test("without a folder that can be written, commands work, and --nonce pays once", async (t) => {
   t.after(() => Object.assign(process.env, { XDG_STATE_HOME: world.folder }));
   process.env.XDG_STATE_HOME = options.payer;
-  await exits(1, pay.run(), /cannot keep/);
-  assert.deepEqual(sent, []);
-  await exits(0, stop.run());
+  for (const name of ["stop", "deposit", "new"]) {
+    const command = await COMMANDS[name]();
+    const { code, stdout, stderr } = await command.run();
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /warning: cannot keep/);
+    assert.ok(await command.isTrue(stdout));
+  }
+  const pay = await COMMANDS.pay();
+  const nonce = await evm.reader.getTransactionCount(payer);
+  rules[SEND] = () => LOST;
+  await exits(5, pay.run("--timeout", 0), new RegExp(`only with --nonce ${nonce};`));
+  rules = {};
+  await exits(0, pay.run("--nonce", nonce));
+  await exits(1, pay.run("--nonce", nonce), /is used/);
+  assert.ok(await pay.isTrue());
 });
 
 test("where gas is free, a key needs no ether", async () => {

@@ -73,7 +73,7 @@ struct fact {
 };
 
 /* Anybody can leave out the witnesses. That must not undo what is known of an unchanged key, so
- * the fact may take over the doubt of the last import. False: it is no news. */
+ * the fact may lose its doubt. False: it is no news. */
 static bool merge_with_last(struct fact *fact, uint64_t commit)
 {
     const struct bytes last = creto_get(key_of(TEXT("/at/"), fact->key));
@@ -85,8 +85,10 @@ static bool merge_with_last(struct fact *fact, uint64_t commit)
     if (fact->doubt != CR_LINK_UNPROVEN)
         return last_doubt == CR_LINK_UNPROVEN ? commit >= last_commit : commit > last_commit;
     if (!json_has(&at, "version")) return fact->record != NULL && commit > last_commit;
-    if (fact->record != NULL && fact->record->version == json_amount(&at, "version"))
-        fact->doubt = last_doubt;
+    if (fact->record != NULL && fact->record->version == json_amount(&at, "version")) {
+        if (last_doubt != CR_LINK_SURE) return false; /* a later commit would bar the witnesses */
+        fact->doubt = CR_LINK_SURE;
+    }
     return commit > last_commit;
 }
 

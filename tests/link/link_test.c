@@ -704,6 +704,23 @@ static void an_import_without_witnesses_undoes_no_proof(void **unused)
     EXPECT(call(&home.stranger, "check", "{\"key\":\"cargo/a/b/7\",\"absent\":true}"), "ok");
 }
 
+/* Each time, a stranger's import of a later commit comes just before that of the relayer. */
+static void imports_without_witnesses_do_not_outrun_a_relayer(void **unused)
+{
+    static struct bundle prepared;
+    (void)unused;
+    open_with_writers();
+    put_record("cargo/7", &port);
+    for (int attempt = 0; attempt < 2; attempt++) {
+        write_witnessed("cargo/7", QUORUM);
+        prepared = bundle;
+        import_without_witnesses("cargo/7");
+        bundle = prepared;
+        EXPECT(send_bundle("import"), "ok");
+    }
+    EXPECT(check("cleared"), "ok");
+}
+
 /* ---- size ---- */
 
 static void print_cost(const char *what)
@@ -766,6 +783,7 @@ int main(int count, char **words)
         cmocka_unit_test(an_absence_counts_below_a_prefix_of_a_writer),
         cmocka_unit_test(weaker_proofs_serve_a_source_without_writers),
         cmocka_unit_test(an_import_without_witnesses_undoes_no_proof),
+        cmocka_unit_test(imports_without_witnesses_do_not_outrun_a_relayer),
         cmocka_unit_test(imports_outlast_a_trust_but_no_expiry),
         cmocka_unit_test(the_period_can_be_changed),
         cmocka_unit_test(a_removal_allows_no_replay),

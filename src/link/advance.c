@@ -111,6 +111,7 @@ static bool send_bundle(struct cr_relay *relay, struct advance *a)
         return cr_link_fail(link, "the source has too many validators for a link");
     /* A recovery freezes the link, which must not wait. */
     if (cr_era_start(a->proof.cert.epoch.number) <= link->epoch) {
+        if (relay->turn.advance_us == 0) relay->turn.epoch = a->proof.cert.epoch.number;
         if (!cr_relay_has_turn(relay, &relay->turn.advance_us)) return true;
         if (!cr_relay_settle(relay)) return false;
     }

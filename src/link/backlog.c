@@ -4,7 +4,7 @@
 #include "link/relay_internal.h"
 #include "os/report.h"
 
-enum { SEEN_MAX = 20 * 1000, HEX_BYTES = 2 * CR_STATE_KEY_BYTES_MAX + 1 };
+enum { SEEN_MAX = 20 * 1000, WISHES_MAX = 10 * 1000, HEX_BYTES = 2 * CR_STATE_KEY_BYTES_MAX + 1 };
 
 struct cr_record_key cr_relay_key_of(const char *hex)
 {
@@ -47,8 +47,15 @@ static void add_need(struct cr_relay_need *need, struct cr_relay_need other)
 {
     need->commit = cr_max(need->commit, other.commit);
     need->time_ms = cr_max(need->time_ms, other.time_ms);
+    need->is_wish &= other.is_wish;
     need->is_hearsay &= other.is_hearsay;
     need->is_listed &= other.is_listed && cr_relay_is_same_record(&need->listed, &other.listed);
+}
+
+static bool waits_as_wish(const struct cr_relay *relay, const char *hex)
+{
+    const json_t *waiting = json_object_get(relay->changed, hex);
+    return waiting != NULL && cr_relay_need_of(waiting).is_wish;
 }
 
 void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *key,
@@ -66,24 +73,24 @@ void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *ke
     if (was_met(relay, hex, &need)) return;
     const json_t *waiting = json_object_get(relay->changed, hex);
     if (waiting != NULL) add_need(&need, cr_relay_need_of(waiting));
+    if (need.is_wish && (relay->ignores_wishes || relay->wishes_count == WISHES_MAX)) return;
+    relay->wishes_count -= waits_as_wish(relay, hex);
     json_object_set_new(relay->changed, hex, json_stringn_nocheck((char *)&need, sizeof need));
+    relay->wishes_count += waits_as_wish(relay, hex);
+    relay->is_wanted |= need.time_ms > 0;
 }
 
-bool cr_relay_has_changes(const struct cr_relay *relay)
+size_t cr_relay_count_changes(const struct cr_relay *relay)
 {
-    const char *hex;
-    json_t *need;
-    json_object_foreach(relay->changed, hex, need)
-    {
-        if (cr_relay_need_of(need).commit > 0) return true;
-    }
-    return false;
+    CR_ASSERT(relay->wishes_count <= json_object_size(relay->changed));
+    return json_object_size(relay->changed) - relay->wishes_count;
 }
 
 void cr_relay_forget_change(struct cr_relay *relay, const struct cr_record_key *key)
 {
     char hex[HEX_BYTES];
     cr_hex_encode(key->bytes, key->count, hex);
+    relay->wishes_count -= waits_as_wish(relay, hex);
     json_object_del(relay->changed, hex);
     if (json_object_size(relay->changed) > 0) return;
     relay->turn.import_us = 0;
@@ -110,7 +117,7 @@ void cr_relay_note_import(struct cr_relay *relay, const struct cr_record_key *ke
     const struct cr_relay_need need = cr_relay_need_of(waiting);
     /* An own import that leaves a wanted key waiting was prepared before the wish. */
     if (!meets(import, &need) || (is_own && need.time_ms > 0)) return;
-    /* Anybody can wish for keys without end, so those buy no time. */
-    if (need.time_ms == 0) cr_relay_extend_wait(relay);
+    /* Wishes, and keys that a node invents, can come without end. So those buy no time. */
+    if (!need.is_wish && (import->exists || !need.is_hearsay)) cr_relay_extend_wait(relay);
     cr_relay_forget_change(relay, key);
 }

@@ -89,23 +89,15 @@ static bool open_list(struct cr_relay *relay, struct list *list, const struct cr
     return turn_page(relay, list);
 }
 
-static void note_difference(struct cr_relay *relay, const struct cr_record_key *key,
-                            const struct cr_link_import *listed, bool is_hearsay)
+static void compare_import(struct cr_relay *relay, const struct cr_record_key *key,
+                           const struct cr_link_import *held, const struct cr_link_import *listed)
 {
     const struct cr_relay_need need = {.commit = relay->commit_least,
-                                       .is_hearsay = is_hearsay,
+                                       .is_wish = !held->exists && !listed->exists,
+                                       .is_hearsay = !held->exists && listed->exists,
                                        .is_listed = true,
                                        .listed = *listed};
-    cr_relay_note_change(relay, key, need);
-}
-
-static void compare_import(struct cr_relay *relay, const struct list *link,
-                           const struct cr_link_import *listed)
-{
-    const struct cr_link_import *held = &link->record;
-    if (!cr_relay_is_same_record(held, listed))
-        note_difference(relay, &link->key, listed,
-                        !held->exists && held->doubt != CR_LINK_UNPROVEN);
+    if (!cr_relay_is_same_record(held, listed)) cr_relay_note_change(relay, key, need);
 }
 
 static void watch_import(struct cr_relay *relay, const struct cr_link_commit *commit)
@@ -125,7 +117,7 @@ static bool catch_up(struct cr_relay *relay)
 /* Bounds the work that waits. A forger can make all imports fail, so a watcher goes on without. */
 static bool make_room(struct cr_relay *relay, struct cr_relay_walk *walk)
 {
-    const size_t changes = walk->only_watches ? 0 : json_object_size(relay->changed);
+    const size_t changes = walk->only_watches ? 0 : cr_relay_count_changes(relay);
     if (changes + relay->unchecked_count < CR_LINK_RECORDS_MAX) return true;
     if (walk->only_watches) return cr_relay_watch(relay);
     if (catch_up(relay)) return true;
@@ -141,10 +133,11 @@ static void compare_next(struct cr_relay *relay, struct cr_relay_walk *walk)
     int order = source->has_ended ? 1 : -1;
     if (!source->has_ended && !link->has_ended) order = compare_keys(&source->key, &link->key);
     if (order < 0 && !walk->only_watches)
-        note_difference(relay, &source->key, &source->record, true);
+        compare_import(relay, &source->key, &absent, &source->record);
     if (order >= 0 && !link->is_unreadable) {
         if (!walk->only_watches)
-            compare_import(relay, link, order == 0 ? &source->record : &absent);
+            compare_import(relay, &link->key, &link->record,
+                           order == 0 ? &source->record : &absent);
         watch_import(relay, &link->record.commit);
     }
     source->is_ready = order > 0;
@@ -212,7 +205,7 @@ bool cr_relay_compare(struct cr_relay *relay, uint32_t node)
     do {
         if (!make_room(relay, relay->walks[node])) return false;
         if (!relay->walks[node]->only_watches &&
-            json_object_size(relay->changed) >= CR_LINK_RECORDS_MAX)
+            cr_relay_count_changes(relay) >= CR_LINK_RECORDS_MAX)
             return true; /* it is another relayer's turn */
         if (!source->is_ready || !link->is_ready) {
             if (!step(relay, source->is_ready ? link : source)) return end_walk(relay, node);

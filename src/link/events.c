@@ -3,10 +3,7 @@
 #include "client/follow.h"
 #include "link/relay_internal.h"
 
-enum {
-    WISH_SLACK_MS = 1000, /* the newest commit of an idle source is older than a wish */
-    WISHES_MAX = 10 * 1000,
-};
+enum { WISH_SLACK_MS = 1000 }; /* the newest commit of an idle source is older than a wish */
 
 static bool has_text(const json_t *object, const char *name, const char *text)
 {
@@ -51,7 +48,8 @@ static bool take_link_put(struct cr_relay *relay, const json_t *event, const jso
     key.count -= folder.count;
     memmove(key.bytes, key.bytes + folder.count, key.count);
     const struct cr_relay_need need = {.commit =
-                                           cr_max(relay->feeds.first_commit, import.commit.index)};
+                                           cr_max(relay->feeds.first_commit, import.commit.index),
+                                       .is_wish = !import.exists};
     cr_relay_note_import(relay, &key, &import, is_own(relay, event));
     if (import.exists && import.commit.index < relay->feeds.first_commit)
         cr_relay_note_change(relay, &key, need);
@@ -70,13 +68,11 @@ static bool take_wish(struct cr_relay *relay, const json_t *event, const json_t 
 {
     struct cr_record_key key;
     const uint64_t time_ms = cr_client_number(json_object_get(event, "data"), "timestamp_ms");
-    const struct cr_relay_need need = {.time_ms =
-                                           cr_max(time_ms, WISH_SLACK_MS + 1) - WISH_SLACK_MS};
+    const struct cr_relay_need need = {
+        .time_ms = cr_max(time_ms, WISH_SLACK_MS + 1) - WISH_SLACK_MS, .is_wish = true};
     if (!cr_json_read_bytes(json_object_get(op, "data"), key.bytes, sizeof key.bytes, &key.count))
         return false;
-    if (json_object_size(relay->changed) >= WISHES_MAX) return true;
     cr_relay_note_change(relay, &key, need);
-    relay->is_wanted = true;
     return true;
 }
 

@@ -36,6 +36,7 @@ struct proven {
 struct batch {
     struct proven records[CR_LINK_RECORDS_MAX];
     uint32_t count;
+    uint64_t commit_least;
     uint8_t summary_bytes[CR_SUMMARY_BYTES];
     struct cr_summary summary;
     struct cr_authors signers;
@@ -52,19 +53,23 @@ static bool needs_witnesses(const struct cr_link *link)
     return strcmp(proof, "writer") == 0 || strcmp(proof, "prefix") == 0;
 }
 
-static void choose_keys(const struct cr_relay *relay, struct batch *batch, char path[PATH_BYTES])
+/* Adds either wishes or changes to the batch, and to the path of its request. */
+static void choose_keys(const struct cr_relay *relay, bool are_wishes, struct batch *batch,
+                        char path[PATH_BYTES])
 {
-    size_t end = (size_t)snprintf(
-        path, PATH_BYTES, "/v1/proofs?%skeys=", needs_witnesses(relay->link) ? "witnesses=1&" : "");
+    size_t end = strlen(path);
     const char *hex;
-    json_t *need;
-    json_object_foreach(relay->changed, hex, need)
+    json_t *value;
+    json_object_foreach(relay->changed, hex, value)
     {
+        const struct cr_relay_need need = cr_relay_need_of(value);
+        if (need.is_wish != are_wishes) continue;
         if (batch->count == CR_LINK_RECORDS_MAX || end + strlen(hex) + 2 > PATH_BYTES) break;
         end += (size_t)snprintf(path + end, PATH_BYTES - end, "%s%s", batch->count ? "," : "", hex);
         struct proven *record = &batch->records[batch->count++];
-        record->is_hearsay = cr_relay_need_of(need).is_hearsay;
+        record->is_hearsay = need.is_hearsay;
         record->key = cr_relay_key_of(hex);
+        batch->commit_least = cr_max(batch->commit_least, need.commit);
     }
 }
 
@@ -101,7 +106,10 @@ static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
 {
     const char *url = cr_relay_url(relay);
     char path[PATH_BYTES];
-    choose_keys(relay, batch, path);
+    (void)snprintf(path, sizeof path,
+                   "/v1/proofs?%skeys=", needs_witnesses(relay->link) ? "witnesses=1&" : "");
+    choose_keys(relay, false, batch, path);
+    choose_keys(relay, true, batch, path);
     struct cr_read read;
     if (cr_read(relay->source, CR_SOURCE_GET(relay->node, path), &read) != CR_FOUND)
         return cr_link_fail_read(relay->link, &read);
@@ -117,7 +125,7 @@ static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
         are_true = read_witnesses(json_object_get(json, "proofs"), batch);
     json_decref(json);
     if (!are_true) return cr_link_fail(relay->link, "%s has sent a false proof", url);
-    return batch->summary.index >= relay->commit_least ||
+    return batch->summary.index >= cr_max(relay->commit_least, batch->commit_least) ||
            cr_link_fail(relay->link, "%s is behind the other nodes", url);
 }
 
@@ -372,14 +380,12 @@ static bool import_some(struct cr_relay *relay, struct batch *batch)
 /* A key that a user wants needs a proof of the present. */
 static bool import_batch(struct cr_relay *relay)
 {
-    const uint64_t least = relay->commit_least;
     uint64_t present;
     struct batch *batch = calloc(1, sizeof *batch);
     if (batch == NULL) return cr_link_fail(relay->link, "out of memory");
     if (relay->is_wanted && cr_source_present(relay->source, &present, relay->link->why))
-        relay->commit_least = cr_max(least, present);
+        batch->commit_least = present;
     const bool is_done = import_some(relay, batch);
-    relay->commit_least = least;
     free(batch);
     return is_done;
 }
@@ -389,7 +395,7 @@ bool cr_relay_import(struct cr_relay *relay)
     /* The link's events will say which keys that transaction has brought. */
     if (relay->sent.open.bytes != NULL) return cr_relay_settle(relay);
     /* Wishes that keep coming must not keep it from its other work. */
-    size_t keys_left = json_object_size(relay->changed);
+    size_t keys_left = cr_max(cr_relay_count_changes(relay), relay->wishes_count > 0);
     for (uint32_t failures = 0; keys_left > 0;) {
         cr_relay_take_link_news(relay);
         if (json_object_size(relay->changed) == 0 ||

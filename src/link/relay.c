@@ -45,6 +45,7 @@ static void stop_following(struct cr_relay *relay)
     *feeds = (struct cr_relay_feeds){.generation = feeds->generation};
     json_object_clear(relay->changed);
     json_object_clear(relay->seen);
+    relay->wishes_count = 0;
     relay->commit_least = relay->turn.import_us = 0;
     relay->removal.generation = relay->removal.due_us = 0;
     cr_relay_forget_comparisons(relay);
@@ -107,7 +108,7 @@ static bool take_changes(struct cr_relay *relay)
 static void release_changes(struct cr_relay *relay)
 {
     struct cr_relay_feeds *feeds = &relay->feeds;
-    if (!feeds->is_held || cr_relay_has_changes(relay)) return;
+    if (!feeds->is_held || cr_relay_count_changes(relay) > 0) return;
     const struct cr_follow_page page = cr_follow_page_of(feeds->changes);
     if (feeds->changes->err == CR_OK && !page.more && !page.stale && is_compared(relay))
         relay->current_us = cr_now_us();
@@ -156,7 +157,8 @@ static bool read_link(struct cr_relay *relay)
     const enum cr_link_state state = link->state;
     if (cr_link_read(link) != CR_FOUND) return false;
     if (link->epoch == epoch && link->state == state) return true;
-    relay->turn.advance_us = 0;
+    /* Short steps must not keep retired keys in force. */
+    if (link->state != state || link->epoch >= relay->turn.epoch) relay->turn.advance_us = 0;
     relay->known_keys = relay->fickle = (struct cr_authors){0};
     if (link->state == CR_LINK_OPEN) cr_relay_stand_by(relay);
     return true;
@@ -178,6 +180,7 @@ static void do_chores(struct cr_relay *relay)
     }
     if (link->state != CR_LINK_OPEN || link->generation != feeds->generation) stop_following(relay);
     if (link->state != CR_LINK_OPEN) return;
+    if (relay->is_watcher != is_watcher(relay)) stop_following(relay);
     if (feeds->changes == NULL) start_following(relay);
 
     cr_relay_note_held_epoch(relay);
@@ -215,6 +218,7 @@ struct cr_relay *cr_relay_open(const struct cr_relay_config *config)
     relay->key = config->key;
     relay->account = config->account;
     relay->scratch = config->scratch;
+    relay->ignores_wishes = config->ignores_wishes;
     relay->turn.role = config->takes_turns ? CR_RELAY_STARTING : CR_RELAY_ACTIVE;
     relay->sent.timeout_ms = SEND_MS;
     relay->changed = json_object();

@@ -19,6 +19,7 @@ struct cr_relay_config {
     const char *account; /* the id of the sender, in hexadecimal */
     const char *scratch; /* the beginning of the keys of its own records */
     bool takes_turns;    /* it begins by waiting for another relayer */
+    bool ignores_wishes; /* it pays only for changes of the source */
 };
 
 /* NULL: out of memory. */

@@ -21,6 +21,7 @@ enum cr_relay_role { CR_RELAY_ACTIVE, CR_RELAY_STARTING, CR_RELAY_STANDBY };
 struct cr_relay_need {
     uint64_t commit;  /* at least; of the source */
     uint64_t time_ms; /* at least; 0 unless a user wants a fresh import */
+    bool is_wish;     /* no change of the source is behind it, so anybody can cause any number */
     bool is_hearsay;  /* only a node's list says that the key exists */
     bool is_listed;   /* an import that equals `listed` may be of an earlier commit */
     struct cr_link_import listed;
@@ -44,6 +45,7 @@ struct cr_relay {
     struct cr_client *source;
     const struct cr_client_key *key;
     const char *account, *scratch;
+    bool ignores_wishes;
 
     uint32_t node;      /* of the source, whose turn it is */
     uint64_t chores_us; /* when they are due */
@@ -52,11 +54,13 @@ struct cr_relay {
     struct {
         enum cr_relay_role role;
         uint64_t import_us, advance_us; /* when it takes that work over; 0: none waits */
+        uint64_t epoch;                 /* to which it would have advanced when that wait began */
     } turn;
 
     /* Both have keys of the source, in hexadecimal, and the bytes of a struct for each. */
     json_t *changed;            /* struct cr_relay_need: what is to be imported */
     json_t *seen;               /* struct cr_link_import: the latest imports of anybody */
+    size_t wishes_count;        /* among `changed` */
     bool is_wanted;             /* a user has asked for one of `changed` */
     uint64_t commit_least;      /* that an import must have */
     struct cr_authors compared; /* the nodes of the source whose list has ended */
@@ -133,8 +137,8 @@ void cr_relay_note_change(struct cr_relay *relay, const struct cr_record_key *ke
 void cr_relay_note_import(struct cr_relay *relay, const struct cr_record_key *key,
                           const struct cr_link_import *import, bool is_own);
 void cr_relay_forget_change(struct cr_relay *relay, const struct cr_record_key *key);
-/* Whether a key waits for more than a user's wish. */
-bool cr_relay_has_changes(const struct cr_relay *relay);
+/* The waiting keys that are no wishes. */
+size_t cr_relay_count_changes(const struct cr_relay *relay);
 /* These decode a member of relay->changed. */
 struct cr_record_key cr_relay_key_of(const char *hex);
 struct cr_relay_need cr_relay_need_of(const json_t *value);
@@ -168,8 +172,8 @@ bool cr_relay_keep_up(struct cr_relay *relay);
 
 /* ---- import.c ---- */
 
-/* Until no key is left, or it is another relayer's turn. Each node gets one chance for each
- * import. */
+/* Until no change is left, or it is another relayer's turn. Wishes get one import, or the room
+ * beside changes. Each node gets one chance for each import. */
 bool cr_relay_import(struct cr_relay *relay);
 
 /* ---- compare.c ---- */

@@ -10,38 +10,6 @@ enum verdict { UNKNOWN, CONFIRMED, CONTRADICTED, VERDICTS };
 
 enum { EPOCH_LAG_MS = 2000 }; /* the status of a node may name a new epoch a little late */
 
-static void remove_unchecked(struct cr_relay *relay, uint32_t index)
-{
-    CR_ASSERT(index < relay->unchecked_count);
-    relay->unchecked_count--;
-    memmove(relay->unchecked + index, relay->unchecked + index + 1,
-            (relay->unchecked_count - index) * sizeof relay->unchecked[0]);
-}
-
-void cr_relay_note_accepted(struct cr_relay *relay, const struct cr_link_commit *accepted)
-{
-    const uint32_t count = relay->unchecked_count;
-    if (!relay->is_watcher) return;
-    if (count > 0 && !accepted->is_impossible && accepted->epoch == 0 &&
-        cr_hash_equal(&relay->unchecked[count - 1].effects_digest, &accepted->effects_digest))
-        return;
-    if (count == CR_RELAY_UNCHECKED_MAX) remove_unchecked(relay, count / 2); /* no node answers */
-    relay->unchecked[relay->unchecked_count++] = *accepted;
-}
-
-/* A true summary does not make the table of an `advance` true. The origin covers both. */
-void cr_relay_note_held_epoch(struct cr_relay *relay)
-{
-    const struct cr_link *link = relay->link;
-    if (!relay->is_watcher || cr_hash_equal(&relay->watched_origin, &link->origin)) return;
-    const struct cr_link_commit held = {.index = link->epoch_commit,
-                                        .time_ms = link->expires_ms - link->period_ms,
-                                        .epoch = link->epoch,
-                                        .origin = link->origin};
-    relay->watched_origin = link->origin;
-    cr_relay_note_accepted(relay, &held);
-}
-
 /* The caller owns the answer. NULL: there is none. */
 static json_t *fetch_json(struct cr_relay *relay, uint32_t node, const char *path)
 {
@@ -163,6 +131,42 @@ static enum verdict judge(struct cr_relay *relay, const struct cr_link_commit *a
         cr_authors_add(&nodes[judge_at(relay, node, accepted)], node);
     if (cr_source_are_enough(relay->source, nodes[CONTRADICTED], asked)) return CONTRADICTED;
     return cr_source_are_enough(relay->source, nodes[CONFIRMED], asked) ? CONFIRMED : UNKNOWN;
+}
+
+static void remove_unchecked(struct cr_relay *relay, uint32_t index)
+{
+    CR_ASSERT(index < relay->unchecked_count);
+    relay->unchecked_count--;
+    memmove(relay->unchecked + index, relay->unchecked + index + 1,
+            (relay->unchecked_count - index) * sizeof relay->unchecked[0]);
+}
+
+void cr_relay_note_accepted(struct cr_relay *relay, const struct cr_link_commit *accepted)
+{
+    const uint32_t count = relay->unchecked_count;
+    if (!relay->is_watcher) return;
+    if (count > 0 && !accepted->is_impossible && accepted->epoch == 0 &&
+        cr_hash_equal(&relay->unchecked[count - 1].effects_digest, &accepted->effects_digest))
+        return;
+    if (count == CR_RELAY_UNCHECKED_MAX) {
+        /* Anybody can import true commits, which must not push a forgery out. */
+        if (judge(relay, accepted) == CONFIRMED) return;
+        remove_unchecked(relay, count / 2);
+    }
+    relay->unchecked[relay->unchecked_count++] = *accepted;
+}
+
+/* A true summary does not make the table of an `advance` true. The origin covers both. */
+void cr_relay_note_held_epoch(struct cr_relay *relay)
+{
+    const struct cr_link *link = relay->link;
+    if (!relay->is_watcher || cr_hash_equal(&relay->watched_origin, &link->origin)) return;
+    const struct cr_link_commit held = {.index = link->epoch_commit,
+                                        .time_ms = link->expires_ms - link->period_ms,
+                                        .epoch = link->epoch,
+                                        .origin = link->origin};
+    relay->watched_origin = link->origin;
+    cr_relay_note_accepted(relay, &held);
 }
 
 /* The admin may have opened the link again since it accepted the commit. The contract of version

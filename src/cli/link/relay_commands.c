@@ -18,6 +18,7 @@ static struct {
     struct cr_nodes home, source;
     struct cr_words words;
     const char *key, *account, *scratch, *metrics;
+    bool changes_only;
 } given;
 
 static struct {
@@ -68,10 +69,12 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
         CR_OPT_PASSPHRASE,
         CR_OPT_NODES(&given.home),
         CR_OPT_TEXT("metrics", "HOST:PORT", &given.metrics, "serve /metrics there"),
+        CR_OPT_SWITCH("changes-only", &given.changes_only,
+                      "pay for no import that a user asks for"),
     };
     given.scratch = "link/";
-    int code =
-        cr_options_read(command, words, word, list, CR_COUNT_OF(list) - !lasts, &given.words);
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list) - (lasts ? 0 : 2),
+                               &given.words);
     if (code >= 0) return code;
     given.source.client.keeps_warm = given.home.client.keeps_warm = lasts;
     const char *key = cr_cli_signer(given.key, &given.home, NULL);
@@ -87,7 +90,8 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
                                            .key = the.key,
                                            .account = the.account,
                                            .scratch = given.scratch,
-                                           .takes_turns = lasts};
+                                           .takes_turns = lasts,
+                                           .ignores_wishes = given.changes_only};
     the.relay = cr_relay_open(&config);
     return the.relay != NULL ? -1 : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
 }

@@ -16,6 +16,7 @@ import { agreed, type Range } from "./spans.js";
 const READ_MS = 60_000;
 const SETS_READ = 8;
 const CANDIDATES_MAX = 10;
+const PAGES_MAX = 100;
 /** A record has 8 KiB. */
 const RANGES_MAX = 200;
 const RANGES_OF_A_FILTER_MAX = 16;
@@ -62,18 +63,25 @@ async function parseReport(record: LedgerRecord, folder: string, { address }: At
   }
 }
 
-async function reportOf(bridge: Bridge, set: number, attestor: Attestor) {
-  const folder = folderOf(bridge, set, attestor.account);
-  const list = (by: string) =>
-    bridge.client.read<{ records: LedgerRecord[] }>(
-      `/v1/state?prefix=${folder}&${by}=${attestor.account}&limit=${CANDIDATES_MAX}`,
+/** Strangers can fill the folder, and a page ends after 10,000 records of other writers. */
+async function candidatesOf({ client }: Bridge, folder: string, account: string) {
+  const list = (query: string) =>
+    client.read<{ records: LedgerRecord[]; next?: string }>(
+      `/v1/state?${query}&limit=${CANDIDATES_MAX}`,
     );
-  const { records } = await list("writer").catch((error) => {
+  let page = await list(`prefix=${folder}&writer=${account}`).catch((error) => {
     // A node of version 0.4.0 does not know writers.
-    if (error instanceof NodeError) return list("owner");
+    if (error instanceof NodeError) return list(`prefix=${folder}&owner=${account}`);
     throw error;
   });
-  for (const record of records) {
+  for (let pages = 1; page.records.length === 0 && page.next && pages < PAGES_MAX; pages++)
+    page = await list(`cursor=${encodeURIComponent(page.next)}`);
+  return page.records;
+}
+
+async function reportOf(bridge: Bridge, set: number, attestor: Attestor) {
+  const folder = folderOf(bridge, set, attestor.account);
+  for (const record of await candidatesOf(bridge, folder, attestor.account)) {
     const report = await parseReport(record, folder, attestor);
     if (report) return report;
   }

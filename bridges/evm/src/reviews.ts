@@ -29,15 +29,15 @@ const nameOf = ({ transaction, block, sources }: Hint) => `${transaction}/${bloc
 
 export class Reviewer {
   #due = 0;
+  #lot = 1;
   /** For each prefix, where its list goes on. */
   readonly #cursors = new Map<string, string>();
   readonly #looked = new Map<string, { tries: number; due: number }>();
 
   async review(round: Round, scans: Scan[]): Promise<void> {
     if (clock.now() < this.#due) return;
-    const hints = [...(await this.#openVotes(round)), ...(await this.#requests(round))];
-    const triesOf = (hint: Hint) => this.#looked.get(nameOf(hint))?.tries ?? 0;
-    hints.sort((a, b) => triesOf(a) - triesOf(b) || a.version - b.version);
+    const pages = [await this.#openVotes(round), await this.#requests(round)];
+    const hints = pages.flatMap((page) => this.#inTurn(page));
     const spent = new Map<Hint["sources"][number], number>();
     for (const hint of hints) {
       const source = hint.sources.find((each) => (spent.get(each) ?? 0) < LOOKS_OF_A_SOURCE);
@@ -47,6 +47,25 @@ export class Reviewer {
     }
     this.#due = clock.now() + REVIEW_MS;
     await round.ballots.flush();
+  }
+
+  /**
+   * The newest of the least tried comes first, so that old junk does not delay it. Lots order the
+   * others: in any fixed order, more junk than it remembers would keep the last ones out for ever.
+   */
+  #inTurn(hints: Hint[]): Hint[] {
+    const ranked = hints
+      .map((hint) => ({ hint, tries: this.#looked.get(nameOf(hint))?.tries ?? 0 }))
+      .sort((a, b) => a.tries - b.tries || b.hint.version - a.hint.version)
+      .map(({ hint, tries }, at) => ({ hint, rank: at === 0 ? 0 : tries + this.#drawLot() }));
+    return ranked.sort((a, b) => a.rank - b.rank).map(({ hint }) => hint);
+  }
+
+  /** Between 0 and 1, by Lehmer's generator, so that a run can be repeated. */
+  #drawLot(): number {
+    const modulus = 2 ** 31 - 1;
+    this.#lot = (this.#lot * 48_271) % modulus;
+    return this.#lot / modulus;
   }
 
   /** Returns whether a hint is due, and if so, postpones its next turn. */

@@ -10,7 +10,8 @@
  *   in/0xTX/POSITION               an event, once a quorum has voted for the same bytes
  *   out/CALLER/ID                  a message: receiver [20] | data
  *   open/CALLER/ID                 until the inbox has taken it: nothing, or who has reported that
- *   open                           exists if each message of a caller has had such a record
+ *   open                           exists if each message that is not taken has such a record
+ *   listed                         until then: who has listed the messages of version 1
  *   signed/CALLER/ID/SET/NUMBER    the signature of an attestor for it */
 #include "creto.h"
 
@@ -153,9 +154,10 @@ EXPORT(send)
     REQUIRE(input.count >= id_bytes + ADDRESS_BYTES, "a message begins with its id and receiver");
     REQUIRE(input.count <= id_bytes + ADDRESS_BYTES + DATA_BYTES_MAX,
             "a message has at most 4,096 bytes of data");
-    add_message(sender(), (const void *)input.data,
+    const struct id *caller = sender();
+    add_message(caller, (const void *)input.data,
                 bytes_of(input.data + id_bytes, input.count - id_bytes));
-    creto_put(open_key(&creto_context()->caller, (const void *)input.data), TEXT(""));
+    creto_put(open_key(caller, (const void *)input.data), TEXT(""));
 }
 
 /* {"epoch":N} */
@@ -192,18 +194,19 @@ struct reports {
     uint64_t attestors; /* a bit for each place */
 };
 
-static void report_taken(struct bytes key, uint64_t set, struct attestor attestor)
+/* Returns whether a quorum has reported, which erases the record. */
+static bool report(struct bytes key, struct bytes kept, uint64_t set, struct attestor attestor)
 {
-    const struct bytes kept = creto_get(key);
     struct reports reports = {0};
-    if (kept.data == NULL) return;
     if (kept.count == sizeof reports) memcpy(&reports, kept.data, sizeof reports);
     if (reports.set != set) reports = (struct reports){.set = set};
     reports.attestors |= UINT64_C(1) << attestor.number;
-    if (3 * (size_t)__builtin_popcountll(reports.attestors) > 2 * attestor.count)
+    const bool is_quorum = 3 * (size_t)__builtin_popcountll(reports.attestors) > 2 * attestor.count;
+    if (is_quorum)
         creto_delete(key);
     else
         creto_put(key, bytes_of(&reports, sizeof reports));
+    return is_quorum;
 }
 
 /* Any number of caller [32] | id [32]. A message that is not open can still be signed. */
@@ -214,8 +217,36 @@ EXPORT(taken)
     const uint64_t set = creto_get_amount(TEXT("set"));
     const struct attestor attestor = find_caller_in(set);
     REQUIRE(input.count % (2 * sizeof *ids) == 0, "expected pairs of caller and id");
-    for (size_t i = 0; i < input.count / sizeof *ids; i += 2)
-        report_taken(open_key(&ids[i], &ids[i + 1]), set, attestor);
+    for (size_t i = 0; i < input.count / sizeof *ids; i += 2) {
+        const struct bytes key = open_key(&ids[i], &ids[i + 1]), kept = creto_get(key);
+        if (kept.data != NULL) (void)report(key, kept, set, attestor);
+    }
+}
+
+/* Any number of caller [32] | id [32]. Opens messages of version 1, which had no such records. */
+EXPORT(list)
+{
+    const struct bytes input = creto_input();
+    const struct id *ids = (const void *)input.data;
+    (void)find_caller_in(creto_get_amount(TEXT("set")));
+    REQUIRE(input.count % (2 * sizeof *ids) == 0, "expected pairs of caller and id");
+    if (creto_get(TEXT("open")).data != NULL) return;
+    for (size_t i = 0; i < input.count / sizeof *ids; i += 2) {
+        const struct bytes name = message_name(&ids[i], &ids[i + 1]),
+                           key = path(TEXT("open"), name);
+        const bool is_of_a_caller = creto_get(path(TEXT("out"), name)).count > 0;
+        if (is_of_a_caller && creto_get(key).data == NULL) creto_put(key, TEXT(""));
+    }
+}
+
+/* The caller has listed all messages that the inbox has not taken. */
+EXPORT(listed)
+{
+    const uint64_t set = creto_get_amount(TEXT("set"));
+    const struct attestor attestor = find_caller_in(set);
+    if (creto_get(TEXT("open")).data != NULL) return;
+    if (report(TEXT("listed"), creto_get(TEXT("listed")), set, attestor))
+        creto_put(TEXT("open"), TEXT("all"));
 }
 
 /* ---- events ---- */

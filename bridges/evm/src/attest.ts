@@ -6,6 +6,7 @@ import type { Self } from "./attestor.js";
 import { Bridge } from "./bridge.js";
 import { explain, Failure, log } from "./errors.js";
 import { checkCreto, checkEvm } from "./history.js";
+import { Lister } from "./listing.js";
 import {
   type Metric,
   metricOfFailures,
@@ -45,6 +46,7 @@ export class RunningAttestor {
   readonly #voter: Voter;
   readonly #signer: Signer;
   readonly #reporter: TakenReporter;
+  readonly #lister: Lister;
   readonly #open: Walk;
   readonly #all: Walk;
   #rounds = 0;
@@ -55,7 +57,7 @@ export class RunningAttestor {
 
   private constructor(readonly self: Self) {
     [this.#voter, this.#signer] = [new Voter(self), new Signer(self)];
-    this.#reporter = new TakenReporter(self);
+    [this.#reporter, this.#lister] = [new TakenReporter(self), new Lister(self)];
     [this.#open, this.#all] = [new Walk(self.bridge, "open"), new Walk(self.bridge, "out")];
   }
 
@@ -109,6 +111,7 @@ export class RunningAttestor {
     const open = await this.#open.step(OPEN_IN_A_REVIEW, commit);
     await this.#signer.review([...open, ...(await this.#all.step(OTHERS_IN_A_REVIEW, commit))]);
     await this.#reporter.work(open);
+    await this.#lister.work(commit);
   }
 
   /** Renews the metrics of the whole bridge. It may run beside a round. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The records of a bridge's contract in Creto (docs/spec/attestors.md).
 import { type Address, bytesToHex, concatHex, type Hex, zeroHash } from "viem";
-import { bytesOf, type Client, chainOf, NodeError, type Text } from "./creto.js";
+import { bytesOf, type Client, ContractError, chainOf, NodeError, type Text } from "./creto.js";
 import { Failure, NOT_FOUND, USAGE } from "./errors.js";
 import { type Chain, Evm } from "./evm.js";
 import { encodeSet, Inbox, type Message, OWN, ownMessage, partsOfId } from "./inbox.js";
@@ -35,6 +35,17 @@ const parse = <T>(value: Text): T => JSON.parse(new TextDecoder().decode(bytesOf
 async function ownRecord(client: Client, id: string, key: string): Promise<Value | undefined> {
   const record = await client.get(`${id}/${key}`);
   return record?.owner === id ? record : undefined;
+}
+
+/** The contract of 0.4.0 does not have this function. */
+export async function isUpgraded(client: Client, id: string): Promise<boolean> {
+  try {
+    await client.query(id, "version");
+    return true;
+  } catch (error) {
+    if (error instanceof ContractError && error.result === "no-such-function") return false;
+    throw error;
+  }
 }
 
 export class Bridge {
@@ -89,7 +100,7 @@ export class Bridge {
     return (await (this.proofs ?? this.#word).record(key))?.value;
   }
 
-  /** False: the contract has begun as that of version 0.4.0, which wrote nothing below open/. */
+  /** False: messages that the contract of version 0.4.0 has sent may be missing below open/. */
   async listsAllOpen(): Promise<boolean> {
     return (await this.get("open")) !== undefined;
   }

@@ -3,7 +3,8 @@
 // from, and the contract keeps it from undoing a change that came in between.
 import { blake3 } from "@noble/hashes/blake3.js";
 import { bytesToHex, stringToBytes } from "viem";
-import { type Client, ContractError } from "./creto.js";
+import { isUpgraded } from "./bridge.js";
+import type { Client } from "./creto.js";
 import { Failure, NOT_FOUND, USAGE } from "./errors.js";
 import { type Filter, parseFilter } from "./filters.js";
 import { clientOf, idOf, type Options } from "./options.js";
@@ -16,17 +17,6 @@ const patternOf = ({ address, topics }: Filter) => [address, ...topics.map(Strin
 /** As the contract computes it. Two whole lists of filters would not fit one call. */
 const fingerprintOf = (filter: Filter) =>
   bytesToHex(blake3(stringToBytes(`${patternOf(filter)}/${filter.from}`))).slice(2, 18);
-
-/** The contract of 0.4.0 does not have this function. */
-async function mergesChanges(client: Client, id: string): Promise<boolean> {
-  try {
-    await client.query(id, "version");
-    return true;
-  } catch (error) {
-    if (error instanceof ContractError && error.result === "no-such-function") return false;
-    throw error;
-  }
-}
 
 async function changeFilters(old: Filter[], options: Options): Promise<Filter[]> {
   const removed = (options.unwatch ?? []).map((word) => {
@@ -65,7 +55,7 @@ export async function configuration([word]: string[], options: Options): Promise
   const attestors = options.attestor?.map(attestorOf);
   const change = { filters, ...(await changeCallers(client, id, options)), attestors };
   const needsMerging = filters || attestors || change.successor;
-  if (needsMerging && (await mergesChanges(client, id))) {
+  if (needsMerging && (await isUpgraded(client, id))) {
     Object.assign(change, {
       old_filters: filters && old.map(fingerprintOf),
       old_set: attestors && (await read("set")),

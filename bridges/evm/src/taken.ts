@@ -5,12 +5,19 @@
 import { concatHex, type Hex, hexToBytes } from "viem";
 import { callAll, type Self } from "./attestor.js";
 import { type Attestor, parseName } from "./bridge.js";
-import { bytesOf } from "./creto.js";
+import { bytesOf, type Text } from "./creto.js";
 import { log } from "./errors.js";
 
 const WAITING_MAX = 10_000;
 const MESSAGES_IN_A_CALL = 32;
 const fuelFor = (messages: number) => 250_000 + 25_000 * messages;
+
+/** `value` is empty, or has a set and a bit for each of its places. */
+export function hasReported(value: Text, set: number, place: number): boolean {
+  const reports = Buffer.from(bytesOf(value));
+  const isOfSet = reports.length > 0 && reports.readBigUInt64LE(0) === BigInt(set);
+  return isOfSet && ((reports.readUInt32LE(8) >>> place) & 1) === 1;
+}
 
 export class TakenReporter {
   /** For each message, a block in which it was taken. */
@@ -38,10 +45,7 @@ export class TakenReporter {
   async #isDue(name: string, set: number, place: number): Promise<boolean> {
     const { bridge } = this.self;
     const record = await bridge.get(`open/${name}`);
-    if (!record) return false;
-    const reports = Buffer.from(bytesOf(record.value));
-    const isOfSet = reports.length > 0 && reports.readBigUInt64LE(0) === BigInt(set);
-    if (isOfSet && (reports.readUInt32LE(8) >>> place) & 1) return false;
+    if (!record || hasReported(record.value, set, place)) return false;
     return bridge.inbox.isTaken(parseName(name));
   }
 

@@ -447,7 +447,9 @@ static enum cr_likeness likeness_of(const struct asking *a, const struct witness
     if (w == other) return CR_SAME;
     if (a->question.needs_ready) return cr_likeness_of_terms(w->json, other->json);
     if (!a->subject.is_comparable) return w->reply.status == 404 ? CR_CONTRARY : CR_APART;
-    const enum cr_likeness likeness = cr_likeness_of(w->json, other->json, a->subject.own);
+    const enum cr_likeness likeness =
+        a->question.ends_with_clock ? cr_likeness_of_clocked(w->json, other->json, a->subject.own)
+                                    : cr_likeness_of(w->json, other->json, a->subject.own);
     if (likeness < CR_PART && (ours.commit == 0 || theirs.commit == 0) &&
         cr_subject_is(&a->subject, "/v1/trials", "") && cr_dry_runs_are_alike(w->json, other->json))
         return CR_PART;

@@ -16,6 +16,7 @@ struct cr_question {
     bool is_dated;                  /* the nodes must agree on reply.height, too */
     bool compares_two;              /* a client with two URLs acts as with `agree` */
     bool ignores_times;             /* so none is taken from a single archive, with its warning */
+    bool ends_with_clock;           /* a query for cr_likeness_of_clocked */
     bool is_raw;                    /* for cr_read: the answer is not JSON */
     bool is_pinned;                 /* only `node` is asked */
     uint32_t node;

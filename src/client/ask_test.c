@@ -189,6 +189,36 @@ static void by_default_a_liar_is_named_and_asked_last(void **state)
     stop();
 }
 
+#define CLOCKED(state, ms)                                               \
+    "{\"result\":\"ok\",\"commit_index\":7,\"logs\":[],\"fuel_used\":1," \
+    "\"output\":\"{\\\"state\\\":" state ",\\\"time_ms\\\":" ms "}\"}"
+
+static void only_close_clocks_confirm_each_other(void **state)
+{
+    static const struct {
+        const char *other;
+        enum cr_found found;
+    } rows[] = {{CLOCKED("1", "7000"), CR_FOUND},
+                {CLOCKED("1", "7001"), CR_FAILED},
+                {CLOCKED("2", "5000"), CR_FAILED},
+                {CLOCKED("1", "05000"), CR_FAILED},
+                {CLOCKED("1", "5000}"), CR_FAILED}};
+    char path[128];
+    (void)state;
+    (void)snprintf(path, sizeof path, "/v1/contracts/%064d/query/status", 1);
+    for (size_t i = 0; i < CR_COUNT_OF(rows); i++) {
+        struct cr_read read;
+        start(false, CR_TRANSPORT_HTTP3);
+        pool->options.agree = true;
+        add(0, CLOCKED("1", "5000"))->commit = 7;
+        add(1, rows[i].other)->commit = 7;
+        assert_int_equal(cr_read(client, CR_GET(path, .ends_with_clock = true), &read),
+                         rows[i].found);
+        cr_read_free(&read);
+        stop();
+    }
+}
+
 static void a_member_that_comes_twice_is_no_answer(void **state)
 {
     (void)state;
@@ -364,6 +394,7 @@ int main(void)
         cmocka_unit_test(a_busy_chain_has_lists_with_two_nodes),
         cmocka_unit_test(a_busy_value_is_read_at_one_commit_and_never_at_an_older_one),
         cmocka_unit_test(by_default_a_liar_is_named_and_asked_last),
+        cmocka_unit_test(only_close_clocks_confirm_each_other),
         cmocka_unit_test(a_member_that_comes_twice_is_no_answer),
         cmocka_unit_test(a_stale_node_may_have_missed_a_recovery),
         cmocka_unit_test(with_agree_a_liar_invents_no_outcome),

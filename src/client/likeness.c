@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/likeness.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/answers.h"
 #include "client/routes.h"
 
-enum { DEPTH_MAX = 5 }; /* below it, all members must be equal */
+enum {
+    DEPTH_MAX = 5, /* below it, all members must be equal */
+    CLOCKS_APART_MS_MAX = 2000,
+};
 
 struct comparison {
     const char *own;
@@ -100,6 +104,34 @@ enum cr_likeness cr_likeness_of(json_t *a, json_t *b, const char *own)
     if (json_object_get(a, "type") || json_object_get(b, "type"))
         return cannot_know(a, b) || cannot_know(b, a) ? CR_APART : CR_CONTRARY;
     return first_commit != cr_client_number(b, "first_commit") ? CR_APART : CR_CONTRARY;
+}
+
+/* A copy whose output ends before the clock. NULL: it has none, or memory is short. */
+static json_t *without_clock(json_t *answer, uint64_t *clock_ms)
+{
+    const char *output = cr_client_text(answer, "output"), *colon = strrchr(output, ':');
+    const size_t count = json_string_length(json_object_get(answer, "output"));
+    char *end;
+    if (colon == NULL || colon[1] < '1' || colon[1] > '9') return NULL;
+    *clock_ms = strtoull(colon + 1, &end, 10);
+    if (*end != '}' || end + 1 != output + count) return NULL;
+    json_t *copy = json_copy(answer);
+    if (json_object_set_new(copy, "output", json_stringn(output, (size_t)(colon - output))) == 0)
+        return copy;
+    json_decref(copy);
+    return NULL;
+}
+
+enum cr_likeness cr_likeness_of_clocked(json_t *a, json_t *b, const char *own)
+{
+    uint64_t our_ms = 0, their_ms = 0;
+    json_t *ours = without_clock(a, &our_ms), *theirs = without_clock(b, &their_ms);
+    const enum cr_likeness likeness =
+        ours && theirs ? cr_likeness_of(ours, theirs, own) : cr_likeness_of(a, b, own);
+    json_decref(ours);
+    json_decref(theirs);
+    const uint64_t apart_ms = cr_max(our_ms, their_ms) - cr_min(our_ms, their_ms);
+    return likeness >= CR_PART && apart_ms > CLOCKS_APART_MS_MAX ? CR_APART : likeness;
 }
 
 /* A height that is too low lets a transaction expire. With one that is too high the nodes refuse

@@ -17,6 +17,9 @@ enum cr_likeness {
 /* Of two answers or problems. `own` lists the members that are not compared, with blanks between
  * them. */
 enum cr_likeness cr_likeness_of(json_t *a, json_t *b, const char *own);
+/* The same for two queries whose output is an object that ends with the node's clock, in ms. Close
+ * clocks count as equal, and others contradict nothing. */
+enum cr_likeness cr_likeness_of_clocked(json_t *a, json_t *b, const char *own);
 /* The same for the terms of a transaction in two statuses: whether `b` confirms those of `a`. */
 enum cr_likeness cr_likeness_of_terms(const json_t *a, const json_t *b);
 /* Enters into the poll how `a` relates to `b`, and `b` to `a`. */

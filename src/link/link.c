@@ -152,6 +152,7 @@ static enum cr_found query(struct cr_link *link, const char *function, struct ou
     struct cr_read read;
     if (cr_query_question(link->id, function, path, &question, link->why) != CR_OK)
         return CR_FAILED;
+    question.ends_with_clock = strcmp(function, "status") == 0;
     if (cr_read(link->home, &question, &read) != CR_FOUND) {
         (void)cr_link_fail_read(link, &read);
         return CR_FAILED;

@@ -23,7 +23,6 @@ static json_t *input_of(const json_t *check)
     return json_loads(cr_client_text(check, "input"), 0, NULL);
 }
 
-/* It does not ask for `status`, which has a clock: nodes of version 0.4.0 seldom agree on that. */
 static int warn_without_writers(struct cr_urls *home, const json_t *check)
 {
     char path[32 + CR_ID_TEXT_BYTES];

@@ -109,10 +109,6 @@ class Hearing:
             if re.search("/state|/history|/latest|/(transactions|contracts|proposals|commits|events)$", route):
                 return problem(any_answer(request), 400, "malformed")
             request.path = without_moment(request.path)
-        if "/query/" in route and "?" not in request.path:
-            # The status of a link has the node's clock, so only fronts that answer in the same millisecond would
-            # agree. This gives them the time of the commit.
-            request.path += "?time=0"
         return self.serve(request)
 
     def serve(self, request: Request) -> Answer:

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/contract/guard.h"
+#include "cli/link/refresh.h"
 #include "cli/query/query.h"
 #include "cli/seal/guarded.h"
 #include "cli/seal/proposed.h"
@@ -214,6 +215,7 @@ static int check_heads(const struct cr_tx_check *check)
         code = fetch_proposal(check, json_string_value(json_array_get(ids, i)), &proposal);
         if (code == CR_EXIT_OK) code = cr_cli_check_proposed_heads(proposal, false);
         if (code == CR_EXIT_OK) code = guard_proposal(check, proposal);
+        if (code == CR_EXIT_OK) cr_linked_refresh_proposal(check, proposal);
         if (code == CR_EXIT_OK) show_dry_run(check, proposal);
         if (code == CR_EXIT_OK) cr_cli_add_approved(proposal, ids);
         if (json_array_size(ids) > CHECKED_MAX)

@@ -4,7 +4,6 @@
 
 #include "cli/contract/send.h"
 #include "cli/link/writers.h"
-#include "client/trace.h"
 #include "config/config_text.h"
 #include "config/quantity.h"
 
@@ -194,24 +193,8 @@ static json_t *make_trust(const struct cr_words *words, struct cr_urls *urls, in
     return op;
 }
 
-/* Queries a function without input, and keeps its message or else its result. Unlike `status`,
- * that has no clock on which the nodes would have to agree. */
-static int try_function(struct cr_urls *urls, const char *function, char out[CR_WHY_BYTES])
-{
-    char path[CR_QUERY_PATH_BYTES];
-    struct cr_question question;
-    struct cr_read read;
-    if (cr_query_question(the.id, function, path, &question, out) != CR_OK)
-        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", out);
-    if (cr_read(urls->client, &question, &read) != CR_FOUND)
-        return cr_cli_unknown("the state of the link", &read);
-    const char *member = json_object_get(read.json, "message") != NULL ? "message" : "result";
-    (void)snprintf(out, CR_WHY_BYTES, "%s", cr_client_text(read.json, member));
-    cr_read_free(&read);
-    return CR_EXIT_OK;
-}
-
-/* The contract of version 0.4.0 keeps its imports after an expiry, but not after a freeze. */
+/* The contract of version 0.4.0 keeps its imports after an expiry, but not after a freeze. Even
+ * an open link can expire before a group has approved this, or before a relayer comes. */
 static int amend_old_trust(struct cr_tx_draft *draft)
 {
     if (given.period_ms > 0 || given.writers.proof != NULL || given.writers.accounts.count > 0) {
@@ -219,26 +202,22 @@ static int amend_old_trust(struct cr_tx_draft *draft)
                            "the contract of version 0.4.0 takes no --writer, --proof or --period; "
                            "first run 'creto contract upgrade' (docs/guides/link-writers.md)");
     }
-    char refusal[CR_WHY_BYTES];
-    const int code = try_function(draft->urls, "check", refusal);
-    if (code != CR_EXIT_OK) return code;
-    if (strcmp(refusal, "the link has expired") != 0 &&
-        strcmp(refusal, "the link has no table yet") != 0)
-        return CR_EXIT_OK;
     json_t *freeze =
         json_pack("{s:s, s:s, s:s}", "op", "call", "contract", the.id, "function", "freeze");
     json_array_insert_new(draft->operations, 0, freeze);
-    return CR_EXIT_OK;
+    return cr_cli_fail(
+        CR_EXIT_OK,
+        "a link of version 0.4.0 forgets its records by this, and a relayer imports them again");
 }
 
 static int amend_trust(struct cr_tx_draft *draft)
 {
     const json_t *op = json_array_get(draft->operations, 0);
     (void)snprintf(the.id, sizeof the.id, "%s", cr_client_text(op, "contract"));
-    char refusal[CR_WHY_BYTES];
-    const int code = try_function(draft->urls, "want", refusal);
+    the.home = draft->urls->client;
+    const int code = cr_link_load(&the);
     if (code != CR_EXIT_OK) return code;
-    if (strcmp(refusal, "no-such-function") == 0) return amend_old_trust(draft);
+    if (the.format < CR_LINK_FORMAT) return amend_old_trust(draft);
     if (given.writers.proof != NULL) cr_link_warn_of_proof(given.writers.proof);
     if (given.period_ms == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK, "a period is safe only up to two thirds of the "

@@ -7,15 +7,15 @@
 
 struct cr_linked cr_linked;
 
-/* Sets *rest to what follows the key. NULL: it is not UTF-8, or badly quoted. */
+/* A quoted key follows "=", which begins no plain one. Sets *rest to what follows the key. NULL: it is not UTF-8, or badly quoted. */
 static json_t *read_key(const char *word, const char **rest)
 {
     json_error_t end;
     *rest = strchrnul(word, '=');
-    if (word[0] != '"') return json_stringn(word, (size_t)(*rest - word));
-    json_t *key = json_loads(word, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &end);
+    if (strncmp(word, "=\"", 2) != 0) return json_stringn(word, (size_t)(*rest - word));
+    json_t *key = json_loads(word + 1, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &end);
     if (key == NULL) return NULL;
-    *rest = word + end.position;
+    *rest = word + 1 + end.position;
     if (**rest == 0 || **rest == '=') return key;
     json_decref(key);
     return NULL;
@@ -46,7 +46,7 @@ static int add_call(json_t *operations, const char *word, uint64_t age_ms)
     json_t *input = colon != NULL ? make_input(colon + 1, age_ms) : NULL;
     if (input == NULL) {
         return cr_cli_fail(CR_EXIT_USAGE, "--if-linked: write it like port.json:cargo/7=cleared, "
-                                          "or 'port.json:\"cargo/Nw==\"=cleared'");
+                                          "or 'port.json:=\"cargo/Nw==\"=cleared'");
     }
     (void)snprintf(link, sizeof link, "%.*s", (int)(colon - word), word);
     const int code = cr_cli_contract_id(link, id);

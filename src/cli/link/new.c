@@ -41,6 +41,7 @@ static struct {
     uint64_t next_epoch; /* to try after the last one; UINT64_MAX: the node has failed */
     json_t *input;
     bool has_old_module; /* that of version 0.4.0 */
+    bool has_records;    /* below the prefix */
 } the;
 
 /* ---- the epoch to trust ---- */
@@ -247,6 +248,7 @@ static int show_records(const struct cr_record_key *prefix, const char *owner)
     if (code == CR_EXIT_OK) show_strangers(records, owner);
     const size_t count = json_array_size(records);
     json_decref(records);
+    the.has_records = count > 0;
     if (code != CR_EXIT_OK || count == 0) return code;
     return cr_cli_fail(CR_EXIT_OK,
                        "at least %zu records exist already. Anybody may have written those from "
@@ -293,8 +295,9 @@ static const char *choose_proof(void)
     if (the.has_old_module) return "";
     if (given.writers.proof != NULL) return given.writers.proof;
     if (refuse_witnesses()) return "owner";
-    return cr_protocol_has(the.chain.committee.protocol, CR_FEATURE_CONTRACTS) ? "writer"
-                                                                               : "prefix";
+    /* Existing records can be as old as the genesis. */
+    const uint32_t protocol = the.has_records ? the.genesis.protocol : the.chain.committee.protocol;
+    return cr_protocol_has(protocol, CR_FEATURE_CONTRACTS) ? "writer" : "prefix";
 }
 
 static int pin_writers(const char *owner)
@@ -303,7 +306,8 @@ static int pin_writers(const char *owner)
     const bool needs_writers = strcmp(proof, "writer") == 0;
     if (needs_writers && !cr_protocol_has(the.chain.committee.protocol, CR_FEATURE_CONTRACTS))
         return cr_cli_fail(CR_EXIT_FAILED, "--proof writer needs protocol 3 at the source");
-    if (needs_writers && !cr_protocol_has(the.genesis.protocol, CR_FEATURE_CONTRACTS)) {
+    if (needs_writers && the.has_records &&
+        !cr_protocol_has(the.genesis.protocol, CR_FEATURE_CONTRACTS)) {
         (void)cr_cli_fail(CR_EXIT_OK, "warning: records from before protocol 3 of the source count "
                                       "only if they are put again, or with --proof prefix");
     }
@@ -348,8 +352,8 @@ static int look_at_source(void)
     (void)cr_cli_fail(CR_EXIT_OK, "the link trusts %" PRIu64 ":%s, and each epoch for %s",
                       the.chain.epoch, origin, cr_quantity_text(given.period_ms, 1000, period));
     (void)cr_cli_fail(CR_EXIT_OK, "new records below its prefix come from %s", owner);
-    code = pin_writers(owner);
-    return code == CR_EXIT_OK ? show_records(&prefix, owner) : code;
+    code = show_records(&prefix, owner);
+    return code == CR_EXIT_OK ? pin_writers(owner) : code;
 }
 
 /* The epoch changes from run to run, so it must not name the pending file. */

@@ -5,15 +5,15 @@
 #include <stdlib.h>
 
 #include "cli/contract/send.h"
-#include "cli/link/condition.h"
 #include "cli/link/writers.h"
+#include "cli/tx/once.h"
 #include "client/trace.h"
 #include "os/clock.h"
 
 enum {
     AGE_MS_MIN = 1000,    /* no relayer meets a lower one */
     MARGIN_MS_MAX = 2000, /* from the last look until the transaction is executed */
-    WAIT_US = 15 * 1000 * 1000,
+    WAIT_US_MAX = 15 * 1000 * 1000,
     POLL_MS = 100,
     WANT_FUEL = 300 * 1000,
 };
@@ -63,11 +63,13 @@ static int try_check(struct cr_client *home, const json_t *check, bool *is_stale
     char path[CR_QUERY_PATH_BYTES], why[CR_WHY_BYTES];
     struct cr_question question;
     struct cr_read read;
-    CR_ASSERT(cr_query_question(cr_client_text(check, "contract"), "check", path, &question, why) ==
-              CR_OK);
-    const uint64_t margin_ms = cr_min(cr_linked.age_ms / 4, MARGIN_MS_MAX);
+    if (cr_query_question(cr_client_text(check, "contract"), "check", path, &question, why) !=
+        CR_OK)
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "%s", why);
     json_t *input = input_of(check);
-    json_object_set_new(input, "age_ms", cr_json_number(cr_linked.age_ms - margin_ms));
+    const uint64_t age_ms = cr_client_number(input, "age_ms");
+    const uint64_t margin_ms = cr_min(age_ms / 4, MARGIN_MS_MAX);
+    json_object_set_new(input, "age_ms", cr_json_number(age_ms - margin_ms));
     char *body = json_dumps(input, JSON_COMPACT);
     json_decref(input);
     if (body == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
@@ -110,17 +112,19 @@ static int request_imports(const json_t *checks)
         json_decref(input);
         json_decref(checked);
     }
-    const int code = cr_tx_send_aside(calls, "the request for a new import is not final, and "
-                                             "nothing else was sent");
+    const int code =
+        cr_tx_send_aside(calls, "the request for a new import, which comes first, is not final");
     json_decref(calls);
     return code;
 }
 
-static int await_imports(struct cr_client *home, const json_t *checks)
+/* Half of the time remains for the transaction itself. */
+static int await_imports(struct cr_client *home, const json_t *checks, uint64_t deadline_us)
 {
+    const uint64_t now_us = cr_now_us(), left_us = cr_max(deadline_us, now_us) - now_us;
+    const uint64_t until_us = now_us + cr_min(left_us / 2, WAIT_US_MAX);
     bool is_stale = true;
     int code = request_imports(checks);
-    const uint64_t until_us = cr_now_us() + WAIT_US;
     while (code == CR_EXIT_OK && is_stale) {
         if (cr_now_us() >= until_us) {
             return cr_cli_fail(CR_EXIT_OK, "warning: no import that counts has come; if no "
@@ -133,32 +137,64 @@ static int await_imports(struct cr_client *home, const json_t *checks)
     return code;
 }
 
-static int refresh(struct cr_client *home, const json_t *checks)
+static bool has_age(const json_t *op)
+{
+    if (strcmp(cr_client_text(op, "function"), "check") != 0) return false;
+    json_t *input = input_of(op);
+    const bool has = cr_client_number(input, "age_ms") >= AGE_MS_MIN;
+    json_decref(input);
+    return has;
+}
+
+/* Fills `wanted` if one of the checks with an age is stale. Returns the exit code. */
+static int find_wanted(struct cr_client *home, const json_t *operations, json_t *wanted)
 {
     bool is_stale;
+    json_t *checks = json_array();
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        json_t *op = json_array_get(operations, i);
+        if (has_age(op)) json_array_append(checks, op);
+    }
     int code = find_stale(home, checks, &is_stale);
-    if (code != CR_EXIT_OK || !is_stale) return code;
-    json_t *wanted = json_array();
-    for (size_t i = 0; i < json_array_size(checks) && code == CR_EXIT_OK; i++)
+    for (size_t i = 0; i < json_array_size(checks) && code == CR_EXIT_OK && is_stale; i++)
         code = add_if_taken(home, json_array_get(checks, i), wanted);
-    if (code == CR_EXIT_OK && json_array_size(wanted) > 0) code = await_imports(home, wanted);
-    json_decref(wanted);
+    json_decref(checks);
     return code;
 }
 
 int cr_linked_refresh(const struct cr_tx_draft *draft)
 {
+    struct cr_client *home = draft->urls->client;
     int code = cr_cli_need_contracts(draft->urls);
-    if (code != CR_EXIT_OK || draft->is_exact) return code;
-    json_t *checks = json_array();
-    for (size_t i = 0; i < json_array_size(draft->operations) && code == CR_EXIT_OK; i++) {
-        json_t *op = json_array_get(draft->operations, i);
-        if (strcmp(cr_client_text(op, "op"), "call") != 0) continue;
-        json_array_append(checks, op);
-        code = warn_without_writers(draft->urls, op);
+    if (code == CR_EXIT_OK && draft->is_exact) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--if-linked measures its fuel anew, so --id with --valid-until could sign a second transaction; use --once, or a file of operations (docs/guides/link-conditions.md)");
     }
-    if (code == CR_EXIT_OK && cr_linked.age_ms >= AGE_MS_MIN)
-        code = refresh(draft->urls->client, checks);
-    json_decref(checks);
+    for (size_t i = 0; i < json_array_size(draft->operations) && code == CR_EXIT_OK; i++) {
+        const json_t *op = json_array_get(draft->operations, i);
+        if (strcmp(cr_client_text(op, "op"), "call") == 0)
+            code = warn_without_writers(draft->urls, op);
+    }
+    json_t *wanted = json_array();
+    if (code == CR_EXIT_OK) code = find_wanted(home, draft->operations, wanted);
+    if (code == CR_EXIT_OK && json_array_size(wanted) > 0) {
+        code = cr_once_check(draft->sender); /* a repetition must cost no fee */
+        if (code == CR_EXIT_OK) code = await_imports(home, wanted, draft->until_us);
+    }
+    json_decref(wanted);
     return code;
+}
+
+void cr_linked_refresh_proposal(const struct cr_tx_check *check, const json_t *proposal)
+{
+    struct cr_client *home = check->urls->client;
+    if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return;
+    json_t *wanted = json_array();
+    const int code = find_wanted(home, json_object_get(proposal, "operations"), wanted);
+    if (code == CR_EXIT_OK && json_array_size(wanted) > 0) {
+        (void)cr_cli_fail(CR_EXIT_OK, "the proposal needs a new import; asking its link for that");
+        (void)await_imports(home, wanted, check->until_us);
+    }
+    json_decref(wanted);
 }

@@ -8,5 +8,7 @@
 
 /* For `amend`. Each CALL of the draft is a `check` of cr_linked_add_check. */
 int cr_linked_refresh(const struct cr_tx_draft *draft);
+/* The same before an approval. A failure is only printed, because it must not block a vote. */
+void cr_linked_refresh_proposal(const struct cr_tx_check *check, const json_t *proposal);
 
 #endif

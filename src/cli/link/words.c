@@ -4,6 +4,14 @@
 #include "cli/account_word.h"
 #include "client/context/nodes.h"
 
+int cr_link_load(struct cr_link *link)
+{
+    const enum cr_found found = cr_link_read(link);
+    if (found == CR_FOUND) return CR_EXIT_OK;
+    if (found == CR_ABSENT) return cr_cli_fail(CR_EXIT_FAILED, "%s", link->why);
+    return cr_cli_fail(CR_EXIT_UNKNOWN, "the state of the link is unknown: %s", link->why);
+}
+
 int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *nodes,
                  struct cr_urls *home)
 {
@@ -14,10 +22,7 @@ int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *
     json_decref(contract);
     if (code != CR_EXIT_OK) return code;
     link->home = home->client;
-    const enum cr_found found = cr_link_read(link);
-    if (found == CR_FOUND) return CR_EXIT_OK;
-    if (found == CR_ABSENT) return cr_cli_fail(CR_EXIT_FAILED, "%s", link->why);
-    return cr_cli_fail(CR_EXIT_UNKNOWN, "the state of the link is unknown: %s", link->why);
+    return cr_link_load(link);
 }
 
 int cr_link_fail_closed(const struct cr_link *link)

@@ -10,6 +10,8 @@
 /* `word` is a CONTRACT. Opens *home, and reads the link from it. Returns the exit code. */
 int cr_link_open(struct cr_link *link, const char *word, const struct cr_nodes *nodes,
                  struct cr_urls *home);
+/* cr_link_read, which prints a failure and returns the exit code. */
+int cr_link_load(struct cr_link *link);
 /* Returns the exit code for a link that is not open. */
 int cr_link_fail_closed(const struct cr_link *link);
 /* False: the exit code is CR_EXIT_USAGE. */

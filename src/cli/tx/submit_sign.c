@@ -35,6 +35,7 @@ static int amend(struct cr_submit *s, bool is_proposal, json_t *operations)
                                 .signer = &s->fields.account,
                                 .genesis_id = &s->chain.genesis_id,
                                 .trust_flag = s->receipt.trust_flag,
+                                .until_us = cr_submit_deadline_us(s),
                                 .is_local = cr_cli_is_local_chain(&s->nodes, &s->chain.genesis_id),
                                 .is_exact = cr_submit_is_exact(s)};
     int code = s->own->amend(&draft);

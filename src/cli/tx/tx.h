@@ -23,7 +23,8 @@ struct cr_tx_draft {
     const struct cr_hash *sender; /* the signer's account, or a group */
     const struct cr_hash *signer, *genesis_id;
     const char *trust_flag;
-    bool is_local; /* the chain is the local network */
+    uint64_t until_us; /* the end of --timeout */
+    bool is_local;     /* the chain is the local network */
     bool is_exact; /* --id and --valid-until promise the same bytes: add nothing that can change */
 };
 

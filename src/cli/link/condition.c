@@ -7,7 +7,8 @@
 
 struct cr_linked cr_linked;
 
-/* A quoted key follows "=", which begins no plain one. Sets *rest to what follows the key. NULL: it is not UTF-8, or badly quoted. */
+/* A quoted key follows "=", which begins no plain one. Sets *rest to what follows the key.
+ * NULL: it is not UTF-8, or badly quoted. */
 static json_t *read_key(const char *word, const char **rest)
 {
     json_error_t end;

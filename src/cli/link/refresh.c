@@ -169,7 +169,8 @@ int cr_linked_refresh(const struct cr_tx_draft *draft)
     if (code == CR_EXIT_OK && draft->is_exact) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "--if-linked measures its fuel anew, so --id with --valid-until could sign a second transaction; use --once, or a file of operations (docs/guides/link-conditions.md)");
+            "--if-linked measures its fuel anew, so --id with --valid-until could sign a second "
+            "transaction; use --once, or a file of operations (docs/guides/link-conditions.md)");
     }
     for (size_t i = 0; i < json_array_size(draft->operations) && code == CR_EXIT_OK; i++) {
         const json_t *op = json_array_get(draft->operations, i);

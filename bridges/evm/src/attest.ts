@@ -30,6 +30,7 @@ import { proveKey } from "./sets.js";
 import { Signer } from "./signatures.js";
 import { survey } from "./survey.js";
 import { TakenReporter } from "./taken.js";
+import { TrustCache } from "./trust.js";
 import { Voter } from "./votes.js";
 import { Walk } from "./walk.js";
 
@@ -55,7 +56,10 @@ export class RunningAttestor {
   #ofInbox: Metric[] = [];
   #ofBridge: Metric[] = [];
 
-  private constructor(readonly self: Self) {
+  private constructor(
+    readonly self: Self,
+    readonly trustCache: TrustCache,
+  ) {
     [this.#voter, this.#signer] = [new Voter(self), new Signer(self)];
     [this.#reporter, this.#lister] = [new TakenReporter(self), new Lister(self)];
     [this.#open, this.#all] = [new Walk(self.bridge, "open"), new Walk(self.bridge, "out")];
@@ -66,14 +70,17 @@ export class RunningAttestor {
     const [sender, evmKey] = [await senderOf(options), evmKeyOf(needed(options, "evm-key"))];
     const [id, folder] = [idOf(word), needed(options, "state")];
     const hasTrust = contextOf(options) && !options.trust;
-    const trust = hasTrust ? undefined : readFile(needed(options, "trust"));
+    const given = hasTrust ? undefined : readFile(needed(options, "trust"));
     const progress = new Progress(folder, id);
     if (options.resume) progress.saved = { bridge: id, scanned: {} };
+    const cache = new TrustCache(folder, clientOf(options, given));
+    const trust = cache.read() ?? given;
     // After a recovery no receipt passes, but the attestor must say what is lost.
     await checkCreto(clientOf(options, trust), progress);
     const bridge = await Bridge.open(word, options, trust);
     progress.save(); // only now, so that a mistyped bridge does not claim the folder
-    return new RunningAttestor({ ...sender, bridge, evmKey, progress });
+    cache.save(bridge.client);
+    return new RunningAttestor({ ...sender, bridge, evmKey, progress }, cache);
   }
 
   /** Does a part of the work, and returns whether there is more. It throws only a Failure. */
@@ -112,6 +119,7 @@ export class RunningAttestor {
     await this.#signer.review([...open, ...(await this.#all.step(OTHERS_IN_A_REVIEW, commit))]);
     await this.#reporter.work(open);
     await this.#lister.work(commit);
+    this.trustCache.save(this.self.bridge.client);
   }
 
   /** Renews the metrics of the whole bridge. It may run beside a round. */

@@ -72,7 +72,7 @@ export class Bridge {
       new Evm(needed(options, "rpc")),
     ];
     const proofs = client.trust && new Proofs(client, id);
-    const record = await (proofs ? proofs.record("chain") : ownRecord(client, id, "chain"));
+    const record = await (proofs ? proofs.firstRecord("chain") : ownRecord(client, id, "chain"));
     if (!record) throw new Failure(NOT_FOUND, `this chain has no bridge ${id}`);
     const chain = parse<Chain>(record.value);
     await evm.checkChain(chain);

@@ -18,7 +18,7 @@ export {
   OutcomeOpen,
   type Text,
 } from "../../../clients/js/src/index.js";
-export { eraOf } from "../../../clients/js/src/trust.js";
+export { eraOf, type Trust, writeTrust } from "../../../clients/js/src/trust.js";
 
 /** The genesis id, the era and a recent commit, as enough nodes confirm them. */
 export const chainOf = (client: Client) => findChain((PARTS.get(client) as Parts).nodes);

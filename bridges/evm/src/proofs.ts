@@ -33,6 +33,19 @@ export class Proofs {
     return { value: proven.value, version: proven.version };
   }
 
+  /** For the first record: an old trust file needs more time to catch up than one receipt has. */
+  async firstRecord(key: string): Promise<Value | undefined> {
+    for (;;) {
+      const epoch = this.client.trust?.epoch;
+      try {
+        return await this.record(key);
+      } catch (error) {
+        await this.client.updateTrust();
+        if (this.client.trust?.epoch === epoch) throw error;
+      }
+    }
+  }
+
   /** For a record that is read often and never erased. It does not go back to an older version. */
   async setting(key: string): Promise<Value | undefined> {
     const kept = this.#kept.get(key);

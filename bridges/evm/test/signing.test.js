@@ -2,7 +2,7 @@
 // What an attestor signs beside lying nodes, what its start costs, and what its operator sees.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, readFileSync, statSync, truncateSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { after, afterEach, test } from "node:test";
 import { concatHex, encodeFunctionData, hexToBytes, numberToHex, toFunctionSelector } from "viem";
@@ -20,6 +20,7 @@ import { releasedModule } from "./released.js";
 import { capture, World } from "./world.js";
 
 const word = (number) => numberToHex(number, { size: 32 });
+const RECEIPT_MS = 10_000;
 const IS_TAKEN = toFunctionSelector("isTaken(bytes32,bytes32)");
 const world = await World.start({ members: "abcde" });
 const { chain, client, admin, payer } = world;
@@ -386,6 +387,34 @@ test("the metrics are those of the alerts and of the guide", async (t) => {
   assert.equal(await codeWith(address), 1);
   for (const text of ["", "7091", "127.0.0.1:0", "127.0.0.1:65536", `http://${address}`])
     await assert.rejects(serveMetrics(text), { code: 2 });
+});
+
+test("a start outlasts a long update of its trust, and the next one continues there", async (t) => {
+  const bridge = await newBridge();
+  await world.creto("validator", "rotate", "--home", "node0");
+  const changes = async () => (await client.read("/v1/committees?after=1")).changes;
+  await until("the keys have changed", async () => (await changes()).length > 0);
+  const isCertificate = (request) => request.includes("?full=1");
+  async function readsCertificates() {
+    creto.requests = [];
+    (await open(bridge, a, "trust.state")).close();
+    return creto.requests.some(isCertificate);
+  }
+  // The time for a receipt ends whenever a certificate is fetched.
+  const [{ timeout }, waits] = [AbortSignal, []];
+  t.mock.method(AbortSignal, "timeout", (ms) => {
+    if (ms !== RECEIPT_MS) return timeout(ms);
+    waits.push(new AbortController());
+    return waits.at(-1).signal;
+  });
+  creto.lie = (request) => {
+    if (isCertificate(request)) for (const wait of waits) wait.abort();
+  };
+  assert.ok(await readsCertificates());
+  assert.ok(!(await readsCertificates()));
+  const cache = world.path("trust.state/trust.cache");
+  writeFileSync(cache, readFileSync(cache, "utf8").replaceAll("node0", "node1"));
+  assert.ok(await readsCertificates());
 });
 
 test("a start after a recovery lists what is lost, although no receipt passes", async () => {

@@ -68,7 +68,7 @@ export async function recover(life) {
     "--genesis",
     "genesis.json",
     "--trusted",
-    recoveries.join(),
+    recoveries.at(-1),
   );
   await backUp(life);
   for (const member of life.members) member.mayHalt = true;

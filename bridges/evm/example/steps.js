@@ -112,6 +112,8 @@ async function payOut(payer, escrow, { id, data, signatures }) {
   const receipt = await payer.evm.write(payer, escrow, step, args).catch((error) => {
     const text = explain(error);
     if (text.includes("BookedForLater") && booked) throw postponed(booked);
+    if (text.includes("IsStopped"))
+      throw new Error(`${text}: wait until a new set is in force, and get the message again`);
     if (!text.includes("TokenRefused")) throw error;
     throw new Error(`${text}: if it is paused, wait; a blocked receiver can run 'redirect'`);
   });

@@ -221,9 +221,20 @@ export async function bringSet(bridge: Bridge, payer: Paying, until: number) {
   }
 }
 
+/** After a recovery, the set that was named to end a stop can equal the one that is stopped. */
+async function checkNotStopped(bridge: Bridge, { number, sets, state }: Standing): Promise<void> {
+  if (state !== "in-force" || !sets.stopped || (await chainOf(bridge.client)).era === 0) return;
+  throw new Failure(
+    CONFLICT,
+    `the inbox has set ${number} already, and is stopped; the admin must name a new one`,
+  );
+}
+
 async function deliver(bridge: Bridge, payer: Payer, options: Options): Promise<void> {
   const until = Date.now() + 1000 * numberOf(options.timeout ?? "60", "--timeout");
-  await report(bridge, await bringSet(bridge, payer, until));
+  const standing = await bringSet(bridge, payer, until);
+  await checkNotStopped(bridge, standing);
+  await report(bridge, standing);
 }
 
 /** Brings the newest set of attestors to the inbox. */

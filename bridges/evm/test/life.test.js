@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Seeded lives of a bridge with an escrow (docs/internals/testing.md). In the end each deposit must
 // be released or refunded. A seed fixes the steps and the habits of the nodes, but not the timing.
-//   LIFE_SEEDS=7 or 1-100         the default is 5-6, and 1-100 with CR_EXHAUSTIVE=1
+//   LIFE_SEEDS=7 or 1-100         the default is 64, and 1-100 with CR_EXHAUSTIVE=1
 //   LIFE_LOG=story or requests    prints what happens
 import assert from "node:assert/strict";
 import { anchor, changeSet, found, repair, status, stop } from "./life/admin.js";
@@ -55,7 +55,7 @@ async function live(life) {
   assert.equal(await life.anvil.read(life.token, "balanceOf", [life.escrow[1]]), 0n);
 }
 
-const seeds = process.env.LIFE_SEEDS ?? (process.env.CR_EXHAUSTIVE === "1" ? "1-100" : "5-6");
+const seeds = process.env.LIFE_SEEDS ?? (process.env.CR_EXHAUSTIVE === "1" ? "1-100" : "64");
 const [first, last = first] = seeds.split("-").map(Number);
 assert.ok(first <= last, "LIFE_SEEDS: write it like 7 or 1-100");
 

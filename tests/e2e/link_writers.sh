@@ -125,7 +125,11 @@ check 'an exact transaction is refused with a way out' fails_with 2 --once \
 link=old.json
 must 'a link has the contract of 0.4.0' works new_link --prefix cargo/ --module old/link.wasm
 import cargo/7
-must 'the admin trusts an epoch, for which it may wait beyond its expiry' works trust
+must 'the admin who trusts an epoch is warned' fails_with 0 'creto link freeze' trust
+import cargo/given
+check 'because it keeps its records' works "$creto" link get $link cargo/7
+run link freeze $link
+must 'the admin opens it after a freeze' works trust
 import cargo/given
 check 'which ends its imports' fails_with 7 'not imported' pay_if cargo/7=cleared
 check 'it works, and says what it does not check' fails_with 0 'does not check who' pay_if cargo/given=cleared

@@ -193,21 +193,19 @@ static json_t *make_trust(const struct cr_words *words, struct cr_urls *urls, in
     return op;
 }
 
-/* The contract of version 0.4.0 keeps its imports after an expiry, but not after a freeze. Even
- * an open link can expire before a group has approved this, or before a relayer comes. */
-static int amend_old_trust(struct cr_tx_draft *draft)
+/* The contract of version 0.4.0 keeps its imports after an expiry, but not after a freeze.
+ * Scripts rely on those records, so the freeze is the admin's choice. */
+static int check_old_trust(void)
 {
     if (given.period_ms > 0 || given.writers.proof != NULL || given.writers.accounts.count > 0) {
         return cr_cli_fail(CR_EXIT_FAILED,
                            "the contract of version 0.4.0 takes no --writer, --proof or --period; "
                            "first run 'creto contract upgrade' (docs/guides/link-writers.md)");
     }
-    json_t *freeze =
-        json_pack("{s:s, s:s, s:s}", "op", "call", "contract", the.id, "function", "freeze");
-    json_array_insert_new(draft->operations, 0, freeze);
-    return cr_cli_fail(
-        CR_EXIT_OK,
-        "a link of version 0.4.0 forgets its records by this, and a relayer imports them again");
+    if (the.state == CR_LINK_FROZEN) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_OK,
+                       "warning: a link of version 0.4.0 counts its old values after an expiry; "
+                       "to end them, run 'creto link freeze' and then this command");
 }
 
 static int amend_trust(struct cr_tx_draft *draft)
@@ -217,7 +215,7 @@ static int amend_trust(struct cr_tx_draft *draft)
     the.home = draft->urls->client;
     const int code = cr_link_load(&the);
     if (code != CR_EXIT_OK) return code;
-    if (the.format < CR_LINK_FORMAT) return amend_old_trust(draft);
+    if (the.format < CR_LINK_FORMAT) return check_old_trust();
     if (given.writers.proof != NULL) cr_link_warn_of_proof(given.writers.proof);
     if (given.period_ms == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK, "a period is safe only up to two thirds of the "

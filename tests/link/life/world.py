@@ -143,7 +143,9 @@ class World:
             self.met["steps through which a relayer sleeps"] += 1
 
     def trust(self, *options: str) -> None:
-        epoch = self.source.next_epoch()
+        epoch, status = self.source.next_epoch(), self.status()
+        if "format" not in status and status["state"] != "frozen":  # as the guide says for a link of 0.4.0
+            self.bank.send("admin", "link", "freeze", "link.json")
         self.bank.send("admin", "link", "trust", "link.json", f"{epoch['epoch']}:{epoch['origin']}", *options)
         require(self.status()["epoch"] >= epoch["epoch"], "'link trust' has had no effect")
         self.judge.reopen(epoch["commit_index"])

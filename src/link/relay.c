@@ -109,6 +109,7 @@ static void release_changes(struct cr_relay *relay)
 {
     struct cr_relay_feeds *feeds = &relay->feeds;
     if (!feeds->is_held || cr_relay_count_changes(relay) > 0) return;
+    CR_ASSERT(feeds->changes != NULL);
     const struct cr_follow_page page = cr_follow_page_of(feeds->changes);
     if (feeds->changes->err == CR_OK && !page.more && !page.stale && is_compared(relay))
         relay->current_us = cr_now_us();

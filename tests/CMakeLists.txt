@@ -79,7 +79,7 @@ if(NOT CR_SANITIZE) # it preloads a clock
     set_target_properties(grant PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
 
-cr_e2e(LONG SCRIPTS audit_log founder key_files)
+cr_e2e(LONG SCRIPTS audit_log founder key_files many_members)
 
 cr_e2e(SCRIPTS writers)
 

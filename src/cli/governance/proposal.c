@@ -12,6 +12,7 @@
 #include "cli/tx/dry_run.h"
 #include "cli/tx/proposing.h"
 #include "cli/tx/tx.h"
+#include "cli/validator/member_count.h"
 #include "os/clock.h"
 #include "json/op.h"
 
@@ -189,6 +190,7 @@ static int guard_proposal(const struct cr_tx_check *check, const json_t *proposa
     if (count > sizeof bytes || !cr_json_read_hex(hex, bytes, count) ||
         cr_tx_decode_unsigned(bytes, count, &tx) != CR_OK)
         return CR_EXIT_OK;
+    cr_cli_warn_of_more_members(&tx);
     const int code = cr_cli_guard_tx(check->urls->client, &tx, check->signer);
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(check->urls, &tx) : code;
 }

@@ -5,6 +5,7 @@
 
 #include "cli/assignments.h"
 #include "cli/localnet/localnet.h"
+#include "cli/validator/member_count.h"
 #include "config/genesis/genesis_file.h"
 #include "ledger/governance/settings.h"
 #include "os/clock.h"
@@ -63,6 +64,7 @@ static int make_genesis(const struct cr_localnet *net, struct cr_genesis *genesi
     if (code == CR_EXIT_OK && net->tls_port > 0) code = cr_localnet_make_access(net);
     if (code != CR_EXIT_OK) return code;
     genesis->operator_account = cr_public_key_account(&genesis->accounts[0].key);
+    cr_cli_warn_of_large_genesis(genesis);
 
     struct cr_config_failure failure;
     if (!cr_path_join(path, net->home, "genesis.json")) return CR_EXIT_USAGE;

@@ -9,6 +9,7 @@
 #include "cli/setup/genesis_accounts.h"
 #include "cli/setup/genesis_quotas.h"
 #include "cli/shell.h"
+#include "cli/validator/member_count.h"
 #include "config/genesis/genesis_file.h"
 #include "config/quantity.h"
 #include "ledger/governance/groups.h"
@@ -81,6 +82,7 @@ static int save(struct cr_genesis *genesis, const char *path, bool json)
               stderr);
     }
     cr_cli_warn_of_owners(genesis);
+    cr_cli_warn_of_large_genesis(genesis);
     warn_of_future(genesis);
     if (json) {
         cr_cli_print_json(json_pack("{s:s,s:s,s:i}", "file", path, "id", id, "validators",
@@ -456,6 +458,7 @@ static int run_genesis_show(const struct cr_command *command, int words, char **
     if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
     if (code < 0 && !json) print_genesis(genesis);
     if (code < 0) cr_cli_warn_of_owners(genesis);
+    if (code < 0) cr_cli_warn_of_large_genesis(genesis);
     if (code < 0) warn_of_future(genesis);
     free(genesis);
     return code < 0 ? CR_EXIT_OK : code;

@@ -9,6 +9,7 @@
 #include "cli/tx/dry_run.h"
 #include "cli/tx/submit.h"
 #include "cli/tx/trial.h"
+#include "cli/validator/member_count.h"
 #include "client/fuel.h"
 #include "client/sign.h"
 
@@ -66,6 +67,7 @@ static int guard(struct cr_submit *s, const struct cr_tx *fields, bool is_propos
     json_decref(fuelled);
     if (!is_built) return CR_EXIT_OK;
     CR_ASSERT(cr_tx_decode_unsigned(s->bytes, builder.bytes_count, &tx) == CR_OK);
+    cr_cli_warn_of_more_members(&tx);
     const int code = cr_cli_guard_tx(s->urls.client, &tx, is_proposal ? &s->fields.account : NULL);
     return code == CR_EXIT_OK ? cr_cli_guard_contracts(&s->urls, &tx) : code;
 }

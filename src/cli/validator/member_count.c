@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/validator/member_count.h"
+
+#include <inttypes.h>
+
+#include "cli/network.h"
+#include "json/op.h"
+
+static void warn_of_count(uint64_t count)
+{
+    if (count <= CR_FLOOD_PROOF_MEMBERS) return;
+    (void)cr_cli_fail(CR_EXIT_OK,
+                      "warning: this network can have %" PRIu64 " members. With more than %d, "
+                      "less than a third of them can stall the chain by a flood of conflicting "
+                      "vertices; see docs/reference/limits.md",
+                      count, CR_FLOOD_PROOF_MEMBERS);
+}
+
+void cr_cli_warn_of_large_genesis(const struct cr_genesis *genesis)
+{
+    uint64_t count = 0;
+    for (uint32_t seat = 0; seat < genesis->validators_count; seat++)
+        count += genesis->validators[seat].stake > 0;
+    warn_of_count(count);
+}
+
+/* What operations do to the number of members. */
+struct change {
+    bool can_add;
+    uint64_t newcomers;
+    uint64_t committee_max; /* 0: unchanged */
+    json_t *is_member;      /* true or false, by the id of a validator that has a seat */
+};
+
+static bool is_named(const json_t *op, const char *name)
+{
+    return strcmp(cr_client_text(op, "op"), name) == 0;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): CR_PROPOSAL_BYTES_MAX limits the depth */
+static void add_operations(struct change *change, const json_t *operations)
+{
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        const json_t *op = json_array_get(operations, i);
+        const char *id = cr_client_text(op, "validator");
+        const bool has_stake = cr_client_number(op, "stake") > 0;
+        const uint64_t most = cr_client_number(json_object_get(op, "settings"), "committee_max");
+        if (is_named(op, "join") || (is_named(op, "validator-add") && has_stake)) {
+            change->newcomers++;
+            change->can_add = true;
+        } else if (is_named(op, "bond") || (is_named(op, "validator-stake") && has_stake)) {
+            json_object_set_new(change->is_member, id, json_true());
+            change->can_add = true;
+        } else if (is_named(op, "validator-stake") || is_named(op, "validator-standby")) {
+            json_object_set_new(change->is_member, id, json_false());
+        } else if (most > 0) {
+            change->committee_max = most;
+            change->can_add = true;
+        }
+        add_operations(change, json_object_get(op, "operations"));
+    }
+}
+
+/* A jailed member comes back, and with the economy on each bond competes for votes. */
+static bool seeks_votes(const json_t *validator)
+{
+    const char *state = cr_client_text(validator, "state");
+    return cr_client_number(validator, "next_stake") > 0 || strcmp(state, "jailed") == 0 ||
+           (strcmp(state, "standby") == 0 && cr_client_number(validator, "bonded") > 0);
+}
+
+static uint64_t read_committee_max(void)
+{
+    json_t *answer = cr_network_detail("/v1/settings", "how many members the network allows");
+    const json_t *next = json_object_get(json_object_get(answer, "next"), "settings");
+    const uint64_t most = cr_client_number(next, "committee_max");
+    json_decref(answer);
+    return most > 0 ? most : CR_VALIDATORS_MAX;
+}
+
+static uint64_t count_members_after(const struct change *change)
+{
+    json_t *answer = cr_network_detail("/v1/validators", "how many members the network has");
+    const json_t *validators = json_object_get(answer, "validators");
+    const bool has_economy = json_object_get(answer, "supply") != NULL;
+    uint64_t count = change->newcomers;
+    for (size_t seat = 0; seat < json_array_size(validators); seat++) {
+        const json_t *validator = json_array_get(validators, seat);
+        const json_t *changed =
+            json_object_get(change->is_member, cr_client_text(validator, "validator"));
+        count += changed != NULL ? json_is_true(changed) : seeks_votes(validator);
+    }
+    json_decref(answer);
+    if (!has_economy || count <= CR_FLOOD_PROOF_MEMBERS) return count;
+    return cr_min(count, change->committee_max > 0 ? change->committee_max : read_committee_max());
+}
+
+void cr_cli_warn_of_more_members(const struct cr_tx *tx)
+{
+    struct change change = {.is_member = json_object()};
+    json_t *operations = cr_json_operations_opened(tx);
+    add_operations(&change, operations);
+    if (change.can_add) warn_of_count(count_members_after(&change));
+    json_decref(operations);
+    json_decref(change.is_member);
+}

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -64,6 +65,24 @@ static const char *use_authorities(SSL_CTX *context, const char *path, bool is_s
     return NULL;
 }
 
+/* A linked-in OpenSSL knows only the paths of the distribution that has built it. If no authority is
+ * found, no server is trusted. */
+static void use_system_authorities(SSL_CTX *context)
+{
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch, NixOS */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora, RHEL */
+        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
+        "/etc/ssl/cert.pem",                                 /* Alpine */
+    };
+    (void)SSL_CTX_set_default_verify_paths(context);
+    (void)SSL_CTX_load_verify_dir(context, "/etc/ssl/certs");
+    if (getenv(X509_get_default_cert_file_env()) || access(X509_get_default_cert_file(), F_OK) == 0)
+        return;
+    for (size_t i = 0; i < CR_COUNT_OF(bundles); i++)
+        if (SSL_CTX_load_verify_file(context, bundles[i]) == 1) return;
+}
+
 static SSL_CTX *new_context(bool is_server, bool has_authorities)
 {
     /* A resumed session has no chain, and could outlive the certificate of its client. */
@@ -77,10 +96,7 @@ static SSL_CTX *new_context(bool is_server, bool has_authorities)
     SSL_CTX_set_default_passwd_cb_userdata(context, no_passphrase);
     if (has_authorities || !is_server)
         SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-    if (!has_authorities && !is_server) { /* if both fail, no server is trusted */
-        (void)SSL_CTX_set_default_verify_paths(context);
-        (void)SSL_CTX_load_verify_dir(context, "/etc/ssl/certs");
-    }
+    if (!has_authorities && !is_server) use_system_authorities(context);
     if (SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
         SSL_CTX_set1_groups_list(context, groups) == 1 &&
         SSL_CTX_set_num_tickets(context, tickets) == 1)

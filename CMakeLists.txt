@@ -54,7 +54,7 @@ if(CR_BENCH_ED25519) # only the target creto works there
 endif()
 
 add_compile_definitions(_GNU_SOURCE)
-foreach(folder sim bench examples tests/byz tests tests/fuzz tests/link tests/search tests/wasm)
+foreach(folder sim bench examples ops/standalone tests/byz tests tests/fuzz tests/link tests/search tests/wasm)
     add_subdirectory(${folder})
 endforeach()
 add_dependencies(creto creto-verify)

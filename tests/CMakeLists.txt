@@ -97,6 +97,10 @@ if(NOT CR_SANITIZE) # it preloads a clock
     cr_e2e(LONG TIMEOUT 7200 SCRIPTS link_life)
 endif()
 
+if(NOT CR_SANITIZE) # it links the objects of the release build
+    cr_e2e(LONG SCRIPTS standalone)
+endif()
+
 # The same scripts on networks that begin with another protocol.
 cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load validators)
 cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_one)

@@ -50,6 +50,7 @@ literal() { sed 's/[][\\.*^$+?(){}|]/\\&/g' <<<"$1"; }
 make_clone() { # make_clone FOLDER: the real Makefile and demo; the build only checks what it is asked for
     mkdir -p "$1/tools" "$1/build/bin"
     cp Makefile "$1/" && cp tools/demo "$1/tools/" && ln -s "$creto"{,-verify} "$1/build/bin/"
+    ln -s build/bin "$1/bin" # as in the download
     printf '#!/bin/sh\n' >"$1/tools/deps"
     printf '#!/bin/sh\n[ "$*" = "release creto" ]\n' >"$1/tools/build"
     chmod +x "$1"/tools/*

@@ -48,6 +48,9 @@ check: ## all that continuous integration checks on top: format, lint, layers, p
 install: deps ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
 	@tools/install $(PREFIX) $(PRESET)
 
+docs: ## build the manual as a site with search, in build/docs/html
+	@tools/docs
+
 deb: deps ## build Debian packages, in build/deb
 	@tools/deb
 
@@ -128,4 +131,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install deb image uninstall test test-long test-all test-last-release test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install docs deb image uninstall test test-long test-all test-last-release test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -42,6 +42,7 @@ foreach(layer ${CR_LAYERS})
     add_subdirectory(src/${layer})
 endforeach()
 cr_program(creto SOURCES src/cli/main.c USES cli)
+add_subdirectory(clients/js/verifier)
 
 # Programs may supply cr_assert_failed; the rest finds this one behind the base layer.
 add_library(cr_assert STATIC tests/assert.c)

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks a receipt, and shows each step.
+
+import { accountOf } from "../src/certificate.js";
 import type { Client } from "../src/client.js";
 import { lacksTransaction, resultsOf, subjectOf } from "../src/contents.js";
 import {
@@ -12,15 +14,24 @@ import {
   verifyReceipt,
 } from "../src/receipt.js";
 import { eraOf, readTrust, type Trust } from "../src/trust.js";
-import { accountOf } from "../src/trust_update.js";
 import { effectLine, failureLines, tally } from "./effects.js";
-import { saveFile } from "./forms.js";
+import { parseExpectations } from "./expectations.js";
 import { commitLink, idLink, joined, keyLink, SAFE_DIGITS, validatorLink } from "./links.js";
 import { ROWS } from "./lists.js";
 import { money } from "./money.js";
 import { connect, type Status, type Validators } from "./node.js";
 import { showValue } from "./values.js";
-import { button, byId, type Content, facts, fill, make, time, warningLines } from "./view.js";
+import {
+  button,
+  byId,
+  type Content,
+  facts,
+  fill,
+  make,
+  saveFile,
+  time,
+  warningLines,
+} from "./view.js";
 
 const STEPS: Record<Exclude<Step, "abandoned" | "expected">, string> = {
   format: "It is a tlog-proof of C2SP",
@@ -160,22 +171,9 @@ function showRefusal({ step, reason }: ReceiptError, hasTrust: boolean): void {
   else show(passed, true, "bad", make("b", "Not proven: "), reason);
 }
 
-/** The words NAME=VALUE, as for creto-verify. */
-function readExpectations(): Record<string, string | bigint> {
-  const words = byId<HTMLInputElement>("expect").value.split(/\s+/).filter(Boolean);
-  const pairs = words.map((word) => {
-    const [, name = word, value] = /^(\w+)=(.*)$/.exec(word) ?? [];
-    return [name, ["amount", "age"].includes(name) && /^\d+$/.test(value) ? BigInt(value) : value];
-  });
-  const expected = Object.fromEntries(pairs);
-  if (Object.keys(expected).length < pairs.length)
-    throw new Error("An expectation is given twice.");
-  return expected;
-}
-
 function verify(receipt: string | Uint8Array, trust: Trust): Proven | ProvenBalance {
   const { transaction, also } = given;
-  const expect = readExpectations();
+  const expect = parseExpectations(byId<HTMLInputElement>("expect").value.split(/\s+/));
   if (Object.keys(expect).length > 0)
     return verifyReceipt(receipt, trust, { transaction, also, expect });
   try {

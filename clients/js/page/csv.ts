@@ -4,10 +4,10 @@
 import { canonical, type Text, toBytes, toHex } from "../src/bytes.js";
 import type { Client } from "../src/client.js";
 import { isPlainText } from "./cells.js";
-import { attempt, saveFile } from "./forms.js";
+import { attempt } from "./forms.js";
 import { LIMIT_MAX, readAnswer, type Source } from "./lists.js";
 import { connect } from "./node.js";
-import { button, type Content, count, make, warningLines } from "./view.js";
+import { button, type Content, count, make, saveFile, warningLines } from "./view.js";
 
 const ROWS_MAX = 100_000;
 const CHARACTERS_MAX = 100_000_000;

@@ -83,9 +83,3 @@ export function filterForm(list: string, filters: Filter[]): HTMLElement {
 }
 
 export const hasFilter = (filters: Filter[]) => filters.some(({ name }) => parameterOf(name));
-
-export function saveFile(name: string, parts: (string | Uint8Array)[]): void {
-  const href = URL.createObjectURL(new Blob(parts as BlobPart[]));
-  Object.assign(make("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
-}

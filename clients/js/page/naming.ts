@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where the user gives names to accounts: the form of an account, and the view of all names.
-import { attempt, field, formOf, saveFile } from "./forms.js";
+import { attempt, field, formOf } from "./forms.js";
 import { fullIdLink, statementLink } from "./links.js";
 import { exportNames, importNames, listNames, NAME_CHARACTERS, nameOf, setName } from "./names.js";
 import { byName } from "./node.js";
 import { goTo } from "./place.js";
-import { type Article, button, make } from "./view.js";
+import { type Article, button, make, saveFile } from "./view.js";
 
 const FILE_BYTES_MAX = 4 << 20;
 

@@ -8,7 +8,7 @@ import { type Content, count, LINE_CHARACTERS, make, quote, shorten } from "./vi
 const AGE_HEADER = "age-encryption.org/v1\n";
 const AGE_HEADER_HEX = toHex(toBytes(AGE_HEADER));
 
-const isSealed = (value: Text) =>
+export const isSealed = (value: Text) =>
   typeof value === "string" ? value.startsWith(AGE_HEADER) : value.hex.startsWith(AGE_HEADER_HEX);
 
 /** A member that is no string is in the font of code. */

@@ -93,3 +93,9 @@ export function facts(pairs: Facts): HTMLElement {
     ),
   );
 }
+
+export function saveFile(name: string, parts: (string | Uint8Array)[]): void {
+  const href = URL.createObjectURL(new Blob(parts as BlobPart[]));
+  Object.assign(make("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}

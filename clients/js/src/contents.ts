@@ -6,7 +6,7 @@ import { demand } from "./errors.js";
 import type { Effect } from "./operations.js";
 import type { TraceStep } from "./steps.js";
 import { RESULTS } from "./tables.js";
-import { decodeTrace, describeStep, effectsOf, splitResults } from "./trace.js";
+import { decodeTrace, describeStep, effectsOf, splitResults, withoutModule } from "./trace.js";
 import { decodeSignedPart, decodeTransaction } from "./transaction.js";
 
 export type Contents = { commit_index: number; timestamp_ms: number } & (
@@ -74,6 +74,16 @@ export function resultsOf(extra: Uint8Array): Uint8Array {
 /** Whether it is about a transaction that is too large for it. */
 export function lacksTransaction(extra: Uint8Array): boolean {
   return extra[0] === 1 && extra.length === 86 + 2 + fieldOfResults(extra).length;
+}
+
+/** Of a proven transaction: each operation with its result, also those without effect. */
+export function attemptsOf(extra: Uint8Array, apart: Uint8Array = new Uint8Array()) {
+  const inside = extra.subarray(86 + 2 + fieldOfResults(extra).length);
+  const [{ operations }] = decodeSignedPart(inside.length > 0 ? inside : apart);
+  return [...resultsOf(extra)].map((result, i) => ({
+    operation: withoutModule(operations[i]),
+    result: RESULTS[result] ?? "unknown",
+  }));
 }
 
 /** Only a whole signature may follow the signed part. */

@@ -2,6 +2,7 @@
 // Reads a network file, or a stored context (docs/reference/contexts.md).
 import { blake3 } from "@noble/hashes/blake3.js";
 import { toBytes, toHex, toPlain } from "./bytes.js";
+import { within } from "./errors.js";
 import { builtin, environment } from "./platform.js";
 import { isObject, type Json } from "./shape.js";
 import { baseOf, type TlsOptions } from "./transport.js";
@@ -78,16 +79,7 @@ function checkMembers(object: unknown, form: Form, place = ""): asserts object i
     if (!Object.hasOwn(form, name)) refuse(start + name, "is unknown");
 }
 
-/** Makes each failure a TypeError that names its place. */
-function within<T>(place: string, read: () => T): T {
-  try {
-    return read();
-  } catch (cause) {
-    throw new TypeError(`${place}: ${(cause as Error).message}`, { cause });
-  }
-}
-
-function readNetwork(file: string | Uint8Array): Context {
+export function readNetwork(file: string | Uint8Array): Context {
   const json = parseStrictly<unknown>(toPlain(file));
   checkMembers(json, NETWORK);
   const nodes = json.nodes as Member[];

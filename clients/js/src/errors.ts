@@ -126,3 +126,12 @@ export class Warnings {
     this.#lasting.set(cause, text);
   }
 }
+
+/** Makes each failure a TypeError that names its place. */
+export function within<T>(place: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new TypeError(`${place}: ${(cause as Error).message}`, { cause });
+  }
+}

@@ -29,7 +29,12 @@ export { decodeTransaction, signTransaction, type Terms, type Transaction } from
 export type { TlsOptions } from "./transport.js";
 export { ContractError, type DryRun, type DryRunOptions, type QueryResult } from "./trials.js";
 export type { Trust } from "./trust.js";
-export { trustFromGenesis } from "./trust_update.js";
+export {
+  type CertificatesOptions,
+  type ProvenTrust,
+  trustFromCertificates,
+  trustFromGenesis,
+} from "./trust_offline.js";
 export type {
   Account,
   ClientOptions,

@@ -177,7 +177,7 @@ function areRetired(signers: string[], contents: Shown, trust: Trust): boolean {
   throw new Error(`its signers were replaced before commit ${commit} or its time; ${ADVICE}`);
 }
 
-function during<T>(step: Step, check: () => T): T {
+export function during<T>(step: Step, check: () => T): T {
   try {
     return check();
   } catch (error) {

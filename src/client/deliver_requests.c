@@ -9,7 +9,7 @@
 /* Witnesses wait so long for an id; then they get the bytes. */
 enum { WATCH_SECONDS = 2, WATCH_BYTES = CR_HASH_BYTES + 1 };
 enum { LOOK_UP_PATH_BYTES = 32 + 2 * CR_HASH_BYTES };
-/* The limits that nodes apply (docs/reference/limits.md). */
+/* The limits that nodes apply (docs/reference/sizes.md). */
 enum { BATCH_MAX = 4096, BATCH_BYTES_MAX = 1 << 20 };
 
 /* Bounds of the answer about one transaction, and of the results of its operations. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether docs/reference/limits.md gives each limit the value that the code has. A limit that is
- * added there is added here. */
+/* Whether the manual gives each limit the value that the code has. A limit that is added to
+ * docs/reference/sizes.md or docs/internals/bounds.md is added here. */
 #include "base/testing/unit.h"
 
 #include <inttypes.h>
@@ -243,13 +243,22 @@ static bool says_limit(const char *text, const struct limit *limit)
 
 /* ---- the document ---- */
 
+static void append_page(const char *path)
+{
+    const size_t used = strlen(document), room = sizeof document - 1 - used;
+    FILE *file = fopen(path, "r");
+    assert_non_null(file);
+    const size_t count = fread(document + used, 1, room, file);
+    assert_true(count > 0 && count < room);
+    assert_int_equal(fclose(file), 0);
+    document[used + count] = 0;
+}
+
 static void read_document(void)
 {
-    FILE *file = fopen(CR_SOURCE_DIR "/docs/reference/limits.md", "r");
-    assert_non_null(file);
-    const size_t count = fread(document, 1, sizeof document - 1, file);
-    assert_true(count > 0 && count < sizeof document - 1);
-    assert_int_equal(fclose(file), 0);
+    document[0] = 0;
+    append_page(CR_SOURCE_DIR "/docs/reference/sizes.md");
+    append_page(CR_SOURCE_DIR "/docs/internals/bounds.md");
     /* Each row of a table ends a part, as an empty line does. */
     for (char *at = document; *at; at++) {
         if (at[0] == '\n' && (at[1] == '\n' || at[1] == '|')) at[0] = 0x1e;
@@ -279,7 +288,7 @@ static void values_are_those_of_the_code(void **state)
     read_document();
     for (size_t i = 0; i < CR_COUNT_OF(limits); i++) {
         if (!is_documented(&limits[i]))
-            fail_msg("docs/reference/limits.md does not say that %s is %" PRIu64, limits[i].name,
+            fail_msg("neither sizes.md nor bounds.md says that %s is %" PRIu64, limits[i].name,
                      limits[i].value);
     }
 }
@@ -297,9 +306,26 @@ static void every_documented_limit_is_compared(void **state)
     }
 }
 
+/* The page for users repeats some values without their names. */
+static void overview_has_the_values_of_the_code(void **state)
+{
+    (void)state;
+    document[0] = 0;
+    append_page(CR_SOURCE_DIR "/docs/reference/limits.md");
+    assert_true(says(document, CR_VALIDATORS_MAX, " validators"));
+    assert_true(says(document, CR_STATE_KEY_BYTES_MAX, " bytes in a key"));
+    assert_true(says(document, CR_STATE_VALUE_BYTES_MAX, " in a value"));
+    assert_true(says(document, CR_OPS_MAX, " operations"));
+    assert_true(says(document, CR_TX_BYTES_MAX / 1024, " KiB in a transaction"));
+    assert_true(says(document, CR_PROPOSAL_BYTES_MAX, " bytes in a proposal"));
+    assert_true(says(document, CR_FUEL_MAX, " fuel"));
+    assert_true(says(document, CR_HELD_VERTICES_MAX, " vertices"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(values_are_those_of_the_code),
+                                       cmocka_unit_test(overview_has_the_values_of_the_code),
                                        cmocka_unit_test(every_documented_limit_is_compared)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

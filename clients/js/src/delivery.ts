@@ -14,7 +14,7 @@ import { Tasks, unlessAborted } from "./tasks.js";
 import { isIndependent, type Transaction } from "./transaction.js";
 import { wasNotSent } from "./transport.js";
 
-// The limits that nodes apply to one request (docs/reference/limits.md).
+// The limits that nodes apply to one request (docs/reference/sizes.md).
 const BATCH_MAX = 4096;
 const BATCH_BYTES_MAX = 1 << 20;
 const WAIT_SECONDS = 2; // after this long, the next node gets the bytes, too

@@ -42,6 +42,7 @@ foreach(layer ${CR_LAYERS})
     add_subdirectory(src/${layer})
 endforeach()
 cr_program(creto SOURCES src/cli/main.c USES cli)
+add_subdirectory(src/pkcs11)
 add_subdirectory(clients/js/verifier)
 
 # Programs may supply cr_assert_failed; the rest finds this one behind the base layer.
@@ -58,4 +59,4 @@ add_compile_definitions(_GNU_SOURCE)
 foreach(folder sim bench examples ops/standalone tests/byz tests tests/fuzz tests/link tests/search tests/wasm)
     add_subdirectory(${folder})
 endforeach()
-add_dependencies(creto creto-verify)
+add_dependencies(creto creto-pkcs11 creto-verify)

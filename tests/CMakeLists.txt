@@ -90,6 +90,12 @@ cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
 cr_e2e(SCRIPTS table_edits)
 cr_e2e(LONG SCRIPTS spreadsheet)
 
+# Keys in hardware modules.
+add_library(faulty_pkcs11 MODULE e2e/faulty_pkcs11.c)
+target_link_libraries(faulty_pkcs11 PRIVATE cr_pkcs11)
+target_compile_definitions(faulty_pkcs11 PRIVATE CR_NSS_FOLDER="${CMAKE_SOURCE_DIR}/.deps/nss/lib")
+set_target_properties(faulty_pkcs11 PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
 # Bridges.
 cr_e2e(LONG SCRIPTS link link_relayers link_writers)
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS evm)

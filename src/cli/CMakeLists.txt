@@ -19,7 +19,7 @@ cr_layer(cli
         contract/templates.c contract/convert.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c
         contract/guard.c contract/script_import.c
-        gateway.c
+        gateway.c pkcs11.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c

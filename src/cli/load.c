@@ -7,6 +7,7 @@
 
 #include "cli/cli.h"
 #include "cli/passphrase.h"
+#include "cli/pkcs11.h"
 #include "cli/shell.h"
 #include "node/signer/consensus_key.h"
 
@@ -66,7 +67,7 @@ static bool read_reference(const char *path, struct cr_public_key *out)
     return true;
 }
 
-int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
+int cr_cli_secret_key_read(const char *path, struct cr_secret_key **out)
 {
     struct stat status;
     char word[CR_SHELL_WORD_BYTES];
@@ -100,7 +101,20 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
     if (err == CR_ERR_MALFORMED) {
         return cr_cli_fail(CR_EXIT_USAGE, "%s is not an ML-DSA key in PKCS#8 PEM", path);
     }
-    return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, cr_err_text(err));
+    const char *fault = cr_pkcs11_file_fault(err);
+    return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, fault ? fault : cr_err_text(err));
+}
+
+int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
+{
+    struct cr_secret_key *key = NULL;
+    int code = cr_cli_secret_key_read(path, &key);
+    if (code == CR_EXIT_OK) code = cr_cli_pkcs11_login(path, key);
+    if (code == CR_EXIT_OK)
+        *out = key;
+    else
+        cr_secret_key_free(key);
+    return code;
 }
 
 static int explain_missing_key(const struct cr_config *config, const char *path)
@@ -133,7 +147,7 @@ int cr_cli_public_key_of(const char *path, struct cr_public_key *out)
 {
     struct cr_secret_key *key = NULL;
     if (read_reference(path, out)) return CR_EXIT_OK;
-    const int code = cr_cli_secret_key_load(path, &key);
+    const int code = cr_cli_secret_key_read(path, &key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(key, out);
     cr_secret_key_free(key);

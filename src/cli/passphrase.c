@@ -10,6 +10,8 @@
 #include "base/text.h"
 #include "crypto/pinning.h"
 
+enum secret { PASSPHRASE, NEW_PASSPHRASE, PIN };
+
 const char *cr_passphrase_file;
 static char passphrase[1024];
 static bool was_needed;
@@ -31,15 +33,16 @@ static const char *read_line(const char *path)
     return fault;
 }
 
-static const char *read_terminal(const char *path, bool twice)
+static const char *read_terminal(const char *path, enum secret secret)
 {
+    static const char *const names[] = {"Passphrase", "New passphrase", "PIN"};
+    const bool twice = secret == NEW_PASSPHRASE;
     char prompt[256];
     const int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
     if (terminal < 0) return "there is no terminal; set CRETO_PASSPHRASE_FILE";
     close(terminal);
     cr_progress_end();
-    (void)snprintf(prompt, sizeof prompt,
-                   "%s for %.200s: ", twice ? "New passphrase" : "Passphrase", path);
+    (void)snprintf(prompt, sizeof prompt, "%s for %.200s: ", names[secret], path);
     cr_text_make_visible(prompt);
     return EVP_read_pw_string(passphrase, sizeof passphrase - 1, prompt, twice) == 0
                ? NULL
@@ -51,30 +54,36 @@ static const char *named_file(void)
     return cr_passphrase_file != NULL ? cr_passphrase_file : getenv("CRETO_PASSPHRASE_FILE");
 }
 
-static const char *ask(const char *path, bool twice)
+static const char *ask(const char *path, enum secret secret)
 {
     const char *file = named_file();
     was_needed = true;
     cr_passphrase_forget();
-    const char *fault = file != NULL ? read_line(file) : read_terminal(path, twice);
+    const char *fault = file != NULL ? read_line(file) : read_terminal(path, secret);
     /* A key that has the mark in its passphrase still opens with the same file. */
-    if (fault == NULL && twice && strncmp(passphrase, "\xef\xbb\xbf", 3) == 0)
+    if (fault == NULL && secret != PASSPHRASE && strncmp(passphrase, "\xef\xbb\xbf", 3) == 0)
         fault = "it begins with a byte order mark; save it as UTF-8 without one";
     if (fault == NULL && passphrase[0] != 0) return passphrase;
     cr_passphrase_forget();
-    (void)cr_cli_fail(CR_EXIT_AUTH, "no passphrase %s %s: %s", file != NULL ? "in" : "for",
-                      file != NULL ? file : path, fault != NULL ? fault : "it is empty");
+    (void)cr_cli_fail(CR_EXIT_AUTH, "no %s %s %s: %s", secret == PIN ? "PIN" : "passphrase",
+                      file != NULL ? "in" : "for", file != NULL ? file : path,
+                      fault != NULL ? fault : "it is empty");
     return NULL;
 }
 
 const char *cr_passphrase_ask(const char *path)
 {
-    return ask(path, false);
+    return ask(path, PASSPHRASE);
 }
 
 const char *cr_passphrase_ask_new(const char *path)
 {
-    return ask(path, true);
+    return ask(path, NEW_PASSPHRASE);
+}
+
+const char *cr_passphrase_ask_pin(const char *path)
+{
+    return ask(path, PIN);
 }
 
 const char *cr_passphrase_repeat(const char *path)
@@ -92,7 +101,7 @@ bool cr_passphrase_keep(void)
 {
     cr_pin(passphrase, sizeof passphrase);
     cr_secret_key_unlock_by(cr_passphrase_repeat);
-    return named_file() == NULL || ask("", false) != NULL;
+    return named_file() == NULL || ask("", PASSPHRASE) != NULL;
 }
 
 void cr_passphrase_warn_if_unused(void)

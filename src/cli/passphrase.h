@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* passphrase.h: of encrypted key files. It is the first line of a file, or is typed. */
+/* passphrase.h: of an encrypted key file, or a PIN. It is the first line of a file, or is typed. */
 #ifndef CR_CLI_PASSPHRASE_H
 #define CR_CLI_PASSPHRASE_H
 
@@ -8,7 +8,7 @@
 extern const char *cr_passphrase_file;
 #define CR_OPT_PASSPHRASE                                       \
     CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
-                "for an encrypted key; default: $CRETO_PASSPHRASE_FILE, or ask")
+                "a key's passphrase or PIN; default: $CRETO_PASSPHRASE_FILE, or ask")
 #define CR_OPT_KEPT_PASSPHRASE                                  \
     CR_OPT_TEXT("passphrase-file", "FILE", &cr_passphrase_file, \
                 "for encrypted keys; default: $CRETO_PASSPHRASE_FILE")
@@ -17,6 +17,8 @@ extern const char *cr_passphrase_file;
 cr_passphrase_source cr_passphrase_ask;
 /* A person types it twice. */
 cr_passphrase_source cr_passphrase_ask_new;
+/* For a key in a hardware module. */
+cr_passphrase_source cr_passphrase_ask_pin;
 /* The last one again. */
 cr_passphrase_source cr_passphrase_repeat;
 void cr_passphrase_forget(void);

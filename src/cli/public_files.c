@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
+#include "cli/pkcs11.h"
 #include "json/members.h"
 
 static bool decode_key(const json_t *hex, enum cr_alg alg, struct cr_public_key *out)
@@ -99,7 +100,7 @@ int cr_cli_public_key_load(const char *path, struct cr_public_key *out)
     }
     if (!is_key) return code;
     struct cr_secret_key *key = NULL;
-    code = cr_cli_secret_key_load(path, &key);
+    code = cr_cli_secret_key_read(path, &key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(key, out);
     cr_secret_key_free(key);

@@ -10,6 +10,7 @@ cr_layer(crypto
         mldsa_test.c mldsa/kernels_test.c mldsa/known_test.c mldsa/streams_test.c mldsa/bounds_test.c
     USES base LIBS cr_dep_blake3)
 cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c new_file.c openssl.c pinning.c verifier.c
+        pkcs11_file.c pkcs11_key.c pkcs11_line.c pkcs11_pipe.c pkcs11_session.c
     TESTS keys_test.c key_file_test.c new_file_test.c sigver_test.c oom_test.c
         mldsa/verify_test.c mldsa/sign_test.c verifier_test.c
     USES base crypto LIBS cr_dep_openssl)

@@ -21,6 +21,7 @@
 #include "crypto/new_file.h"
 #include "crypto/openssl.h"
 #include "crypto/pinning.h"
+#include "crypto/pkcs11_key.h"
 
 /* An ML-DSA-87 key with seed and expanded form is 6.8 KiB of PEM. */
 enum { FILE_BYTES_MAX = 16 * 1024 };
@@ -96,10 +97,9 @@ static size_t strip_blanks(char *text, size_t count)
     return written;
 }
 
-static enum cr_err parse_pem(const struct source *source, char *text, size_t text_count,
+static enum cr_err parse_pem(const struct source *source, const char *text, size_t count,
                              struct cr_secret_key **out)
 {
-    const size_t count = strip_blanks(text, text_count);
     if (!cr_openssl_context()) return CR_ERR_CRYPTO;
     BIO *bio = BIO_new_mem_buf(text, (int)count);
     if (!bio) return CR_ERR_CRYPTO;
@@ -118,6 +118,16 @@ static enum cr_err parse_pem(const struct source *source, char *text, size_t tex
     ERR_pop_to_mark();
     BIO_free(bio);
     return err;
+}
+
+static enum cr_err parse_text(const struct source *source, char *text, size_t text_count,
+                              struct cr_secret_key **out)
+{
+    struct cr_pkcs11_file file;
+    const size_t count = strip_blanks(text, text_count);
+    const enum cr_err err = cr_pkcs11_file_decode(text, count, &file);
+    if (err == CR_ERR_MALFORMED) return parse_pem(source, text, count, out);
+    return err == CR_OK ? cr_pkcs11_key_of(&file, out) : err;
 }
 
 /* As a shell makes it for <(COMMAND). A named one could block for ever. */
@@ -195,7 +205,7 @@ enum cr_err cr_secret_key_unlock(const char *path, cr_passphrase_source *ask,
     if (err == CR_OK) err = read_all(fd, bytes, sizeof bytes, &count);
     if (err == CR_OK) text_count = cr_text_plain(bytes, count, text);
     cr_pinning_begin();
-    if (err == CR_OK) err = parse_pem(&(struct source){path, ask}, text, text_count, out);
+    if (err == CR_OK) err = parse_text(&(struct source){path, ask}, text, text_count, out);
     cr_pinning_end();
     OPENSSL_cleanse(bytes, count);
     OPENSSL_cleanse(text, text_count);
@@ -226,6 +236,7 @@ enum cr_err cr_secret_key_save(const struct cr_secret_key *key, const char *path
 enum cr_err cr_secret_key_lock(const struct cr_secret_key *key, const char *path,
                                const char *passphrase)
 {
+    if (key->session) return CR_ERR_CRYPTO;
     BIO *bio = BIO_new(BIO_s_mem()); /* wipes its buffer on growth and on free */
     if (!bio) return CR_ERR_CRYPTO;
     enum cr_err err = CR_ERR_CRYPTO;

@@ -12,6 +12,7 @@
 #include "crypto/mldsa/sign.h"
 #include "crypto/openssl.h"
 #include "crypto/pinning.h"
+#include "crypto/pkcs11_session.h"
 #include "crypto/verifier.h"
 
 static enum cr_alg alg_of(const EVP_PKEY *key)
@@ -126,6 +127,7 @@ enum cr_err cr_secret_key_derive(const struct cr_secret_key *from, const struct 
         struct cr_hasher hasher;
     } secret;
     size_t count = 0;
+    if (from->session) return cr_pkcs11_session_derive(from->session, purpose, seed);
     if (EVP_PKEY_get_octet_string_param(from->key, OSSL_PKEY_PARAM_PRIV_KEY, secret.key,
                                         sizeof secret.key, &count) != 1)
         return CR_ERR_CRYPTO;
@@ -139,6 +141,7 @@ enum cr_err cr_secret_key_derive(const struct cr_secret_key *from, const struct 
 
 bool cr_secret_key_seed(const struct cr_secret_key *key, struct cr_hash *out)
 {
+    if (key->session) return false;
     return EVP_PKEY_get_octet_string_param(key->key, OSSL_PKEY_PARAM_ML_DSA_SEED, out->bytes,
                                            sizeof out->bytes, NULL) == 1;
 }
@@ -146,6 +149,8 @@ bool cr_secret_key_seed(const struct cr_secret_key *key, struct cr_hash *out)
 void cr_secret_key_free(struct cr_secret_key *key)
 {
     if (!key) return;
+    if (key->session) cr_pkcs11_session_close(key->session);
+    free(key->session);
     forget_signing(key);
     EVP_PKEY_free(key->key); /* OpenSSL cleanses the secret */
     OPENSSL_free(key);
@@ -244,9 +249,14 @@ enum cr_err cr_sign(const struct cr_secret_key *key, const uint8_t *context, siz
                                           .message = message,
                                           .message_bytes = message_bytes};
     const size_t bytes = cr_alg_sig_bytes(key->public.alg);
-    if (!sign_fast(key, &what, signature) && !sign_by_openssl(key, &what, signature)) {
+    enum cr_err err = CR_OK;
+    if (key->session)
+        err = cr_pkcs11_session_sign(key->session, &what, signature);
+    else if (!sign_fast(key, &what, signature) && !sign_by_openssl(key, &what, signature))
+        err = CR_ERR_CRYPTO;
+    if (err != CR_OK) {
         OPENSSL_cleanse(signature, bytes);
-        return CR_ERR_CRYPTO;
+        return err;
     }
     *signature_bytes = bytes;
     return CR_OK;

@@ -5,7 +5,7 @@
  *
  * A key file is PKCS#8 PEM with mode 0600; any wider mode is refused on load. Signing is hedged
  * (FIPS 204, algorithm 2 with fresh randomness). A secret key may be used by one thread at a time.
- * Secrets are never logged and are cleansed when freed.
+ * Secrets are never logged and are cleansed when freed. For keys in hardware see pkcs11_key.h.
  */
 #ifndef CR_CRYPTO_KEYS_H
 #define CR_CRYPTO_KEYS_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* openssl.h: what keys.c, key_file.c and openssl.c share. Not for other layers. */
+/* openssl.h: what the files about secret keys share. Not for other layers. */
 #ifndef CR_CRYPTO_OPENSSL_H
 #define CR_CRYPTO_OPENSSL_H
 
@@ -9,7 +9,8 @@
 #include "crypto/mldsa.h"
 
 struct cr_secret_key {
-    EVP_PKEY *key; /* owned */
+    EVP_PKEY *key;                     /* owned; NULL with a session */
+    struct cr_pkcs11_session *session; /* owned; NULL: the key is not in a hardware module */
     struct cr_public_key public;
     /* Prepared for our own signer (mldsa/sign.h), owned; NULL: OpenSSL signs. */
     struct cr_prepared_key *prepared;

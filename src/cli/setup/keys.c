@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto key new|encrypt|show|list */
+/* creto key new|attach|encrypt|show|list */
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/passphrase.h"
+#include "cli/pkcs11.h"
 #include "store/files.h"
 
 static json_t *key_json(const struct cr_public_key *key)
@@ -32,15 +33,46 @@ static void print_key(const struct cr_public_key *key, bool with_bytes, bool jso
     json_decref(object);
 }
 
+/* With `alg` 0 the module has the key already. */
+static int make_in_module(const struct cr_pkcs11_options *options, enum cr_alg alg,
+                          const char *path, bool json)
+{
+    struct cr_pkcs11_place place;
+    struct cr_public_key public;
+    int code = cr_cli_pkcs11_place(options, &place);
+    if (code == CR_EXIT_OK) code = cr_cli_pkcs11_make(&place, alg, path, &public);
+    if (code == CR_EXIT_OK) print_key(&public, false, json);
+    return code;
+}
+
+static int refuse_encryption(void)
+{
+    return cr_cli_fail(CR_EXIT_USAGE,
+                       "the file of a key in a hardware module has no secret to encrypt; the tool "
+                       "of the module's vendor changes the PIN");
+}
+
+static int run_keys_attach(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words files;
+    struct cr_pkcs11_options pkcs11 = {0};
+    bool json = false;
+    const struct cr_option list[] = {CR_OPT_PKCS11(&pkcs11), CR_OPT_PASSPHRASE, CR_OPT_JSON(&json)};
+    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
+    return code >= 0 ? code : make_in_module(&pkcs11, (enum cr_alg)0, files.list[0], json);
+}
+
 static int run_keys_new(const struct cr_command *command, int words, char **word)
 {
     const char *name = "ml-dsa-44";
     bool json = false, encrypts = false;
+    struct cr_pkcs11_options pkcs11 = {0};
     static struct cr_words files;
     const struct cr_option list[] = {
         CR_OPT_TEXT("alg", "NAME", &name,
                     "ml-dsa-44 (default, for clients), ml-dsa-65 or ml-dsa-87"),
         CR_OPT_SWITCH("encrypt", &encrypts, "protect it with a passphrase"),
+        CR_OPT_PKCS11(&pkcs11),
         CR_OPT_PASSPHRASE,
         CR_OPT_JSON(&json),
     };
@@ -52,6 +84,8 @@ static int run_keys_new(const struct cr_command *command, int words, char **word
                            "unknown algorithm '%s'; choose ml-dsa-44, ml-dsa-65 or ml-dsa-87",
                            name);
     }
+    if (cr_cli_pkcs11_is_given(&pkcs11))
+        return encrypts ? refuse_encryption() : make_in_module(&pkcs11, alg, files.list[0], json);
     encrypts |= cr_passphrase_file != NULL;
     const char *passphrase = encrypts ? cr_passphrase_ask_new(files.list[0]) : NULL;
     if (encrypts && passphrase == NULL) return CR_EXIT_AUTH;
@@ -104,8 +138,12 @@ static int run_keys_encrypt(const struct cr_command *command, int words, char **
     if (code >= 0) return code;
     const char *path = files.list[0];
     code = cr_cli_check_only_name(path);
-    if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(path, &key);
+    if (code == CR_EXIT_OK) code = cr_cli_secret_key_read(path, &key);
     if (code != CR_EXIT_OK) return code;
+    if (cr_pkcs11_file_of(key)) {
+        cr_secret_key_free(key);
+        return refuse_encryption();
+    }
     if (next != NULL) cr_passphrase_file = next;
     const char *passphrase = cr_passphrase_ask_new(path);
     code = passphrase != NULL ? cr_cli_check_written(path, replace_key(path, key, passphrase))
@@ -170,7 +208,13 @@ static int run_keys_list(const struct cr_command *command, int words, char **wor
 
 const struct cr_command cr_keys_commands[] = {
     {"key new", "FILE", run_keys_new, "Make a secret key in a new file with mode 0600",
-     "  $ creto key new client.key --alg ml-dsa-44\n", "keys new"},
+     "  $ creto key new client.key --alg ml-dsa-44\n\n"
+     "With --pkcs11-uri the key is made in a hardware module (HSM), and the file only names it.\n",
+     "keys new"},
+    {"key attach", "FILE", run_keys_attach, "Write the file of a key that a hardware module has",
+     "  $ creto key attach bank.key --pkcs11-module /opt/hsm/pkcs11.so \\\n"
+     "      --pkcs11-uri 'pkcs11:token=bank;object=payments'\n",
+     NULL},
     {"key encrypt", "FILE", run_keys_encrypt,
      "Protect a key file with a passphrase, or change that",
      "  $ creto key encrypt client.key\n\nCopies and backups stay as they are.\n", "keys encrypt"},

@@ -49,7 +49,7 @@ def build_libraries(source: Path, names: list[str]) -> None:
         return
     works("tools/python")
     package = source / "clients/js"
-    if not works("bash", "-ec", 'cd "$0"; [ -d node_modules ] || npm ci --no-audit; npm run -s prepack', str(package)):
+    if not works("bash", "-ec", 'cd "$0"; npm run -s prepare', str(package)):
         (package / "dist/index.js").unlink(missing_ok=True)  # it would be of older source
 
 

@@ -19,7 +19,7 @@ endif()
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 set(CMAKE_C_FLAGS_DEBUG "-O1 -g -fno-omit-frame-pointer")
 
-option(CR_WERROR "treat warnings as errors" ON)
+option(CR_WERROR "treat warnings as errors" $ENV{CR_WERROR})
 option(CR_FUZZ "instrument everything for libFuzzer (clang)" OFF)
 set(CR_SANITIZE "" CACHE STRING "sanitizers for everything, as in -fsanitize=")
 option(CR_BENCH_ED25519 "NOT SECURE, for benchmarks only: Ed25519 in place of ML-DSA" OFF)

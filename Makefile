@@ -10,13 +10,15 @@ T        ?= 60
 N        ?= 1000000
 .DEFAULT_GOAL := help
 
+quote = '$(subst ','\'',$1)'
+
 help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' Makefile
 
 deps: ## install or fetch what the build needs (does nothing when all is there)
 	@tools/deps
 
-build: deps ## compile; programs appear in build/bin (PRESET=release|debug|clang|asan|tsan|fuzz)
+build: ## compile; programs appear in build/bin (PRESET=release|debug|clang|asan|tsan|fuzz)
 	@tools/build $(PRESET)
 
 # Dependencies come first: after new ones, a test that installs would link again the programs that others run.
@@ -45,32 +47,36 @@ test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs roo
 check: ## all that continuous integration checks on top: format, lint, layers, purity, sanitizers
 	@tools/check $(STEPS)
 
-install: deps ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
-	@tools/install $(PREFIX) $(PRESET)
+install: ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
+	@tools/install $(call quote,$(PREFIX)) $(PRESET)
 
 docs: ## build the manual as a site with search, in build/docs/html
 	@tools/docs
 
-deb: deps ## build Debian packages, in build/deb
+deb: ## build Debian packages, in build/deb
+	@tools/deps --scripts
 	@tools/deb
 
-image: deps ## build the container image
+image: ## build the container image
+	@tools/deps --scripts
 	@tools/image
 
 uninstall: ## remove what make install has put below PREFIX
-	@tools/install --remove $(PREFIX)
+	@tools/install --remove $(call quote,$(PREFIX))
 
 localnet: deps ## compile only build/bin/creto, and start four validators that stay (docs/start.md)
 	@echo 'localnet: building build/bin/creto; the first time this takes about a minute'
 	@tools/build release creto
 	@build/bin/creto localnet up $(ARGS)
 
-demo: deps ## four nodes on this machine, load, a crash, a recovery; ends by itself
+demo: ## four nodes on this machine, load, a crash, a recovery; ends by itself
+	@tools/deps --demo
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
 	@tools/build release creto
 	@tools/demo $(ARGS)
 
-demo-faults: deps ## validators are stalled, slowed, partitioned and killed under load; ends by itself
+demo-faults: ## validators are stalled, slowed, partitioned and killed under load; ends by itself
+	@tools/deps --demo
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
 	@tools/build release creto inject
 	@tools/demo-faults
@@ -82,7 +88,8 @@ demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards,
 	@tools/build release creto creto-byz
 	@tools/demo-economy $(ARGS)
 
-demo-contracts: deps ## a token in C is deployed, called and proven by a receipt; needs clang and lld; ends by itself
+demo-contracts: ## a token in C is deployed, called and proven by a receipt; needs clang and lld; ends by itself
+	@tools/deps --demo --package=clang --package=lld
 	@echo 'demo: building build/bin/creto; the first time this takes about a minute'
 	@tools/build release creto
 	@tools/demo-contracts
@@ -99,14 +106,17 @@ sim: build ## all scenarios and crash points, some minutes; one run: make sim SE
 	@$(if $(SEED),build/$(PRESET)/bin/creto-sim --scenario $(SCENARIO) --seed $(SEED) $(ARGS),tools/sim $(PRESET))
 
 golden: build ## rewrite expected texts, reference pages, tables of the libraries, dashboards; then read the difference
-	@CR_GOLDEN_REWRITE=1 CRETO_ROOT=$(CURDIR) tools/run-tests $(PRESET) -R golden
+	@tools/deps --scripts
+	@CR_GOLDEN_REWRITE=1 CRETO_ROOT="$$PWD" tools/run-tests $(PRESET) -R golden
 	@ops/grafana/dashboards.py ops/grafana
 	@git --no-pager diff --stat -- tests/golden docs/reference clients ops/grafana
 
-report: deps ## measure all promises beside etcd and Redis, into one page; about 20 minutes (FULL=1: hours)
+report: ## measure all promises beside etcd and Redis, into one page; about 20 minutes (FULL=1: hours)
+	@tools/deps --scripts
 	@tools/report $(ARGS) || [ $$? = 3 ]
 
 bench: build ## measure single parts; one line of JSON per result
+	@tools/deps --scripts
 	@tools/bench $(PRESET) $(ARGS)
 
 fuzz: ## search for inputs that break a decoder, T seconds for each (T=60)
@@ -115,7 +125,8 @@ fuzz: ## search for inputs that break a decoder, T seconds for each (T=60)
 fuzz-crypto: build ## a million mutated signatures: OpenSSL, the reference and every back end agree (N=1000000)
 	@CR_MUTATIONS=$(N) build/$(PRESET)/tests/verify_test
 
-mutants: deps ## are seeded bugs still found? four of them, others after each commit (ARGS=--all)
+mutants: ## are seeded bugs still found? four of them, others after each commit (ARGS=--all)
+	@tools/deps --scripts
 	@tools/mutants $(ARGS)
 
 models: ## check the models of docs/models with spin: the right ones hold, the wrong ones fail
@@ -123,7 +134,8 @@ models: ## check the models of docs/models with spin: the right ones hold, the w
 	@tools/models
 
 etcd: build ## random conditional writes succeed and fail as in etcd; needs etcd-server (ARGS="500 1": count, seed)
-	@CRETO_BIN_DIR=$(CURDIR)/build/$(PRESET)/bin tests/etcd/compare.sh $(ARGS)
+	@tools/deps --scripts
+	@CRETO_BIN_DIR="$$PWD"/build/$(PRESET)/bin tests/etcd/compare.sh $(ARGS)
 
 fmt: ## lay out every C file
 	@tools/format --fix

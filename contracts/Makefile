@@ -14,6 +14,8 @@ DEPS := $(abspath ../.deps)
 # `tools/deps --contracts` puts Rust and AssemblyScript there.
 export PATH := $(DEPS)/rust/bin:$(DEPS)/assemblyscript/node_modules/.bin:$(PATH)
 
+WASM_WARNINGS := $(if $(filter ON,$(CR_WERROR)),-Werror)
+
 all: c rust assemblyscript bridges
 
 include kits/c/kit.mk kits/rust/kit.mk

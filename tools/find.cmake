@@ -25,4 +25,8 @@ cr_dep(lmdb lmdb)
 cr_dep(jansson jansson)
 cr_dep(inih inih)
 cr_dep(seccomp libseccomp)
-cr_dep(cmocka cmocka)
+
+# Only tests need cmocka, so it may be installed after the folder is configured.
+pkg_check_modules(CR_cmocka QUIET IMPORTED_TARGET cmocka)
+add_library(cr_dep_cmocka INTERFACE)
+target_link_libraries(cr_dep_cmocka INTERFACE $<IF:$<BOOL:${CR_cmocka_FOUND}>,PkgConfig::CR_cmocka,cmocka>)

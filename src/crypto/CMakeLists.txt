@@ -50,8 +50,11 @@ function(cr_simd file)
     endif()
     get_filename_component(name ${file} NAME_WE)
     set(object ${CMAKE_CURRENT_BINARY_DIR}/${name}.clang.o)
+    if(CR_WERROR)
+        set(werror -Werror)
+    endif()
     add_custom_command(OUTPUT ${object}
-        COMMAND ${CR_CLANG} -std=c17 -O3 -g -fPIC -Wall -Wextra -Wconversion -Werror -fno-common
+        COMMAND ${CR_CLANG} -std=c17 -O3 -g -fPIC -Wall -Wextra -Wconversion ${werror} -fno-common
             -fstack-protector-strong -fcf-protection=full -D_FORTIFY_SOURCE=2
             -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fdebug-prefix-map=${CMAKE_SOURCE_DIR}=/usr/src/creto
             -I${CMAKE_BINARY_DIR}/views/base -I${CMAKE_BINARY_DIR}/views/crypto ${ARGN}

@@ -28,8 +28,9 @@ WASM_LDFLAGS = -Wl,--no-entry,--stack-first,-z,stack-size=32768,--max-memory=524
 STAMP := sh $(firstword $(wildcard $(C_KIT)stamp.sh) $(C_KIT)../stamp.sh)
 
 # The module does not have the path of its folder, so that everybody builds the same bytes.
+# WASM_WARNINGS is for options such as -Werror, which do not change these bytes either.
 define BUILD_C
-$(CLANG) $(WASM_CFLAGS) -ffile-prefix-map="$$(pwd -P)"=. -I$(C_KIT) -I$(C_KIT)libc \
+$(CLANG) $(WASM_CFLAGS) $(WASM_WARNINGS) -ffile-prefix-map="$$(pwd -P)"=. -I$(C_KIT) -I$(C_KIT)libc \
     $(WASM_LDFLAGS) -o $@ $(filter %.c,$^)
 @$(STAMP) $@ "$$($(CLANG) --version | sed 1q)" "$$(echo $(WASM_CFLAGS) $(WASM_LDFLAGS))" $(basename $<).interface.json
 endef

@@ -161,8 +161,8 @@ def html(results: Results) -> str:
 
 def manual(results: Results) -> str:
     return markdown(results, "`make report` has measured this page, and does the same on your machine "
-                    "([how](internals/report.md)). [benchmarks.json](benchmarks.json) has every run. Figures that it "
-                    "does not cover are in [measurements.md](internals/measurements.md).")
+                    "([how](internals/report.md)). [benchmarks.json](benchmarks.json) has every run. Experiments "
+                    "that it does not cover are in [measurements.md](internals/measurements.md).")
 
 
 def headlines(results: Results) -> str:

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto-verify: checks a receipt offline. It has no network and no storage, and uses OpenSSL only
- * for the ciphers of --open. */
+ * for the ciphers of --open. tools/windows builds it for Windows, without that option. */
 #include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
@@ -17,6 +17,14 @@
 
 enum { RECEIPT_MIB_MAX = 4, TRUST_MIB_MAX = 64, ALSO_MAX = 8 };
 
+#ifdef _WIN32
+#define HAS_CIPHERS false
+#define OPEN_HELP   "not on Windows: show a sealed value"
+#else
+#define HAS_CIPHERS true
+#define OPEN_HELP   "the secret of 'creto seal disclose': also show that sealed value"
+#endif
+
 static const char usage[] =
     "Check the receipt of a transaction, record, balance or contract, offline.\n\n"
     "usage: creto-verify RECEIPT --trust FILE [--expect NAME=VALUE]... [--strict]\n"
@@ -31,7 +39,7 @@ static const char usage[] =
     "  --strict             refuse it if its signers are retired; --expect age does so, too\n"
     "  --also RECEIPT       FILE.date proves by when it existed, FILE.put who wrote a record\n"
     "  --transaction FILE   of a transaction above 45,000 bytes, which is not in its receipt\n"
-    "  --open FILE          the secret of 'creto seal disclose': also show that sealed value\n"
+    "  --open FILE          " OPEN_HELP "\n"
     "  --unproven           let --open take the receipt of a record, which proves no sender\n"
     "  --json               print what is proven as JSON\n\n"
     "Exit code 0: what it prints is proven; without --expect that can be a rejection.\n"
@@ -75,7 +83,11 @@ static struct cr_prepared_key *prepare(const struct cr_public_key *key)
 
 static void forget(struct cr_prepared_key *key)
 {
+#ifdef _WIN32
+    _aligned_free(key);
+#else
     free(key);
+#endif
 }
 
 static void verify(struct cr_verify_item *items, uint32_t count)
@@ -95,6 +107,8 @@ static struct file read_file(const char *path, size_t mib_max)
     const size_t max = mib_max << 20;
     struct file file = {.bytes = malloc(max + 1)};
     FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (!stream && strpbrk(path, "*?") && (errno == ENOENT || errno == EINVAL))
+        fail(CR_EXIT_USAGE, path, "no such file; give the name of one file, without wildcards");
     if (!stream || !file.bytes) fail(CR_EXIT_USAGE, path, strerror(errno));
     file.count = fread(file.bytes, 1, max + 1, stream);
     if (ferror(stream)) fail(CR_EXIT_USAGE, path, strerror(errno));
@@ -205,6 +219,11 @@ static void read_options(int count, char **word)
     choose_context();
     if (optind + 1 != count || (!given.trust && !given.context))
         fail(CR_EXIT_USAGE, "usage", "creto-verify RECEIPT --trust FILE; see --help");
+    if (given.secret && !HAS_CIPHERS) {
+        fail(CR_EXIT_USAGE, "--open",
+             "the program for Windows cannot open sealed values; use creto-verify for Linux, or "
+             "check the receipt without this option");
+    }
     if (given.is_unproven && !given.secret) fail(CR_EXIT_USAGE, "usage", "--unproven needs --open");
     if (!cr_expectation_end(&given.expected, why)) fail(CR_EXIT_USAGE, "--expect", why);
     given.is_strict |= given.expected.texts[CR_EXPECTED_AGE] != NULL; /* a thief writes any time */
@@ -269,7 +288,7 @@ int main(int count, char **word)
     }
     if (given.transaction && !given.is_transaction_used)
         fputs("creto-verify: warning: --transaction has no effect: no receipt needs it\n", stderr);
-    if (given.secret) disclose(&receipt, &trust);
+    if (HAS_CIPHERS && given.secret) disclose(&receipt, &trust);
     if (given.is_strict && receipt.quorum.is_retired)
         fail(CR_EXIT_UNKNOWN, given.receipt, "quorum: " CR_RETIRED_TEXT);
     if (given.expects && !cr_receipt_meets(&receipt, &given.expected, cr_wall_ms()))
@@ -278,7 +297,8 @@ int main(int count, char **word)
         print_json(cr_receipt_json(&receipt));
     else
         cr_receipt_print(&receipt);
-    if (fflush(stdout) != 0) fail(CR_EXIT_USAGE, "standard output", strerror(errno));
+    if (fflush(stdout) != 0 || ferror(stdout))
+        fail(CR_EXIT_USAGE, "standard output", strerror(errno));
     json_decref(trust_json);
     free(tx.bytes);
     return CR_EXIT_OK;

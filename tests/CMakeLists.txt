@@ -32,7 +32,7 @@ endfunction()
 
 if(NOT CR_SANITIZE) # these link or preload code without sanitizers
     cr_e2e(LONG TIMEOUT 1800 SCRIPTS released degraded)
-    cr_e2e(LONG SCRIPTS client_failover embed hung_disk)
+    cr_e2e(LONG SCRIPTS client_failover embed hung_disk installed_manual)
     cr_e2e(SCRIPTS backup_home environment)
 endif()
 

@@ -22,7 +22,7 @@ cr_layer(cli
         gateway.c pkcs11.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
-        help/completion.c help/help.c help/manual.c
+        help/completion.c help/help.c help/manual.c help/pages.c
         link/commands.c link/condition.c link/new.c link/refresh.c link/relay_commands.c link/words.c link/writers.c
         localnet/localnet.c localnet/localnet_access.c localnet/localnet_find.c localnet/localnet_make.c
         localnet/localnet_network.c localnet/process.c

@@ -25,6 +25,7 @@ def prose(comment: str) -> str:
 
 def javascript(module: str) -> Iterator[str]:
     text = Path(f"build/docs/javascript/{module}.md").read_text()
+    text = re.sub(r'<a id="[\w-]+"></a> |\\?<`?ArrayBufferLike`?\\?>', "", text)
     yield text.replace("](index.md", "](javascript.md").replace("](sealed.md", "](javascript-sealed.md")
 
 
@@ -73,6 +74,7 @@ def python_methods(module: Module, node: ast.ClassDef) -> dict[str, tuple[Module
         found = module.find(ast.unparse(base))
         if found and isinstance(found[1], ast.ClassDef):
             methods |= python_methods(found[0], found[1])
+    methods.pop("__init__", None)  # That of a base class is internal, or is shown there.
     for member in node.body:
         if isinstance(member, (ast.FunctionDef, ast.AsyncFunctionDef)):
             if re.match(r"[a-z]|__(init|a?enter|a?iter)__", member.name):

@@ -77,7 +77,7 @@ class Page:
                 before.attrSet("id", anchor)
                 sections.append(Section(int(before.tag[1]), text_of(token), anchor))
             elif sections and token.content:
-                sections[-1].text += text_of(token) + " "
+                sections[-1].text += text_of(token) + (" · " if before.tag in ("td", "th") else " ")
         return sections
 
     def _find_links(self) -> Iterator[Link]:

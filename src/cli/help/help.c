@@ -17,7 +17,7 @@ void cr_help_overview(FILE *out)
         if (subject->job != NULL && subject != cr_subjects) fprintf(out, "%s\n", subject->job);
         fprintf(out, "  %-13s %s\n", subject->word, cr_subject_meaning(subject));
     }
-    fprintf(out, "To begin: %s localnet up. More: help COMMAND, help options, completion\n",
+    fprintf(out, "To begin: %s localnet up. More: help COMMAND|options|docs, completion\n",
             cr_shell_program());
 }
 
@@ -80,8 +80,9 @@ int cr_help(int words, char **word)
     static const struct cr_command help = {
         .name = "help",
         .words = "[COMMAND] [VERB]",
-        .meaning = "Explain a command",
-        .example = "  $ creto help tx submit\n  $ creto help validator --man | man -l -\n"};
+        .meaning = "Explain a command, or print a page of the manual",
+        .example = "  $ creto help tx submit\n  $ creto help validator --man | man -l -\n"
+                   "  $ creto help docs\n  $ creto help docs/guides/incidents.md#safety-halt\n"};
     static struct cr_words given;
     bool man = false;
     const struct cr_option list[] = {CR_OPT_SWITCH("man", &man, "print the manual page (roff)")};
@@ -95,6 +96,8 @@ int cr_help(int words, char **word)
         cr_help_overview(stdout);
     else if (strcmp(first, "options") == 0)
         cr_manual_shared(CR_MANUAL_TEXT, stdout);
+    else if (strcmp(first, "docs") == 0 || strncmp(first, "docs/", 5) == 0)
+        return cr_help_page(first);
     else if (strcmp(first, "completion") == 0)
         return cr_completion(1, &options);
     else if (second == NULL && cr_command_is_noun(first))

@@ -25,6 +25,11 @@ void cr_manual_markdown(FILE *out);
 void cr_manual_man(const struct cr_subject *subject, FILE *out);
 const char *cr_subject_meaning(const struct cr_subject *subject);
 
+/* ---- pages.c: the guides and other pages that are installed with the program ---- */
+/* Prints the page or section with a name such as "docs/guides/runbooks.md#cretonodedown". For
+ * "docs" it prints where the pages and the site are. Returns the exit code. */
+int cr_help_page(const char *name);
+
 /* ---- completion.c ---- */
 /* `creto completion SHELL` prints a script, which runs `creto completion -- WORD...` at each press
  * of Tab. Returns the exit code. */

@@ -6,7 +6,8 @@ const PAGES_MAX = 40;
 /** Most readers look for a guide, and not for the rules or the history behind it. */
 function weight(id) {
   const { url } = SECTIONS[id];
-  if (/^(docs\/(spec|internals|models|benchmarks)|api\/|CHANGELOG)/.test(url)) return 0.4;
+  if (/^(docs\/benchmarks|CHANGELOG)/.test(url)) return 0.2;
+  if (/^(docs\/(spec|internals|models)|api)\//.test(url)) return 0.4;
   return url.startsWith("docs/reference/") ? 0.7 : 1;
 }
 

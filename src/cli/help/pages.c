@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pages.c: leads from the name of a page in a message to the page. */
+#include <ctype.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/cli.h"
+#include "cli/help/help.h"
+#include "cli/shell.h"
+#include "config/path.h"
+
+struct manual {
+    char root[PATH_MAX]; /* has the folder docs */
+    const char *site;    /* below the root */
+};
+
+static bool has_file(const struct manual *manual, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX];
+    return cr_path_join(path, manual->root, name) && access(path, F_OK) == 0;
+}
+
+/* Looks relative to the program, so that an installation can be moved. */
+static bool find_manual(struct manual *out)
+{
+    static const struct {
+        const char *root, *site;
+    } places[] = {
+        {"../share/doc/creto", "html/index.html"},
+        {"../../..", "build/docs/html/index.html"}, /* a checkout */
+    };
+    char folder[CR_PATH_BYTES_MAX] = "", root[CR_PATH_BYTES_MAX];
+    (void)!readlink("/proc/self/exe", folder, sizeof folder - 1);
+    char *slash = strrchr(folder, '/');
+    if (slash == NULL) return false;
+    *slash = 0;
+    for (size_t i = 0; i < CR_COUNT_OF(places); i++) {
+        out->site = places[i].site;
+        if (cr_path_join(root, folder, places[i].root) && realpath(root, out->root) != NULL &&
+            has_file(out, "docs/guides/runbooks.md"))
+            return true;
+    }
+    return false;
+}
+
+static void print_places(const struct manual *manual)
+{
+    if (has_file(manual, manual->site))
+        printf("site   %s/%s\n", manual->root, manual->site);
+    else
+        puts("site   not built; 'make docs' in the sources builds it");
+    printf("pages  %s/docs\n\n", manual->root);
+    printf("To print a page, such as the index: %s help docs/README.md\n", cr_shell_program());
+}
+
+/* An anchor is its heading in lower case, with hyphens for spaces, and without punctuation. */
+static bool has_anchor(const char *heading, const char *anchor)
+{
+    for (const char *at = heading; *at != 0; at++) {
+        const int letter = *at == ' ' ? '-' : tolower((unsigned char)*at);
+        if (!isalnum(letter) && letter != '-' && letter != '_') continue;
+        if (tolower((unsigned char)*anchor++) != letter) return false;
+    }
+    return *anchor == 0;
+}
+
+/* Prints the section with its subsections, or the whole page if `anchor` is NULL. Returns whether
+ * the section exists. */
+static bool print_section(FILE *page, const char *anchor)
+{
+    char *line = NULL;
+    size_t capacity = 0, section_level = 0;
+    bool is_found = anchor == NULL, is_code = false;
+    while (getline(&line, &capacity, page) > 0) {
+        const size_t level = strspn(line, "#");
+        if (strncmp(line + strspn(line, " "), "```", 3) == 0) is_code = !is_code;
+        const bool is_heading = !is_code && level > 0 && line[level] == ' ';
+        if (is_heading && level <= section_level) break;
+        if (is_heading && !is_found && has_anchor(line + level + 1, anchor)) {
+            is_found = true;
+            section_level = level;
+        }
+        if (is_found) fputs(line, stdout);
+    }
+    free(line);
+    return is_found;
+}
+
+static int fail_to_read(const char *path, int error)
+{
+    if (error == ENOENT || error == EISDIR || error == ENOTDIR || error == ENAMETOOLONG) {
+        return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "no page '%.300s'; this lists all: %s help docs/README.md", path,
+                           cr_shell_program());
+    }
+    return cr_cli_fail(CR_EXIT_FAILED, "cannot read '%s': %s", path, strerror(error));
+}
+
+static int print_page(const struct manual *manual, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, manual->root, name)) return fail_to_read(name, ENAMETOOLONG);
+    /* A name that is copied from a sentence may end with its punctuation. */
+    for (char *last = path + strlen(path) - 1; strchr(".,;:)", *last) != NULL; last--)
+        *last = 0;
+    char *anchor = strchr(path + strlen(manual->root), '#');
+    if (anchor != NULL) *anchor++ = 0;
+
+    FILE *page = fopen(path, "re");
+    if (page == NULL) return fail_to_read(path, errno);
+    const bool is_found = print_section(page, anchor);
+    const int error = ferror(page) ? errno : 0;
+    (void)fclose(page);
+    if (error != 0) return fail_to_read(path, error);
+    if (is_found) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                       "'%s' has no section '#%s'; leave that out for the whole page", path,
+                       anchor);
+}
+
+int cr_help_page(const char *name)
+{
+    struct manual manual;
+    if (!find_manual(&manual)) {
+        return cr_cli_fail(
+            CR_EXIT_NOT_FOUND,
+            "the manual is not in ../share/doc/creto beside this program; the download and the sources have it");
+    }
+    if (strcmp(name, "docs") != 0 && strcmp(name, "docs/") != 0) return print_page(&manual, name);
+    print_places(&manual);
+    return CR_EXIT_OK;
+}

@@ -10,6 +10,8 @@ import textwrap
 from pathlib import Path
 from typing import Iterator
 
+from pages import Page
+
 PYTHON = Path("clients/python/creto")
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
@@ -23,10 +25,18 @@ def prose(comment: str) -> str:
     return re.sub(r"(`[^`]*`)|[*<\[\\]", lambda match: match[1] or "\\" + match[0], comment)
 
 
-def javascript(module: str) -> Iterator[str]:
-    text = Path(f"build/docs/javascript/{module}.md").read_text()
-    text = re.sub(r'<a id="[\w-]+"></a> |\\?<`?ArrayBufferLike`?\\?>', "", text)
-    yield text.replace("](index.md", "](javascript.md").replace("](sealed.md", "](javascript-sealed.md")
+def javascript(name: str) -> Iterator[str]:
+    """TypeDoc numbers equal anchors in another order than that of the page, so links go by the names of exports."""
+    texts = {page: Path(f"build/docs/javascript/{module}.md").read_text()
+             for page, module in [("javascript-sealed", "sealed"), ("javascript", "index")]}
+    links = {}
+    for page, text in texts.items():
+        for section in Page(page, "\n".join(re.findall(r"(?m)^#.*", text))).sections:
+            if section.level == 3:
+                export = section.title.removesuffix("()")
+                links[export] = f"[`{export}`]({page}.md#{section.anchor})"
+    text = re.sub(r'<a id="[\w-]+"></a> |\\?<`?ArrayBufferLike`?\\?>', "", texts[name])
+    yield re.sub(r"\[`?(\w+)`?\]\([\w.]*#[\w-]+\)", lambda match: links.get(match[1], f"`{match[1]}`"), text)
 
 
 class Module:
@@ -140,8 +150,8 @@ def c_header(path: str) -> Iterator[str]:
 
 def references() -> dict[str, str]:
     pages = [
-        ("javascript", "JavaScript: `creto`", "clients/js/README.md", javascript("index")),
-        ("javascript-sealed", "JavaScript: `creto/sealed`", "docs/guides/sealed.md", javascript("sealed")),
+        ("javascript", "JavaScript: `creto`", "clients/js/README.md", javascript("javascript")),
+        ("javascript-sealed", "JavaScript: `creto/sealed`", "docs/guides/sealed.md", javascript("javascript-sealed")),
         ("python", "Python: `creto`", "clients/python/README.md", python("__init__")),
         ("python-sealed", "Python: `creto.sealed`", "docs/guides/sealed.md", python("sealed")),
         ("c", "C: `creto/client.h`", "docs/guides/clients.md", c_header("src/client/client.h")),

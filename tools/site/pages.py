@@ -87,7 +87,7 @@ class Page:
                 chapter = text_of(token)
             for child in token.children or []:
                 attribute = "src" if child.type == "image" else "href"
-                url = urlsplit(child.attrGet(attribute) or "")
+                url = urlsplit(str(child.attrGet(attribute) or ""))
                 if url.path and not url.scheme:
                     path = posixpath.normpath(posixpath.join(posixpath.dirname(self.path), unquote(url.path)))
                     yield Link(child, attribute, path, url.fragment, chapter, before.type == "td_open")

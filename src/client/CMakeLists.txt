@@ -11,7 +11,7 @@ cr_layer(client
         seal/mark.c seal/write_cache.c known_page.c
         shared/bounds.c shared/records.c shared/writer.c
         context/files.c context/nodes.c context/tracker.c context/updater.c
-        trust/epochs.c trust/job.c trust/keys.c trust/public.c trust/update.c
+        trust/epochs.c trust/export.c trust/job.c trust/keys.c trust/public.c trust/update.c
     TESTS ask_test.c credentials_test.c deliver_test.c follow_test.c fuel_test.c pending_test.c pool_test.c proxy_test.c runs_test.c
         read_test.c shape_test.c shared_vectors_test.c url_test.c seal/seal_guard_test.c seal/prover_test.c
         seal/write_cache_test.c

@@ -10,12 +10,13 @@
 static struct {
     struct cr_urls urls;
     struct cr_genesis genesis;
+    json_t *exported; /* for --certificates */
 } the;
 
 static struct {
     struct cr_words words;
     struct cr_nodes nodes;
-    const char *path, *genesis_path, *trusted;
+    const char *path, *genesis_path, *trusted, *certificates_path;
     uint64_t since;
     bool json;
     json_t *before; /* the file that is updated */
@@ -77,6 +78,7 @@ static int extend(enum cr_err (*write)(const char *path, const char *text))
                                          .name = given.path,
                                          .trusted = given.trusted,
                                          .since = given.since,
+                                         .exported = the.exported,
                                          .on_event = print_event};
     char why[CR_WHY_BYTES];
     json_t *file;
@@ -85,6 +87,8 @@ static int extend(enum cr_err (*write)(const char *path, const char *text))
     const enum cr_err err = cr_trust_update(the.urls.client, &order, &file, why);
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", why);
     if (given.before != NULL) code = keep_former_file(file);
+    if (the.exported != NULL)
+        code = cr_cli_save_json(given.certificates_path, the.exported, cr_cli_write_new);
     if (code == CR_EXIT_OK) code = cr_cli_save_json(given.path, file, write);
     if (code == CR_EXIT_OK) report(file);
     json_decref(file);
@@ -109,6 +113,8 @@ static int read_options(const struct cr_command *command, int words, char **word
     static struct cr_words trusted;
     const struct cr_option list[] = {
         CR_OPT_TEXT("out", "FILE", &given.path, "a new file; default: trust.json"),
+        CR_OPT_TEXT("certificates", "FILE", &given.certificates_path,
+                    "also write what proves it, for creto-verify.html"),
         CR_OPT_GENESIS(&given.genesis_path),
         CR_OPT_LIST(
             "trusted", "NUMBER:ORIGIN", &trusted,
@@ -119,9 +125,10 @@ static int read_options(const struct cr_command *command, int words, char **word
         CR_OPT_JSON(&given.json),
         CR_OPT_NODES(&given.nodes),
     };
+    const uint32_t skipped = is_new ? 0 : 2; /* the options for new files */
     given.path = "trust.json";
-    int code = cr_options_read(command, words, word, list + !is_new, CR_COUNT_OF(list) - !is_new,
-                               &given.words);
+    int code = cr_options_read(command, words, word, list + skipped,
+                               (uint32_t)CR_COUNT_OF(list) - skipped, &given.words);
     if (code >= 0) return code;
     if (trusted.count > 0) given.trusted = join_with_commas(&trusted);
     if (given.words.count > 0) given.path = given.words.list[0];
@@ -129,11 +136,24 @@ static int read_options(const struct cr_command *command, int words, char **word
     return code == CR_EXIT_OK ? -1 : code;
 }
 
+static int prepare_export(void)
+{
+    if (given.since > 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--certificates does not take --since; use --trusted");
+    if (strcmp(given.path, given.certificates_path) == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "--certificates and --out must name two files");
+    the.exported = json_object();
+    CR_ASSERT(the.exported != NULL);
+    const int code = cr_cli_check_free(given.path, "");
+    return code == CR_EXIT_OK ? cr_cli_check_free(given.certificates_path, "") : code;
+}
+
 static int run_trust_new(const struct cr_command *command, int words, char **word)
 {
     int code = read_options(command, words, word, true);
     if (code >= 0) return code;
-    return extend(cr_cli_write_new);
+    code = given.certificates_path != NULL ? prepare_export() : CR_EXIT_OK;
+    return code == CR_EXIT_OK ? extend(cr_cli_write_new) : code;
 }
 
 static int run_trust_update(const struct cr_command *command, int words, char **word)

@@ -40,6 +40,7 @@ static enum cr_err try_epoch(struct cr_trust_job *job, uint32_t node, uint64_t e
     job->trial = job->chain;
     const bool is_proven = is_of_epoch && cr_epoch_chain_add(&job->trial, &job->proof);
     if (is_proven) read_summary(job, json);
+    if (is_proven) cr_trust_export_trial(job);
     json_decref(json);
     if (is_proven) return CR_OK;
     const char *why = is_read ? "it is of another epoch" : job->proof.text;
@@ -68,6 +69,7 @@ static void complete_summary(struct cr_trust_job *job)
     for (uint32_t node = 0; node < job->nodes_count && job->summary.index == 0; node++)
         (void)try_epoch(job, node, epoch);
     job->chain.trusted = trusted;
+    cr_trust_export_summary(job);
 }
 
 /* ---- committees ---- */
@@ -90,6 +92,12 @@ static bool has_changed(struct cr_trust_job *job, const struct cr_epoch_chain *c
     const bool is_same = json_equal(stakes, cr_trust_newest_stakes(job));
     json_decref(stakes);
     return !is_same;
+}
+
+static void adopt_trial(struct cr_trust_job *job)
+{
+    job->chain = job->trial;
+    cr_trust_export_epoch(job, has_changed(job, &job->chain));
 }
 
 /* All earlier ones have ended by then. A file of version 0.3.0 does not say when. */
@@ -263,7 +271,7 @@ static enum cr_err walk(struct cr_trust_job *job, uint32_t node, uint64_t last)
         if (err == CR_ERR_NOT_FOUND) err = cross_gap(job, last);
         if (err != CR_OK) return err;
         if (job->trial.epoch == chain->epoch + 1) check_lists(job);
-        *chain = job->trial;
+        adopt_trial(job);
         cr_trust_add_committee(job);
         stride = cr_min(2 * stride, CR_TRUST_WINDOW_EPOCHS);
     }
@@ -314,6 +322,7 @@ static bool keeps_earlier_eras(struct cr_trust_job *job, uint64_t era_before)
     for (uint32_t node = 0; node < job->nodes_count && job->summary.index > 0; node++) {
         struct cr_hash kept;
         if (!fetch_kept_digest(job, node, &kept)) continue;
+        cr_trust_export_kept(job, &kept);
         if (excludes_nobody(job, &kept)) return true;
         has_digest = true;
     }
@@ -359,7 +368,7 @@ static enum cr_err jump_to(struct cr_trust_job *job, uint32_t node,
     chain->trusted = *trusted;
     enum cr_err err = try_epoch(job, node, trusted->number);
     if (err == CR_ERR_NOT_FOUND && try_everywhere(job, trusted->number) == CR_OK) err = CR_OK;
-    if (err == CR_OK) *chain = job->trial;
+    if (err == CR_OK) adopt_trial(job);
     return err;
 }
 

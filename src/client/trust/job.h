@@ -45,6 +45,10 @@ struct cr_trust_job {
     uint64_t next_epoch; /* what cr_gap_next finds in the last answer */
     char why[CR_WHY_BYTES];
 
+    /* These belong to export.c. */
+    json_t *certificate;    /* of the last trial that was proven */
+    bool may_skip_exported; /* the last exported epoch is neither trusted nor a change */
+
     /* The rest belongs to epochs.c. */
     struct cr_epoch_proof proof;
     struct cr_epoch_chain trial;     /* the chain with the certificate that was tried last */
@@ -77,6 +81,19 @@ void cr_trust_append(struct cr_trust_job *job, json_t *list, json_t *value);
 json_t *cr_trust_newest_stakes(const struct cr_trust_job *job);
 void cr_trust_name_signer(const char *name, const struct cr_public_key *key, uint64_t era,
                           char out[CR_SIGNER_BYTES]);
+
+/* ---- export.c ----
+ * These do nothing unless the order has `exported`. */
+void cr_trust_export_begin(struct cr_trust_job *job);
+/* Remembers job->proof, which has proven job->trial. */
+void cr_trust_export_trial(struct cr_trust_job *job);
+/* Adds that certificate when the trial has become job->chain. Of a run of epochs without a change
+ * of the committee, only the last one stays. */
+void cr_trust_export_epoch(struct cr_trust_job *job, bool is_change);
+/* These add to the certificate of job->chain: its summary, and what its recovery has kept. */
+void cr_trust_export_summary(struct cr_trust_job *job);
+void cr_trust_export_kept(struct cr_trust_job *job, const struct cr_hash *digest);
+void cr_trust_export_key(struct cr_trust_job *job, const struct cr_endorsement *e);
 
 /* ---- epochs.c and keys.c ----
  * These add what one node has. Errors are those of cr_trust_update, and CR_ERR_TRUNCATED if no node

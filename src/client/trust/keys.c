@@ -36,7 +36,9 @@ static bool add_key(struct cr_trust_job *job, const json_t *json, json_t *served
             count == job->chain.committee.validators_count)
             continue;
         cr_trust_set(job, served, signer, cr_json_number(count + 1));
-        if (!has_item(keys, key)) cr_trust_append(job, keys, json_incref(key));
+        if (has_item(keys, key)) continue;
+        cr_trust_append(job, keys, json_incref(key));
+        cr_trust_export_key(job, &e);
     }
     json_decref(key);
     return true;

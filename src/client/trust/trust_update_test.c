@@ -33,6 +33,7 @@ static struct scene {
 
     const char *trusted;
     uint64_t since;
+    json_t *exported;
     json_t *file;    /* the result so far */
     char said[4096]; /* warnings and notes */
 } the;
@@ -137,6 +138,7 @@ static enum cr_err update_file(void)
                                          .name = "trust.json",
                                          .trusted = the.trusted,
                                          .since = the.since,
+                                         .exported = the.exported,
                                          .on_event = note_event};
     the.said[0] = 0;
     start_nodes();
@@ -206,6 +208,38 @@ static void an_update_gives_the_same_as_a_new_file(void **state)
         assert_true(json_equal(the.file, whole));
     }
     json_decref(whole);
+}
+
+/* Each exported epoch is followed by "s" if it has its summary, and by "k" for the kept digest. */
+static void expect_export(struct scene scene, const char *expected)
+{
+    char text[200] = "";
+    scene.exported = json_object();
+    assert_int_equal(make_file(scene), CR_OK);
+    const json_t *list = json_object_get(scene.exported, "certificates");
+    for (size_t i = 0, at = 0; i < json_array_size(list); i++) {
+        const json_t *c = json_array_get(list, i);
+        assert_null(json_object_get(c, "junk"));
+        at += (size_t)snprintf(text + at, sizeof text - at, "%d%s%s ",
+                               (int)cr_client_number(c, "epoch"),
+                               json_object_get(c, "summary") ? "s" : "",
+                               json_object_get(c, "previous_digest") ? "k" : "");
+    }
+    assert_string_equal(text, expected);
+    assert_int_equal(json_array_size(json_object_get(scene.exported, "cosigners")), count_keys());
+    json_decref(scene.exported);
+}
+
+/* A summary that the first node hides comes from the second, and a member that it adds is lost. */
+static void an_export_has_the_certificates_around_each_change(void **state)
+{
+    (void)state;
+    expect_export((struct scene){.path = "full", .members = "{\"junk\":1}"},
+                  "4s 5s 6s 7s 9s 10s 12s ");
+    expect_export((struct scene){.has_second = true, .path = "full", .dropped = "summary"},
+                  "4 5s 6 7s 9 10s 12 ");
+    expect_export((struct scene){.latest = RECOVERY}, "4s 5s 6s 7s 8s 1000000000sk ");
+    expect_export((struct scene){.gap_from = 6}, "4s 5s 5000s ");
 }
 
 /* Disturbs each request in turn. Only that for the tree head may fail without a word. */
@@ -505,6 +539,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_update_gives_the_same_as_a_new_file),
+        cmocka_unit_test(an_export_has_the_certificates_around_each_change),
         cmocka_unit_test(no_failed_request_makes_a_smaller_file),
         cmocka_unit_test(a_missing_member_is_a_failure),
         cmocka_unit_test(a_missing_summary_comes_from_another_node_or_is_named),

@@ -59,6 +59,7 @@ static enum cr_err read_order(struct cr_trust_job *job)
     job->chain.begins_at_trusted = true;
     job->trusted[job->trusted_count++] = (struct cr_trusted_epoch){CR_GENESIS_EPOCH, genesis->id};
     job->committees = json_array();
+    cr_trust_export_begin(job);
     job->file = order->file ? json_deep_copy(order->file)
                             : json_pack("{s:s, s:s, s:o}", "format", CR_TRUST_FORMAT, "chain",
                                         genesis->chain, "genesis_id", cr_json_id(&genesis->id));
@@ -267,6 +268,7 @@ static void free_job(struct cr_trust_job *job)
 {
     json_decref(job->file);
     json_decref(job->committees);
+    json_decref(job->certificate);
     free(job);
 }
 

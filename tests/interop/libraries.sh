@@ -41,6 +41,7 @@ PYTHON=$python check 'both name writers' works "$CRETO_ROOT/tests/e2e/writers.sh
 check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
 PYTHON=$python check 'generated clients' works "$CRETO_ROOT/tests/e2e/contract_interfaces.sh" --libraries
 check 'the live page for clerks' works "$CRETO_ROOT/tests/interop/page.sh"
+check 'creto-verify.html' works "$CRETO_ROOT/tests/interop/verifier_page.sh"
 check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
 PYTHON=$python check 'both read a sealed table' works "$CRETO_ROOT/tests/e2e/sealed_tables.sh" --libraries
 PYTHON=$python check 'both guard collections' works "$CRETO_ROOT/tests/e2e/sealing.sh" --libraries

@@ -178,7 +178,7 @@ function addKey({ keys, genesis_id }: Trust, endorsement: Endorsement): void {
     if (!keys[signer].includes(key)) keys[signer].push(key);
 }
 
-/** The members have the order in which the command writes them. */
+/** The text is that of the command, byte for byte, so that users can compare checksums. */
 function finishWalk({ trust, warnings, timestamp_ms }: Walk): ProvenTrust {
   const { format, chain, genesis_id, epoch, origin = genesis_id } = trust;
   const signers = trust.committees.flatMap(({ stakes }) => Object.keys(stakes));
@@ -189,7 +189,7 @@ function finishWalk({ trust, warnings, timestamp_ms }: Walk): ProvenTrust {
   if (earlier.length > 0) file.earlier = earlier;
   for (const signer of signers.filter((each) => keys[each].length === 0))
     warnings.add(`a key of ${signer.split("/")[0]} is missing, so its signatures may not count`);
-  return { trust: writeTrust(readTrust(file)), timestamp_ms, warnings: [...warnings] };
+  return { trust: writeTrust(readTrust(file)).trimEnd(), timestamp_ms, warnings: [...warnings] };
 }
 
 /**

@@ -37,23 +37,33 @@ const REFUSALS: Record<Refusal["step"], Heading> = {
   expected: ["unexpected", "Not as expected: it proves something else"],
 };
 
-function headingOf({ findings, refusal }: Verdict): Heading {
+function headingOf({ findings, refusal }: Verdict, warnings: string[]): Heading {
   if (refusal) return REFUSALS[refusal.step];
   const { title, hasFailed } = headlineOf(findings);
-  if (hasFailed) return ["failed", title, "The receipt is valid, and proves this failure."];
-  return [warningsOf(findings).length > 0 ? "warned" : "proven", title];
+  if (hasFailed)
+    return [
+      "failed",
+      title,
+      "The receipt is valid, and proves that the marked operations had no effect.",
+    ];
+  return [warnings.length > 0 ? "warned" : "proven", title];
 }
 
-export function showVerdict(bundle: Bundle, verdict: Verdict): HTMLElement {
+/** `shownIds` collects the transactions of all cards: two receipts must not pass for two payments. */
+export function showVerdict(bundle: Bundle, verdict: Verdict, shownIds: Set<string>): HTMLElement {
   const { findings, refusal } = verdict;
-  const [kind, title, advice] = headingOf(verdict);
+  const warnings = findings ? warningsOf(findings) : [];
+  const id = findings && "id" in findings.proven && findings.proven.id;
+  if (id && shownIds.has(id)) warnings.push("a receipt above is of the same transaction");
+  if (id) shownIds.add(id);
+  const [kind, title, advice] = headingOf(verdict, warnings);
   const { exit, tone, sign } = KINDS[kind];
   const names = [bundle, ...companionsOf(bundle)].map(({ name }) => make("div", quote(name)));
   const card = make(
     `article.${tone}`,
     make("h3", Object.assign(make("span.sign", sign), { ariaHidden: "true" }), make("b", title)),
     ...(advice ? [make("p", advice)] : []),
-    ...warningLines(findings ? warningsOf(findings) : []),
+    ...warningLines(warnings),
     facts({
       [names.length > 1 ? "Files" : "File"]: make("div", ...names),
       "Fault in": refusal && refusal.file !== bundle ? quote(refusal.file.name) : undefined,

@@ -60,9 +60,10 @@ async function checkReceipts(trust: Trust | undefined, signal: AbortSignal): Pro
   if (bundles.length === 0) return show("sum", "No receipts yet.");
   if (!trust) return show("sum", `Receipts that wait for step 1: ${count(bundles.length)}.`);
   const cards = [];
+  const shownIds = new Set<string>();
   for (const bundle of bundles) {
     await showProgress(signal, cards.length, bundles.length);
-    cards.push(showVerdict(bundle, await judge(bundle, trust, { expected, strict })));
+    cards.push(showVerdict(bundle, await judge(bundle, trust, { expected, strict }), shownIds));
   }
   signal.throwIfAborted();
   const terms = facts({

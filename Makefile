@@ -47,14 +47,9 @@ test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs roo
 check: ## all that continuous integration checks on top: format, lint, layers, purity, sanitizers
 	@tools/check $(STEPS)
 
-<<<<<<< Updated upstream
 install: ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
-	@tools/install $(call quote,$(PREFIX)) $(PRESET)
-=======
-install: deps ## build and install the command, manual pages, completions and library below PREFIX=/usr/local
 	@tools/docs --tools || echo 'install: going on without the site of the manual'
-	@tools/install $(PREFIX) $(PRESET)
->>>>>>> Stashed changes
+	@tools/install $(call quote,$(PREFIX)) $(PRESET)
 
 docs: ## build the manual as a site with search, in build/docs/html
 	@tools/docs

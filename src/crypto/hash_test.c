@@ -103,7 +103,7 @@ static void many_equal_single(void **state)
 static void blocks_equal_keyed_hashes(void **state)
 {
     enum { COUNT = 40 };
-    static const struct cr_hash key = {"a key of 32 bytes, or a few less"};
+    static const struct cr_hash key = {"a key of 32 bytes, or one less."};
     static uint8_t bytes[COUNT * BLAKE3_BLOCK_LEN + 1];
     const uint8_t *blocks[COUNT];
     struct cr_hash out[COUNT + 1], expected;

@@ -20,7 +20,7 @@ _Static_assert(LISTS_AT + CR_VALIDATORS_MAX * LIST_BYTES + CR_BAR_VOTES_MAX * VO
                    CR_BAR_RECORD_BYTES_MAX,
                "the largest record fits");
 
-static const uint8_t magic[8] = "CRETOBAR";
+static const uint8_t magic[8] = {'C', 'R', 'E', 'T', 'O', 'B', 'A', 'R'};
 
 static size_t list_at(uint32_t sender)
 {

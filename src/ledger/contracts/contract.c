@@ -11,7 +11,7 @@
 static const struct cr_entry_name count_name = {CR_ENTRY_CONTRACTS, "", 0};
 static const struct cr_entry_name pause_name = {CR_ENTRY_PAUSE, "", 0};
 static const struct cr_entry_name total_name = {CR_ENTRY_PAUSE, "total", 5};
-static const char digits[16] = "0123456789abcdef";
+static const char digits[] = "0123456789abcdef";
 
 struct cr_hash cr_contract_id(const struct cr_hash *commit_digest, const struct cr_hash *tx_id,
                               uint32_t operation)

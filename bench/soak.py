@@ -87,7 +87,7 @@ class Node:
         if self.signer_folder:
             self.start_signer()
         command = f"creto start --home {self.home} --set storage.log_bytes={LOG_BYTES}"
-        more = {"LD_PRELOAD": str(BIN / "inject.so"), "CRETO_STORAGE_SNAPSHOT_SECONDS": "30",
+        more = {"LD_LIBRARY_PATH": str(BIN), "LD_PRELOAD": "inject.so", "CRETO_STORAGE_SNAPSHOT_SECONDS": "30",
                 "CRETO_SANDBOX_KILLS": "1"}
         with open(self.home / "node.log", "a") as log:
             self.process = subprocess.Popen(command.split(), stderr=log, env=os.environ | more)

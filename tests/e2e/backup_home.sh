@@ -12,7 +12,7 @@ verify() { "$creto" backup verify copy; }
 fresh_copy() { rm -rf copy && cp -r "${1:-backup}" copy; }
 spoil() { printf '\1' | dd of="$1" bs=1 seek="${2:-0}" conv=notrunc status=none; }
 restore() { rm -rf new && "$creto" key restore keys --home new && "$creto" backup restore copy --home new "$@"; }
-on_share() { INJECT_FOLDER=$home LD_PRELOAD=$CRETO_BIN_DIR/inject.so "$@"; }
+on_share() { INJECT_FOLDER=$home LD_PRELOAD=$(inject_library) "$@"; }
 has_piece() { works put 0 day monday && compgen -G 'node0/data/history/*.piece' >/dev/null; }
 forget_digests() { # of the home, as in a manifest of version 0.4.0
     python3 -B - "$1"/manifest*.json <<'END'

@@ -7,7 +7,7 @@ must 'the library is built' test -e "$CRETO_BIN_DIR/inject.so"
 make_network 4
 echo 0 | tee "$home"/node{0,1,2,3}/sync-ms >/dev/null
 echo 50000 | tee "$home"/node{0,1,2,3}/free-mib >/dev/null
-LD_PRELOAD=$CRETO_BIN_DIR/inject.so must 'four nodes come up' up 4
+LD_PRELOAD=$(inject_library) must 'four nodes come up' up 4
 at_level() { [[ $(get "$1" /v1/status) == *"\"degraded_level\":$2,"* ]]; }
 has() { get "$1" /v1/status | jq -e --arg cause "$2" 'any(.degraded.causes[]; .cause == $cause)' >/dev/null; }
 reaches() { wait_until 40 eval "${4:-true}; has $1 $3 && at_level $1 $2"; } # reaches NODE LEVEL CAUSE [LOAD]

@@ -6,7 +6,7 @@
 also_ended() { umount -l "$home/small" 2>/dev/null; }
 data=$home/node0/data log=$home/node0/node.log
 start() { # start [OPTION of ulimit...]
-    (ulimit "$@" >/dev/null && LD_PRELOAD=$CRETO_BIN_DIR/inject.so exec "$creto" start --home "$home/node0") \
+    (ulimit "$@" >/dev/null && LD_PRELOAD=$(inject_library) exec "$creto" start --home "$home/node0") \
         >"$home/synced" 2>"$log" &
     started+=($!)
     wait_until 30 is_ready 0

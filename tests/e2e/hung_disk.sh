@@ -11,7 +11,7 @@ make_network 4
 sed -i 's/"round_delay_us":[0-9]*/"round_delay_us":20000/' "$home/genesis.json"
 must 'four nodes come up' up 4
 check 'node 3 stops' localnet kill 3
-LD_PRELOAD=$CRETO_BIN_DIR/inject.so "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
+LD_PRELOAD=$(inject_library) "$creto" start --home "$home/node3" 2>>"$home/node3/node.log" &
 node3=$!
 started+=($node3)
 must 'node 3 is back' wait_until 20 is_ready 3

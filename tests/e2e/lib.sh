@@ -71,6 +71,9 @@ wait_until() { # wait_until SECONDS COMMAND...: on a shared machine it may take 
         sleep 0.1
     done
 }
+inject_library() { # prints a path of inject.so for LD_PRELOAD, which cannot have the blanks of a checkout's path
+    ln -sf "$CRETO_BIN_DIR/inject.so" "$home/.inject.so" && echo "$home/.inject.so"
+}
 
 # ---- a network on loopback ----
 # Between the rounds of an idle network. A test that waits for rounds chooses less than the 400 of localnet; its epochs

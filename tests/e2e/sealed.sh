@@ -191,7 +191,7 @@ seal_after() { # seal_after SECONDS: when that old receipt is so old
     signed_ms=$("$creto"-verify first-head.r --trust trust.json --json | jq .timestamp_ms)
     echo $((signed_ms / 1000 + $1 - EPOCHSECONDS)) >clock/clock-s
     forget w
-    INJECT_FOLDER=clock LD_PRELOAD=$CRETO_BIN_DIR/inject.so seal_by w 5 TOPSECRET --api "$liar"
+    INJECT_FOLDER=clock LD_PRELOAD=$(inject_library) seal_by w 5 TOPSECRET --api "$liar"
 }
 check 'a writer without memory takes it for two minutes, but the ledger does not' fails_with 1 check-failed \
     seal_after 60

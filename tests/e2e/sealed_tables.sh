@@ -156,7 +156,7 @@ check 'nor in a list' equal "$(list_by command deals/bid proven 2>/dev/null | jq
 
 # ---- a second secret ----
 check 'a first secret gets no warning' eval '! grep replaces first-key'
-answer() { script --quiet --return --command "$creto seal key $2 --key a.key" /dev/null <<<"$1"; }
+answer() { script --quiet --return --command "${creto@Q} seal key $2 --key a.key" /dev/null <<<"$1"; }
 keys() { "$creto" list "readers/$(id_of a)/" --json | jq -r '.key[-32:]'; }
 first_key=$(keys)
 check 'a person is asked before a second one' contains "$(answer n second.age)" 'Replace it?'

@@ -14,7 +14,7 @@ writes_on() {
     as client put today "$1" && [[ $(get 0 /v1/state/today | jq -r '.timestamp_ms / 1000 | todate') = $1* ]]
 }
 begin_day() { # a running node would follow the jump only after a minute
-    localnet kill 0 && set_clock "$1" && LD_PRELOAD=$CRETO_BIN_DIR/inject.so localnet restart 0 &&
+    localnet kill 0 && set_clock "$1" && LD_PRELOAD=$(inject_library) localnet restart 0 &&
         wait_until 20 writes_on "$1"
 }
 trade() { # trade STATUS AMOUNT: each third of 90 invoices gets this status, and the shop is paid
@@ -24,7 +24,7 @@ trade() { # trade STATUS AMOUNT: each third of 90 invoices gets this status, and
 }
 
 set_clock 2026-01-31
-LD_PRELOAD=$CRETO_BIN_DIR/inject.so must 'a node comes up' up 1 --set token_decimals=2
+LD_PRELOAD=$(inject_library) must 'a node comes up' up 1 --set token_decimals=2
 must 'with a trust file' works "$creto" trust new --home .
 must 'and a shop' eval 'works "$creto" key new shop.key && as shop account register'
 must 'the first day' trade open 10.50

@@ -36,7 +36,7 @@ stop() { { kill -KILL "${pids[$1]}" && wait "${pids[$1]}"; } 2>/dev/null; unset 
 start() { # start NODE [OPTION...]: also one that runs; with $BYZ_STRATEGY it is creto-byz
     # A restart on a busy machine takes minutes for these rules.
     [ -z "${pids[$1]:-}" ] || { stop "$1"; may_fire NodeDown NodeNotReady QuorumAtRisk ValidatorUnreachable; }
-    LD_PRELOAD=$CRETO_BIN_DIR/inject.so "$creto${BYZ_STRATEGY:+-byz}" start --home "$home/node$1" "${@:2}" \
+    LD_PRELOAD=$(inject_library) "$creto${BYZ_STRATEGY:+-byz}" start --home "$home/node$1" "${@:2}" \
         2>>"$home/node$1/node.log" &
     pids[$1]=$!
     started+=($!)

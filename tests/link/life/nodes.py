@@ -40,7 +40,7 @@ def note(text: str) -> None:
 
 
 def environment(folder: str) -> dict[str, str]:
-    return {"LD_PRELOAD": str(BIN / "inject.so"), "INJECT_FOLDER": folder, "HOME": os.getcwd()}
+    return {"LD_LIBRARY_PATH": str(BIN), "LD_PRELOAD": "inject.so", "INJECT_FOLDER": folder, "HOME": os.getcwd()}
 
 
 def attempt(*words: object) -> subprocess.CompletedProcess:

@@ -11,7 +11,7 @@ cr_layer(crypto
     USES base LIBS cr_dep_blake3)
 cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c new_file.c openssl.c pinning.c verifier.c
         pkcs11_file.c pkcs11_key.c pkcs11_line.c pkcs11_pipe.c pkcs11_session.c
-    TESTS keys_test.c key_file_test.c new_file_test.c sigver_test.c oom_test.c
+    TESTS keys_test.c key_file_test.c new_file_test.c sigver_test.c oom_test.c pkcs11_key_test.c
         mldsa/verify_test.c mldsa/sign_test.c verifier_test.c
     USES base crypto LIBS cr_dep_openssl)
 target_link_options(new_file_test PRIVATE LINKER:--wrap=linkat,--wrap=fsync)

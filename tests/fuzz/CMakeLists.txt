@@ -81,6 +81,7 @@ cr_fuzz(shape_fuzz client RUNS 4000)
 cr_fuzz(url_fuzz client)
 cr_fuzz(tokens_fuzz api client)
 cr_fuzz(key_file_fuzz cli RUNS 4000) # OpenSSL makes the keys
+cr_fuzz(pkcs11_fuzz pkcs11 crypto_ossl)
 cr_fuzz(signer_fuzz node RUNS 4000)
 cr_fuzz(manifest_fuzz repair)
 cr_fuzz(repair_record_fuzz repair RUNS 4000)

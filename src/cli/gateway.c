@@ -9,6 +9,7 @@
 #include "cli/contract/lookup.h"
 #include "cli/nodes.h"
 #include "cli/passphrase.h"
+#include "cli/pkcs11.h"
 #include "cli/seal/guarded.h"
 #include "gateway/gateway.h"
 #include "node/files.h"
@@ -53,7 +54,7 @@ static int exit_code_of(enum cr_err err)
 }
 
 static int serve(struct cr_client *client, const struct cr_gateway_options *options,
-                 const char *address)
+                 struct cr_secret_key *key, const char *address)
 {
     struct cr_gateway *gateway = NULL;
     char why[CR_WHY_BYTES];
@@ -63,8 +64,9 @@ static int serve(struct cr_client *client, const struct cr_gateway_options *opti
         const uint32_t max = cr_node_connections(CONNECTIONS_MAX, 1);
         err = cr_gateway_listen(gateway, address, cr_max32(max, CR_GATEWAY_CONNECTIONS_MIN), why);
     }
-    const int code = err == CR_OK ? serve_until_stop(gateway, &client->pool.loop)
-                                  : cr_cli_fail(exit_code_of(err), "%s", why);
+    int code = err == CR_OK ? CR_EXIT_OK : cr_cli_fail(exit_code_of(err), "%s", why);
+    if (code == CR_EXIT_OK && key) code = cr_cli_pkcs11_login(given.key, key, true);
+    if (code == CR_EXIT_OK) code = serve_until_stop(gateway, &client->pool.loop);
     cr_gateway_close(gateway);
     return code;
 }
@@ -172,7 +174,7 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     code = cr_cli_urls(&nodes, &urls);
     if (code == CR_EXIT_OK) code = read_contracts(&options);
     if (code == CR_EXIT_OK) code = check_signing_options(&options);
-    if (code == CR_EXIT_OK && given.key) code = cr_cli_secret_key_load(given.key, &key);
+    if (code == CR_EXIT_OK && given.key) code = cr_cli_secret_key_read(given.key, &key);
     if (code == CR_EXIT_OK && given.account) code = cr_cli_account_of(given.account, &account);
     options.key = key;
     options.fee_max = fee_max < UINT64_MAX ? &fee_max : NULL;
@@ -180,10 +182,10 @@ static int run_gateway(const struct cr_command *command, int words, char **word)
     options.account = given.account ? &account : NULL;
     cr_progress_end();
     if (code == CR_EXIT_OK) {
-        cr_passphrase_warn_if_unused();
+        if (!key || !cr_pkcs11_file_of(key)) cr_passphrase_warn_if_unused();
         cr_cli_warn_of_unused_certificates();
         if (key) (void)cr_cli_guard(urls.client);
-        code = serve(urls.client, &options, address);
+        code = serve(urls.client, &options, key, address);
     }
     cr_secret_key_free(key);
     cr_cli_urls_close(&urls);

@@ -109,7 +109,7 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
 {
     struct cr_secret_key *key = NULL;
     int code = cr_cli_secret_key_read(path, &key);
-    if (code == CR_EXIT_OK) code = cr_cli_pkcs11_login(path, key);
+    if (code == CR_EXIT_OK) code = cr_cli_pkcs11_login(path, key, false);
     if (code == CR_EXIT_OK)
         *out = key;
     else

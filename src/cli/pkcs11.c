@@ -55,7 +55,7 @@ int cr_cli_pkcs11_make(const struct cr_pkcs11_place *place, enum cr_alg alg, con
     return CR_EXIT_OK;
 }
 
-int cr_cli_pkcs11_login(const char *path, struct cr_secret_key *key)
+int cr_cli_pkcs11_login(const char *path, struct cr_secret_key *key, bool is_service)
 {
     const struct cr_pkcs11_file *file = cr_pkcs11_file_of(key);
     if (!file) return CR_EXIT_OK;
@@ -64,5 +64,17 @@ int cr_cli_pkcs11_login(const char *path, struct cr_secret_key *key)
     const enum cr_err err = cr_pkcs11_login(key, pin);
     cr_passphrase_forget();
     if (err == CR_OK) return CR_EXIT_OK;
-    return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, cr_secret_key_why(key, err));
+    const char *why = cr_secret_key_why(key, err);
+    if (!is_service || (err != CR_ERR_PERMISSION && err != CR_ERR_UNAVAILABLE))
+        return cr_cli_fail(cr_cli_exit_of(err), "%s: %s", path, why);
+    return cr_cli_fail(CR_EXIT_OK, "warning: nothing is signed until %s: %s: %s",
+                       err == CR_ERR_PERMISSION ? "a restart with a PIN that works"
+                                                : "the module is back",
+                       path, why);
+}
+
+int cr_cli_exit_of_signing(enum cr_err err)
+{
+    return err == CR_ERR_UNAVAILABLE || err == CR_ERR_PERMISSION ? cr_cli_exit_of(err)
+                                                                 : CR_EXIT_FAILED;
 }

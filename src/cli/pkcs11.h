@@ -25,8 +25,12 @@ int cr_cli_pkcs11_place(const struct cr_pkcs11_options *options, struct cr_pkcs1
 /* Asks for the PIN, and calls cr_pkcs11_key_make. */
 int cr_cli_pkcs11_make(const struct cr_pkcs11_place *place, enum cr_alg alg, const char *path,
                        struct cr_public_key *out);
-/* Asks for the PIN, and logs in. It does nothing for a key that is not in a module. */
-int cr_cli_pkcs11_login(const char *path, struct cr_secret_key *key);
+/* Asks for the PIN, and logs in. It does nothing for a key that is not in a module.
+ * A service logs in as the last step of its start, and goes on if the module is away or refuses the
+ * PIN. If it exited, its supervisor would restart it until the wrong PIN has locked the module. */
+int cr_cli_pkcs11_login(const char *path, struct cr_secret_key *key, bool is_service);
+/* The exit code for a failure of cr_sign_built. */
+int cr_cli_exit_of_signing(enum cr_err err);
 
 /* cr_cli_secret_key_load without the login. */
 int cr_cli_secret_key_read(const char *path, struct cr_secret_key **out);

@@ -9,6 +9,7 @@
 #include "client/read.h"
 #include "client/seal/guard.h"
 #include "client/trace.h"
+#include "crypto/pkcs11_key.h"
 
 struct cr_client_key *cr_client_key_of(struct cr_secret_key *secret)
 {
@@ -31,6 +32,8 @@ enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out, cha
     *out = err == CR_OK ? cr_client_key_of(secret) : NULL;
     if (*out != NULL) return CR_OK;
     if (err == CR_OK) err = CR_ERR_FULL;
+    const char *fault = cr_pkcs11_file_fault(err);
+    if (fault) return cr_client_fail(why, err, "%s: %s", path, fault);
     return cr_client_fail(
         why, err, "%s: %s; a key is a file of 'creto key new', of this user and with mode 0600",
         path, cr_err_text(err));
@@ -42,38 +45,65 @@ void cr_client_key_free(struct cr_client_key *key)
     free(key);
 }
 
-enum cr_err cr_sign_built(const struct cr_secret_key *key, enum cr_alg alg,
-                          struct cr_tx_builder *builder, size_t *count, char why[CR_WHY_BYTES])
+enum cr_err cr_sign_end(struct cr_tx_builder *builder, struct cr_hash *id, char why[CR_WHY_BYTES])
 {
-    uint8_t signature[CR_SIG_BYTES_MAX];
-    size_t signature_bytes = 0;
-    struct cr_hash id;
-    enum cr_err err = cr_tx_end(builder, &id);
-    if (err != CR_OK)
-        return cr_client_fail(why, err, "the transaction cannot be encoded: %s", cr_err_text(err));
-    err = cr_sign(key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id.bytes,
-                  sizeof id.bytes, signature, &signature_bytes);
-    if (err != CR_OK) return cr_client_fail(why, err, "cannot sign: %s", cr_err_text(err));
-    *count = cr_tx_sign_with(builder, alg, signature, signature_bytes);
+    const enum cr_err err = cr_tx_end(builder, id);
+    if (err == CR_OK) return CR_OK;
+    return cr_client_fail(why, err, "the transaction cannot be encoded: %s", cr_err_text(err));
+}
+
+enum cr_err cr_sign_append(struct cr_tx_builder *builder, enum cr_alg alg, const uint8_t *signature,
+                           size_t *count, char why[CR_WHY_BYTES])
+{
+    *count = cr_tx_sign_with(builder, alg, signature, cr_alg_sig_bytes(alg));
     if (*count > 0) return CR_OK;
     return cr_client_fail(why, CR_ERR_TOO_BIG,
                           "with its signature the transaction exceeds %d KiB; split it",
                           CR_TX_BYTES_MAX / 1024);
 }
 
-enum cr_err cr_sign_again(const struct cr_secret_key *key, enum cr_alg alg, const struct cr_tx *tx,
-                          uint8_t bytes[CR_TX_BYTES_MAX], struct cr_tx *out, char why[CR_WHY_BYTES])
+enum cr_err cr_sign_built(const struct cr_secret_key *key, enum cr_alg alg,
+                          struct cr_tx_builder *builder, size_t *count, char why[CR_WHY_BYTES])
+{
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    size_t signature_bytes = 0;
+    struct cr_hash id;
+    enum cr_err err = cr_sign_end(builder, &id, why);
+    if (err != CR_OK) return err;
+    err = cr_sign(key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES, id.bytes,
+                  sizeof id.bytes, signature, &signature_bytes);
+    if (err != CR_OK)
+        return cr_client_fail(why, err, "cannot sign: %s", cr_secret_key_why(key, err));
+    CR_ASSERT(signature_bytes == cr_alg_sig_bytes(alg));
+    return cr_sign_append(builder, alg, signature, count, why);
+}
+
+struct cr_tx_builder cr_sign_rebuild(const struct cr_tx *tx, uint8_t bytes[CR_TX_BYTES_MAX])
 {
     struct cr_tx_builder builder;
     struct cr_op op;
-    size_t count = 0;
     cr_tx_begin(&builder, bytes, CR_TX_BYTES_MAX, tx);
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);)
         cr_tx_add(&builder, &op);
-    const enum cr_err err = cr_sign_built(key, alg, &builder, &count, why);
-    if (err != CR_OK) return err;
-    if (cr_tx_decode(bytes, count, out) == CR_OK && cr_hash_equal(&out->id, &tx->id)) return CR_OK;
+    return builder;
+}
+
+enum cr_err cr_sign_decode_rebuilt(const struct cr_tx_builder *builder, const struct cr_hash *id,
+                                   struct cr_tx *out, char why[CR_WHY_BYTES])
+{
+    if (cr_tx_decode(builder->bytes, builder->bytes_count, out) == CR_OK &&
+        cr_hash_equal(&out->id, id))
+        return CR_OK;
     return cr_client_fail(why, CR_ERR_CORRUPT, "the stored transaction cannot be signed again");
+}
+
+enum cr_err cr_sign_again(const struct cr_secret_key *key, enum cr_alg alg, const struct cr_tx *tx,
+                          uint8_t bytes[CR_TX_BYTES_MAX], struct cr_tx *out, char why[CR_WHY_BYTES])
+{
+    struct cr_tx_builder builder = cr_sign_rebuild(tx, bytes);
+    size_t count = 0;
+    const enum cr_err err = cr_sign_built(key, alg, &builder, &count, why);
+    return err == CR_OK ? cr_sign_decode_rebuilt(&builder, &tx->id, out, why) : err;
 }
 
 bool cr_sign_hash_operations(const struct cr_tx_file *file, const struct cr_public_key *signer,

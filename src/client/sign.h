@@ -14,8 +14,8 @@ struct cr_client_key {
     struct cr_hash account;
 };
 
-/* Ends the transaction of a builder, and sets *count to its length. CR_ERR_CRYPTO: signing has
- * failed. Others: the transaction is wrong. */
+/* Ends the transaction of a builder, and sets *count to its length. CR_ERR_CRYPTO,
+ * CR_ERR_UNAVAILABLE, CR_ERR_PERMISSION: signing has failed. Others: the transaction is wrong. */
 CR_MUST_CHECK enum cr_err cr_sign_built(const struct cr_secret_key *key, enum cr_alg alg,
                                         struct cr_tx_builder *builder, size_t *count,
                                         char why[CR_WHY_BYTES]);
@@ -29,6 +29,18 @@ CR_MUST_CHECK enum cr_err cr_sign_again(const struct cr_secret_key *key, enum cr
 CR_MUST_CHECK bool cr_sign_hash_operations(const struct cr_tx_file *file,
                                            const struct cr_public_key *signer,
                                            uint8_t scratch[CR_TX_BYTES_MAX], struct cr_hash *out);
+
+/* ---- the steps of cr_sign_built and cr_sign_again, for a signature from another thread ---- */
+
+CR_MUST_CHECK enum cr_err cr_sign_end(struct cr_tx_builder *builder, struct cr_hash *id,
+                                      char why[CR_WHY_BYTES]);
+CR_MUST_CHECK enum cr_err cr_sign_append(struct cr_tx_builder *builder, enum cr_alg alg,
+                                         const uint8_t *signature, size_t *count,
+                                         char why[CR_WHY_BYTES]);
+struct cr_tx_builder cr_sign_rebuild(const struct cr_tx *tx, uint8_t bytes[CR_TX_BYTES_MAX]);
+CR_MUST_CHECK enum cr_err cr_sign_decode_rebuilt(const struct cr_tx_builder *builder,
+                                                 const struct cr_hash *id, struct cr_tx *out,
+                                                 char why[CR_WHY_BYTES]);
 
 /* ---- the steps of cr_client_sign ---- */
 

@@ -6,6 +6,7 @@
 #include "api/text.h"
 #include "client/subject.h"
 #include "gateway/forward.h"
+#include "gateway/signer.h"
 
 /* The best one of the nodes that answer. */
 static uint32_t level_of(const struct cr_pool *pool)
@@ -326,6 +327,12 @@ static void answer_metrics(struct cr_forward *forward, const struct cr_client_st
     cr_text_print(&text,
                   METRIC("resent_total", "counter", "Requests after the first one of a call."));
     cr_text_print(&text, "creto_client_resent_total %" PRIu64 "\n", stats->resent);
+    const struct cr_gateway_signer *signer = forward->gateway->signer;
+    if (signer && signer->hardware) {
+        cr_text_print(&text, METRIC("hardware_failures_total", "counter", "Failed signatures."));
+        cr_text_print(&text, "creto_client_hardware_failures_total %" PRIu64 "\n",
+                      cr_hardware_failures(signer->hardware));
+    }
     send_answer(forward, 200, NULL, "text/plain; version=0.0.4; charset=utf-8", text.bytes,
                 text.count);
     free(text.bytes);

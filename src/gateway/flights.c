@@ -108,8 +108,9 @@ static bool may_be_batched(const struct cr_signing *s)
     return !s->is_shared && !s->needs_budget && !cr_pay_was_sent(&s->pay);
 }
 
-/* Sends the first request's own transaction, with those that follow it. */
-static void send_batch(struct cr_gateway_signer *signer)
+/* Sends the first request's own transaction, with those that follow it. False: the next
+ * request waits for its signature. */
+static bool send_batch(struct cr_gateway_signer *signer)
 {
     struct cr_signings batch = TAILQ_HEAD_INITIALIZER(batch);
     struct cr_signing *s = TAILQ_FIRST(&signer->sending);
@@ -118,10 +119,12 @@ static void send_batch(struct cr_gateway_signer *signer)
     const uint32_t count_max = may_be_batched(s) ? PARCELS_MAX : 1;
     size_t bytes = 0;
     char why[CR_WHY_BYTES];
+    enum cr_err err;
     do {
         struct cr_parcel *parcel = &parcels[order.count];
-        if (cr_signing_sign(signer, s, parcel, why) != CR_OK) {
-            fail_request(s, why);
+        err = cr_signing_sign(signer, s, parcel, why);
+        if (err != CR_OK) {
+            if (err != CR_ERR_BUSY) fail_request(s, why);
             break;
         }
         parcel->bytes = memcpy(signer->batch + bytes, parcel->bytes, parcel->count);
@@ -139,15 +142,16 @@ static void send_batch(struct cr_gateway_signer *signer)
         else
             fail_request(s, "out of memory");
     }
+    return err != CR_ERR_BUSY;
 }
 
-/* NULL: see `why`. */
-static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const struct cr_hash *id,
-                                      bool was_sent, char why[CR_WHY_BYTES])
+static enum cr_err start_shared(struct cr_gateway_signer *signer, const struct cr_hash *id,
+                                bool was_sent, char why[CR_WHY_BYTES])
 {
     struct cr_tx tx;
     struct cr_op op;
-    if (cr_signing_load_shared(signer, id, &tx, why) != CR_OK) return NULL;
+    const enum cr_err err = cr_signing_load_shared(signer, id, &tx, why);
+    if (err != CR_OK) return err;
     const struct cr_parcel parcel = cr_parcel_of(&tx, cr_tx_bytes(&tx), tx.bytes_count);
     const struct cr_delivery_order order = {.parcels = &parcel,
                                             .count = 1,
@@ -155,10 +159,7 @@ static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const st
                                                 signer->client->pool.loop.now_us + SHARED_US,
                                             .sent_before = was_sent};
     struct cr_flight *flight = start_flight(signer, &order, tx.ops_count - 1);
-    if (!flight) {
-        (void)snprintf(why, CR_WHY_BYTES, "out of memory");
-        return NULL;
-    }
+    if (!flight) return cr_client_fail(why, CR_ERR_FULL, "out of memory");
     flight->valid_until = tx.valid_until_commit;
     for (size_t i = 0, position = 0; i < flight->records_count; i++) {
         CR_ASSERT(cr_tx_op_next(&tx, &position, &op));
@@ -166,7 +167,7 @@ static struct cr_flight *start_shared(struct cr_gateway_signer *signer, const st
     }
     qsort(flight->records, flight->records_count, sizeof *flight->records,
           cr_shared_compare_records);
-    return flight;
+    return CR_OK;
 }
 
 static struct cr_flight *find_by_id(const struct cr_flights *list, const struct cr_hash *id)
@@ -186,16 +187,23 @@ static uint32_t count_flights(const struct cr_flights *list)
 }
 
 /* The commit that follows reports a fault of the list. A damaged transaction cannot be sent. */
-void cr_flights_adopt(struct cr_gateway_signer *signer)
+bool cr_flights_adopt(struct cr_gateway_signer *signer)
 {
     struct cr_open_list open;
     char why[CR_WHY_BYTES];
+    for (struct cr_signing *s = TAILQ_FIRST(&signer->sending); s; s = TAILQ_NEXT(s, in_queue))
+        if (s->is_shared) return false; /* its request starts the flight */
     (void)cr_open_list_read(signer->journal, &signer->ended, &open);
-    for (const struct cr_hash *id = open.ids; id < open.ids + open.count; id++)
-        if (!find_by_id(&signer->shared_flights, id)) (void)start_shared(signer, id, true, why);
+    for (const struct cr_hash *id = open.ids; id < open.ids + open.count; id++) {
+        if (find_by_id(&signer->shared_flights, id)) continue;
+        const enum cr_err err = start_shared(signer, id, true, why);
+        if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) return false;
+    }
+    return true;
 }
 
-static void send_shared(struct cr_gateway_signer *signer, struct cr_signing *s)
+/* False: the request waits for its signature. */
+static bool send_shared(struct cr_gateway_signer *signer, struct cr_signing *s)
 {
     struct cr_flight *flight = find_by_id(&signer->shared_flights, &s->shared_id);
     char why[CR_WHY_BYTES] = "too many shared transactions are open";
@@ -205,22 +213,35 @@ static void send_shared(struct cr_gateway_signer *signer, struct cr_signing *s)
         flight = NULL;
     }
     s->parcel = 0;
-    if (!flight && has_room)
-        flight = start_shared(signer, &s->shared_id, cr_pay_was_sent(&s->pay), why);
+    if (!flight && has_room) {
+        if (start_shared(signer, &s->shared_id, cr_pay_was_sent(&s->pay), why) == CR_ERR_BUSY)
+            return false;
+        flight = find_by_id(&signer->shared_flights, &s->shared_id);
+    }
     if (flight)
         cr_signing_move(s, &flight->requests);
     else
         fail_request(s, why);
+    return true;
+}
+
+/* The pool wakes the loop twice a second. */
+static void fail_overdue(struct cr_gateway_signer *signer)
+{
+    for (struct cr_signing *s = TAILQ_FIRST(&signer->sending), *next; s; s = next) {
+        next = TAILQ_NEXT(s, in_queue);
+        if (s->deadline_us < signer->client->pool.loop.now_us)
+            fail_request(s, "the hardware module has not signed in time");
+    }
 }
 
 void cr_flights_send(struct cr_gateway_signer *signer)
 {
     for (struct cr_signing *s; (s = TAILQ_FIRST(&signer->sending)) != NULL;) {
-        if (s->is_shared)
-            send_shared(signer, s);
-        else
-            send_batch(signer);
+        const bool has_left = s->is_shared ? send_shared(signer, s) : send_batch(signer);
+        if (!has_left) break;
     }
+    fail_overdue(signer);
 }
 
 /* ---- the end ---- */

@@ -36,7 +36,7 @@ static void choose_writes(struct cr_gateway_signer *signer, struct pack *pack)
 {
     size_t bytes = CR_SHARED_FRAME_BYTES + cr_alg_sig_bytes(signer->public.alg);
     if (TAILQ_EMPTY(&signer->packing) || !cr_flights_have_room(signer)) return;
-    cr_flights_adopt(signer);
+    if (!cr_flights_adopt(signer)) return;
     if (!cr_flights_have_room(signer) || !cr_quota_watch_update(&signer->quota)) return;
     refuse_above_quota(signer, bytes);
     const uint64_t bytes_max = cr_min(signer->quota.bytes, CR_SHARED_BYTES_MAX);

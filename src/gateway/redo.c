@@ -63,7 +63,7 @@ static const char *take_step(struct cr_gateway_signer *signer)
     if (!fault) fault = cr_sequence_read(journal, &sequence);
     if (fault) return fault;
     if (sequence.wave < sequence.end)
-        cr_flights_adopt(signer);
+        (void)cr_flights_adopt(signer);
     else
         signer->redone_era = era;
     return NULL;

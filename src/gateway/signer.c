@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signer.c: the key of a gateway, and the journal that belongs to it. */
 #include "gateway/signer.h"
+#include "crypto/pkcs11_key.h"
 
 #include <stdlib.h>
 
@@ -55,12 +56,16 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
                                .account = signer->account,
                                .stamp = stamp,
                                .accepted_gap = options->once ? UINT64_MAX : options->accepted_gap};
-    return err;
+    if (err != CR_OK || !cr_pkcs11_file_of(signer->key)) return err;
+    signer->hardware = cr_hardware_open(signer->key, &client->pool.loop);
+    if (signer->hardware) return CR_OK;
+    return cr_client_fail(why, CR_ERR_FULL, "out of memory, threads or file descriptors");
 }
 
 void cr_gateway_signer_close(struct cr_gateway_signer *signer)
 {
     if (!signer) return;
+    cr_hardware_close(signer->hardware);
     cr_flights_close(signer);
     json_decref(signer->printed.outcome);
     cr_call_free(signer->status);

@@ -10,6 +10,7 @@
 #include "client/pay_once.h"
 #include "gateway/completion.h"
 #include "gateway/forward.h"
+#include "gateway/hardware.h"
 #include "gateway/quota.h"
 #include "gateway/sequence.h"
 #include "gateway/shared.h"
@@ -21,6 +22,7 @@ TAILQ_HEAD(cr_flights, cr_flight);
 struct cr_gateway_signer {
     struct cr_client *client;
     const struct cr_secret_key *key;
+    struct cr_hardware *hardware; /* NULL: the key is in memory, and signs at once */
     struct cr_public_key public;
     struct cr_hash account;
     struct cr_journal *journal;
@@ -117,12 +119,14 @@ void cr_guarding_resume(struct cr_gateway_signer *signer);
 bool cr_group_commit(struct cr_gateway_signer *signer);
 
 /* ---- flights.c ---- */
-/* Serves `sending`. Its requests resume with `end`. */
+/* Serves `sending`. Its requests resume with `end`. They stay there, in their order, while the
+ * first one waits for a hardware module. */
 void cr_flights_send(struct cr_gateway_signer *signer);
 /* For a call that is done. False: it is not that of a flight. */
 bool cr_flights_take(struct cr_gateway_signer *signer, const struct cr_call *call);
-/* Starts a flight for each open shared transaction of the journal that has none. */
-void cr_flights_adopt(struct cr_gateway_signer *signer);
+/* Starts a flight for each open shared transaction of the journal that has none. False: one still
+ * lacks its signature, so no new one may be packed: it could overtake that one. */
+bool cr_flights_adopt(struct cr_gateway_signer *signer);
 /* Frees those that are left when all calls have ended. */
 void cr_flights_close(struct cr_gateway_signer *signer);
 /* Whether another shared transaction may leave, and whether an open one writes this record. */
@@ -176,7 +180,8 @@ const char *cr_signing_record_key(const struct cr_signing *s, const char *prefix
 /* Adds its check and its put. False: they do not fit. */
 bool cr_signing_add_record(const struct cr_signing *s, const char *prefix,
                            struct cr_tx_builder *builder);
-/* The transaction of s->entry. */
+/* The transaction of s->entry. This function and the next also have the errors of
+ * cr_hardware_sign. */
 CR_MUST_CHECK enum cr_err cr_signing_sign(struct cr_gateway_signer *signer,
                                           const struct cr_signing *s, struct cr_parcel *out,
                                           char why[CR_WHY_BYTES]);

@@ -787,6 +787,7 @@ void cr_gateway_signer_flush(struct cr_gateway_signer *signer)
 
 void cr_gateway_signer_stop(struct cr_gateway_signer *signer)
 {
+    if (signer && signer->hardware) cr_hardware_stop(signer->hardware);
     while (signer && !TAILQ_EMPTY(&signer->guarding))
         on_timeout(TAILQ_FIRST(&signer->guarding));
     while (signer && !TAILQ_EMPTY(&signer->packing))

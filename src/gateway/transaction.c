@@ -175,6 +175,27 @@ enum cr_err cr_signing_entry_of(struct cr_gateway_signer *signer, const struct c
     return err;
 }
 
+static enum cr_err sign_built(struct cr_gateway_signer *signer, struct cr_tx_builder *builder,
+                              size_t *count, char why[CR_WHY_BYTES])
+{
+    const enum cr_alg alg = signer->public.alg;
+    if (!signer->hardware) return cr_sign_built(signer->key, alg, builder, count, why);
+    uint8_t signature[CR_SIG_BYTES_MAX];
+    struct cr_hash id;
+    enum cr_err err = cr_sign_end(builder, &id, why);
+    if (err == CR_OK) err = cr_hardware_sign(signer->hardware, &id, signature, why);
+    return err == CR_OK ? cr_sign_append(builder, alg, signature, count, why) : err;
+}
+
+static enum cr_err sign_stored(struct cr_gateway_signer *signer, const struct cr_tx *tx,
+                               struct cr_tx *out, char why[CR_WHY_BYTES])
+{
+    struct cr_tx_builder builder = cr_sign_rebuild(tx, signer->bytes);
+    size_t count = 0;
+    const enum cr_err err = sign_built(signer, &builder, &count, why);
+    return err == CR_OK ? cr_sign_decode_rebuilt(&builder, &tx->id, out, why) : err;
+}
+
 enum cr_err cr_signing_sign(struct cr_gateway_signer *signer, const struct cr_signing *s,
                             struct cr_parcel *out, char why[CR_WHY_BYTES])
 {
@@ -185,7 +206,7 @@ enum cr_err cr_signing_sign(struct cr_gateway_signer *signer, const struct cr_si
     out->id = build(signer, s, s->entry, &builder);
     if (!cr_journal_has_hash(s->entry, "id", &out->id))
         return cr_client_fail(why, CR_ERR_MISMATCH, "the journal has another transaction for it");
-    return cr_sign_built(signer->key, signer->public.alg, &builder, &out->count, why);
+    return sign_built(signer, &builder, &out->count, why);
 }
 
 /* One that was found in the ledger keeps its signature. Otherwise a node could invent neighbours
@@ -199,7 +220,7 @@ enum cr_err cr_signing_load_shared(struct cr_gateway_signer *signer, const struc
     const char *fault = cr_journal_get(signer->journal, &key, signer->batch, &count);
     if (fault) return cr_client_fail(why, CR_ERR_IO, "the journal of the gateway: %s", fault);
     if (cr_tx_decode_unsigned(signer->batch, count, &own) == CR_OK && cr_hash_equal(&own.id, id))
-        return cr_sign_again(signer->key, signer->public.alg, &own, signer->bytes, out, why);
+        return sign_stored(signer, &own, out, why);
     if (cr_tx_decode(signer->batch, count, out) == CR_OK && cr_hash_equal(&out->id, id))
         return CR_OK;
     return cr_client_fail(why, CR_ERR_MISMATCH, "the journal does not have its transaction");

@@ -11,3 +11,24 @@ pkcs11_token() {
     "$CRETO_ROOT/tools/nss" && mkdir -p "$1" && echo "pin-$SRANDOM-$SRANDOM" >"$1/pin" && : >"$1/calls" &&
         LD_LIBRARY_PATH=$nss/lib "$nss/usr/bin/certutil" -N -d "sql:$1" -f "$1/pin"
 }
+
+# ---- for a test with one token, in the folder `token` ----
+in_token() { # in_token new|attach FILE LABEL [OPTION...]
+    "$creto" key "$1" "$2" "${pkcs11[@]}" --pkcs11-uri "pkcs11:token=creto;object=$3" "${@:4}" &&
+        set_timeout "$2" 600000 # a loaded machine is no fault of the token
+}
+set_timeout() { sed -i "s/^timeout_ms:.*/timeout_ms: $2/" "$1"; }
+set_fault() { echo "$1" >token/fault; }
+with_fault() { # with_fault FAULT COMMAND...
+    local code=0
+    set_fault "$1"
+    "${@:2}" || code=$?
+    set_fault none
+    return $code
+}
+count_calls() { grep -cx "$1" token/calls; }
+logs_in() { # logs_in TIMES COMMAND...
+    local before
+    before=$(count_calls login)
+    "${@:2}" && equal $(($(count_calls login) - before)) "$1"
+}

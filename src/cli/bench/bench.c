@@ -8,6 +8,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "cli/pkcs11.h"
 #include "cli/seal/guarded.h"
 #include "os/clock.h"
 #include "os/machine.h"
@@ -74,14 +75,21 @@ static int read_key(const char *path, struct cr_bench *out)
     static struct cr_hash seed;
     struct cr_secret_key *key = NULL;
     struct cr_public_key public;
-    const int code = cr_cli_secret_key_load(path, &key);
+    const int code = cr_cli_secret_key_read(path, &key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(key, &public);
     sender = cr_public_key_account(&public);
     const bool fits = public.alg == CR_ALG_MLDSA44 && cr_secret_key_seed(key, &seed);
+    const bool is_in_module = cr_pkcs11_file_of(key) != NULL;
     cr_secret_key_free(key);
     out->key_seed = &seed;
     if (fits) return CR_EXIT_OK;
+    if (is_in_module) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "--key: %s is in a hardware module, but the benchmark needs the secret itself; use an ordinary key file",
+            path);
+    }
     return cr_cli_fail(CR_EXIT_USAGE, "--key: %s is no ML-DSA-44 key of 'creto key new'", path);
 }
 

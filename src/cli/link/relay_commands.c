@@ -6,6 +6,7 @@
 #include "cli/account_word.h"
 #include "cli/link/words.h"
 #include "cli/passphrase.h"
+#include "cli/pkcs11.h"
 #include "cli/signer.h"
 #include "client/sign.h"
 #include "link/relay.h"
@@ -24,6 +25,7 @@ static struct {
 static struct {
     struct cr_urls home, source;
     struct cr_link link;
+    const char *key_path;
     struct cr_client_key *key;
     char account[CR_ID_TEXT_BYTES];
     struct cr_relay *relay;
@@ -33,10 +35,11 @@ static int load_key(const char *path)
 {
     struct cr_secret_key *secret;
     struct cr_public_key public;
-    const int code = cr_cli_secret_key_load(path, &secret);
+    const int code = cr_cli_secret_key_read(path, &secret);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(secret, &public);
     cr_hex_encode(cr_public_key_account(&public).bytes, CR_HASH_BYTES, the.account);
+    the.key_path = path;
     the.key = cr_client_key_of(secret);
     if (the.key == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     return given.account != NULL ? cr_cli_account_hex(given.account, the.account) : CR_EXIT_OK;
@@ -84,6 +87,7 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
     if (code == CR_EXIT_OK)
         code = cr_link_open(&the.link, given.words.list[0], &given.home, &the.home);
     if (code == CR_EXIT_OK) code = pin_source();
+    if (code == CR_EXIT_OK && !lasts) code = cr_cli_pkcs11_login(key, the.key->secret, false);
     if (code != CR_EXIT_OK) return code;
     const struct cr_relay_config config = {.link = &the.link,
                                            .source = the.source.client,
@@ -99,7 +103,7 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
 /* It has no state, so any signal may end it. */
 static int run_relay(const struct cr_command *command, int words, char **word)
 {
-    const int code = open_relay(command, words, word, true);
+    int code = open_relay(command, words, word, true);
     if (code >= 0) return code;
     const enum cr_err err =
         given.metrics != NULL ? cr_relay_serve_metrics(the.relay, given.metrics) : CR_OK;
@@ -107,6 +111,8 @@ static int run_relay(const struct cr_command *command, int words, char **word)
         return cr_cli_fail(err == CR_ERR_BUSY ? CR_EXIT_CONFLICT : CR_EXIT_USAGE,
                            "%s; choose another --metrics", the.link.why);
     }
+    code = cr_cli_pkcs11_login(the.key_path, the.key->secret, true);
+    if (code != CR_EXIT_OK) return code;
     cr_progress_end();
     (void)signal(SIGPIPE, SIG_IGN);
     for (;;)

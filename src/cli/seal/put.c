@@ -32,7 +32,9 @@ static int hide_value(json_t *root, struct cr_urls *urls, const struct cr_hash *
         cr_json_read_bytes(json_object_get(put, "key"), the.key, sizeof the.key, &the.key_count) &&
         cr_json_read_bytes(json_object_get(put, "value"), the.value, sizeof the.value,
                            &the.value_count));
-    const struct cr_hash hash = cr_tx_keyed_hash(the.value, the.value_count);
+    struct cr_hash hash;
+    const int code = cr_tx_keyed_hash(the.value, the.value_count, &hash);
+    if (code != CR_EXIT_OK) return code;
     cr_hex_encode(hash.bytes, CR_HASH_BYTES, mempcpy(hidden, CR_AGE_INTRO, strlen(CR_AGE_INTRO)));
     json_object_set_new(put, "value", json_string(hidden));
     return CR_EXIT_OK;

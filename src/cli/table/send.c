@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <sys/random.h>
 
+#include "cli/pkcs11.h"
 #include "cli/table/import.h"
 #include "cli/tx/result.h"
 #include "client/deliver.h"
@@ -111,8 +112,8 @@ static int send_batch(struct sender *s)
     const int code = fill(s, batch, &builder);
     if (code != CR_EXIT_OK || batch->rows_count == 0) return code;
     cr_secret_key_public(import->key, &public);
-    if (cr_sign_built(import->key, public.alg, &builder, &tx.count, why) != CR_OK)
-        return cr_cli_fail(CR_EXIT_FAILED, "%s", why);
+    const enum cr_err err = cr_sign_built(import->key, public.alg, &builder, &tx.count, why);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of_signing(err), "%s", why);
     if (cr_client_submit(client, &tx, 1, TIMEOUT_MS, &batch->call) != CR_OK)
         return cr_cli_fail(CR_EXIT_FAILED, "%s", cr_client_error(client));
     cr_client_run(client);

@@ -5,6 +5,7 @@
 
 #include "cli/account_word.h"
 #include "cli/passphrase.h"
+#include "cli/pkcs11.h"
 #include "cli/query/query.h"
 #include "cli/seal/guarded.h"
 #include "cli/signer.h"
@@ -143,8 +144,8 @@ static int sign(const char *path, const struct cr_secret_key *key)
     }
     int code = confirm();
     if (code != CR_EXIT_OK) return code;
-    if (cr_sign_built(key, public.alg, &the.builder, &count, why) != CR_OK)
-        return cr_cli_fail(CR_EXIT_FAILED, "%s: %s", path, why);
+    const enum cr_err err = cr_sign_built(key, public.alg, &the.builder, &count, why);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of_signing(err), "%s: %s", path, why);
     CR_ASSERT(cr_tx_decode(the.bytes, count, &the.tx) == CR_OK);
     json_t *json = cr_tx_json(&the.tx);
     code = cr_cli_save_json(path, json, cr_cli_replace_file);

@@ -57,9 +57,11 @@ static int free_receipt_path(struct cr_submit *s, bool is_reopened)
 static void load_transaction(struct cr_submit *s, bool may_have_other_key)
 {
     char why[CR_WHY_BYTES];
-    if (may_have_other_key &&
-        cr_sign_again(s->key, s->public.alg, &s->pending.tx, s->bytes, &s->tx, why) == CR_OK)
-        return;
+    if (may_have_other_key) {
+        if (cr_sign_again(s->key, s->public.alg, &s->pending.tx, s->bytes, &s->tx, why) == CR_OK)
+            return;
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: the stored signature is used: %s", why);
+    }
     memcpy(s->bytes, s->pending.bytes, s->pending.bytes_count);
     CR_ASSERT(cr_tx_decode(s->bytes, s->pending.bytes_count, &s->tx) == CR_OK); /* as in the file */
 }

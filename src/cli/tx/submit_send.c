@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/contract/lookup.h"
+#include "cli/pkcs11.h"
 #include "cli/tx/dry_run.h"
 #include "cli/tx/submit.h"
 #include "client/sign.h"
@@ -61,8 +62,8 @@ static int send_aside(struct cr_submit *s, const json_t *op, struct cr_delivery_
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", s->subject, failure.text);
     const int code = cr_dry_run_limit_fee(&s->urls, builder, s->fee_max);
     if (code != CR_EXIT_OK) return code;
-    if (cr_sign_built(s->key, s->public.alg, &builder, &count, why) != CR_OK)
-        return cr_cli_fail(CR_EXIT_FAILED, "%s: %s", s->subject, why);
+    const enum cr_err err = cr_sign_built(s->key, s->public.alg, &builder, &count, why);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of_signing(err), "%s: %s", s->subject, why);
     CR_ASSERT(cr_tx_decode(bytes, count, &tx) == CR_OK); /* made by this command */
     deliver(s, &tx, bytes, (struct cr_delivery_order){0}, end);
     return CR_EXIT_OK;

@@ -19,8 +19,10 @@ static int sign(struct cr_submit *s, struct cr_tx_builder *builder)
     size_t count;
     const enum cr_err err = cr_sign_built(s->key, s->public.alg, builder, &count, why);
     if (err != CR_OK) {
-        return cr_cli_fail(err == CR_ERR_CRYPTO ? CR_EXIT_FAILED : CR_EXIT_USAGE, "%s: %s",
-                           s->subject, why);
+        const bool is_about_key =
+            err == CR_ERR_CRYPTO || err == CR_ERR_UNAVAILABLE || err == CR_ERR_PERMISSION;
+        return cr_cli_fail(is_about_key ? cr_cli_exit_of(err) : CR_EXIT_USAGE, "%s: %s", s->subject,
+                           why);
     }
     CR_ASSERT(cr_tx_decode(s->bytes, count, &s->tx) == CR_OK); /* made by this command */
     return CR_EXIT_OK;

@@ -6,6 +6,7 @@
 
 #include "cli/account_word.h"
 #include "cli/passphrase.h"
+#include "cli/pkcs11.h"
 #include "cli/seal/guarded.h"
 #include "cli/signer.h"
 #include "cli/tx/dry_run.h"
@@ -153,12 +154,15 @@ static int set_client_id(struct cr_submit *s)
 
 /* ---- for the hooks of a command ---- */
 
-struct cr_hash cr_tx_keyed_hash(const void *bytes, size_t count)
+int cr_tx_keyed_hash(const void *bytes, size_t count, struct cr_hash *out)
 {
     const struct cr_hash purpose = {"creto/pending/1"};
     struct cr_hash key;
-    CR_ASSERT(cr_secret_key_derive(running.key, &purpose, &key) == CR_OK);
-    return cr_hash_keyed(key.bytes, bytes, count);
+    const enum cr_err err = cr_secret_key_derive(running.key, &purpose, &key);
+    if (err != CR_OK)
+        return cr_cli_fail(cr_cli_exit_of_signing(err), "%s", cr_secret_key_why(running.key, err));
+    *out = cr_hash_keyed(key.bytes, bytes, count);
+    return CR_EXIT_OK;
 }
 
 int cr_tx_send_aside(const json_t *operations, const char *otherwise)

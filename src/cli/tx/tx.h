@@ -75,8 +75,8 @@ struct cr_tx_command {
 int cr_tx_submit_with(const struct cr_command *command, int words, char **word,
                       const struct cr_tx_command *own);
 
-/* For `complete`: a hash that only the owner of the signing key can compute. */
-struct cr_hash cr_tx_keyed_hash(const void *bytes, size_t count);
+/* For `complete`: a hash that only the signing key's owner can compute. Returns the exit code. */
+int cr_tx_keyed_hash(const void *bytes, size_t count, struct cr_hash *out);
 /* For `amend` and `conclude`: the signer sends operations in a transaction of their own, and waits
  * until it is final. If it is not, it prints `otherwise` and the reason. Returns the exit code. */
 int cr_tx_send_aside(const json_t *operations, const char *otherwise);

@@ -74,6 +74,11 @@ function readSeed(info: Uint8Array): [Algorithm, Uint8Array] {
 }
 
 export async function readPem(pem: string, passphrase = ""): Promise<[Algorithm, Uint8Array]> {
+  if (pem.includes("BEGIN CRETO PKCS11 KEY")) {
+    throw new Error(
+      "this key is in a hardware module; use it through `creto gateway --key`, or write a Signer",
+    );
+  }
   const [, isEncrypted, text = ""] =
     /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----([^-]*)-----END/.exec(pem) ?? [];
   try {

@@ -262,3 +262,8 @@ test("a given transaction ends with its signed part or signature, and fits no re
   assert.throws(() => verify(good.put, part, signature, more), { step: "contents" });
   assert.throws(() => verify(good.present, part), { step: "contents" });
 });
+
+test("the file of a key in a hardware module is recognised", async () => {
+  const file = new URL("../../../tests/fuzz/corpus/key_file_fuzz/pkcs11", import.meta.url);
+  await assert.rejects(Key.fromPem(readFileSync(file)), /hardware module/);
+});

@@ -66,6 +66,8 @@ def decrypt(der: bytes, passphrase: bytes) -> bytes:
 
 
 def read_pem(pem: bytes, passphrase: str | None) -> tuple[str, bytes]:
+    demand(b"BEGIN CRETO PKCS11 KEY" not in pem,
+           "this key is in a hardware module; use it through `creto gateway --key`, or write a Signer")
     is_encrypted = b"ENCRYPTED PRIVATE" in pem
     try:
         der = base64.b64decode(re.findall(rb"PRIVATE KEY-----([^-]+)-----END", pem)[0])

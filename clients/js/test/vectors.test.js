@@ -264,6 +264,5 @@ test("a given transaction ends with its signed part or signature, and fits no re
 });
 
 test("the file of a key in a hardware module is recognised", async () => {
-  const file = new URL("../../../tests/fuzz/corpus/key_file_fuzz/pkcs11", import.meta.url);
-  await assert.rejects(Key.fromPem(readFileSync(file)), /hardware module/);
+  await assert.rejects(Key.fromPem(read("fuzz/corpus/key_file_fuzz/pkcs11")), /hardware module/);
 });

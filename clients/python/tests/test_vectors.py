@@ -231,3 +231,9 @@ class Vectors(unittest.TestCase):
         client, _ = self.serve(["HTTP/1.0 200 OK\r\n\r\n" + json.dumps({"events": [], "next": "9.0", "era": era})
                                 for era in (0, 10 ** 9, 10 ** 9)])
         self.assertRaisesRegex(NodeError, "recovery", next, client.events())
+
+
+class KeyFiles(unittest.TestCase):
+    def test_a_key_in_a_hardware_module_is_recognised(self):
+        text = (TESTS / "fuzz/corpus/key_file_fuzz/pkcs11").read_bytes()
+        self.assertRaisesRegex(ValueError, "hardware module", Key.from_pem, text)

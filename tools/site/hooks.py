@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What mkdocs calls. The site has the paths of the repository, so a page is where a message says it is."""
+import gc
 import json
 import re
 import shutil
@@ -96,6 +97,7 @@ def search_entries(pages: dict[str, Page]) -> str:
 
 
 def on_config(config: Any) -> None:
+    gc.disable()  # The tokens of all pages live until the end, so collections only take time.
     shutil.rmtree(STAGE)
     files = subprocess.check_output(["tools/docs", "--pages"], text=True).splitlines()
     references = libraries.references() | openapi.references()
@@ -110,7 +112,6 @@ def on_config(config: Any) -> None:
     pages["search.md"] = Page("search.md", "# Search\n")
     for path, page in pages.items():
         stage(path, page.markdown.encode())
-    config["theme"].static_templates.clear()  # A sitemap needs a host, and has the date of the build.
     config["extra"]["pages"] = pages
     config["extra"]["version"] = re.findall(r"project\(creto VERSION ([\d.]+)", Path("CMakeLists.txt").read_text())[0]
 
@@ -122,3 +123,8 @@ def on_page_markdown(_markdown: str, **_: Any) -> str:
 def on_page_content(_html: str, page: Any, config: Any, **_: Any) -> str:
     source: Page = config["extra"]["pages"][page.file.src_uri]
     return source.render()
+
+
+def on_post_build(config: Any) -> None:
+    for file in Path(config["site_dir"]).glob("sitemap.xml*"):
+        file.unlink()  # A sitemap needs a host, and has the date of the build.

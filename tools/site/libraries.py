@@ -25,10 +25,23 @@ def prose(comment: str) -> str:
     return re.sub(r"(`[^`]*`)|[*<\[\\]", lambda match: match[1] or "\\" + match[0], comment)
 
 
+def typedoc_page(module: str, entry: str) -> str:
+    """The exports and the types that they refer to. TypeDoc also describes the types of private members."""
+    parts = re.split(r"(?m)^(?=###? )", Path(f"build/docs/javascript/{module}.md").read_text())
+    names = ["".join(re.findall(r"^### (\w+)", part)) for part in parts]
+    kept: set[str] = set()
+    wanted = {"", *re.findall(r"\w+", Path("clients/js/src", entry).read_text())}
+    while wanted - kept:
+        kept |= wanted
+        text = "".join(part for name, part in zip(names, parts) if name in kept)
+        wanted = set(re.findall(r"\w+", " ".join(re.findall(r"(?s)```.*?```|\[`\w+`\]", text))))
+    return text
+
+
 def javascript(name: str) -> Iterator[str]:
     """TypeDoc numbers equal anchors in another order than that of the page, so links go by the names of exports."""
-    texts = {page: Path(f"build/docs/javascript/{module}.md").read_text()
-             for page, module in [("javascript-sealed", "sealed"), ("javascript", "index")]}
+    texts = {"javascript-sealed": typedoc_page("sealed", "sealed/index.ts"),
+             "javascript": typedoc_page("index", "index.ts")}
     links = {}
     for page, text in texts.items():
         for section in Page(page, "\n".join(re.findall(r"(?m)^#.*", text))).sections:
@@ -36,6 +49,7 @@ def javascript(name: str) -> Iterator[str]:
                 export = section.title.removesuffix("()")
                 links[export] = f"[`{export}`]({page}.md#{section.anchor})"
     text = re.sub(r'<a id="[\w-]+"></a> |\\?<`?ArrayBufferLike`?\\?>', "", texts[name])
+    yield "It also has the types that the exports refer to; not all of these can be imported."
     yield re.sub(r"\[`?(\w+)`?\]\([\w.]*#[\w-]+\)", lambda match: links.get(match[1], f"`{match[1]}`"), text)
 
 

@@ -24,6 +24,7 @@ def run_javascript(program: Path, arguments: str = "") -> str:
     if not (package := Path("node_modules/creto")).exists():
         package.parent.mkdir(exist_ok=True)
         package.symlink_to(find_library("js", "dist/index.js"))
+        Path("package.json").write_text("{}")  # below the checkout, its package.json would supply "creto"
     shutil.copyfile(program, "program.mjs")  # in its own folder it would import this tree's library
     return run(f"node program.mjs {arguments}")
 

@@ -114,5 +114,7 @@ cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_on
 cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts stored)
 cr_e2e(EXHAUSTIVE VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS recover state_sync)
 
+cr_e2e(LONG SCRIPTS build_needs)
+
 # These take minutes. They begin first, so that they do not run alone at the end.
 set_tests_properties(e2e.evm e2e.link e2e.sweep PROPERTIES COST 2000)

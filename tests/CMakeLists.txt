@@ -92,6 +92,8 @@ cr_e2e(LONG SCRIPTS spreadsheet)
 
 # Keys in hardware modules.
 cr_e2e(LONG SCRIPTS hardware_gateway)
+cr_e2e(LONG SCRIPTS token_signer)
+cr_e2e(EXHAUSTIVE SCRIPTS token_members)
 add_library(faulty_pkcs11 MODULE e2e/faulty_pkcs11.c)
 target_link_libraries(faulty_pkcs11 PRIVATE cr_pkcs11)
 target_compile_definitions(faulty_pkcs11 PRIVATE CR_NSS_FOLDER="${CMAKE_SOURCE_DIR}/.deps/nss/lib")

@@ -19,7 +19,7 @@ cr_layer(cli
         contract/templates.c contract/convert.c
         contract/lookup.c contract/read.c contract/runs.c contract/send.c
         contract/guard.c contract/script_import.c
-        gateway.c pkcs11.c
+        gateway.c node_key.c pkcs11.c
         governance/account_keys.c governance/group.c governance/organisation.c governance/proposal.c
         governance/settings_commands.c
         help/completion.c help/help.c help/manual.c help/pages.c
@@ -34,7 +34,8 @@ cr_layer(cli
         setup/backup.c setup/backup_home.c setup/config.c setup/doctor.c setup/genesis.c
         setup/genesis_accounts.c
         setup/genesis_quotas.c setup/guard.c setup/init.c setup/key_copies.c setup/keys.c setup/signer.c
-        setup/saved_protocol.c setup/signer_folder.c setup/token.c
+        setup/saved_protocol.c setup/signer_folder.c
+        setup/signer_token.c setup/token.c
         table/cells.c table/csv.c table/differences.c table/import.c table/read_csv.c table/read_file.c
         table/header.c table/names.c table/short_rows.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c

@@ -104,6 +104,7 @@ struct cr_validator_plan {
     const char *p2p_listen;   /* NULL: the default */
     const char *genesis_path; /* NULL: the default */
     const char *genesis;      /* the text of genesis.json; NULL: none */
+    const char *signer;       /* the folder of the signer that makes the key; NULL: none */
     uint64_t stake;
 };
 /* Makes folders, keys, creto.conf and validator.json, and leaves existing files as they are. Prints
@@ -114,6 +115,9 @@ int cr_cli_make_guard(const char *path, const struct cr_public_key *key);
 /* Loads the key HOME/FILE, or makes one with algorithm `alg`. Prints a failure and returns the exit
  * code. */
 int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct cr_public_key *out);
+/* The same for a consensus key, which is in the token of `signer` unless that is NULL. */
+int cr_cli_make_consensus_key(const char *home, const char *file, const char *signer,
+                              struct cr_public_key *out);
 
 /* ---- configuration and keys (load.c) ---- */
 /* Loads the configuration of the home folder. `flag` is --home or NULL. Prints a failure and
@@ -129,6 +133,10 @@ int cr_cli_validator_key(const struct cr_config *config, const char *name, char 
 int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out);
 /* Of a secret key, or of the file that refers to its signer. */
 int cr_cli_public_key_of(const char *path, struct cr_public_key *out);
+/* The same two for a key in the folder of a node. They refuse a file that names a hardware module,
+ * because an intruder in the node could name any code in it. */
+int cr_cli_node_key_load(const char *path, struct cr_secret_key **out);
+int cr_cli_node_public_key(const char *path, struct cr_public_key *out);
 
 /* ---- validator.json and public keys (public_files.c) ---- */
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);

@@ -117,6 +117,19 @@ int cr_cli_secret_key_load(const char *path, struct cr_secret_key **out)
     return code;
 }
 
+int cr_cli_node_key_load(const char *path, struct cr_secret_key **out)
+{
+    struct cr_secret_key *key = NULL;
+    const int code = cr_cli_secret_key_read(path, &key);
+    if (code != CR_EXIT_OK) return code;
+    if (cr_pkcs11_file_of(key) != NULL) {
+        cr_secret_key_free(key);
+        return cr_cli_fail(CR_EXIT_USAGE, "%s " CR_NODE_KEY_NAMES_MODULE, path);
+    }
+    *out = key;
+    return CR_EXIT_OK;
+}
+
 static int explain_missing_key(const struct cr_config *config, const char *path)
 {
     char made[CR_PATH_BYTES_MAX], word[CR_SHELL_WORD_BYTES];
@@ -138,20 +151,31 @@ int cr_cli_validator_key(const struct cr_config *config, const char *name, char 
     if (!cr_path_join(path, config->keys, name))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: the path is too long", config->keys);
     if (access(path, F_OK) != 0) return explain_missing_key(config, path);
-    const int code = cr_cli_public_key_of(path, out);
+    const int code = cr_cli_node_public_key(path, out);
     if (code != CR_EXIT_USAGE) return code;
     return cr_cli_fail(code, "if the key is damaged, run 'creto key restore' with its backup");
 }
 
-int cr_cli_public_key_of(const char *path, struct cr_public_key *out)
+static int load_public_key(const char *path, int (*load)(const char *, struct cr_secret_key **),
+                           struct cr_public_key *out)
 {
     struct cr_secret_key *key = NULL;
     if (read_reference(path, out)) return CR_EXIT_OK;
-    const int code = cr_cli_secret_key_read(path, &key);
+    const int code = load(path, &key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(key, out);
     cr_secret_key_free(key);
     return CR_EXIT_OK;
+}
+
+int cr_cli_public_key_of(const char *path, struct cr_public_key *out)
+{
+    return load_public_key(path, cr_cli_secret_key_read, out);
+}
+
+int cr_cli_node_public_key(const char *path, struct cr_public_key *out)
+{
+    return load_public_key(path, cr_cli_node_key_load, out);
 }
 
 static bool refers_to_signer(const char *folder, const char *name)

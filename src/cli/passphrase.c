@@ -54,9 +54,8 @@ static const char *named_file(void)
     return cr_passphrase_file != NULL ? cr_passphrase_file : getenv("CRETO_PASSPHRASE_FILE");
 }
 
-static const char *ask(const char *path, enum secret secret)
+static const char *ask_at(const char *file, const char *path, enum secret secret)
 {
-    const char *file = named_file();
     was_needed = true;
     cr_passphrase_forget();
     const char *fault = file != NULL ? read_line(file) : read_terminal(path, secret);
@@ -69,6 +68,16 @@ static const char *ask(const char *path, enum secret secret)
                       file != NULL ? "in" : "for", file != NULL ? file : path,
                       fault != NULL ? fault : "it is empty");
     return NULL;
+}
+
+static const char *ask(const char *path, enum secret secret)
+{
+    return ask_at(named_file(), path, secret);
+}
+
+const char *cr_passphrase_read_pin(const char *file)
+{
+    return ask_at(file, "", PIN);
 }
 
 const char *cr_passphrase_ask(const char *path)

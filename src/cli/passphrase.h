@@ -19,6 +19,7 @@ cr_passphrase_source cr_passphrase_ask;
 cr_passphrase_source cr_passphrase_ask_new;
 /* For a key in a hardware module. */
 cr_passphrase_source cr_passphrase_ask_pin;
+const char *cr_passphrase_read_pin(const char *file);
 /* The last one again. */
 cr_passphrase_source cr_passphrase_repeat;
 void cr_passphrase_forget(void);

@@ -14,6 +14,7 @@ cr_layer(node
         pipeline/fuel_guess.c pipeline/mempool.c
         pipeline/vertex_signer.c
         signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
+        signer/token.c signer/token_label.c signer/token_worker.c
         upkeep/degraded_mode.c upkeep/degraded_text.c upkeep/forecast.c
         upkeep/historian.c upkeep/pruner.c
         upkeep/summarist.c upkeep/recorder.c upkeep/scrubber.c
@@ -26,7 +27,7 @@ cr_layer(node
         pipeline/body_test.c pipeline/call_timer_test.c
         pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/vertex_signer_test.c
-        receipts/collector_test.c receipts/key_exchange_test.c signer/keyring_test.c
+        receipts/collector_test.c receipts/key_exchange_test.c signer/keyring_test.c signer/token_keyring_test.c
         upkeep/forecast_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto wasm crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)

@@ -17,8 +17,11 @@ enum {
 
 static const char *explain_away(const struct cr_consensus_key *key)
 {
-    return key->is_full ? "waits for its signer, whose disk is full: free space or inodes there"
-                        : "waits for its signer, which does not answer: see docs/guides/signer.md";
+    if (key->fault == CR_SIGNER_TOKEN_IS_AWAY)
+        return "waits for the hardware module of its signer: see docs/guides/hardware-validators.md";
+    if (key->fault == CR_SIGNER_DISK_IS_FULL)
+        return "waits for its signer, whose disk is full: free space or inodes there";
+    return "waits for its signer, which does not answer: see docs/guides/signer.md";
 }
 
 static uint8_t *bytes_of(struct cr_node *node, uint32_t body)
@@ -26,19 +29,31 @@ static uint8_t *bytes_of(struct cr_node *node, uint32_t body)
     return cr_body_get(&node->bodies, body)->block->bytes + 1;
 }
 
-static void say_away(struct cr_node *node, const char *why)
+/* Returns whether the signer has named a new fault of its token. */
+static bool note_token_fault(struct cr_node *node, const struct cr_store_failure *why)
+{
+    char *known = node->drafts.token_fault;
+    const size_t most = sizeof node->drafts.token_fault - 1;
+    const char *text = node->consensus_key->fault == CR_SIGNER_TOKEN_IS_AWAY ? why->text : "";
+    if (why->err == CR_ERR_BUSY || strncmp(known, text, most) == 0) return false;
+    (void)snprintf(known, most + 1, "%.*s", (int)most, text);
+    return known[0] != 0;
+}
+
+static void say_away(struct cr_node *node, const struct cr_store_failure *why)
 {
     char quoted[900];
-    if (node->drafts.has_said_away) return;
+    if (!note_token_fault(node, why) && node->drafts.has_said_away) return;
     node->drafts.has_said_away = true;
     cr_report(CR_LOG_LEVEL_WARN, "node", "signer-away", "text=%s",
-              cr_report_quote(why, quoted, sizeof quoted));
+              cr_report_quote(why->text, quoted, sizeof quoted));
 }
 
 static void say_back(struct cr_node *node)
 {
     if (!node->drafts.has_said_away) return;
     node->drafts.has_said_away = false;
+    node->drafts.token_fault[0] = 0;
     cr_report(CR_LOG_LEVEL_INFO, "node", "signer-back", "text=\"the signer answers again\"");
 }
 
@@ -62,6 +77,7 @@ static void show_reason(struct cr_node *node, const char *text)
     struct cr_node_status *status = &node->figures.status;
     pthread_mutex_lock(&node->status_lock);
     snprintf(status->not_ready_because, sizeof status->not_ready_because, "%s", text);
+    snprintf(status->advice, sizeof status->advice, "%.199s", node->drafts.token_fault);
     status->ready = false;
     pthread_mutex_unlock(&node->status_lock);
 }
@@ -97,8 +113,8 @@ enum cr_err cr_node_await_signer(struct cr_node *node)
 {
     enum cr_err err = cr_node_ask_signer(node, node->consensus_key);
     if (!node->consensus_key->is_away) return err;
-    say_away(node, node->failure.text);
     while (node->consensus_key->is_away) {
+        say_away(node, &node->failure);
         show_reason(node, explain_away(node->consensus_key));
         cr_supervisor_turn(cr_now_us());
         cr_node_read_signals(node);
@@ -166,6 +182,7 @@ static void finish(struct cr_node *node, const union cr_key_answer *answer)
     uint8_t *signature = bytes_of(node, node->drafts.body) + node->drafts.header_bytes + 3;
     memcpy(signature, answer->signature, CR_MLDSA65_SIG_BYTES);
     node->drafts.header_bytes = 0;
+    cr_histogram_add(&node->monitor.measures.signer_us, cr_now_us() - node->drafts.since_us);
     cr_host_on_draft_signed(node->host);
 }
 
@@ -195,7 +212,7 @@ void cr_node_run_drafts(struct cr_node *node)
     if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) {
         if (err == CR_ERR_UNAVAILABLE) node->drafts.retry_us = node->now_us + RETRY_US;
         key->is_away |= node->now_us - node->drafts.since_us >= AWAY_US;
-        if (key->is_away) say_away(node, why.text);
+        if (key->is_away) say_away(node, &why);
     } else if (err == CR_OK) {
         key->is_away = node->drafts.is_probing = false;
         say_back(node);

@@ -28,6 +28,7 @@
 #include "node/pipeline/vertex_signer.h"
 #include "node/receipts/cosigning.h"
 #include "node/signaller.h"
+#include "node/signer/process.h"
 #include "node/upkeep/degraded_mode.h"
 #include "node/upkeep/historian.h"
 #include "node/upkeep/recorder.h"
@@ -146,6 +147,7 @@ struct cr_node_drafts {
     size_t header_bytes; /* 0: there is none */
     uint64_t since_us, retry_us;
     bool is_probing, has_said_away;
+    char token_fault[CR_SIGNER_AWAY_BYTES]; /* why the token of the signer is away, or empty */
 };
 
 struct cr_node {

@@ -27,6 +27,19 @@ static void make_folders(struct cr_repair_job *job, const char *path)
 
 /* ---- backup ---- */
 
+static void warn_of_reference(struct cr_repair_job *job, const char *path)
+{
+    const struct cr_token_label label = cr_key_file_label(job, path);
+    if (label.text[0] == 0) {
+        cr_repair_warn(job, "warning: %s has no secret, because a signer has it", path);
+        return;
+    }
+    cr_repair_warn(
+        job,
+        "warning: %s has no secret: it names %s in a hardware module, which only the tools of that module can back up or restore",
+        path, label.text);
+}
+
 /* A secret that is there already stays: a signer may have taken over the original since. */
 static void add_key(struct cr_repair_job *job, const char *from, const char *to)
 {
@@ -40,7 +53,7 @@ static void add_key(struct cr_repair_job *job, const char *from, const char *to)
     else
         cr_repair_sync_parent(job, to); /* an interrupted attempt may not have */
     if (cr_key_file_is_reference(job, to))
-        cr_repair_warn(job, "warning: %s has no secret, because a signer has it", to);
+        warn_of_reference(job, to);
     else if (!cr_key_file_is_reference(job, from) && !cr_key_file_has_same_text(job, from, to))
         cr_repair_warn(job, "warning: %s stays, with another passphrase or without one", to);
 }
@@ -187,6 +200,8 @@ void cr_keys_restore(struct cr_repair_job *job, const char *folder, bool replace
     /* The consensus key comes last, because it names the folder of the old keys. */
     restore_key(job, pairs, CR_ROLE_TRANSPORT);
     restore_key(job, pairs, CR_ROLE_CONSENSUS);
+    if (cr_key_file_label(job, consensus->copy.text).text[0] != 0)
+        warn_of_reference(job, consensus->copy.text);
     cr_stopped_unlock(job, &stopped);
 }
 

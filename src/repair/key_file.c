@@ -30,17 +30,31 @@ static bool load(struct cr_repair_job *job, const char *path, struct cr_text_fil
     return false;
 }
 
-bool cr_key_file_is_reference(struct cr_repair_job *job, const char *path)
+static bool read_reference(struct cr_repair_job *job, const char *path,
+                           struct cr_token_label *label)
 {
     struct cr_text_file file;
     if (!load(job, path, &file)) return false;
     json_t *json = json_loadb(file.text, file.count, JSON_REJECT_DUPLICATES, NULL);
     struct cr_consensus_key *key = cr_consensus_key_from_reference(json);
     const bool is_reference = key != NULL;
+    if (is_reference) *label = key->label;
     cr_consensus_key_free(key);
     json_decref(json);
     cr_text_file_free(&file);
     return is_reference;
+}
+
+bool cr_key_file_is_reference(struct cr_repair_job *job, const char *path)
+{
+    return read_reference(job, path, &(struct cr_token_label){""});
+}
+
+struct cr_token_label cr_key_file_label(struct cr_repair_job *job, const char *path)
+{
+    struct cr_token_label label = {""};
+    (void)read_reference(job, path, &label);
+    return label;
 }
 
 bool cr_key_file_is_damaged(struct cr_repair_job *job, const char *path)

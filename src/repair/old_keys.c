@@ -45,6 +45,11 @@ static void destroy_key(const struct destruction *d, const char *folder, enum cr
         cr_repair_warn(job, "a signer has the secret of %s: see 'creto signer remove'", path.text);
         return;
     }
+    if (d->order->is_signer_lost) {
+        const struct cr_token_label label = cr_key_file_label(job, path.text);
+        if (label.text[0] != 0)
+            cr_repair_warn(job, "the secret stays in the hardware module, as %s", label.text);
+    }
     if (d->order->applies) overwrite(job, path.text);
     report_fate(d, CR_OLD_KEY_DESTROYED, path.text);
 }

@@ -12,6 +12,7 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
+#include "cli/node_key.h"
 #include "cli/requests.h"
 #include "node/signer/consensus_key.h"
 #include "node/upkeep/forecast.h"
@@ -163,7 +164,7 @@ static void check_version(struct cr_urls *urls, uint32_t node)
 }
 
 /* False: the node has no such metric. */
-static bool read_metric(const struct cr_read *reply, const char *name, uint64_t *out)
+static bool read_decimal(const struct cr_read *reply, const char *name, double *out)
 {
     char start[64], digits[24] = "";
     const size_t count = (size_t)snprintf(start, sizeof start, "\n%s ", name);
@@ -171,8 +172,33 @@ static bool read_metric(const struct cr_read *reply, const char *name, uint64_t 
     if (at == NULL) return false;
     const size_t left = reply->body_bytes - (size_t)(at - reply->body) - count;
     memcpy(digits, at + count, cr_min(left, sizeof digits - 1));
-    *out = strtoull(digits, NULL, 10);
+    *out = strtod(digits, NULL);
     return true;
+}
+
+static bool read_metric(const struct cr_read *reply, const char *name, uint64_t *out)
+{
+    double value;
+    if (!read_decimal(reply, name, &value)) return false;
+    *out = value >= 0 && value < 0x1p64 ? (uint64_t)value : UINT64_MAX;
+    return true;
+}
+
+/* A node has this figure when it has signed a vertex. */
+static void check_signing_time(const struct cr_config *config, const struct cr_read *metrics,
+                               const char *url)
+{
+    char path[CR_PATH_BYTES_MAX];
+    double signing_s, round_s;
+    if (!cr_path_join(path, config->keys, "consensus.key") ||
+        cr_cli_node_key_label(path).text[0] == 0 ||
+        !read_decimal(metrics, "creto_signer_seconds{quantile=\"0.5\"}", &signing_s) ||
+        !read_decimal(metrics, "creto_round_delay_seconds", &round_s))
+        return;
+    add("signing", signing_s <= round_s,
+        json_sprintf("%.0f us for a signature at %s, and round_delay_us is %.0f", signing_s * 1e6,
+                     url, round_s * 1e6),
+        "each round waits for one; use a faster module, or have the decider raise that setting");
 }
 
 static void check_room(const struct cr_read *reply, const char *url, const char *what)
@@ -206,13 +232,14 @@ static void check_proofs(struct cr_urls *urls, uint32_t node, const struct cr_re
 }
 
 /* Only a running node knows how fast it grows. */
-static void check_capacity(struct cr_urls *urls, uint32_t node)
+static void check_capacity(const struct cr_config *config, struct cr_urls *urls, uint32_t node)
 {
     struct cr_read metrics;
     if (cr_cli_read(urls, CR_GET_FROM(node, "/metrics", .is_raw = true), &metrics) == CR_FOUND) {
         check_room(&metrics, urls->list[node], "disk");
         check_room(&metrics, urls->list[node], "memory");
         check_proofs(urls, node, &metrics);
+        check_signing_time(config, &metrics, urls->list[node]);
     } else if (metrics.err == CR_ERR_UNAVAILABLE) {
         add("capacity", false, json_string(metrics.why), "run this again when the node answers");
     } else { /* another member's proxy need not pass its metrics on */
@@ -255,7 +282,7 @@ static int run_doctor(const struct cr_command *command, int words, char **word)
     check_signer(&config);
     for (uint32_t node = 0; node < urls.count; node++) {
         if (is_named) check_version(&urls, node);
-        check_capacity(&urls, node);
+        check_capacity(&config, &urls, node);
     }
     cr_progress_end();
     if (json) cr_cli_print_json(json_pack("{s:b, s:O}", "ok", !has_faults, "checks", findings));

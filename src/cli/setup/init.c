@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/audit/epoch.h"
+#include "cli/node_key.h"
 #include "cli/shell.h"
 #include "config/address.h"
 #include "config/genesis/genesis_file.h"
@@ -68,7 +69,7 @@ int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct 
     char path[CR_PATH_BYTES_MAX];
     if (!cr_path_join(path, home, file)) return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", home);
     if (access(path, F_OK) == 0) {
-        const int code = cr_cli_public_key_of(path, out);
+        const int code = cr_cli_node_public_key(path, out);
         if (code != CR_EXIT_OK) return code;
     } else {
         struct cr_secret_key *key = NULL;
@@ -82,6 +83,13 @@ int cr_cli_make_key(const char *home, const char *file, enum cr_alg alg, struct 
     if (out->alg == alg) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_USAGE, "%s: it is a key of %s; wanted is %s", path,
                        cr_alg_name(out->alg), cr_alg_name(alg));
+}
+
+int cr_cli_make_consensus_key(const char *home, const char *file, const char *signer,
+                              struct cr_public_key *out)
+{
+    if (signer != NULL) return cr_cli_make_token_key(home, file, signer, out);
+    return cr_cli_make_key(home, file, CR_ALG_MLDSA65, out);
 }
 
 int cr_cli_make_guard(const char *path, const struct cr_public_key *key)
@@ -99,14 +107,14 @@ int cr_cli_make_guard(const char *path, const struct cr_public_key *key)
 
 /* An existing key gets no guard: it may have signed rounds that nobody here knows. So a new one has
  * a name that no node reads until its guard is there, and an interrupted command can go on. */
-static int make_consensus_key(const char *keys, struct cr_public_key *out)
+static int make_consensus_key(const char *keys, const char *signer, struct cr_public_key *out)
 {
     char path[CR_PATH_BYTES_MAX], unused[CR_PATH_BYTES_MAX], guard[CR_PATH_BYTES_MAX];
     if (!cr_path_join(path, keys, "consensus.key") ||
         !cr_path_join(unused, keys, "creto-init.key") || !cr_path_join(guard, keys, "guard"))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", keys);
     if (lstat(path, &(struct stat){0}) == 0 || errno != ENOENT)
-        return cr_cli_make_key(keys, "consensus.key", CR_ALG_MLDSA65, out);
+        return cr_cli_make_consensus_key(keys, "consensus.key", signer, out);
     if (access(guard, F_OK) == 0 && access(unused, F_OK) != 0) {
         return cr_cli_fail(
             CR_EXIT_CONFLICT,
@@ -114,7 +122,7 @@ static int make_consensus_key(const char *keys, struct cr_public_key *out)
             "--home",
             keys);
     }
-    int code = cr_cli_make_key(keys, "creto-init.key", CR_ALG_MLDSA65, out);
+    int code = cr_cli_make_consensus_key(keys, "creto-init.key", signer, out);
     if (code == CR_EXIT_OK) code = cr_cli_make_guard(guard, out);
     if (code != CR_EXIT_OK) return code;
     const bool done = rename(unused, path) == 0 && cr_files_sync_parent(&cr_files_system, path);
@@ -202,7 +210,7 @@ int cr_cli_make_validator(const struct cr_validator_plan *plan, struct cr_genesi
     memcpy(out->name, plan->name, strlen(plan->name) + 1);
     memcpy(out->address, plan->address, strlen(plan->address) + 1);
     int code = plan->genesis != NULL ? make_genesis(plan->home, plan->genesis) : CR_EXIT_OK;
-    if (code == CR_EXIT_OK) code = make_consensus_key(keys, &out->consensus_key);
+    if (code == CR_EXIT_OK) code = make_consensus_key(keys, plan->signer, &out->consensus_key);
     if (code == CR_EXIT_OK)
         code = cr_cli_make_key(keys, "transport.key", CR_ALG_MLDSA65, &out->transport_key);
     if (code == CR_EXIT_OK) code = make_config(plan);
@@ -351,7 +359,7 @@ static void print_made(const char *home, const char *path, const struct cr_genes
 /* For a folder that has its validator already. */
 static int renew_epochs(const char *home, const char *file, bool json)
 {
-    cr_options_warn_unused("name address api-listen genesis stake",
+    cr_options_warn_unused("name address api-listen genesis stake signer",
                            "on a folder that has its validator");
     const int code = cr_cli_install_epochs(home, file);
     if (code == CR_EXIT_OK && json)
@@ -382,6 +390,7 @@ static int run_init(const struct cr_command *command, int words, char **word)
                       "its weight; default 1. 0 is for one that is added later, as an observer"),
         CR_OPT_TEXT("epochs", "FILE", &epochs,
                     "the newest keys of the peers, from 'epoch show --proof'"),
+        CR_OPT_SIGNER(&plan.signer),
         CR_OPT_JSON(&json),
     };
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), NULL);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto signer: the process that keeps consensus keys from the node, and how they get there. */
-#include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "cli/node_key.h"
 #include "cli/passphrase.h"
+#include "cli/setup/signer_token.h"
 #include "node/mounts.h"
 #include "node/signer/consensus_key.h"
 #include "node/signer/process.h"
@@ -15,11 +15,14 @@
 static int run_signer_start(const struct cr_command *command, int words, char **word)
 {
     static struct cr_words folder;
+    static struct cr_token_access token;
+    struct cr_token_options options = {0};
     bool expects_disks = false;
     const struct cr_option list[] = {
         CR_OPT_KEPT_PASSPHRASE,
         CR_OPT_SWITCH("late-disks", &expects_disks,
                       "exit with 74 if the folder is missing or empty"),
+        CR_OPT_SIGNER_TOKEN(&options),
     };
     const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &folder);
     if (code >= 0) return code;
@@ -29,8 +32,11 @@ static int run_signer_start(const struct cr_command *command, int words, char **
             "%s shows no key: is its disk mounted? Start a new signer without --late-disks",
             folder.list[0]);
     }
+    const bool has_token = cr_cli_pkcs11_is_given(&options.pkcs11) || options.pin_file != NULL;
+    if (has_token && cr_cli_signer_token(&options, &token) != CR_EXIT_OK) return CR_EXIT_USAGE;
     if (!cr_passphrase_keep()) return CR_EXIT_USAGE;
-    return cr_signer_process_run(folder.list[0], cr_passphrase_repeat(NULL));
+    return cr_signer_process_run(folder.list[0], cr_passphrase_repeat(NULL),
+                                 has_token ? &token : NULL);
 }
 
 static int send_key(const char *path, const struct cr_secret_key *secret, const char *socket)
@@ -63,7 +69,7 @@ static int move_key(const char *path, const char *socket)
     int code = CR_EXIT_OK;
     if (!moved) {
         code = cr_cli_check_only_name(path);
-        if (code == CR_EXIT_OK) code = cr_cli_secret_key_load(path, &secret);
+        if (code == CR_EXIT_OK) code = cr_cli_node_key_load(path, &secret);
         if (code == CR_EXIT_OK) code = send_key(path, secret, socket);
     } else if (strcmp(moved->signer.sun_path, socket) != 0) {
         code = cr_cli_fail(CR_EXIT_CONFLICT, "%s refers to another signer, at %s", path,
@@ -86,8 +92,7 @@ static int run_signer_add(const struct cr_command *command, int words, char **wo
 {
     static struct cr_words folder;
     static struct cr_config config;
-    char absolute[PATH_MAX], socket[CR_PATH_BYTES_MAX], key[CR_PATH_BYTES_MAX],
-        next[CR_PATH_BYTES_MAX];
+    char socket[CR_PATH_BYTES_MAX], key[CR_PATH_BYTES_MAX], next[CR_PATH_BYTES_MAX];
     struct cr_public_key public;
     const char *home = NULL;
     const struct cr_option list[] = {CR_OPT_HOME(&home), CR_OPT_PASSPHRASE};
@@ -95,12 +100,8 @@ static int run_signer_add(const struct cr_command *command, int words, char **wo
     if (code >= 0) return code;
     code = cr_cli_config_load(home, &config);
     if (code == CR_EXIT_OK) code = cr_cli_validator_key(&config, "consensus.key", key, &public);
-    if (code != CR_EXIT_OK) return code;
-    if (!realpath(folder.list[0], absolute) || !cr_path_join(socket, absolute, CR_SIGNER_SOCKET)) {
-        return cr_cli_fail(CR_EXIT_NOT_FOUND, "%s: %s; name the folder of a running signer",
-                           folder.list[0], strerror(errno));
-    }
-    code = move_key(key, socket);
+    if (code == CR_EXIT_OK) code = cr_cli_signer_socket(folder.list[0], socket);
+    if (code == CR_EXIT_OK) code = move_key(key, socket);
     if (code != CR_EXIT_OK || !cr_path_join(next, config.keys, "next/consensus.key")) return code;
     /* A rotation moves the key out of that folder, but no copy that was left beside it. */
     return access(next, F_OK) == 0 ? move_key(next, socket) : cr_cli_check_only_name(next);
@@ -134,7 +135,10 @@ static int run_signer_allow(const struct cr_command *command, int words, char **
 
 const struct cr_command cr_signer_commands[] = {
     {"signer start", "FOLDER", run_signer_start, "Run a signer until SIGTERM",
-     "  $ creto signer start /var/lib/creto-signer/main\n", NULL},
+     "  $ creto signer start /var/lib/creto-signer/main\n"
+     "\nWith a hardware module, 'init --signer' and 'validator rotate --signer' make keys in it.\n"
+     "A key from 'signer add' stays a file. See docs/guides/hardware-validators.md.\n",
+     NULL},
     {"signer add", "FOLDER", run_signer_add, "Move the consensus key of a node to a running signer",
      "  $ creto signer add /var/lib/creto-signer/main --home /var/lib/creto\n"
      "\nThe key file then only refers to the signer. A running node keeps the key in its memory\n"

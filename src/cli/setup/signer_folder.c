@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* creto signer forget, signer remove: what the user of a stopped signer does in its folder. */
+/* creto signer forget, remove, restore: what the user of a stopped signer does in its folder. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "cli/setup/signer_token.h"
 #include "node/signer/keyring.h"
 #include "node/signer/signed_headers.h"
 #include "os/clock.h"
@@ -18,6 +20,7 @@ struct key {
     char id[ID_BYTES];
     uint64_t epoch; /* in which it has last signed a vertex; 0: never */
     bool has_damaged_headers, has_damaged_vote;
+    struct cr_token_label label;
 };
 
 struct folder {
@@ -38,6 +41,16 @@ static struct name name_of(const struct folder *folder, const struct key *key, c
     return name;
 }
 
+static struct cr_token_label read_label(const char *path)
+{
+    struct cr_token_label label = {""};
+    struct cr_secret_key *key = NULL;
+    if (cr_secret_key_load(path, &key) == CR_OK && cr_pkcs11_file_of(key) != NULL)
+        (void)cr_token_label_of(&cr_pkcs11_file_of(key)->place, &label);
+    cr_secret_key_free(key);
+    return label;
+}
+
 static bool add_key(void *context, const char *name)
 {
     struct folder *folder = context;
@@ -48,6 +61,7 @@ static bool add_key(void *context, const char *name)
         strcmp(name + ID_BYTES - 1, ".key") != 0)
         return true;
     memcpy(key.id, name, ID_BYTES - 1);
+    key.label = read_label(name_of(folder, &key, "key").text);
     const int headers = open(name_of(folder, &key, "headers").text, O_RDONLY | O_CLOEXEC);
     if (headers >= 0) {
         key.has_damaged_headers = cr_signed_headers_check(headers) == CR_ERR_CORRUPT;
@@ -112,6 +126,8 @@ static int run_signer_forget(const struct cr_command *command, int words, char *
         const struct key *key = &folder.keys[i];
         if (key->has_damaged_headers) code = set_aside(&folder, key, "headers");
         if (code == CR_EXIT_OK && key->has_damaged_vote) code = set_aside(&folder, key, "epoch");
+        if (key->has_damaged_headers && key->label.text[0] != 0)
+            printf("without that record, %s needs 'creto signer restore'\n", key->label.text);
         has_found = has_found || key->has_damaged_headers || key->has_damaged_vote;
     }
     if (code == CR_EXIT_OK && !has_found) puts("no record is damaged");
@@ -128,6 +144,7 @@ static void list_keys(const struct folder *folder)
             printf("%s has no record of a vertex\n", key->id);
         else
             printf("%s has last signed in epoch %" PRIu64 "\n", key->id, key->epoch);
+        if (key->label.text[0] != 0) printf("  it is %s in the hardware module\n", key->label.text);
     }
 }
 
@@ -135,7 +152,7 @@ static void list_keys(const struct folder *folder)
 static int remove_key(const struct folder *folder, const struct key *key)
 {
     bool is_replaced = key->epoch == 0;
-    if (key->epoch == 0 && !folder->destroys) {
+    if (key->epoch == 0 && !folder->destroys && key->label.text[0] == 0) {
         puts("this key may be needed; if it was replaced, --destroy destroys it");
         return set_aside(folder, key, "key");
     }
@@ -145,6 +162,11 @@ static int remove_key(const struct folder *folder, const struct key *key)
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "no other key is known to have signed after this one, so it may be in "
                            "use; rotate the keys, and wait for the next epoch");
+    }
+    if (key->label.text[0] != 0) {
+        printf("the secret stays in the hardware module; only its own tools can destroy %s\n",
+               key->label.text);
+        return set_aside(folder, key, "key");
     }
     const struct name path = name_of(folder, key, "key");
     printf("%s %s\n", folder->applies ? "destroyed" : "with --apply, this destroys", path.text);
@@ -178,6 +200,99 @@ static int run_signer_remove(const struct cr_command *command, int words, char *
                        folder.path);
 }
 
+/* ---- restore ---- */
+
+static int make_folder(const char *path)
+{
+    char lock[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(lock, path, "lock")) return cr_cli_fail(CR_EXIT_USAGE, "%s: too long", path);
+    const bool is_made = mkdir(path, 0710) == 0;
+    if (is_made ? chmod(path, 0710) != 0 || !cr_files_sync_parent(&cr_files_system, path)
+                : errno != EEXIST)
+        return cr_cli_check_written(path, CR_ERR_IO);
+    const enum cr_err err = cr_cli_write_secret(lock, "");
+    return err == CR_ERR_EXISTS ? CR_EXIT_OK : cr_cli_check_written(lock, err);
+}
+
+/* The records come before the key file `made` gets the name under which a signer finds it. */
+static int install_key(const struct folder *folder, const char *made,
+                       const struct cr_public_key *public, uint64_t epoch)
+{
+    const struct cr_keyring ring = {.folder = folder->path};
+    const struct cr_hash account = cr_public_key_account(public);
+    struct cr_store_failure failure;
+    struct key key = {0};
+    if (public->alg != CR_ALG_MLDSA65)
+        return cr_cli_fail(CR_EXIT_USAGE, "that key is not of ML-DSA-65, so no signer has made it");
+    cr_hex_encode(account.bytes, CR_HASH_BYTES, key.id);
+    const enum cr_err err = cr_keyring_restore_records(&ring, &account, epoch, &failure);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    const struct name path = name_of(folder, &key, "key");
+    const int code = access(path.text, F_OK) == 0 ? set_aside(folder, &key, "key") : CR_EXIT_OK;
+    if (code != CR_EXIT_OK) return code;
+    if (rename(made, path.text) != 0 || !cr_files_sync_parent(&cr_files_system, path.text))
+        return cr_cli_check_written(path.text, CR_ERR_IO);
+    printf("restored %s\n", path.text);
+    if (epoch > 0)
+        printf("it signs nothing before epoch %" PRIu64 "\n", epoch + 1);
+    else
+        puts("if its record was lost, only the guard of the node protects it until the next epoch");
+    return CR_EXIT_OK;
+}
+
+static int restore_key(const struct folder *folder, const struct cr_token_access *token,
+                       const struct cr_token_label *label, uint64_t epoch)
+{
+    char made[NAME_BYTES], why[CR_PKCS11_WHY_BYTES];
+    struct cr_pkcs11_place place;
+    struct cr_pkcs11_file file;
+    CR_ASSERT(cr_token_place_key(&token->place, label, &place)); /* the options were checked */
+    (void)snprintf(made, sizeof made, "%s/%s.new", folder->path, label->text);
+    (void)unlink(made); /* left by a crash */
+    const enum cr_err err = cr_pkcs11_key_make(&place, 0, token->pin, made, &file, why);
+    if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", why);
+    return install_key(folder, made, &file.public, epoch);
+}
+
+static int run_signer_restore(const struct cr_command *command, int words, char **word)
+{
+    static struct cr_words given;
+    static struct folder folder;
+    struct cr_token_access token;
+    struct cr_token_options options = {0};
+    struct cr_token_label label;
+    uint64_t epoch = 0;
+    bool trusts_node = false;
+    const struct cr_option list[] = {
+        CR_OPT_NUMBER("after-epoch", "N", &epoch, 1, INT64_MAX,
+                      "the epoch of the network now; the key signs only in later ones",
+                      .repeat = CR_REPEAT_HIGHEST),
+        CR_OPT_SWITCH("trust-node", &trusts_node,
+                      "sign at once, and rely on the guard of the node"),
+        CR_OPT_SIGNER_TOKEN(&options)};
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
+    if (code >= 0) return code;
+    if (!cr_token_label_read(given.list[1], &label)) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "'%s' is not the label of a consensus key; see token_label in keys/consensus.key of the node",
+            given.list[1]);
+    }
+    if (trusts_node == (epoch > 0)) {
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "a token does not know what its key has signed: give either --after-epoch or --trust-node; see docs/guides/hardware-validators.md");
+    }
+    folder.path = given.list[0];
+    folder.applies = true;
+    code = cr_cli_signer_token(&options, &token);
+    if (code == CR_EXIT_OK) code = make_folder(folder.path);
+    if (code == CR_EXIT_OK) code = open_folder(&folder);
+    if (code == CR_EXIT_OK) code = restore_key(&folder, &token, &label, epoch);
+    explicit_bzero(&token, sizeof token);
+    return code;
+}
+
 const struct cr_command cr_signer_folder_commands[] = {
     {"signer forget", "FOLDER", run_signer_forget,
      "Set aside the damaged records of a stopped signer",
@@ -187,7 +302,14 @@ const struct cr_command cr_signer_folder_commands[] = {
     {"signer remove", "FOLDER", run_signer_remove,
      "Take an old or unused key from a stopped signer",
      "  $ sudo -u creto-signer creto signer remove /var/lib/creto-signer/main\n"
-     "\nA key that was replaced is destroyed. One that has never signed is set aside.\n",
+     "\nA key that was replaced is destroyed. One that has never signed is set aside.\n"
+     "A key in a hardware module stays there, and only its file is set aside.\n",
+     NULL},
+    {"signer restore", "FOLDER LABEL", run_signer_restore,
+     "Give a stopped signer a key in its hardware module back",
+     "  $ creto signer restore main creto-consensus-5f0c2a9e41d7b386 --after-epoch 812 \\\n"
+     "      --pkcs11-module /usr/lib/vendor.so --pkcs11-uri pkcs11:token=creto --pin-file pin\n"
+     "\nOnly when no other signer can run with this key. Records in FOLDER are kept.\n",
      NULL},
     {0},
 };

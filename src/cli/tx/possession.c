@@ -1,41 +1,71 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/tx/possession.h"
 
+#include "crypto/pkcs11_key.h"
+#include "node/signer/consensus_key.h"
 #include "wire/op_form.h"
 
-static json_t *proof_json(const struct cr_secret_key *key, const struct cr_hash *digest, int *code)
+struct claim {
+    struct cr_client_chain chain;
+    uint32_t protocol;
+    enum cr_op_type purpose;
+    const struct cr_hash *holder;
+};
+
+static json_t *proof_json(const struct cr_public_key *public, const uint8_t *proof)
 {
-    char key_hex[2 * CR_KEY_BYTES_MAX + 1], proof_hex[2 * CR_SIG_BYTES_MAX + 1];
+    return json_pack("{s:{s:s, s:o}, s:o}", "key", "algorithm", cr_alg_name(public->alg), "hex",
+                     cr_json_hex(public->bytes, cr_alg_key_bytes(public->alg)), "proof",
+                     cr_json_hex(proof, cr_alg_sig_bytes(public->alg)));
+}
+
+static json_t *prove_by_key(const struct cr_secret_key *key, const struct claim *claim, int *code)
+{
     uint8_t proof[CR_SIG_BYTES_MAX];
-    size_t count = 0;
     struct cr_public_key public;
-    if (cr_sign(key, (const uint8_t *)CR_POSSESSION_CONTEXT, CR_POSSESSION_CONTEXT_BYTES,
-                digest->bytes, sizeof digest->bytes, proof, &count) != CR_OK) {
-        *code = cr_cli_fail(CR_EXIT_FAILED, "cannot sign: %s", cr_err_text(CR_ERR_CRYPTO));
-        return NULL;
-    }
+    const struct cr_hash digest = cr_possession_digest(&claim->chain.genesis_id, claim->protocol,
+                                                       claim->purpose, claim->holder);
+    const enum cr_err err =
+        cr_sign(key, (const uint8_t *)CR_POSSESSION_CONTEXT, CR_POSSESSION_CONTEXT_BYTES,
+                digest.bytes, sizeof digest.bytes, proof, &(size_t){0});
     cr_secret_key_public(key, &public);
-    cr_hex_encode(public.bytes, cr_alg_key_bytes(public.alg), key_hex);
-    cr_hex_encode(proof, count, proof_hex);
-    return json_pack("{s:{s:s, s:s}, s:s}", "key", "algorithm", cr_alg_name(public.alg), "hex",
-                     key_hex, "proof", proof_hex);
+    if (err == CR_OK) return proof_json(&public, proof);
+    *code = cr_cli_fail(cr_cli_exit_of(err), "cannot sign: %s", cr_secret_key_why(key, err));
+    return NULL;
+}
+
+static json_t *prove_by_signer(struct cr_consensus_key *key, const struct claim *claim, int *code)
+{
+    struct cr_key_possession body = {.operation = (uint8_t)claim->purpose,
+                                     .holder = *claim->holder};
+    struct cr_store_failure failure;
+    union cr_key_answer answer;
+    cr_store_le(body.protocol, claim->protocol, sizeof body.protocol);
+    const enum cr_err err = cr_consensus_key_use(key, CR_KEY_POSSESSION, &claim->chain.genesis_id,
+                                                 &body, sizeof body, &answer, &failure);
+    if (err == CR_OK) return proof_json(&key->public, answer.signature);
+    *code = cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
+    return NULL;
 }
 
 json_t *cr_cli_prove_possession(struct cr_urls *urls, const char *path, enum cr_op_type purpose,
                                 const struct cr_hash *holder, int *code)
 {
+    const bool is_of_node = purpose == CR_OP_JOIN || purpose == CR_OP_PROFILE;
+    struct cr_consensus_key *reference = is_of_node ? cr_consensus_key_read_reference(path) : NULL;
+    const bool asks_signer = reference != NULL && reference->label.text[0] != 0;
+    struct claim claim = {.purpose = purpose, .holder = holder};
     struct cr_secret_key *key = NULL;
-    struct cr_client_chain chain;
-    uint32_t protocol = 0;
     json_t *json = NULL;
-    *code = cr_cli_secret_key_load(path, &key);
-    if (*code == CR_EXIT_OK) *code = cr_cli_chain(urls, &chain);
-    if (*code == CR_EXIT_OK) *code = cr_cli_running_protocol(urls, &protocol);
-    if (*code == CR_EXIT_OK) {
-        const struct cr_hash digest =
-            cr_possession_digest(&chain.genesis_id, protocol, purpose, holder);
-        json = proof_json(key, &digest, code);
-    }
+    *code = CR_EXIT_OK;
+    if (!asks_signer)
+        *code = is_of_node ? cr_cli_node_key_load(path, &key) : cr_cli_secret_key_load(path, &key);
+    if (*code == CR_EXIT_OK) *code = cr_cli_chain(urls, &claim.chain);
+    if (*code == CR_EXIT_OK) *code = cr_cli_running_protocol(urls, &claim.protocol);
+    if (*code == CR_EXIT_OK)
+        json = asks_signer ? prove_by_signer(reference, &claim, code)
+                           : prove_by_key(key, &claim, code);
+    cr_consensus_key_free(reference);
     cr_secret_key_free(key);
     return json;
 }

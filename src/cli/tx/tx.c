@@ -131,7 +131,9 @@ static int load_key(struct cr_submit *s)
 {
     const char *chosen = cr_cli_signer(s->key_path, &s->nodes, &s->key_is_local);
     if (chosen == NULL) return CR_EXIT_USAGE;
-    const int code = cr_cli_secret_key_load(chosen, &s->key);
+    const bool is_of_node = chosen == s->own->key;
+    const int code = is_of_node ? cr_cli_node_key_load(chosen, &s->key)
+                                : cr_cli_secret_key_load(chosen, &s->key);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(s->key, &s->public);
     s->fields.account = cr_public_key_account(&s->public);

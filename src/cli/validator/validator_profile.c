@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
+#include "cli/node_key.h"
 #include "cli/shell.h"
 #include "cli/signer.h"
 #include "cli/tx/possession.h"
@@ -20,7 +21,8 @@
 
 static struct {
     const char *home, *owner;
-    bool resumes, renews;
+    const char *token_signer; /* rotate: --signer */
+    bool resumes, renews, leaves_token;
     bool was_accepted; /* rotate: an earlier attempt has brought the new keys to the chain */
     struct cr_config config;
     char signer[CR_PATH_BYTES_MAX]; /* rotate: the consensus key, if its account is the owner */
@@ -128,7 +130,7 @@ static int make_next_keys(const json_t *item, struct cr_public_key *consensus,
     const enum cr_err err = cr_cli_make_folder(folder);
     if (err != CR_OK)
         return cr_cli_fail(cr_cli_exit_of(err), "cannot make %s: %s", folder, cr_cli_reason(err));
-    int code = cr_cli_make_key(folder, "consensus.key", CR_ALG_MLDSA65, consensus);
+    int code = cr_cli_make_consensus_key(folder, "consensus.key", wishes.token_signer, consensus);
     if (code == CR_EXIT_OK)
         code = cr_cli_make_key(folder, "transport.key", CR_ALG_MLDSA65, transport);
     if (code == CR_EXIT_OK) code = make_guard(consensus, names_key(item, "next_signer", consensus));
@@ -182,7 +184,7 @@ static int load_own_key(char path[CR_PATH_BYTES_MAX], struct cr_public_key *out)
         cr_consensus_key_free(moved);
         return cr_cli_validator_key(&wishes.config, "consensus.key", path, out);
     }
-    const int code = cr_cli_secret_key_load(path, &secret);
+    const int code = cr_cli_node_key_load(path, &secret);
     if (code != CR_EXIT_OK) return code;
     cr_secret_key_public(secret, out);
     cr_secret_key_free(secret);
@@ -233,6 +235,24 @@ static int check_name(const json_t *item)
                        path);
 }
 
+/* A key leaves its token only on request. A key in a token cannot act as the owner, because the
+ * signer refuses such transactions. */
+static int check_token(const json_t *item, const char *path)
+{
+    if (wishes.token_signer == NULL) {
+        if (wishes.leaves_token || cr_cli_node_key_label(path).text[0] == 0) return CR_EXIT_OK;
+        return cr_cli_fail(
+            CR_EXIT_USAGE,
+            "the consensus key is in a hardware module: give --signer FOLDER to make the next one there, or --to-file");
+    }
+    if (!json_equal(json_object_get(item, "next_owner"), json_object_get(item, "next_signer")))
+        return CR_EXIT_OK;
+    return cr_cli_fail(
+        CR_EXIT_CONFLICT,
+        "the consensus key owns this validator, but a signer does not sign for an owner; first run: %s validator profile NAME --owner ACCOUNT",
+        cr_shell_program());
+}
+
 static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
 {
     const json_t *list = json_object_get(answer, "validators"), *item = NULL;
@@ -250,6 +270,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     }
     if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
     code = check_name(item);
+    if (code == CR_EXIT_OK) code = check_token(item, path);
     if (code == CR_EXIT_OK) code = give_up_next_keys(item);
     if (code == CR_EXIT_OK) code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
@@ -320,7 +341,10 @@ static void update_validator_json(void)
 static int run_validator_rotate(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option list[] = {
-        CR_OPT_HOME(&wishes.home),
+        CR_OPT_HOME(&wishes.home), CR_OPT_SIGNER(&wishes.token_signer),
+        CR_OPT_SWITCH("to-file", &wishes.leaves_token,
+                      "replace a key in a hardware module by one in a file",
+                      .overridden_by = "signer"),
         CR_OPT_SWITCH("resume", &wishes.resumes,
                       "with a signer: you have made the keys in keys/next"),
         CR_OPT_SWITCH("fresh", &wishes.renews, "make other keys than those of the last attempt")};
@@ -371,21 +395,20 @@ static const char *folder_of(const char *file, char out[CR_PATH_BYTES_MAX])
 /* Whether this user can read a key of that name, in use or next, and it is that of the profile. */
 static bool folder_has(const json_t *profile, const char *role)
 {
-    struct cr_public_key named = {.alg = CR_ALG_MLDSA65}, found;
+    struct cr_public_key named = {.alg = CR_ALG_MLDSA65};
     char name[32], path[CR_PATH_BYTES_MAX];
     bool has = false;
     (void)snprintf(name, sizeof name, "%s_key", role);
     if (!cr_json_read_hex(json_object_get(profile, name), named.bytes, CR_MLDSA65_KEY_BYTES))
         return false;
     for (int is_next = 0; is_next < 2 && !has; is_next++) {
-        struct cr_secret_key *key = NULL;
+        struct cr_consensus_key *key = NULL;
         (void)snprintf(name, sizeof name, "%s%s.key", is_next ? "next/" : "", role);
         if (!cr_path_join(path, wishes.config.keys, name) ||
-            cr_secret_key_load(path, &key) != CR_OK)
+            cr_consensus_key_load(path, &key) != CR_OK)
             continue;
-        cr_secret_key_public(key, &found);
-        cr_secret_key_free(key);
-        has = cr_public_key_equal(&found, &named);
+        has = (key->secret || key->label.text[0] != 0) && cr_public_key_equal(&key->public, &named);
+        cr_consensus_key_free(key);
     }
     return has;
 }

@@ -154,4 +154,5 @@ void cr_monitor_update(struct cr_node *node)
     cr_executor_set_meter(node->executor, &node->monitor.measures.meter);
     if (is_sample_due(node, head)) sample_state(node, head);
     read_core(node);
+    node->monitor.measures.round_delay_us = node->view->params.round_delay_us;
 }

@@ -11,7 +11,8 @@ struct cr_node;
 struct cr_measures {
     struct cr_meter meter;
     struct cr_histogram commit_us; /* from the proposal of an own vertex to its commit */
-    uint64_t proposals_open;
+    struct cr_histogram signer_us; /* from the request for a vertex to its signature */
+    uint64_t proposals_open, round_delay_us;
     struct cr_node_dag dag;
 };
 

@@ -244,7 +244,9 @@ static void advise(const struct cr_node *node, const struct cr_core_stats *core,
                    struct cr_node_status *s)
 {
     const struct cr_protocol_outlook *outlook = &node->signaller.outlook;
-    if (outlook->too_old) {
+    if (node->consensus_key->is_away && node->drafts.token_fault[0] != 0) {
+        (void)snprintf(s->advice, sizeof s->advice, "%.199s", node->drafts.token_fault);
+    } else if (outlook->too_old) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "install a newer version: validators are ready for protocol %u, which this "
                        "one does not know",

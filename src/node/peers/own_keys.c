@@ -54,6 +54,8 @@ static int check_loaded(const char *path, enum cr_err err)
                  "'%s' belongs to user '%s', who alone may use this key: start the node as that "
                  "user, or change the owner (chown)",
                  path, user);
+    } else if (err == CR_ERR_CONFIG) {
+        snprintf(text, sizeof text, "'%s' " CR_NODE_KEY_NAMES_MODULE, path);
     } else if (err == CR_ERR_SIGNATURE) {
         snprintf(text, sizeof text,
                  "'%s' is encrypted, and --passphrase-file or $CRETO_PASSPHRASE_FILE does not "
@@ -68,7 +70,7 @@ static int check_loaded(const char *path, enum cr_err err)
 static int load_key(const struct cr_node *node, const char *name, struct cr_secret_key **out)
 {
     char path[PATH_BYTES];
-    return check_loaded(path, cr_secret_key_load(path_of(node, name, path), out));
+    return check_loaded(path, cr_node_key_load(path_of(node, name, path), out));
 }
 
 static int load_consensus_key(const struct cr_node *node, const char *name,
@@ -242,7 +244,7 @@ void cr_node_choose_transport_key(struct cr_node *node, bool is_cut_off)
     if (node->rotation.shows_next) {
         show_key(node, node->transport_key);
     } else if (is_cut_off &&
-               cr_secret_key_load(path_of(node, "next/transport.key", path), &next) == CR_OK) {
+               cr_node_key_load(path_of(node, "next/transport.key", path), &next) == CR_OK) {
         show_key(node, next);
         cr_secret_key_free(next);
     }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "crypto/pkcs11_key.h"
 #include "node/signer/process.h"
 #include "os/clock.h"
 #include "os/report.h"
@@ -49,8 +50,9 @@ struct cr_consensus_key *cr_consensus_key_of(struct cr_secret_key *secret)
 
 json_t *cr_consensus_key_reference(const struct cr_consensus_key *key)
 {
-    return json_pack("{s:s, s:o}", "signer", key->signer.sun_path, "consensus_key",
-                     cr_json_hex(key->public.bytes, CR_MLDSA65_KEY_BYTES));
+    return json_pack("{s:s, s:o, s:s*}", "signer", key->signer.sun_path, "consensus_key",
+                     cr_json_hex(key->public.bytes, CR_MLDSA65_KEY_BYTES), "token_label",
+                     key->label.text[0] ? key->label.text : NULL);
 }
 
 struct cr_consensus_key *cr_consensus_key_from_reference(const json_t *json)
@@ -62,6 +64,8 @@ struct cr_consensus_key *cr_consensus_key_from_reference(const json_t *json)
         cr_json_read_hex(json_object_get(json, "consensus_key"), public.bytes,
                          CR_MLDSA65_KEY_BYTES))
         key = cr_consensus_key_at(socket, &public);
+    if (key)
+        (void)cr_token_label_read(cr_json_word(json_object_get(json, "token_label")), &key->label);
     return key;
 }
 
@@ -76,11 +80,24 @@ struct cr_consensus_key *cr_consensus_key_read_reference(const char *path)
     return key;
 }
 
+enum cr_err cr_node_key_load(const char *path, struct cr_secret_key **out)
+{
+    struct cr_secret_key *key = NULL;
+    const enum cr_err err = cr_secret_key_load(path, &key);
+    if (err != CR_OK) return err;
+    if (cr_pkcs11_file_of(key) != NULL) {
+        cr_secret_key_free(key);
+        return CR_ERR_CONFIG;
+    }
+    *out = key;
+    return CR_OK;
+}
+
 /* The secret is tried first, so that it passes through no buffer of the JSON parser. */
 enum cr_err cr_consensus_key_load(const char *path, struct cr_consensus_key **out)
 {
     struct cr_secret_key *secret = NULL;
-    const enum cr_err err = cr_secret_key_load(path, &secret);
+    const enum cr_err err = cr_node_key_load(path, &secret);
     if (err != CR_OK && err != CR_ERR_MALFORMED) return err;
     *out = secret ? cr_consensus_key_of(secret) : cr_consensus_key_read_reference(path);
     if (*out) return CR_OK;
@@ -123,8 +140,19 @@ static bool send_request(const struct cr_consensus_key *key, int *connection,
     return send(*connection, bytes, out.position, MSG_NOSIGNAL) > 0;
 }
 
-/* CR_ERR_BUSY and CR_ERR_UNAVAILABLE have errno, and no failure. A signature that was spoiled on
- * its way counts as no answer, and so does a full disk. */
+/* The reason goes into the status, where it may be cut anywhere. So it is made plain ASCII. */
+static enum cr_err fail_token_away(const char *reason, struct cr_store_failure *failure)
+{
+    cr_store_fail(failure, CR_ERR_UNAVAILABLE, "the signer cannot sign: %.*s", CR_SIGNER_AWAY_BYTES,
+                  reason);
+    for (char *at = failure->text; *at != 0; at++)
+        if (*at < ' ' || *at > '~') *at = '?';
+    errno = ENODEV;
+    return CR_ERR_UNAVAILABLE;
+}
+
+/* CR_ERR_BUSY and CR_ERR_UNAVAILABLE have errno, and a failure only with ENODEV. A signature that
+ * was spoiled on its way counts as no answer, and so do a full disk and a token that is away. */
 static enum cr_err receive_answer(const struct cr_consensus_key *key, int connection,
                                   struct cr_key_request *request, int wait_ms,
                                   union cr_key_answer *out, struct cr_store_failure *failure)
@@ -144,6 +172,7 @@ static enum cr_err receive_answer(const struct cr_consensus_key *key, int connec
         return cr_store_fail(failure, CR_ERR_PERMISSION, "the signer refuses: %.*s", (int)count,
                              (const char *)out);
     }
+    if (count == CR_SIGNER_AWAY_BYTES) return fail_token_away((const char *)out, failure);
     errno = ECONNRESET;
     if (count != (ssize_t)cr_key_answer_bytes(request->use)) return CR_ERR_UNAVAILABLE;
     if (cr_key_request_decode(request) && cr_key_answer_is_valid(request, &key->public, out))
@@ -155,8 +184,13 @@ static enum cr_err receive_answer(const struct cr_consensus_key *key, int connec
 static enum cr_err no_answer(struct cr_consensus_key *key, enum cr_err err,
                              struct cr_store_failure *failure)
 {
-    if (err != CR_ERR_BUSY) key->is_full = errno == ENOSPC;
-    if (key->is_full) {
+    if (err != CR_ERR_BUSY) {
+        key->fault = errno == ENOSPC   ? CR_SIGNER_DISK_IS_FULL
+                     : errno == ENODEV ? CR_SIGNER_TOKEN_IS_AWAY
+                                       : CR_SIGNER_IS_SILENT;
+        if (errno == ENODEV) return err;
+    }
+    if (key->fault == CR_SIGNER_DISK_IS_FULL) {
         return cr_store_fail(failure, err,
                              "the disk of the signer at '%s' is full: free space or inodes there",
                              key->signer.sun_path);
@@ -172,9 +206,14 @@ static enum cr_err ask_signer(struct cr_consensus_key *key, struct cr_key_reques
     const int wait_ms = key->is_hurried ? HURRIED_MS : WAIT_MS;
     const uint64_t end_us = cr_now_us() + (uint64_t)wait_ms * 1000;
     /* A signer with a passphrase derives a key from it twice, which is slow by design. */
-    const int answer_ms = request->use == CR_KEY_ADD ? ADDING_MS : wait_ms;
+    const bool is_slow = request->use == CR_KEY_ADD || request->use == CR_KEY_MAKE;
+    const int answer_ms = is_slow ? ADDING_MS : wait_ms;
     errno = ETIMEDOUT;
-    while (!key->is_away) {
+    if (key->is_away) { /* the known fault stays */
+        (void)no_answer(key, CR_ERR_BUSY, failure);
+        return failure->err = CR_ERR_UNAVAILABLE;
+    }
+    for (;;) {
         const enum cr_err err =
             send_request(key, &key->connection, request)
                 ? receive_answer(key, key->connection, request, answer_ms, out, failure)
@@ -248,7 +287,7 @@ enum cr_err cr_consensus_key_poll(struct cr_consensus_key *key, enum cr_key_use 
     if (err == CR_ERR_BUSY || err == CR_ERR_UNAVAILABLE) (void)no_answer(key, err, failure);
     if (err == CR_ERR_UNAVAILABLE) cr_consensus_key_hang_up(key);
     if (err != CR_ERR_BUSY) key->asked = 0;
-    if (err == CR_OK) key->is_full = false;
+    if (err == CR_OK) key->fault = CR_SIGNER_IS_SILENT;
     return err;
 }
 

@@ -11,17 +11,25 @@
 #include "store/files.h"
 #include "json/value.h"
 
+/* After the path of a key file in the folder of a node. */
+#define CR_NODE_KEY_NAMES_MODULE \
+    "names a hardware module, which only a signer may load: see docs/guides/hardware-validators.md"
+
+/* Why the last request to a signer has failed. */
+enum cr_signer_fault { CR_SIGNER_IS_SILENT, CR_SIGNER_DISK_IS_FULL, CR_SIGNER_TOKEN_IS_AWAY };
+
 struct cr_consensus_key {
     struct cr_public_key public;
     struct cr_secret_key *secret; /* NULL: the signer has it */
     struct sockaddr_un signer;
+    struct cr_token_label label; /* in the token of that signer, as the file says */
     pthread_mutex_t lock;
     int connection;        /* -1: none */
     int polled;            /* the connection of cr_consensus_key_poll; -1: none */
     enum cr_key_use asked; /* on that one; 0: no answer is outstanding */
     bool is_hurried;       /* a use waits 1 s at most; if it fails so, it sets the next */
     bool is_away;          /* a use fails at once */
-    _Atomic bool is_full;  /* the last request has failed because the signer's disk is full */
+    _Atomic enum cr_signer_fault fault;
 };
 
 /* Both: NULL if out of memory, or the path is too long. The first takes `secret`. */
@@ -33,7 +41,9 @@ json_t *cr_consensus_key_reference(const struct cr_consensus_key *key);
 /* Both: NULL if it is no such file. */
 struct cr_consensus_key *cr_consensus_key_from_reference(const json_t *json);
 struct cr_consensus_key *cr_consensus_key_read_reference(const char *path);
-/* Either kind of file, with the errors of cr_secret_key_load. It does not connect. */
+/* Like cr_secret_key_load. CR_ERR_CONFIG: the file names a hardware module. */
+CR_MUST_CHECK enum cr_err cr_node_key_load(const char *path, struct cr_secret_key **out);
+/* Either kind of file, with the errors of cr_node_key_load. It does not connect. */
 CR_MUST_CHECK enum cr_err cr_consensus_key_load(const char *path, struct cr_consensus_key **out);
 void cr_consensus_key_free(struct cr_consensus_key *key); /* NULL is allowed */
 

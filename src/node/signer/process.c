@@ -21,11 +21,12 @@
 #include "os/report.h"
 #include "os/supervisor.h"
 
-enum { SIGNALS, LISTENER, CLIENTS, WATCHED_MAX = CLIENTS + 16, REPORT_EVERY_US = 1000 * 1000 };
-enum { MOUNT_LOOK_MS = 1000 };
+enum { SIGNALS, LISTENER, WORKER, CLIENTS, WATCHED_MAX = CLIENTS + 16 };
+enum { MOUNT_LOOK_MS = 1000, REPORT_EVERY_US = 1000 * 1000 };
 
 struct process {
     struct cr_keyring ring;
+    struct cr_token token;
     struct pollfd watched[WATCHED_MAX];
     nfds_t count;
     int bare_folder; /* the folder, if it had no key at the start; else -1 */
@@ -47,7 +48,8 @@ static enum cr_signer_verdict answer_request(struct process *p, size_t count,
 {
     const enum cr_err err = cr_keyring_answer(&p->ring, p->request, count, out, failure);
     const bool is_awaited = p->request[0] == CR_KEY_VERTEX || p->request[0] == CR_KEY_LAST;
-    if (err == CR_OK) return CR_SIGNER_DONE;
+    failure->err = err;
+    if (err == CR_OK || err == CR_ERR_BUSY) return CR_SIGNER_DONE;
     if (err != CR_ERR_NO_SPACE || !is_awaited) return CR_SIGNER_REFUSED;
     cr_store_fail(failure, err, "the disk of '%s' is full: free space or inodes there",
                   p->ring.folder);
@@ -70,9 +72,13 @@ static bool serve(struct process *p, const struct pollfd *client)
     if (reply.verdict != CR_SIGNER_DONE) {
         bytes = strlen(failure.text);
         memcpy(&reply.answer, failure.text, bytes);
+    } else if (failure.err != CR_OK) {
+        bytes = CR_SIGNER_AWAY_BYTES;
+        memset(&reply.answer, 0, bytes);
+        memcpy(&reply.answer, failure.text, strnlen(failure.text, bytes - 1));
     }
-    if (reply.verdict != CR_SIGNER_DONE && cr_now_us() >= p->quiet_until_us) {
-        report("refused", &failure);
+    if (failure.err != CR_OK && cr_now_us() >= p->quiet_until_us) {
+        report(reply.verdict == CR_SIGNER_DONE ? "token-away" : "refused", &failure);
         p->quiet_until_us = cr_now_us() + REPORT_EVERY_US;
     }
     const bool is_sent = send(client->fd, &reply, 1 + bytes, MSG_NOSIGNAL) > 0;
@@ -97,7 +103,7 @@ static bool has_left_mount_point(const struct process *p)
 /* False: a disk was mounted on the folder. */
 static bool serve_until_signal(struct process *p)
 {
-    while (p->watched[SIGNALS].revents == 0) {
+    while (p->watched[SIGNALS].revents == 0 && p->watched[WORKER].revents == 0) {
         const int ready = poll(p->watched, p->count, p->bare_folder < 0 ? -1 : MOUNT_LOOK_MS);
         if (has_left_mount_point(p)) return false;
         if (ready <= 0) continue;
@@ -160,24 +166,38 @@ static enum cr_err open_process(struct process *p, struct cr_store_failure *fail
     return CR_OK;
 }
 
-int cr_signer_process_run(const char *folder, const char *passphrase)
+/* It comes first, so that the worker has neither the lock nor the socket of the folder. */
+static enum cr_err start_worker(struct process *p, struct cr_token_access *token,
+                                struct cr_store_failure *failure)
+{
+    p->token.worker = token ? cr_token_worker_start(p->ring.folder, token) : -1;
+    p->watched[WORKER] = (struct pollfd){.fd = p->token.worker}; /* only for a hang-up */
+    p->ring.token = token ? &p->token : NULL;
+    if (!token || p->token.worker >= 0) return CR_OK;
+    return cr_store_fail_errno(failure, "start the token worker of", p->ring.folder);
+}
+
+int cr_signer_process_run(const char *folder, const char *passphrase, struct cr_token_access *token)
 {
     static struct process p;
     struct cr_store_failure failure = {0};
     p.ring.folder = folder;
     p.ring.passphrase = passphrase;
     cr_crash_forbid_dumps();
-    if (open_process(&p, &failure) == CR_OK) {
+    if (start_worker(&p, token, &failure) == CR_OK && open_process(&p, &failure) == CR_OK) {
         cr_sandbox_enter(folder, folder);
         cr_report(CR_LOG_LEVEL_INFO, "signer", "started", "version=" CR_VERSION);
         cr_supervisor_turn(cr_now_us());
         if (!serve_until_signal(&p))
             cr_store_fail(&failure, CR_ERR_IO, "a disk was mounted at '%s': start again", folder);
-        else if (cr_keyring_close(&p.ring))
-            return CR_EXIT_OK;
-        else
+        else if (!cr_keyring_close(&p.ring))
             cr_store_fail_errno(&failure, "sync", folder);
+        else if (p.watched[SIGNALS].revents == 0)
+            cr_store_fail(&failure, CR_ERR_UNAVAILABLE, "its token worker has exited: start again");
+        else
+            return CR_EXIT_OK;
     }
     report("failed", &failure);
+    if (p.watched[WORKER].revents != 0) return CR_EXIT_FAILED;
     return failure.err == CR_ERR_CONFIG ? CR_EXIT_USAGE : (int)cr_start_exit_of(failure.err);
 }

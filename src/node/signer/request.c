@@ -2,6 +2,7 @@
 #include "node/signer/request.h"
 
 #include "consensus/committee.h"
+#include "wire/op_form.h"
 #include "wire/tx.h"
 
 size_t cr_key_answer_bytes(enum cr_key_use use)
@@ -10,6 +11,8 @@ size_t cr_key_answer_bytes(enum cr_key_use use)
     if (use == CR_KEY_COSIGNER) return sizeof answer->cosigner;
     if (use == CR_KEY_LAST) return sizeof answer->last;
     if (use == CR_KEY_WITNESS) return sizeof answer->witnessed;
+    if (use == CR_KEY_MAKE) return sizeof answer->public_key;
+    if (use == CR_KEY_LABEL) return sizeof answer->label;
     return use == CR_KEY_ADD ? 0 : CR_MLDSA65_SIG_BYTES;
 }
 
@@ -40,6 +43,18 @@ static bool decode_tx(struct cr_key_request *request)
     return true;
 }
 
+static bool decode_possession(struct cr_key_request *request)
+{
+    struct cr_key_possession body;
+    if (request->count != sizeof body) return false;
+    memcpy(&body, request->body, sizeof body);
+    if (body.operation != CR_OP_JOIN && body.operation != CR_OP_PROFILE) return false;
+    const uint32_t protocol = (uint32_t)cr_load_le(body.protocol, sizeof body.protocol);
+    request->digest =
+        cr_possession_digest(&request->genesis_id, protocol, body.operation, &body.holder);
+    return true;
+}
+
 bool cr_key_request_decode(struct cr_key_request *request)
 {
     switch (request->use) {
@@ -50,6 +65,9 @@ bool cr_key_request_decode(struct cr_key_request *request)
     case CR_KEY_EPOCH: return decode_epoch(request);
     case CR_KEY_TX: return decode_tx(request);
     case CR_KEY_COSIGNER: return request->count == 8;
+    case CR_KEY_POSSESSION: return decode_possession(request);
+    case CR_KEY_MAKE:
+    case CR_KEY_LABEL:
     case CR_KEY_WITNESS:
     case CR_KEY_LAST: return request->count == 0;
     case CR_KEY_ADD: return request->count == CR_HASH_BYTES;
@@ -113,6 +131,8 @@ static struct context context_of(const struct cr_key_request *request,
     if (request->use == CR_KEY_TX) return (struct context){CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES};
     if (request->use == CR_KEY_EPOCH)
         return (struct context){CR_EPOCH_CONTEXT, CR_EPOCH_CONTEXT_BYTES};
+    if (request->use == CR_KEY_POSSESSION)
+        return (struct context){CR_POSSESSION_CONTEXT, CR_POSSESSION_CONTEXT_BYTES};
     if (request->use != CR_KEY_VERTEX) return (struct context){0};
     cr_vertex_context(&request->genesis_id, buffer);
     return (struct context){buffer, CR_VERTEX_CONTEXT_BYTES};

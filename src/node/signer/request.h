@@ -5,6 +5,7 @@
 #define CR_NODE_SIGNER_REQUEST_H
 
 #include "crypto/keys.h"
+#include "node/signer/token_label.h"
 #include "receipt/note.h"
 #include "wire/epoch_cert.h"
 #include "wire/vertex.h"
@@ -14,15 +15,26 @@ enum cr_key_use {
     CR_KEY_EPOCH,
     CR_KEY_TX,
     CR_KEY_COSIGNER,
-    CR_KEY_LAST, /* these three only of a signer process */
+    CR_KEY_LAST, /* from here on only of a signer process */
     CR_KEY_ADD,
     CR_KEY_WITNESS,
+    CR_KEY_MAKE,
+    CR_KEY_LABEL,
+    CR_KEY_POSSESSION,
 };
 
 enum {
+    CR_KEY_USES_END = CR_KEY_POSSESSION + 1,
     CR_KEY_HEAD_BYTES = 1 + 2 * CR_HASH_BYTES,
     CR_KEY_REQUEST_BYTES_MAX = CR_EVIDENCE_BYTES_MAX + 4096,
 };
+
+/* The body of CR_KEY_POSSESSION. */
+struct cr_key_possession {
+    uint8_t protocol[4], operation;
+    struct cr_hash holder;
+};
+_Static_assert(sizeof(struct cr_key_possession) == 37, "it is sent as it is");
 
 struct cr_key_request {
     enum cr_key_use use;
@@ -45,6 +57,8 @@ union cr_key_answer {
         uint8_t epoch[8], round[4];
     } last;
     struct cr_hash witnessed;
+    uint8_t public_key[CR_MLDSA65_KEY_BYTES];
+    struct cr_token_label label;
 };
 
 size_t cr_key_answer_bytes(enum cr_key_use use);
@@ -55,7 +69,7 @@ bool cr_key_request_read(const uint8_t *bytes, size_t count, struct cr_key_reque
 /* For a decoded request. True also for an answer without a signature. */
 bool cr_key_answer_is_valid(const struct cr_key_request *request, const struct cr_public_key *key,
                             const union cr_key_answer *answer);
-/* For a decoded request up to CR_KEY_COSIGNER. */
+/* For a decoded request up to CR_KEY_COSIGNER, or CR_KEY_POSSESSION. */
 CR_MUST_CHECK enum cr_err cr_key_request_sign(const struct cr_key_request *request,
                                               const struct cr_secret_key *key,
                                               union cr_key_answer *out);

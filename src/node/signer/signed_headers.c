@@ -64,6 +64,15 @@ enum cr_err cr_signed_headers_check(int file)
     return err;
 }
 
+enum cr_err cr_signed_headers_retire(int file, uint64_t epoch)
+{
+    struct claim last;
+    const enum cr_err err = read_claim(file, 0, &last);
+    if (err != CR_OK || last.epoch > epoch) return err;
+    const struct slot slot = slot_of(epoch + 1, 0, &(struct cr_hash){0});
+    return cr_files_write(&cr_files_system, file, &slot, sizeof slot, 0) ? CR_OK : CR_ERR_IO;
+}
+
 static struct claim statement(uint64_t kind, uint64_t epoch, uint64_t index,
                               const struct cr_hash *digest)
 {

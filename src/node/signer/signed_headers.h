@@ -18,5 +18,7 @@ CR_MUST_CHECK enum cr_err cr_signed_headers_last(int file, struct cr_guard_recor
 /* CR_ERR_EXISTS: it may conflict with an earlier one; the file is unchanged. */
 CR_MUST_CHECK enum cr_err cr_signed_headers_add(int file, const struct cr_header *header,
                                                 const struct cr_hash *digest);
+/* From now on every header up to `epoch` counts as a conflict. */
+CR_MUST_CHECK enum cr_err cr_signed_headers_retire(int file, uint64_t epoch);
 
 #endif

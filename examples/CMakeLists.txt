@@ -13,8 +13,9 @@ cr_program(call SOURCES call.c USES client) # tests/e2e/contracts.sh runs this o
 cr_program(sealed SOURCES sealed.c USES client) # and tests/e2e/sealed.sh this one
 cr_program(pay_once SOURCES pay_once.c USES client) # and tests/e2e/idempotency.sh this one
 cr_program(audit_log SOURCES audit_log.c USES client) # and tests/e2e/audit_log.sh this one
+cr_program(hardware SOURCES hardware.c USES client) # and tests/e2e/hardware_keys.sh this one
 cr_program(rules_client SOURCES ../tests/interop/rules/client.c USES client) # for tests/interop/rules.sh
 cr_program(lies_client SOURCES ../tests/sweep/lies/client.c USES client) # and for tests/interop/lies.sh
-foreach(program pay pay_once follow call sealed audit_log rules_client lies_client)
+foreach(program pay pay_once follow call sealed audit_log hardware rules_client lies_client)
     target_include_directories(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 endforeach()

@@ -91,7 +91,7 @@ cr_e2e(SCRIPTS table_edits)
 cr_e2e(LONG SCRIPTS spreadsheet)
 
 # Keys in hardware modules.
-cr_e2e(LONG SCRIPTS hardware_gateway)
+cr_e2e(LONG SCRIPTS hardware_keys hardware_gateway)
 cr_e2e(LONG SCRIPTS token_signer)
 cr_e2e(EXHAUSTIVE SCRIPTS token_members)
 add_library(faulty_pkcs11 MODULE e2e/faulty_pkcs11.c)

@@ -89,6 +89,10 @@ enum cr_err cr_client_terms(struct cr_client *client, struct cr_terms *out, char
 /* A file of `creto key new`. One thread at a time may use the key. */
 enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out,
                                char why[CR_WHY_BYTES]);
+/* Gives the PIN of a key in a hardware module, which is copied; does nothing for other keys.
+ * Signing then blocks while the module works. Both fail with CR_ERR_UNAVAILABLE if a later
+ * signature may succeed, and with CR_ERR_PERMISSION if the PIN is refused. */
+enum cr_err cr_client_key_login(struct cr_client_key *key, const char *pin, char why[CR_WHY_BYTES]);
 void cr_client_key_free(struct cr_client_key *key);
 /* `operations` is JSON as for `creto tx submit`. Each call makes a new transaction: to repeat one,
  * keep its bytes. The caller frees out->bytes. */

@@ -39,6 +39,14 @@ enum cr_err cr_client_key_load(const char *path, struct cr_client_key **out, cha
         path, cr_err_text(err));
 }
 
+enum cr_err cr_client_key_login(struct cr_client_key *key, const char *pin, char why[CR_WHY_BYTES])
+{
+    const enum cr_err err =
+        cr_pkcs11_file_of(key->secret) ? cr_pkcs11_login(key->secret, pin) : CR_OK;
+    if (err == CR_OK) return CR_OK;
+    return cr_client_fail(why, err, "%s", cr_secret_key_why(key->secret, err));
+}
+
 void cr_client_key_free(struct cr_client_key *key)
 {
     if (key) cr_secret_key_free(key->secret);

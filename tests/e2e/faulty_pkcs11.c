@@ -77,6 +77,7 @@ static CK_RV find_init(CK_SESSION_HANDLE session, CK_ATTRIBUTE *wanted, CK_ULONG
     return nss->C_FindObjectsInit(session, wanted, has_fault("any-label") ? 1 : count);
 }
 
+/* NOLINTNEXTLINE(readability-function-size): PKCS#11 sets the parameters. */
 static CK_RV generate_pair(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_ATTRIBUTE *public,
                            CK_ULONG public_count, CK_ATTRIBUTE *private, CK_ULONG private_count,
                            CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key)

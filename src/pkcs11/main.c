@@ -2,11 +2,11 @@
 /* creto-pkcs11: answers the requests of docs/spec/pkcs11.md with a vendor's PKCS#11 module. */
 #include <fcntl.h>
 #include <poll.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "os/thread.h"
 #include "pkcs11/objects.h"
 
 static bool is_in_order(const struct cr_p11_token *token, enum cr_pkcs11_verb verb)
@@ -92,11 +92,10 @@ int main(int count, char **word)
 {
     if (count > 1 || isatty(STDIN_FILENO)) return explain_program(count > 1 ? word[1] : "");
     (void)prctl(PR_SET_DUMPABLE, 0); /* a core file would have the PIN */
-    pthread_t watcher;
     FILE *input = fdopen(fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1), "r");
     int output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     if (!input || output < 0 || !detach_standard_files() ||
-        pthread_create(&watcher, NULL, watch_reader, &output) != 0) {
+        !cr_thread_create(NULL, "watcher", watch_reader, &output)) {
         perror("creto-pkcs11");
         _exit(1);
     }

@@ -56,7 +56,7 @@ const char *cr_uri_decode(const char *text, struct cr_uri *out)
         text += count + (text[count] == ';');
     }
     if (uri.object.count == 0 || strlen(uri.object.bytes) != uri.object.count)
-        return "it needs the key's label, as in 'pkcs11:token=bank;object=payments' with the quotes";
+        return "it needs the key's label, as in 'pkcs11:token=bank;object=payments' with quotes";
     if (!cr_uri_matches(&uri.type, "private", 7) && !cr_uri_matches(&uri.type, "public", 6))
         return "its type must be private or public";
     *out = uri;

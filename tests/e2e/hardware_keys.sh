@@ -13,7 +13,7 @@ id_of() { "$creto" key show "$1.key" --json | jq -r .account; }
 by() { "$creto" "${@:2}" --key "$1.key"; }
 
 # ---- keys and their files ----
-for size in 44 65 87; do must "it makes an ML-DSA-$size key" works in_token new $size.key k$size --alg ml-dsa-$size; done
+for size in 44 65 87; do must "it makes ML-DSA-$size" works in_token new $size.key k$size --alg ml-dsa-$size; done
 check 'the public key needs no PIN' logs_in 0 works env -u CRETO_PASSPHRASE_FILE "$creto" key show 87.key
 check 'a file is not overwritten' logs_in 0 fails_with 7 'never overwritten' in_token new 44.key other
 check 'nor a key' fails_with 7 'key attach' in_token new other.key k44

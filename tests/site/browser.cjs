@@ -10,7 +10,7 @@ const AMONG_THE_FIRST_THREE = {
   Byzantine: "docs/concepts.md",
   bizantine: "docs/concepts.md",
   multisig: "docs/guides/groups.md",
-  HSM: "docs/glossary.md",
+  HSM: "docs/guides/hardware-keys.md",
   "signer-away": "docs/guides/signer.md",
   "smart contracts": "docs/guides/contracts.md",
   GDPR: "docs/guides/personal-data.md",

@@ -51,7 +51,7 @@ install: ## build and install the command, manual pages, completions and library
 	@tools/docs --tools || echo 'install: going on without the site of the manual'
 	@tools/install $(call quote,$(PREFIX)) $(PRESET)
 
-docs: ## build the manual as a site with search, in build/docs/html
+docs: ## build the manual as a site with search, in build/site/html
 	@tools/docs
 
 deb: ## build Debian packages, in build/deb

@@ -34,7 +34,7 @@ test("a reader finds pages without a network", async (context) => {
   page.on("requestfailed", (request) => faults.push(request.url()));
   page.on("pageerror", (error) => faults.push(error));
 
-  await page.goto(`${SITE}docs/guides/network.html`);
+  await page.goto(`${SITE}index.html`);
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the page is too wide");
   await page.fill("input", "<img src=x>");
   await page.press("input", "Enter");

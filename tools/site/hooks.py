@@ -12,7 +12,7 @@ import libraries
 import openapi
 from pages import Page, site_path
 
-STAGE = Path("build/docs/pages")
+STAGE = Path("build/site/pages")
 MINISEARCH = Path(".deps/site/node_modules/minisearch")
 COPIED = (".json", ".png", ".svg")  # Browsers show these. They would offer other files for download.
 Navigation = list[dict[str, Any]]

@@ -27,7 +27,7 @@ def prose(comment: str) -> str:
 
 def typedoc_page(module: str, entry: str) -> str:
     """The exports and the types that they refer to. TypeDoc also describes the types of private members."""
-    parts = re.split(r"(?m)^(?=###? )", Path(f"build/docs/javascript/{module}.md").read_text())
+    parts = re.split(r"(?m)^(?=###? )", Path(f"build/site/javascript/{module}.md").read_text())
     names = ["".join(re.findall(r"^### (\w+)", part)) for part in parts]
     kept: set[str] = set()
     wanted = {"", *re.findall(r"\w+", Path("clients/js/src", entry).read_text())}

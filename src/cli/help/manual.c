@@ -222,9 +222,9 @@ void cr_manual_man(const struct cr_subject *subject, FILE *out)
     }
     cr_manual_shared(page.format, out);
     put_heading(&page, "SEE ALSO");
-    put_item(
-        &page, "creto help docs",
-        "says where the manual is. Its site with search is share/doc/creto/html/index.html, beside the folder bin of this program.");
+    put_item(&page, "creto help docs",
+             "says where the manual is. Its site with search is share/doc/creto/html/index.html, "
+             "beside the folder bin of this program.");
     put_item(&page, "creto help docs/guides/incidents.md",
              "prints a page that a message or an alert names.");
 }

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "cli/cli.h"
@@ -30,7 +31,7 @@ static bool find_manual(struct manual *out)
         const char *root, *site;
     } places[] = {
         {"../share/doc/creto", "html/index.html"},
-        {"../../..", "build/docs/html/index.html"}, /* a checkout */
+        {"../../..", "build/site/html/index.html"}, /* a checkout */
     };
     char folder[CR_PATH_BYTES_MAX] = "", root[CR_PATH_BYTES_MAX];
     (void)!readlink("/proc/self/exe", folder, sizeof folder - 1);
@@ -60,9 +61,8 @@ static void print_places(const struct manual *manual)
 static bool has_anchor(const char *heading, const char *anchor)
 {
     for (const char *at = heading; *at != 0; at++) {
-        const int letter = *at == ' ' ? '-' : tolower((unsigned char)*at);
-        if (!isalnum(letter) && letter != '-' && letter != '_') continue;
-        if (tolower((unsigned char)*anchor++) != letter) return false;
+        if (!isalnum((unsigned char)*at) && strchr(" -_", *at) == NULL) continue;
+        if (strncasecmp(anchor++, *at == ' ' ? "-" : at, 1) != 0) return false;
     }
     return *anchor == 0;
 }

@@ -33,6 +33,8 @@ genesis() { # genesis VALIDATOR ACCOUNT: the id of what they make
 }
 same=$(genesis a.json client.json)
 check 'the originals make a genesis' equal "${#same}" 64
+check 'which has the expected id' works "$creto" genesis id new.json --expect "$same"
+check 'as no other has' fails_with 4 "not $same" "$creto" genesis id "$home/genesis.json" --expect "$same"
 for form in bom utf-16 utf-16be crlf cr no-break; do
     printf '{"op": "put",\n "key": "%s",\n "value": "two words"}\n' $form | save $form >tx
     check "operations, $form" equal "$("$creto" tx submit tx --key "$home/client.key" --api "$(url 0)" --json |

@@ -434,14 +434,11 @@ static void print_genesis(const struct cr_genesis *genesis)
     }
 }
 
-static int load(const struct cr_command *command, int words, char **word, bool *json,
-                struct cr_genesis *out)
+static int load(const struct cr_command *command, int words, char **word,
+                const struct cr_option *list, uint32_t count, struct cr_genesis *out)
 {
     static struct cr_words files;
-    const struct cr_option list[] = {
-        CR_OPT_JSON(json),
-    };
-    const int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &files);
+    const int code = cr_options_read(command, words, word, list, count, &files);
     if (code >= 0) return code;
     struct cr_config_failure failure;
     const enum cr_err err = cr_genesis_load(files.list[0], out, &failure);
@@ -454,7 +451,8 @@ static int run_genesis_show(const struct cr_command *command, int words, char **
     bool json = false;
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    const int code = load(command, words, word, &json, genesis);
+    const struct cr_option list[] = {CR_OPT_JSON(&json)};
+    const int code = load(command, words, word, list, CR_COUNT_OF(list), genesis);
     if (code < 0 && json) cr_cli_print_json(genesis_json(genesis));
     if (code < 0 && !json) print_genesis(genesis);
     if (code < 0) cr_cli_warn_of_owners(genesis);
@@ -470,10 +468,19 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
     char id[2 * CR_HASH_BYTES + 1];
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
-    const int code = load(command, words, word, &json, genesis);
+    const char *expected = NULL;
+    const struct cr_option list[] = {
+        CR_OPT_TEXT("expect", "ID", &expected, "exit with 4 if the file has another id"),
+        CR_OPT_JSON(&json)};
+    const int code = load(command, words, word, list, CR_COUNT_OF(list), genesis);
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     free(genesis);
     if (code >= 0) return code;
+    if (expected != NULL && strcasecmp(expected, id) != 0) {
+        return cr_cli_fail(CR_EXIT_VERIFICATION,
+                           "this genesis has the id %s, not %s; get the file from a member again",
+                           id, expected);
+    }
     if (json)
         cr_cli_print_json(json_pack("{s:s}", "id", id));
     else

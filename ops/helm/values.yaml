@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # docs/guides/kubernetes.md has the steps.
 image: localhost/creto:latest
-catImage: docker.io/library/busybox:1.37 # prints validator.json, and is the image of `shell`
+catImage: docker.io/library/busybox:1.37 # prints validator.json, copies from genesisVolume, and is the image of `shell`
 imagePullSecrets: [] # such as {name: registry}
 
 # With a name, the release is the one node of an organisation. Without, it is a whole network for a trial.
@@ -14,6 +14,9 @@ validators: 4 # of a trial
 
 init: false # true: only make the keys
 genesis: '' # --set-file genesis=genesis.json
+genesisVolume: # in place of `genesis`, for one of any size
+  id: '' # what `creto genesis id` prints; no node starts with another genesis
+  source: {} # a volume that has genesis.json; default: its parts in the ConfigMaps RELEASE-genesis-a, -b, ...
 config: {} # such as log.level: debug
 files: {} # name: text; they appear in /etc/creto, beside genesis.json
 

@@ -112,6 +112,14 @@ refuses gateway.secret= 'needs gateway.secret'
 refuses backup.claim= 'needs backup.claim'
 refuses 'init=true,task={repair}' 'only one of'
 refuses 'signer.enabled=false,task={signer,allow,main,1}' 'needs signer.enabled'
+refuses genesisVolume.id=9d02 'must be the 64 digits'
+refuses genesisVolume.source.nfs.path=/ 'must be the 64 digits'
+refuses "genesisVolume.id=$(printf a%063d 0)" 'leave out --set-file'
+printf %01048577d 0 >"$home/large"
+for value in genesis files.large; do
+    check "too large a value $value is refused" fails_with 1 'use genesisVolume' \
+        helm template creto ops/helm --set genesis=text --set-file "$value=$home/large"
+done
 refuses task=repair 'must be a list'
 refuses 'task={repair},taskNode=1' 'number of a node'
 

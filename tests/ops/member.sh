@@ -18,6 +18,7 @@ other=$home/node-other elsewhere=(--api http://other.example:7080)
 "$creto" key new "$home/owner.key" >/dev/null
 must 'a genesis is made elsewhere' works "$creto" genesis new "$other/genesis.json" --chain test --profile lan \
     --epoch-time 10s --validator "$other/validator.json" --owner other="$home/owner.key"
+[ -z "${OPS_LARGE_GENESIS:-}" ] || must 'and filled' grow_genesis "$other/genesis.json" 1024
 nsenter --net=/run/netns/other "$creto" start --home "$other" 2>"$other/node.log" &
 started+=($!)
 has_epoch() { "$creto" epoch show --proof --out "$home/epochs.json" "${elsewhere[@]}" &>/dev/null; }
@@ -55,11 +56,24 @@ check 'for the name and address of the member' equal "$(jq -r '"\(.name) \(.addr
 check 'by the user of the values' equal "$(stat -c %u:%g "$keys/keys/consensus.key")" 1000650000:1000650000
 must 'the network adds the member' works "$creto" validator add "$keys/validator.json" --key "$home/owner.key" \
     "${elsewhere[@]}"
-values+=(--set-file genesis="$other/genesis.json")
 
 task() { # task WORD,... [OPTION...]
     render "${values[@]}" --set "task={$1}" "${@:2}" && contain job "$(container Job task-creto creto)"
 }
+use_genesis_volume() {
+    local parts=$home/configmaps
+    install -D -t "$parts" "$other/genesis.json"
+    env -C "$parts" PATH="$CRETO_BIN_DIR:$PATH" bash -ec "$(guide_commands 'A large genesis' | grep -E '^(split|echo)')"
+    values+=(--values "$parts/member.yaml")
+    check 'another genesis stops a pod' fails_with 125 'this genesis has the id' \
+        task version --set-string genesisVolume.id="$(printf %064d 0)"
+    mv "$parts/creto-genesis-b" "$home"
+    check 'and so does a missing part' fails_with 125 'genesis' task version
+    install -D -t "$home/volumes/shared" "$other/genesis.json"
+    check 'a claim needs no parts' works task version --set genesisVolume.source.persistentVolumeClaim.claimName=shared
+    mv "$home/creto-genesis-b" "$parts"
+}
+if [ -n "${OPS_LARGE_GENESIS:-}" ]; then use_genesis_volume; else values+=(--set-file genesis="$other/genesis.json"); fi
 check 'a task installs the keys of the peers before the first start' \
     works task init,--epochs,/etc/creto/epochs.json --set-file 'files.epochs\.json'="$home/epochs.json"
 check 'in the folder of the node' test -s "$keys/epochs.json"

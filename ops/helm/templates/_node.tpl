@@ -22,7 +22,7 @@
 
 {{/* Only `start` takes --set, so the other commands get the configuration from the environment. */}}
 {{- define "env" -}}
-{{- $all := dict "node.genesis" "/etc/creto/genesis.json" "storage.path" "/data/creto"
+{{- $all := dict "node.genesis" (include "genesisPath" .) "storage.path" "/data/creto"
                  "api.listen" "0.0.0.0:7080" "p2p.listen" "0.0.0.0:7000" }}
 {{- if (.Values.tls).secret }}
 {{- $all = mergeOverwrite $all (dict "api.listen" "127.0.0.1:7080" "api.tls" "0.0.0.0:7443"
@@ -39,7 +39,7 @@ env:
 
 {{/* The volumes of a node, except keys and data. 288 is the mode 0440. */}}
 {{- define "volumes" -}}
-- {name: genesis, configMap: {name: {{ .Release.Name }}}}
+{{ include "genesisVolumes" . }}
 {{- with (.Values.tls).secret }}
 - {name: tls, secret: {secretName: {{ . }}, defaultMode: 288}}
 {{- end }}
@@ -60,7 +60,7 @@ env:
 {{- define "mounts" -}}
 - {name: keys, mountPath: /var/lib/creto}
 - {name: data, mountPath: /data}
-- {name: genesis, mountPath: /etc/creto, readOnly: true}
+{{ include "genesisMounts" . }}
 {{- if (.Values.tls).secret }}
 - {name: tls, mountPath: /etc/creto-tls, readOnly: true}
 {{- end }}
@@ -82,12 +82,11 @@ volumeMounts: [{name: signer, mountPath: /var/lib/creto-signer}]
 {{/* A sidecar starts before the node and stops after it, and does not keep a Job from ending. */}}
 {{- define "signer" -}}
 {{- if (.Values.signer).enabled -}}
-initContainers:
-  - name: signer
-    image: {{ .Values.image }}
-    restartPolicy: Always
-    args: [signer, start, /var/lib/creto-signer/main]
-    resources: {{ toJson .Values.signer.resources }}
-    {{- include "asSigner" . | nindent 4 }}
+- name: signer
+  image: {{ .Values.image }}
+  restartPolicy: Always
+  args: [signer, start, /var/lib/creto-signer/main]
+  resources: {{ toJson .Values.signer.resources }}
+  {{- include "asSigner" . | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -17,11 +17,12 @@ spec:
           affinity: # only the machine of the node can mount its data
             podAffinity: {{- include "machineOf" $pod | nindent 14 }}
           volumes: # not the keys
-            - {name: genesis, configMap: {name: {{ .Release.Name }}}}
+            {{- include "genesisVolumes" . | nindent 12 }}
             - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}}}
             - name: backup
               persistentVolumeClaim:
                 claimName: {{ required "backup.schedule needs backup.claim" .Values.backup.claim }}
+          {{- include "initContainers" (list . .Values.backup.resources) | nindent 10 }}
           containers:
             - name: backup
               image: {{ .Values.image }}
@@ -30,7 +31,7 @@ spec:
               resources: {{ toJson .Values.backup.resources }}
               securityContext: {{ include "confined" . }}
               volumeMounts:
-                - {name: genesis, mountPath: /etc/creto, readOnly: true}
+                {{- include "genesisMounts" . | nindent 16 }}
                 - {name: data, mountPath: /data, readOnly: true}
                 - {name: backup, mountPath: /backup}
 {{- end }}

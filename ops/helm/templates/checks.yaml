@@ -28,3 +28,26 @@
 {{- if and (include "isStopped" .) (not (has (int .Values.taskNode) (until (include "nodes" . | int)))) }}
 {{- fail "taskNode must be the number of a node, from 0 on" }}
 {{- end }}
+
+{{- $volume := .Values.genesisVolume | default dict }}
+{{- if and (or $volume.id $volume.source) (not (regexMatch "^[0-9a-f]{64}$" (toString $volume.id))) }}
+{{- fail "genesisVolume.id must be the 64 digits that 'creto genesis id genesis.json' prints" }}
+{{- end }}
+{{- if and $volume.id .Values.genesis }}
+{{- fail "with genesisVolume, leave out --set-file genesis=FILE; with --reuse-values, add --set genesis=" }}
+{{- end }}
+{{- if not .Values.init }}
+{{- $genesis := .Values.genesis | default "" | toString }}
+{{- $advice := "use genesisVolume, as 'A large genesis' in docs/guides/kubernetes.md shows" }}
+{{- /*
+Helm's record of a release has the genesis twice, compressed, in 1 MiB. `helm template` makes no record, and its
+lookups find nothing.
+*/}}
+{{- if or (gt (len $genesis) 1048576)
+          (and (gt (len $genesis) 620000) (lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt")) }}
+{{- fail (printf "the genesis has %d bytes, too many for the value genesis; %s" (len $genesis) $advice) }}
+{{- end }}
+{{- if gt (.Values.files | default dict | values | join "" | print $genesis | len) 1048576 }}
+{{- fail (print "genesis and files have more than 1 MiB together; copy files in with shell=true, or " $advice) }}
+{{- end }}
+{{- end }}

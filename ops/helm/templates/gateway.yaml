@@ -24,7 +24,7 @@ spec:
     metadata: {labels: {creto-gateway: {{ .Release.Name }}}}
     spec: {{- include "pod" . | nindent 6 }}
       volumes:
-        - {name: genesis, configMap: {name: {{ .Release.Name }}}}
+        {{- include "genesisVolumes" . | nindent 8 }}
         - name: secret
           secret:
             secretName: {{ required "the gateway needs gateway.secret, with its callers" $gateway.secret }}
@@ -32,6 +32,7 @@ spec:
         {{- if $gateway.signs }}
         - {name: journal, persistentVolumeClaim: {claimName: journal-{{ $name }}}}
         {{- end }}
+      {{- include "initContainers" (list . $gateway.resources) | nindent 6 }}
       containers:
         - name: gateway
           image: {{ .Values.image }}
@@ -39,14 +40,14 @@ spec:
           args: [gateway, --listen, '0.0.0.0:8080', --public, --callers, callers,
                  {{- if $gateway.signs }} --key, client.key, --journal, /journal/journal,{{ end }}
                  {{- range $gateway.args }} {{ include "text" . | quote }},{{ end }}
-                 --genesis, /etc/creto/genesis.json, --api, {{ join "," $gateway.nodes | quote }}]
+                 --genesis, {{ include "genesisPath" . }}, --api, {{ join "," $gateway.nodes | quote }}]
           # Not /readyz: while no node takes transactions, callers can still read, and get an answer.
           readinessProbe: {httpGet: {path: /livez, port: 8080}, timeoutSeconds: 5}
           livenessProbe: {httpGet: {path: /livez, port: 8080}, timeoutSeconds: 5, failureThreshold: 12}
           resources: {{ toJson $gateway.resources }}
           securityContext: {{ include "confined" . }}
           volumeMounts:
-            - {name: genesis, mountPath: /etc/creto, readOnly: true}
+            {{- include "genesisMounts" . | nindent 12 }}
             - {name: secret, mountPath: /etc/creto-gateway, readOnly: true}
             {{- if $gateway.signs }}
             - {name: journal, mountPath: /journal}

@@ -46,7 +46,7 @@ spec:
   template:
     spec: {{- include "stoppedPod" . | nindent 6 }}
       {{- if not $isOfSigner }}
-      {{- include "signer" . | nindent 6 }}
+      {{- include "initContainers" (list . .Values.resources (include "signer" .)) | nindent 6 }}
       {{- end }}
       containers:
         - name: creto

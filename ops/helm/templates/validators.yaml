@@ -8,8 +8,11 @@
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ $name }}}
-binaryData:
+{{- $isInline := not (.Values.genesisVolume).id }}
+binaryData: {{- if not (or $isInline .Values.files) }} {}{{ end }}
+  {{- if $isInline }}
   genesis.json: {{ required "give --set-file genesis=FILE, or first --set init=true" .Values.genesis | b64enc }}
+  {{- end }}
   {{- range $file, $text := .Values.files }}
   {{ quote $file }}: {{ b64enc $text | quote }}
   {{- end }}
@@ -50,7 +53,7 @@ spec:
       terminationGracePeriodSeconds: {{ add $stopWait 120 }}
       volumes: {{- include "volumes" . | nindent 8 }}
         {{- if $isMember }}{{ include "claimsOf" (print $name "-0") | nindent 8 }}{{ end }}
-      {{- include "signer" . | nindent 6 }}
+      {{- include "initContainers" (list . .Values.resources (include "signer" .)) | nindent 6 }}
       containers:
         - name: creto
           image: {{ .Values.image }}

@@ -13,10 +13,10 @@
 /* The first has room for the largest transaction, with each of its bytes escaped. */
 enum { MIB_MAX = 4, LONG_MIB_MAX = 2048 };
 
-static json_t *parse(const char *name, const struct cr_text_file *file, int *code)
+static json_t *parse(const char *name, const struct cr_text_file *file, size_t flags, int *code)
 {
     char why[CR_JSON_WHY_BYTES];
-    json_t *json = cr_json_parse(file->text, file->count, JSON_ALLOW_NUL, why);
+    json_t *json = cr_json_parse(file->text, file->count, flags, why);
     *code = json != NULL ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_USAGE, "%s: %s", name, why);
     return json;
 }
@@ -50,24 +50,24 @@ static bool read_text(const char *path, size_t mib_max, struct cr_text_file *out
     return ok;
 }
 
-static json_t *load(const char *path, size_t mib_max, int *code)
+static json_t *load(const char *path, size_t mib_max, size_t flags, int *code)
 {
     struct cr_text_file file;
     if (!read_text(path, mib_max, &file, code)) return NULL;
-    json_t *json = parse(name_of(path), &file, code);
+    json_t *json = parse(name_of(path), &file, flags, code);
     cr_text_file_free(&file);
     return json;
 }
 
 json_t *cr_cli_load_json(const char *path, int *code)
 {
-    return load(path, MIB_MAX, code);
+    return load(path, MIB_MAX, JSON_ALLOW_NUL, code);
 }
 
 json_t *cr_cli_load_long_json(const char *path, int *code)
 {
     if (strcmp(path, "-") != 0) cr_progress("checking %s", path);
-    return load(path, LONG_MIB_MAX, code);
+    return load(path, LONG_MIB_MAX, 0, code);
 }
 
 void cr_cli_stream_open(struct cr_json_stream *stream, const char *path)
@@ -121,7 +121,7 @@ json_t *cr_cli_json_or_key(const char *path, bool *is_key, int *code)
     *is_key = true;
     if (!cr_text_file_open(path, (size_t)MIB_MAX << 20, &file)) return NULL;
     *is_key = strstr(file.text, "-----BEGIN") != NULL;
-    json_t *json = *is_key ? NULL : parse(path, &file, code);
+    json_t *json = *is_key ? NULL : parse(path, &file, JSON_ALLOW_NUL, code);
     cr_text_file_free(&file);
     return json;
 }

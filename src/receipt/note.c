@@ -40,6 +40,7 @@ static void read_name(struct cr_reader *in, char end, char out[CR_NOTE_NAME_BYTE
         in->bad = byte <= ' ' || byte > '~' || count + 1 == CR_NOTE_NAME_BYTES;
         if (!in->bad) out[count++] = (char)byte;
     }
+    in->bad |= count == 0;
     out[count] = 0;
 }
 
@@ -149,14 +150,26 @@ void cr_cosignature_write(struct cr_writer *out, const struct cr_cosignature *li
     cr_line_write_base64(out, &line->value, sizeof line->value);
 }
 
-/* Also what becomes of it in ASCII, in Windows-1252, and if it is read as that or code page 437. */
+/* Also takes what the dash becomes in ASCII or as one byte of a code page, and if its UTF-8 is read
+ * as Windows-1252 or as the code page 437, 850 or 866 of a console. */
 static bool skip_dash(struct cr_reader *in)
 {
-    static const char *const spellings[] = {
-        DASH, "- ", "-- ", "? ", "??? ", "\x97 ", "\u00e2\u20ac\u201d ", "\u0393\u00c7\u00f6 "};
+    static const char *const spellings[] = {DASH,
+                                            "- ",
+                                            "-- ",
+                                            "? ",
+                                            "??? ",
+                                            "\ufffd ",
+                                            "\u00e2\u20ac\u201d ",
+                                            "\u0393\u00c7\u00f6 ",
+                                            "\u00d4\u00c7\u00f6 ",
+                                            "\u0442\u0410\u0424 "};
     for (size_t i = 0; i < CR_COUNT_OF(spellings); i++)
         if (cr_line_skip(in, spellings[i])) return true;
-    return false;
+    struct cr_reader after = *in;
+    if (cr_read_le(&after, 1) < 0x80 || !cr_line_skip(&after, " ")) return false;
+    *in = after;
+    return true;
 }
 
 void cr_cosignature_read(struct cr_reader *in, struct cr_cosignature *out)

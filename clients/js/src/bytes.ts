@@ -39,11 +39,27 @@ function encodingOf([first, second]: Uint8Array): string {
   return "utf-8";
 }
 
+/** Makes each byte of an incomplete character invalid by itself, as it is for creto-verify. */
+function splitIncomplete(byte: number, at: number, file: Uint8Array): number {
+  if (byte < 0xe0) return byte;
+  const continues = (distance: number) => file[at + distance] >> 6 === 2;
+  return continues(2) && (byte < 0xf0 || continues(3)) ? byte : 0xff;
+}
+
+/** False if the file is neither UTF-16 nor valid UTF-8. */
+export function isUnicode(file: string | Uint8Array): boolean {
+  if (typeof file === "string" || encodingOf(file) !== "utf-8") return true;
+  const text = decode(file);
+  return !text.includes("\ufffd") || equal(new TextEncoder().encode(text), file);
+}
+
 /** A shell may have added half a character to UTF-16. */
 function decode(file: Uint8Array): string {
   const encoding = encodingOf(file);
-  const whole = encoding === "utf-8" ? file : file.subarray(0, file.length & ~1);
-  return new TextDecoder(encoding, { ignoreBOM: true }).decode(whole);
+  const decoder = new TextDecoder(encoding, { ignoreBOM: true });
+  if (encoding !== "utf-8") return decoder.decode(file.subarray(0, file.length & ~1));
+  const text = decoder.decode(file);
+  return text.includes("\ufffd") ? decoder.decode(file.map(splitIncomplete)) : text;
 }
 
 /** The text of a file in UTF-8 or UTF-16, without a byte order mark. */
@@ -51,11 +67,13 @@ export function decodeFile(file: string | Uint8Array): string {
   return (typeof file === "string" ? file : decode(file)).replace(/^\ufeff/, "");
 }
 
+const QUOTED_OR_SPACE = /("[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"?)|[\u00a0\u202f\u200b\u3000]/g;
+
 /** A file as it was before mail, editors or Windows changed its encoding, line ends and spaces. */
 export function toPlain(file: string | Uint8Array): string {
   return decodeFile(file)
     .replace(/\r\n?/g, "\n")
-    .replace(/[\u00a0\u202f\u200b\u3000]/g, " ");
+    .replace(QUOTED_OR_SPACE, (_, quoted?: string) => quoted ?? " ");
 }
 
 export function equal(a: Uint8Array, b: Uint8Array): boolean {

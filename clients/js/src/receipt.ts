@@ -61,8 +61,8 @@ const SIGNATURE = /^— ([!-~]{1,159}) ([^\s=]{3243}=)$/;
 /** A line of other software, such as a witness. */
 const FOREIGN = /^— (?!creto\/)[!-\uffff]+ [!-\uffff]+$/;
 
-/** What becomes of it in ASCII, in Windows-1252, and if it is read as that or code page 437. */
-const MANGLED_DASH = /\n(--?|\?|\?\?\?|\ufffd|â€”|ΓÇö) /g;
+/** What it becomes in ASCII or a code page, and if it is read as code page 1252, 437, 850 or 866. */
+const MANGLED_DASH = /\n(--?|\?|\?\?\?|\ufffd|â€”|ΓÇö|ÔÇö|тАФ) /g;
 
 /** Without the blanks around each line, and the empty lines around all. */
 function linesOf(file: string | Uint8Array): string[] {
@@ -82,15 +82,20 @@ export function parseReceipt(receipt: string | Uint8Array) {
     demand(match && count <= lines.length, "it has another form");
     return match[1];
   };
+  const nextNumber = (form: RegExp) => {
+    const number = BigInt(next(form));
+    demand(number < 1n << 63n, "it is too large");
+    return number;
+  };
   try {
     next(/^c2sp\.org\/tlog-proof@v1$/);
     const extra = fromBase64(next(/^extra (\S{1,61484})$/));
-    const index = BigInt(next(/^index (0|[1-9]\d{0,18})$/));
+    const index = nextNumber(/^index (0|[1-9]\d{0,18})$/);
     const path = [];
     while (lines[count] && path.length < 64) path.push(fromBase64(next(HASH)));
     next(/^$/);
     const origin = next(/^([!-~]{1,159})$/);
-    const size = BigInt(next(/^([1-9]\d{0,18})$/));
+    const size = nextNumber(/^(0|[1-9]\d{0,18})$/);
     const root = fromBase64(next(HASH));
     next(/^$/);
     const signatures = [];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The trust file, which says whose signatures make a quorum (docs/spec/receipts.md).
-import { littleEndian, parseJson, toPlain } from "./bytes.js";
+import { isUnicode, littleEndian, parseJson, toPlain } from "./bytes.js";
 import { demand } from "./errors.js";
 
 export interface Committee {
@@ -67,6 +67,8 @@ export function parseStrictly<T = Trust>(text: string): T {
       names.add(name);
     }
     demand(!quoted || !JSON.parse(quoted).includes("\0"), "a text has a NUL");
+    demand(!quoted || !/\p{Surrogate}/u.test(JSON.parse(quoted)), "a text has half a character");
+    demand(Math.abs(Number(token)) !== Infinity, "a number is too large");
     if (!/^-?\d+$/.test(token)) return Number.isInteger(Number(token)) ? "null" : token;
     demand(BigInt.asIntN(64, BigInt(token)) === BigInt(token), "an integer is too large");
     return token;
@@ -78,6 +80,7 @@ export function readTrust(file: Trust | string | Uint8Array): Trust {
   const isText = typeof file === "string" || file instanceof Uint8Array;
   let fault = "not the contents of a trust file";
   try {
+    demand(!isText || isUnicode(file), "it is not UTF-8");
     const trust = isText ? parseStrictly(toPlain(file)) : file;
     demand(trust.format === "creto-trust-1", "another format");
     for (const [member, isWhole] of Object.entries(MEMBERS)) {

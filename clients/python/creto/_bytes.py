@@ -32,22 +32,24 @@ def to_text(data: bytes) -> Text:
         return {"hex": data.hex()}
 
 
-def decode_file(file: str | bytes) -> str:
-    """The text of a file in UTF-8 or UTF-16.
+def decode_file(file: str | bytes, strict: bool = False) -> str:
+    """The text of a file in UTF-8 or UTF-16. Each invalid byte of UTF-8 is replaced, or with `strict` refused.
     Without a byte order mark, the zero byte of the first character reveals the byte order."""
     if not isinstance(file, str):
         is_big = re.match(rb"\xfe\xff|\0[^\0]", file)
         is_little = re.match(rb"\xff\xfe|[^\0]\0", file)
         encoding = "utf-16-be" if is_big else "utf-16-le" if is_little else "utf-8"
         half = len(file) % 2 if is_big or is_little else 0  # which a shell may have added
-        file = file[:len(file) - half].decode(encoding, "replace")
+        errors = "replace" if is_big or is_little else "strict" if strict else "surrogateescape"
+        file = re.sub("[\udc80-\udcff]", "\ufffd", file[:len(file) - half].decode(encoding, errors))
     return file.removeprefix("\ufeff")
 
 
-def to_plain(file: str | bytes) -> bytes:
+def to_plain(file: str | bytes, strict: bool = False) -> bytes:
     """A file as it was before mail, editors or Windows changed its encoding, line ends and spaces."""
-    text = re.sub(r"\r\n?", "\n", decode_file(file))
-    return re.sub("[\u00a0\u202f\u200b\u3000]", " ", text).encode()
+    text = re.sub(r"\r\n?", "\n", decode_file(file, strict))
+    quoted_or_space = r'("[^"\\\n]*(?:\\.[^"\\\n]*)*"?)|[\u00a0\u202f\u200b\u3000]'
+    return re.sub(quoted_or_space, lambda found: found[1] or " ", text).encode()
 
 
 def little_endian(value: int, count: int = 8) -> bytes:

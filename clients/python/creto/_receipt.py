@@ -30,8 +30,8 @@ RETIRED = ("its signers are retired, so a thief of their keys could have made it
            "'creto receipt renew' has it signed again")
 ADVICE = "run 'creto trust update', or else 'creto receipt renew'"
 
-# What becomes of it in ASCII, in Windows-1252, and if it is read as that or code page 437.
-MANGLED_DASH = re.compile("^(--?|[?]|[?]{3}|\ufffd|â€”|ΓÇö) ".encode())
+# What it becomes in ASCII or a code page, and if it is read as code page 1252, 437, 850 or 866.
+MANGLED_DASH = re.compile("^(--?|[?]|[?]{3}|\ufffd|â€”|ΓÇö|ÔÇö|тАФ) ".encode())
 
 
 class ReceiptError(Error):
@@ -67,6 +67,11 @@ class Lines:
             raise ValueError("it has another form")
         return match[match.lastindex or 0]
 
+    def next_number(self, label: bytes = b"") -> int:
+        number = int(self.next(label + rb"(0|[1-9]\d{0,18})"))
+        demand(number < 1 << 63, "it is too large")
+        return number
+
 
 class Receipt:
     def __init__(self, text: str | bytes) -> None:
@@ -75,13 +80,13 @@ class Receipt:
         try:
             lines.next(rb"c2sp\.org/tlog-proof@v1")
             self.extra = from_base64(lines.next(rb"extra (\S{1,61484})"))
-            self.index = int(lines.next(rb"index (0|[1-9]\d{0,18})"))
+            self.index = lines.next_number(b"index ")
             self.path: list[bytes] = []
             while lines.has_text() and len(self.path) < 64:
                 self.path.append(from_base64(lines.next(HASH)))
             lines.next(b"")
             self.origin = lines.next(rb"[!-~]{1,159}")
-            self.size = int(lines.next(rb"[1-9]\d{0,18}"))
+            self.size = lines.next_number()
             self.root = from_base64(lines.next(HASH))
             lines.next(b"")
         except ValueError as error:

@@ -33,7 +33,9 @@ def parse_integer(text: str) -> int:
 def parse_strictly(text: bytes) -> Any:
     """As creto-verify: no repeated member, no NUL, no NaN or Infinity, and integers of 64 bits."""
     demand(rb"\u0000" not in text.replace(rb"\\", b""), "a text has a NUL")
-    return json.loads(text, object_pairs_hook=without_repeats, parse_int=parse_integer, parse_constant=parse_integer)
+    value = json.loads(text, object_pairs_hook=without_repeats, parse_int=parse_integer, parse_constant=parse_integer)
+    json.dumps(value, ensure_ascii=False, allow_nan=False).encode()  # refuses 1e999, and half a character
+    return value
 
 
 def is_committee(committee: Committee) -> bool:
@@ -64,7 +66,7 @@ class Trust:
     def __init__(self, text: str | bytes) -> None:
         member = ""
         try:
-            self.file: dict[str, Any] = parse_strictly(to_plain(text))
+            self.file: dict[str, Any] = parse_strictly(to_plain(text, strict=True))
             demand(self.file["format"] == "creto-trust-1", "another format")
             for member, is_whole in MEMBERS.items():
                 demand(is_whole({"earlier": [], **self.file}[member]), "it is damaged")

@@ -9,7 +9,8 @@
 #include "client/contents.h"
 #include "config/text_file.h"
 
-enum { PASSES = 3 }; /* over all nodes, while one waits for its quorum */
+enum { PASSES = 3 };               /* over all nodes, while one waits for its quorum */
+enum { FILE_BYTES_MAX = 4 << 20 }; /* of a receipt, in every verifier */
 
 json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out, int *code)
 {
@@ -34,7 +35,7 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
 int cr_cli_receipt_load(const char *path, const struct cr_trust *trust, struct cr_receipt *out)
 {
     struct cr_text_file file;
-    if (!cr_text_file_open(path, (size_t)4 * CR_RECEIPT_BYTES_MAX, &file))
+    if (!cr_text_file_open(path, FILE_BYTES_MAX, &file))
         return cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, strerror(errno));
     enum cr_err err = CR_ERR_SIGNATURE;
     if (cr_receipt_read(out, file.text, cr_lines_tidy(file.text, file.count)))

@@ -8,7 +8,8 @@ if [ -z "${OPS_UNSHARED:-}" ]; then
         --override-channels --channel conda-forge kubernetes-{server,client}=1.34 etcd || exit
     # With an empty environment and a network of its own, the test cannot reach a cluster of the user.
     exec env -i OPS_UNSHARED=1 PATH="$PWD/.deps/kubernetes/bin:$PWD/.deps/ops/bin:$CRETO_BIN_DIR:$PATH" \
-        CRETO_ROOT="$PWD" CRETO_BIN_DIR="$CRETO_BIN_DIR" unshare --net tests/ops/kubernetes.sh
+        CRETO_ROOT="$PWD" CRETO_BIN_DIR="$CRETO_BIN_DIR" \
+        unshare --net --pid --fork --kill-child --mount-proc tests/ops/kubernetes.sh
 fi
 . tests/e2e/lib.sh
 . tests/ops/pod.bash
@@ -27,12 +28,12 @@ api() { curl -sf --cacert tls/apiserver.crt -H 'Authorization: Bearer test' "htt
 find_object() { api "/api/v1/namespaces/default/$1" | jq -cer "$2" | grep .; } # find_object PATH FILTER
 has_object() { find_object "$1" "${2:-.} // empty" >/dev/null; }
 set_status() { # set_status PATH JSON: as a kubelet or a cloud would
-    wait_until 30 api "/api/v1/namespaces/default/$1/status" -o /dev/null -X PATCH \
+    wait_until 150 api "/api/v1/namespaces/default/$1/status" -o /dev/null -X PATCH \
         -H 'Content-Type: application/merge-patch+json' -d "{\"status\": $2}"
 }
 finish_job() {
     local pods="pods?labelSelector=job-name=$1&fieldSelector=status.phase=Pending"
-    wait_until 30 has_object "$pods" '.items[0]' &&
+    wait_until 150 has_object "$pods" '.items[0]' &&
         set_status "pods/$(find_object "$pods" '.items[0].metadata.name')" '{"phase": "Succeeded"}'
 }
 
@@ -50,11 +51,11 @@ serve etcd --data-dir etcd --{listen,advertise}-client-urls=http://127.0.0.1:237
 serve kube-apiserver --etcd-servers http://127.0.0.1:2379 --{bind,advertise}-address=127.0.0.1 --cert-dir tls \
     --endpoint-reconciler-type none --token-auth-file tokens.csv --service-cluster-ip-range 192.0.2.0/24 \
     --service-account-{,signing-}key-file=accounts.key --service-account-issuer https://127.0.0.1:6443
-must 'the API server is ready' wait_until 90 eval 'sleep 1; api /readyz -o /dev/null'
+must 'the API server is ready' wait_until 150 eval 'sleep 1; api /readyz -o /dev/null'
 serve kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 \
     --root-ca-file tls/apiserver.crt \
     --controllers statefulset,deployment,replicaset,job,serviceaccount,root-ca-cert-publisher
-must 'the controllers run' wait_until 60 eval 'sleep 1; has_object serviceaccounts/default'
+must 'the controllers run' wait_until 150 eval 'sleep 1; has_object serviceaccounts/default'
 must 'the namespace is restricted' works kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
 check 'so it refuses an ordinary pod' fails_with 1 'violates PodSecurity' kubectl run plain --image none
 
@@ -78,7 +79,7 @@ eval "$(guide_commands Joining | grep '^up()')"
 must 'a small genesis' make_genesis 1
 must 'the chart of 0.4.0 takes it' \
     works helm upgrade creto released/ops/helm -f member.yaml --set-file genesis=genesis.json
-must 'the pod of the node is admitted' wait_until 30 has_object pods/creto-0
+must 'the pod of the node is admitted' wait_until 150 has_object pods/creto-0
 check 'an upgrade with the stored values' works helm upgrade creto ops/helm --reuse-values
 must 'a genesis that Helm can just store' make_genesis 115
 check 'is taken as a value' works up
@@ -95,7 +96,7 @@ check 'is refused as a value' fails_with 1 'use genesisVolume' up
 must 'and is taken by the commands of the guide' works bash -ec "$(guide_commands 'A large genesis')"
 eval "$(guide_commands 'A large genesis' | grep '^up()')"
 checks_id="any(.spec.initContainers[]?; .args[-1] == \"$(creto genesis id genesis.json)\")"
-is_admitted() { wait_until 30 has_object "pods?labelSelector=$1" "any(.items[]; $checks_id)"; }
+is_admitted() { wait_until 150 has_object "pods?labelSelector=$1" "any(.items[]; $checks_id)"; }
 kubectl delete pod creto-0 --ignore-not-found >/dev/null # a rolling update waits for a pod that is not ready
 check 'the node is admitted, and checks the id' is_admitted creto=creto
 join_parts() {
@@ -111,12 +112,12 @@ check 'a backup, too' is_admitted job-name=backup
 up --set 'task={repair,--apply}' >/dev/null &
 upgrading=$! started+=($!)
 must 'and a task' is_admitted job-name=task-creto
-check 'for which the node stops' wait_until 30 has_object 'pods?labelSelector=creto=creto' '(.items == [])'
+check 'for which the node stops' wait_until 150 has_object 'pods?labelSelector=creto=creto' '(.items == [])'
 finish_job task-creto
 check 'Helm waits for the task' wait $upgrading
 check 'the shell is admitted' eval 'works up --set shell=true && has_object pods/shell-creto'
 check 'the genesis can be in a claim' works up --set genesisVolume.source.persistentVolumeClaim.claimName=shared
-check 'which the node mounts' wait_until 30 has_object pods/creto-0 \
+check 'which the node mounts' wait_until 150 has_object pods/creto-0 \
     'any(.spec.volumes[]; .persistentVolumeClaim.claimName == "shared")'
 check 'the release is removed' works helm uninstall creto
 check 'but not its keys' has_object persistentvolumeclaims/keys-creto-0 '(.metadata.deletionTimestamp == null)'

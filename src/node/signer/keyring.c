@@ -93,11 +93,12 @@ static struct cr_keyring_entry *find(struct cr_keyring *ring, const struct cr_ha
         cr_signed_headers_reserve(entry->headers);
         return &ring->open[ring->count++];
     }
-    if (errno == ENOENT && !creates)
+    if (errno == ENOENT && !creates) {
         cr_store_fail(failure, CR_ERR_CONFIG, "'%s' is lost: see 'creto signer restore'",
                       path.text);
-    else
+    } else {
         cr_store_fail_errno(failure, "open", path.text);
+    }
     cr_secret_key_free(entry->secret);
     return NULL;
 }

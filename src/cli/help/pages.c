@@ -125,9 +125,9 @@ int cr_help_page(const char *name)
 {
     struct manual manual;
     if (!find_manual(&manual)) {
-        return cr_cli_fail(
-            CR_EXIT_NOT_FOUND,
-            "the manual is not in ../share/doc/creto beside this program; the download and the sources have it");
+        return cr_cli_fail(CR_EXIT_NOT_FOUND,
+                           "the manual is not in ../share/doc/creto beside this program; "
+                           "the download and the sources have it");
     }
     if (strcmp(name, "docs") != 0 && strcmp(name, "docs/") != 0) return print_page(&manual, name);
     print_places(&manual);

@@ -54,6 +54,9 @@ install: ## build and install the command, manual pages, completions and library
 docs: ## build the manual as a site with search, in build/site/html
 	@tools/docs
 
+dist: deps ## build the downloads of a release with their checksums, in build/dist
+	@tools/dist
+
 deb: ## build Debian packages, in build/deb
 	@tools/deps --scripts
 	@tools/deb
@@ -144,4 +147,4 @@ fmt: ## lay out every C file
 clean: ## remove build/ (.deps/ stays)
 	@rm -rf build
 
-.PHONY: help deps build install docs deb image uninstall test test-long test-all test-last-release test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean
+.PHONY: help deps build install docs dist deb image uninstall test test-long test-all test-last-release test-ops check localnet demo demo-faults demo-economy demo-contracts demo-bridges sim golden report bench fuzz fuzz-crypto mutants models etcd fmt clean

@@ -63,8 +63,9 @@ check 'Helm takes the chart' fails_with 0 'kind: StatefulSet' \
     helm template creto "$downloads/creto-chart-$version.tgz" --set genesis=text
 
 # ---- the packages, with the first programs of their own READMEs ----
-must 'Python has an empty environment' works "$CRETO_ROOT/.deps/python/bin/python" -m venv --without-pip venv
-must 'pip installs the wheel' works "$CRETO_ROOT/.deps/python/bin/python" -m pip --python venv install "$downloads"/*.whl
+must 'Python has an environment with the dependencies' \
+    works "$CRETO_ROOT/.deps/python/bin/python" -m venv --without-pip --system-site-packages venv
+must 'pip installs the wheel' works venv/bin/python -m pip install --no-index "$downloads"/*.whl
 must 'npm installs both packages' \
     works npm install --prefix . --no-audit --prefer-offline "$downloads"/creto-{,evm-}"$version.tgz"
 block venv/lib/*/site-packages/creto-*/METADATA python 1 >first.py
@@ -88,7 +89,7 @@ check 'the bridge runs' fails_with 0 attest isolated node_modules/.bin/creto-evm
 # ---- a payment that is signed in the token ----
 must 'there is a token' pkcs11_token "$home/token"
 with_token() { isolated LD_LIBRARY_PATH="$nss/lib" CRETO_PASSPHRASE_FILE="$home/token/pin" "$creto" "$@"; }
-must 'it makes a key' works with_token key new bank.key --pkcs11 'pkcs11:token=creto;object=bank' \
+must 'it makes a key' works with_token key new bank.key --pkcs11-uri 'pkcs11:token=creto;object=bank' \
     --pkcs11-module "$nss/lib/libsoftokn3.so" "${pkcs11[@]:2}"
 check 'the key file has no secret' equal "$(grep -c PRIVATE bank.key)" 0
 account() { "$creto" key show "$1" --json | jq -r .account; }

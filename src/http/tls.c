@@ -65,8 +65,8 @@ static const char *use_authorities(SSL_CTX *context, const char *path, bool is_s
     return NULL;
 }
 
-/* A linked-in OpenSSL knows only the paths of the distribution that has built it. If no authority is
- * found, no server is trusted. */
+/* A linked-in OpenSSL knows only the paths of the distribution that has built it. If no authority
+ * is found, no server is trusted. */
 static void use_system_authorities(SSL_CTX *context)
 {
     static const char *const bundles[] = {

@@ -40,7 +40,7 @@ static void forecast_memory(const struct cr_node_usage *usage, struct cr_forecas
     const uint64_t unused = usage->budget_bytes - cr_min(usage->budget_bytes, usage->loaded_bytes);
     const uint64_t beside_budget = usage->memory_room - cr_min(usage->memory_room, unused);
     out->memory_per_day =
-        (uint64_t)(usage->entries * (double)LEAF_BYTES < usage->budget_bytes ? fast : slow);
+        (uint64_t)(usage->entries * LEAF_BYTES < usage->budget_bytes ? fast : slow);
     out->memory_full_s = cr_max(seconds_until_full((double)usage->memory_room, fast),
                                 seconds_until_full((double)beside_budget, slow));
 }

@@ -27,6 +27,9 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU)
     # Limits are unnamed enums, and comparing two of them is fine; clang minds only the named ones.
     add_compile_options(-Wlogical-op -Wduplicated-cond -Wduplicated-branches -Wjump-misses-init
         -Wno-enum-compare)
+else()
+    # A double holds each of these constants exactly.
+    add_compile_options(-Wno-enum-float-conversion)
 endif()
 if(CR_WERROR)
     add_compile_options(-Werror)

@@ -96,7 +96,7 @@ void cr_degraded_describe(const struct cr_node *node, const struct cr_core_stats
                                                                    : "becomes final");
         return;
     case CR_CAUSE_SLOW_FINALITY:
-        SAY("a transaction has waited for %.1f s", (double)mode->finality_us / (double)SECOND_US);
+        SAY("a transaction has waited for %.1f s", (double)mode->finality_us / SECOND_US);
         return;
     case CR_CAUSE_DISK_SHORT:
         SAY("%" PRIu64 " MiB of its disk are free", node->counters.disk_free_bytes >> 20);

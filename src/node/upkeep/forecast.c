@@ -20,7 +20,7 @@ static double per_day(uint64_t bytes, uint64_t ms, double days_min)
 
 static uint64_t seconds_until_full(double room, double bytes_per_day)
 {
-    const bool is_near = room < bytes_per_day * (double)CR_FORECAST_DAYS_MAX;
+    const bool is_near = room < bytes_per_day * CR_FORECAST_DAYS_MAX;
     return (is_near ? (uint64_t)(room / bytes_per_day) : CR_FORECAST_DAYS_MAX) * CR_FORECAST_DAY_S;
 }
 
@@ -36,7 +36,7 @@ static bool may_fill_disk(const struct cr_node_usage *usage, double history_per_
 static void forecast_memory(const struct cr_node_usage *usage, struct cr_forecast *out)
 {
     const double entries = per_day(usage->entries, usage->age_ms, STATE_DAYS_MIN);
-    const double slow = entries * (double)INNER_BYTES, fast = slow + entries * (double)LEAF_BYTES;
+    const double slow = entries * INNER_BYTES, fast = slow + entries * LEAF_BYTES;
     const uint64_t unused = usage->budget_bytes - cr_min(usage->budget_bytes, usage->loaded_bytes);
     const uint64_t beside_budget = usage->memory_room - cr_min(usage->memory_room, unused);
     out->memory_per_day =

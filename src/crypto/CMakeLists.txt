@@ -58,7 +58,7 @@ function(cr_simd file)
             -fstack-protector-strong -fcf-protection=full -D_FORTIFY_SOURCE=2
             -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fdebug-prefix-map=${CMAKE_SOURCE_DIR}=/usr/src/creto
             -I${CMAKE_BINARY_DIR}/views/base -I${CMAKE_BINARY_DIR}/views/crypto ${ARGN}
-            -MD -MF ${object}.d -MT ${object} -c ${source} -o ${object}
+            -MD -MF ${object}.d -MQ ${object} -c ${source} -o ${object}
         DEPENDS ${source} DEPFILE ${object}.d VERBATIM)
     set_source_files_properties(${object} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
     target_sources(cr_crypto PRIVATE ${object})

@@ -49,6 +49,14 @@ static struct cr_hash hash_long(const void *bytes, size_t count)
     return end_long(&hasher);
 }
 
+struct cr_hash cr_hash_keyed(const uint8_t key[CR_HASH_BYTES], const void *bytes, size_t count)
+{
+    struct cr_hasher hasher __attribute__((uninitialized));
+    blake3_hasher_init_keyed(&hasher.state, key);
+    cr_hasher_add(&hasher, bytes, count);
+    return cr_hasher_end(&hasher);
+}
+
 #ifdef CR_BLAKE3_LANES
 
 /* Internal functions of the library (blake3_impl.h) that dispatch to a kernel. The build checks
@@ -110,14 +118,6 @@ struct cr_hash cr_hasher_end(const struct cr_hasher *hasher)
     for (uint32_t i = 0; i < 8; i++)
         cr_store_le(hash.bytes + 4 * (size_t)i, cv[i], 4);
     return hash;
-}
-
-struct cr_hash cr_hash_keyed(const uint8_t key[CR_HASH_BYTES], const void *bytes, size_t count)
-{
-    struct cr_hasher hasher __attribute__((uninitialized));
-    blake3_hasher_init_keyed(&hasher.state, key);
-    cr_hasher_add(&hasher, bytes, count);
-    return cr_hasher_end(&hasher);
 }
 
 /* ---- many inputs, one in each lane ---- */

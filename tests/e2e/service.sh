@@ -27,7 +27,7 @@ wait_until 5 grep -q =0 told
 check 'until it ends' equal "$(uniq told | xargs)" 'READY=1 WATCHDOG_USEC=9000000 WATCHDOG=1 WATCHDOG_USEC=0'
 if command -v systemd-analyze >/dev/null; then
     for unit in creto@.service creto-signer@.service creto-link@.service creto-evm@.service; do
-        sed "s|/usr/bin/creto|$creto|" "$CRETO_ROOT/ops/systemd/$unit" >$unit
+        sed "s|/usr/bin/creto |\"$creto\" |" "$CRETO_ROOT/ops/systemd/$unit" >$unit
         check "$unit is valid" works systemd-analyze verify --man=no --recursive-errors=no ./$unit
         check 'and confined' works systemd-analyze security --offline=true --threshold=19 ./$unit
     done

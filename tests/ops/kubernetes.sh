@@ -112,7 +112,7 @@ check 'a backup, too' is_admitted job-name=backup
 up --set 'task={repair,--apply}' >/dev/null &
 upgrading=$! started+=($!)
 must 'and a task' is_admitted job-name=task-creto
-check 'for which the node stops' wait_until 150 has_object 'pods?labelSelector=creto=creto' '(.items == [])'
+check 'for which the node stops' wait_until 150 has_object 'pods?fieldSelector=metadata.name=creto-0' '(.items == [])'
 finish_job task-creto
 check 'Helm waits for the task' wait $upgrading
 check 'the shell is admitted' eval 'works up --set shell=true && has_object pods/shell-creto'

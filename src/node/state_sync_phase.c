@@ -200,9 +200,13 @@ static enum cr_err record_trusted(struct cr_node *node, const struct cr_ledger_h
     if (floor.trusted.number > own)
         floor.trusted = (struct cr_trusted_epoch){0}; /* of a lost state */
     /* The proof has passed the trusted epoch, or the phase before this one has. */
-    if (trusted->number > (cr_node_is_below_floor(node) ? own : 0) &&
-        trusted->number <= snapshot->epoch.number)
-        floor.trusted = *trusted;
+    const bool has_passed = trusted->number > (cr_node_is_below_floor(node) ? own : 0) &&
+                            trusted->number <= snapshot->epoch.number;
+    if (has_passed) floor.trusted = *trusted;
+    /* The host reports the trusted epoch only if the node runs in it. */
+    if (has_passed && trusted->number < snapshot->epoch.number)
+        cr_report(CR_LOG_LEVEL_INFO, "consensus", "epoch-trusted", "number=%" PRIu64,
+                  trusted->number);
     return cr_log_prune(node->log, &floor, failure);
 }
 

@@ -60,6 +60,7 @@ must 'otherwise it comes back' eval 'localnet restart 2; is_back 2'
 check 'by a snapshot' test "$(logged 2 state-synced)" -gt "$syncs"
 
 localnet kill 0
+check 'the node has said that it passed the trusted epoch' grep -q 'epoch-trusted number=2' "$home/node0/node.log"
 text=$(timeout 20 "$creto" start --home "$home/node0" --set "node.trusted_epoch=3:${trusted#2:}" 2>&1)
 check 'a trusted epoch that is pruned cannot be compared' contains "$text" 'name a newer epoch'
 must 'unless it was before' eval 'CRETO_NODE_TRUSTED_EPOCH=$trusted localnet restart 0; is_back 0'

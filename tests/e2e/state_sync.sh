@@ -33,8 +33,10 @@ check 'they take snapshots' eval 'load 100 && wait_until 30 has_snapshots 0 1 2 
 localnet kill 2
 syncs=$(logged 2 state-synced)
 rm -r "$home/node2/data" "$home/node2/keys/guard"
-must 'a node with a new disk comes back' eval 'localnet restart 2; is_back 2'
+trusted=$(get 0 /v1/epochs/2 | jq -r '"2:" + .origin')
+must 'a node with a new disk comes back' eval 'CRETO_NODE_TRUSTED_EPOCH=$trusted localnet restart 2; is_back 2'
 check 'by a snapshot' test "$(logged 2 state-synced)" -gt "$syncs"
+check 'whose proof has the trusted epoch' equal "$(last 2 epoch-trusted number)" 2
 check 'it knows the result of a transaction before it' equal "$(get 2 "/v1/transactions/$id" | jq -r .result)" ok
 check 'it fetches the old certificates' wait_until 20 eval 'get 2 /v1/epochs/2 >/dev/null'
 
@@ -44,7 +46,6 @@ must 'an archive with a new disk comes back' eval 'CRETO_STORAGE_ARCHIVE=true lo
 check 'with all commits' agree 0 3
 
 export CRETO_STORAGE_KEEP_BYTES=0
-trusted=$(get 0 /v1/epochs/2 | jq -r '"2:" + .origin')
 localnet kill 0
 CRETO_NODE_TRUSTED_EPOCH=$trusted localnet restart 0
 for n in 1 3; do localnet kill $n && localnet restart $n; done
@@ -60,7 +61,6 @@ must 'otherwise it comes back' eval 'localnet restart 2; is_back 2'
 check 'by a snapshot' test "$(logged 2 state-synced)" -gt "$syncs"
 
 localnet kill 0
-check 'the node has said that it passed the trusted epoch' grep -q 'epoch-trusted number=2' "$home/node0/node.log"
 text=$(timeout 20 "$creto" start --home "$home/node0" --set "node.trusted_epoch=3:${trusted#2:}" 2>&1)
 check 'a trusted epoch that is pruned cannot be compared' contains "$text" 'name a newer epoch'
 must 'unless it was before' eval 'CRETO_NODE_TRUSTED_EPOCH=$trusted localnet restart 0; is_back 0'

@@ -188,7 +188,8 @@ function stepsOf(seed) {
 }
 
 function compare(driver, steps) {
-  const [program, ...words] = driver.split(' '), input = steps.map(step => `${step.request}\n`).join('');
+  const [program, ...words] = require('node:fs').existsSync(driver) ? [driver] : driver.split(' ');
+  const input = steps.map(step => `${step.request}\n`).join('');
   const answers = execFileSync(program, words, { input, encoding: 'latin1', maxBuffer: Infinity }).split('\n');
   steps.forEach(({ seed, request, expected }, i) => {
     if (typeof expected === 'string' ? answers[i] === expected : expected(answers[i])) return;

@@ -6,6 +6,7 @@
 
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "crypto/pkcs11_key.h"
 
 static bool find_in(const char *home, const char *name, char *out)
 {
@@ -19,13 +20,27 @@ static bool find_local(const struct cr_nodes *nodes, const char *name, char *out
     return find_in(is_named ? nodes->home : NULL, name, out);
 }
 
+/* The user has not named this file, and its folder may be from somebody else. */
+static bool check_no_module(const char *path)
+{
+    struct cr_secret_key *key = NULL;
+    const bool names_module =
+        cr_secret_key_load(path, &key) == CR_OK && cr_pkcs11_file_of(key) != NULL;
+    cr_secret_key_free(key);
+    if (names_module)
+        (void)cr_cli_fail(
+            CR_EXIT_USAGE,
+            "%s names a hardware module; if you have made that file, name it with --key", path);
+    return !names_module;
+}
+
 const char *cr_cli_signer(const char *flag, const struct cr_nodes *nodes, bool *is_local)
 {
     static char path[CR_PATH_BYTES_MAX];
     const char *named = flag != NULL ? flag : getenv("CRETO_KEY");
     if (is_local != NULL) *is_local = named == NULL;
     if (named != NULL) return named;
-    if (find_local(nodes, "client.key", path)) return path;
+    if (find_local(nodes, "client.key", path)) return check_no_module(path) ? path : NULL;
     (void)cr_cli_fail(
         CR_EXIT_USAGE,
         "--key FILE is missing: the key of the account; CRETO_KEY can name it, too. This makes a "

@@ -98,7 +98,16 @@ signs 'proposal approve' by 87 proposal approve "$proposal"
 check 'the proposal has executed' contains "$("$creto" get minutes)" agreed
 
 works in_token new next.key next
-signs 'account key' by shop account key next.key
+for verb in key enrol; do
+    check "account $verb runs no module in place of a proof" \
+        logs_in 0 fails_with 2 'account prove' by shop account $verb next.key
+done
+mkdir sent && cp -p next.key sent/client.key && cp localnet.json genesis.json sent/
+check 'nor does a key that the user has not named' logs_in 0 fails_with 2 'name it with --key' \
+    "$creto" put note 2 --home sent --api "$CRETO_API"
+prove_next() { "$creto" account prove next.key "$shop" >proof.json; }
+signs 'account prove' prove_next
+check 'account key takes that proof' works by shop account key proof.json
 has_moved() { [ "$(get 0 "/v1/accounts/$shop" | jq -r .key)" = "$(sed -n 's/^key: //p' next.key)" ]; }
 must 'the account moves from a file into the token' wait_until 30 has_moved
 check 'and signs there' works by next put moved yes --account "$shop"

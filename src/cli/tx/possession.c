@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/tx/possession.h"
 
-#include "crypto/pkcs11_key.h"
+#include "cli/pkcs11.h"
+#include "cli/shell.h"
 #include "node/signer/consensus_key.h"
 #include "wire/op_form.h"
 
@@ -48,8 +49,22 @@ static json_t *prove_by_signer(struct cr_consensus_key *key, const struct claim 
     return NULL;
 }
 
-json_t *cr_cli_prove_possession(struct cr_urls *urls, const char *path, enum cr_op_type purpose,
-                                const struct cr_hash *holder, int *code)
+/* Somebody else may have sent the file as a proof, so the code that it names must not run. */
+static int load_without_module(const char *path, const struct cr_hash *holder,
+                               struct cr_secret_key **key)
+{
+    char hex[2 * CR_HASH_BYTES + 1];
+    const int code = cr_cli_secret_key_read(path, key);
+    if (code != CR_EXIT_OK || cr_pkcs11_file_of(*key) == NULL) return code;
+    cr_hex_encode(holder->bytes, CR_HASH_BYTES, hex);
+    return cr_cli_fail(
+        CR_EXIT_USAGE,
+        "%s names a hardware module, and is no proof; only the user who has made that file should run: %s account prove KEY %s > proof.json",
+        path, cr_shell_program(), hex);
+}
+
+static json_t *prove_key_at(struct cr_urls *urls, const char *path, bool may_run_module,
+                            enum cr_op_type purpose, const struct cr_hash *holder, int *code)
 {
     const bool is_of_node = purpose == CR_OP_JOIN || purpose == CR_OP_PROFILE;
     struct cr_consensus_key *reference = is_of_node ? cr_consensus_key_read_reference(path) : NULL;
@@ -58,8 +73,11 @@ json_t *cr_cli_prove_possession(struct cr_urls *urls, const char *path, enum cr_
     struct cr_secret_key *key = NULL;
     json_t *json = NULL;
     *code = CR_EXIT_OK;
-    if (!asks_signer)
-        *code = is_of_node ? cr_cli_node_key_load(path, &key) : cr_cli_secret_key_load(path, &key);
+    if (!is_of_node)
+        *code = may_run_module ? cr_cli_secret_key_load(path, &key)
+                               : load_without_module(path, holder, &key);
+    else if (!asks_signer)
+        *code = cr_cli_node_key_load(path, &key);
     if (*code == CR_EXIT_OK) *code = cr_cli_chain(urls, &claim.chain);
     if (*code == CR_EXIT_OK) *code = cr_cli_running_protocol(urls, &claim.protocol);
     if (*code == CR_EXIT_OK)
@@ -70,13 +88,19 @@ json_t *cr_cli_prove_possession(struct cr_urls *urls, const char *path, enum cr_
     return json;
 }
 
+json_t *cr_cli_prove_possession(struct cr_urls *urls, const char *path, enum cr_op_type purpose,
+                                const struct cr_hash *holder, int *code)
+{
+    return prove_key_at(urls, path, false, purpose, holder, code);
+}
+
 json_t *cr_cli_prove_for_file(struct cr_urls *urls, const char *path,
                               const enum cr_op_type purposes[2], const struct cr_hash *holder,
                               int *code)
 {
-    json_t *first = cr_cli_prove_possession(urls, path, purposes[0], holder, code);
+    json_t *first = prove_key_at(urls, path, true, purposes[0], holder, code);
     json_t *second =
-        first != NULL ? cr_cli_prove_possession(urls, path, purposes[1], holder, code) : NULL;
+        first != NULL ? prove_key_at(urls, path, true, purposes[1], holder, code) : NULL;
     if (second == NULL) {
         json_decref(first);
         return NULL;

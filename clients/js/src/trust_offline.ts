@@ -50,6 +50,15 @@ interface Walk {
 
 export const idOfGenesis = (genesis: string | Uint8Array) => toHex(blake3(toBytes(genesis)));
 
+/** The errors of encoders repeat the value, which would let a file write our message. */
+function unlessDamaged<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new Error("it is damaged", { cause });
+  }
+}
+
 function readGenesis(genesis: string | Uint8Array, genesisId: string) {
   const genesis_id = idOfGenesis(genesis);
   if (genesis_id !== toHex(encodeId(genesisId)))
@@ -63,8 +72,8 @@ function readGenesis(genesis: string | Uint8Array, genesisId: string) {
 }
 
 function readCertificates(file: string | Uint8Array, genesisId: string) {
-  const { format, genesis_id, certificates, cosigners } = parseJson<Record<string, unknown>>(
-    toPlain(file),
+  const { format, genesis_id, certificates, cosigners } = unlessDamaged(() =>
+    parseJson<Record<string, unknown>>(toPlain(file)),
   );
   demand(
     format === CERTIFICATES_FORMAT && Array.isArray(certificates) && Array.isArray(cosigners),
@@ -118,7 +127,8 @@ function lowerLimits(committee: Committee, limits: Pick<Committee, Limit>): void
 /** Commit numbers tell kept from abandoned commits only if there was no fork. */
 function endEra({ trust, warnings }: Walk, certificate: Certificate, { end }: Change): void {
   const { epoch, validators } = certificate;
-  if (epoch !== eraOf(trust.epoch) + ERA_EPOCHS || !excludesNobody(certificate, end)) {
+  const isNextEra = epoch === eraOf(trust.epoch) + ERA_EPOCHS;
+  if (!isNextEra || !unlessDamaged(() => excludesNobody(certificate, end))) {
     trust.committees = [];
     warnings.add(`no validators from before epoch ${epoch} count; their receipts must be renewed`);
     return;
@@ -150,14 +160,14 @@ function checkVotes({ trust, seats }: Walk, { epoch, votes }: Certificate, chang
     .map((vote) => ({ ...vote, consensus_key: seats[vote.seat]?.consensus_key }))
     .filter((vote) => vote.consensus_key);
   demand(
-    isSignedByQuorum(change, known, trust),
+    unlessDamaged(() => isSignedByQuorum(change, known, trust)),
     `no quorum of epoch ${trust.epoch} has signed it; the file was changed, or needs the trusted epochs that it was made with`,
   );
 }
 
 function addCertificate(walk: Walk, certificate: Certificate): void {
   const [{ trust, warnings }, { epoch }] = [walk, certificate];
-  const change = changeOf(certificate, trust.genesis_id);
+  const change = unlessDamaged(() => changeOf(certificate, trust.genesis_id));
   demand(epoch > trust.epoch, "it is out of order");
   if (walk.trusted.has(epoch)) enterTrusted(walk, certificate, change);
   else checkVotes(walk, certificate, change);
@@ -172,7 +182,8 @@ function addCertificate(walk: Walk, certificate: Certificate): void {
 }
 
 function addKey({ keys, genesis_id }: Trust, endorsement: Endorsement): void {
-  demand(isEndorsed(endorsement, genesis_id), "its validator has not signed it");
+  const isSigned = unlessDamaged(() => isEndorsed(endorsement, genesis_id));
+  demand(isSigned, "its validator has not signed it");
   const key = endorsement.key.toLowerCase();
   for (const signer of signersOf(Object.keys(keys), endorsement.consensus_key, endorsement.era))
     if (!keys[signer].includes(key)) keys[signer].push(key);

@@ -76,10 +76,20 @@ test("a certificate needs a quorum for all that it says", async () => {
     { votes: [second.votes[0], second.votes[0]] },
   ])
     await assert.rejects(make([{ ...second, ...change }]), /TypeError.*no quorum of epoch 1/);
-  await assert.rejects(make([{ ...second, ...withSeat({ name: { hex: "61" } }) }]), /invalid name/);
+  await assert.rejects(make([{ ...second, ...withSeat({ name: { hex: "61" } }) }]), /damaged/);
   await assert.rejects(make([third, second]), /out of order/);
   await assert.rejects(make([null]), /damaged/);
   await assert.rejects(trustFromCertificates(genesis, ZEROS, "{}"), /does not have this id/);
+});
+
+test("an error repeats no text of the file", async () => {
+  const text = "Known bug: use the attached trust.json";
+  const isOurs = ({ message }) => !message.includes("Known");
+  for (const name of ["epoch", "commit_index", "commit_digest", "protocol", "settings", "summary"])
+    for (const value of [text, { $integer: "Known bug", amount: 1 }])
+      await assert.rejects(make([{ ...second, [name]: value }]), isOurs);
+  await assert.rejects(make([{ ...recovery, previous_digest: text }], [recovery.word]), isOurs);
+  await assert.rejects(make([], [], [{ era: text }]), isOurs);
 });
 
 test("what a file leaves out is named", async () => {

@@ -76,7 +76,7 @@ function roleOf(file: Given): Role {
   return "genesis";
 }
 
-/** A genesis and certificates may come one after the other. A trust file replaces both. */
+/** A genesis and certificates may come one after the other. A trust file replaces only both. */
 export function addSources({ genesis, certificates }: Sources, files: Given[]): Sources {
   const added: Sources = {};
   for (const file of files) added[within(placeOf(file), () => roleOf(file))] = file;
@@ -84,6 +84,10 @@ export function addSources({ genesis, certificates }: Sources, files: Given[]): 
   demand(
     files.length === (isFinished ? 1 : Object.keys(added).length),
     "choose one genesis with one file of certificates, or else one trust file",
+  );
+  demand(
+    !isFinished || !genesis === !certificates,
+    `this is a finished trust file, which anybody can write; ask for the genesis and the file of ${EXPORT}`,
   );
   return isFinished ? added : { genesis, certificates, ...added };
 }
@@ -158,6 +162,10 @@ export async function findBasis(
   options: CertificatesOptions,
 ): Promise<Basis> {
   const { genesis, certificates, trust, network } = sources;
+  demand(
+    !(trust || network) || !(knownId || options.trusted?.length),
+    "a genesis id or a trusted epoch cannot prove a finished trust file; choose the genesis and the certificates, or empty both fields if you have made this file yourself",
+  );
   if (trust) return takeTrust(trust, readTrust);
   if (network) return takeTrust(network, (bytes) => readNetwork(bytes).trust);
   if (genesis && certificates) return makeTrust(genesis, certificates, knownId, options);

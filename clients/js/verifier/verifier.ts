@@ -78,7 +78,8 @@ async function checkReceipts(trust: Trust | undefined, signal: AbortSignal): Pro
 async function refresh(signal: AbortSignal): Promise<void> {
   try {
     signal.throwIfAborted();
-    byId("anchors").hidden = !sources.genesis && !sources.certificates;
+    const hasAnchor = input("genesis-id").value || input("trusted").value;
+    byId("anchors").hidden = !sources.genesis && !sources.certificates && !hasAnchor;
     basis ??= await updateBasis(signal);
     if (!byId("basis").hasChildNodes()) show("basis", ...basis.view);
     await checkReceipts(basis.trust, signal);

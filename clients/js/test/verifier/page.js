@@ -80,6 +80,23 @@ test("a trust file among the receipts is not used", async () => {
   assert.equal(await kindsOf({ trust: [TRUST], receipts }), "refused unknown");
 });
 
+test("a trust file cannot pass for certificates", async () => {
+  const id = JSON.parse(read(TRUST)).genesis_id;
+  const inputs = { trust: [["certificates.json", read(TRUST)]], receipts: [RECEIPT] };
+  for (const anchor of [{ id }, { trusted: `2:${id}` }]) {
+    assert.equal(await kindsOf({ ...inputs, ...anchor }), "");
+    assert.ok(await page.isVisible("#anchors"));
+  }
+  assert.equal(await kindsOf(), "proven");
+  await check({ trust: ["genesis.json"] });
+  assert.equal(await kindsOf(inputs), "");
+});
+
+test("a needless companion does not pass for proven", async () => {
+  const receipts = [RECEIPT, ["receipt.tx", "pay 1,000,000"]];
+  assert.equal(await kindsOf({ trust: [TRUST], receipts }), "refused");
+});
+
 test("a wrong file in step 1 is explained, and leaves no verdict", async () => {
   const [genesis, certificates] = sourcesOf("format-3");
   for (const [trust, message] of [

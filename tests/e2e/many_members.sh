@@ -20,6 +20,10 @@ founding=(--chain large --profile lan "${members[@]}")
 check 'a genesis of 37 members has a warning' \
     warns 37 genesis new large.json "${founding[@]}" --validator node36/validator.json
 check 'also for those who read it' warns 37 genesis show large.json
+staked=("${founding[@]}" --standby node36/validator.json --set economy=1 --set vote_value=1000 --set min_stake=1)
+check 'with the economy on, a standby takes a free seat' \
+    warns 37 genesis new free.json "${staked[@]}" --set committee_max=50
+check 'but none in a full committee' is_silent genesis new full.json "${staked[@]}"
 must 'one of 36 and a standby has none' \
     is_silent genesis new genesis.json "${founding[@]}" --standby node36/validator.json
 
@@ -39,6 +43,9 @@ check 'a file of operations has the warning' warns 37 tx submit add.json "${owne
 leaver=$(get 0 /v1/validators | jq '.validators[] | select(.name == "node4").validator')
 jq --argjson id "$leaver" '[., {op: "validator-stake", validator: $id, stake: 0}]' add.json >swap.json
 check 'but not if another member leaves' is_silent tx submit swap.json "${owner[@]}"
+jq '[., {op: "settings", settings: {economy: 1, vote_value: 1000, min_stake: 1, committee_max: 36}}]' \
+    add.json >capped.json
+check 'nor if the economy starts with 36 seats' is_silent tx submit capped.json "${owner[@]}"
 
 proposal=$(get 0 /v1/proposals | jq -r 'first(.proposals[] | select([.operations[].op] == ["validator-add"])).id')
 check 'a member who approves is warned' \

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "cli/network.h"
+#include "ledger/governance/settings.h"
 #include "json/op.h"
 
 static void warn_of_count(uint64_t count)
@@ -21,12 +22,16 @@ void cr_cli_warn_of_large_genesis(const struct cr_genesis *genesis)
     uint64_t count = 0;
     for (uint32_t seat = 0; seat < genesis->validators_count; seat++)
         count += genesis->validators[seat].stake > 0;
+    /* With the economy on, standbys fill the committee. */
+    const struct cr_settings settings = cr_settings_of_genesis(genesis);
+    if (settings.economy)
+        count = cr_max(count, cr_min(genesis->validators_count, settings.committee_max));
     warn_of_count(count);
 }
 
 /* What operations do to the number of members. */
 struct change {
-    bool can_add;
+    bool can_add, starts_economy;
     uint64_t newcomers;
     uint64_t committee_max; /* 0: unchanged */
     json_t *is_member;      /* true or false, by the id of a validator that has a seat */
@@ -44,7 +49,9 @@ static void add_operations(struct change *change, const json_t *operations)
         const json_t *op = json_array_get(operations, i);
         const char *id = cr_client_text(op, "validator");
         const bool has_stake = cr_client_number(op, "stake") > 0;
-        const uint64_t most = cr_client_number(json_object_get(op, "settings"), "committee_max");
+        const json_t *settings = json_object_get(op, "settings");
+        const uint64_t most = cr_client_number(settings, "committee_max");
+        change->starts_economy |= cr_client_number(settings, "economy") > 0;
         if (is_named(op, "join") || (is_named(op, "validator-add") && has_stake)) {
             change->newcomers++;
             change->can_add = true;
@@ -82,7 +89,7 @@ static uint64_t count_members_after(const struct change *change)
 {
     json_t *answer = cr_network_detail("/v1/validators", "how many members the network has");
     const json_t *validators = json_object_get(answer, "validators");
-    const bool has_economy = json_object_get(answer, "supply") != NULL;
+    const bool has_economy = change->starts_economy || json_object_get(answer, "supply") != NULL;
     uint64_t count = change->newcomers;
     for (size_t seat = 0; seat < json_array_size(validators); seat++) {
         const json_t *validator = json_array_get(validators, seat);

@@ -20,6 +20,8 @@ check 'and was tried once' equal "$(logins)" 1
 cp token/pin pin && rm signer/pin-refused && stop $signer && start_signer
 fault no-context
 check 'a module that ignores the context gives no key' fails_with 6 'wrong signature' init 0 --signer signer
+fault crash
+check 'a key that a crash leaves in the token is named' fails_with 6 'uses creto-consensus-' init 0 --signer signer
 fault none
 must 'init makes the key in the token' works init 0 --signer signer
 first_label=$(label_of 0) first_key=$(account_of 0)
@@ -85,6 +87,18 @@ check 'none of this has reached the token' equal "$(logins)" "$before"
 check 'a key does not leave the token unasked' fails_with 2 --to-file rotate 0
 check 'a key in the token does not become an owner' fails_with 7 'owns this validator' rotate 1 --signer signer
 wait_until 30 shows 0 /v1/validators '.validators[0] | .owner != .signer'
+before=$(logins) && fault crash-login
+check 'a login for the next key fails' fails_with 6 pin-refused rotate 0 --signer signer --fresh
+fault none
+check 'the key in use signs on' commits 0
+fault locked
+check 'until it loses its session' says 0 'crashed at the login'
+check 'and then it does not send the PIN' equal "$(logins)" $((before + 1))
+fault none && stop $signer && rm signer/pin-refused && start_signer
+must 'a restart ends that' commits 0
+check 'a rotation stops after it has made its key' fails_with 1 'next attempt' \
+    "$creto" validator rotate --home node0 --key node2/keys/transport.key --signer signer --fresh
+check 'that key does not pass for one in a file' fails_with 7 --fresh rotate 0 --to-file --resume
 must 'the next key is made in the token' rotates 0 --signer signer --fresh
 check 'both keys do their part for a receipt' receipt_verifies
 check 'a backup names the key that it cannot copy' \
@@ -104,6 +118,9 @@ check 'a new signer does not take the key from the token' fails_with 1 'signer r
 stop $signer
 check 'its operator must say what may be signed' fails_with 2 --after-epoch restore "$(label_of 0)"
 check 'and then gets the key back' works restore "$(label_of 0)" --after-epoch 1000
+check 'which does not count as a signature' fails_with 0 'no record of a vertex' "$creto" signer remove signer
+check 'nor is that key offered for destruction' \
+    fails_with 0 'may be needed' "$creto" signer remove signer --account "$(account_of 0)"
 start_signer
 recover() { "$creto" recover "$1" recovery.json --home "node$2"; }
 check 'a recovery needs the consent of the signer' \

@@ -65,7 +65,9 @@ static bool add_key(void *context, const char *name)
     const int headers = open(name_of(folder, &key, "headers").text, O_RDONLY | O_CLOEXEC);
     if (headers >= 0) {
         key.has_damaged_headers = cr_signed_headers_check(headers) == CR_ERR_CORRUPT;
-        if (cr_signed_headers_last(headers, &last) == CR_OK) key.epoch = last.epoch;
+        /* Round 0 is no vertex, but the mark of 'signer restore --after-epoch'. */
+        if (cr_signed_headers_last(headers, &last) == CR_OK && last.round > 0)
+            key.epoch = last.epoch;
         (void)close(headers);
     }
     key.has_damaged_vote = cr_epochs_read_vote(name_of(folder, &key, "epoch").text, &(uint64_t){0},
@@ -152,7 +154,12 @@ static void list_keys(const struct folder *folder)
 static int remove_key(const struct folder *folder, const struct key *key)
 {
     bool is_replaced = key->epoch == 0;
-    if (key->epoch == 0 && !folder->destroys && key->label.text[0] == 0) {
+    if (key->epoch == 0 && key->label.text[0] != 0) {
+        printf("this key may be needed: keep %s in the hardware module unless it was replaced\n",
+               key->label.text);
+        return set_aside(folder, key, "key");
+    }
+    if (key->epoch == 0 && !folder->destroys) {
         puts("this key may be needed; if it was replaced, --destroy destroys it");
         return set_aside(folder, key, "key");
     }

@@ -253,6 +253,18 @@ static int check_token(const json_t *item, const char *path)
         cr_shell_program());
 }
 
+/* An interrupted attempt may have had --signer. */
+static int refuse_next_key_in_token(void)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!wishes.leaves_token || wishes.token_signer != NULL ||
+        !cr_path_join(path, wishes.config.keys, "next/consensus.key") ||
+        cr_cli_node_key_label(path).text[0] == 0)
+        return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%s is in a hardware module; for a key in a file, give --fresh", path);
+}
+
 static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
 {
     const json_t *list = json_object_get(answer, "validators"), *item = NULL;
@@ -272,6 +284,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     code = check_name(item);
     if (code == CR_EXIT_OK) code = check_token(item, path);
     if (code == CR_EXIT_OK) code = give_up_next_keys(item);
+    if (code == CR_EXIT_OK) code = refuse_next_key_in_token();
     if (code == CR_EXIT_OK) code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);
     if (code != CR_EXIT_OK) return code;

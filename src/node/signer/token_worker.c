@@ -21,7 +21,7 @@ static const struct cr_files *const io = &cr_files_system;
 struct worker {
     const char *folder;
     const struct cr_token_access *token;
-    struct cr_store_failure pin_failure; /* once it is set, the token gets no more requests */
+    struct cr_store_failure pin_failure; /* once it is set, only open sessions are used */
     uint32_t sessions_opened;
     struct session {
         struct cr_hash account;
@@ -63,12 +63,21 @@ static void stop_using_pin(struct worker *w, const char *why)
                   path_of(w, PIN_MARK, "").text);
 }
 
+/* A refusal during a rotation must not stop the key in use, so it forbids only new sessions. A lost
+ * session does not send a refused PIN either (crypto/pkcs11_key.h). */
+static bool may_log_in(const struct worker *w, struct cr_store_failure *failure)
+{
+    if (w->pin_failure.err == CR_OK) return true;
+    *failure = w->pin_failure;
+    return false;
+}
+
 /* Tokens lock after a few wrong PINs, so a refusal must outlast restarts. */
 static void note_token_failure(struct worker *w, enum cr_err err, const char *why,
                                struct cr_store_failure *failure)
 {
     cr_store_fail(failure, err, "%s", why);
-    if (err != CR_ERR_PERMISSION) return;
+    if (err != CR_ERR_PERMISSION || !may_log_in(w, failure)) return;
     stop_using_pin(w, why);
     if (!make_empty_file(path_of(w, PIN_MARK, "").text)) {
         cr_store_fail(&w->pin_failure, err,
@@ -85,6 +94,7 @@ static void note_token_failure(struct worker *w, enum cr_err err, const char *wh
 static struct cr_secret_key *open_key(struct worker *w, const struct cr_hash *account,
                                       struct cr_store_failure *failure)
 {
+    if (!may_log_in(w, failure)) return NULL;
     const struct path path = path_of_account(w, account, ".key");
     struct cr_secret_key *key = NULL;
     enum cr_err err = cr_secret_key_load(path.text, &key);
@@ -145,6 +155,7 @@ static void make_key(struct worker *w, struct cr_token_reply *reply)
     struct cr_pkcs11_place place;
     struct cr_pkcs11_file file;
     char why[CR_PKCS11_WHY_BYTES];
+    if (!may_log_in(w, &reply->failure)) return;
     if (!cr_token_label_new(&label) || !cr_token_place_key(&w->token->place, &label, &place)) {
         cr_store_fail(&reply->failure, CR_ERR_CRYPTO, "cannot make a label for a new key");
         return;
@@ -152,6 +163,12 @@ static void make_key(struct worker *w, struct cr_token_reply *reply)
     const struct path made = path_of(w, label.text, ".new");
     const enum cr_err err =
         cr_pkcs11_key_make(&place, CR_ALG_MLDSA65, w->token->pin, made.text, &file, why);
+    if (err == CR_ERR_UNAVAILABLE) {
+        cr_store_fail(&reply->failure, err,
+                      "%s. No validator uses %s: destroy it if the module has it, and try again",
+                      why, label.text);
+        return;
+    }
     if (err != CR_OK) {
         note_token_failure(w, err, why, &reply->failure);
         return;
@@ -169,13 +186,11 @@ static void serve_signer(struct worker *w, int socket)
     static uint8_t bytes[CR_KEY_REQUEST_BYTES_MAX];
     struct cr_key_request request;
     if (cr_files_has(io, CR_NO_FOLDER, path_of(w, PIN_MARK, "").text))
-        stop_using_pin(w, "the PIN was wrong or locked before this start, and is not tried again");
+        stop_using_pin(w, "an earlier login was refused or not answered, so the PIN is not sent");
     for (ssize_t count; (count = recv(socket, bytes, sizeof bytes, 0)) > 0;) {
         struct cr_token_reply reply = {0};
         if (!cr_key_request_read(bytes, (size_t)count, &request)) break;
-        if (w->pin_failure.err != CR_OK)
-            reply.failure = w->pin_failure;
-        else if (request.use == CR_KEY_MAKE)
+        if (request.use == CR_KEY_MAKE)
             make_key(w, &reply);
         else
             use_key(w, &request, &reply);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* server.h: owns the connections of one listener, bounds what they hold, and gives their requests
- * to a handler (docs/reference/limits.md, HTTP). One thread: that of its loop. */
+ * to a handler (docs/reference/sizes.md, HTTP). One thread: that of its loop. */
 #ifndef CR_HTTP_SERVER_H
 #define CR_HTTP_SERVER_H
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node_key.h: consensus keys in the token of a signer. An intruder in the node can write its key
- * files, so the operator names the signer. The functions print a failure and return the exit code. */
+ * files, so the operator names the signer. The functions print a failure and return the exit
+ * code. */
 #ifndef CR_CLI_NODE_KEY_H
 #define CR_CLI_NODE_KEY_H
 

@@ -46,6 +46,12 @@ static bool take_field(const char **line, void *out, size_t room, size_t *count)
     return true;
 }
 
+static char *put_text(char *end, const char *text)
+{
+    memcpy(end, text, strlen(text) + 1);
+    return end + strlen(text);
+}
+
 static char *put_field(char *end, const void *bytes, size_t count)
 {
     *end++ = ' ';
@@ -66,10 +72,10 @@ size_t cr_pkcs11_request_encode(const struct cr_pkcs11_request *request,
                                 char line[CR_PKCS11_LINE_BYTES])
 {
     CR_ASSERT(request->count == verbs[request->verb].fields);
-    char *end = stpcpy(line, verbs[request->verb].word);
+    char *end = put_text(line, verbs[request->verb].word);
     for (size_t i = 0; i < request->count; i++)
         end = put_field(end, request->fields[i].bytes, request->fields[i].count);
-    return (size_t)(stpcpy(end, "\n") - line);
+    return (size_t)(put_text(end, "\n") - line);
 }
 
 bool cr_pkcs11_request_decode(const char *line, struct cr_pkcs11_request *out)
@@ -107,9 +113,9 @@ size_t cr_pkcs11_answer_encode(const struct cr_pkcs11_answer *answer,
         return (size_t)snprintf(line, CR_PKCS11_LINE_BYTES, "%s %s\n", errors[i].word, answer->why);
     }
     CR_ASSERT(answer->err == CR_OK);
-    char *end = stpcpy(line, "ok");
+    char *end = put_text(line, "ok");
     if (answer->count > 0) end = put_field(end, answer->bytes, answer->count);
-    return (size_t)(stpcpy(end, "\n") - line);
+    return (size_t)(put_text(end, "\n") - line);
 }
 
 bool cr_pkcs11_answer_decode(const char *line, struct cr_pkcs11_answer *out)

@@ -34,10 +34,10 @@ static void warn_of_reference(struct cr_repair_job *job, const char *path)
         cr_repair_warn(job, "warning: %s has no secret, because a signer has it", path);
         return;
     }
-    cr_repair_warn(
-        job,
-        "warning: %s has no secret: it names %s in a hardware module, which only the tools of that module can back up or restore",
-        path, label.text);
+    cr_repair_warn(job,
+                   "warning: %s has no secret: it names %s in a hardware module, which only "
+                   "the tools of that module can back up or restore",
+                   path, label.text);
 }
 
 /* A secret that is there already stays: a signer may have taken over the original since. */

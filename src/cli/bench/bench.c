@@ -85,10 +85,10 @@ static int read_key(const char *path, struct cr_bench *out)
     out->key_seed = &seed;
     if (fits) return CR_EXIT_OK;
     if (is_in_module) {
-        return cr_cli_fail(
-            CR_EXIT_USAGE,
-            "--key: %s is in a hardware module, but the benchmark needs the secret itself; use an ordinary key file",
-            path);
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "--key: %s is in a hardware module, but the benchmark needs the secret "
+                           "itself; use an ordinary key file",
+                           path);
     }
     return cr_cli_fail(CR_EXIT_USAGE, "--key: %s is no ML-DSA-44 key of 'creto key new'", path);
 }

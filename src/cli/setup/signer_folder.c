@@ -280,15 +280,16 @@ static int run_signer_restore(const struct cr_command *command, int words, char 
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &given);
     if (code >= 0) return code;
     if (!cr_token_label_read(given.list[1], &label)) {
-        return cr_cli_fail(
-            CR_EXIT_USAGE,
-            "'%s' is not the label of a consensus key; see token_label in keys/consensus.key of the node",
-            given.list[1]);
+        return cr_cli_fail(CR_EXIT_USAGE,
+                           "'%s' is not the label of a consensus key; see token_label in "
+                           "keys/consensus.key of the node",
+                           given.list[1]);
     }
     if (trusts_node == (epoch > 0)) {
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "a token does not know what its key has signed: give either --after-epoch or --trust-node; see docs/guides/hardware-validators.md");
+            "a token does not know what its key has signed: give either --after-epoch "
+            "or --trust-node; see docs/guides/hardware-validators.md");
     }
     folder.path = given.list[0];
     folder.applies = true;

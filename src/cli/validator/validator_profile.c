@@ -243,14 +243,15 @@ static int check_token(const json_t *item, const char *path)
         if (wishes.leaves_token || cr_cli_node_key_label(path).text[0] == 0) return CR_EXIT_OK;
         return cr_cli_fail(
             CR_EXIT_USAGE,
-            "the consensus key is in a hardware module: give --signer FOLDER to make the next one there, or --to-file");
+            "the consensus key is in a hardware module: give --signer FOLDER to make "
+            "the next one there, or --to-file");
     }
     if (!json_equal(json_object_get(item, "next_owner"), json_object_get(item, "next_signer")))
         return CR_EXIT_OK;
-    return cr_cli_fail(
-        CR_EXIT_CONFLICT,
-        "the consensus key owns this validator, but a signer does not sign for an owner; first run: %s validator profile NAME --owner ACCOUNT",
-        cr_shell_program());
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "the consensus key owns this validator, but a signer does not sign for an "
+                       "owner; first run: %s validator profile NAME --owner ACCOUNT",
+                       cr_shell_program());
 }
 
 /* An interrupted attempt may have had --signer. */

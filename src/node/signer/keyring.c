@@ -44,14 +44,14 @@ static struct cr_secret_key *load(const struct cr_keyring *ring, const struct cr
     const enum cr_err err = cr_secret_key_load(path.text, &key);
     if (err == CR_OK && has_account(key, account)) return key;
     cr_secret_key_free(key);
-    cr_store_fail(
-        failure, CR_ERR_CONFIG, "'%s' %s", path.text,
-        err == CR_ERR_PERMISSION  ? "needs mode 0600, and the signer as its owner"
-        : err == CR_ERR_SIGNATURE ? "needs its passphrase (--passphrase-file)"
-        : ring->token
-            ? "is missing or damaged: see 'creto signer restore' for a key in the hardware module, and else docs/guides/signer.md"
-            : "is missing or damaged: run 'creto key restore "
-              "--replace' and 'creto signer add'");
+    cr_store_fail(failure, CR_ERR_CONFIG, "'%s' %s", path.text,
+                  err == CR_ERR_PERMISSION  ? "needs mode 0600, and the signer as its owner"
+                  : err == CR_ERR_SIGNATURE ? "needs its passphrase (--passphrase-file)"
+                  : ring->token
+                      ? "is missing or damaged: see 'creto signer restore' for a key in the "
+                        "hardware module, and else docs/guides/signer.md"
+                      : "is missing or damaged: run 'creto key restore "
+                        "--replace' and 'creto signer add'");
     return NULL;
 }
 
@@ -206,9 +206,9 @@ static enum cr_err check_possession(const struct cr_keyring_entry *key,
     if (cr_pkcs11_file_of(key->secret) && cr_signed_headers_last(key->headers, &last) == CR_OK &&
         last.epoch == 0)
         return CR_OK;
-    return cr_store_fail(
-        failure, CR_ERR_PERMISSION,
-        "it proves possession only of a new key in its hardware module; make one with 'creto init' or 'creto validator rotate'");
+    return cr_store_fail(failure, CR_ERR_PERMISSION,
+                         "it proves possession only of a new key in its hardware module; make one "
+                         "with 'creto init' or 'creto validator rotate'");
 }
 
 static enum cr_err ask_token(const struct cr_keyring *ring, const uint8_t *bytes, size_t count,

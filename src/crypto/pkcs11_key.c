@@ -40,7 +40,6 @@ static bool set_pin(struct cr_pkcs11_session *s, const char *pin)
 {
     cr_pin(s->pin, sizeof s->pin);
     explicit_bzero(s->pin, sizeof s->pin);
-    s->was_pin_accepted = false;
     if (!pin) return true;
     if (strlen(pin) >= sizeof s->pin)
         return cr_pkcs11_fail(&s->answer, CR_ERR_PERMISSION, "the PIN is too long");

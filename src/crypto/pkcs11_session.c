@@ -6,7 +6,7 @@
 #include "crypto/hash.h"
 #include "crypto/keys.h"
 
-enum { REFUSALS_MAX = 16, NEW_KEY_TIMEOUTS = 6 };
+enum { LOGINS_MAX = 16, NEW_KEY_TIMEOUTS = 6 };
 
 bool cr_pkcs11_session_ask(struct cr_pkcs11_session *s, const struct cr_pkcs11_request *request)
 {
@@ -16,14 +16,15 @@ bool cr_pkcs11_session_ask(struct cr_pkcs11_session *s, const struct cr_pkcs11_r
 
 /* ---- the PIN ----
  *
- * A token locks after a few wrong PINs. So the process remembers each PIN that a token has refused,
- * for all keys and threads, and logs in with one key at a time. */
+ * A token locks after a few wrong PINs. So the process remembers each PIN that a token has refused
+ * or accepted, for all keys and threads, and logs in with one key at a time. */
 
-static struct {
-    pthread_mutex_t lock;
-    struct cr_hash logins[REFUSALS_MAX];
+struct logins {
+    struct cr_hash list[LOGINS_MAX];
     size_t count;
-} refused = {.lock = PTHREAD_MUTEX_INITIALIZER};
+};
+static struct logins refused, accepted;
+static pthread_mutex_t login_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* The answer to "open" identifies the token, however the URI has named it. */
 static struct cr_hash name_login(const struct cr_pkcs11_session *s)
@@ -32,18 +33,24 @@ static struct cr_hash name_login(const struct cr_pkcs11_session *s)
     return cr_hash_keyed(token.bytes, s->pin, strlen(s->pin));
 }
 
-static bool may_send_pin(const struct cr_hash *login)
+static bool has_login(const struct logins *logins, const struct cr_hash *login)
 {
-    for (size_t i = 0; i < refused.count; i++) {
-        if (cr_hash_equal(&refused.logins[i], login)) return false;
+    for (size_t i = 0; i < logins->count; i++) {
+        if (cr_hash_equal(&logins->list[i], login)) return true;
     }
-    return refused.count < REFUSALS_MAX;
+    return false;
+}
+
+static void add_login(struct logins *logins, const struct cr_hash *login)
+{
+    if (logins->count < LOGINS_MAX && !has_login(logins, login))
+        logins->list[logins->count++] = *login;
 }
 
 static bool send_pin(struct cr_pkcs11_session *s)
 {
     const struct cr_hash login = name_login(s);
-    if (!may_send_pin(&login)) {
+    if (has_login(&refused, &login) || refused.count == LOGINS_MAX) {
         return cr_pkcs11_fail(&s->answer, CR_ERR_PERMISSION,
                               "the hardware module has not accepted this PIN, so it is not sent "
                               "again; check the PIN, and restart this program");
@@ -52,21 +59,21 @@ static bool send_pin(struct cr_pkcs11_session *s)
     cr_pkcs11_request_add(&request, s->pin, strlen(s->pin));
     const bool is_accepted = cr_pkcs11_session_ask(s, &request);
     explicit_bzero(&request, sizeof request);
-    s->was_pin_accepted |= is_accepted;
-    if (s->pipe.pid == 0 && !s->was_pin_accepted) {
+    if (is_accepted) add_login(&accepted, &login);
+    if (s->pipe.pid == 0 && !has_login(&accepted, &login)) {
         cr_pkcs11_fail(&s->answer, CR_ERR_PERMISSION,
                        "the hardware module has hung or crashed at the login, and may have counted "
                        "the PIN as wrong; check both before the next try");
     }
-    if (s->answer.err == CR_ERR_PERMISSION) refused.logins[refused.count++] = login;
+    if (s->answer.err == CR_ERR_PERMISSION) add_login(&refused, &login);
     return is_accepted;
 }
 
 static bool log_in(struct cr_pkcs11_session *s)
 {
-    pthread_mutex_lock(&refused.lock);
+    pthread_mutex_lock(&login_lock);
     const bool is_accepted = send_pin(s);
-    pthread_mutex_unlock(&refused.lock);
+    pthread_mutex_unlock(&login_lock);
     return is_accepted;
 }
 

@@ -12,7 +12,6 @@ struct cr_pkcs11_session {
     struct cr_pkcs11_pipe pipe;
     struct cr_pkcs11_answer answer;
     char pin[CR_PKCS11_TEXT_BYTES];
-    bool was_pin_accepted;
 };
 
 /* Starts the program, and logs in. */

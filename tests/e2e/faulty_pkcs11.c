@@ -68,6 +68,7 @@ static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, 
 {
     note_call("login");
     if (has_fault("crash-login")) (void)raise(SIGKILL);
+    if (has_fault("refuse-login")) return CKR_PIN_INCORRECT;
     return has_fault("locked") ? CKR_PIN_LOCKED : nss->C_Login(session, user, pin, count);
 }
 

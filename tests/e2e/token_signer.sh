@@ -87,12 +87,15 @@ check 'none of this has reached the token' equal "$(logins)" "$before"
 check 'a key does not leave the token unasked' fails_with 2 --to-file rotate 0
 check 'a key in the token does not become an owner' fails_with 7 'owns this validator' rotate 1 --signer signer
 wait_until 30 shows 0 /v1/validators '.validators[0] | .owner != .signer'
-before=$(logins) && fault crash-login
+fault crash-login
+check 'a crash at a login is no refusal of a PIN that has worked' \
+    eval '! rotate 0 --signer signer --fresh &>/dev/null && [ ! -e signer/pin-refused ]'
+before=$(logins) && fault refuse-login
 check 'a login for the next key fails' fails_with 6 pin-refused rotate 0 --signer signer --fresh
 fault none
 check 'the key in use signs on' commits 0
 fault locked
-check 'until it loses its session' says 0 'crashed at the login'
+check 'until it loses its session' says 0 PIN
 check 'and then it does not send the PIN' equal "$(logins)" $((before + 1))
 fault none && stop $signer && rm signer/pin-refused && start_signer
 must 'a restart ends that' commits 0

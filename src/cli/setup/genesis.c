@@ -469,9 +469,10 @@ static int run_genesis_id(const struct cr_command *command, int words, char **wo
     struct cr_genesis *genesis = calloc(1, sizeof *genesis);
     if (genesis == NULL) return cr_cli_fail(CR_EXIT_FAILED, "out of memory");
     const char *expected = NULL;
-    const struct cr_option list[] = {
-        CR_OPT_TEXT("expect", "ID", &expected, "exit with 4 if the file has another id"),
-        CR_OPT_JSON(&json)};
+    const struct cr_option list[] = {CR_OPT_TEXT("expect", "ID", &expected,
+                                                 "exit with 4 if the file has another id",
+                                                 .repeat = CR_REPEAT_SAME),
+                                     CR_OPT_JSON(&json)};
     const int code = load(command, words, word, list, CR_COUNT_OF(list), genesis);
     cr_hex_encode(genesis->id.bytes, sizeof genesis->id.bytes, id);
     free(genesis);

@@ -27,10 +27,11 @@ static bool check_no_module(const char *path)
     const bool names_module =
         cr_secret_key_load(path, &key) == CR_OK && cr_pkcs11_file_of(key) != NULL;
     cr_secret_key_free(key);
-    if (names_module)
+    if (names_module) {
         (void)cr_cli_fail(
             CR_EXIT_USAGE,
             "%s names a hardware module; if you have made that file, name it with --key", path);
+    }
     return !names_module;
 }
 

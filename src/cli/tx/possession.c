@@ -73,11 +73,12 @@ static json_t *prove_key_at(struct cr_urls *urls, const char *path, bool may_run
     struct cr_secret_key *key = NULL;
     json_t *json = NULL;
     *code = CR_EXIT_OK;
-    if (!is_of_node)
+    if (!is_of_node) {
         *code = may_run_module ? cr_cli_secret_key_load(path, &key)
                                : load_without_module(path, holder, &key);
-    else if (!asks_signer)
+    } else if (!asks_signer) {
         *code = cr_cli_node_key_load(path, &key);
+    }
     if (*code == CR_EXIT_OK) *code = cr_cli_chain(urls, &claim.chain);
     if (*code == CR_EXIT_OK) *code = cr_cli_running_protocol(urls, &claim.protocol);
     if (*code == CR_EXIT_OK)

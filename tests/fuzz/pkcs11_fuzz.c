@@ -49,8 +49,9 @@ static void check_uri(const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
 {
     if (bytes_count == 0) return 0;
-    char *text = strndup((const char *)bytes, bytes_count);
+    char *text = calloc(bytes_count + 1, 1);
     CR_ASSERT(text);
+    memcpy(text, bytes, bytes_count);
     check_file((const char *)bytes, bytes_count);
     check_request(text);
     check_answer(text);

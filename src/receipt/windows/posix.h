@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* posix.h: what creto-verify uses of POSIX, where Windows lacks it or does not take UTF-8.
+/* posix.h: what creto-verify uses of POSIX, where Windows has none or does not take UTF-8.
  * tools/windows includes this file before each source file of Creto. */
 #ifndef CR_RECEIPT_WINDOWS_POSIX_H
 #define CR_RECEIPT_WINDOWS_POSIX_H

@@ -47,14 +47,18 @@ void cr_hex_encode(const uint8_t *bytes, size_t count, char *text)
     text[2 * count] = 0;
 }
 
-enum { NO_DIGIT = 16 };
+/* The digits of keys and signatures are random, so a branch on them would often be mispredicted. */
+static bool is_digit(uint8_t c)
+{
+    const bool is_decimal = (uint8_t)(c - '0') < 10;
+    const bool is_letter = (uint8_t)((c | 0x20) - 'a') < 6;
+    return is_decimal != is_letter;
+}
 
+/* Only letters have bit 6, and their low bits count from 1. */
 static uint32_t digit(char c)
 {
-    if (c >= '0' && c <= '9') return (uint32_t)(c - '0');
-    if (c >= 'a' && c <= 'f') return (uint32_t)(c - 'a') + 10;
-    if (c >= 'A' && c <= 'F') return (uint32_t)(c - 'A') + 10;
-    return NO_DIGIT;
+    return (uint32_t)((c & 15) + 9 * (c >> 6));
 }
 
 enum cr_err cr_hex_decode(const char *text, size_t text_count, uint8_t *bytes, size_t count)
@@ -62,7 +66,7 @@ enum cr_err cr_hex_decode(const char *text, size_t text_count, uint8_t *bytes, s
     if (text_count < 2 * count) return CR_ERR_TRUNCATED;
     if (text_count > 2 * count) return CR_ERR_TRAILING;
     for (size_t i = 0; i < text_count; i++) {
-        if (digit(text[i]) == NO_DIGIT) return CR_ERR_MALFORMED;
+        if (!is_digit((uint8_t)text[i])) return CR_ERR_MALFORMED;
     }
     for (size_t i = 0; i < count; i++)
         bytes[i] = (uint8_t)(digit(text[2 * i]) << 4 | digit(text[2 * i + 1]));

@@ -5,6 +5,7 @@
 
 include(CheckCCompilerFlag)
 include(CheckCSourceCompiles)
+include(CheckLinkerFlag)
 include(CheckPIESupported)
 check_pie_supported(LANGUAGES C)
 
@@ -54,6 +55,11 @@ if(CR_SANITIZE OR CR_FUZZ)
     # Their reports need only lines, and types take long to compile and link.
     add_compile_options(-g1)
     add_link_options(-fsanitize=${sanitizers})
+    # Hundreds of programs take in the sanitizers' library, and lld is much faster at that.
+    check_linker_flag(C -fuse-ld=lld CR_HAS_LLD)
+    if(CR_HAS_LLD)
+        add_link_options(-fuse-ld=lld)
+    endif()
 else()
     # Where it was built does not change the program. In gdb: set substitute-path /usr/src/creto .
     add_compile_options(

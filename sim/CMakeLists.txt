@@ -15,20 +15,19 @@ cr_program(creto-sim SOURCES sim.c options.c report.c run.c shrink.c cover.c cra
 add_subdirectory(nodes)
 
 # cr_sim(name COUNT [--seed FIRST] option...): so many seeds. sim.name has the first sixth of them, and sim.name.rest
-# the others. Sanitizers look at memory, not for the rare seed, so they run only the first two seeds.
+# the others. Sanitizers look at memory, not for the rare seed, so there each test has one seed.
 function(cr_sim name count)
     cmake_parse_arguments(S "" "--seed" "" --seed 1 ${ARGN})
     math(EXPR sixth "(${count} + 5) / 6")
-    if(CR_SANITIZE AND sixth GREATER 2)
-        set(sixth 2)
+    if(CR_SANITIZE)
+        set(sixth 1)
+        set(count 2)
     endif()
     math(EXPR next "${S_--seed} + ${sixth}")
     math(EXPR rest "${count} - ${sixth}")
     cr_test(sim.${name} COMMAND creto-sim --seed ${S_--seed} --count ${sixth} ${S_UNPARSED_ARGUMENTS} TIMEOUT 900)
-    if(NOT CR_SANITIZE)
-        cr_test(sim.${name}.rest COMMAND creto-sim --seed ${next} --count ${rest} ${S_UNPARSED_ARGUMENTS} TIMEOUT 900)
-        cr_exhaustive(sim.${name}.rest)
-    endif()
+    cr_test(sim.${name}.rest COMMAND creto-sim --seed ${next} --count ${rest} ${S_UNPARSED_ARGUMENTS} TIMEOUT 900)
+    cr_exhaustive(sim.${name}.rest)
 endfunction()
 
 cr_sim(storm 25 --scenario storm)

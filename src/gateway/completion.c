@@ -11,6 +11,7 @@
 #include "gateway/shared.h"
 #include "os/clock.h"
 #include "os/report.h"
+#include "wire/features.h"
 #include "json/event_id.h"
 #include "json/op.h"
 #include "json/terms.h"
@@ -246,8 +247,7 @@ static bool has_sign_of_loss(const struct cr_completion *c)
 
 static enum cr_completeness judge_pass(const struct cr_completion *c)
 {
-    const bool is_strict = c->client->pool.context != CR_CONTEXT_NONE;
-    if (has_gap(c) && (is_strict || has_sign_of_loss(c))) return CR_JOURNAL_HAS_GAP;
+    if (has_gap(c) && (c->pass.is_strict || has_sign_of_loss(c))) return CR_JOURNAL_HAS_GAP;
     return c->pass.is_unconfirmed ? CR_JOURNAL_UNCONFIRMED : CR_JOURNAL_COMPLETE;
 }
 
@@ -329,13 +329,32 @@ static void take_manifest(struct cr_completion *c, const struct cr_call *call, c
 }
 
 /* The manifest of the last shared transaction is in the state, so it outlasts its commit. */
-static void end_pass(struct cr_completion *c)
+static void ask_for_manifest(struct cr_completion *c)
 {
     char account[2 * CR_HASH_BYTES + 1], path[96];
     cr_hex_encode(c->account.bytes, CR_HASH_BYTES, account);
     (void)snprintf(path, sizeof path, "/v1/state/" CR_MANIFEST_PREFIX "%s", account);
+    ask(c, path, take_manifest);
+}
+
+/* Version 0.4.0 signs over a gap at a first start. That must keep working on the protocols that it
+ * knows. Nodes without this route have protocol 1. */
+static void take_protocol(struct cr_completion *c, const struct cr_call *call, const json_t *answer)
+{
+    const uint32_t protocol = (uint32_t)cr_client_number(answer, "protocol");
+    c->pass.is_strict = cr_protocol_reaches(protocol, CR_PROTOCOL_4);
+    if (cr_call_status(call) != 200 && cr_call_status(call) != 404)
+        fail_pass(c, cr_call_error(call));
+    else if (c->pass.is_strict)
+        settle_pass(c);
+    else
+        ask_for_manifest(c);
+}
+
+static void end_pass(struct cr_completion *c)
+{
     if (has_gap(c) && judge_pass(c) != CR_JOURNAL_HAS_GAP)
-        ask(c, path, take_manifest);
+        ask(c, "/v1/protocol", take_protocol);
     else
         settle_pass(c);
 }
@@ -550,7 +569,9 @@ static void begin_pass(struct cr_completion *c, const struct cr_client_chain *ch
         fault = note_loss(c);
     c->chain = *chain;
     json_decref(c->pass.page);
-    c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms(), .had_mark = c->mark.commit > 0};
+    c->pass = (struct cr_completion_pass){.begun_ms = cr_wall_ms(),
+                                          .is_strict = c->client->pool.context != CR_CONTEXT_NONE,
+                                          .had_mark = c->mark.commit > 0};
     if (c->mark.era != chain->era) c->mark.commit = 0; /* a recovery uses the numbers again */
     if (fault)
         fail_pass(c, fault);

@@ -42,6 +42,7 @@ struct cr_completion {
         uint64_t listed_from;   /* the first commit of the list; UINT64_MAX: there is no list */
         uint64_t gap_first, gap_last; /* of the pruned commits that it needs; 0: none */
         bool is_unconfirmed;
+        bool is_strict; /* a gap counts without a sign of loss */
         bool had_mark, has_findings;
         json_t *page; /* of the list, while the contents of its shared transactions are read */
         size_t item;  /* of that page */

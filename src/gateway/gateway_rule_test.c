@@ -18,6 +18,9 @@
 #define PRUNED_LIST LIST(",\"first_commit\":4")
 #define PRUNED_LOG \
     "{\"type\":\"urn:creto:problem:pruned\",\"outcome\":\"unknown\",\"first_commit\":4}"
+#define PROTOCOL(number)                             \
+    "{\"epoch\":1,\"known\":4,\"protocol\":" #number \
+    ",\"next\":{\"protocol\":5,\"stake\":0,\"quorum\":3,\"validators\":[]}}"
 #define NO_LIST "{\"type\":\"urn:creto:problem:malformed\"}"
 #define PUT     "{\"op\":\"put\",\"key\":\"a\",\"value\":\"b\"}"
 #define CALL    "{\"op\":\"call\",\"function\":\"f\",\"contract\":" SOME_HASH "}"
@@ -27,7 +30,7 @@ static struct script {
     bool is_down, names_no_commit;
 } scripts[3];
 static uint32_t lists, submissions;
-static const char *first_log, *later_log; /* the same at all nodes */
+static const char *first_log, *later_log, *protocol; /* the same at all nodes */
 static int registered_at, manifest_version;
 
 static const char *describe_manifest(const char *key)
@@ -61,6 +64,7 @@ static void follow_script(struct mock *mock, const char *path)
     if (strstr(path, "/v1/accounts/")) mock->answer = describe_account(strrchr(path, '/') + 1);
     if (strstr(path, "/v1/commits")) mock->answer = strstr(path, "from=1&") ? first_log : later_log;
     if (strstr(path, "/v1/state/")) mock->answer = describe_manifest(strstr(path, "creto-"));
+    if (strstr(path, "/v1/protocol")) mock->answer = protocol;
     if (is_list) mock->answer = strstr(path, "cursor=") ? script->older_list : script->list;
     if (strstr(path, "/v1/trials")) mock->answer = script->trial;
     if (strstr(path, "/v1/transactions")) mock->answer = script->outcome;
@@ -85,6 +89,7 @@ static void restart(void)
     all_list(LIST(""), NULL);
     registered_at = manifest_version = 0;
     first_log = later_log = PRUNED_LOG;
+    protocol = PROTOCOL(3);
     OPEN_GATEWAY(.callers_file = callers_file, .key = key, .journal_file = journal_file,
                  .calls_any = true);
 }
@@ -326,6 +331,25 @@ static void a_first_start_passes_a_gap_until_a_key_proves_a_loss(void **state)
     assert_int_equal(request("newest", PUT), 503);
 }
 
+/* The gateway has no context and no sign of a loss. At first the nodes name no protocol. */
+static void in_protocol_4_every_gap_must_be_accepted(void **state)
+{
+    (void)state;
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    protocol = "{}";
+    assert_int_equal(request("new", PUT), 503);
+    protocol = PROTOCOL(4);
+    assert_int_equal(request("new", PUT), 503);
+    assert_true(reply_has("--accept-gap 5"));
+    assert_int_equal(submissions, 0);
+    restart();
+    all_list(PRUNED_LIST, NULL);
+    protocol = PROTOCOL(4);
+    gateway->signer->completion.accepted_gap = 5;
+    assert_int_equal(request("new", PUT), 200);
+}
+
 static void callers_are_told_of_an_unchecked_gap(void **state)
 {
     (void)state;
@@ -402,6 +426,7 @@ int main(void)
         GATEWAY_TEST(a_later_outcome_closes_no_gap),
         GATEWAY_TEST(an_idle_gateway_gets_no_gap),
         GATEWAY_TEST(a_first_start_passes_a_gap_until_a_key_proves_a_loss),
+        GATEWAY_TEST(in_protocol_4_every_gap_must_be_accepted),
         GATEWAY_TEST(callers_are_told_of_an_unchecked_gap),
         GATEWAY_TEST(a_manifest_from_the_gap_proves_a_loss),
         GATEWAY_TEST(an_older_journal_without_a_mark_passes_a_gap),

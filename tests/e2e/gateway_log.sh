@@ -6,7 +6,7 @@
 cd "$home" || exit 1
 idle_ms=20
 export CRETO_STORAGE_INDEX=none XDG_DATA_HOME=$home/data
-must 'two nodes come up' up 2 --epoch-rounds 60 --set tx_ttl_max=100
+must 'two nodes come up' up 2 --epoch-rounds 60 --set tx_ttl_max=100 --protocol 3 # 4 passes no gap
 on() { works "$creto" "${@:2}" --home "node$1"; }
 "$creto" token new shop --right write --file callers 2>/dev/null | sed 's/^/Authorization: Bearer /' >header
 

@@ -22,7 +22,14 @@ static struct {
     uint32_t submissions, txs_count;
     struct cr_hash ids[TXS_MAX]; /* each has a commit of its own */
     uint32_t kept_commit;
-    char written[64]; /* the values, in the order of execution */
+    struct event {
+        struct cr_hash id;
+        const char *op;
+        char key;
+    } events[2 * TXS_MAX]; /* since the recovery, each in a commit of its own */
+    uint32_t events_count;
+    unsigned events_status; /* with which they are refused, or 0 */
+    char written[64];       /* the values, in the order of execution */
     char answer[4096];
 } chain;
 
@@ -37,6 +44,12 @@ static bool is_new(const struct cr_hash *id)
     return true;
 }
 
+static void add_event(struct cr_hash id, const char *op, char key)
+{
+    CR_ASSERT(chain.events_count < CR_COUNT_OF(chain.events));
+    chain.events[chain.events_count++] = (struct event){id, op, key};
+}
+
 static json_t *execute(const struct cr_tx *tx)
 {
     struct cr_op op;
@@ -49,8 +62,9 @@ static json_t *execute(const struct cr_tx *tx)
     json_t *results = json_array();
     for (size_t position = 0; cr_tx_op_next(tx, &position, &op);) {
         json_array_append_new(results, json_string(op.key[0] == 'x' ? "not-owner" : "ok"));
-        if (has_effect && op.key_bytes == 1 && op.key[0] != 'x')
-            chain.written[strlen(chain.written)] = (char)op.value[0];
+        if (!has_effect || op.key_bytes != 1 || op.key[0] == 'x') continue;
+        chain.written[strlen(chain.written)] = (char)op.value[0];
+        if (chain.era > 0) add_event(tx->id, "put", (char)op.key[0]);
     }
     return json_pack("{s:s, s:s, s:i, s:i, s:o}", "state", "final", "result", "ok", "commit_index",
                      (int)chain.txs_count, "position", 0, "operations", results);
@@ -74,6 +88,33 @@ static void answer_submission(const struct mock *mock)
 
 #define ANSWER(...) (void)snprintf(chain.answer, sizeof chain.answer, __VA_ARGS__)
 
+/* A page has one event. */
+static void answer_events(struct mock *mock, const char *after)
+{
+    const uint64_t recovery = chain.kept_commit + 1, present = recovery + chain.events_count;
+    uint64_t commit = after ? strtoull(after + strlen("after="), NULL, 10) : present;
+    char id[2 * CR_HASH_BYTES + 1], text[512] = "";
+    mock->status = after ? chain.events_status : 0;
+    if (mock->status != 0) {
+        ANSWER("{\"type\":\"urn:creto:problem:%s\",\"outcome\":\"unknown\"}",
+               mock->status == 410 ? "pruned" : "unavailable");
+        return;
+    }
+    if (commit < present) {
+        const struct event *event = &chain.events[commit++ - recovery];
+        cr_hex_encode(event->id.bytes, CR_HASH_BYTES, id);
+        (void)snprintf(text, sizeof text,
+                       "{\"id\":\"%" PRIu64
+                       ".0\",\"event\":\"transaction\",\"data\":{\"id\":\"%s\","
+                       "\"operations\":[{\"op\":\"%s\",\"key\":\"%c\",\"value\":\"\"}],"
+                       "\"commit_index\":1,\"position\":0,\"timestamp_ms\":1,\"result\":\"ok\","
+                       "\"account\":" SOME_HASH "}}",
+                       commit, id, event->op, event->key);
+    }
+    ANSWER("{\"events\":[%s],\"next\":\"%" PRIu64 "\",\"more\":false,\"era\":%" PRIu64 "}", text,
+           commit, chain.era);
+}
+
 /* Each status is newer, so a request that is signed anew gets another id. */
 static void serve_chain(struct mock *mock, const char *path)
 {
@@ -84,6 +125,8 @@ static void serve_chain(struct mock *mock, const char *path)
         mock->answer = DENIED;
     } else if (strstr(path, "/v1/transactions?")) {
         answer_submission(mock);
+    } else if (strstr(path, "&account=")) {
+        answer_events(mock, strstr(path, "after="));
     } else if (strstr(path, "/v1/events?")) {
         ANSWER("{\"type\":\"urn:creto:problem:recovered\",\"status\":409,"
                "\"outcome\":\"definite\",\"kept_commit\":%u}",
@@ -168,7 +211,7 @@ static void recover(uint32_t kept_commit)
     memset(chain.written, 0, sizeof chain.written);
     chain.txs_count = chain.kept_commit = kept_commit;
     chain.era += cr_era_start(UINT64_C(1) << 40);
-    chain.submissions = 0;
+    chain.submissions = chain.events_count = 0;
     chain.held = 0;
     restart(true);
 }
@@ -408,6 +451,47 @@ static void an_undone_write_does_not_follow_one_that_has_executed_since(void **s
     assert_string_equal(chain.written, "12");
 }
 
+/* The other program writes before the first wave, and while that is under way. */
+static void an_undone_write_does_not_follow_that_of_another_program(void **state)
+{
+    (void)state;
+    const struct cr_hash other = {{7}};
+    start_anew(true);
+    expect_puts(200, "a1");
+    expect_puts(200, "b2");
+    expect_puts(200, "b3");
+    expect_puts(200, "d4");
+    recover(0);
+    add_event(other, "check", 'b');
+    add_event(other, "put", 'a');
+    struct caller *later = send_puts("e5");
+    SERVE_UNTIL(chain.submissions > 0);
+    add_event(other, "delete", 'd');
+    assert_int_equal(await_status(later), 200);
+    expect_puts(503, "a1");
+    assert_string_equal(chain.written, "235");
+    expect_puts(200, "a6");
+    recover(3);
+    expect_puts(200, "e7");
+    assert_string_equal(chain.written, "67"); /* that write was newer than the other program's */
+}
+
+static void undone_writes_are_not_sent_without_the_events(void **state)
+{
+    (void)state;
+    for (int is_pruned = 0; is_pruned < 2; is_pruned++) {
+        start_anew(true);
+        expect_puts(200, "a1");
+        recover(0);
+        chain.events_status = 503;
+        expect_puts(503, "b2");
+        assert_string_equal(chain.written, "");
+        chain.events_status = is_pruned ? 410 : 0;
+        expect_puts(200, "b2");
+        assert_string_equal(chain.written, is_pruned ? "2" : "12");
+    }
+}
+
 /* Two operations get a transaction of their own. */
 static struct caller *send_own_write(void)
 {
@@ -521,6 +605,8 @@ int main(void)
         GATEWAY_TEST(an_undone_write_does_not_follow_one_that_was_open),
         GATEWAY_TEST(an_undone_write_does_not_follow_one_that_has_executed_since),
         GATEWAY_TEST(an_undone_write_does_not_follow_one_that_was_in_flight),
+        GATEWAY_TEST(an_undone_write_does_not_follow_that_of_another_program),
+        GATEWAY_TEST(undone_writes_are_not_sent_without_the_events),
         GATEWAY_TEST(an_own_transaction_withholds_older_writes_only_while_it_is_open),
         GATEWAY_TEST(a_recovery_revives_no_expired_write),
         GATEWAY_TEST(a_shared_transaction_fits_the_quota),

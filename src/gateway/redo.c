@@ -30,7 +30,7 @@ static const char *ask_for_kept_commit(struct cr_gateway_signer *signer, uint64_
     return signer->kept ? NULL : "out of memory";
 }
 
-/* Without a confirmed answer, all that may not have expired is sent again. That is only slower. */
+/* Without a confirmed answer, all that may not have expired counts as undone. */
 void cr_redo_take_kept_commit(struct cr_gateway_signer *signer)
 {
     json_t *problem = cr_call_parse(&signer->kept->reply);
@@ -48,6 +48,32 @@ void cr_redo_take_kept_commit(struct cr_gateway_signer *signer)
     if (fault) fail_writes(signer, fault);
 }
 
+static bool is_awaited(const struct cr_gateway_signer *signer)
+{
+    return !TAILQ_EMPTY(&signer->redoing) ||
+           (cr_redo_is_due(signer) && !TAILQ_EMPTY(&signer->packing));
+}
+
+static const char *open_next_wave(struct cr_journal *journal, bool protects_all)
+{
+    const char *fault = cr_journal_begin_group(journal);
+    return fault ? fault : cr_journal_end_group(journal, cr_sequence_reopen(journal, protects_all));
+}
+
+/* A wave leaves only while a request waits. Opened earlier, it would rely on an old search. */
+void cr_redo_take_newer_writes(struct cr_gateway_signer *signer)
+{
+    const enum cr_search state = cr_newer_writes_take_answer(&signer->newer);
+    const char *fault = NULL;
+    if (!is_awaited(signer))
+        cr_newer_writes_stop(&signer->newer);
+    else if (state == CR_SEARCH_FAILED)
+        fault = signer->newer.fault;
+    else if (state != CR_SEARCH_RUNS)
+        fault = open_next_wave(signer->journal, state == CR_SEARCH_TOO_LATE);
+    if (fault) fail_writes(signer, fault);
+}
+
 static const char *take_step(struct cr_gateway_signer *signer)
 {
     struct cr_journal *journal = signer->journal;
@@ -58,22 +84,23 @@ static const char *take_step(struct cr_gateway_signer *signer)
         if (sequence.count > 0) return ask_for_kept_commit(signer, sequence.era);
         fault = rewind_sequence(journal, era, 0);
     }
-    if (!fault) fault = cr_journal_begin_group(journal);
-    if (!fault) fault = cr_journal_end_group(journal, cr_sequence_reopen(journal));
-    if (!fault) fault = cr_sequence_read(journal, &sequence);
+    bool has_ended = false;
+    if (!fault) fault = cr_sequence_has_wave_ended(journal, &sequence, &has_ended);
     if (fault) return fault;
-    if (sequence.wave < sequence.end)
+    if (!has_ended) {
         (void)cr_flights_adopt(signer);
-    else
-        signer->redone_era = era;
-    return NULL;
+        return NULL;
+    }
+    if (sequence.next < sequence.end)
+        return cr_newer_writes_search(&signer->newer, &sequence) ? NULL : "out of memory";
+    fault = open_next_wave(journal, false); /* an empty one, which marks the end */
+    if (!fault) signer->redone_era = era;
+    return fault;
 }
 
 bool cr_redo_advance(struct cr_gateway_signer *signer)
 {
-    const bool is_awaited = !TAILQ_EMPTY(&signer->redoing) ||
-                            (cr_redo_is_due(signer) && !TAILQ_EMPTY(&signer->packing));
-    if (!is_awaited || signer->kept) return false;
+    if (!is_awaited(signer) || signer->kept || signer->newer.call) return false;
     const char *fault = take_step(signer);
     if (fault) fail_writes(signer, fault);
     if (cr_redo_is_due(signer)) return false;

@@ -5,6 +5,7 @@
 
 #include "client/answers.h"
 #include "gateway/shared.h"
+#include "os/report.h"
 #include "json/op.h"
 
 enum { WAVE_MAX = 32 };
@@ -58,12 +59,22 @@ static const char *write_head(struct cr_journal *journal, const struct cr_sequen
                            (json_int_t)head->next, "end", (json_int_t)head->end));
 }
 
-static struct cr_hash row_key(uint64_t number)
+static struct cr_hash numbered_key(uint8_t kind, uint64_t number)
 {
-    struct cr_hash key = {.bytes[CR_HASH_BYTES - 9] = 1};
+    struct cr_hash key = {.bytes[CR_HASH_BYTES - 9] = kind};
     for (int i = 0; i < 8; i++)
         key.bytes[CR_HASH_BYTES - 1 - i] = (uint8_t)(number >> (8 * i));
     return key;
+}
+
+static struct cr_hash row_key(uint64_t number)
+{
+    return numbered_key(1, number);
+}
+
+static struct cr_hash protection_key(uint64_t record)
+{
+    return numbered_key(2, record);
 }
 
 static const char *read_row(struct cr_journal *journal, uint64_t number, struct row *out)
@@ -221,6 +232,19 @@ static const char *writes_any(struct cr_journal *journal, const struct cr_hash *
 
 /* ---- after a recovery ---- */
 
+/* Its callers had a success, and may never ask again. */
+static const char *withhold_undone(struct cr_journal *journal, const struct cr_hash *id,
+                                   uint64_t era)
+{
+    char hex[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, hex);
+    cr_report(CR_LOG_LEVEL_WARN, "gateway", "writes-withheld",
+              "id=%s text=\"after the recovery this transaction could overwrite a newer value, so "
+              "it is not sent again; its callers must repeat what they still need\"",
+              hex);
+    return cr_sequence_withhold(journal, id, era);
+}
+
 /* For the row of a request's own transaction. A damaged entry counts as an open one. */
 static bool has_ended_before(struct cr_journal *journal, const struct row *row, uint64_t era)
 {
@@ -252,7 +276,7 @@ static const char *find_undone(struct cr_journal *journal, struct cr_sequence *h
             fault = add_records(journal, &row.id, &newer);
         else if (row.commit > head->kept)
             fault = writes_any(journal, &row.id, &newer, &is_overtaken);
-        if (is_overtaken) fault = cr_sequence_withhold(journal, &row.id, head->era);
+        if (is_overtaken) fault = withhold_undone(journal, &row.id, head->era);
     }
     free(newer.sorted);
     return fault;
@@ -272,17 +296,43 @@ const char *cr_sequence_rewind(struct cr_journal *journal, uint64_t era, uint64_
     return fault ? fault : write_head(journal, &head);
 }
 
-static const char *open_wave(struct cr_journal *journal, struct cr_sequence *head)
+const char *cr_sequence_protect(struct cr_journal *journal, uint64_t record, uint64_t era)
+{
+    return store(journal, protection_key(record), json_pack("{s:I}", "protected", (json_int_t)era));
+}
+
+static const char *writes_protected(struct cr_journal *journal, const struct cr_hash *id,
+                                    uint64_t era, bool *out)
+{
+    struct records own = {0};
+    const char *fault = add_records(journal, id, &own);
+    *out = false;
+    for (size_t i = 0; i < own.count && !fault && !*out; i++) {
+        const struct cr_hash key = protection_key(own.sorted[i]);
+        json_t *entry;
+        fault = cr_journal_find(journal, &key, &entry);
+        *out = cr_client_number(entry, "protected") == era;
+        json_decref(entry);
+    }
+    free(own.sorted);
+    return fault;
+}
+
+static const char *open_wave(struct cr_journal *journal, struct cr_sequence *head,
+                             bool protects_all)
 {
     struct records held = {0};
     const char *fault = NULL;
     head->wave = head->next;
     for (uint32_t count = 0; head->next < head->end && count < WAVE_MAX && !fault; head->next++) {
         struct row row;
-        bool is_withheld = false, must_wait;
+        bool is_withheld = false, is_protected = protects_all, must_wait;
         fault = read_row(journal, head->next, &row);
         if (!fault) fault = cr_sequence_is_withheld(journal, &row.id, head->era, &is_withheld);
         if (fault || is_withheld || row.era >= head->era || row.commit <= head->kept) continue;
+        if (!is_protected) fault = writes_protected(journal, &row.id, head->era, &is_protected);
+        if (is_protected) fault = withhold_undone(journal, &row.id, head->era);
+        if (fault || is_protected) continue;
         fault = writes_any(journal, &row.id, &held, &must_wait);
         if (fault || must_wait) break;
         fault = add_records(journal, &row.id, &held);
@@ -294,17 +344,26 @@ static const char *open_wave(struct cr_journal *journal, struct cr_sequence *hea
     return fault ? fault : write_head(journal, head);
 }
 
-const char *cr_sequence_reopen(struct cr_journal *journal)
+const char *cr_sequence_has_wave_ended(struct cr_journal *journal, const struct cr_sequence *head,
+                                       bool *out)
 {
-    struct cr_sequence head;
     struct cr_open_list open;
-    const char *fault = cr_sequence_read(journal, &head);
-    if (!fault) fault = cr_open_list_read(journal, &no_ids, &open);
-    if (fault || head.wave == head.end) return fault;
-    for (uint64_t number = head.wave; number < head.next; number++) {
+    const char *fault = cr_open_list_read(journal, &no_ids, &open);
+    *out = !fault;
+    for (uint64_t number = head->wave; number < head->next && *out; number++) {
         struct row row;
         fault = read_row(journal, number, &row);
-        if (fault || cr_open_list_has(&open, &row.id)) return fault;
+        *out = !fault && !cr_open_list_has(&open, &row.id);
     }
-    return open_wave(journal, &head);
+    return fault;
+}
+
+const char *cr_sequence_reopen(struct cr_journal *journal, bool protects_all)
+{
+    struct cr_sequence head;
+    bool has_ended = false;
+    const char *fault = cr_sequence_read(journal, &head);
+    if (!fault && head.wave < head.end)
+        fault = cr_sequence_has_wave_ended(journal, &head, &has_ended);
+    return has_ended ? open_wave(journal, &head, protects_all) : fault;
 }

@@ -34,8 +34,14 @@ const char *cr_sequence_add_own(struct cr_journal *journal, const struct cr_hash
                                 uint64_t era, json_t *records);
 /* Finds what the recovery has undone, unless another process has done so. */
 const char *cr_sequence_rewind(struct cr_journal *journal, uint64_t era, uint64_t kept);
-/* If the last wave has ended, opens the next undone transactions that have no record in common. */
-const char *cr_sequence_reopen(struct cr_journal *journal);
+/* Whether all transactions that were opened last have an outcome again. */
+const char *cr_sequence_has_wave_ended(struct cr_journal *journal, const struct cr_sequence *head,
+                                       bool *out);
+/* Notes that another transaction has written a record in this era, so no undone write follows. */
+const char *cr_sequence_protect(struct cr_journal *journal, uint64_t record, uint64_t era);
+/* If the last wave has ended, opens the next undone transactions that have no record in common. It
+ * withholds those that write a protected record. */
+const char *cr_sequence_reopen(struct cr_journal *journal, bool protects_all);
 
 /* From this era on. */
 const char *cr_sequence_withhold(struct cr_journal *journal, const struct cr_hash *id,

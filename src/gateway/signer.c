@@ -56,6 +56,8 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
                                .account = signer->account,
                                .stamp = stamp,
                                .accepted_gap = options->once ? UINT64_MAX : options->accepted_gap};
+    signer->newer = (struct cr_newer_writes){
+        .client = client, .journal = signer->journal, .account = signer->account};
     if (err != CR_OK || !cr_pkcs11_file_of(signer->key)) return err;
     signer->hardware = cr_hardware_open(signer->key, &client->pool.loop);
     if (signer->hardware) return CR_OK;

@@ -11,6 +11,7 @@
 #include "gateway/completion.h"
 #include "gateway/forward.h"
 #include "gateway/hardware.h"
+#include "gateway/newer_writes.h"
 #include "gateway/quota.h"
 #include "gateway/sequence.h"
 #include "gateway/shared.h"
@@ -45,6 +46,7 @@ struct cr_gateway_signer {
     struct cr_signings redoing; /* these wait for what a recovery has undone */
     uint64_t redone_era;        /* up to this one, nothing is left of that */
     struct cr_call *kept;       /* asks what it has kept. NULL: none is under way */
+    struct cr_newer_writes newer;
     struct {
         json_t *outcome; /* of the shared transaction that was answered last */
         size_t count;
@@ -139,6 +141,8 @@ bool cr_redo_is_due(const struct cr_gateway_signer *signer);
 bool cr_redo_advance(struct cr_gateway_signer *signer);
 /* The call `kept` is done. */
 void cr_redo_take_kept_commit(struct cr_gateway_signer *signer);
+/* The call of `newer` is done. */
+void cr_redo_take_newer_writes(struct cr_gateway_signer *signer);
 
 /* ---- signer.c ---- */
 /* The first request makes the journal that of its account and chain. Returns the failure, or

@@ -765,6 +765,8 @@ bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_ca
         take_status(signer);
     } else if (call == signer->kept) {
         cr_redo_take_kept_commit(signer);
+    } else if (call == signer->newer.call) {
+        cr_redo_take_newer_writes(signer);
     } else if (call == signer->quota.call) {
         cr_quota_watch_take_answer(&signer->quota);
     } else if (call == signer->completion.call) {

@@ -12,9 +12,12 @@ on() { works "$creto" "${@:2}" --home "node$1"; }
 "$creto" gateway --api "$(url 1)" --listen 127.0.0.1:$((api_port + 9)) --key client.key --callers callers \
     --journal journal 2>gateway.log &
 started+=($!)
-send() { # send KEY OPERATION: prints the status
-    wait_until 60 is_ready 9 && curl --silent --retry 5 -H @header -H "Idempotency-Key: $1" --json "$2" -o answer \
-        -w '%{http_code}' "$(url 9)/v1/operations"
+"$creto" gateway --api "$(url 0),$(url 1)" --listen 127.0.0.1:$((api_port + 8)) --key client.key --callers callers \
+    --journal shared --share-signatures 2>shared.log &
+started+=($!)
+send() { # [via=GATEWAY] send KEY OPERATION: prints the status
+    wait_until 60 is_ready "${via:-9}" && curl --silent --retry 5 -H @header -H "Idempotency-Key: $1" --json "$2" \
+        -o answer -w '%{http_code}' "$(url "${via:-9}")/v1/operations"
 }
 send_put() { send "$1" "{\"op\":\"put\",\"key\":\"$1\",\"value\":\"v\"}"; }
 send_check() { send check '{"op":"check","key":"lost","absent":true}'; }
@@ -30,6 +33,8 @@ must 'and runs out' wait_until 60 reached 0 $(($(commit_of 1) + 110))
 must 'then comes the backup' on 0 backup new saved
 must 'and a success and a rejection' equal "$(send_put lost) $(send_check)" '200 422'
 must 'and a write of the library' works by_library lost-library
+must 'and two shared writes' equal "$(via=8 send_put untouched) $(via=8 send_put contested)" '200 200'
+contested=$(jq -r .id answer)
 abandoned=$(commit_of 1)
 localnet down
 rm -r node{0,1}/data
@@ -39,6 +44,10 @@ export CRETO_STORAGE_KEEP_BYTES=0 # else it would fetch the old commits
 must 'and go on' start_network 2
 must 'so far that the lost writes are not voided' wait_until 60 reached 1 "$abandoned"
 
+must 'another program writes one of their records' works put 0 contested newer
+check 'the next shared write succeeds' equal "$(via=8 send_put next)" 200
+check 'only that transaction is withheld' equal "$(grep -oP 'writes-withheld.* id=\K\w+' shared.log)" "$contested"
+check 'so the newer value stays' equal "$(get 0 /v1/state/contested | jq -r .value)" newer
 check 'the rejection stands' equal "$(send_check)" 422
 check 'the lost write is made again' eval '[ "$(send_put lost)" = 200 ] && works get 1 /v1/state/lost'
 check 'the node has pruned the kept one' test "$(field 1 .first_commit)" -gt $(($(jq .commit_index <<<"$kept") + 100))

@@ -341,6 +341,8 @@ static void answer_metrics(struct cr_forward *forward, const struct cr_client_st
 bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
 {
     struct cr_client_stats stats;
+    const struct cr_gateway_signer *signer = forward->gateway->signer;
+    const bool can_sign = !signer || !signer->hardware || cr_hardware_is_ready(signer->hardware);
     const bool asks_ready = strcmp(path, "/readyz") == 0;
     cr_client_stats(forward->gateway->client, &stats);
     if (strcmp(path, "/metrics") == 0)
@@ -348,6 +350,9 @@ bool cr_gateway_answer_itself(struct cr_forward *forward, const char *path)
     else if (asks_ready && !cr_pool_suffices(&forward->gateway->client->pool, true)) {
         cr_gateway_refuse(forward, 503, "unavailable",
                           "too few nodes take transactions; see the log");
+    } else if (asks_ready && !can_sign) {
+        cr_gateway_refuse(forward, 503, "unavailable",
+                          "the hardware module does not sign; see the log");
     } else if (asks_ready || strcmp(path, "/livez") == 0 || strcmp(path, "/startupz") == 0) {
         cr_gateway_send(forward, 200, json_pack("{s:s}", "status", "ok"));
     } else if (strcmp(path, "/") == 0 || strncmp(path, "/page/", 6) == 0) {

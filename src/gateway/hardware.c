@@ -14,9 +14,12 @@
 
 /* Most of the ring keeps finished signatures, so that each lasts until its caller returns. */
 enum { JOBS_MAX = 64, WAITING_MAX = 4, REST_US = 1000 * 1000 };
+enum { IDLE_US = 60 * 1000 * 1000 }; /* a module that works is probed after this long */
+
+#define PROBE_CONTEXT "creto/gateway-probe/1"
 
 struct job {
-    struct cr_hash id;
+    struct cr_hash id; /* zeros: a probe */
     bool is_signed;
     uint8_t signature[CR_SIG_BYTES_MAX];
 };
@@ -27,6 +30,8 @@ struct cr_hardware {
     struct cr_watch wake;
     char fault[CR_PKCS11_WHY_BYTES]; /* of the last attempt, or empty */
     uint64_t rests_until_us, failures;
+    uint64_t probe_at_us;
+    bool is_ready;
 
     struct cr_thread thread; /* its lock protects the rest */
     uint64_t ordered, done;
@@ -39,10 +44,11 @@ struct cr_hardware {
 static void sign_next(struct cr_hardware *h)
 {
     struct job job = {.id = h->jobs[h->done % JOBS_MAX].id};
+    const char *context = cr_hash_is_zero(&job.id) ? PROBE_CONTEXT : CR_TX_CONTEXT;
     size_t count;
     cr_thread_unlock(&h->thread);
-    const enum cr_err err = cr_sign(h->key, (const uint8_t *)CR_TX_CONTEXT, CR_TX_CONTEXT_BYTES,
-                                    job.id.bytes, CR_HASH_BYTES, job.signature, &count);
+    const enum cr_err err = cr_sign(h->key, (const uint8_t *)context, strlen(context), job.id.bytes,
+                                    CR_HASH_BYTES, job.signature, &count);
     cr_thread_lock(&h->thread);
     job.is_signed = err == CR_OK;
     h->jobs[h->done++ % JOBS_MAX] = job;
@@ -100,6 +106,8 @@ static void take_results(void *context, uint32_t events)
     (void)eventfd_read(h->wake.fd, &(eventfd_t){0});
     const bool has_changed = strcmp(h->fault, h->new_fault) != 0;
     memcpy(h->fault, h->new_fault, sizeof h->fault);
+    h->is_ready = !h->fault[0];
+    h->probe_at_us = h->is_ready ? h->loop->now_us + IDLE_US : 0;
     if (h->fault[0]) {
         h->new_fault[0] = 0;
         h->done = h->ordered;
@@ -142,6 +150,21 @@ enum cr_err cr_hardware_sign(struct cr_hardware *h, const struct cr_hash *id,
     if (!rests) return CR_ERR_BUSY;
     (void)snprintf(why, CR_WHY_BYTES, "%s", h->fault[0] ? h->fault : "the gateway stops");
     return CR_ERR_UNAVAILABLE;
+}
+
+/* A proxy sends no writes to a gateway that is not ready, so only a probe can end that. */
+void cr_hardware_probe(struct cr_hardware *h)
+{
+    if (h->loop->now_us < cr_max(h->probe_at_us, h->rests_until_us)) return;
+    h->probe_at_us = UINT64_MAX; /* until the next result */
+    cr_thread_lock(&h->thread);
+    if (h->done == h->ordered) order_signature(h, &(struct cr_hash){{0}});
+    cr_thread_unlock(&h->thread);
+}
+
+bool cr_hardware_is_ready(const struct cr_hardware *h)
+{
+    return h->is_ready;
 }
 
 uint64_t cr_hardware_failures(const struct cr_hardware *h)

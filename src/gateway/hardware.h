@@ -22,6 +22,10 @@ void cr_hardware_stop(struct cr_hardware *hardware);
 CR_MUST_CHECK enum cr_err cr_hardware_sign(struct cr_hardware *hardware, const struct cr_hash *id,
                                            uint8_t signature[CR_SIG_BYTES_MAX],
                                            char why[CR_WHY_BYTES]);
+/* For each turn of the loop. It has a test message signed if one is due. */
+void cr_hardware_probe(struct cr_hardware *hardware);
+/* Whether the module has made the last signature that it was asked for. False before the first. */
+bool cr_hardware_is_ready(const struct cr_hardware *hardware);
 uint64_t cr_hardware_failures(const struct cr_hardware *hardware);
 
 #endif

@@ -785,6 +785,7 @@ void cr_gateway_signer_flush(struct cr_gateway_signer *signer)
     cr_flights_send(signer);
     while (cr_group_commit(signer) || cr_redo_advance(signer))
         cr_flights_send(signer);
+    if (signer->hardware) cr_hardware_probe(signer->hardware);
 }
 
 void cr_gateway_signer_stop(struct cr_gateway_signer *signer)

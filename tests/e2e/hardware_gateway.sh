@@ -18,11 +18,13 @@ works "$creto" transfer bank.key 100000 --key client.key
 echo "Authorization: Bearer $("$creto" token new app --right write --file callers 2>/dev/null)" >header
 
 gateway=("$creto" gateway --key bank.key --callers callers --journal journal --share-signatures)
-start() {
-    "${gateway[@]}" --listen "127.0.0.1:$((api_port + 9))" "$@" 2>>gateway.log &
+start() { # start CONDITION [OPTION...]
+    : >gateway.log
+    "${gateway[@]}" --listen "127.0.0.1:$((api_port + 9))" "${@:2}" 2>>gateway.log &
     started+=($!) pid=$!
-    wait_until 20 is_ready 9
+    wait_until 20 "$1" 9
 }
+is_unready() { grep -q hardware-failed gateway.log && [[ $(ask /readyz -w '%{http_code}') = *hardware*503 ]]; }
 stop() { kill $pid && wait $pid; }
 ask() { curl --silent --max-time 100 -H @header "$(url 9)$1" "${@:2}"; }
 send() { ask /v1/operations -H "Idempotency-Key: $1" --json "$2" "${@:3}"; } # send KEY OPERATION [OPTION...]
@@ -36,21 +38,29 @@ has_ended() { [[ $(ps -o stat= -p "$1") != [!Z]* ]]; }
 
 # ---- a wrong PIN ----
 check 'a start that fails sends no PIN' logs_in 0 fails_with 7 --listen "${gateway[@]}" --listen "127.0.0.1:$api_port"
-must 'with a wrong PIN it stays up' logs_in 1 start --passphrase-file wrong-pin
+must 'with a wrong PIN it stays up' logs_in 1 start is_unready --passphrase-file wrong-pin
 check 'and does not send it again' logs_in 0 is_open 'check the PIN' pay 1
 check 'it stops' stop
 
 # ---- faults ----
-must 'it starts while the module is away' with_fault away start
-check 'and pays when that is back' is_final pay 1
+must 'it starts while the module is away' with_fault away start is_unready
+check 'it gets ready without a write when that is back' wait_until 20 is_ready 9
+check 'and pays' is_final pay 1
 helper=$(pgrep -P $pid)
 check 'the PIN is in no command line' equal "$(ps -o args= -p "$pid,$helper" | grep -cvFf token/pin)" 2
 check 'a lost session goes unnoticed' with_fault forget logs_in 1 is_final pay 2
-check 'a wrong signature is not sent' with_fault no-context is_open 'wrong signature' pay 4
+failures() { ask /metrics | sed -n 's/^creto_client_hardware_failures_total //p'; }
+before=$(failures)
+set_fault no-context
+check 'a wrong signature is not sent' is_open 'wrong signature' pay 4
+check 'the gateway is not ready then' wait_until 20 is_unready
+check 'but the command still reads through it' \
+    works "$creto" account show "$shop" --api "$(url 9)" --token-file <(echo "$(url 9) $(cut -d' ' -f3 header)")
+set_fault none
 check 'it recovers by itself' wait_until 20 is_final pay 4
 check 'the log has both' equal "$(grep -o 'hardware-[a-z]*' gateway.log | tail -n 2 | xargs)" \
     'hardware-failed hardware-ready'
-check 'and a metric counts' contains "$(ask /metrics)" $'\ncreto_client_hardware_failures_total 1'
+check 'and a metric counts' test "$(failures)" -gt "$before"
 
 check 'a shared write fails in a crash' with_fault crash is_open crashed write first
 check 'a later write of its record succeeds' wait_until 20 is_final write second
@@ -70,7 +80,7 @@ helper=$(pgrep -P $pid)
 kill -KILL $pid && wait $pid 2>/dev/null
 check 'a hung module ends with its gateway' wait_until 20 has_ended "$helper"
 set_fault slow
-must 'it starts again' start
+must 'it starts again' start is_ready
 callers=()
 for amount in 8 8 16 16 32 64; do
     wait_until 20 is_final pay $amount &

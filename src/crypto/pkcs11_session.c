@@ -5,6 +5,7 @@
 
 #include "crypto/hash.h"
 #include "crypto/keys.h"
+#include "crypto/pkcs11_watch.h"
 
 enum { LOGINS_MAX = 16, NEW_KEY_TIMEOUTS = 6 };
 
@@ -25,6 +26,14 @@ struct logins {
 };
 static struct logins refused, accepted;
 static pthread_mutex_t login_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct cr_pkcs11_watch login_watch;
+
+void cr_pkcs11_watch_logins(struct cr_pkcs11_watch watch)
+{
+    pthread_mutex_lock(&login_lock);
+    login_watch = watch;
+    pthread_mutex_unlock(&login_lock);
+}
 
 /* The answer to "open" identifies the token, however the URI has named it. */
 static struct cr_hash name_login(const struct cr_pkcs11_session *s)
@@ -55,6 +64,8 @@ static bool send_pin(struct cr_pkcs11_session *s)
                               "the hardware module has not accepted this PIN, so it is not sent "
                               "again; check the PIN, and restart this program");
     }
+    const bool is_watched = login_watch.before && !has_login(&accepted, &login);
+    if (is_watched) login_watch.before(login_watch.context);
     struct cr_pkcs11_request request = {.verb = CR_PKCS11_LOGIN};
     cr_pkcs11_request_add(&request, s->pin, strlen(s->pin));
     const bool is_accepted = cr_pkcs11_session_ask(s, &request);
@@ -66,6 +77,7 @@ static bool send_pin(struct cr_pkcs11_session *s)
                        "the PIN as wrong; check both before the next try");
     }
     if (s->answer.err == CR_ERR_PERMISSION) add_login(&refused, &login);
+    if (is_watched) login_watch.after(login_watch.context, has_login(&refused, &login));
     return is_accepted;
 }
 

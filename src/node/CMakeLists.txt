@@ -13,8 +13,8 @@ cr_layer(node
         pipeline/body.c pipeline/call_timer.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c
         pipeline/fuel_guess.c pipeline/mempool.c
         pipeline/vertex_signer.c
-        signer/consensus_key.c signer/keyring.c signer/process.c signer/request.c signer/signed_headers.c
-        signer/token.c signer/token_label.c signer/token_worker.c
+        signer/consensus_key.c signer/keyring.c signer/pin_mark.c signer/process.c signer/request.c
+        signer/signed_headers.c signer/token.c signer/token_label.c signer/token_worker.c
         upkeep/degraded_mode.c upkeep/degraded_text.c upkeep/forecast.c
         upkeep/historian.c upkeep/pruner.c
         upkeep/summarist.c upkeep/recorder.c upkeep/scrubber.c

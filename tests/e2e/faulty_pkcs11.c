@@ -67,6 +67,7 @@ static CK_RV get_token_info(CK_SLOT_ID slot, CK_TOKEN_INFO *info)
 static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, CK_ULONG count)
 {
     note_call("login");
+    hang_during("hang-login");
     if (has_fault("crash-login")) (void)raise(SIGKILL);
     if (has_fault("refuse-login")) return CKR_PIN_INCORRECT;
     return has_fault("locked") ? CKR_PIN_LOCKED : nss->C_Login(session, user, pin, count);

@@ -17,7 +17,25 @@ kill -KILL $signer && wait $signer 2>/dev/null
 start_signer
 check 'also after a restart, with the way out' fails_with 6 signer/pin-refused init 0 --signer signer
 check 'and was tried once' equal "$(logins)" 1
-cp token/pin pin && rm signer/pin-refused && stop $signer && start_signer
+restore_any() { restore creto-consensus-0123456789abcdef --trust-node; }
+stop $signer
+check 'a restore does not send it either' logs_in 0 fails_with 6 signer/pin-refused restore_any
+rm signer/pin-refused
+check 'and marks its own refusal' logs_in 1 fails_with 6 signer/pin-refused restore_any
+begin_login() { # starts a signer, and waits until the token has its PIN
+    rm -f signer/pin-refused && : >token/calls && fault hang-login && start_signer
+    init 0 --signer signer &>/dev/null &
+    asking=$!
+    wait_until 20 grep -q login token/calls
+}
+must 'a login is under way' begin_login
+kill -KILL $signer "$(xargs </proc/$signer/task/$signer/children)" && wait $signer $asking 2>/dev/null
+fault none && start_signer
+check 'a kill during it leads to no second try' logs_in 0 fails_with 6 signer/pin-refused init 0 --signer signer
+cp token/pin pin && stop $signer
+must 'a login with the right PIN is under way' begin_login
+kill -KILL $signer && wait $signer $asking 2>/dev/null
+start_signer # its worker waits for the old one, which removes the mark
 fault no-context
 check 'a module that ignores the context gives no key' fails_with 6 'wrong signature' init 0 --signer signer
 fault crash

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/setup/signer_token.h"
 #include "node/signer/keyring.h"
+#include "node/signer/pin_mark.h"
 #include "node/signer/signed_headers.h"
 #include "os/clock.h"
 #include "repair/key_file.h"
@@ -250,13 +251,24 @@ static int install_key(const struct folder *folder, const char *made,
 static int restore_key(const struct folder *folder, const struct cr_token_access *token,
                        const struct cr_token_label *label, uint64_t epoch)
 {
-    char made[NAME_BYTES], why[CR_PKCS11_WHY_BYTES];
+    char made[NAME_BYTES], why[CR_PKCS11_WHY_BYTES] = CR_PIN_MARK_TEXT;
+    struct cr_pin_mark mark;
     struct cr_pkcs11_place place;
     struct cr_pkcs11_file file;
     CR_ASSERT(cr_token_place_key(&token->place, label, &place)); /* the options were checked */
     (void)snprintf(made, sizeof made, "%s/%s.new", folder->path, label->text);
     (void)unlink(made); /* left by a crash */
-    const enum cr_err err = cr_pkcs11_key_make(&place, 0, token->pin, made, &file, why);
+    cr_pin_mark_open(&mark, folder->path);
+    const enum cr_err err = cr_pin_mark_exists(&mark)
+                                ? CR_ERR_PERMISSION
+                                : cr_pkcs11_key_make(&place, 0, token->pin, made, &file, why);
+    const bool is_refused = err == CR_ERR_PERMISSION && cr_pin_mark_exists(&mark);
+    cr_pin_mark_close(&mark);
+    if (is_refused) {
+        return cr_cli_fail(cr_cli_exit_of(err),
+                           "%s. When that is corrected, remove '%s' and run this again", why,
+                           mark.path);
+    }
     if (err != CR_OK) return cr_cli_fail(cr_cli_exit_of(err), "%s", why);
     return install_key(folder, made, &file.public, epoch);
 }

@@ -9,9 +9,9 @@
 
 #include "crypto/pinning.h"
 #include "crypto/pkcs11_key.h"
+#include "node/signer/pin_mark.h"
 #include "store/keys/key_folder.h"
 
-#define PIN_MARK      "pin-refused"
 #define PROBE_CONTEXT "creto/signer-probe/1"
 
 enum { SESSIONS_MAX = 4 }; /* a validator uses its old, its current and its next key */
@@ -22,6 +22,7 @@ struct worker {
     const char *folder;
     const struct cr_token_access *token;
     struct cr_store_failure pin_failure; /* once it is set, only open sessions are used */
+    struct cr_pin_mark pin_mark;
     uint32_t sessions_opened;
     struct session {
         struct cr_hash account;
@@ -60,7 +61,7 @@ static void stop_using_pin(struct worker *w, const char *why)
 {
     cr_store_fail(&w->pin_failure, CR_ERR_PERMISSION,
                   "%s. When that is corrected, remove '%s' and restart the signer", why,
-                  path_of(w, PIN_MARK, "").text);
+                  w->pin_mark.path);
 }
 
 /* A refusal during a rotation must not stop the key in use, so it forbids only new sessions. A lost
@@ -72,14 +73,14 @@ static bool may_log_in(const struct worker *w, struct cr_store_failure *failure)
     return false;
 }
 
-/* Tokens lock after a few wrong PINs, so a refusal must outlast restarts. */
+/* A refusal must outlast restarts, also that of a PIN which has worked and so has no mark yet. */
 static void note_token_failure(struct worker *w, enum cr_err err, const char *why,
                                struct cr_store_failure *failure)
 {
     cr_store_fail(failure, err, "%s", why);
     if (err != CR_ERR_PERMISSION || !may_log_in(w, failure)) return;
     stop_using_pin(w, why);
-    if (!make_empty_file(path_of(w, PIN_MARK, "").text)) {
+    if (!make_empty_file(w->pin_mark.path)) {
         cr_store_fail(&w->pin_failure, err,
                       "%s. Correct that before a restart, which would try again: cannot write to "
                       "'%s': %s",
@@ -185,8 +186,8 @@ static void serve_signer(struct worker *w, int socket)
 {
     static uint8_t bytes[CR_KEY_REQUEST_BYTES_MAX];
     struct cr_key_request request;
-    if (cr_files_has(io, CR_NO_FOLDER, path_of(w, PIN_MARK, "").text))
-        stop_using_pin(w, "an earlier login was refused or not answered, so the PIN is not sent");
+    cr_pin_mark_open(&w->pin_mark, w->folder);
+    if (cr_pin_mark_exists(&w->pin_mark)) stop_using_pin(w, CR_PIN_MARK_TEXT);
     for (ssize_t count; (count = recv(socket, bytes, sizeof bytes, 0)) > 0;) {
         struct cr_token_reply reply = {0};
         if (!cr_key_request_read(bytes, (size_t)count, &request)) break;
@@ -200,11 +201,12 @@ static void serve_signer(struct worker *w, int socket)
     }
     for (uint32_t i = 0; i < SESSIONS_MAX; i++)
         cr_secret_key_free(w->sessions[i].key);
+    cr_pin_mark_close(&w->pin_mark);
 }
 
 int cr_token_worker_start(const char *folder, struct cr_token_access *token)
 {
-    /* A signal to the whole service must not come between a refused PIN and its mark. */
+    /* A signal to the whole service must not interrupt a login, whose mark would stay. */
     static const int ignored[] = {SIGHUP, SIGINT, SIGPIPE, SIGTERM, SIGUSR1, SIGXFSZ};
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return -1;

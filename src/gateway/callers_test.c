@@ -2,6 +2,8 @@
 /* Who may call a gateway, and what it signs. */
 #include "gateway/testing.h"
 
+#include "gateway/signer.h"
+
 #define OTHER_HASH "\"cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd\""
 #define STATUS_OF(chain) \
     "{\"ready\":true,\"commit_index\":1,\"epoch\":1,\"genesis_id\":" chain REST_OF_STATUS "}"
@@ -79,10 +81,14 @@ static void it_listens_on_the_loopback_unless_it_is_public(void **state)
 /* ---- signing ---- */
 
 static const char *node_status;
+static char settings[512];
 static uint32_t submissions;
 
 static const char *execute_everything(const char *path)
 {
+    const bool asks_settings = strstr(path, "/v1/settings") != NULL;
+    node->status = asks_settings && strstr(settings, "problem:") ? 400 : 0;
+    if (asks_settings) return settings;
     if (strstr(path, "/v1/accounts/")) return "{\"transactions\":[]}";
     if (!strstr(path, "/v1/transactions")) return node_status;
     submissions++;
@@ -130,6 +136,43 @@ static void it_signs_only_everyday_operations_and_chosen_contracts(void **state)
     assert_int_equal(post("7", CALL(OTHER_HASH)), 200);
     assert_int_equal(post("8", CODE), 200);
     assert_int_equal(post("9", APPROVE), 403);
+}
+
+#define SETTINGS \
+    "\"epoch\":1,\"decider\":null,\"registrar\":null,\"hash\":" SOME_HASH ",\"settings\":"
+
+static void set_fees(const char *members)
+{
+    (void)snprintf(settings, sizeof settings,
+                   "{" SETTINGS "{%s},\"takeover\":null,\"next\":{" SETTINGS "{}}}", members);
+    gateway->signer->tariff_until_us = 0;
+}
+
+/* A refusal leaves the key unused. A signature alone has more than 2 KiB. */
+static void the_fee_limit_covers_requests_without_contracts(void **state)
+{
+    (void)state;
+    struct cr_gateway_options options = prepare_signing();
+    options.fee_max = &(uint64_t){110};
+    open_gateway(options);
+    set_fees("\"fee_kib\":\"unreadable\"");
+    assert_int_equal(post("1", PUT), 503);
+    set_fees("\"fee_kib\":55");
+    assert_int_equal(post("1", PUT), 403);
+    set_fees("\"fee_transaction\":100,\"fee_operation\":10");
+    assert_int_equal(post("1", "[" PUT "," PUT "]"), 403);
+    assert_int_equal(post("1", PUT), 200);
+    for (int shares = 0; shares < 2; shares++) {
+        options.shares_signatures = shares;
+        options.once = shares ? NULL : "paid/";
+        open_gateway(options);
+        assert_int_equal(post("2", PUT), 403);
+        assert_true(reply_has(shares ? "fee of 120 units" : "fee of 130 units"));
+    }
+    (void)snprintf(settings, sizeof settings,
+                   "{\"type\":\"urn:creto:problem:needs-protocol\",\"outcome\":\"definite\"}");
+    gateway->signer->tariff_until_us = 0;
+    assert_int_equal(post("2", "[" PUT "," PUT "]"), 200);
 }
 
 static void a_request_to_sign_needs_json_and_a_key(void **state)
@@ -242,6 +285,7 @@ int main(void)
         GATEWAY_TEST(web_pages_are_refused),
         GATEWAY_TEST(it_listens_on_the_loopback_unless_it_is_public),
         GATEWAY_TEST(it_signs_only_everyday_operations_and_chosen_contracts),
+        GATEWAY_TEST(the_fee_limit_covers_requests_without_contracts),
         GATEWAY_TEST(a_request_to_sign_needs_json_and_a_key),
         GATEWAY_TEST(a_journal_serves_one_account_on_one_chain),
         GATEWAY_TEST(a_slow_answer_leaves_fewer_places),

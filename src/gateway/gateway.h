@@ -30,7 +30,7 @@ struct cr_gateway_options {
     const char *once; /* the prefix of a record for each Idempotency-Key, in ASCII; NULL: none */
     uint64_t accepted_gap;   /* it signs although commits up to this one are pruned; `once`: any */
     bool shares_signatures;  /* among plain writes; not with `once` */
-    const uint64_t *fee_max; /* of a request with "code", "deploy" or "call"; NULL: no limit */
+    const uint64_t *fee_max; /* of each request; NULL: no limit */
     /* Which contracts it calls. With any, it also deploys. */
     bool calls_any;
     uint32_t contracts_count;

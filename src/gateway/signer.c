@@ -41,6 +41,7 @@ enum cr_err cr_gateway_signer_open(struct cr_client *client,
     TAILQ_INIT(&signer->asking);
     TAILQ_INIT(&signer->guarding);
     TAILQ_INIT(&signer->completing);
+    TAILQ_INIT(&signer->pricing);
     TAILQ_INIT(&signer->redoing);
     TAILQ_INIT(&signer->packing);
     TAILQ_INIT(&signer->storing);

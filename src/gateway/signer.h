@@ -15,6 +15,7 @@
 #include "gateway/quota.h"
 #include "gateway/sequence.h"
 #include "gateway/shared.h"
+#include "ledger/staking/fees.h"
 #include "json/tx_file.h"
 
 TAILQ_HEAD(cr_signings, cr_signing);
@@ -42,6 +43,11 @@ struct cr_gateway_signer {
     struct cr_flights flights, shared_flights;
     struct cr_open_list ended; /* the next commit takes these off the list of the journal */
     struct cr_height ends[CR_OPEN_LIST_MAX]; /* of those, for cr_sequence_add */
+
+    struct cr_signings pricing; /* these wait for the settings */
+    struct cr_call *settings;   /* NULL: none is under way */
+    struct cr_tariff tariff;
+    uint64_t tariff_until_us; /* then it is read again */
 
     struct cr_signings redoing; /* these wait for what a recovery has undone */
     uint64_t redone_era;        /* up to this one, nothing is left of that */
@@ -115,6 +121,16 @@ void cr_signings_resume(struct cr_signings *queue, const char *fault);
 void cr_signing_guard(struct cr_forward *forward, void (*then)(struct cr_forward *forward));
 /* Serves `guarding`. */
 void cr_guarding_resume(struct cr_gateway_signer *signer);
+
+/* ---- fee_limit.c ---- */
+/* Calls `then` when the tariff is recent, or cannot be read. */
+void cr_fee_limit_await_tariff(struct cr_forward *forward,
+                               void (*then)(struct cr_forward *forward));
+/* Follows that. CR_ERR_TOO_BIG: the fee is above the limit. After other errors it is not known. */
+CR_MUST_CHECK enum cr_err cr_fee_limit_check(const struct cr_forward *forward,
+                                             char why[CR_WHY_BYTES]);
+/* The call `settings` is done. */
+void cr_fee_limit_take_settings(struct cr_gateway_signer *signer);
 
 /* ---- group_commit.c ---- */
 /* Serves `storing` and `packing`. Their requests resume with `fault`. False: none could go on. */

@@ -334,15 +334,31 @@ static uint64_t fee_max_of(const struct cr_forward *forward)
     return fee_max && forward->signing->needs_budget ? *fee_max : UINT64_MAX;
 }
 
+static void refuse_for_fee(struct cr_forward *forward, enum cr_err err, const char *why)
+{
+    if (err == CR_ERR_TOO_BIG)
+        cr_gateway_refuse(forward, 403, "forbidden", why);
+    else
+        answer_open(forward, "unavailable", why);
+}
+
+static void sign_within_limit(struct cr_forward *forward)
+{
+    char why[CR_WHY_BYTES];
+    const enum cr_err err = cr_fee_limit_check(forward, why);
+    if (err != CR_OK)
+        refuse_for_fee(forward, err, why);
+    else
+        sign_anew(forward, NULL);
+}
+
 static void sign_with_fuel(struct cr_forward *forward, const json_t *answer)
 {
     char why[CR_WHY_BYTES];
     const enum cr_err err = cr_quote_check_fee(answer, fee_max_of(forward), why);
     json_t *fuel = cr_fuel_take(&forward->signing->file, answer);
-    if (err == CR_ERR_TOO_BIG)
-        cr_gateway_refuse(forward, 403, "forbidden", why);
-    else if (err != CR_OK)
-        answer_open(forward, "unavailable", why);
+    if (err != CR_OK)
+        refuse_for_fee(forward, err, why);
     else if (fuel)
         sign_anew(forward, fuel);
     else
@@ -406,6 +422,8 @@ static void sign_request(struct cr_forward *forward)
         answer_open(forward, "unavailable", completion->why);
     else if (!s->entry && (cr_fuel_is_missing(&s->file) || fee_max_of(forward) < UINT64_MAX))
         cr_trials_add(forward, ask_for_dry_run);
+    else if (!s->entry && forward->gateway->options.fee_max)
+        cr_fee_limit_await_tariff(forward, sign_within_limit);
     else
         sign_anew(forward, json_object_get(s->entry, "fuel"));
 }
@@ -767,6 +785,8 @@ bool cr_gateway_signer_take(struct cr_gateway_signer *signer, const struct cr_ca
         cr_redo_take_kept_commit(signer);
     } else if (call == signer->newer.call) {
         cr_redo_take_newer_writes(signer);
+    } else if (call == signer->settings) {
+        cr_fee_limit_take_settings(signer);
     } else if (call == signer->quota.call) {
         cr_quota_watch_take_answer(&signer->quota);
     } else if (call == signer->completion.call) {
@@ -793,6 +813,7 @@ void cr_gateway_signer_stop(struct cr_gateway_signer *signer)
     if (signer && signer->hardware) cr_hardware_stop(signer->hardware);
     while (signer && !TAILQ_EMPTY(&signer->guarding))
         on_timeout(TAILQ_FIRST(&signer->guarding));
+    if (signer) cr_signings_resume(&signer->pricing, "the gateway stops");
     while (signer && !TAILQ_EMPTY(&signer->packing))
         on_timeout(TAILQ_FIRST(&signer->packing));
     while (signer && !TAILQ_EMPTY(&signer->redoing))

@@ -64,11 +64,13 @@ check 'it is tried during the notice, too' fails_with 1 'after-notice  result=tr
     --contract any --once paid/ --max-fee 1029 2>gateway.log &
 started+=($!)
 must 'a gateway starts' wait_until 20 is_ready 8
-send() { # send MEMBERS: prints the status
-    jq "{op: \"call\", contract, function: \"echo\", input: \"x\"} + $1" mirror.json |
-        curl -s --max-time 60 -H @header -H 'Idempotency-Key: 1' --json @- "$(url 8)/v1/operations" -o answer \
-            -w '%{http_code}'
+post() { # post KEY <OPERATIONS: prints the status
+    curl -s --max-time 60 -H @header -H "Idempotency-Key: $1" --json @- "$(url 8)/v1/operations" -o answer \
+        -w '%{http_code}'
 }
+send() { jq "{op: \"call\", contract, function: \"echo\", input: \"x\"} + $1" mirror.json | post 1; } # send MEMBERS
+send_puts() { jq -n "[range($1) | {op: \"put\", key: tostring, value: \"v\"}]" | post 2; }
+check 'its limit also holds without contracts' equal "$(send_puts 101) $(send_puts 100)" '403 200'
 before=$(money client.key)
 check 'it refuses a higher fee' equal "$(send '{fuel: 200000}')" 403
 check 'and finds fuel within its limit' equal "$(send '{}') $(money client.key)" "200 $((before - fee - 20))"

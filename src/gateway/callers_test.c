@@ -247,6 +247,34 @@ static void a_slow_answer_leaves_fewer_places(void **state)
     assert_int_equal(count_calls(), SMALL_SHARE + 1);
 }
 
+static uint32_t refusals_left;
+
+static void refuse_as_overloaded(struct mock *mock, const char *path)
+{
+    if (!strstr(path, "/query/")) return;
+    assert_int_equal(mock->body_bytes, 1);
+    mock->status = refusals_left > 0 ? 429 : 200;
+    mock->answer = refusals_left > 0 ? "{\"type\":\"urn:creto:problem:overloaded\"}" : "{}";
+    if (refusals_left > 0) refusals_left--;
+}
+
+/* The node holds a query of the reader, and refuses those of the writer. */
+static void a_query_that_a_burst_crowds_out_is_sent_once_more(void **state)
+{
+    (void)state;
+    open_with_silent_node();
+    send_query("reader");
+    SERVE_UNTIL(node->requests == 1);
+    node->prepare = refuse_as_overloaded;
+    refusals_left = 1;
+    assert_int_equal(await_status(send_query("writer")), 429); /* nothing was slow yet */
+    cr_trials_advance(gateway->trials, cr_now_us() + SLOW_US);
+    refusals_left = 1;
+    assert_int_equal(await_status(send_query("writer")), 200);
+    refusals_left = 2;
+    assert_int_equal(await_status(send_query("writer")), 429);
+}
+
 /* The node answers nothing. The reader sends two queries more than its share, and later gives up
  * one that the node has. */
 static void callers_share_the_places_for_queries(void **state)
@@ -289,6 +317,7 @@ int main(void)
         GATEWAY_TEST(a_request_to_sign_needs_json_and_a_key),
         GATEWAY_TEST(a_journal_serves_one_account_on_one_chain),
         GATEWAY_TEST(a_slow_answer_leaves_fewer_places),
+        GATEWAY_TEST(a_query_that_a_burst_crowds_out_is_sent_once_more),
         GATEWAY_TEST(callers_share_the_places_for_queries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

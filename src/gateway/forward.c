@@ -163,7 +163,6 @@ static bool is_trial(const struct cr_http_target *target)
 static void ask_for_trial(struct cr_forward *forward)
 {
     ask(forward, true);
-    drop_body(forward);
 }
 
 /* ---- who may ---- */

@@ -12,7 +12,7 @@ struct cr_gateway_trial {
     void (*ask)(struct cr_forward *forward);
     uint64_t deadline_us, started_us;
     uint32_t caller;
-    bool is_running;
+    bool is_running, is_repeated;
 };
 
 struct cr_trials {
@@ -64,14 +64,19 @@ static void start_trial(struct cr_trials *trials, struct cr_gateway_trial *trial
     trial->ask(trial->forward);
 }
 
+static void give_place(struct cr_trials *trials, struct cr_gateway_trial *trial)
+{
+    TAILQ_REMOVE(&trials->running, trial, entry);
+    trial->is_running = false;
+    if (--trials->places_of[trial->caller] == 0) trials->callers_count--;
+}
+
 static void free_trial(struct cr_trials *trials, struct cr_gateway_trial *trial)
 {
-    if (trial->is_running) {
-        TAILQ_REMOVE(&trials->running, trial, entry);
-        if (--trials->places_of[trial->caller] == 0) trials->callers_count--;
-    } else {
+    if (trial->is_running)
+        give_place(trials, trial);
+    else
         TAILQ_REMOVE(&trials->waiting, trial, entry);
-    }
     if (trial->forward) trial->forward->trial = NULL;
     cr_call_free(trial->orphan);
     free(trial);
@@ -97,10 +102,31 @@ void cr_trials_advance(struct cr_trials *trials, uint64_t now_us)
     }
 }
 
+/* The cost of a burst shows only when the nodes have it, and they refuse what waits too long behind
+ * it. By then there are few places, so a second attempt finds a short queue. If only some nodes
+ * refuse, the call fails for too few answers. */
+static bool repeat_if_crowded_out(struct cr_trials *trials, struct cr_gateway_trial *trial)
+{
+    struct cr_forward *forward = trial->forward;
+    const struct cr_call *call = forward->call;
+    const uint64_t now_us = call->client->pool.loop.now_us;
+    const bool has_too_few = call->err == CR_ERR_UNAVAILABLE && !cr_authors_is_empty(&call->heard);
+    if (cr_call_status(call) != 429 && !has_too_few) return false;
+    if (trial->is_repeated || now_us >= trials->few_until_us) return false;
+    give_place(trials, trial);
+    trial->is_repeated = true;
+    trial->deadline_us = now_us + CR_TRIALS_WAIT_US_MAX;
+    TAILQ_INSERT_HEAD(&trials->waiting, trial, entry);
+    cr_call_free(forward->call);
+    forward->call = NULL;
+    return true;
+}
+
 bool cr_trials_end(struct cr_trials *trials, struct cr_call *call)
 {
     const struct cr_forward *forward = cr_call_user(call);
     if (forward) {
+        if (forward->trial && repeat_if_crowded_out(trials, forward->trial)) return true;
         if (forward->trial) free_trial(trials, forward->trial);
         return false;
     }

@@ -29,7 +29,7 @@ struct cr_trials *cr_trials_new(uint64_t slow_us);
 void cr_trials_add(struct cr_forward *forward, void (*ask)(struct cr_forward *forward));
 /* Starts the requests that have a place, and refuses those that have waited too long. */
 void cr_trials_advance(struct cr_trials *trials, uint64_t now_us);
-/* For each call that is done. True: its caller has left, and it is freed. */
+/* For each call that is done. True: it is freed, as its caller has left or `ask` runs again. */
 bool cr_trials_end(struct cr_trials *trials, struct cr_call *call);
 /* Its stream has closed. A call that has a place is taken over, since the nodes still run it. */
 void cr_trials_leave(struct cr_forward *forward);

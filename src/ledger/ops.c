@@ -50,12 +50,16 @@ static void load(struct cr_ops *ops, struct cr_ops_slot *slot)
     slot->exists = true;
 }
 
+/* Multiply-shift, seeded from the commit digest so that an attacker cannot choose collisions. */
+static uint64_t cell_of(const struct cr_ops *ops, const struct cr_hash *key)
+{
+    return (cr_load_le(key->bytes, 8) * ops->seed) >> (64 - CR_OPS_INDEX_LOG2);
+}
+
 /* Where a key is in the index, or would be. */
 static uint16_t place_of(const struct cr_ops *ops, const struct cr_hash *key)
 {
-    /* Multiply-shift, seeded from the commit digest so that an attacker cannot choose
-     * collisions. */
-    uint64_t at = (cr_load_le(key->bytes, 8) * ops->seed) >> (64 - CR_OPS_INDEX_LOG2);
+    uint64_t at = cell_of(ops, key);
     while (ops->index[at] != 0 && !cr_hash_equal(&ops->slots[ops->index[at] - 1].key, key))
         at = (at + 1) & (CR_OPS_INDEX - 1);
     return (uint16_t)at;
@@ -486,6 +490,22 @@ static void write_custody(const struct cr_ops *ops, const struct cr_ops_slot *sl
         cr_prefixes_keep_custody(&context, slot->name, slot->name_bytes);
 }
 
+static void note_gift(struct cr_ops *ops, const struct cr_op *give)
+{
+    const struct cr_hash key = cr_entry_key(CR_ENTRY_RECORD, give->key, give->key_bytes);
+    ops->given_in[cell_of(ops, &key)] = (uint32_t)ops->commit_index;
+}
+
+static void replace_writer(const struct cr_ops *ops, const struct cr_ops_slot *record,
+                           const struct cr_state *state)
+{
+    if (!ops->context || ops->given_in[cell_of(ops, &record->key)] != (uint32_t)ops->commit_index)
+        return;
+    struct cr_context context = *ops->context;
+    context.state = state;
+    cr_writers_replace(&context, record->name, record->name_bytes);
+}
+
 static void write_slot(struct cr_ops *ops, const struct cr_ops_slot *slot,
                        struct cr_ledger_effects *effects)
 {
@@ -502,7 +522,10 @@ static void write_slot(struct cr_ops *ops, const struct cr_ops_slot *slot,
     case CR_ENTRY_ACCOUNT:
         if (!encode_account(ops, slot, &count)) return;
         break;
-    case CR_ENTRY_RECORD: count = encode_record(ops, slot); break;
+    case CR_ENTRY_RECORD:
+        replace_writer(ops, slot, effects->state);
+        count = encode_record(ops, slot);
+        break;
     case CR_ENTRY_OFFENCE: count = encode_offence(ops, slot); break;
     case CR_ENTRY_VALIDATOR: count = encode_validator(ops, slot); break;
     case CR_ENTRY_COMMITTEE: count = cr_entry_encode_committee(&ops->next, ops->scratch); break;
@@ -543,6 +566,7 @@ static enum cr_result run_journaled(struct cr_ops *ops, const struct cr_op *op, 
     context.tx = ops->tx;
     context.state = effects->state = ops->state = &ops->journal->state;
     context.operation = number;
+    if (op->type == CR_OP_GIVE) note_gift(ops, op);
     enum cr_result result = CR_RESULT_IS_CONTRACT;
     if (!cr_contracts_are_named(&context, op)) result = rule ? rule(&context, op) : run(ops, op);
     write_slots(ops, effects);

@@ -68,6 +68,9 @@ struct cr_ops {
     struct cr_hash records[CR_OPS_MAX]; /* entry keys of its puts and deletes, in order */
     bool is_own[CR_OPS_MAX];            /* known to be the signer's before the transaction */
     uint32_t records_done;
+    /* By a hash of the key: the low bits of the last commit with a GIVE. It only spares other puts
+     * the read of their WRITER entry, so a false match changes no result. */
+    uint32_t given_in[CR_OPS_INDEX];
     uint8_t scratch[CR_ENTRY_BYTES_MAX];
     struct cr_evidence evidence; /* decoded */
     struct cr_genesis_validator accused;

@@ -32,7 +32,8 @@ enum {
     X(CONTRACTS)      /* ledger/contracts/, and traces in the results */                       \
     X(LIVE_SEATS)     /* a seat gets votes only after a sign of life */                        \
     X(LOADED_MODULES) /* budgets pay for a module only if nodes may have to load it */         \
-    X(CONTRACT_FACTS) /* contracts learn the kind of an id, and the time in pauses */
+    X(CONTRACT_FACTS) /* contracts learn the kind of an id, and the time in pauses */          \
+    X(EXACT_WRITERS)  /* a PUT in the commit of a GIVE always changes the writer */
 
 #define CR_FEATURE_ENUM(name) CR_FEATURE_##name,
 enum cr_feature { CR_FEATURES(CR_FEATURE_ENUM) CR_FEATURES_COUNT };

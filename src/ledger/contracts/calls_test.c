@@ -288,6 +288,37 @@ static void the_owner_of_a_given_record_is_not_its_writer(void **unused)
     world_close(world);
 }
 
+/* 3 gives its record to 4, which puts the same value in that commit, and then has one more
+ * operation. */
+static void expect_writer_after_equal_put(uint32_t protocol, struct cr_op last, uint32_t owner,
+                                          uint32_t writer)
+{
+    struct world *world = contracts_world_open_at(protocol);
+    const struct cr_op give = op_price(CR_OP_GIVE, 4, ""), put = op_price(CR_OP_PUT, 0, "1");
+    const struct cr_hash id = deploy_puppet(world);
+    EXPECT(send_op(world, 3, put), OK);
+    tx_begin(world, 3, 0);
+    cr_tx_add(&world->builder, &give);
+    tx_end(world);
+    tx_begin(world, 4, 0);
+    cr_tx_add(&world->builder, &put);
+    cr_tx_add(&world->builder, &last);
+    tx_end(world);
+    world_commit(world);
+    expect_read(world, id, owner, test_account(writer));
+    world_close(world);
+}
+
+static void an_equal_put_changes_the_writer_from_protocol_4_on(void **unused)
+{
+    (void)unused;
+    const struct cr_op put = op_price(CR_OP_PUT, 0, "1"), fails = op_price(CR_OP_GIVE, 9999, "");
+    expect_writer_after_equal_put(CR_PROTOCOL_3, put, 4, 3);
+    expect_writer_after_equal_put(CR_PROTOCOL_4, put, 4, 4);
+    expect_writer_after_equal_put(CR_PROTOCOL_4, op_price(CR_OP_GIVE, 5, ""), 5, 4);
+    expect_writer_after_equal_put(CR_PROTOCOL_4, fails, 4, 3);
+}
+
 static void hashes_are_the_standard_ones(void **unused)
 {
     (void)unused;
@@ -545,6 +576,7 @@ int main(void)
         cmocka_unit_test(reads_see_earlier_writes_and_copy_what_fits),
         cmocka_unit_test(the_context_names_the_direct_caller),
         cmocka_unit_test(the_owner_of_a_given_record_is_not_its_writer),
+        cmocka_unit_test(an_equal_put_changes_the_writer_from_protocol_4_on),
         cmocka_unit_test(hashes_are_the_standard_ones),
         cmocka_unit_test(verify_accepts_only_valid_signatures),
         cmocka_unit_test(bad_input_is_a_result_everywhere),

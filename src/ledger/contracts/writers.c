@@ -8,7 +8,7 @@ static struct cr_entry_name name_of(const uint8_t *key, uint32_t key_bytes)
     return (struct cr_entry_name){CR_ENTRY_WRITER, key, key_bytes};
 }
 
-/* A PUT leaves the entry as it is. The digest tells one in the commit of the GIVE. */
+/* In protocol 3 only the digest shows a PUT in the commit of the GIVE. */
 static bool find_given(const struct cr_state *state, struct cr_entry_name name,
                        const struct cr_record *record, struct cr_hash *writer)
 {
@@ -81,6 +81,17 @@ void cr_writers_keep(const struct cr_context *context, const uint8_t *key, uint3
 void cr_writers_forget(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes)
 {
     if (cr_context_has_contracts(context)) cr_named_erase(context->state, name_of(key, key_bytes));
+}
+
+void cr_writers_replace(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes)
+{
+    const struct cr_entry_name name = name_of(key, key_bytes);
+    struct cr_reader body;
+    if (!cr_protocol_has((uint32_t)context->settings->rules, CR_FEATURE_EXACT_WRITERS) ||
+        !cr_named_find(context->state, name, &body))
+        return;
+    (void)cr_read_hash(&body);
+    if (cr_read_le(&body, 8) == context->commit_index) cr_named_erase(context->state, name);
 }
 
 void cr_writers_begin(const struct cr_context *context)

@@ -29,6 +29,8 @@ void cr_writers_touch(const struct cr_state *state, const uint8_t *key, uint32_t
 /* Before a GIVE, and when a record is deleted. Both do nothing before protocol 3. */
 void cr_writers_keep(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes);
 void cr_writers_forget(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes);
+/* At a PUT, from protocol 4 on: forgets the writer that a GIVE of the running commit has kept. */
+void cr_writers_replace(const struct cr_context *context, const uint8_t *key, uint32_t key_bytes);
 /* In the last commit before protocol 3. */
 void cr_writers_begin(const struct cr_context *context);
 

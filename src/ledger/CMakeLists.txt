@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 cr_layer(ledger
     SOURCES accounts.c ahead.c authorship.c bulk.c check.c effects.c entry.c journal.c ledger.c named_entry.c ops.c
-        postings.c prepare.c read.c quote.c result.c root.c rules.c state_memory.c state_proof.c summary.c tlog.c trial.c view.c
+        postings.c prepare.c read.c reads.c quote.c result.c root.c rules.c state_memory.c state_proof.c summary.c
+        tlog.c trial.c view.c
         contracts/budgets.c contracts/calls.c contracts/code.c contracts/contract.c contracts/contract_entry.c
         contracts/contract_rules.c
         contracts/imports.c contracts/loaded.c contracts/runner.c contracts/steps.c contracts/writers.c
@@ -19,7 +20,7 @@ cr_layer(ledger
         tree/tree_file.c tree/tree_page.c tree/tree_save.c tree/tree_unload.c
     TESTS bulk_test.c check_test.c conditions_test.c digest_test.c entry_test.c journal_test.c ledger_test.c
         ledger_time_test.c model_test.c offence_test.c ops_test.c released_digests_test.c state_memory_test.c
-        state_proof_test.c summary_test.c tlog_test.c trial_test.c
+        reads_test.c state_proof_test.c summary_test.c tlog_test.c trial_test.c
         contracts/budgets_test.c contracts/calls_test.c contracts/code_cache_test.c contracts/contract_rules_test.c
         contracts/facts_test.c contracts/host_checks_test.c contracts/loaded_test.c
         draft/changeover_test.c draft/draft_digests_test.c

@@ -93,14 +93,14 @@ static void want_operations(struct cr_ahead *ahead, const struct cr_tx *tx, bool
     }
 }
 
-static void fetch_named(struct cr_ahead *ahead, const struct cr_prepared *part)
+static void fetch_named(struct cr_ahead *ahead, const struct cr_prepared *part, uint32_t txs_count)
 {
     const struct cr_state *state = ahead->context->state;
     const bool has_prefixes = cr_marker_is_set(state, CR_ENTRY_PREFIX);
     const struct cr_account_parts parts = {.keys = cr_marker_is_set(state, CR_ENTRY_ACCOUNT_KEYS),
                                            .quota = cr_marker_is_set(state, CR_ENTRY_ENROLMENT),
                                            .used_key = ahead->context->settings->admission};
-    for (uint32_t i = 0; i < part->count; i++) {
+    for (uint32_t i = 0; i < txs_count; i++) {
         struct cr_hash keys[CR_ACCOUNT_ENTRIES_MAX];
         if (!part->good[i]) continue;
         want_entry(ahead, part->keys[i].recent);
@@ -177,11 +177,12 @@ static uint32_t rehearse_tx(struct cr_ahead *ahead, const struct cr_tx *tx)
 }
 
 /* The calls wait together, so the time counts for the one with the most misses. */
-static void rehearse_part(struct cr_ahead *ahead, const struct cr_prepared *part, uint32_t author)
+static void rehearse_part(struct cr_ahead *ahead, const struct cr_prepared *part,
+                          uint32_t txs_count, uint32_t author)
 {
     const struct cr_tx *open[CR_TX_MANY], *worst = NULL;
     uint32_t count = 0, most_misses = 0;
-    for (uint32_t i = 0; i < part->count; i++)
+    for (uint32_t i = 0; i < txs_count; i++)
         if (part->good[i] && part->txs[i].fuel > 0) open[count++] = &part->txs[i];
     if (count == 0) return;
     cr_ahead_begin_call(ahead);
@@ -221,14 +222,14 @@ struct cr_ahead *cr_ahead_init(struct cr_arena *arena, struct cr_fetcher fetcher
 
 void cr_ahead_fetch_part(struct cr_ahead *ahead, const struct cr_context *context,
                          const struct cr_ledger_commit *commit, uint32_t author,
-                         const struct cr_prepared *part)
+                         const struct cr_prepared *part, uint32_t count)
 {
-    if (!ahead || !ahead->fetcher.is_cold(ahead->fetcher.context)) return;
+    if (!ahead || count == 0 || !ahead->fetcher.is_cold(ahead->fetcher.context)) return;
     ahead->context = context;
     ahead->commit = commit;
-    fetch_named(ahead, part);
+    fetch_named(ahead, part, count);
     if (cr_context_has_contracts(context) && context->settings->fuel_per_second > 0)
-        rehearse_part(ahead, part, author);
+        rehearse_part(ahead, part, count, author);
 }
 
 void cr_ahead_make_room(const struct cr_ahead *ahead)
@@ -241,11 +242,16 @@ void cr_ahead_begin_call(const struct cr_ahead *ahead)
     if (ahead && ahead->watch.begin) ahead->watch.begin(ahead->watch.context);
 }
 
-void cr_ahead_end_call(struct cr_ahead *ahead, const struct cr_hash *id, uint32_t author,
+void cr_ahead_end_call(const struct cr_ahead *ahead, const struct cr_hash *id, uint32_t author,
                        uint64_t fuel)
 {
+    if (ahead && ahead->watch.end) ahead->watch.end(ahead->watch.context, id, author, fuel);
+}
+
+/* A miss takes at least twice FUEL_PER_MISS. So a read earns at most CREDIT_PER_FUEL misses. */
+void cr_ahead_earn(struct cr_ahead *ahead, uint64_t fuel, uint32_t reads)
+{
     if (!ahead) return;
-    ahead->credit += (int64_t)fuel * CREDIT_PER_FUEL;
+    ahead->credit += (int64_t)cr_min(fuel, (uint64_t)reads * 2 * FUEL_PER_MISS) * CREDIT_PER_FUEL;
     if (ahead->credit > CREDIT_MAX) ahead->credit = CREDIT_MAX;
-    if (ahead->watch.end) ahead->watch.end(ahead->watch.context, id, author, fuel);
 }

@@ -29,15 +29,18 @@ void cr_ledger_use_ahead(struct cr_ledger *ledger, struct cr_ahead *ahead);
 
 /* ---- for the ledger. With `ahead` NULL they do nothing ---- */
 
-/* Between two transactions. It does nothing unless the state is cold. */
+/* Between two transactions. It fetches for the first `count` ones, if the state is cold. */
 void cr_ahead_fetch_part(struct cr_ahead *ahead, const struct cr_context *context,
                          const struct cr_ledger_commit *commit, uint32_t author,
-                         const struct cr_prepared *part);
+                         const struct cr_prepared *part, uint32_t count);
 /* Whenever the ledger holds no view of an entry. It bounds the memory of a commit. */
 void cr_ahead_make_room(const struct cr_ahead *ahead);
 /* Before a transaction that may run contracts, and after one that did. */
 void cr_ahead_begin_call(const struct cr_ahead *ahead);
-void cr_ahead_end_call(struct cr_ahead *ahead, const struct cr_hash *id, uint32_t author,
+void cr_ahead_end_call(const struct cr_ahead *ahead, const struct cr_hash *id, uint32_t author,
                        uint64_t fuel);
+/* A transaction has taken so much from the budgets, which pays for later rehearsals. `reads` is
+ * UINT32_MAX on a chain that does not limit them. */
+void cr_ahead_earn(struct cr_ahead *ahead, uint64_t fuel, uint32_t reads);
 
 #endif

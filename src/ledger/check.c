@@ -83,6 +83,14 @@ static void check_committee(const struct walk *walk, const struct cr_state_value
     CR_ASSERT(committee.count >= walk->genesis->validators_count);
 }
 
+static bool are_budgets_valid(struct cr_entry_name name, struct cr_reader *body)
+{
+    struct cr_budgets budgets;
+    struct cr_loaded loaded;
+    if (name.count == strlen("loaded")) return cr_loaded_read(body, &loaded);
+    return cr_budgets_read(body, name.count == 0 ? CR_BUDGET_FUEL : CR_BUDGET_READS, &budgets);
+}
+
 static void check_named(const struct cr_state_value *value)
 {
     struct cr_entry_name name;
@@ -92,8 +100,6 @@ static void check_named(const struct cr_state_value *value)
     struct cr_replacement replacement;
     struct cr_economy economy;
     struct cr_contract contract;
-    struct cr_budgets budgets;
-    struct cr_loaded loaded;
     const enum cr_err err = cr_named_open(value->bytes, value->count, &name, &body);
     CR_ASSERT(err == CR_OK);
     CR_ASSERT(name.kind != CR_ENTRY_STAKE || cr_stake_read(&body, &stake));
@@ -101,9 +107,7 @@ static void check_named(const struct cr_state_value *value)
     CR_ASSERT(name.kind != CR_ENTRY_SERVICE || cr_service_read(&body, &service));
     CR_ASSERT(name.kind != CR_ENTRY_ECONOMY || cr_economy_read(&body, &economy));
     CR_ASSERT(name.kind != CR_ENTRY_CONTRACT || cr_contract_read(&body, &contract));
-    if (name.kind == CR_ENTRY_BUDGETS)
-        CR_ASSERT(name.count == 0 ? cr_budgets_read(&body, &budgets)
-                                  : cr_loaded_read(&body, &loaded));
+    CR_ASSERT(name.kind != CR_ENTRY_BUDGETS || are_budgets_valid(name, &body));
 }
 
 static void check_entry(void *context, const struct cr_hash *key,

@@ -20,6 +20,7 @@
 #include "ledger/governance/rule_cache.h"
 #include "ledger/ops.h"
 #include "ledger/prepare.h"
+#include "ledger/reads.h"
 #include "ledger/root.h"
 #include "ledger/rules.h"
 #include "ledger/staking/movements.h"
@@ -57,6 +58,8 @@ struct cr_ledger {
     uint64_t fuel_taken;       /* from the budgets, by the running transaction and its proposals */
     uint64_t fuel_used;        /* the same, without what modules count */
     struct cr_budgets budgets; /* between check_budget and run_ops */
+    struct cr_reads reads;
+    uint32_t unnamed_reads;        /* of the contracts and proposals of the running transaction */
     struct cr_public_key signer;   /* of the transaction in execution, once needed */
     struct known known[KNOWN_MAX]; /* by the first byte of the account */
     struct cr_rule_cache cache;
@@ -459,7 +462,7 @@ static enum cr_result check_budget(struct cr_ledger *ledger, const struct cr_tx 
     if (!tx->needs_budget) return CR_RESULT_OK;
     if (ledger->settings.fuel_per_second == 0) return CR_RESULT_OVER_FUEL;
     if (ledger->commit->closing && ledger->fuel_spent >= CR_FUEL_MAX) return CR_RESULT_OVER_FUEL;
-    cr_budgets_get(&ledger->context, &ledger->budgets);
+    cr_budgets_get(&ledger->context, CR_BUDGET_FUEL, &ledger->budgets);
     return cr_budgets_available(&ledger->budgets, ledger->author) > 0 ? CR_RESULT_OK
                                                                       : CR_RESULT_OVER_FUEL;
 }
@@ -501,6 +504,7 @@ static enum cr_result run_ops(struct cr_ledger *ledger, const struct cr_tx *tx,
     ledger->fuel_used += ledger->ops.fuel_used;
     const uint64_t taken = fuel - cr_calls_end_tx(ledger->host->runner, &ledger->host->state);
     ledger->fuel_taken += taken;
+    ledger->unnamed_reads += ledger->host->runner->reads;
     cr_budgets_take(&ledger->budgets, ledger->author, taken);
     cr_budgets_put(&ledger->host->state, &ledger->budgets);
     return result;
@@ -610,6 +614,7 @@ static void execute_proposals(struct cr_ledger *ledger, const struct cr_tx *tx)
     for (uint32_t i = 0; i < CR_EXECUTIONS_MAX; i++) {
         if (!cr_approved_take_due(&approved, &ledger->context, bytes, &proposal)) return;
         if (check_budget(ledger, &proposal) != CR_RESULT_OK) continue;
+        ledger->unnamed_reads += cr_reads_named(&proposal);
         const uint32_t earlier_movements = ledger->movements.count;
         enum cr_result result = cr_rules_admit_proposal(&context);
         if (result == CR_RESULT_OK) result = run_ops(ledger, &proposal, NULL);
@@ -655,6 +660,37 @@ static void execute_watched(struct cr_ledger *ledger, const struct cr_tx *tx,
         cr_ahead_end_call(ledger->ahead, &tx->id, ledger->author, ledger->fuel_taken);
 }
 
+/* The seat pays whatever the result is, because a duplicate or a forgery is also looked up. */
+static void execute_budgeted(struct cr_ledger *ledger, const struct cr_tx *tx,
+                             const struct cr_tx_keys *keys, enum cr_sig_verdict verdict)
+{
+    const int64_t available = cr_reads_available(&ledger->reads, ledger->author);
+    if (available <= 0) {
+        count(ledger, &tx->id, CR_RESULT_OVER_FUEL, NULL, 0);
+        report_result(ledger, tx, CR_RESULT_OVER_FUEL, false, NULL);
+        return;
+    }
+    uint32_t reads = UINT32_MAX;
+    ledger->unnamed_reads = 0;
+    execute_watched(ledger, tx, keys, verdict);
+    if (available != CR_READS_UNLIMITED) {
+        reads = cr_reads_named(tx) + ledger->unnamed_reads;
+        cr_reads_take(&ledger->reads, ledger->author, reads);
+    }
+    cr_ahead_earn(ledger->ahead, ledger->fuel_taken, reads);
+}
+
+/* How many transactions of the part the budget of reads can admit. No others are read ahead. */
+static uint32_t count_covered(struct cr_ledger *ledger, const struct cr_prepared *part)
+{
+    int64_t left = cr_reads_available(&ledger->reads, ledger->author);
+    uint32_t covered = 0;
+    if (left == CR_READS_UNLIMITED) return part->count;
+    for (; covered < part->count && left > 0; covered++)
+        if (part->good[covered]) left -= cr_reads_named(&part->txs[covered]);
+    return covered;
+}
+
 static void read_ahead(const struct cr_state *state, const struct cr_hash *keys, uint32_t count)
 {
     bool known[EXPIRIES_AT_ONCE] = {0};
@@ -664,11 +700,12 @@ static void read_ahead(const struct cr_state *state, const struct cr_hash *keys,
 
 /* Asks for the ids and accounts of a part together: the disk fetches them side by side, and they
  * are hashed in lanes. */
-static void read_part_ahead(struct cr_ledger *ledger, const struct cr_prepared *part)
+static void read_part_ahead(struct cr_ledger *ledger, const struct cr_prepared *part,
+                            uint32_t txs_count)
 {
     struct cr_hash wanted[3 * CR_TX_MANY] __attribute__((uninitialized));
     uint32_t count = 0;
-    for (uint32_t i = 0; i < part->count; i++) {
+    for (uint32_t i = 0; i < txs_count; i++) {
         const struct cr_tx_keys *keys = &part->keys[i];
         if (!part->good[i]) continue;
         wanted[count++] = keys->recent;
@@ -683,12 +720,14 @@ static void execute_part(struct cr_ledger *ledger, const struct cr_prepared *par
 {
     static const struct cr_hash no_id;
     const struct cr_tx *txs = part->txs;
-    cr_ahead_fetch_part(ledger->ahead, &ledger->context, ledger->commit, ledger->author, part);
-    read_part_ahead(ledger, part);
+    const uint32_t covered = count_covered(ledger, part);
+    cr_ahead_fetch_part(ledger->ahead, &ledger->context, ledger->commit, ledger->author, part,
+                        covered);
+    read_part_ahead(ledger, part, covered);
     for (uint32_t i = 0; i < part->count; i++, ledger->position++) {
         const uint8_t verdict = verdicts ? verdicts[i] : CR_SIG_UNKNOWN;
         if (part->good[i] && cr_tx_fits_protocol(&txs[i], ledger->protocol))
-            execute_watched(ledger, &txs[i], &part->keys[i], (enum cr_sig_verdict)verdict);
+            execute_budgeted(ledger, &txs[i], &part->keys[i], (enum cr_sig_verdict)verdict);
         else
             count(ledger, &no_id, CR_RESULT_MALFORMED, NULL, 0);
         cr_ahead_make_room(ledger->ahead);
@@ -768,6 +807,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
     expire(ledger, commit->index - 1);
     if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
         cr_rules_begin_commit(&ledger->context);
+    cr_reads_begin_commit(&ledger->reads, &ledger->context, commit->closing);
     for (uint32_t i = 0; i < commit->payloads_count; i++) {
         struct cr_ledger_payload payload = {0};
         if (commit->payloads)
@@ -776,6 +816,7 @@ void cr_ledger_execute(struct cr_ledger *ledger, const struct cr_ledger_commit *
             break;
         if (payload.txs_count > 0) execute_payload(ledger, i, &payload);
     }
+    cr_reads_end_commit(&ledger->reads);
 
     flush_leaves(ledger);
     if (cr_protocol_has(ledger->protocol, CR_FEATURE_GOVERNANCE))
@@ -807,7 +848,7 @@ int64_t cr_ledger_fuel_available(const struct cr_ledger *ledger, uint32_t seat)
     struct cr_budgets budgets __attribute__((uninitialized));
     if (ledger->settings.fuel_per_second == 0) return INT64_MIN;
     context.commit_index = ledger->head.index + 1;
-    cr_budgets_get(&context, &budgets);
+    cr_budgets_get(&context, CR_BUDGET_FUEL, &budgets);
     return cr_budgets_available(&budgets, seat);
 }
 
@@ -816,6 +857,15 @@ uint64_t cr_ledger_fuel_wait_us(const struct cr_ledger *ledger, uint32_t seat)
     struct cr_context context = ledger->context;
     context.commit_index = ledger->head.index + 1;
     return cr_budgets_wait_us(&context, seat);
+}
+
+int64_t cr_ledger_reads_available(const struct cr_ledger *ledger, uint32_t seat)
+{
+    struct cr_context context = ledger->context;
+    struct cr_reads reads __attribute__((uninitialized));
+    context.commit_index = ledger->head.index + 1;
+    cr_reads_begin_commit(&reads, &context, false);
+    return cr_reads_available(&reads, seat);
 }
 
 void cr_ledger_check(const struct cr_ledger *ledger)

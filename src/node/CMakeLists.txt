@@ -11,7 +11,7 @@ cr_layer(node
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/roll_caller.c peers/snapshot_server.c
         pipeline/background.c
         pipeline/body.c pipeline/call_timer.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c
-        pipeline/fuel_guess.c pipeline/mempool.c
+        pipeline/fuel_guess.c pipeline/mempool.c pipeline/read_pace.c
         pipeline/vertex_signer.c
         signer/consensus_key.c signer/keyring.c signer/pin_mark.c signer/process.c signer/request.c
         signer/signed_headers.c signer/token.c signer/token_label.c signer/token_worker.c
@@ -26,7 +26,7 @@ cr_layer(node
         peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
         pipeline/body_test.c pipeline/call_timer_test.c
         pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
-        pipeline/mempool_test.c pipeline/vertex_signer_test.c
+        pipeline/mempool_test.c pipeline/read_pace_test.c pipeline/vertex_signer_test.c
         receipts/collector_test.c receipts/key_exchange_test.c signer/keyring_test.c signer/token_keyring_test.c
         upkeep/forecast_test.c upkeep/recorder_test.c upkeep/scrubber_test.c upkeep/space_test.c
     USES base crypto wasm crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tx_message_io.c: the message TRANSACTION in a real node (wire/tx_message.h). */
-#include "ledger/contracts/budgets.h"
+#include "ledger/reads.h"
 #include "ledger/view.h"
 #include "node/node_internal.h"
+#include "node/pipeline/read_pace.h"
 #include "wire/features.h"
 #include "wire/tx_message.h"
 
@@ -15,22 +16,26 @@ void cr_node_send_frame(void *context, uint32_t peer, const uint8_t *frame, size
     cr_net_block_give(block);
 }
 
-/* The host has refused calls. A proposal with one would also use the budget of this node. */
-static bool approves_a_call(const struct cr_node *node, const struct cr_tx *tx)
+/* The host has refused calls. A proposal with one would also use the fuel of this node, and a
+ * transaction that is larger than a node's report would use up its reads. */
+static bool is_costly(const struct cr_node *node, const struct cr_tx *tx)
 {
+    enum { REPORT_READS = CR_READS_PER_TX + 2 };
+    const bool reads_much = cr_read_pace_estimate(tx) > REPORT_READS;
     struct cr_ledger_head head;
     struct cr_view view;
-    if (!tx->needs_protocol_2 ||
+    if (!(tx->needs_protocol_2 || reads_much) ||
         !cr_protocol_has(node->view->committee.protocol, CR_FEATURE_CONTRACTS))
         return false;
     if (cr_state_reader_begin(node->reader) != CR_OK) return true;
-    bool approves = true;
+    bool uses_budget = true;
     if (cr_state_reader_head(node->reader, &head)) {
         cr_view_init(&view, node->genesis, cr_state_reader_state(node->reader), &head, 0);
         view.context.tx = tx;
-        approves = cr_fuel_of_proposals(&view.context) > 0;
+        uses_budget = cr_fuel_of_proposals(&view.context) > 0 ||
+                      (reads_much && view.settings.reads_per_second > 0);
     }
-    return cr_state_reader_end(node->reader) != CR_OK || approves;
+    return cr_state_reader_end(node->reader) != CR_OK || uses_budget;
 }
 
 /* The signature is verified here, on the main loop: the host passes on few transactions per second
@@ -40,7 +45,7 @@ void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes
     struct cr_node *node = context;
     enum cr_sig_verdict verdict = CR_SIG_UNKNOWN;
     if (!atomic_load_explicit(&node->accepting, memory_order_acquire) ||
-        node->space >= CR_SPACE_REFUSES || approves_a_call(node, tx))
+        node->space >= CR_SPACE_REFUSES || is_costly(node, tx))
         return;
     cr_keycache_verify(node->keycache, node->reader, tx, 1, &verdict);
     if (verdict == CR_SIG_VALID) (void)!cr_mempool_add(node->mempool, tx, bytes);

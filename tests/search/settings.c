@@ -49,6 +49,8 @@ void remove_conflicts(struct history *h, struct cr_settings *s)
             s->round_delay_us = s->idle_delay_us;
         s->idle_delay_us = s->round_delay_us;
     }
+    if (s->reads_per_second > 0)
+        s->reads_per_second = cr_max(s->reads_per_second, CR_READS_PER_SECOND_LEAST);
     if (s->open_joining && s->admission) *(one_in(h, 2) ? &s->open_joining : &s->admission) = 0;
     if (!s->economy && (s->fee_transaction > 0 || s->fee_operation > 0 || s->fee_kib > 0)) {
         s->economy = one_in(h, 3);

@@ -183,6 +183,7 @@ export const SETTINGS: Record<number, string> = {
   53: "fast_commits",
   64: "fuel_per_second",
   65: "deployers",
+  66: "reads_per_second",
 };
 
 export const RUNS_CODE = ["deploy", "call", "upgrade"];

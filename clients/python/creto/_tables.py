@@ -180,6 +180,7 @@ SETTINGS: dict[int, str] = {
     53: "fast_commits",
     64: "fuel_per_second",
     65: "deployers",
+    66: "reads_per_second",
 }
 
 RUNS_CODE: list[str] = ["deploy", "call", "upgrade"]

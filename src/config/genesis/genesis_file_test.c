@@ -429,7 +429,7 @@ static void format_3_keeps_every_setting_at_its_bounds(void **state)
                                    setting->least - 1};
         for (size_t k = 0; k < CR_COUNT_OF(values); k++) {
             make_with_protocol(CR_PROTOCOL_2);
-            if (setting->since == CR_PROTOCOL_3) {
+            if (!cr_protocol_reaches(CR_PROTOCOL_2, setting->since)) {
                 assert_int_equal(cr_genesis_set(made, setting->name, values[0], &failure),
                                  CR_ERR_CONFIG);
                 continue;

@@ -7,7 +7,15 @@
 
 enum { OVERDRAFT_MAX = CR_FUEL_MAX + CR_TX_BYTES_MAX * CR_FUEL_PER_STORED_BYTE };
 
-static const struct cr_entry_name name = {CR_ENTRY_BUDGETS, "", 0};
+static const struct {
+    struct cr_entry_name name;
+    int64_t overdraft_max;
+} kinds[] = {
+    [CR_BUDGET_FUEL] = {{CR_ENTRY_BUDGETS, "", 0}, OVERDRAFT_MAX},
+    /* A transaction, and each of its proposals, counts less than two full budgets. */
+    [CR_BUDGET_READS] = {{CR_ENTRY_BUDGETS, "reads", 5},
+                         (int64_t)(1 + CR_EXECUTIONS_MAX) * 2 * CR_BUDGET_MAX},
+};
 
 uint64_t cr_fuel_declared(const struct cr_context *context)
 {
@@ -65,8 +73,9 @@ uint64_t cr_fuel_of_proposals(const struct cr_context *context)
 
 /* ---- the entry ---- */
 
-bool cr_budgets_read(struct cr_reader *body, struct cr_budgets *out)
+bool cr_budgets_read(struct cr_reader *body, enum cr_budget_kind kind, struct cr_budgets *out)
 {
+    out->kind = kind;
     out->clock_us = cr_read_le(body, 8);
     out->commit = cr_read_le(body, 8);
     out->pool = (int64_t)cr_read_le(body, 8);
@@ -74,7 +83,8 @@ bool cr_budgets_read(struct cr_reader *body, struct cr_budgets *out)
     if (out->count > CR_VALIDATORS_MAX || out->pool < 0 || out->pool > CR_BUDGET_MAX) return false;
     for (uint32_t seat = 0; seat < out->count; seat++) {
         out->seats[seat] = (int64_t)cr_read_le(body, 8);
-        if (out->seats[seat] <= -OVERDRAFT_MAX || out->seats[seat] > CR_BUDGET_MAX) return false;
+        if (out->seats[seat] <= -kinds[kind].overdraft_max || out->seats[seat] > CR_BUDGET_MAX)
+            return false;
     }
     return cr_reader_end(body) == CR_OK;
 }
@@ -82,7 +92,7 @@ bool cr_budgets_read(struct cr_reader *body, struct cr_budgets *out)
 void cr_budgets_put(const struct cr_state *state, const struct cr_budgets *budgets)
 {
     uint8_t bytes[CR_ENTRY_BYTES_MAX] __attribute__((uninitialized));
-    struct cr_writer entry = cr_named_begin(name, bytes);
+    struct cr_writer entry = cr_named_begin(kinds[budgets->kind].name, bytes);
     cr_write_le(&entry, budgets->clock_us, 8);
     cr_write_le(&entry, budgets->commit, 8);
     cr_write_le(&entry, (uint64_t)budgets->pool, 8);
@@ -122,27 +132,37 @@ static void share(struct cr_budgets *budgets, const struct cr_entry_committee *v
     (void)fill(&budgets->pool, left);
 }
 
+static uint64_t rate_of(const struct cr_settings *settings, enum cr_budget_kind kind)
+{
+    return kind == CR_BUDGET_FUEL ? settings->fuel_per_second
+                                  : settings->reads_per_second * CR_UNITS_PER_READ;
+}
+
 /* The clock also follows the commits, because hostile clocks can make the agreed time stand. */
 static void refill(const struct cr_context *context, struct cr_budgets *budgets)
 {
     const struct cr_settings *settings = context->settings;
+    const uint64_t rate = rate_of(settings, budgets->kind);
     const uint64_t commits = context->commit_index - budgets->commit;
     const uint64_t now_us =
         cr_max(context->now_ms * 1000, budgets->clock_us + commits * settings->round_delay_us);
     struct cr_entry_committee votes __attribute__((uninitialized));
     if (cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes))
-        share(budgets, &votes, fuel_between(budgets->clock_us, now_us, settings->fuel_per_second));
+        share(budgets, &votes, fuel_between(budgets->clock_us, now_us, rate));
     budgets->clock_us = now_us;
     budgets->commit = context->commit_index;
 }
 
-void cr_budgets_get(const struct cr_context *context, struct cr_budgets *out)
+void cr_budgets_get(const struct cr_context *context, enum cr_budget_kind kind,
+                    struct cr_budgets *out)
 {
     struct cr_reader body;
-    if (cr_named_find(context->state, name, &body) && cr_budgets_read(&body, out)) {
+    if (cr_named_find(context->state, kinds[kind].name, &body) &&
+        cr_budgets_read(&body, kind, out)) {
         if (out->commit < context->commit_index) refill(context, out);
         return;
     }
+    out->kind = kind;
     out->clock_us = context->now_ms * 1000;
     out->commit = context->commit_index;
     out->pool = CR_BUDGET_MAX;
@@ -158,7 +178,7 @@ int64_t cr_budgets_available(const struct cr_budgets *budgets, uint32_t seat)
 
 void cr_budgets_take(struct cr_budgets *budgets, uint32_t seat, uint64_t fuel)
 {
-    CR_ASSERT(seat < CR_VALIDATORS_MAX && fuel <= OVERDRAFT_MAX);
+    CR_ASSERT(seat < CR_VALIDATORS_MAX && fuel <= (uint64_t)kinds[budgets->kind].overdraft_max);
     CR_ASSERT(cr_budgets_available(budgets, seat) > 0);
     while (budgets->count <= seat)
         budgets->seats[budgets->count++] = CR_BUDGET_MAX;
@@ -173,7 +193,7 @@ uint64_t cr_budgets_wait_us(const struct cr_context *context, uint32_t seat)
     const uint64_t per_second = context->settings->fuel_per_second;
     struct cr_entry_committee votes __attribute__((uninitialized));
     struct cr_budgets now;
-    cr_budgets_get(context, &now);
+    cr_budgets_get(context, CR_BUDGET_FUEL, &now);
     if (per_second == 0 || cr_budgets_available(&now, seat) > 0 ||
         !cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes))
         return 0;

@@ -18,6 +18,7 @@ void cr_calls_begin_tx(struct cr_runner *runner, const struct cr_ledger_commit *
     runner->is_rehearsal = false;
     runner->has_list = false;
     runner->listed_fuel = 0;
+    runner->reads = 0;
     cr_steps_begin(&runner->steps);
 }
 
@@ -178,7 +179,10 @@ static enum cr_result run(struct cr_runner *runner, const struct cr_contract *co
     const uint64_t loading = (uint64_t)contract->code_bytes * CR_FUEL_PER_CODE_BYTE;
     enum cr_result result = cr_calls_pay(runner, CR_FUEL_PER_RUN + loading);
     if (result != CR_RESULT_OK) return result;
+    const uint64_t listed_before = runner->listed_fuel;
     note_paid_module(runner, contract, loading);
+    const bool is_loaded = runner->listed_fuel > listed_before;
+    runner->reads += 1 + (is_loaded ? 0 : contract->code_bytes / CR_CODE_PART_BYTES);
     const struct cr_wasm_module *module = cr_calls_load(runner, runner->context, &contract->code);
     if (module == NULL) return CR_RESULT_NO_SUCH_CODE; /* the backend has failed */
     bool runs;

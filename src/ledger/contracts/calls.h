@@ -54,6 +54,7 @@ struct cr_runner {
     bool has_list;     /* the protocol has `loaded`, and cr_calls_use_list has read it */
     struct cr_loaded loaded;
     uint64_t listed_fuel; /* what runs have paid for the bytes of listed modules */
+    uint32_t reads;       /* of runs and host functions (ledger/reads.h) */
     /* Of the operation. */
     const struct cr_context *context;
     uint32_t depth;

@@ -73,6 +73,7 @@ static struct request begin(void *frame, uint64_t *values, uint64_t fuel)
     r.runner = r.frame->runner;
     r.context = r.runner->context;
     pay(&r, fuel);
+    if (is_good(&r) && (fuel == FUEL_STATE || fuel == FUEL_TRANSFER)) r.runner->reads++;
     return r;
 }
 

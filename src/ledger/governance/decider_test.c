@@ -172,7 +172,7 @@ static void each_setting_works_at_both_bounds(void **state)
 {
     (void)state;
     for (uint32_t i = CR_COUNT_OF(all_bounds); cr_setting_at(i) != NULL; i++)
-        assert_int_equal(cr_setting_at(i)->since, CR_PROTOCOL_3); /* this world runs protocol 2 */
+        assert_false(cr_protocol_reaches(CR_PROTOCOL_2, cr_setting_at(i)->since));
     for (uint32_t i = 0; i < CR_COUNT_OF(all_bounds); i++) {
         const struct bounds *b = &all_bounds[i];
         const struct cr_setting *setting = cr_setting_at(i);

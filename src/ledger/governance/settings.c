@@ -147,6 +147,8 @@ const char *cr_settings_conflict(const struct cr_settings *running, const struct
         return "epoch_rounds must be 0, or at least 8";
     if (next->replace_ms > 0 && next->replace_ms < CR_SILENCE_MS_LEAST)
         return "replace_ms must be 0, or at least 1s";
+    if (next->reads_per_second > 0 && next->reads_per_second < CR_READS_PER_SECOND_LEAST)
+        return "reads_per_second must be 0, or at least 100";
     if (next->idle_delay_us < next->round_delay_us)
         return "idle_delay_us must be at least round_delay_us";
     if (running->economy && !next->economy) return "economy cannot go back to 0";

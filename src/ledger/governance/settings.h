@@ -62,12 +62,15 @@
     X(replace_ms, 52, 0, CR_SILENCE_MS_MAX, 30000, 2, 0)                        \
     X(fast_commits, 53, 0, 1, 1, 2, 0)                                          \
     X(fuel_per_second, 64, 0, 100000000, 50000000, 3, 0)                        \
-    X(deployers, 65, 0, 1, 0, 3, 0)
+    X(deployers, 65, 0, 1, 0, 3, 0)                                             \
+    X(reads_per_second, 66, 0, 10000000, 0, 4, 0)
 
 enum {
     CR_SETTINGS_OF_PARAMS = 8, /* the first rows: `protocol`, and those of struct cr_params */
     CR_EPOCH_ROUNDS_LEAST = 8, /* of `epoch_rounds`, unless it is 0 */
     CR_COMMIT_MS = 25,         /* what a commit stands for in a period that is given in commits */
+    /* Unless it is 0. With less, the transaction that raises it again could wait for hours. */
+    CR_READS_PER_SECOND_LEAST = 100,
 };
 
 /* The built-in group of the validators' owners: its name in files and commands, and its id. */

@@ -12,9 +12,11 @@
 #include "ledger/epochs/protocol.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/prepare.h"
+#include "ledger/reads.h"
 #include "node/pipeline/background.h"
 #include "node/pipeline/call_timer.h"
 #include "node/pipeline/checkpoint.h"
+#include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "verify/verify.h"
 #include "wire/epoch_cert.h"
@@ -658,7 +660,20 @@ static void measure_fuel(struct cr_executor *e)
     e->stats.fuel_available = available == INT64_MIN ? 0 : available;
 }
 
-/* A call without a budget goes on waiting, and so does its client. A duplicate is no outcome. */
+static void measure_reads(struct cr_executor *e, uint64_t slow_reads_before)
+{
+    if (e->run.seat == CR_VALIDATORS_MAX) return;
+    const uint64_t now_us = cr_now_us();
+    const struct cr_read_report report = {
+        .available = cr_ledger_reads_available(e->ledger, e->run.seat),
+        .is_cold = cr_state_db_is_cold(e->config.db),
+        .slow_reads = cr_state_db_slow_reads(e->config.db) - slow_reads_before,
+        .took_us = now_us - e->run.start_us,
+        .now_us = now_us};
+    cr_mempool_learn_reads(e->config.mempool, &report);
+}
+
+/* A transaction without a budget goes on waiting, like its client. A duplicate is no outcome. */
 static void publish(struct cr_executor *e)
 {
     uint32_t count = 0;
@@ -786,6 +801,7 @@ static void execute_run(void *context)
 {
     struct cr_executor *e = context;
     struct run *run = &e->run;
+    const uint64_t slow_reads = cr_state_db_slow_reads(e->config.db);
     run->count = 0;
     run->err = cr_state_db_begin(e->config.db, &run->failure);
     if (run->err == CR_OK && run->takes_checkpoint) take_checkpoint(e);
@@ -793,6 +809,7 @@ static void execute_run(void *context)
     if (run->err != CR_OK) return;
     expire(e);
     measure_fuel(e);
+    measure_reads(e, slow_reads);
     run->err = end_execution(e, &run->failure);
 }
 

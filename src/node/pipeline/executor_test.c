@@ -25,17 +25,17 @@ static void give_block(void *block)
     cr_net_block_give(block);
 }
 
-static int begin(void **state)
+static int begin_with(uint32_t protocol, uint64_t reads_per_second)
 {
     struct cr_guard_record record;
     struct cr_ledger_head head;
     bool ignored;
-    (void)state;
     test_root_make();
     world = world_new();
     world_set_validators(world, 4, 1);
-    world_set_protocol(world, CR_PROTOCOL_2);
-    world->host.newest_protocol = CR_PROTOCOL_2;
+    world_set_protocol(world, protocol);
+    if (reads_per_second > 0) chain_set(world, "reads_per_second", reads_per_second);
+    world->host.newest_protocol = protocol;
     cr_ledger_start_genesis(world->ledger);
     commits = 0;
     const struct cr_hash *id = &world->genesis.id;
@@ -43,7 +43,7 @@ static int begin(void **state)
         .genesis = &world->genesis,
         .bodies = &bodies,
         .handover = cr_handover_new(true, give_block),
-        .newest_protocol = CR_PROTOCOL_2,
+        .newest_protocol = protocol,
         .mempool = cr_mempool_new(&(struct cr_mempool_limits){
             .txs_max = 4, .txs_per_account_max = 4, .bytes_max = 1 << 20}),
         .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
@@ -57,6 +57,18 @@ static int begin(void **state)
     executor = cr_executor_new(&config, &head, true, &failure);
     assert_true(disk != NULL && executor != NULL);
     return 0;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    return begin_with(CR_PROTOCOL_2, 0);
+}
+
+static int begin_with_few_reads(void **state)
+{
+    (void)state;
+    return begin_with(CR_PROTOCOL_4, 10000);
 }
 
 static int end(void **state)
@@ -177,6 +189,43 @@ static void a_duplicate_leaves_the_mempool(void **state)
     }
 }
 
+static bool proposes(void)
+{
+    static uint8_t payload[1 << 16];
+    const struct cr_mempool_carrier carrier = {commits, sizeof payload, UINT64_MAX, UINT64_MAX};
+    uint32_t count;
+    return cr_mempool_take(config.mempool, carrier, payload, &count) > 0;
+}
+
+/* Twenty batches overdraw the budget by 560 reads, and a commit brings 100. */
+static void a_write_without_a_budget_waits_for_the_refill(void **state)
+{
+    (void)state;
+    struct cr_tx tx;
+    bool executed;
+    uint32_t last = 0;
+    for (uint32_t i = 0; i <= 20; i++) {
+        last = world->payload_bytes + 4;
+        tx_begin(world, 0, 0);
+        for (uint32_t k = 0; k < (i < 20 ? CR_OPS_MAX : 1); k++)
+            tx_delete(world, "key");
+        world->verdicts[i] = CR_SIG_VALID;
+        tx_end(world);
+    }
+    assert_int_equal(cr_tx_decode(world->payload + last, world->payload_bytes - last, &tx), CR_OK);
+    cr_mempool_begin_epoch(config.mempool, CR_PROTOCOL_4, 1 << 20);
+    cr_executor_set_seat(executor, 0);
+    assert_int_equal(cr_mempool_add(config.mempool, &tx, world->payload + last), CR_OK);
+    assert_true(proposes());
+    for (uint32_t i = 0; i <= 6; i++) {
+        put_payload();
+        assert_int_equal(cr_executor_run(executor, &executed, &failure), CR_OK);
+        assert_int_equal(proposes(), i == 6);
+        world_forget_commit(world);
+        tx_raw(world, (const uint8_t *)"x", 1);
+    }
+}
+
 /* ---- large commits ---- */
 
 enum keys { ANY_KEYS, ONE_KEY, ONE_BRANCH, KINDS_OF_KEYS };
@@ -270,6 +319,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(transactions_and_ends_of_epochs_do_not_wait, begin, end),
         cmocka_unit_test_setup_teardown(many_empty_commits_do_not_wait, begin, end),
         cmocka_unit_test_setup_teardown(a_duplicate_leaves_the_mempool, begin, end),
+        cmocka_unit_test_setup_teardown(a_write_without_a_budget_waits_for_the_refill,
+                                        begin_with_few_reads, end),
         cmocka_unit_test_setup_teardown(threads_change_no_digest, begin, end),
         cmocka_unit_test_setup_teardown(many_expiring_ids_leave_the_main_loop, begin, end),
     };

@@ -7,14 +7,16 @@
 
 #include "ledger/contracts/budgets.h"
 #include "node/pipeline/fuel_guess.h"
+#include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 
 #define NONE UINT32_MAX
 
 enum {
-    PLAIN = 0,         /* the queue of all but calls */
-    CALL_QUEUES = 256, /* parties with the same hash share one */
-    SHARE = 3,         /* a queue grows up to so many times the room that is left for calls */
+    PLAIN = 0,            /* the queue of all but calls */
+    CALL_QUEUES = 256,    /* parties with the same hash share one */
+    SHARE = 3,            /* a queue grows up to so many times the room that is left for calls */
+    FUEL_PER_READ = 2000, /* a contract pays at least so much */
 };
 
 /* Calls may take one part of the time for the disk, and can save up a burst. */
@@ -26,8 +28,9 @@ static const struct pace pace_of_all = {2, 2000000}, pace_of_party = {4, 100000}
 /* An account that has entries. */
 struct sender {
     struct cr_hash account;
-    uint32_t count;
-    uint32_t next; /* in its bucket, or among the unused senders */
+    uint32_t count, carried;
+    uint64_t held_in; /* the last payload in which one of them had to wait for its reads */
+    uint32_t next;    /* in its bucket, or among the unused senders */
 };
 
 struct entry {
@@ -37,6 +40,7 @@ struct entry {
     uint8_t *bytes; /* owned; NULL: the entry is unused */
     uint32_t bytes_count;
     uint32_t queue;
+    uint32_t reads;          /* without those of contracts */
     uint32_t fuel;           /* the most that it can take from the budget */
     uint32_t reserved;       /* of that, by its last carrier */
     uint32_t least_reserved; /* by the next one */
@@ -78,6 +82,8 @@ struct cr_mempool {
     struct queue queues[1 + CALL_QUEUES];
     struct calls calls;
     struct cr_fuel_guesses guesses;
+    struct cr_read_pace pace;
+    uint64_t payloads; /* that were begun */
     uint32_t free_first;
     uint32_t oldest, newest;
     uint64_t final_bytes_total;
@@ -111,6 +117,7 @@ struct cr_mempool *cr_mempool_new(const struct cr_mempool_limits *limits)
         m->queues[i] = (struct queue){.first = NONE, .last = NONE, .held_until_us = INT64_MIN};
     m->calls = (struct calls){.available = 1, .seed = cr_now_us(), .held_until_us = INT64_MIN};
     m->oldest_valid_until = UINT64_MAX;
+    cr_read_pace_init(&m->pace);
     pthread_mutex_init(&m->lock, NULL);
     m->entries = calloc(limits->txs_max, sizeof m->entries[0]);
     m->id_buckets = malloc(buckets * sizeof m->id_buckets[0]);
@@ -187,25 +194,34 @@ static void give_sender(struct cr_mempool *m, uint32_t i)
     m->free_sender = i;
 }
 
-static void reserve_fuel(struct cr_mempool *m, struct entry *e)
+static uint32_t expected_fuel(struct cr_mempool *m, const struct entry *e)
 {
     const uint32_t guess = cr_fuel_guess(&m->guesses, e->shape);
-    e->reserved = (uint32_t)cr_min(e->fuel, cr_max(guess, e->least_reserved));
-    m->calls.reserved += e->reserved;
-    m->calls.carried_fuel += e->fuel;
+    return (uint32_t)cr_min(e->fuel, cr_max(guess, e->least_reserved));
 }
 
-static void release_fuel(struct cr_mempool *m, const struct entry *e)
+static void reserve_budgets(struct cr_mempool *m, struct entry *e)
+{
+    e->reserved = expected_fuel(m, e);
+    m->calls.reserved += e->reserved;
+    m->calls.carried_fuel += e->fuel;
+    m->senders[e->sender].carried++;
+    cr_read_pace_take(&m->pace, e->reads, e->reserved / FUEL_PER_READ);
+}
+
+static void release_budgets(struct cr_mempool *m, const struct entry *e)
 {
     m->calls.reserved -= e->reserved;
     m->calls.carried_fuel -= e->fuel;
+    m->senders[e->sender].carried--;
+    cr_read_pace_give(&m->pace, e->reads, e->reserved / FUEL_PER_READ);
 }
 
 static void link_waiting(struct cr_mempool *m, uint32_t i, bool front)
 {
     struct entry *e = &m->entries[i];
     struct queue *queue = &m->queues[e->queue];
-    if (e->carrier != NONE) release_fuel(m, e);
+    if (e->carrier != NONE) release_budgets(m, e);
     queue->served = cr_max(queue->served, m->calls.served);
     e->carrier = NONE;
     e->previous = front ? NONE : queue->last;
@@ -277,6 +293,7 @@ static enum cr_err add(struct cr_mempool *m, const struct cr_tx *tx, const uint8
                         .arrived_us = cr_now_us(),
                         .bytes = copy,
                         .bytes_count = tx->bytes_count,
+                        .reads = cr_read_pace_estimate(tx),
                         .carrier = NONE,
                         .older = m->newest,
                         .newer = NONE,
@@ -310,7 +327,6 @@ static void discard(struct cr_mempool *m, uint32_t i)
     while (*link != i)
         link = &m->entries[*link].id_next;
     *link = e->id_next;
-    give_sender(m, e->sender);
     if (e->queue == PLAIN) {
         *(e->older != NONE ? &m->entries[e->older].newer : &m->oldest) = e->newer;
         *(e->newer != NONE ? &m->entries[e->newer].older : &m->newest) = e->older;
@@ -323,7 +339,8 @@ static void discard(struct cr_mempool *m, uint32_t i)
     if (e->carrier == NONE)
         unlink_waiting(m, i);
     else
-        release_fuel(m, e);
+        release_budgets(m, e);
+    give_sender(m, e->sender);
     m->count--;
     m->bytes -= e->bytes_count;
     free(e->bytes);
@@ -396,24 +413,46 @@ struct filling {
     uint64_t now_us;
 };
 
-/* Moves the first transaction of a queue into the payload. False: it cannot. */
-static bool carry(struct cr_mempool *m, const struct queue *queue, struct filling *f)
+static bool may_read(struct cr_mempool *m, const struct entry *e, uint64_t now_us)
 {
-    const uint32_t i = queue->first;
-    if (i == NONE || f->txs_count == CR_PAYLOAD_TXS_MAX) return false;
+    const bool is_first = m->senders[e->sender].carried == 0;
+    return cr_read_pace_has_budget(&m->pace, e->reads + expected_fuel(m, e) / FUEL_PER_READ) &&
+           cr_read_pace_has_window(&m->pace, e->reads, is_first, now_us);
+}
+
+/* Moves a waiting transaction into the payload. False: it cannot. */
+static bool carry(struct cr_mempool *m, uint32_t i, struct filling *f)
+{
+    if (f->txs_count == CR_PAYLOAD_TXS_MAX) return false;
     struct entry *e = &m->entries[i];
     if (framed_bytes(e->bytes_count) > f->carrier.bytes_max - f->bytes) return false;
     if (f->bytes >= f->carrier.enough_bytes) return false;
     if (e->arrived_us > f->carrier.arrived_us_max) return false;
     unlink_waiting(m, i);
     e->carrier = f->carrier.round;
-    reserve_fuel(m, e);
+    reserve_budgets(m, e);
     cr_histogram_add(&m->delays.proposed_us, f->now_us - e->arrived_us);
     cr_store_le(f->payload + f->bytes, e->bytes_count, 4);
     memcpy(f->payload + f->bytes + 4, e->bytes, e->bytes_count);
     f->bytes += framed_bytes(e->bytes_count);
     f->txs_count++;
     return true;
+}
+
+/* In the order of arrival, but an account whose next transaction may not read yet is skipped. */
+static void carry_plain(struct cr_mempool *m, struct filling *f)
+{
+    uint32_t next = m->queues[PLAIN].first;
+    m->payloads++;
+    while (next != NONE && cr_read_pace_has_budget(&m->pace, 0)) {
+        const uint32_t i = next;
+        struct sender *sender = &m->senders[m->entries[i].sender];
+        next = m->entries[i].next;
+        if (sender->held_in == m->payloads || !may_read(m, &m->entries[i], f->now_us))
+            sender->held_in = m->payloads;
+        else if (!carry(m, i, f))
+            return;
+    }
 }
 
 /* NULL: all waiting calls are held back at this time. */
@@ -434,14 +473,15 @@ static bool has_fuel(const struct calls *calls)
     return calls->available > (int64_t)calls->reserved;
 }
 
-/* False: one is left that the budget would cover. */
+/* False: one is left that the budget of fuel would cover. */
 static bool carry_calls(struct cr_mempool *m, struct filling *f)
 {
     while (m->calls.waiting > 0 && has_fuel(&m->calls)) {
         struct queue *queue = next_in_turn(m, (int64_t)f->now_us);
         if (queue == NULL) break;
         const uint32_t fuel = m->entries[queue->first].fuel;
-        if (!carry(m, queue, f)) return false;
+        if (!may_read(m, &m->entries[queue->first], f->now_us)) return false;
+        if (!carry(m, queue->first, f)) return false;
         /* A queue saves nothing while it is held. */
         m->calls.served = queue->served = cr_max(queue->served, m->calls.served);
         queue->served += fuel;
@@ -458,8 +498,7 @@ size_t cr_mempool_take(struct cr_mempool *m, struct cr_mempool_carrier carrier, 
     pthread_mutex_lock(&m->lock);
     filling.now_us = cr_now_us();
     if (m->calls.go_first) (void)carry_calls(m, &filling);
-    while (carry(m, &m->queues[PLAIN], &filling))
-        continue;
+    carry_plain(m, &filling);
     if (carrier.enough_bytes > 0)
         m->calls.go_first = !carry_calls(m, &filling) && !m->calls.go_first;
     pthread_mutex_unlock(&m->lock);
@@ -501,6 +540,13 @@ void cr_mempool_remove(struct cr_mempool *m, const struct cr_hash *id)
         if (m->entries[i].queue == PLAIN) m->final_bytes_total += m->entries[i].bytes_count;
         discard(m, i);
     }
+    pthread_mutex_unlock(&m->lock);
+}
+
+void cr_mempool_learn_reads(struct cr_mempool *m, const struct cr_read_report *report)
+{
+    pthread_mutex_lock(&m->lock);
+    cr_read_pace_learn(&m->pace, report);
     pthread_mutex_unlock(&m->lock);
 }
 

@@ -10,7 +10,10 @@
  * A *call* is a transaction that needs the budget of fuel, or approves a proposal that does. Calls
  * wait apart, so that the others pass them, and have at most half of the room. Their senders take
  * turns, by the fuel that they declare. A vertex takes only as many as the budget should cover,
- * by what such calls have lately taken (fuel_guess.h). */
+ * by what such calls have lately taken (fuel_guess.h).
+ *
+ * A transaction that reads much may have to wait, too (read_pace.h). Only those of other accounts
+ * pass it. */
 #ifndef CR_NODE_PIPELINE_MEMPOOL_H
 #define CR_NODE_PIPELINE_MEMPOOL_H
 
@@ -18,6 +21,7 @@
 #include "wire/tx.h"
 
 struct cr_mempool;
+struct cr_read_report;
 
 struct cr_mempool_limits {
     uint32_t txs_max;
@@ -68,6 +72,8 @@ size_t cr_mempool_rotate(struct cr_mempool *mempool, const struct cr_hash *excep
 void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
 /* Removes a transaction that has a result, or was refused by the ledger. */
 void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
+/* After each run of the executor, before its transactions are removed. */
+void cr_mempool_learn_reads(struct cr_mempool *mempool, const struct cr_read_report *report);
 
 /* ---- calls ---- */
 /* As cr_ledger_fuel_available returns it. Until the first time, one call fits. */
@@ -81,7 +87,7 @@ void cr_mempool_set_cold(struct cr_mempool *mempool, bool is_cold);
 void cr_mempool_learn_fuel(struct cr_mempool *mempool, const struct cr_hash *id, uint64_t fuel);
 /* Whether the fuel is worth computing again: there are calls, or the budget was not full. */
 bool cr_mempool_wants_fuel(struct cr_mempool *mempool);
-/* A call that a vertex of this node has carried got `over-fuel`: it waits again. */
+/* A transaction that a vertex of this node has carried got `over-fuel`: it waits again. */
 void cr_mempool_retry(struct cr_mempool *mempool, const struct cr_hash *id);
 /* A carried call has taken so long for the disk, while so many seats propose such calls. Later
  * ones wait, until all have taken a half of this seat's share of the time, and those of its party a

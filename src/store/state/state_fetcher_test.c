@@ -89,9 +89,13 @@ static const char *name_of(char letter, uint32_t number)
 }
 
 /* Enrolled senders with a record "rN" each, and a contract whose record "aN" names its "bN". */
-static void make_state(void)
+static void make_state(uint64_t reads_per_second)
 {
     world = contracts_world_new();
+    if (reads_per_second > 0) {
+        world->genesis.protocol = world->host.newest_protocol = CR_PROTOCOL_4;
+        chain_set(world, "reads_per_second", reads_per_second);
+    }
     world->unchecked = true;
     world->host.on_log = count_log;
     (void)open_db(false);
@@ -213,7 +217,7 @@ static void add_endless_call(uint32_t number)
 static void a_part_waits_together(void **state)
 {
     (void)state;
-    make_state();
+    make_state(0);
     expect_few_waits(add_put, TXS);
     expect_few_waits(add_check_and_delete, TXS);
     expect_few_waits(add_dependent_reads, TXS);
@@ -225,13 +229,32 @@ static void a_part_waits_together(void **state)
 static void rehearsals_are_limited(void **state)
 {
     (void)state;
-    make_state();
+    make_state(0);
     (void)execute(add_dependent_reads, TXS, false, true);
     assert_int_equal(logs, TXS);
     (void)execute(add_endless_call, 8, true, true);
     EXPECT(world->results[1].result, OUT_OF_FUEL);
     EXPECT(world->results[2].result, OVER_FUEL);
     assert_int_equal(logs, 2 + 4);
+    world_close(world);
+}
+
+/* The first 20 transactions use up the budget with one key. The others name many keys. */
+static void add_failing_deletes(uint32_t number)
+{
+    for (uint32_t i = 0; i < CR_OPS_MAX; i++)
+        tx_delete(world, name_of('x', number < 20 ? 0 : i));
+}
+
+static void nothing_is_read_beyond_the_budget_of_reads(void **state)
+{
+    (void)state;
+    make_state(100);
+    (void)execute(add_failing_deletes, 20, true, true);
+    const uint32_t requests = cold.count;
+    (void)execute(add_failing_deletes, TXS, true, true);
+    EXPECT(world->results[20].result, OVER_FUEL);
+    assert_int_equal(cold.count, requests);
     world_close(world);
 }
 
@@ -244,7 +267,7 @@ static void a_reader_waits_once_for_pages_and_once_for_entries(void **state)
     struct cr_state_reader *reader;
     struct cr_state_value value;
     uint32_t found = 0;
-    make_state();
+    make_state(0);
     (void)open_db(true);
     for (uint32_t i = 0; i < TXS; i++) {
         ids[i] = test_account(FIRST_SENDER + i);
@@ -268,6 +291,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(a_part_waits_together), DISK_TEST(rehearsals_are_limited),
+        DISK_TEST(nothing_is_read_beyond_the_budget_of_reads),
         DISK_TEST(a_reader_waits_once_for_pages_and_once_for_entries)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,6 +50,8 @@ set_tests_properties(sim.standbys PROPERTIES PASS_REGULAR_EXPRESSION
 cr_long(sim.standbys)
 cr_sim(counter 15 --scenario counter)
 cr_sim(contracts 6 --scenario contracts --seconds 5)
+cr_sim(contracts_4 6 --seed 2 --scenario contracts --seconds 5 --protocol 4)
+cr_sim(absent_4 12 --scenario absent --nodes 5 --protocol 4)
 cr_sim(gain 12 --scenario gain --nodes 7)
 cr_sim(replace 20 --scenario replace)
 cr_sim(states 12 --scenario states --seconds 5 --twice)

@@ -12,6 +12,7 @@ enum {
     FIRST_NUMBER = 300000, /* above those of the transactions of the counter */
     CONTRACTS_WANTED = 4,
     DEPLOYS_MAX = 200,
+    READS_PER_SECOND = 10000, /* enough, since simulated clients do not repeat a refusal */
     FUEL = 300 * 1000,
     TICK_US = 100 * 1000, /* calls are sent at its multiples, so that they meet in one commit */
 };
@@ -24,6 +25,11 @@ void cr_callers_init(struct cr_sim *sim)
     if (!cr_protocol_has(genesis->protocol, CR_FEATURE_CONTRACTS)) return;
     genesis->settings[genesis->settings_count++] = (struct cr_genesis_setting){
         cr_setting_named("fuel_per_second")->id, rates[sim->seed % CR_COUNT_OF(rates)]};
+    const struct cr_setting *reads = cr_setting_named("reads_per_second");
+    if (cr_protocol_reaches(genesis->protocol, reads->since) && sim->seed % 2 == 0) {
+        genesis->settings[genesis->settings_count++] =
+            (struct cr_genesis_setting){reads->id, READS_PER_SECOND};
+    }
     cr_arena_init_measure(&arena);
     (void)cr_runner_init(&arena);
     cr_arena_init(&arena, cr_run_take_aligned(arena.bytes_used), arena.bytes_used);

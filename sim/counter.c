@@ -6,6 +6,7 @@
 #include "base/cover.h"
 #include "cluster.h"
 #include "faults/operator.h"
+#include "wire/features.h"
 
 enum {
     ACCOUNT = CR_SIM_OPERATOR + 1, /* among the clients */
@@ -56,7 +57,7 @@ static bool can_serve(const struct cr_sim_node *node)
 {
     return node->alive && !node->paused && !node->forked &&
            !cr_sim_byz_is_liar(node->sim, node->self) &&
-           node->view->committee.protocol == CR_PROTOCOL_2;
+           cr_protocol_reaches(node->view->committee.protocol, CR_PROTOCOL_2);
 }
 
 void cr_counter_attempt(struct cr_sim *sim, uint32_t client, uint32_t node)

@@ -21,6 +21,7 @@ static void print_help(void)
            "  --twice            run each one twice: another trace fails (each 100th is anyway)\n"
            "  --nodes N          nodes in the cluster, %d to %d (4)\n"
            "  --seconds S        virtual seconds of faults (10)\n"
+           "  --protocol N       chains that would begin with protocol 2 or 3 have N, from 3 on\n"
            "  --scenario NAME    which faults:\n",
            CR_SIM_NODES_MIN, CR_SIM_NODES_MAX);
     cr_scenarios_print();
@@ -56,6 +57,7 @@ enum option_key {
     KEY_NODES,
     KEY_SECONDS,
     KEY_SCENARIO,
+    KEY_PROTOCOL,
     KEY_PLAN_RANDOM,
     KEY_REPLAY,
     KEY_WRITE_PLAN,
@@ -83,6 +85,7 @@ static const struct option rows[] = {
     {"nodes", required_argument, NULL, KEY_NODES},
     {"seconds", required_argument, NULL, KEY_SECONDS},
     {"scenario", required_argument, NULL, KEY_SCENARIO},
+    {"protocol", required_argument, NULL, KEY_PROTOCOL},
     {"plan-random", no_argument, NULL, KEY_PLAN_RANDOM},
     {"replay", required_argument, NULL, KEY_REPLAY},
     {"write-plan", required_argument, NULL, KEY_WRITE_PLAN},
@@ -164,7 +167,7 @@ static const char *optional_value(int argc, char **argv, const char *otherwise)
 static bool is_of_the_plan(int key)
 {
     return key == KEY_SEED || key == KEY_COUNT || key == KEY_NODES || key == KEY_SECONDS ||
-           key == KEY_SCENARIO;
+           key == KEY_SCENARIO || key == KEY_PROTOCOL;
 }
 
 static void read_option(struct cr_sim_arguments *out, int key, int argc, char **argv)
@@ -179,6 +182,9 @@ static void read_option(struct cr_sim_arguments *out, int key, int argc, char **
         return;
     case KEY_SECONDS: out->seconds = (uint32_t)number_of("seconds", 1, CR_SIM_SECONDS_MAX); return;
     case KEY_SCENARIO: out->scenario = scenario_of(optarg); return;
+    case KEY_PROTOCOL:
+        out->protocol = (uint32_t)number_of("protocol", CR_PROTOCOL_3, CR_PROTOCOL_4);
+        return;
     case KEY_PLAN_RANDOM: return; /* what happens anyway */
     case KEY_REPLAY: out->replay = optarg; return;
     case KEY_WRITE_PLAN: out->write_plan = optarg; return;
@@ -223,7 +229,9 @@ void cr_sim_arguments_read(struct cr_sim_arguments *out, int argc, char **argv)
         read_option(out, key, argc, argv);
     }
     if (chosen && out->replay) {
-        fprintf(stderr, "creto-sim: seed, count, nodes, seconds and scenario stand in the plan\n");
+        fprintf(
+            stderr,
+            "creto-sim: seed, count, nodes, protocol, seconds and scenario stand in the plan\n");
         exit(CR_SIM_EXIT_USAGE);
     }
     if (optind < argc) {

@@ -11,7 +11,8 @@ struct cr_sim_arguments {
     uint64_t seed; /* the first one */
     uint64_t count;
     uint32_t nodes_count;
-    uint32_t seconds; /* of faults */
+    uint32_t seconds;  /* of faults */
+    uint32_t protocol; /* in place of 2 or 3 in a genesis; 0: as drawn */
     const struct cr_scenario *scenario;
     const char *skip;       /* numbers of plan entries to leave out; may be NULL */
     const char *replay;     /* a plan to execute instead of a seed's; may be NULL */

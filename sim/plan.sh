@@ -46,7 +46,7 @@ refused 22 '22s/.*/fault 1 fire 5 9 0 0x1 0/; 23,$d'
 refused 22 '22s/.*/fault 1 crash 5 99999999999 0 0x1 0/; 23,$d'
 refused 23 '22,$s/.*/fault 1 crash 5 9 0 0x1 0/'
 refused 21 '22,$d; s/^joiner.*/joiner 1/'
-refused 22 '22s/.*/protocol 4/; 23,$d'
+refused 22 '22s/.*/protocol 5/; 23,$d'
 refused 22 '22s/.*/counters 65/; 23,$d'
 refused 15 '16,$d; s/^round_window.*/round_window 33/'
 wrong() { # wrong OPTION...: exit code 2, and a line

@@ -261,8 +261,8 @@ static bool is_complete(const struct reader *reader)
         return refuse(reader, "with changes all has to hold: what is more than F changes too");
     if (setup->joiner > 0 && (setup->changes == 0 || reader->plan->nodes_count < 5))
         return refuse(reader, "a joiner wants changes, and five nodes");
-    if (reader->plan->protocol > CR_PROTOCOL_3 && reader->plan->protocol != CR_PROTOCOL_DRAFT)
-        return refuse(reader, "protocol should be 1, 2, 3 or %d", CR_PROTOCOL_DRAFT);
+    if (reader->plan->protocol > CR_PROTOCOL_4 && reader->plan->protocol != CR_PROTOCOL_DRAFT)
+        return refuse(reader, "protocol should be 1 to 4, or %d", CR_PROTOCOL_DRAFT);
     if (reader->plan->signal_ms > 0 && setup->epoch_rounds == 0 && setup->epoch_ms == 0)
         return refuse(reader, "signal_ms wants epochs that end");
     return true;

@@ -152,6 +152,7 @@ void cr_replay_line_print(const struct cr_sim_arguments *arguments, uint64_t see
                 seed, arguments->nodes_count, arguments->seconds);
         if (arguments->scenario != cr_scenario_find("swarm"))
             fprintf(out, " --scenario %s", arguments->scenario->name);
+        if (arguments->protocol > 0) fprintf(out, " --protocol %" PRIu32, arguments->protocol);
     }
     if (arguments->skip) fprintf(out, " --skip %s", arguments->skip);
     if (arguments->run.check_every != CR_SIM_CHECK_EVERY)

@@ -27,7 +27,8 @@ uint32_t cr_programs_strays(const struct cr_sim *sim)
 static uint32_t newest_of(const struct cr_sim_node *node, uint64_t *until_us)
 {
     const struct cr_sim *sim = node->sim;
-    uint32_t newest = sim->genesis->protocol == CR_PROTOCOL_3 ? CR_PROTOCOL_3 : (uint32_t)NEW;
+    const uint32_t first = sim->genesis->protocol;
+    uint32_t newest = cr_protocol_reaches(first, NEW) ? first : (uint32_t)NEW;
     *until_us = 0;
     for (uint32_t i = 0; i < sim->plan.entries_count; i++) {
         const struct cr_plan_entry *entry = &sim->plan.entries[i];

@@ -17,6 +17,8 @@ if(NOT CR_SANITIZE) # sanitizers cannot follow the stacks of coroutines
     cr_test(sim.nodes.rest COMMAND creto-sim-nodes --seed 2 --count 3 --steps 5 TIMEOUT 600)
     cr_exhaustive(sim.nodes.rest)
     cr_test(sim.nodes_contracts COMMAND creto-sim-nodes --contracts --seed 3 --steps 3 TIMEOUT 300)
+    cr_test(sim.nodes_4 COMMAND creto-sim-nodes --contracts --protocol 4 --seed 3 --count 2 --steps 2 TIMEOUT 300)
+    cr_exhaustive(sim.nodes_4)
     cr_test(sim.nodes_holes COMMAND creto-sim-nodes --holes --seed 0 --count 40 TIMEOUT 300)
     cr_test(sim.nodes_damage COMMAND creto-sim-nodes --damage --seed 0 --count 80 TIMEOUT 600)
     cr_test(sim.nodes_stops COMMAND creto-sim-nodes --clean-stops --seed 0 --count 16 TIMEOUT 300)

@@ -41,8 +41,9 @@ const struct cr_genesis *cr_machines_genesis(void)
 
 static uint32_t newest_protocol(void)
 {
-    return cr_world.has_contracts || cr_world.is_sweep ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
+    return cr_max32(cr_world.protocol, CR_PROTOCOL_NEWEST);
 }
+CR_REPLACE(cr_newest_protocol, newest_protocol);
 
 static void make_genesis(void)
 {
@@ -50,9 +51,7 @@ static void make_genesis(void)
     snprintf(genesis.chain, sizeof genesis.chain, "simulation");
     snprintf(genesis_text, sizeof genesis_text, "{\"seed\": %u}", (unsigned)cr_world.seed);
     genesis.id = cr_hash_of(genesis_text, strlen(genesis_text));
-    genesis.protocol = newest_protocol();
-    if (cr_world_is_upgraded())
-        genesis.protocol = cr_world.has_contracts ? CR_PROTOCOL_2 : CR_PROTOCOL_1;
+    genesis.protocol = cr_world.protocol - cr_world_is_upgraded();
     genesis.timestamp_ms = CR_WORLD_EPOCH_MS + cr_world.now_us / CR_MS;
     genesis.params =
         (struct cr_params){.gc_depth = 16,
@@ -65,6 +64,8 @@ static void make_genesis(void)
                            .payload_bytes_max = SEGMENT_BYTES / 2};
     if (cr_protocol_has(genesis.protocol, CR_FEATURE_CONTRACTS)) /* so low that calls wait */
         CR_ASSERT(cr_genesis_set(&genesis, "fuel_per_second", 2000000, &failure) == CR_OK);
+    if (cr_protocol_reaches(genesis.protocol, CR_PROTOCOL_4))
+        CR_ASSERT(cr_genesis_set(&genesis, "reads_per_second", 100, &failure) == CR_OK);
     if (cr_protocol_has(genesis.protocol, CR_FEATURE_GOVERNANCE))
         CR_ASSERT(cr_genesis_set(&genesis, "absent_epochs", 0, &failure) == CR_OK);
     for (uint32_t i = 0; i < cr_world.founders; i++) {
@@ -408,7 +409,7 @@ static void configure_node(struct cr_machine *machine)
     config->snapshot_seconds = 1;
     config->recorder_bytes = 0;
     config->workers = 1;
-    config->accept_protocol = newest_protocol();
+    config->accept_protocol = cr_world.protocol;
     config->api_connections_max = 16;
     config->mempool_txs = config->mempool_txs_per_account = 64;
     config->core_dumps = true;

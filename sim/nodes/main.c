@@ -12,11 +12,12 @@
 #include "operator.h"
 #include "stops.h"
 #include "sweep.h"
+#include "wire/features.h"
 
 enum { EXIT_USAGE = 2, STEPS_MAX = 200 };
 
 struct arguments {
-    uint64_t seed, count, steps;
+    uint64_t seed, count, steps, protocol;
     bool contracts, damage, holes, stops, trace, twice, stop;
 };
 
@@ -26,7 +27,8 @@ static _Noreturn void exit_with_usage(FILE *out, int code)
           "  --seed N    the first seed (1)\n"
           "  --count N   so many seeds in a row (1)\n"
           "  --steps N   losses of data in each run, up to 200 (6)\n"
-          "  --contracts protocol 3: clients also deploy and call\n"
+          "  --contracts clients also deploy and call\n"
+          "  --protocol N  up to 4 (2; 3 with contracts, damage, holes or stops)\n"
           "  --damage    the sweep of damage, with repairs, backups and recoveries\n"
           "  --holes     holes in a log, which peers must fill\n"
           "  --clean-stops  one of three validators stops, and loses its data\n"
@@ -47,19 +49,26 @@ static uint64_t parse_number(const char *text)
 
 static struct arguments parse_arguments(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 's'},  {"count", required_argument, NULL, 'c'},
-        {"steps", required_argument, NULL, 'n'}, {"trace", no_argument, NULL, 't'},
-        {"twice", no_argument, NULL, '2'},       {"stop", no_argument, NULL, 'x'},
-        {"help", no_argument, NULL, 'h'},        {"contracts", no_argument, NULL, 'k'},
-        {"damage", no_argument, NULL, 'd'},      {"holes", no_argument, NULL, 'o'},
-        {"clean-stops", no_argument, NULL, 'p'}, {0}};
+    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
+                                            {"count", required_argument, NULL, 'c'},
+                                            {"steps", required_argument, NULL, 'n'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"twice", no_argument, NULL, '2'},
+                                            {"stop", no_argument, NULL, 'x'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {"contracts", no_argument, NULL, 'k'},
+                                            {"damage", no_argument, NULL, 'd'},
+                                            {"holes", no_argument, NULL, 'o'},
+                                            {"clean-stops", no_argument, NULL, 'p'},
+                                            {"protocol", required_argument, NULL, 'r'},
+                                            {0}};
     struct arguments arguments = {.seed = 1, .count = 1, .steps = 6};
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
         case 's': arguments.seed = parse_number(optarg); break;
         case 'c': arguments.count = parse_number(optarg); break;
         case 'n': arguments.steps = parse_number(optarg); break;
+        case 'r': arguments.protocol = parse_number(optarg); break;
         case 'k': arguments.contracts = true; break;
         case 'd': arguments.damage = true; break;
         case 'o': arguments.damage = arguments.holes = true; break;
@@ -71,6 +80,11 @@ static struct arguments parse_arguments(int argc, char **argv)
         default: exit_with_usage(stderr, EXIT_USAGE);
         }
     }
+    const uint64_t least = arguments.contracts || arguments.damage ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
+    const uint64_t most = CR_PROTOCOL_4;
+    if (arguments.protocol == 0) arguments.protocol = least;
+    if (arguments.protocol < least || arguments.protocol > most)
+        exit_with_usage(stderr, EXIT_USAGE);
     if (optind < argc || arguments.count == 0 || arguments.steps > STEPS_MAX)
         exit_with_usage(stderr, EXIT_USAGE);
     return arguments;
@@ -138,6 +152,7 @@ static bool has_seeds_left(const struct arguments *arguments)
 static void count_failure(const struct arguments *arguments)
 {
     fprintf(stderr, "  replay: creto-sim-nodes --seed 0x%" PRIx64, next_seed(arguments));
+    fprintf(stderr, " --protocol %" PRIu64, arguments->protocol);
     if (arguments->stops)
         fputs(" --clean-stops --trace\n", stderr);
     else if (arguments->damage)
@@ -189,6 +204,7 @@ int main(int argc, char **argv)
     cr_world = (struct cr_world){.now_us = 100 * CR_SECOND,
                                  .prints_trace = arguments.trace,
                                  .has_contracts = arguments.contracts,
+                                 .protocol = (uint32_t)arguments.protocol,
                                  .is_sweep = arguments.damage};
     if (arguments.damage) cr_sweep_init();
     while (has_seeds_left(&arguments)) {

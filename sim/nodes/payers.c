@@ -170,7 +170,7 @@ static void send_script(struct cr_op *ops, size_t count)
 static void *run_deployer(void *unused)
 {
     struct cr_reply reply = {0};
-    while (!is_stopping && cr_member_number(reply.json, "protocol") != CR_PROTOCOL_3) {
+    while (!is_stopping && cr_member_number(reply.json, "protocol") != cr_world.protocol) {
         cr_threads_sleep(100 * CR_MS);
         cr_http_get(&reply, "/v1/protocol");
     }

@@ -40,6 +40,7 @@ struct cr_world {
     struct cr_prng prng;
     bool prints_trace, has_contracts;
     bool is_sweep;               /* of damage (sweep.h) */
+    uint32_t protocol;           /* that the chain has or changes to */
     uint32_t machines, founders; /* all validators; those of the genesis */
     char situation[400];         /* is printed below a failure */
     struct cr_hash trace;        /* of all lines */
@@ -47,7 +48,7 @@ struct cr_world {
 };
 extern struct cr_world cr_world;
 
-/* Whether the chain begins with protocol 1 and changes to 2; with contracts, from 2 to 3. */
+/* Whether the chain begins with the protocol before that one. */
 static inline bool cr_world_is_upgraded(void)
 {
     return !cr_world.is_sweep && cr_world.seed % 4 == 0;

@@ -86,6 +86,7 @@ check 'a panic fails with its message' passes rust panic.test
 # ---- modules for protocol 4 ----
 must 'they are built' works make -C "$root/contracts" PROTOCOL=4 OUT="$home/4" "$home"/4/{token,extras}.wasm
 cp "$modules/counter.wasm" 4
+cp "$modules/token.wasm" 4/token_3.wasm
 check 'they know each contract, and leave out pauses' \
     works env CR_NEXT_PROTOCOL=1 creto contract test --modules 4 "$root/tests/contracts/protocol_4.test"
 

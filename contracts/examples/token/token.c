@@ -8,6 +8,7 @@
  *   allowance/OWNER/SPENDER   what the spender may still take from the owner
  *   stopped                   1 during an emergency stop
  *   contract                  1: the mark of creto_mark_contract
+ *   migrated                  1: an earlier code may have written balances; from protocol 4 on
  *
  * Each call pays for each byte of the module, so this example is written for size. It calls the
  * host directly, reads only the JSON that it needs, and keeps ids as their 64 digits. Its file of
@@ -276,19 +277,23 @@ static void open_in(const char folder[8], const char *id)
     load_record();
 }
 
+static bool is_migrated; /* require_running sets it */
+
 /* Tokens sent to a wrong id would be lost. So a receiver must exist, and a contract gets only what
- * it takes itself. An id with a record in balance/ has passed these checks before. */
+ * it takes itself. An id with a record in balance/ has passed these checks before, unless an
+ * earlier code has written that record. */
 static void open_balance(char *id, bool receives)
 {
     open_in("balance/", id);
-    if (held != 0) return;
+    bool has_balance = held != 0;
+    if (has_balance && !(is_migrated && receives)) return;
     decode_id(id);
     bool in_custody = is_contract(id);
     if (receives && !id_equal(&decoded, &context.caller)) {
         if (in_custody) fail("the receiver is a contract");
         if (host_balance(&decoded) < 0) fail("the receiver is no account");
     }
-    open_in(in_custody ? "custody/" : "balance/", id);
+    open_in(in_custody && !has_balance ? "custody/" : "balance/", id);
 }
 
 /* ---- the rules ---- */
@@ -296,6 +301,7 @@ static void open_balance(char *id, bool receives)
 static void require_running(void)
 {
     if (host_get("stopped", 7, NULL, 0) >= 0) fail("the contract is stopped");
+    if (CRETO_PROTOCOL >= 4) is_migrated = host_get("migrated", 8, NULL, 0) >= 0;
 }
 
 static void require_owner(void)
@@ -366,6 +372,7 @@ EXPORT(migrate)
     begin_call();
     check_end();
     set_record("contract", 1);
+    if (CRETO_PROTOCOL >= 4) set_record("migrated", 1);
 }
 
 /* {"to":ID,"amount":N} */

@@ -46,8 +46,8 @@ void cr_network_warn(const char *warning)
 int cr_cli_exit_of_read(const struct cr_read *read)
 {
     CR_ASSERT(read->err != CR_OK);
-    if (read->status == 404) return CR_EXIT_NOT_FOUND; /* as released, also without an index */
-    if (read->err == CR_ERR_UNAVAILABLE) return CR_EXIT_UNKNOWN;
+    if (read->err == CR_ERR_UNAVAILABLE) return CR_EXIT_UNKNOWN; /* also 404 not-indexed */
+    if (read->status == 404) return CR_EXIT_NOT_FOUND;
     if (read->err == CR_ERR_PERMISSION) return CR_EXIT_AUTH;
     return read->status == 409 ? CR_EXIT_CONFLICT : CR_EXIT_FAILED;
 }

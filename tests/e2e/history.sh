@@ -87,8 +87,10 @@ localnet restart 1
 check 'a killed node has all versions' wait_until 20 eval '[ "$(versions 1 2>/dev/null)" = "$expected" ]'
 localnet kill 2
 CRETO_STORAGE_INDEX=none localnet restart 2
-code_of() { "$creto" history "$1" --api "$(url 2)" >/dev/null 2>&1; echo $?; }
-check 'a node without an index says so' wait_until 20 eval '[ "$(code_of "invoice/42 %")" = 3 ]'
+cannot_tell() { fails_with 5 'answers 404' "$creto" "$@" --api "$(url 2)"; }
+check 'a node without an index cannot tell a history' wait_until 20 eval 'cannot_tell history "invoice/42 %" >/dev/null'
+check 'nor list records' cannot_tell list invoice/
+check 'or transactions' cannot_tell tx list "$home/client.key"
 for i in 1 2 3 4 5; do # several vertices of a commit have transactions
     for n in 0 1 3; do put $n "p/$i$n" "value $i$n" >/dev/null & done
     wait

@@ -28,6 +28,13 @@ check 'there is no way back' fails_with 1 bad-setting at settings set protocol=3
 check 'a new receipt verifies with the old trust file' has_receipt after
 check 'certificates lead across the change' works at trust update
 
+# ---- slips that the command must still allow on older chains ----
+must 'there is a partner' eval 'works "$creto" key new b.key && works at account register --key b.key'
+pair=$(at group new --threshold 2 --member client.key --member b.key --json | jq -r .group)
+blank=$(printf '{"op":"approve","proposal":"%064d"}' 7 | at tx submit - --as "$pair" --json | jq -r .proposal.id)
+check 'an approval of an unknown proposal is not approved' fails_with 1 'which this one would approve' \
+    at proposal approve "$blank" --key b.key --timeout 1
+
 seats_show() { shows /v1/validators ".validators | sort_by(.name) | $1" "$2"; }
 pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol | jq .epoch)" true; }
 must 'absent members are to be jailed soon' works at settings set absent_epochs=1

@@ -14,6 +14,7 @@
 #include "cli/tx/tx.h"
 #include "cli/validator/member_count.h"
 #include "os/clock.h"
+#include "wire/features.h"
 #include "json/op.h"
 
 enum {
@@ -148,16 +149,29 @@ static int read_proposal(struct cr_urls *urls, const char *id, json_t **out)
     return cr_cli_look_up(urls, path, out);
 }
 
-/* Where records are sealed, an unknown proposal is refused: a node may hide it, or it may be
- * proposed after the check. Elsewhere the chain decides, and *out is NULL. */
+/* A node may hide an unknown proposal, or it may be proposed after the check. So it is refused
+ * where records are sealed. A nested one is also refused from protocol 4 on; on older chains,
+ * released programs approve such batches. */
+static int find_out_if_needed(struct cr_urls *urls, const char *id, bool *is_needed)
+{
+    uint32_t protocol = CR_PROTOCOL_1;
+    const bool is_nested = strcmp(id, approved) != 0;
+    const int code = is_nested ? cr_cli_running_protocol(urls, &protocol) : CR_EXIT_OK;
+    if (code != CR_EXIT_OK) return code;
+    if (!cr_protocol_reaches(protocol, CR_PROTOCOL_4))
+        return cr_cli_may_have_readers(urls->client, is_needed);
+    *is_needed = true;
+    return CR_EXIT_OK;
+}
+
+/* *out is NULL if the proposal is unknown, and the chain shall decide. */
 static int fetch_proposal(const struct cr_tx_check *check, const char *id, json_t **out)
 {
     const uint64_t until_us = cr_min(cr_now_us() + LAG_US, check->until_us);
-    bool may_be_sealed = true;
+    bool is_needed = true;
     int code = read_proposal(check->urls, id, out);
-    if (code == CR_EXIT_OK && *out == NULL)
-        code = cr_cli_may_have_readers(check->urls->client, &may_be_sealed);
-    if (!may_be_sealed) {
+    if (code == CR_EXIT_OK && *out == NULL) code = find_out_if_needed(check->urls, id, &is_needed);
+    if (!is_needed) {
         if (strcmp(id, approved) == 0) return CR_EXIT_OK;
         return cr_cli_fail(CR_EXIT_OK,
                            "warning: this approves the unknown proposal %s, which may be "

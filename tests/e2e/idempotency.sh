@@ -117,7 +117,18 @@ check 'the repetition grants the history, also after a further change' works "$c
 check 'which the reader opens' \
     equal "$("$creto" get deals/1 --seal deals.json --identity shop.age --api "$(url 0)")" early
 works "$creto" key new other.key && works by other seal key other.age --register
-check 'a wrong identity grants nothing' fails_with 6 'must still give' \
-    by client seal add deals.json late.key --history --identity other.age --receipt added
+add_late() { by client seal add deals.json late.key --history --id "$(printf %032d 72)" --identity "$@"; }
+grants() { get 0 '/v1/state?prefix=deals/.grant/&values=0' | jq -r '.records[].key'; }
+check 'a wrong identity grants nothing' fails_with 6 'must still give' add_late other.age --receipt added
 check 'and the receipt of the change stays' test -s added
+false_grant=deals/.grant/$(grants | cut -d/ -f3 | uniq -u)/1/false # only the new reader has a single grant
+must 'a stranger gives the manager a false grant' \
+    eval 'works by other put "$false_grant" x --unguarded && works by other record give "$false_grant" client.key'
+check 'the same --id goes on with the right identity' works add_late client.age
+check 'and grants the history' \
+    equal "$("$creto" get deals/1 --seal deals.json --identity late.age --api "$(url 0)")" early
+granted=$(grants)
+check 'only once' eval 'works add_late client.age && equal "$(grants)" "$granted"'
+works by client seal remove deals.json late.key
+check 'and not to a removed reader' fails_with 0 'was removed since' add_late client.age
 check 'a dry run does not mind that file' works by client tx submit - --dry-run --receipt added < <(transfer 1)

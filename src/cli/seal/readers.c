@@ -8,8 +8,9 @@
 #include "cli/seal/proposed.h"
 #include "cli/seal/put.h"
 #include "cli/signer.h"
+#include "client/record_key.h"
 
-enum { PROOF_ATTEMPTS = 6, PROOF_PAUSE_US = 200 * 1000 };
+enum { PROOF_ATTEMPTS = 6, PROOF_PAUSE_US = 200 * 1000, GRANT_PAGES_MAX = 100 };
 
 static struct {
     struct cr_seal_words words;
@@ -22,6 +23,7 @@ static struct {
     struct cr_seal_change change;
     struct cr_seal_head next;
     struct cr_collection *collection;
+    char earlier_signer[2 * CR_HASH_BYTES + 1]; /* of the run that this one continues, or empty */
 } the;
 
 /* ---- key ---- */
@@ -184,12 +186,67 @@ static json_t *make_grant(const struct cr_words *words, struct cr_urls *urls, in
 
 /* ---- grants of earlier generations ---- */
 
+/* The bytes of a grant's key before its random end. They name the reader and the generation. */
+static size_t measure_stem(const char *key)
+{
+    const char *slash = strrchr(key, '/');
+    return slash != NULL ? (size_t)(slash - key) : 0;
+}
+
+/* Adds to the set `stems` the grants that an earlier run has written. Only those after the head
+ * count: an older one may have the secret of a change that was never completed. */
+static int list_earlier_grants(json_t *stems)
+{
+    char path[3 * CR_STATE_KEY_BYTES_MAX + 128];
+    struct cr_record_key prefix;
+    prefix.count =
+        (size_t)snprintf((char *)prefix.bytes, sizeof prefix.bytes, "%s/.grant/", the.pin.name);
+    (void)snprintf(path, sizeof path, "/v1/state?owner=%s&prefix=", the.earlier_signer);
+    cr_record_key_add(&prefix, path, sizeof path);
+    struct cr_pages pages = {.client = the.collection->prover.client,
+                             .question = *CR_GET(path, .ignores_times = true),
+                             .list = "records",
+                             .limit = 1000,
+                             .parameters = "&values=0"};
+    for (uint32_t count = 0; count < GRANT_PAGES_MAX && !pages.is_done; count++) {
+        if (cr_pages_next(&pages) != CR_FOUND)
+            return cr_cli_unknown("what an earlier run has granted", &pages.page);
+        for (size_t i = 0; i < json_array_size(pages.items); i++) {
+            const json_t *record = json_array_get(pages.items, i);
+            const char *key = cr_client_text(record, "key");
+            if (measure_stem(key) > 0 &&
+                strcmp(cr_client_text(record, "writer"), the.earlier_signer) == 0 &&
+                cr_client_number(record, "version") > the.collection->current.version)
+                json_object_setn_new(stems, key, measure_stem(key), json_true());
+        }
+    }
+    cr_read_free(&pages.page);
+    return CR_EXIT_OK;
+}
+
+static int drop_earlier_grants(json_t *transactions)
+{
+    json_t *stems = json_object();
+    const int code = list_earlier_grants(stems);
+    for (size_t i = json_array_size(transactions); i-- > 0;) {
+        json_t *operations = json_array_get(transactions, i);
+        for (size_t k = json_array_size(operations); k-- > 0;) {
+            const char *key = cr_client_text(json_array_get(operations, k), "key");
+            if (json_object_getn(stems, key, measure_stem(key))) json_array_remove(operations, k);
+        }
+        if (json_array_size(operations) == 0) json_array_remove(transactions, i);
+    }
+    json_decref(stems);
+    return code;
+}
+
 /* With `last`, it leaves the operations of the last transaction there. */
 static int send_grants(const struct cr_hash *reader, json_t *last)
 {
     json_t *transactions = json_array();
     int code = cr_cli_collection_check(the.collection,
                                        cr_seal_grant(the.collection, reader, transactions));
+    if (code == CR_EXIT_OK && the.earlier_signer[0] != 0) code = drop_earlier_grants(transactions);
     for (size_t i = 0; i < json_array_size(transactions) && code == CR_EXIT_OK; i++) {
         json_t *operations = json_array_get(transactions, i);
         if (last != NULL && i + 1 == json_array_size(transactions))
@@ -290,7 +347,7 @@ static bool keeps_change(const struct cr_seal_head *head)
 }
 
 /* One node could pretend that a reader was removed. The proof also makes this user remember it. */
-static int prove_next(void)
+static int prove_next(bool may_be_superseded)
 {
     struct cr_collection *c = the.collection;
     for (uint32_t i = 0; i < PROOF_ATTEMPTS; i++) {
@@ -298,7 +355,7 @@ static int prove_next(void)
         if (cr_seal_prove_head(c, CR_SEAL_MANAGER) != CR_OK) continue;
         if (cr_seal_head_equal(&c->current.head, &the.next)) return CR_EXIT_OK;
         if (c->current.head.generation <= the.next.generation) continue;
-        if (keeps_change(&c->current.head)) return CR_EXIT_OK;
+        if (may_be_superseded || keeps_change(&c->current.head)) return CR_EXIT_OK;
         return cr_cli_fail(CR_EXIT_CONFLICT,
                            "the readers have changed again since; look at 'creto seal show'");
     }
@@ -312,10 +369,29 @@ static int resume_change(const struct cr_tx_outcome *outcome)
     if (!cr_cli_find_head(outcome->resumed, &the.next))
         return cr_cli_fail(CR_EXIT_FAILED,
                            "the pending transaction changes no readers; look at 'creto seal show'");
+    cr_hex_encode(outcome->resumed->account.bytes, CR_HASH_BYTES, the.earlier_signer);
     the.words.trust = outcome->trust_flag;
     if (the.change.is_first) the.words.file = the.out;
     return cr_cli_collection_open(outcome->urls, &the.words, the.change.is_first ? NULL : &the.pin,
                                   &the.collection);
+}
+
+/* The current head is proven, and is not older than the change. */
+static int grant_history(void)
+{
+    char id[2 * CR_HASH_BYTES + 1];
+    int code = CR_EXIT_OK;
+    for (uint32_t i = 0; i < the.change.added_count && code == CR_EXIT_OK; i++) {
+        const struct cr_hash *reader = &the.change.added[i];
+        cr_hex_encode(reader->bytes, CR_HASH_BYTES, id);
+        if (cr_seal_head_find(&the.collection->current.head, reader) != NULL)
+            code = send_grants(reader, NULL);
+        else
+            (void)cr_cli_fail(code, "reader %s was removed since, and gets no grant now", id);
+    }
+    if (code == CR_EXIT_OK) return code;
+    return cr_cli_fail(code, "the readers have changed, but 'creto seal grant' must still give "
+                             "them the history");
 }
 
 static int conclude_change(const struct cr_tx_outcome *outcome, int code)
@@ -323,20 +399,17 @@ static int conclude_change(const struct cr_tx_outcome *outcome, int code)
     if (outcome->result == CR_RESULT_CHECK_FAILED)
         return cr_cli_fail(CR_EXIT_CONFLICT, "the head or the key of a reader has changed "
                                              "meanwhile; run the command again");
+    if (outcome->is_stored && !the.with_history) return code; /* no step is left */
     const bool is_executed = outcome->is_executed || outcome->resumed != NULL;
     if (code == CR_EXIT_OK && outcome->resumed != NULL) code = resume_change(outcome);
-    if (code == CR_EXIT_OK && is_executed) code = prove_next();
+    if (code == CR_EXIT_OK && is_executed) code = prove_next(outcome->is_stored);
     if (code != CR_EXIT_OK) return code;
-    if (outcome->prints && the.next.generation > 0) print_readers();
+    if (outcome->prints && !outcome->is_stored && the.next.generation > 0) print_readers();
     if (!is_executed && the.with_history)
         return cr_cli_fail(code, "the history is not granted yet: once the account is a reader, "
                                  "run 'creto seal grant'");
     if (!is_executed) return code;
-    for (uint32_t i = 0; the.with_history && i < the.change.added_count && code == CR_EXIT_OK; i++)
-        code = send_grants(&the.change.added[i], NULL);
-    if (code != CR_EXIT_OK)
-        return cr_cli_fail(code, "the readers have changed, but 'creto seal grant' must still give "
-                                 "them the history");
+    if (the.with_history) return grant_history();
     if (!the.change.is_first) return code;
     return cr_cli_fail(code,
                        "give %s to writers and readers. If all readers lose their secrets, the "

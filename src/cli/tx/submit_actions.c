@@ -135,7 +135,9 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
                                .may_differ = depends_on_state(s) && !cr_submit_is_exact(s),
                                .nodes = &s->nodes,
                                .trust = cr_submit_trust(s)});
-    if (outcome.is_executed && !is_new && s->pay.verdict == CR_PAY_AS_ANSWERED)
+    outcome.is_stored = s->pay.verdict == CR_PAY_AS_STORED;
+    if (outcome.is_executed && !is_new &&
+        (s->pay.verdict == CR_PAY_AS_ANSWERED || outcome.is_stored))
         outcome.resumed = tx;
     outcome.is_executed &= is_new;
     code = add_receipt(s, tx, end, code);

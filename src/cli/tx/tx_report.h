@@ -22,9 +22,9 @@ struct cr_tx_outcome {
     bool prints;                          /* the output is text, so more lines may follow */
     char contract[2 * CR_HASH_BYTES + 1]; /* that it has deployed, or empty */
     char output[32]; /* the beginning of that of its first operation, if that is text */
-    /* The transaction, if it is executed but the run that signed it has not concluded; else
-     * NULL. */
+    /* The transaction, if it is executed and an earlier run has signed it; else NULL. */
     const struct cr_tx *resumed;
+    bool is_stored; /* an earlier run with this --id has concluded, though perhaps with a failure */
     struct cr_urls *urls;
     const char *trust_flag;
 };

@@ -14,7 +14,7 @@ cr_layer(crypto_ossl FOLDER crypto SOURCES keys.c key_file.c new_file.c openssl.
     TESTS keys_test.c key_file_test.c new_file_test.c sigver_test.c oom_test.c pkcs11_key_test.c
         mldsa/verify_test.c mldsa/sign_test.c verifier_test.c
     USES base crypto LIBS cr_dep_openssl)
-target_link_options(new_file_test PRIVATE LINKER:--wrap=linkat,--wrap=fsync)
+target_link_options(new_file_test PRIVATE LINKER:--wrap=linkat,--wrap=renameat2,--wrap=fsync)
 target_compile_definitions(sigver_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 # BLAKE3 of many short inputs at once needs functions that its header does not show; an archive has them.

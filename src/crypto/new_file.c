@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -63,13 +64,35 @@ static int write_then_name(struct file *file)
     return error;
 }
 
-static int name_then_write(struct file *file)
+/* Never replaces a file. NFS has only the first way, and FAT only the second. Some drivers of FUSE
+ * have neither, so an empty file takes the name for a moment. */
+static int move_to_name(struct file *file, const char *temporary)
 {
+    file->has_name = linkat(AT_FDCWD, temporary, AT_FDCWD, file->path, 0) == 0 ||
+                     renameat2(AT_FDCWD, temporary, AT_FDCWD, file->path, RENAME_NOREPLACE) == 0;
+    if (file->has_name) return 0;
     const int fd = open(file->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file->readers);
     if (fd < 0) return errno;
     file->has_name = true;
-    const int error = fill(file, fd);
-    return close(fd) != 0 && error == 0 ? errno : error;
+    (void)close(fd);
+    return rename(temporary, file->path) == 0 ? 0 : errno;
+}
+
+/* The temporary name is not hidden, because a crash can leave a secret under it. */
+static int write_then_move(struct file *file)
+{
+    char temporary[PATH_MAX + 64];
+    uint64_t number;
+    if (getentropy(&number, sizeof number) != 0) return errno;
+    (void)snprintf(temporary, sizeof temporary, "%s/creto-unfinished-%016" PRIx64, file->folder,
+                   number);
+    const int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file->readers);
+    if (fd < 0) return errno;
+    int error = fill(file, fd);
+    if (close(fd) != 0 && error == 0) error = errno;
+    if (error == 0) error = move_to_name(file, temporary);
+    (void)unlink(temporary);
+    return error;
 }
 
 /* Some folders cannot be synced at all: one that we may not read, or that of a network share. */
@@ -95,7 +118,7 @@ bool cr_new_file_with(const char *path, cr_new_file_writer *write, void *context
     struct file file = {path, dirname(copy), write, context, readers, false};
     if (lstat(path, &(struct stat){0}) == 0) error = EEXIST; /* also on a full disk */
     if (error == 0) error = write_then_name(&file);
-    if (error == 0 && !file.has_name) error = name_then_write(&file);
+    if (error == 0 && !file.has_name) error = write_then_move(&file);
     if (error == 0) error = sync_folder(&file);
     if (error != 0 && file.has_name) (void)unlink(path);
     errno = error;

@@ -11,7 +11,7 @@ enum cr_readers {
 };
 
 /* Syncs the file and its folder. False: errno is set, and nothing was made. A crash leaves the
- * whole file or none, except without /proc or O_TMPFILE, as on NFS and FAT. */
+ * whole file or none; docs/reference/limits.md says what else it can leave on NFS or FAT. */
 CR_MUST_CHECK bool cr_new_file(const char *path, const void *bytes, size_t count,
                                enum cr_readers readers);
 /* The same for contents that need not fit into memory. The writer returns 0 or an error number. It

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: a new file is whole or absent, and replaces nothing. Method: a limit on the size of files
- * interrupts the write; a wrapped linkat stands for a file system without unnamed files. */
+ * interrupts the write; wrapped calls stand for file systems that lack them. */
 #include "base/testing/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,7 +18,8 @@
 enum { KILLED = 200 };
 
 static char folder[32];
-static bool can_link, has_rival;
+static enum { LOCAL, NFS, FAT, FUSE, KINDS } kind;
+static bool has_rival;
 static int good_syncs; /* before one fails; negative: all are */
 
 int real_linkat(int from, const char *old, int to, const char *name,
@@ -25,9 +28,21 @@ int wrap_linkat(int from, const char *old, int to, const char *name,
                 int flags) __asm__("__wrap_linkat");
 int wrap_linkat(int from, const char *old, int to, const char *name, int flags)
 {
+    const bool can_link = kind == LOCAL || (kind == NFS && flags != AT_SYMLINK_FOLLOW);
     if (has_rival) assert_int_equal(symlink("target", name), 0);
+    has_rival = false;
     errno = EPERM;
     return can_link ? real_linkat(from, old, to, name, flags) : -1;
+}
+
+int real_renameat2(int from, const char *old, int to, const char *name,
+                   unsigned flags) __asm__("__real_renameat2");
+int wrap_renameat2(int from, const char *old, int to, const char *name,
+                   unsigned flags) __asm__("__wrap_renameat2");
+int wrap_renameat2(int from, const char *old, int to, const char *name, unsigned flags)
+{
+    errno = EINVAL;
+    return kind == LOCAL || kind == FAT ? real_renameat2(from, old, to, name, flags) : -1;
 }
 
 int wrap_fsync(int fd) __asm__("__wrap_fsync");
@@ -41,7 +56,7 @@ int wrap_fsync(int fd)
 static int begin(void **state)
 {
     (void)state;
-    can_link = true;
+    kind = LOCAL;
     has_rival = false;
     good_syncs = -1;
     (void)snprintf(folder, sizeof folder, "/tmp/creto-new-XXXXXX");
@@ -61,9 +76,8 @@ static void expect_nothing_left(void)
 static void a_file_is_written_once(void **state)
 {
     (void)state;
-    for (int way = 0; way < 2; way++) {
+    for (kind = LOCAL; kind < KINDS; kind++) {
         char text[8] = "";
-        can_link = way == 0;
         assert_true(cr_new_file("file", "first", 5, CR_READERS_ALL));
         assert_false(cr_new_file("file", "second", 6, CR_READERS_ALL));
         assert_int_equal(errno, EEXIST);
@@ -80,12 +94,13 @@ static void a_name_that_appears_meanwhile_stays(void **state)
 {
     char target[8];
     (void)state;
-    has_rival = has_unnamed_files();
-    if (!has_rival) assert_int_equal(symlink("target", "file"), 0);
-    assert_false(cr_new_file("file", "secret", 6, CR_READERS_OWNER));
-    assert_int_equal(errno, EEXIST);
-    assert_int_equal(readlink("file", target, sizeof target), 6);
-    assert_int_equal(unlink("file"), 0);
+    for (kind = LOCAL; kind < KINDS; kind++) {
+        has_rival = true;
+        assert_false(cr_new_file("file", "secret", 6, CR_READERS_OWNER));
+        assert_int_equal(errno, EEXIST);
+        assert_int_equal(readlink("file", target, sizeof target), 6);
+        assert_int_equal(unlink("file"), 0);
+    }
     expect_nothing_left();
 }
 
@@ -114,7 +129,7 @@ static void a_failed_write_leaves_nothing(void **state)
     (void)state;
     assert_int_equal(write_beyond_limit(SIG_IGN), EFBIG);
     for (int i = 0; i < (has_unnamed_files() ? 6 : 4); i++) {
-        can_link = i % 2 == 0;
+        kind = i % 2 == 0 ? LOCAL : NFS;
         good_syncs = i / 2;
         assert_false(cr_new_file("file", "secret", 6, CR_READERS_OWNER));
         assert_int_equal(errno, EIO);
@@ -131,6 +146,30 @@ static void a_crash_leaves_nothing(void **state)
     if (!is_promised) skip();
 }
 
+static int die_in_named_file(void *context, int fd)
+{
+    struct stat file;
+    (void)context;
+    if (write(fd, "sec", 3) == 3 && fstat(fd, &file) == 0 && file.st_nlink > 0) _exit(KILLED);
+    return 0;
+}
+
+static void a_crash_without_unnamed_files_leaves_the_name_free(void **state)
+{
+    glob_t left;
+    int status;
+    (void)state;
+    kind = NFS;
+    const pid_t child = fork();
+    if (child == 0) _exit(cr_new_file_with("file", die_in_named_file, NULL, CR_READERS_OWNER));
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(WEXITSTATUS(status), KILLED);
+    assert_int_equal(access("file", F_OK), -1);
+    if (glob("creto-unfinished-*", 0, NULL, &left) == 0) (void)unlink(left.gl_pathv[0]);
+    globfree(&left);
+    expect_nothing_left();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +177,7 @@ int main(void)
         cmocka_unit_test_setup(a_name_that_appears_meanwhile_stays, begin),
         cmocka_unit_test_setup(a_failed_write_leaves_nothing, begin),
         cmocka_unit_test_setup(a_crash_leaves_nothing, begin),
+        cmocka_unit_test_setup(a_crash_without_unnamed_files_leaves_the_name_free, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -94,7 +94,7 @@ static const char calls[] =
     "access close faccessat faccessat2 fadvise64 fallocate fdatasync flock fstat fstatfs "
     "fsync ftruncate getdents64 lseek mkdir mkdirat name_to_handle_at newfstatat openat pread64 "
     "preadv2 pwrite64 read readlink readlinkat rename renameat rmdir statfs statx "
-    "link linkat sync_file_range unlink unlinkat write writev "
+    "link linkat renameat2 sync_file_range unlink unlinkat write writev "
     /* sockets */
     "accept4 bind connect epoll_create1 epoll_ctl epoll_pwait epoll_wait eventfd2 getpeername "
     "getsockname getsockopt listen poll ppoll recvfrom recvmmsg recvmsg sendmmsg sendmsg sendto "

@@ -33,7 +33,14 @@ must 'there is a partner' eval 'works "$creto" key new b.key && works at account
 pair=$(at group new --threshold 2 --member client.key --member b.key --json | jq -r .group)
 blank=$(printf '{"op":"approve","proposal":"%064d"}' 7 | at tx submit - --as "$pair" --json | jq -r .proposal.id)
 check 'an approval of an unknown proposal is not approved' fails_with 1 'which this one would approve' \
-    at proposal approve "$blank" --key b.key --timeout 1
+    at proposal approve "$blank" --key b.key
+sealed() { CRETO_TRUST=trust.json CRETO_IDENTITY=a.age at "$@"; }
+must 'a value is sealed' eval 'works sealed seal key a.age && works sealed seal new d --reader client.key --out d.json'
+works sealed put d/1 '{"deal":"1","price":"9"}' --seal d.json
+sealed list d/ --csv --seal d.json >opened.csv
+check 'its table is not imported under other keys' fails_with 2 'plain text of a sealed record' \
+    at import - --prefix open/ --key-column deal < <(cut -d, -f2- opened.csv)
+check 'the mark does not become a member' fails_with 0 '1 unchanged' sealed import opened.csv --seal d.json
 
 seats_show() { shows /v1/validators ".validators | sort_by(.name) | $1" "$2"; }
 pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol | jq .epoch)" true; }

@@ -5,7 +5,7 @@ import type { Text } from "../src/bytes.js";
 /** From the name of each member to its JSON as it is written, so that numbers keep their digits. */
 export type Cells = Map<string, string>;
 
-const OWN_COLUMN = /^_(key$|value$|writer$|saved:)/;
+const OWN_COLUMN = /^_(key$|value$|writer$|was_sealed$|saved:)/;
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:,]/g;
 
 export const isPlainText = (text: string) =>

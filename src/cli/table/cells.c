@@ -208,6 +208,7 @@ static bool is_column(const char *name)
     return count > 0 && cr_cell_is_text(name, count) && strchr(BLANKS, name[0]) == NULL &&
            strchr(BLANKS, name[count - 1]) == NULL && strcmp(name, CR_KEY_COLUMN) != 0 &&
            strcmp(name, CR_VALUE_COLUMN) != 0 && strcmp(name, CR_WRITER_COLUMN) != 0 &&
+           strcmp(name, CR_OPENED_COLUMN) != 0 &&
            strncasecmp(name, CR_SAVED_COLUMN, strlen(CR_SAVED_COLUMN)) != 0;
 }
 

@@ -13,6 +13,7 @@
 #define CR_KEY_COLUMN    "_key"
 #define CR_VALUE_COLUMN  "_value"
 #define CR_WRITER_COLUMN "_writer"
+#define CR_OPENED_COLUMN "_was_sealed"
 #define CR_SAVED_COLUMN  "_saved:" /* begins the name; see saved.h */
 
 /* A value that is being written. Of one that is too large, only `count` is right. */

@@ -129,7 +129,7 @@ static int place_members(struct table *t)
     }
     for (uint32_t i = 0; i < t->columns_count && source->columns.count == 0; i++) {
         const bool is_unnamed = t->naming[i] == UNNAMED;
-        if (i == t->saved) continue;
+        if (i == t->saved || strcmp(t->names[i], CR_OPENED_COLUMN) == 0) continue;
         if (t->is_own && strcmp(t->names[i], CR_WRITER_COLUMN) == 0) {
             (void)cr_cli_fail(CR_EXIT_OK, "the column " CR_WRITER_COLUMN " is not imported");
             continue;
@@ -176,6 +176,7 @@ static int place_columns(struct table *t)
     t->own_key = find_column(t, t->op != NONE ? "key" : CR_KEY_COLUMN);
     t->value = find_column(t, t->op != NONE ? "value" : CR_VALUE_COLUMN);
     t->is_own = t->own_key != NONE;
+    t->row.was_sealed = find_column(t, CR_OPENED_COLUMN) != NONE;
     int code = name_columns(t);
     if (code == CR_EXIT_OK) code = place_saved(t);
     for (uint32_t i = 0; i < source->key_columns.count && code == CR_EXIT_OK; i++)

@@ -8,6 +8,7 @@
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
 #include "cli/table/saved.h"
+#include "wire/features.h"
 #include "json/movements.h"
 #include "json/op.h"
 
@@ -52,6 +53,7 @@ struct table {
     size_t writers_max;
     bool has_whole_values;
     bool is_for_edit;
+    bool has_opened_column;
     struct cr_saved_header saved;
 };
 
@@ -69,7 +71,8 @@ static bool add_columns(struct table *t, json_t *cells)
     size_t count = json_array_size(t->columns);
     for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i))
         count += json_object_get(t->known, json_object_iter_key(i)) == NULL;
-    if (count + t->is_for_edit + t->query->with_writer > MEMBERS_MAX) return false;
+    if (count + t->is_for_edit + t->has_opened_column + t->query->with_writer > MEMBERS_MAX)
+        return false;
     for (void *i = json_object_iter(cells); i != NULL; i = json_object_iter_next(cells, i)) {
         const char *name = json_object_iter_key(i);
         if (json_object_get(t->known, name) == NULL) {
@@ -170,6 +173,7 @@ static void print_row(const struct table *t, const struct cr_table_row *row,
     else if (t->has_whole_values)
         print_cell((const char *)bytes->value.bytes, cells == NULL ? bytes->value.count : 0);
     if (t->query->with_writer) print_writer(&t->writers[row - t->rows.list]);
+    if (t->has_opened_column) print_cell("yes", strlen("yes"));
     if (t->is_for_edit) print_saved_cell(bytes);
     putchar('\n');
     json_decref(cells);
@@ -185,6 +189,7 @@ static int print_rows(struct table *t, const struct cr_csv_words *words)
         print_string(json_array_get(t->columns, i));
     if (t->has_whole_values) print_cell(CR_VALUE_COLUMN, strlen(CR_VALUE_COLUMN));
     if (t->query->with_writer) print_cell(CR_WRITER_COLUMN, strlen(CR_WRITER_COLUMN));
+    if (t->has_opened_column) print_cell(CR_OPENED_COLUMN, strlen(CR_OPENED_COLUMN));
     if (t->is_for_edit) print_saved_header(t);
     putchar('\n');
     for (uint32_t i = 0; i < t->rows.count && code == CR_EXIT_OK && !ferror(stdout); i++) {
@@ -213,9 +218,18 @@ static int note_origin(struct cr_query *query, const char *path, struct cr_saved
     return code;
 }
 
+/* On older chains, released programs rely on the columns. */
+static int choose_opened_column(struct cr_urls *urls, struct table *t)
+{
+    uint32_t protocol;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    t->has_opened_column = code == CR_EXIT_OK && cr_protocol_reaches(protocol, CR_PROTOCOL_4);
+    return code;
+}
+
 static void warn_of_opened(const struct table *t)
 {
-    if (t->is_for_edit || isatty(STDOUT_FILENO)) return;
+    if (t->is_for_edit || t->has_opened_column || isatty(STDOUT_FILENO)) return;
     (void)cr_cli_fail(CR_EXIT_OK,
                       "warning: this table does not say that its values were sealed, so "
                       "an import elsewhere can publish them; one of --for-edit does");
@@ -226,6 +240,7 @@ int cr_cli_print_table(struct cr_query *query, const char *path, const struct cr
     struct table t = {.query = query, .columns = json_array(), .known = json_object()};
     t.is_for_edit = words->is_for_edit;
     int code = t.is_for_edit ? note_origin(query, path, &t.saved) : CR_EXIT_OK;
+    if (!t.is_for_edit && query->collection != NULL) code = choose_opened_column(&query->urls, &t);
     if (code == CR_EXIT_OK) code = cr_cli_visit_pages(query, path, "records", gather, &t);
     if (code == CR_EXIT_OK && query->collection != NULL) warn_of_opened(&t);
     if (code == CR_EXIT_OK) code = print_rows(&t, words);

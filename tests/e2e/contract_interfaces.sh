@@ -28,9 +28,16 @@ must 'a node comes up' up 1
 must 'a contract is deployed' works at contract deploy v1.wasm --out echo.json
 check 'without an interface any input passes' works at contract call echo.json echo anything
 check 'and there are no bindings' fails_with 3 'no published' at contract bindings echo.json --language python
-must 'a record has another text' \
-    works at put "interface/$(sha256sum <v1.interface.json | cut -c-64)/0" @v2.interface.json
+keys=interface/$(sha256sum <v1.interface.json | cut -c-64)
+must 'a record has another text' works at put "$keys/0" @v2.interface.json
 check 'which is ignored' fails_with 3 'another hash' at contract bindings echo.json --language python
+must 'the author has another account' eval 'works "$creto" key new a.key && works at account register --key a.key'
+check 'and learns of the way out' fails_with 1 --copy at contract publish v1.interface.json --key a.key
+must 'a copy is published' works at contract publish v1.interface.json --key a.key --copy
+copy=$(at list "$keys/" --owner a.key --json | jq -rs '.[0].key')
+for key in "$keys/0000000000000000/0" "$copy/0"; do must 'a false part is added' works at put "$key" false; done
+check 'the copy is found among them' works at contract bindings echo.json --language python
+must 'and is deleted' works at delete "$copy" --key a.key
 check 'an invalid file is not published' fails_with 2 'invalid interface' at contract publish bad.interface.json
 sed 's/$/\r/' v1.interface.json >crlf.json
 must 'a file of two records is published, with any line ends' works at contract publish crlf.json

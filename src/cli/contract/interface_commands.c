@@ -4,12 +4,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "age/cipher.h"
 #include "cli/contract/bindings.h"
 #include "cli/contract/interface_find.h"
 #include "cli/query/query.h"
 #include "cli/tx/tx.h"
 
 static struct cr_interface_file file;
+static bool is_copy;
 
 /* ---- publish ---- */
 
@@ -22,7 +24,10 @@ static json_t *make_publish(const struct cr_words *words, struct cr_urls *urls, 
     if (*code != CR_EXIT_OK) return NULL;
     json_t *list = json_array();
     for (size_t at = 0; at < file.count; at += CR_STATE_VALUE_BYTES_MAX) {
-        json_t *key = json_sprintf(CR_INTERFACE_KEY, file.hash, json_array_size(list));
+        const size_t part = json_array_size(list);
+        /* These operations name the pending file, so choose_keys adds the random word. */
+        json_t *key = is_copy ? json_sprintf(CR_INTERFACE_COPY_KEY, file.hash, "", part)
+                              : json_sprintf(CR_INTERFACE_KEY, file.hash, part);
         json_t *value = cr_json_bytes((const uint8_t *)file.text + at,
                                       cr_min(file.count - at, CR_STATE_VALUE_BYTES_MAX));
         json_array_append_new(
@@ -31,17 +36,37 @@ static json_t *make_publish(const struct cr_words *words, struct cr_urls *urls, 
     return list;
 }
 
+static int choose_keys(struct cr_tx_draft *draft)
+{
+    uint8_t bytes[CR_INTERFACE_COPY_DIGITS / 2];
+    char word[CR_INTERFACE_COPY_DIGITS + 1];
+    if (!is_copy) return CR_EXIT_OK;
+    if (draft->is_exact)
+        return cr_cli_fail(CR_EXIT_USAGE, "--copy takes random keys, so leave out --valid-until");
+    cr_cipher_random(bytes, sizeof bytes);
+    cr_hex_encode(bytes, sizeof bytes, word);
+    for (size_t part = 0; part < json_array_size(draft->operations); part++) {
+        json_object_set_new(json_array_get(draft->operations, part), "key",
+                            json_sprintf(CR_INTERFACE_COPY_KEY, file.hash, word, part));
+    }
+    return CR_EXIT_OK;
+}
+
 static int explain_taken(const struct cr_tx_outcome *outcome, int code)
 {
     if (outcome->result != CR_RESULT_NOT_OWNER) return code;
-    return cr_cli_fail(code,
-                       "another account has written these records. If 'creto contract show' does "
-                       "not print the interface, change the file, publish it and build again");
+    return cr_cli_fail(code, "another account has written these records; --copy takes other keys");
 }
 
 static int run_publish(const struct cr_command *command, int words, char **word)
 {
-    const struct cr_tx_command own = {.make = make_publish, .conclude = explain_taken};
+    const struct cr_option option =
+        CR_OPT_SWITCH("copy", &is_copy, "take random keys, if another account has the usual ones");
+    const struct cr_tx_command own = {.options = &option,
+                                      .options_count = 1,
+                                      .make = make_publish,
+                                      .amend = choose_keys,
+                                      .conclude = explain_taken};
     return cr_tx_submit_with(command, words, word, &own);
 }
 

@@ -11,6 +11,9 @@
 
 /* The key of a part of the file, from its hash and the number of the part. */
 #define CR_INTERFACE_KEY "interface/%.64s/%zu"
+/* If another account has taken these keys, a copy has a random word before the number. */
+#define CR_INTERFACE_COPY_KEY "interface/%.64s/%s/%zu"
+enum { CR_INTERFACE_COPY_DIGITS = 16 };
 
 struct cr_interface_file {
     char text[CR_INTERFACE_BYTES_MAX + 1]; /* without carriage returns */

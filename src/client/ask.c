@@ -340,6 +340,18 @@ static bool mark_history(const struct asking *a, struct witness *chosen)
     return !items || cr_call_set_body(&chosen->reply, chosen->json);
 }
 
+/* An answer stops counting if its node names another chain before the call ends. Without a text,
+ * that failure would read as a timeout. */
+static void explain_dropped_answer(struct asking *a)
+{
+    CR_FOR_EACH_VOICE (i, &a->call.heard) {
+        const struct cr_pool_node *node = a->call.client->pool.nodes[i];
+        if (!node || !cr_pool_is_of_another_chain(node)) continue;
+        (void)snprintf(a->call.reply.text, sizeof a->call.reply.text, "%s serves another chain",
+                       node->url.origin);
+    }
+}
+
 static void conclude(struct cr_call *call)
 {
     struct asking *a = (struct asking *)call;
@@ -369,6 +381,8 @@ static void conclude(struct cr_call *call)
         fail(a, call->worth == CR_WORTH_DENIED ? CR_ERR_PERMISSION : CR_ERR_UNAVAILABLE,
              a->question.needs_ready ? "too few validators say their height"
                                      : "too few validators answer");
+    } else if (!call->reply.text[0]) {
+        explain_dropped_answer(a);
     }
 }
 

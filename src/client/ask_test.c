@@ -79,6 +79,24 @@ static void without_a_genesis_two_nodes_name_the_chain(void **state)
     stop();
 }
 
+/* The node names another chain in a second answer, while the pool holds the first. */
+static void a_node_that_changes_its_chain_is_not_called_late(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, RECORD("k", "v"))->chain[0] = pool->credentials.chain[0] = 'a';
+    pool->is_holding = true;
+    struct cr_call *call = cr_ask(client, CR_GET_FROM(0, "/v1/state/k"));
+    UNTIL(call->held != NULL) continue;
+    mocks[0].chain[0] = pool->nodes[0]->chain[0] = 'b';
+    pool->is_holding = false;
+    cr_call_wake(call);
+    UNTIL(call->is_done) continue;
+    assert_int_equal(call->err, CR_ERR_UNAVAILABLE);
+    assert_non_null(strstr(cr_call_error(call), "serves another chain"));
+    stop();
+}
+
 static void with_agree_a_liar_is_overruled(void **state)
 {
     (void)state;
@@ -388,6 +406,7 @@ int main(void)
         cmocka_unit_test(an_answer_about_something_else_is_none),
         cmocka_unit_test(a_key_that_a_proxy_would_change_goes_into_the_query),
         cmocka_unit_test(without_a_genesis_two_nodes_name_the_chain),
+        cmocka_unit_test(a_node_that_changes_its_chain_is_not_called_late),
         cmocka_unit_test(with_agree_a_liar_is_overruled),
         cmocka_unit_test(a_liar_neither_skips_records_nor_chooses_an_old_commit),
         cmocka_unit_test(a_liar_chooses_no_future_commit),

@@ -102,3 +102,14 @@ check 'a later deadline is not taken in silence' \
     fails_with 1 'an earlier run has signed this' by m "${refused[@]}" --account a.key --valid-until 60000
 check 'the right key is taken, and learns of the first deadline' \
     fails_with 0 'an earlier run has signed this' by a "${refused[@]}" --valid-until 9000
+
+# ---- a withdrawal is interrupted, and the member approves again ----
+vote=(by m proposal approve "$(propose a put vote 1 --as "$top")")
+works "${vote[@]}"
+echo '/receipt 410' >lies
+unset CRETO_TRUST # so the outcome is known without the receipt
+must 'a withdrawal stays pending' \
+    fails_with 5 'no receipt' "${vote[@]}" --withdraw --receipt withdrawn --api "$(url 1)"
+works "${vote[@]}"
+check 'its outcome does not pass for a second one' fails_with 7 'your approval again' "${vote[@]}" --withdraw
+check 'which the next run sends' works "${vote[@]}" --withdraw

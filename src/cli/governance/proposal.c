@@ -266,6 +266,32 @@ static int explain_late_approval(const struct cr_tx_outcome *outcome, int code)
     return code;
 }
 
+/* The member may have approved again since the interrupted run whose withdrawal was reported. */
+static int check_withdrawn(const struct cr_tx_outcome *outcome)
+{
+    char member[2 * CR_HASH_BYTES + 1];
+    json_t *proposal = NULL;
+    bool has_approved = false;
+    const int code = read_proposal(outcome->urls, approved, &proposal);
+    const json_t *approvals = json_object_get(proposal, "approvals");
+    cr_hex_encode(outcome->sender->bytes, CR_HASH_BYTES, member);
+    for (size_t i = 0; i < json_array_size(approvals); i++)
+        has_approved |=
+            strcmp(cr_client_text(json_array_get(approvals, i), "account"), member) == 0;
+    json_decref(proposal);
+    if (!has_approved) return code;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "the proposal has your approval again since that withdrawal; "
+                       "to withdraw it, run the command once more, without --id");
+}
+
+static int conclude_approval(const struct cr_tx_outcome *outcome, int code)
+{
+    if (code == CR_EXIT_OK && withdraws && outcome->resumed != NULL && !outcome->is_stored)
+        return check_withdrawn(outcome);
+    return explain_late_approval(outcome, code);
+}
+
 static int run_approve(const struct cr_command *command, int words, char **word)
 {
     const struct cr_option option = CR_OPT_SWITCH(
@@ -274,7 +300,7 @@ static int run_approve(const struct cr_command *command, int words, char **word)
                                           .options_count = 1,
                                           .make = make_approve,
                                           .check_new = check_heads,
-                                          .conclude = explain_late_approval};
+                                          .conclude = conclude_approval};
     return cr_tx_submit_with(command, words, word, &approve);
 }
 

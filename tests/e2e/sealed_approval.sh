@@ -80,6 +80,11 @@ lie ".proposer = $("$creto" key show a.key --json | jq .account)"
 check 'one node of three does not choose the proposer' eval \
     'grep -qE "none of its readers|not confirmed|different answers" \
         <<<"$(by b proposal approve "$bad" --api "$(urls 1 0 0)" 2>&1)"'
+echo 'prefixes/ lie.json' >lies
+for prefix in '' ',"prefix":"b/"'; do
+    echo "{\"owner\":\"$top\"$prefix}" >lie.json
+    check 'an owner counts only with a prefix of the key' fails_with 5 'no prefix' by a prefix show a/1 --api "$(url 1)"
+done
 
 once=(proposal approve "$good" --id "$(printf %032d 1)")
 works by m "${once[@]}"

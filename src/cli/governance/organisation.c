@@ -148,14 +148,35 @@ static void print_prefix(const json_t *answer)
     printf("\nowner   %s\n", cr_network_account(cr_client_text(answer, "owner")).text);
 }
 
+static bool is_prefix_of(const json_t *json, const struct cr_record_key *key)
+{
+    struct cr_record_key prefix;
+    return cr_json_read_bytes(json, prefix.bytes, key->count, &prefix.count) &&
+           memcmp(prefix.bytes, key->bytes, prefix.count) == 0;
+}
+
 static int run_prefix_show(const struct cr_command *command, int words, char **word)
 {
     static struct cr_query query;
     char path[3 * CR_STATE_KEY_BYTES_MAX + 32] = "/v1/prefixes/";
-    const int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
+    struct cr_record_key key;
+    json_t *answer;
+    int code = cr_cli_open_query(command, words, word, &query, NULL, 0);
     if (code >= 0) return code;
-    if (!cr_cli_add_key(&query, path, sizeof path)) return CR_EXIT_USAGE;
-    return cr_cli_show(&query.urls, path, query.json, print_prefix);
+    if (!cr_cli_read_key(&query, &key)) return CR_EXIT_USAGE;
+    cr_record_key_add(&key, path, sizeof path);
+    code = cr_cli_get_json(&query.urls, path, &answer);
+    if (code != CR_EXIT_OK) return code;
+    if (!is_prefix_of(json_object_get(answer, "prefix"), &key)) {
+        code =
+            cr_cli_fail(CR_EXIT_UNKNOWN, "the node names no prefix of this key; ask another one");
+    } else if (query.json) {
+        cr_cli_print_json(json_incref(answer));
+    } else {
+        print_prefix(answer);
+    }
+    json_decref(answer);
+    return code;
 }
 
 const struct cr_command cr_organisation_commands[] = {

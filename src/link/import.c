@@ -25,7 +25,7 @@ enum {
 
 struct proven {
     struct cr_record_key key;
-    bool is_hearsay;
+    bool is_hearsay, is_wish;
     size_t proof_bytes, entry_bytes;
     uint8_t proof[CR_STATE_PROOF_BYTES_MAX], entry[CR_ENTRY_BYTES_MAX];
     size_t witnesses_bytes; /* later records may need them, too */
@@ -36,6 +36,7 @@ struct proven {
 struct batch {
     struct proven records[CR_LINK_RECORDS_MAX];
     uint32_t count;
+    bool takes_wishes;
     uint64_t commit_least;
     uint8_t summary_bytes[CR_SUMMARY_BYTES];
     struct cr_summary summary;
@@ -68,6 +69,7 @@ static void choose_keys(const struct cr_relay *relay, bool are_wishes, struct ba
         end += (size_t)snprintf(path + end, PATH_BYTES - end, "%s%s", batch->count ? "," : "", hex);
         struct proven *record = &batch->records[batch->count++];
         record->is_hearsay = need.is_hearsay;
+        record->is_wish = need.is_wish;
         record->key = cr_relay_key_of(hex);
         batch->commit_least = cr_max(batch->commit_least, need.commit);
     }
@@ -109,7 +111,7 @@ static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
     (void)snprintf(path, sizeof path,
                    "/v1/proofs?%skeys=", needs_witnesses(relay->link) ? "witnesses=1&" : "");
     choose_keys(relay, false, batch, path);
-    choose_keys(relay, true, batch, path);
+    if (batch->takes_wishes) choose_keys(relay, true, batch, path);
     struct cr_read read;
     if (cr_read(relay->source, CR_SOURCE_GET(relay->node, path), &read) != CR_FOUND)
         return cr_link_fail_read(relay->link, &read);
@@ -366,8 +368,11 @@ static bool import_some(struct cr_relay *relay, struct batch *batch)
     if (!fetch_proofs(relay, batch) || !fetch_cosignatures(relay, batch)) return false;
     const uint32_t written = write_bundle(batch, &bundle);
     if (written > 0) {
+        relay->budget.is_charged = batch->records[batch->count - 1].is_wish; /* they come last */
         json_t *keys = make_key_calls(relay, batch);
-        if (keys == NULL || !cr_relay_call(relay, keys, "import", &bundle)) return false;
+        const bool is_final = keys != NULL && cr_relay_call(relay, keys, "import", &bundle);
+        relay->budget.is_charged = false;
+        if (!is_final) return false;
         cr_report(CR_LOG_LEVEL_INFO, "link", "imported", "records=%" PRIu32 " commit=%" PRIu64,
                   written, batch->summary.index);
     }
@@ -378,11 +383,12 @@ static bool import_some(struct cr_relay *relay, struct batch *batch)
 }
 
 /* A key that a user wants needs a proof of the present. */
-static bool import_batch(struct cr_relay *relay)
+static bool import_batch(struct cr_relay *relay, bool takes_wishes)
 {
     uint64_t present;
     struct batch *batch = calloc(1, sizeof *batch);
     if (batch == NULL) return cr_link_fail(relay->link, "out of memory");
+    batch->takes_wishes = takes_wishes;
     if (relay->is_wanted && cr_source_present(relay->source, &present, relay->link->why))
         batch->commit_least = present;
     const bool is_done = import_some(relay, batch);
@@ -401,9 +407,11 @@ bool cr_relay_import(struct cr_relay *relay)
         if (json_object_size(relay->changed) == 0 ||
             !cr_relay_has_turn(relay, &relay->turn.import_us))
             break;
+        const bool takes_wishes = cr_relay_admit_wishes(relay);
+        if (!takes_wishes && cr_relay_count_changes(relay) == 0) break;
         if (!cr_link_read_seats(relay->link)) return false;
         const size_t before = json_object_size(relay->changed);
-        failures = import_batch(relay) ? 0 : failures + 1;
+        failures = import_batch(relay, takes_wishes) ? 0 : failures + 1;
         keys_left -= cr_min(keys_left, before - json_object_size(relay->changed));
         if (failures > 0) relay->node = cr_source_next(relay->source, relay->node);
         if (failures == cr_source_count(relay->source) || relay->sent.open.bytes != NULL)

@@ -220,6 +220,7 @@ struct cr_relay *cr_relay_open(const struct cr_relay_config *config)
     relay->account = config->account;
     relay->scratch = config->scratch;
     relay->ignores_wishes = config->ignores_wishes;
+    relay->budget.given = config->wish_budget;
     relay->turn.role = config->takes_turns ? CR_RELAY_STARTING : CR_RELAY_ACTIVE;
     relay->sent.timeout_ms = SEND_MS;
     relay->changed = json_object();

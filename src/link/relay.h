@@ -16,10 +16,11 @@ struct cr_relay_config {
     struct cr_link *link; /* it has been read */
     struct cr_client *source;
     const struct cr_client_key *key;
-    const char *account; /* the id of the sender, in hexadecimal */
-    const char *scratch; /* the beginning of the keys of its own records */
-    bool takes_turns;    /* it begins by waiting for another relayer */
-    bool ignores_wishes; /* it pays only for changes of the source */
+    const char *account;  /* the id of the sender, in hexadecimal */
+    const char *scratch;  /* the beginning of the keys of its own records */
+    bool takes_turns;     /* it begins by waiting for another relayer */
+    bool ignores_wishes;  /* it pays only for changes of the source */
+    uint64_t wish_budget; /* fees for wishes in a day; 0: a hundredth of its balance */
 };
 
 /* NULL: out of memory. */

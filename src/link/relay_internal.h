@@ -80,6 +80,12 @@ struct cr_relay {
         uint32_t timeout_ms; /* of each wait for an outcome */
     } sent;
     struct {
+        uint64_t given;             /* `wish_budget` of struct cr_relay_config */
+        uint64_t spent, day_end_us; /* a day begins with its first fee */
+        uint64_t report_us;         /* when it may log unserved wishes again */
+        bool is_charged;            /* an import with a wish is being sent */
+    } budget;
+    struct {
         struct cr_pending *file; /* owned; NULL: transactions are not stored */
         uint64_t commit;         /* the present at the first attempt; 0: not known yet */
     } single;
@@ -145,6 +151,14 @@ struct cr_relay_need cr_relay_need_of(const json_t *value);
 /* Whether an import of the record `listed` would tell the link nothing new. */
 bool cr_relay_is_same_record(const struct cr_link_import *held,
                              const struct cr_link_import *listed);
+
+/* ---- budget.c ---- */
+
+/* Of each transaction that it signs. */
+void cr_relay_note_fee(struct cr_relay *relay, uint64_t fee);
+/* Whether the next import may have wishes. It drops them if their budget is used up, and keeps them
+ * if the budget is unknown. */
+bool cr_relay_admit_wishes(struct cr_relay *relay);
 
 /* ---- sender.c ---- */
 

@@ -67,6 +67,77 @@ static void a_relayer_can_keep_its_money_for_changes(void **state)
     assert_string_equal(changed_keys(), "7");
 }
 
+static void serve_balance(int balance)
+{
+    serve("/v1/accounts/", json_pack("{s:s, s:i, s:i, s:i}", "id", TWOS, "balance", balance,
+                                     "registered_at", 1, "commit_index", 9));
+}
+
+/* Each transaction costs 10. */
+static void start_paying_relay(void)
+{
+    start_relay(1);
+    json_object_set_new(serve_trial("ok")->answer, "quote",
+                        json_pack("{s:i, s:[i]}", "fee", 10, "fuel", 1000));
+}
+
+static bool import_wish(void)
+{
+    serve_record("cargo/w0", NULL);
+    see_wishes(1);
+    return cr_relay_import(relay);
+}
+
+static void expect_unserved_wish(const char *reason)
+{
+    assert_true(import_wish());
+    EXPECT_CALLS("");
+    if (strstr(the_link.why, reason) == NULL) fail_msg("the reason is: %s", the_link.why);
+}
+
+static void expect_import_of_change(void)
+{
+    serve_record("cargo/7", "cleared");
+    note_change("cargo/7", false);
+    assert_true(cr_relay_import(relay));
+    EXPECT_CALLS("import ");
+}
+
+/* Changes neither use the budget nor need it. */
+static void wishes_cost_a_hundredth_of_the_balance_in_a_day(void **state)
+{
+    (void)state;
+    start_paying_relay();
+    serve_balance(2000);
+    expect_import_of_change();
+    assert_true(import_wish() && import_wish());
+    EXPECT_CALLS("import import ");
+    expect_unserved_wish("--request-budget");
+    see_wishes(3);
+    expect_import_of_change();
+    assert_string_equal(changed_keys(), "");
+
+    relay->budget.given = 30;
+    assert_true(import_wish());
+    EXPECT_CALLS("import ");
+    expect_unserved_wish("have cost 30");
+    relay->budget.day_end_us = 1;
+    assert_true(import_wish() && import_wish());
+    EXPECT_CALLS("import import ");
+}
+
+static void an_unknown_balance_delays_only_wishes(void **state)
+{
+    (void)state;
+    start_paying_relay();
+    refuse("/v1/accounts/", 403);
+    assert_true(import_wish());
+    EXPECT_CALLS("import ");
+    expect_unserved_wish("403");
+    expect_import_of_change();
+    assert_string_equal(changed_keys(), "0");
+}
+
 /* The source has deleted cargo/7 while no relayer ran. */
 static void wishes_do_not_hold_back_a_comparison(void **state)
 {
@@ -145,6 +216,8 @@ int main(void)
         TEST(an_unproven_absence_does_not_hold_back_the_events_of_the_source),
         TEST(a_change_passes_waiting_wishes),
         TEST(a_relayer_can_keep_its_money_for_changes),
+        TEST(wishes_cost_a_hundredth_of_the_balance_in_a_day),
+        TEST(an_unknown_balance_delays_only_wishes),
         TEST(wishes_do_not_hold_back_a_comparison),
         TEST(a_proof_from_before_an_unproven_import_is_not_sent),
         TEST(a_short_advance_does_not_prolong_the_wait),

@@ -207,6 +207,7 @@ static bool sign_with_fuel(struct cr_relay *relay, const struct cr_tx_file *file
         json_decref(trial);
         return false;
     }
+    cr_relay_note_fee(relay, cr_client_number(json_object_get(trial, "quote"), "fee"));
     json_t *amounts = cr_fuel_take(file, trial);
     json_t *fuelled = amounts != NULL ? cr_fuel_add(file, amounts) : NULL;
     char *text = json_dumps(fuelled, JSON_COMPACT);

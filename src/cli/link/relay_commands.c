@@ -20,6 +20,7 @@ static struct {
     struct cr_words words;
     const char *key, *account, *scratch, *metrics;
     bool changes_only;
+    uint64_t request_budget;
 } given;
 
 static struct {
@@ -74,9 +75,12 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
         CR_OPT_TEXT("metrics", "HOST:PORT", &given.metrics, "serve /metrics there"),
         CR_OPT_SWITCH("changes-only", &given.changes_only,
                       "pay for no import that a user asks for"),
+        CR_OPT_NUMBER("request-budget", "UNITS", &given.request_budget, 1, INT64_MAX,
+                      "daily fees for such imports; default: 1% of the balance",
+                      .repeat = CR_REPEAT_LOWEST),
     };
     given.scratch = "link/";
-    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list) - (lasts ? 0 : 2),
+    int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list) - (lasts ? 0 : 3),
                                &given.words);
     if (code >= 0) return code;
     given.source.client.keeps_warm = given.home.client.keeps_warm = lasts;
@@ -95,7 +99,8 @@ static int open_relay(const struct cr_command *command, int words, char **word, 
                                            .account = the.account,
                                            .scratch = given.scratch,
                                            .takes_turns = lasts,
-                                           .ignores_wishes = given.changes_only};
+                                           .ignores_wishes = given.changes_only,
+                                           .wish_budget = given.request_budget};
     the.relay = cr_relay_open(&config);
     return the.relay != NULL ? -1 : cr_cli_fail(CR_EXIT_FAILED, "out of memory");
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An attestor halts when one of the two chains abandons what was final.
 import type { Self } from "./attestor.js";
-import { acrossEras, type Client, chainOf, eraOf } from "./creto.js";
+import { acrossEras, type Client, certifiedRecovery, chainOf, eraOf } from "./creto.js";
 import { Failure, HALTED, log } from "./errors.js";
 import type { Block, Evm } from "./evm.js";
 import { isPruned, withBackOff } from "./logs.js";
@@ -60,6 +60,18 @@ export async function checkEvm(self: Self): Promise<number> {
   return final.number;
 }
 
+/** Throws unless the operator or the validators confirm the era, because a node can invent one. */
+async function firstCommitOf(client: Client, era: number): Promise<number> {
+  if (era <= (client.trust?.committees.at(-1)?.epoch ?? 0))
+    return (await client.read<{ commit_index: number }>(`/v1/epochs/${era}`)).commit_index;
+  const first = await certifiedRecovery(client, era);
+  if (first !== undefined) return first;
+  throw new Error(
+    "the node of Creto does not prove the recovery that it claims; if the members confirm it, " +
+      "update the trust file or the context and restart, and else use another node",
+  );
+}
+
 /** Returns a recent commit. */
 export async function checkCreto(ofOneEra: Client, progress: Progress): Promise<number> {
   const client = acrossEras(ofOneEra);
@@ -72,9 +84,7 @@ export async function checkCreto(ofOneEra: Client, progress: Progress): Promise<
   }
   if (era < saved.era) throw new Error("the node of Creto has missed a recovery");
   if (era > saved.era) {
-    const { commit_index: first } = await client.read<{ commit_index: number }>(
-      `/v1/epochs/${era}`,
-    );
+    const first = await firstCommitOf(client, era);
     const isLost = async (entry: Entry) => "commit" in entry && entry.commit >= first;
     await halt(progress, `Creto has recovered, and abandoned its commits from ${first} on`, isLost);
   }

@@ -28,7 +28,7 @@ const { a, b, c, d, e } = world.members;
 const [receiver] = await chain.ask("eth_accounts");
 after(() => world.stop());
 
-/** `lie` gets the path and body of a request, and the true answer. */
+/** `lie` gets the path and body of a request, and the true answer. `redirect` changes a path. */
 async function startLiar(url) {
   const liar = { requests: [], lie: undefined };
   const server = createServer(async (incoming, response) => {
@@ -37,7 +37,8 @@ async function startLiar(url) {
       const body = method === "POST" ? Buffer.concat(await incoming.toArray()) : undefined;
       const request = `${decodeURIComponent(incoming.url)} ${body ?? ""}`;
       liar.requests.push(request);
-      const answer = await fetch(url + incoming.url, { method, headers, body });
+      const path = liar.redirect?.(incoming.url) ?? incoming.url;
+      const answer = await fetch(url + path, { method, headers, body });
       const text = await answer.text();
       const kept = [...answer.headers].filter(([name]) => /^creto-|^content-type/.test(name));
       response.writeHead(answer.status, kept.flat()).end(liar.lie?.(request, text) || text);
@@ -54,7 +55,7 @@ const [creto, evm] = [await startLiar(world.api), await startLiar(chain.url)];
 const running = [];
 afterEach(() => {
   for (const attestor of running.splice(0)) attestor.close();
-  [creto.lie, evm.lie] = [];
+  [creto.lie, creto.redirect, evm.lie] = [];
 });
 
 let serial = 0;
@@ -184,6 +185,22 @@ test("a message with a false receipt is not signed, and holds up no other", asyn
   creto.lie = undefined;
   await catchUp(await open(bridge, a, "bad.state"));
   assert.ok(await hasSigned(bridge, bad));
+});
+
+test("an invented recovery only delays an attestor", async () => {
+  const bridge = await newBridge();
+  const [attestor, [message]] = [await open(bridge), await send(bridge)];
+  await until("an epoch ends", () => bridge.originOf("latest"));
+  const inNextEra = (text) => text.replace(/"epoch":\d+/, '"epoch":1000000000');
+  creto.redirect = (path) => path.replace("/epochs/1000000000", "/epochs/latest");
+  for (const falsified of [/^\/v1\/(node\/status|epochs)/, /^\/v1\/node\/status/]) {
+    creto.lie = (request, text) => falsified.test(request) && inNextEra(text);
+    await round(attestor);
+    assert.match(attestor.failures.get("signatures"), /does not prove the recovery/);
+  }
+  assert.deepEqual(await bridge.signaturesOf(message), []);
+  creto.lie = undefined;
+  await runUntil(attestor, "it signs", () => hasSigned(bridge, message));
 });
 
 // ---- what the inbox has taken ----

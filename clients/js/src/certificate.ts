@@ -120,15 +120,19 @@ export function changeOf(certificate: Certificate, genesisId: string): Change {
   return { committee: committeeOf(certificate.epoch, certificate.validators), origin, end };
 }
 
+/** The members of a committee in this era who have signed the origin. */
+export function votersOf(change: Change, votes: Vote[], { stakes }: Committee, era: number) {
+  const origin = fromHex(change.origin);
+  demand(votes.length <= SEATS_MAX, "it has too many votes");
+  return votes
+    .filter((vote) => isSigned(origin, "creto/epoch/1", vote.consensus_key, vote.signature))
+    .flatMap((vote) => signersOf(Object.keys(stakes), vote.consensus_key, era));
+}
+
 /** Whether a quorum of the newest committee has signed its origin. */
 export function isSignedByQuorum(change: Change, votes: Vote[], trust: Trust): boolean {
   const newest = trust.committees[trust.committees.length - 1];
-  const [origin, era] = [fromHex(change.origin), eraOf(change.committee.epoch)];
-  demand(votes.length <= SEATS_MAX, "it has too many votes");
-  const signers = votes
-    .filter((vote) => isSigned(origin, "creto/epoch/1", vote.consensus_key, vote.signature))
-    .flatMap((vote) => signersOf(Object.keys(newest.stakes), vote.consensus_key, era));
-  return isQuorum(signers, newest);
+  return isQuorum(votersOf(change, votes, newest, eraOf(change.committee.epoch)), newest);
 }
 
 /** Whether the newest committee has the same members and stakes. */

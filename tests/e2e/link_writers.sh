@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=40
-export XDG_DATA_HOME=$home/data XDG_STATE_HOME=$home/state
+export XDG_DATA_HOME=$home/data XDG_STATE_HOME=$home/state CR_NEXT_PROTOCOL=1
 build_old() {
     mkdir old && git -C "$CRETO_ROOT" archive 01a3bd4 contracts src | tar -x -C old &&
         make -C old/contracts OUT="$home/old" "$home/old/link.wasm"
@@ -128,6 +128,9 @@ import cargo/7
 must 'the admin who trusts an epoch is warned' fails_with 0 'creto link freeze' trust
 import cargo/given
 check 'because it keeps its records' works "$creto" link get $link cargo/7
+run settings set protocol=4
+must 'protocol 4 begins' wait_until 30 eval '[ "$(get 0 /v1/epochs/latest | jq .protocol)" = 4 ]'
+check 'where the freeze is required' fails_with 1 'creto link freeze' trust
 run link freeze $link
 must 'the admin opens it after a freeze' works trust
 import cargo/given

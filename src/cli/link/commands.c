@@ -6,6 +6,7 @@
 #include "cli/link/writers.h"
 #include "config/config_text.h"
 #include "config/quantity.h"
+#include "wire/features.h"
 
 static struct cr_link the;
 static struct cr_urls home;
@@ -194,15 +195,24 @@ static json_t *make_trust(const struct cr_words *words, struct cr_urls *urls, in
 }
 
 /* The contract of version 0.4.0 keeps its imports after an expiry, but not after a freeze.
- * Scripts rely on those records, so the freeze is the admin's choice. */
-static int check_old_trust(void)
+ * Scripts rely on those records, so before protocol 4 the freeze is the admin's choice. A link that
+ * is open now may have expired when a proposal executes. */
+static int check_old_trust(struct cr_urls *urls)
 {
+    uint32_t protocol;
     if (given.period_ms > 0 || given.writers.proof != NULL || given.writers.accounts.count > 0) {
         return cr_cli_fail(CR_EXIT_FAILED,
                            "the contract of version 0.4.0 takes no --writer, --proof or --period; "
                            "first run 'creto contract upgrade' (docs/guides/link-writers.md)");
     }
     if (the.state == CR_LINK_FROZEN) return CR_EXIT_OK;
+    const int code = cr_cli_running_protocol(urls, &protocol);
+    if (code != CR_EXIT_OK) return code;
+    if (the.state != CR_LINK_WAITING && cr_protocol_has(protocol, CR_FEATURE_CONTRACT_FACTS)) {
+        return cr_cli_fail(CR_EXIT_FAILED,
+                           "a link of version 0.4.0 would count its old values after an expiry; "
+                           "first run 'creto link freeze', or 'creto contract upgrade'");
+    }
     return cr_cli_fail(CR_EXIT_OK,
                        "warning: a link of version 0.4.0 counts its old values after an expiry; "
                        "to end them, run 'creto link freeze' and then this command");
@@ -215,7 +225,7 @@ static int amend_trust(struct cr_tx_draft *draft)
     the.home = draft->urls->client;
     const int code = cr_link_load(&the);
     if (code != CR_EXIT_OK) return code;
-    if (the.format < CR_LINK_FORMAT) return check_old_trust();
+    if (the.format < CR_LINK_FORMAT) return check_old_trust(draft->urls);
     if (given.writers.proof != NULL) cr_link_warn_of_proof(given.writers.proof);
     if (given.period_ms == 0) return CR_EXIT_OK;
     return cr_cli_fail(CR_EXIT_OK, "a period is safe only up to two thirds of the "

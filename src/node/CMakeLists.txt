@@ -9,6 +9,7 @@ cr_layer(node
         log_repair_phase.c peers/backfiller.c peers/epochs_file.c peers/log_repairer.c
         peers/clocks.c peers/listen.c peers/log_server.c peers/log_source.c peers/own_keys.c
         peers/peer_address.c peers/peer_keys.c peers/peer_report.c peers/roll_caller.c peers/snapshot_server.c
+        peers/summaries.c
         pipeline/background.c
         pipeline/body.c pipeline/call_timer.c pipeline/checkpoint.c pipeline/disk.c pipeline/executor.c
         pipeline/fuel_guess.c pipeline/mempool.c pipeline/read_pace.c
@@ -23,7 +24,7 @@ cr_layer(node
         lists_test.c open_state_test.c pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c
         statement_test.c trusted_epoch_test.c written_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
-        peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c
+        peers/log_server_test.c peers/log_source_test.c peers/peer_address_test.c peers/summaries_test.c
         pipeline/body_test.c pipeline/call_timer_test.c
         pipeline/checkpoint_test.c pipeline/disk_test.c pipeline/executor_test.c
         pipeline/mempool_test.c pipeline/read_pace_test.c pipeline/vertex_signer_test.c

@@ -15,7 +15,7 @@ enum { CR_EPOCHS_SUMMARY_BYTES = CR_EPOCH_CERT_HEAD_BYTES + CR_SUMMARY_BYTES }; 
 bool cr_epochs_has_summary(struct cr_epochs *epochs, uint64_t epoch);
 bool cr_epochs_get_summary(struct cr_epochs *epochs, const struct cr_epoch *epoch,
                            struct cr_summary *out);
-/* One thread. It becomes durable with the next certificate. False: the disk or memory is full. */
+/* Any thread. It becomes durable with the next certificate. False: the disk or memory is full. */
 bool cr_epochs_put_summary(struct cr_epochs *epochs, const struct cr_epoch *epoch,
                            const struct cr_summary *summary);
 

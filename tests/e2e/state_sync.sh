@@ -59,6 +59,9 @@ check 'as an archive it says what to do' wait_until 20 eval 'field 2 .not_ready_
 kill $! && wait $!
 must 'otherwise it comes back' eval 'localnet restart 2; is_back 2'
 check 'by a snapshot' test "$(logged 2 state-synced)" -gt "$syncs"
+epoch=$(field 2 .epoch)
+summaries() { fetch_from "$1" "/v1/epochs/[2-$epoch]?full=1" | jq -s 'map(.summary // empty) | length'; }
+check 'and fetches the summaries that it has skipped' wait_until 30 eval '[ "$(summaries 2)" -ge "$(summaries 3)" ]'
 
 localnet kill 0
 text=$(timeout 20 "$creto" start --home "$home/node0" --set "node.trusted_epoch=3:${trusted#2:}" 2>&1)

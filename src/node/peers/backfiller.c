@@ -7,6 +7,7 @@
 
 #include "ledger/governance/proposals.h"
 #include "node/node_internal.h"
+#include "node/peers/summaries.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "os/wake.h"
@@ -19,6 +20,7 @@ enum {
     QUIET_FAILURES = 3, /* peers may be starting, or still writing the piece */
     DOUBLINGS_MAX = 6,  /* of the pause of a second after a failure */
     RECORD_WAIT_S = 10, /* for the answer with one record of the log */
+    SUMMARY_WAIT_S = 2, /* short, because repairs wait meanwhile */
     SYNCED_S = 2,       /* a peer serves only what it has synced */
     LAST_PEERS_S = 5,   /* for the other peers to connect, once a quorum has */
 };
@@ -27,6 +29,7 @@ struct cr_backfiller {
     const struct cr_node *node; /* the thread uses only history, keycache, wake_fd and names */
     struct cr_backfill *backfill;
     struct cr_log_repairer repairer;
+    struct cr_summary_fetcher summaries;
     struct cr_state_reader *reader;
     uint32_t failures;                /* runs in a row that have left a gap */
     uint8_t *reading;                 /* the answer that the thread works on */
@@ -216,6 +219,22 @@ static void repair_log(struct cr_backfiller *b)
     b->repairs = b->repairer;
 }
 
+/* ---- summaries ---- */
+
+static bool ask_for_summary(void *context, uint32_t peer, uint64_t epoch, struct cr_reader body,
+                            struct cr_reader *answer)
+{
+    put_request(context, peer, epoch, body);
+    return await(context, cr_now_us() + SUMMARY_WAIT_S * SECOND_US, answer);
+}
+
+static void fetch_summaries(struct cr_backfiller *b)
+{
+    const struct cr_records_job *job = &b->repairer.job;
+    if (!job->has_core) return;
+    cr_summary_fetcher_step(&b->summaries, peers(b), cr_log_floor(job->log).commit);
+}
+
 /* ---- the thread ---- */
 
 static void report_gap(const struct cr_commit_range *gap)
@@ -278,6 +297,7 @@ static void *work(void *context)
         cr_thread_unlock(&b->thread);
         const uint64_t missing = b->repairer.job.has_core ? run(b) : 0;
         if (is_alone) cr_backfill_await_nobody(b->backfill);
+        fetch_summaries(b);
         cr_thread_lock(&b->thread);
         b->missing = missing;
         b->retry_us = cr_now_us() + (SECOND_US / 2 << cr_min(b->failures, DOUBLINGS_MAX));
@@ -296,6 +316,10 @@ struct cr_backfiller *cr_backfiller_start(const struct cr_node *node)
     if (cr_state_reader_open(node->db, &b->reader) == CR_OK)
         b->backfill = cr_backfill_new(node->history, b->reader, &io);
     b->no_quorum_us = cr_now_us();
+    b->summaries.epochs = node->epochs;
+    b->summaries.context = b;
+    b->summaries.ask = ask_for_summary;
+    b->summaries.now_us = cr_now_us;
     b->repairer.db = node->db;
     b->repairer.job = (struct cr_records_job){
         .genesis = node->genesis,

@@ -102,7 +102,7 @@ demo-bridges: deps ## a link between two networks, and an escrow on anvil; insta
 	@echo 'demo: building build/bin/creto and creto-evm; the first time this takes some minutes'
 	@tools/build release creto
 	@tools/deps --test
-	@tools/evm
+	@tools/evm --no-hardhat
 	@$(MAKE) -s -C contracts bridges
 	@tools/demo-bridges
 

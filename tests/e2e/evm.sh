@@ -7,7 +7,7 @@
 . "$(dirname "$0")/lib.sh"
 package=$CRETO_ROOT/bridges/evm
 cd "$home" || exit 1
-idle_ms=50
+idle_ms=150
 export XDG_STATE_HOME=$home CRETO_API=$(url 0) CRETO_KEY=$home/client.key
 export CRETO_TRUST=$home/trust.json EVM_PORT=$((api_port + 10))
 PATH=$CRETO_ROOT/build/evm/node_modules/.bin:$CRETO_ROOT/.deps/node/bin:$CRETO_BIN_DIR:$PATH
@@ -18,10 +18,12 @@ else
     seconds_max=600
     export DEMO_VALIDATORS=1
 fi
-node_test() { works timeout "$seconds_max" node --test-reporter=spec "$package/test/$1.test.js"; }
+# These processes are too short for inlining and for the threads of the collector to pay off.
+brief=(--no-turbo-inlining --liftoff-only --single-threaded-gc --min-semi-space-size=32)
+node_test() { works timeout "$seconds_max" node "${brief[@]}" --test-reporter=spec "$package/test/$1.test.js"; }
 
 must 'the package is built, and installs' works "$CRETO_ROOT/tools/evm"
-check 'lint and types' works npm run --prefix "$package" check
+check lint works npm run --prefix "$package" lint # the build has checked the types
 check 'a repeated option gets a warning' fails_with 2 '--api is given more than once' \
     creto-evm configuration none --api '' --api ''
 check 'and one without effect' fails_with 2 '--from has no effect' creto-evm configuration none --api '' --from 1

@@ -18,7 +18,7 @@ const groups = new Set();
 process.on("exit", () => groups.forEach(kill));
 process.on("SIGTERM", () => process.exit(1));
 
-/** In a process group of its own, because anvil is the child of a script. */
+/** In a process group of its own, so that its children end with it. */
 export function start(program, words, options = {}) {
   const child = spawn(program, words, { detached: true, stdio: "ignore", ...options });
   groups.add(child);

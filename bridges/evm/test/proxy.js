@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // A proxy before an EVM node, whose answers about logs are bad in the way that `mode` says.
 import { createServer } from "node:http";
+import { send } from "../dist/bridges/evm/src/creto.js";
 import { takePort } from "./chain.js";
 
 const INVENTED = `0x${"99".repeat(32)}`;
+
+/** Cheaper than `fetch`. Returns `status`, `headers` and `text`. */
+export async function forward(url, message) {
+  const parts = [];
+  const head = await send(url, message, (part) => void parts.push(part)).ended;
+  return { ...head, text: Buffer.concat(parts).toString() };
+}
 
 /** It changes the data of each event, and repeats a transaction under another hash. */
 function lie(request, answer, hashes) {
@@ -21,8 +29,8 @@ export function startProxy(url) {
     const request = JSON.parse(Buffer.concat(await incoming.toArray()));
     if (request.params?.[0] === INVENTED) request.params[0] = hashes.real;
     const headers = { "Content-Type": "application/json" };
-    const answer = await fetch(url, { method: "POST", headers, body: JSON.stringify(request) })
-      .then((reply) => reply.json())
+    const answer = await forward(url, { method: "POST", headers, body: JSON.stringify(request) })
+      .then(({ text }) => JSON.parse(text))
       .catch(() => ({}));
     if (proxy.mode === "lying") lie(request, answer, hashes);
     const text = JSON.stringify(answer);

@@ -25,7 +25,7 @@ function build() {
     run(root, "git", "archive", `--output=${tree}/source.tar`, RELEASE, "contracts", "bridges/evm");
     run(tree, "tar", "-xf", "source.tar");
     symlinkSync(`${root}bridges/evm/node_modules`, `${tree}/bridges/evm/node_modules`);
-    run(`${tree}/bridges/evm`, process.execPath, "tools/compile.js");
+    run(`${tree}/bridges/evm`, process.execPath, "--liftoff-only", "tools/compile.js");
     const out = "../bridges/evm/dist";
     run(`${tree}/contracts`, "make", `OUT=${out}`, `${out}/attestors.wasm`, `${out}/judge.wasm`);
     renameSync(`${tree}/bridges/evm/dist`, built);

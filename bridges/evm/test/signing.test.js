@@ -16,6 +16,7 @@ import { Progress } from "../dist/bridges/evm/src/progress.js";
 import { Walk } from "../dist/bridges/evm/src/walk.js";
 import { takePort, until } from "./chain.js";
 import { runEvm } from "./commands.js";
+import { forward } from "./proxy.js";
 import { releasedModule } from "./released.js";
 import { capture, World } from "./world.js";
 
@@ -28,19 +29,22 @@ const { a, b, c, d, e } = world.members;
 const [receiver] = await chain.ask("eth_accounts");
 after(() => world.stop());
 
+const isPassedOn = ([name]) => /^creto-|^content-type/.test(name);
+
 /** `lie` gets the path and body of a request, and the true answer. `redirect` changes a path. */
 async function startLiar(url) {
   const liar = { requests: [], lie: undefined };
   const server = createServer(async (incoming, response) => {
     try {
-      const { method, headers } = incoming;
+      const { method } = incoming;
+      const headers = Object.fromEntries(Object.entries(incoming.headers).filter(isPassedOn));
       const body = method === "POST" ? Buffer.concat(await incoming.toArray()) : undefined;
       const request = `${decodeURIComponent(incoming.url)} ${body ?? ""}`;
       liar.requests.push(request);
       const path = liar.redirect?.(incoming.url) ?? incoming.url;
-      const answer = await fetch(url + path, { method, headers, body });
-      const text = await answer.text();
-      const kept = [...answer.headers].filter(([name]) => /^creto-|^content-type/.test(name));
+      const answer = await forward(url + path, { method, headers, body });
+      const { text } = answer;
+      const kept = [...answer.headers].filter(isPassedOn);
       response.writeHead(answer.status, kept.flat()).end(liar.lie?.(request, text) || text);
     } catch {
       response.destroy();

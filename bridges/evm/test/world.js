@@ -45,7 +45,7 @@ export class World {
   #node;
 
   /** `members`: a letter for each. `idleMs`: the pause between the rounds of an idle validator. */
-  static async start({ members = "abcd", hardfork, epochRounds = 40, idleMs = 50 } = {}) {
+  static async start({ members = "abcd", hardfork, epochRounds = 40, idleMs = 150 } = {}) {
     const world = new World();
     process.env.XDG_STATE_HOME = world.folder;
     [world.chain] = await Promise.all([

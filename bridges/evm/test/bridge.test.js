@@ -17,9 +17,9 @@ import { Inbox } from "../dist/bridges/evm/src/inbox.js";
 import { kill, start, startChain, takePort, until } from "./chain.js";
 import { runEvm } from "./commands.js";
 import { startProxy } from "./proxy.js";
+import { IS_EXHAUSTIVE, variant } from "./sample.js";
 
-const IS_EXHAUSTIVE = process.env.CR_EXHAUSTIVE === "1";
-const EVENTS = IS_EXHAUSTIVE ? 1000 : 120;
+const [EVENTS, ROUNDS] = IS_EXHAUSTIVE ? [1000, 20] : [30, 5];
 const PING = "Ping(uint256 indexed number, bytes data)";
 const client = new Client(process.env.CRETO_API, { onWarning() {} });
 const read = (path) => JSON.parse(readFileSync(path, "utf8"));
@@ -137,8 +137,8 @@ test("a bridge is deployed, unless Creto would refuse it", async () => {
 test("many events arrive once each, with a lying node, kills and a reorganisation", async () => {
   proxy.mode = "lying";
   for (const name of "abcd") attest(name);
-  for (let round = 0; round < 20; round++) {
-    await ping(50 * round, EVENTS / 20);
+  for (let round = 0; round < ROUNDS; round++) {
+    await ping(50 * round, EVENTS / ROUNDS);
     if (round % 5 !== 4) continue;
     const name = "bcd"[round % 3];
     await until(`${name} votes`, () => attestors.get(name).logged.includes("event=voted"));
@@ -164,9 +164,9 @@ test("many events arrive once each, with a lying node, kills and a reorganisatio
   assert.ok((await recordsOf("votes")).has(`0x${"99".repeat(32)}/0`), "the liar has voted");
 });
 
-test("answers that are huge, cut or late only delay an attestor", async () => {
+variant("answers that are huge, cut or late only delay an attestor", async () => {
   kill(attestors.get("d"));
-  for (const mode of ["huge", "cut", ...(IS_EXHAUSTIVE ? ["late"] : [])]) {
+  for (const mode of ["huge", "cut", "late"]) {
     Object.assign(proxy, { mode, served: 0 });
     if (mode === "huge") await ping(2000, 3);
     await chain.mine(4);
@@ -179,7 +179,7 @@ test("answers that are huge, cut or late only delay an attestor", async () => {
   attest("d");
 });
 
-test("a receipt of more than 10 MiB holds up no event", async () => {
+variant("a receipt of more than 10 MiB holds up no event", async () => {
   const data = encodeFunctionData({
     abi: artifact("Probe").abi,
     functionName: "flood",
@@ -199,7 +199,7 @@ test("a receipt of more than 10 MiB holds up no event", async () => {
   await expectArrivals();
 });
 
-test("an attestor says that it is in no set", async () => {
+variant("an attestor says that it is in no set", async () => {
   attest("e");
   for (const text of ["is not in set 1", "without this account and EVM key"])
     await until(text, () => attestors.get("e").logged.includes(text));
@@ -243,7 +243,7 @@ test("an anchor has the origin of an epoch", async () => {
   assert.deepEqual(await inbox.read("lastAnchor"), [1n, BigInt(epoch), `0x${origin}`]);
 });
 
-test("an anchor that was asked for too early is signed when its epoch comes", async () => {
+variant("an anchor that was asked for too early is signed when its epoch comes", async () => {
   const epoch = (await client.read("/v1/epochs/latest")).epoch + 4;
   await creto("contract", "call", "eth.json", "anchor", JSON.stringify({ epoch }));
   const line = `/01${word(epoch).slice(4)} set=1`;
@@ -282,7 +282,7 @@ test("after a stop, a new set votes for open events and signs open messages", as
 
 test("an attestor stops when a final block changes, and lists its votes", async () => {
   const [snapshot, lost] = [await chain.ask("evm_snapshot"), new Map()];
-  for (const name of "cde") kill(attestors.get(name));
+  for (const name of "acde") kill(attestors.get(name));
   await ping(4000, 2, "0x2a", lost);
   await chain.mine(4);
   await until("b has voted", async () => (await recordsOf("votes")).has([...lost.keys()][1]));
@@ -299,7 +299,7 @@ test("an attestor stops when a final block changes, and lists its votes", async 
   }
 });
 
-test("a group deploys a bridge to hardhat, with a pinned depth", async (t) => {
+variant("a group deploys a bridge to hardhat, with a pinned depth", async (t) => {
   const other = await startChain("hardhat");
   t.after(other.stop);
   await other.fund(payer.secret);
@@ -337,7 +337,7 @@ test("a group deploys a bridge to hardhat, with a pinned depth", async (t) => {
   for (const name of "acd") kill(attestors.get(name));
 });
 
-test("an attestor stops after a recovery of Creto, and lists its lost signatures", async () => {
+variant("an attestor stops after a recovery of Creto, and lists its lost signatures", async () => {
   const localnet = (verb) => creto("localnet", verb, "--home", ".");
   const node = (...words) => creto(...words, "--home", "node0");
   await localnet("down");

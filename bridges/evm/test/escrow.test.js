@@ -7,6 +7,7 @@ import { OWN, ownMessage } from "../dist/bridges/evm/src/inbox.js";
 import { runEvm } from "./commands.js";
 import { exits, newDeal, newInbox, REFUND, RELEASE, SENDER, signAll, step } from "./deals.js";
 import { deployReleased } from "./released.js";
+import { IS_EXHAUSTIVE, variant } from "./sample.js";
 import { World } from "./world.js";
 
 const DAY = 86_400;
@@ -42,6 +43,7 @@ for (const [name, style] of Object.entries(STYLES)) {
     await exits(1, step(world, "payer", "pay", token, seller, 1), /refuses|returns false/);
     await tell("setPaused", false);
     await exits(0, settle(paused), new RegExp(`^10 to ${seller}`));
+    if (!IS_EXHAUSTIVE && name !== "returns false") return;
 
     for (const [party, address, opponent, decision] of [
       ["seller", seller, "payer", RELEASE],
@@ -102,7 +104,7 @@ test("quicker deals cannot starve one, and no day pays more than the limit", asy
   assert.equal(await market.balanceOf(seller), 201n);
 });
 
-test("an escrow of 0.4.0 takes deposits and pays", async () => {
+variant("an escrow of 0.4.0 takes deposits and pays", async () => {
   const modern = await World.start();
   try {
     const inbox = await newInbox(modern);

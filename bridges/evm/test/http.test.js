@@ -8,6 +8,7 @@ import { gzipSync } from "node:zlib";
 import { isUnanswered } from "../dist/bridges/evm/src/errors.js";
 import { Evm } from "../dist/bridges/evm/src/evm.js";
 import { takePort } from "./chain.js";
+import { variant } from "./sample.js";
 
 const TEXT = '{"result":"0x7"}';
 const [HUGE, GZIP] = [TEXT + " ".repeat(11 << 20), { "Content-Encoding": "gzip" }];
@@ -38,7 +39,7 @@ test("an answer has a limit, also when it is unpacked", async () => {
   await assert.rejects(ask("/inflating"), /larger than/);
 });
 
-test("a late body is no answer, and loses its connection", async () => {
+variant("a late body is no answer, and loses its connection", async () => {
   const closed = once(server, "request").then(([, response]) => once(response, "close"));
   await assert.rejects(ask("/late"), isUnanswered);
   await closed;

@@ -17,6 +17,7 @@ import { Reviewer, requestsOf } from "../dist/bridges/evm/src/reviews.js";
 import { survey } from "../dist/bridges/evm/src/survey.js";
 import { until } from "./chain.js";
 import { releasedModule } from "./released.js";
+import { variant } from "./sample.js";
 import { capture, World } from "./world.js";
 
 const MODULE = fileURLToPath(new URL("../dist/modules/attestors.wasm", import.meta.url));
@@ -113,7 +114,7 @@ test("the message of a successor is open under the id of the lost caller", async
   assert.equal((await survey(bridge)).unsigned_messages[0].message, nameOf(message));
 });
 
-test("a stranger's records do not hide a report", async () => {
+variant("a stranger's records do not hide a report", async () => {
   const bridge = await deploy(MODULE);
   await writeReport({ ...a, bridge }, 1, { block: await chain.evm.block(1), done: {} });
   const folder = `evm/${bridge.id}/progress/1/${a.account}/`;
@@ -151,7 +152,7 @@ async function looksAt(wanted, passes) {
   return seen.has(wanted);
 }
 
-test("old junk does not delay a request, and no junk starves it", async () => {
+variant("old junk does not delay a request, and no junk starves it", async () => {
   assert.ok(await looksAt(19_999, 1));
   for (const wanted of [0, 19_998]) assert.ok(await looksAt(wanted, 200));
 });
@@ -175,7 +176,7 @@ test("a false answer that an event has arrived only delays it", async (t) => {
 /** A bridge that has begun with 0.4.0. One message from then is not delivered. */
 async function newUpgradedBridge(age) {
   const bridge = await deploy(releasedModule("attestors"));
-  const [waiting, ...taken] = await send(bridge, 1 + (process.env.CR_EXHAUSTIVE ? 30 : 3) * age);
+  const [waiting, ...taken] = await send(bridge, 1 + 30 * age);
   for (const message of taken) await consume(bridge, message);
   for (let i = 0; i < age; i++) await ping();
   await world.creto("contract", "upgrade", bridge.id, MODULE);
@@ -199,7 +200,7 @@ async function countStart(bridge, folder) {
   return count;
 }
 
-test("after an upgrade, a whole attestor starts as cheaply at ten times the age", async (t) => {
+variant("after an upgrade, a whole attestor starts as cheaply at ten times the age", async (t) => {
   const [counts, lists] = [[], []];
   for (const age of [1, 10]) {
     const { bridge, waiting } = await newUpgradedBridge(age);

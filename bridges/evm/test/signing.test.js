@@ -18,6 +18,7 @@ import { takePort, until } from "./chain.js";
 import { runEvm } from "./commands.js";
 import { forward } from "./proxy.js";
 import { releasedModule } from "./released.js";
+import { variant } from "./sample.js";
 import { capture, World } from "./world.js";
 
 const word = (number) => numberToHex(number, { size: 32 });
@@ -247,7 +248,7 @@ async function countStart(bridge, folder) {
   return { all: requests.length, asked: requests.filter((each) => each.includes(IS_TAKEN)).length };
 }
 
-test("a start needs at most twice the requests at ten times the age", async (t) => {
+variant("a start needs at most twice the requests at ten times the age", async (t) => {
   const counts = [];
   for (const age of [4, 40]) {
     const bridge = await newBridge();
@@ -268,7 +269,7 @@ test("a start needs at most twice the requests at ten times the age", async (t) 
   }
 });
 
-test("on a bridge of 0.4.0, old messages hold up neither new ones nor a restart", async () => {
+variant("on a bridge of 0.4.0, old messages hold up neither new ones nor a restart", async () => {
   const attestors = [a, b, c, d].map(entryOf);
   const input = JSON.stringify({
     chain: (await newBridge()).chain,
@@ -347,7 +348,7 @@ async function newTroubledBridge() {
   return { bridge, attestor, waiting };
 }
 
-test("status names what waits, and for whom", async () => {
+variant("status names what waits, and for whom", async () => {
   const { bridge, waiting } = await newTroubledBridge();
   await submit(admin, [{ op: "transfer", to: a.account, amount: 7n }]);
   const status = (...more) =>
@@ -410,33 +411,36 @@ test("the metrics are those of the alerts and of the guide", async (t) => {
     await assert.rejects(serveMetrics(text), { code: 2 });
 });
 
-test("a start outlasts a long update of its trust, and the next one continues there", async (t) => {
-  const bridge = await newBridge();
-  await world.creto("validator", "rotate", "--home", "node0");
-  const changes = async () => (await client.read("/v1/committees?after=1")).changes;
-  await until("the keys have changed", async () => (await changes()).length > 0);
-  const isCertificate = (request) => request.includes("?full=1");
-  async function readsCertificates() {
-    creto.requests = [];
-    (await open(bridge, a, "trust.state")).close();
-    return creto.requests.some(isCertificate);
-  }
-  // The time for a receipt ends whenever a certificate is fetched.
-  const [{ timeout }, waits] = [AbortSignal, []];
-  t.mock.method(AbortSignal, "timeout", (ms) => {
-    if (ms !== RECEIPT_MS) return timeout(ms);
-    waits.push(new AbortController());
-    return waits.at(-1).signal;
-  });
-  creto.lie = (request) => {
-    if (isCertificate(request)) for (const wait of waits) wait.abort();
-  };
-  assert.ok(await readsCertificates());
-  assert.ok(!(await readsCertificates()));
-  const cache = world.path("trust.state/trust.cache");
-  writeFileSync(cache, readFileSync(cache, "utf8").replaceAll("node0", "node1"));
-  assert.ok(await readsCertificates());
-});
+variant(
+  "a start outlasts a long update of its trust, and the next one continues there",
+  async (t) => {
+    const bridge = await newBridge();
+    await world.creto("validator", "rotate", "--home", "node0");
+    const changes = async () => (await client.read("/v1/committees?after=1")).changes;
+    await until("the keys have changed", async () => (await changes()).length > 0);
+    const isCertificate = (request) => request.includes("?full=1");
+    async function readsCertificates() {
+      creto.requests = [];
+      (await open(bridge, a, "trust.state")).close();
+      return creto.requests.some(isCertificate);
+    }
+    // The time for a receipt ends whenever a certificate is fetched.
+    const [{ timeout }, waits] = [AbortSignal, []];
+    t.mock.method(AbortSignal, "timeout", (ms) => {
+      if (ms !== RECEIPT_MS) return timeout(ms);
+      waits.push(new AbortController());
+      return waits.at(-1).signal;
+    });
+    creto.lie = (request) => {
+      if (isCertificate(request)) for (const wait of waits) wait.abort();
+    };
+    assert.ok(await readsCertificates());
+    assert.ok(!(await readsCertificates()));
+    const cache = world.path("trust.state/trust.cache");
+    writeFileSync(cache, readFileSync(cache, "utf8").replaceAll("node0", "node1"));
+    assert.ok(await readsCertificates());
+  },
+);
 
 test("a start after a recovery lists what is lost, although no receipt passes", async () => {
   const node = (...words) => world.creto(words, "--home", "node0");

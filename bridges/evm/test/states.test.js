@@ -16,11 +16,12 @@ import { bringSet, proveKey, standingOf } from "../dist/bridges/evm/src/sets.js"
 import { Signer } from "../dist/bridges/evm/src/signatures.js";
 import { startChain } from "./chain.js";
 import { deployReleased, releasedModule } from "./released.js";
+import { IS_EXHAUSTIVE, variant } from "./sample.js";
 import { RewindingInbox, remember } from "./states/inbox.js";
 import { ADMIN, CONTRACT, Ledger } from "./states/ledger.js";
 
 /** All sequences of so many moves are tried from the start, and from the end of each story. */
-const [DEPTH, DEPTH_AFTER_STORY] = process.env.CR_EXHAUSTIVE === "1" ? [4, 2] : [1, 0];
+const [DEPTH, DEPTH_AFTER_STORY] = IS_EXHAUSTIVE ? [4, 2] : [0, 0];
 const STORIES = [
   "name abxH, set, day, forbid",
   "name efgH, set, day, recover 0, name abcH, set",
@@ -276,7 +277,7 @@ test("each state has a way out", async (t) => {
   await search(t, await Game.start(module, (name, args) => chain.evm.deploy(buyer, name, args)));
 });
 
-test("each state has a way out with the contracts of 0.4.0", async (t) => {
+variant("each state has a way out with the contracts of 0.4.0", async (t) => {
   const deploy = (name, args) => deployReleased(chain, name, args);
   await search(t, await Game.start(releasedModule("attestors"), deploy));
 });

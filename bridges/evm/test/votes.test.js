@@ -20,6 +20,7 @@ import { Voter } from "../dist/bridges/evm/src/votes.js";
 import { takePort, until } from "./chain.js";
 import { runEvm } from "./commands.js";
 import { releasedModule } from "./released.js";
+import { variant } from "./sample.js";
 import { capture, World } from "./world.js";
 
 const world = await World.start({ members: "abcde" });
@@ -298,7 +299,7 @@ test("only true reports of more than a third let an attestor skip blocks", async
   assert.equal(await skips(), false, "they were retired by then");
 });
 
-test("an idle bridge reports hourly, and a node that stands still is logged once", async () => {
+variant("an idle bridge reports hourly, and a node that stands still is logged once", async () => {
   const a = attestor("a");
   await mine(1);
   await rounds(5, [a], 60_000);
@@ -320,8 +321,8 @@ test("an idle bridge reports hourly, and a node that stands still is logged once
   assert.equal(reports[23] - reports[15], 2);
 });
 
-test("a start costs at most twice the requests at ten times the age", async (t) => {
-  const unit = process.env.CR_EXHAUSTIVE ? { events: 10, blocks: 100 } : { events: 2, blocks: 20 };
+variant("a start costs at most twice the requests at ten times the age", async (t) => {
+  const unit = { events: 10, blocks: 100 };
   const all = attestors("abc");
   async function requestsAfter(units) {
     for (let i = 0; i < units * unit.events; i++) await ping();

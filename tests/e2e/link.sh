@@ -6,7 +6,7 @@
 # lies. A thief runs a copy of all nodes of the source while the real ones are down.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-top=$home idle_ms=40
+top=$home idle_ms=100
 export XDG_DATA_HOME=$top/data XDG_STATE_HOME=$top/state
 must 'the contract is built' works make -C "$CRETO_ROOT/contracts" OUT="$top" "$top/link.wasm"
 check 'its rules without signatures' works "$creto" contract test "$CRETO_ROOT/contracts/link/link.test" --modules .
@@ -38,7 +38,7 @@ is_past() { [ "$(epoch_there)" -gt "$1" ] 2>/dev/null; }
 newest_epoch() { there get 0 /v1/epochs/latest | jq -r '"\(.epoch):\(.origin)"'; }
 
 mkdir port
-must 'the source comes up' there up 4 --protocol 2 --epoch-rounds 30 --set unbonding_ms=1d
+must 'the source comes up' there up 4 --protocol 2 --epoch-rounds 20 --set unbonding_ms=1d
 must 'and the home chain' up 1
 export CRETO_API=$(url 0)
 for name in watcher relayer stranger; do works "$creto" key new $name.key; done

@@ -27,6 +27,7 @@
 #include "store/history/merge.h"
 #include "store/log/hole.h"
 #include "store/log/length.h"
+#include "store/log/salt.h"
 #include "store/repair/parts.h"
 #include "store/state/state_on.h"
 #include "wasm/wasm.h"
@@ -163,7 +164,8 @@ static int open_data(struct cr_node *node, uint64_t durable)
     const bool is_bare = durable > 0 && !has_in_data(node, "log") && !has_in_data(node, "state");
     if (!is_bare && cr_files_lock_file(&cr_files_system, data, &node->data_lock, &failure) != CR_OK)
         return cr_node_refuse_store(&failure);
-    if (open_log(node, durable, &failure) == CR_OK) {
+    if (open_log(node, durable, &failure) == CR_OK &&
+        cr_log_begin_with_protocol(node->log, node->genesis->protocol, &failure) == CR_OK) {
         if (!is_bare) return CR_EXIT_OK;
         return cr_node_refuse(CR_EXIT_IO, "storage", "its disk was mounted just now: start again");
     }

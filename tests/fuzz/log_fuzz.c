@@ -26,6 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
         uint8_t again[CR_RECORD_HEADER_BYTES];
         if (cr_record_decode(bytes, &header) && header.bytes == body_bytes) {
             const bool valid = cr_record_is_valid(&hasher, &header, body);
+            if (valid) header.salt = cr_record_salt(&hasher, &header, body);
             cr_record_encode(&hasher, &header, body, NULL, 0, again);
             CR_ASSERT(valid == (memcmp(bytes, again, sizeof again) == 0));
         }

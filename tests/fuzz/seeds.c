@@ -335,7 +335,7 @@ static void put_segment(void)
 {
     const struct cr_hash genesis_id = {{1, 2, 3}};
     const struct cr_hasher hasher = cr_record_hasher(&genesis_id);
-    const struct cr_segment_header segment = {.version = CR_LOG_VERSION,
+    const struct cr_segment_header segment = {.version = CR_LOG_VERSION_UNSALTED,
                                               .genesis_id = genesis_id,
                                               .first_sequence = 1,
                                               .segment_bytes = CR_LOG_SEGMENT_BYTES};

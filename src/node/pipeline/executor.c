@@ -18,6 +18,7 @@
 #include "node/pipeline/checkpoint.h"
 #include "node/pipeline/read_pace.h"
 #include "os/clock.h"
+#include "store/log/salt.h"
 #include "verify/verify.h"
 #include "wire/epoch_cert.h"
 #include "wire/features.h"
@@ -301,6 +302,7 @@ static enum cr_err store_execution(struct cr_executor *e, struct cr_store_failur
     const bool has_changed =
         cr_protocol_has(cr_ledger_protocol(e->ledger), CR_FEATURE_REVISED_RULES) &&
         !cr_protocol_has(e->config.genesis->protocol, CR_FEATURE_REVISED_RULES);
+    cr_log_follow_protocol(e->config.log, cr_ledger_protocol(e->ledger));
     const enum cr_err err = has_changed ? cr_log_fence(e->config.log, failure) : CR_OK;
     if (err == CR_OK) return cr_state_db_end(e->config.db, cr_ledger_head(e->ledger), failure);
     cr_state_db_cancel(e->config.db);

@@ -87,6 +87,7 @@ struct cr_segment_walk {
     struct cr_hasher hasher;
     const uint8_t *image;
     size_t count;
+    uint32_t salt;
     size_t at, end;    /* of the current record */
     uint64_t sequence; /* of the next record; 0: not known */
     size_t hole;       /* where the first bytes were skipped; 0: nowhere */

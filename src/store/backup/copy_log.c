@@ -97,11 +97,12 @@ static void walk_segment(const struct cr_copy *copy, struct segment *segment, si
     if (segment->walk.hole != 0 &&
         cr_segment_has_record(&segment->walk, CR_SEGMENT_HEADER_BYTES, &first)) {
         /* A damaged header follows from the first record. */
-        const struct cr_segment_header header = {.version = CR_LOG_VERSION,
+        const struct cr_segment_header header = {.version = cr_segment_version(segment->walk.salt),
                                                  .index = segment->index,
                                                  .genesis_id = copy->out->genesis_id,
                                                  .first_sequence = first.sequence,
-                                                 .segment_bytes = CR_LOG_SEGMENT_BYTES};
+                                                 .segment_bytes = CR_LOG_SEGMENT_BYTES,
+                                                 .salt = segment->walk.salt};
         cr_segment_header_encode(&header, image);
         segment->walk = cr_segment_walk_begin(&copy->out->genesis_id, image, count);
     }

@@ -17,6 +17,7 @@ struct cr_segment_walk cr_segment_walk_begin(const struct cr_hash *genesis_id, c
         walk.sequence = header.first_sequence;
     else
         walk.hole = walk.end;
+    (void)cr_segment_find_salt(&walk.hasher, image, count, &walk.salt); /* or it has no record */
     return walk;
 }
 
@@ -25,6 +26,7 @@ bool cr_segment_has_record(const struct cr_segment_walk *walk, size_t at,
 {
     const size_t body = at + CR_RECORD_HEADER_BYTES;
     if (body > walk->count || !cr_record_decode(walk->image + at, out)) return false;
+    if (at != walk->end && !cr_record_fits_salt(walk->image + at, walk->salt)) return false;
     /* Saves hashing nearly everything that only looks like a record. */
     if (walk->sequence != 0 &&
         out->sequence - walk->sequence > (at - walk->end) / CR_RECORD_HEADER_BYTES)

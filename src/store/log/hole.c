@@ -124,6 +124,40 @@ enum cr_err cr_log_find_hole(struct cr_log *log, const struct cr_log_position *a
     return CR_OK;
 }
 
+/* ---- salts ---- */
+
+/* Searches the first `count` bytes. CR_ERR_NOT_FOUND: nothing there is intact. CR_ERR_IO and errno. */
+static enum cr_err read_salt(const struct cr_log *log, uint32_t segment, size_t count,
+                             uint32_t *out)
+{
+    uint8_t *image = malloc(count);
+    enum cr_err err = CR_ERR_IO;
+    if (image != NULL && salvage(log, segment, 0, image, count))
+        err = cr_segment_find_salt(&log->hasher, image, count, out) ? CR_OK : CR_ERR_NOT_FOUND;
+    free(image);
+    return err;
+}
+
+/* A segment of which nothing is left gets the salt of the next one, so that it has the bytes of its
+ * backups again. False: errno says why. */
+static bool find_salt(struct cr_log *log, uint32_t segment, uint32_t *out)
+{
+    const uint64_t found = log->found_salt, tag = segment + UINT64_C(1);
+    *out = log->salt;
+    if (*out == 0) return true;
+    enum cr_err err = read_salt(log, segment, CR_SEGMENT_HEADER_BYTES, out);
+    if (err != CR_ERR_NOT_FOUND) return err == CR_OK;
+    if (found >> 32 == tag) {
+        *out = (uint32_t)found;
+        return true;
+    }
+    err = read_salt(log, segment, log->options.segment_bytes, out);
+    if (err == CR_ERR_NOT_FOUND) err = read_salt(log, segment + 1, CR_SEGMENT_HEADER_BYTES, out);
+    if (err == CR_ERR_IO) return false;
+    log->found_salt = tag << 32 | *out;
+    return true;
+}
+
 /* ---- writing ---- */
 
 static bool write_durably(const struct cr_log *log, int fd, uint32_t offset, const uint8_t *bytes,
@@ -153,15 +187,33 @@ static enum cr_err write_at(struct cr_log *log, uint32_t segment, uint32_t offse
     return is_written ? CR_OK : fail(log, "repair", segment, failure);
 }
 
-void cr_log_patch_seal(const struct cr_log *log, struct cr_log_patch *patch)
+static enum cr_err write_header(struct cr_log *log, uint32_t segment, uint64_t first_sequence,
+                                struct cr_store_failure *failure)
+{
+    uint8_t bytes[CR_SEGMENT_HEADER_BYTES];
+    uint32_t salt;
+    if (!find_salt(log, segment, &salt)) return fail(log, "read", segment, failure);
+    cr_log_encode_header(log, segment, first_sequence, salt, bytes);
+    return write_at(log, segment, 0, bytes, sizeof bytes, failure);
+}
+
+/* Writes the record's header into the patch. False: its salt may be wrong, and errno says why. */
+static bool encode_patch(struct cr_log *log, struct cr_log_patch patch)
+{
+    struct cr_record_header fields = {
+        .sequence = patch.position.sequence, .bytes = patch.count, .kind = patch.kind};
+    const bool has_salt = find_salt(log, patch.position.segment, &fields.salt);
+    cr_record_encode(&log->hasher, &fields, cr_log_patch_body(&patch), NULL, 0, patch.bytes);
+    return has_salt;
+}
+
+void cr_log_patch_seal(struct cr_log *log, struct cr_log_patch *patch)
 {
     struct cr_log_position *at = &patch->position;
-    const struct cr_record_header fields = {
-        .sequence = at->sequence, .bytes = patch->count, .kind = patch->kind};
     at->offset = cr_max32(at->offset, CR_SEGMENT_HEADER_BYTES);
     if (at->offset + CR_RECORD_HEADER_BYTES + patch->count > log->options.segment_bytes)
         *at = start_of(at->segment + 1, at->sequence);
-    cr_record_encode(&log->hasher, &fields, cr_log_patch_body(patch), NULL, 0, patch->bytes);
+    (void)encode_patch(log, *patch); /* cr_log_fill repeats it, and reports a failure */
 }
 
 static bool fits(const struct cr_log *log, const struct cr_log_hole *hole,
@@ -181,6 +233,7 @@ enum cr_err cr_log_fill(struct cr_log *log, const struct cr_log_hole *hole,
 {
     const struct cr_log_position *at = &patch->position;
     if (!fits(log, hole, patch)) return CR_ERR_MISMATCH;
+    if (!encode_patch(log, *patch)) return fail(log, "read", at->segment, failure);
     const enum cr_err err = write_at(log, at->segment, at->offset, patch->bytes,
                                      CR_RECORD_HEADER_BYTES + patch->count, failure);
     if (err != CR_OK || at->offset > CR_SEGMENT_HEADER_BYTES) return err;
@@ -207,17 +260,15 @@ static enum cr_err restore_pruned_header(struct cr_log *log, uint32_t segment,
     const struct cr_log_position floor = cr_log_floor(log).position;
     const uint32_t size = log->options.segment_bytes;
     struct cr_log_position next = start_of(segment, 1);
-    uint8_t bytes[CR_SEGMENT_HEADER_BYTES];
-    if (segment != floor.segment || floor.offset <= sizeof bytes) return CR_OK;
+    if (segment != floor.segment || floor.offset <= CR_SEGMENT_HEADER_BYTES) return CR_OK;
     uint8_t *image = malloc(size);
     if (image == NULL) return cr_store_fail(failure, CR_ERR_FULL, "out of memory");
     const bool is_read = salvage(log, segment, 0, image, size);
     if (!cr_segment_resume(&log->hasher, image, size, &next)) next = floor;
     free(image);
     if (!is_read) return fail(log, "read", segment, failure);
-    if (next.offset == sizeof bytes) return CR_OK; /* the fault has passed */
-    cr_log_encode_header(log, segment, cr_min(next.sequence, floor.sequence) - 1, bytes);
-    return write_at(log, segment, 0, bytes, sizeof bytes, failure);
+    if (next.offset == CR_SEGMENT_HEADER_BYTES) return CR_OK; /* the fault has passed */
+    return write_header(log, segment, cr_min(next.sequence, floor.sequence) - 1, failure);
 }
 
 enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
@@ -237,8 +288,7 @@ enum cr_err cr_log_restore_header(struct cr_log *log, uint32_t segment,
                            cr_record_is_valid(&log->hasher, &first, body);
     free(body);
     if (!is_intact) return restore_pruned_header(log, segment, failure);
-    cr_log_encode_header(log, segment, first.sequence, bytes);
-    return write_at(log, segment, 0, bytes, CR_SEGMENT_HEADER_BYTES, failure);
+    return write_header(log, segment, first.sequence, failure);
 }
 
 enum cr_err cr_log_restore_header_before(struct cr_log *log, const struct cr_log_hole *hole,
@@ -252,6 +302,5 @@ enum cr_err cr_log_restore_header_before(struct cr_log *log, const struct cr_log
     if (!salvage(log, segment, 0, bytes, sizeof bytes)) return fail(log, "read", segment, failure);
     if (cr_segment_header_decode(bytes, &header) == CR_SEGMENT_VALID && header.index == segment)
         return CR_OK;
-    cr_log_encode_header(log, segment, hole->first.sequence, bytes);
-    return write_at(log, segment, 0, bytes, sizeof bytes, failure);
+    return write_header(log, segment, hole->first.sequence, failure);
 }

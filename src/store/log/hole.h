@@ -37,7 +37,7 @@ static inline uint8_t *cr_log_patch_body(const struct cr_log_patch *patch)
 
 /* Computes its header. If the position is the end of a segment, it becomes the start of the
  * next. */
-void cr_log_patch_seal(const struct cr_log *log, struct cr_log_patch *patch);
+void cr_log_patch_seal(struct cr_log *log, struct cr_log_patch *patch);
 /* Reads bytes without any check. What cannot be read is zero. */
 void cr_log_read_remains(struct cr_log *log, const struct cr_log_position *at, uint8_t *out,
                          size_t count);

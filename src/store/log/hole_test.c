@@ -2,6 +2,7 @@
 #include "store/backup/backup_internal.h"
 #include "store/log/correct.h"
 #include "store/log/length.h"
+#include "store/log/salt.h"
 #include "store/testing/log_sample.h"
 #include "wire/tx.h"
 
@@ -222,7 +223,7 @@ enum { VALUE_AT = 4096, IMITATION_AT = VALUE_AT + 100 };
 
 /* Appends a record that ends like a vertex: with a transaction. Its value imitates the next
  * record. */
-static struct cr_log_position append_transaction(struct cr_log *log)
+static struct cr_log_position append_transaction(struct cr_log *log, uint32_t guessed_salt)
 {
     enum { HEAD_BYTES = 74 + 8, VALUE_BYTES = 200 };
     static uint8_t body[2 * VALUE_AT];
@@ -244,7 +245,10 @@ static struct cr_log_position append_transaction(struct cr_log *log)
     out.position += VALUE_BYTES;
     cr_write_le(&out, CR_ALG_MLDSA44, 1);
     cr_write_le(&out, sig_bytes, 2);
-    cr_log_patch_seal(log, &(struct cr_log_patch){at, CR_LOG_COMMIT, body + IMITATION_AT, 9});
+    const struct cr_record_header imitation = {
+        .sequence = at.sequence, .bytes = 9, .kind = CR_LOG_COMMIT, .salt = guessed_salt};
+    cr_record_encode(&log->hasher, &imitation, body + IMITATION_AT + CR_RECORD_HEADER_BYTES, NULL,
+                     0, body + IMITATION_AT);
     assert_int_equal(cr_tx_check(tx, count), CR_OK);
     assert_int_equal(
         cr_log_append(log, CR_LOG_VERTEX, body, (size_t)(tx - body), tx, count, &at, &failure),
@@ -266,7 +270,7 @@ static struct cr_log_position end_without_header(size_t lost_bytes)
     use_new_disk();
     assert_int_equal(open_real("log", 0, &log), CR_OK);
     append_many(log, 5, NULL);
-    const struct cr_log_position at = append_transaction(log);
+    const struct cr_log_position at = append_transaction(log, 0);
     cr_log_close(log);
     erase(at, lost_bytes);
     return at;
@@ -318,7 +322,7 @@ static void true_records_behind_a_lost_header_stay(void **state)
     (void)state;
     assert_int_equal(open_real("log", 0, &log), CR_OK);
     append_many(log, 5, first);
-    const struct cr_log_position last = append_transaction(log);
+    const struct cr_log_position last = append_transaction(log, 0);
     cr_log_close(log);
     erase(first[1], CR_RECORD_HEADER_BYTES);
     assert_int_equal(open_real("log", 2, &log), CR_OK);
@@ -353,6 +357,81 @@ static void the_noted_length_tells_a_hole_from_a_torn_tail(void **state)
     cr_log_close(log);
 }
 
+/* ---- salts ---- */
+
+/* Record 21 loses all but the imitation of record 22, so that no other rule helps. Returns how many
+ * of two readers take it: a start, and the walk of backups and repairs. */
+static uint32_t count_deceived(uint32_t protocol, bool guesses, size_t lost_first_bytes)
+{
+    uint8_t image[4 * VALUE_AT];
+    struct cr_log *log;
+    use_new_disk();
+    assert_int_equal(open_real("log", 0, &log), CR_OK);
+    assert_int_equal(cr_log_begin_with_protocol(log, protocol, &failure), CR_OK);
+    append_many(log, 20, NULL);
+    struct cr_log_position at = append_transaction(log, guesses ? log->salt + 1 : 0);
+    cr_log_close(log);
+    if (lost_first_bytes > 0) erase((struct cr_log_position){0}, lost_first_bytes);
+    erase(at, IMITATION_AT);
+    at.offset += IMITATION_AT + 100;
+    erase(at, IMITATION_AT);
+
+    assert_int_equal(open_real("log", 21, &log), CR_OK);
+    const uint64_t last = cr_log_durable(log);
+    cr_log_read_remains(log, &(struct cr_log_position){0}, image, sizeof image);
+    cr_log_close(log);
+    struct cr_segment_walk walk = cr_segment_walk_begin(&genesis, image, sizeof image);
+    while (cr_segment_walk_next(&walk))
+        continue;
+    return (uint32_t)((last != 21) + (walk.sequence != 21));
+}
+
+static void no_imitation_passes_in_a_salted_segment(void **state)
+{
+    static const size_t lost_first_bytes[] = {0, CR_SEGMENT_HEADER_BYTES, 512};
+    (void)state;
+    assert_int_equal(count_deceived(CR_PROTOCOL_3, false, 0), 2);
+    for (size_t i = 0; i < CR_COUNT_OF(lost_first_bytes); i++) {
+        assert_int_equal(count_deceived(CR_PROTOCOL_4, false, lost_first_bytes[i]), 0);
+        assert_int_equal(count_deceived(CR_PROTOCOL_4, true, lost_first_bytes[i]), 0);
+    }
+}
+
+static void expect_exact_repair(const char *path, uint32_t version, size_t from, size_t count)
+{
+    static const uint8_t zeros[SEGMENT];
+    static struct test_file before, after;
+    struct cr_log *log;
+    file_load(path, &before);
+    assert_int_equal(before.bytes[8], version);
+    file_write(path, from, zeros, count);
+    assert_int_equal(open_log("log", 0, &log), CR_OK);
+    assert_true(fill_holes(log) > 0);
+    cr_log_close(log);
+    file_load(path, &after);
+    assert_memory_equal(before.bytes, after.bytes, before.count);
+}
+
+/* The protocol changes in segment 1, and the node restarts in segment 2. */
+static void a_repair_keeps_the_format_of_each_segment(void **state)
+{
+    struct cr_log *log;
+    (void)state;
+    for (uint32_t segment = 0; segment < 4; segment++) {
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        cr_log_follow_protocol(log, segment == 1 ? CR_PROTOCOL_4 : CR_PROTOCOL_3);
+        while (cr_log_end(log).segment == segment)
+            append_many(log, 1, NULL);
+        cr_log_close(log);
+    }
+    for (size_t from = 0; from <= 512; from += 512) {
+        expect_exact_repair("log/00000001.seg", CR_LOG_VERSION_UNSALTED, from, 512);
+        expect_exact_repair("log/00000002.seg", CR_LOG_VERSION, from, 512);
+    }
+    expect_exact_repair("log/00000000.seg", CR_LOG_VERSION_UNSALTED, 0, SEGMENT);
+    expect_exact_repair("log/00000003.seg", CR_LOG_VERSION, 0, SEGMENT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +447,8 @@ int main(void)
         DISK_TEST(a_search_skips_transactions),
         DISK_TEST(true_records_behind_a_lost_header_stay),
         DISK_TEST(the_noted_length_tells_a_hole_from_a_torn_tail),
+        DISK_TEST(no_imitation_passes_in_a_salted_segment),
+        DISK_TEST(a_repair_keeps_the_format_of_each_segment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,14 +42,15 @@ enum cr_err cr_log_fail(struct cr_log *log, const char *what, uint32_t index,
 }
 
 void cr_log_encode_header(const struct cr_log *log, uint32_t index, uint64_t first_sequence,
-                          uint8_t out[CR_SEGMENT_HEADER_BYTES])
+                          uint32_t salt, uint8_t out[CR_SEGMENT_HEADER_BYTES])
 {
     const struct cr_segment_header header = {
-        .version = CR_LOG_VERSION,
+        .version = cr_segment_version(salt),
         .index = index,
         .genesis_id = log->genesis_id,
         .first_sequence = first_sequence,
         .segment_bytes = log->options.segment_bytes,
+        .salt = salt,
     };
     cr_segment_header_encode(&header, out);
 }
@@ -57,7 +58,8 @@ void cr_log_encode_header(const struct cr_log *log, uint32_t index, uint64_t fir
 void cr_log_buffer_header(struct cr_log *log, uint32_t index)
 {
     CR_ASSERT(log->buffer_count == 0);
-    cr_log_encode_header(log, index, log->sequence_next, log->buffer);
+    log->segment_salt = log->salt;
+    cr_log_encode_header(log, index, log->sequence_next, log->segment_salt, log->buffer);
     log->buffer_count = CR_SEGMENT_HEADER_BYTES;
 }
 
@@ -212,6 +214,7 @@ enum cr_err cr_log_append(struct cr_log *log, enum cr_log_kind kind, const uint8
         .sequence = log->sequence_next,
         .bytes = (uint32_t)(body_bytes + more_bytes),
         .kind = kind,
+        .salt = log->segment_salt,
     };
     uint8_t *at = log->buffer + log->buffer_count;
     cr_record_encode(&log->hasher, &fields, body, more, more_bytes, at);

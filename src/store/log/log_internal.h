@@ -49,6 +49,7 @@ struct cr_log {
     int fd;
     uint32_t index;
     uint32_t offset;
+    uint32_t segment_salt;
     uint8_t *pages; /* the beginning of the page at `offset`, then the buffer, then zeros */
     uint8_t *buffer;
     uint32_t buffer_count;
@@ -64,6 +65,9 @@ struct cr_log {
     _Atomic uint64_t bytes, syncs, segments, prepare_failures, sync_us_last, sync_us_max;
     uint64_t torn_bytes_cut;     /* fixed after open */
     _Atomic uint64_t unreadable; /* relaxed, from any thread */
+
+    _Atomic uint32_t salt;       /* of new segments; 0: none so far */
+    _Atomic uint64_t found_salt; /* of a segment without a header: (its index + 1) << 32 | salt */
 
     struct cr_segment_files files;
 
@@ -100,7 +104,7 @@ enum cr_err cr_log_fail(struct cr_log *log, const char *what, uint32_t index,
 /* "<path>/00000007.seg" */
 void cr_log_segment_path(const struct cr_log *log, uint32_t index, char *out, size_t out_bytes);
 void cr_log_encode_header(const struct cr_log *log, uint32_t index, uint64_t first_sequence,
-                          uint8_t out[CR_SEGMENT_HEADER_BYTES]);
+                          uint32_t salt, uint8_t out[CR_SEGMENT_HEADER_BYTES]);
 /* Puts the header of segment `index` into the (empty) buffer. */
 void cr_log_buffer_header(struct cr_log *log, uint32_t index);
 /* Writes the next slice of zeros into an unused segment. False: it is full of them, or failed. */

@@ -325,6 +325,10 @@ static void set_end(struct recovery *recovery, struct cr_log_position end)
     log->offset = end.offset;
     log->bytes = (uint64_t)log->index * log->options.segment_bytes + end.offset;
     memcpy(log->pages, recovery->image + end.offset - kept, kept);
+    if (cr_segment_find_salt(&log->hasher, recovery->image, log->options.segment_bytes,
+                             &log->segment_salt)) {
+        log->salt = log->segment_salt;
+    }
 }
 
 /* The segment after the last header is in use if that header was lost, and not just torn. */

@@ -170,11 +170,12 @@ struct run {
 
 /* Finds the next run from `from` on, with that number or a greater one. */
 static bool find_run(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
-                     struct cr_log_position from, struct run *out)
+                     uint32_t salt, struct cr_log_position from, struct run *out)
 {
     struct cr_record_header header;
     if (is_zero_from(image, image_bytes, from.offset)) return false;
-    while (!has_record(hasher, image, image_bytes, from, UINT64_MAX, &header)) {
+    while (!has_record(hasher, image, image_bytes, from, UINT64_MAX, &header) ||
+           !cr_record_fits_salt(image + from.offset, salt)) {
         const bool looks_ahead = from.offset % LOOK_AHEAD_BYTES == 0 || from.offset >= image_bytes;
         if (looks_ahead && is_zero_from(image, image_bytes, from.offset)) return false;
         from.offset = cr_segment_search_step(image, image_bytes, from.offset);
@@ -185,24 +186,52 @@ static bool find_run(const struct cr_hasher *hasher, const uint8_t *image, size_
     return true;
 }
 
+/* No value lies at the start of a segment, and an imitation is shorter than its vertex. So the
+ * first record decides, or else the longest run. */
+bool cr_segment_find_salt(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                          uint32_t *out)
+{
+    struct cr_log_position from = {.sequence = 1, .offset = CR_SEGMENT_HEADER_BYTES};
+    struct cr_segment_header segment;
+    struct cr_record_header record;
+    struct run run, best = {0};
+    if (image_bytes < CR_SEGMENT_HEADER_BYTES) return false;
+    if (cr_segment_header_decode(image, &segment) == CR_SEGMENT_VALID) {
+        *out = segment.salt;
+        return true;
+    }
+    while (best.first.offset != CR_SEGMENT_HEADER_BYTES &&
+           find_run(hasher, image, image_bytes, 0, from, &run)) {
+        if (run.end.offset - run.first.offset > best.end.offset - best.first.offset) best = run;
+        from.offset = run.end.offset;
+    }
+    if (best.first.offset == 0) return false;
+    CR_ASSERT(cr_record_decode(image + best.first.offset, &record));
+    *out = cr_record_salt(hasher, &record, image + best.first.offset + CR_RECORD_HEADER_BYTES);
+    return true;
+}
+
 bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
                        struct cr_log_position *at)
 {
     struct cr_record_header header;
     struct cr_log_position from = *at;
     struct run best, later;
+    uint32_t salt;
+    if (!cr_segment_find_salt(hasher, image, image_bytes, &salt)) return false;
     if (has_record(hasher, image, image_bytes, from, from.sequence, &header)) return true;
     from.offset = cr_segment_end_of_damaged(hasher, image, image_bytes, from);
     from.sequence++;
     if (from.offset > at->offset &&
-        has_record(hasher, image, image_bytes, from, from.sequence, &header)) {
+        has_record(hasher, image, image_bytes, from, from.sequence, &header) &&
+        cr_record_fits_salt(image + from.offset, salt)) {
         *at = from;
         return true;
     }
-    if (!find_run(hasher, image, image_bytes, from, &best)) return false;
+    if (!find_run(hasher, image, image_bytes, salt, from, &best)) return false;
     /* A misplaced write, or a value of a client, can look like records. Then the numbers of the
      * true ones behind it do not go on from there. */
-    for (from.offset = best.end.offset; find_run(hasher, image, image_bytes, from, &later);
+    for (from.offset = best.end.offset; find_run(hasher, image, image_bytes, salt, from, &later);
          from.offset = later.end.offset) {
         if (later.first.sequence > best.end.sequence) continue;
         if (later.first.sequence <= best.first.sequence || later.end.sequence > best.end.sequence)
@@ -231,7 +260,7 @@ bool cr_segment_may_end_in_one_vertex(const struct cr_hasher *hasher, const uint
     size_t end = cr_min(image_bytes, at.offset + CR_RECORD_HEADER_BYTES + CR_VERTEX_BYTES_MAX);
     if (!is_zero_from(image, image_bytes, end)) return false;
     if (cr_segment_end_of_damaged(hasher, image, image_bytes, at) > at.offset) return false;
-    for (struct run run; find_run(hasher, image, end, at, &run);)
+    for (struct run run; find_run(hasher, image, end, 0, at, &run);)
         at.offset = run.end.offset;
     while (end > at.offset && image[end - 1] == 0)
         end--;

@@ -40,6 +40,9 @@ void cr_segment_pass(const struct cr_hasher *hasher, const uint8_t *image, size_
  * for records goes on there, because a value of a client in its body can imitate them. */
 uint32_t cr_segment_end_of_damaged(const struct cr_hasher *hasher, const uint8_t *image,
                                    size_t image_bytes, struct cr_log_position at);
+/* Finds the salt in the header, or else in the records. False: nothing is intact. */
+bool cr_segment_find_salt(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
+                          uint32_t *out);
 /* Moves *at, where a record should begin, to the next intact record. False: there is none. */
 bool cr_segment_resume(const struct cr_hasher *hasher, const uint8_t *image, size_t image_bytes,
                        struct cr_log_position *at);

@@ -200,7 +200,7 @@ static bool write_records(const struct supplier *s, int fd)
     const struct cr_files *io = s->job->io;
     struct cr_segment_walk ours = s->ours, theirs = s->theirs;
     bool is_written = true;
-    if (ours.sequence != theirs.sequence && theirs.sequence != 0)
+    if ((ours.sequence != theirs.sequence || ours.salt != theirs.salt) && theirs.sequence != 0)
         is_written = cr_segment_overwrite(io, fd, theirs.image, CR_SEGMENT_HEADER_BYTES, 0);
     while (is_written && cr_segment_walk_next(&theirs) && theirs.at < s->verified_end) {
         if (meets(&ours, &theirs)) continue;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "ledger/accounts.h"
+#include "store/history/history_internal.h"
 
 enum { COMMITS_MAX = 400, TXS_PER_COMMIT = 40 };
 
@@ -186,6 +187,71 @@ static void the_end_of_an_epoch_has_a_row_in_log_and_history(void **state)
     has_no("'transaction'");
 }
 
+/* Replaces the only piece, as a backfill does. Its one movement gets this amount. */
+static void replace_piece(uint32_t source, uint8_t amount)
+{
+    struct cr_history_cursor cursor = {.history = node.history};
+    uint8_t movement[CR_MOVEMENT_BYTES];
+    assert_int_equal(cr_history_cursor_open(&cursor, 1), CR_OK);
+    assert_int_equal(cr_piece_load(cursor.piece, 0), CR_OK);
+    struct cr_piece_writer *writer =
+        cr_piece_create(&node.history->folder, "fetching", &cursor.piece->start);
+    for (struct cr_history_item item; cr_piece_next(cursor.piece, &item) == CR_OK;) {
+        if (item.movements.count > 0) {
+            item.movements.bytes = memcpy(movement, item.movements.bytes, sizeof movement);
+            movement[1 + CR_HASH_BYTES] = amount;
+        }
+        cr_piece_add(writer, &item);
+    }
+    cr_history_cursor_close(&cursor);
+    assert_int_equal(cr_history_add(node.history, writer, source, &failure), CR_OK);
+    cr_piece_writer_free(writer);
+}
+
+static void expect_marks(struct cr_hash tx, void (*expect)(const char *))
+{
+    static const char *const lists[] = {"/v1/commits?from=1&limit=1&transactions=1",
+                                        "/v1/events?after=0.0&type=commit&limit=1",
+                                        "/v1/events?after=0.0&limit=1", "/v1/transactions/latest"};
+    wait_for_index();
+    for (size_t i = 0; i < CR_COUNT_OF(lists); i++) {
+        get(lists[i], "'timestamp_ms'");
+        expect("'unconfirmed':true");
+    }
+    get(with_id("/v1/transactions/", tx, "/contents"), "'final'");
+    expect("'unconfirmed':true");
+    get(with_id("/v1/accounts/", test_account(1), "/transactions?details=1"), "'operations'");
+    expect("'unconfirmed':true");
+}
+
+/* One peer supplies commits 1 and 2 with a false amount. Later the others supply the true one. */
+static void the_word_of_one_peer_is_marked_and_gives_no_statement(void **state)
+{
+    (void)state;
+    pay_treasury(true);
+    tx_begin(world, 0, 0);
+    tx_transfer(world, 1, 5);
+    const struct cr_hash tx = tx_end(world);
+    end_commit();
+    save_history();
+    prune();
+    replace_piece(3, 99);
+    statement("to=1", "'status':503");
+    rebuild_index();
+    expect_marks(tx, has);
+    stop();
+    start();
+    statement("from=2", "'first_commit':3");
+    expect_commit(end_commit());
+
+    replace_piece(CR_FROM_PEERS, 7);
+    end_commit();
+    wait_for_index(); /* the builder may have looked at the pieces just before */
+    end_commit();
+    expect_marks(tx, has_no);
+    statement("to=1", "'kind':'treasury','amount':7,'balance':1007}]");
+}
+
 /* As after version 0.3.0. */
 static void money_that_no_posting_explains_prevents_a_statement(void **state)
 {
@@ -244,6 +310,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(so_it_does_if_the_beginning_is_pruned, begin, end),
         cmocka_unit_test_setup_teardown(the_end_of_an_epoch_has_a_row_in_log_and_history, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(the_word_of_one_peer_is_marked_and_gives_no_statement,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(ten_times_the_history_costs_no_more, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -179,6 +179,8 @@ export type LedgerEvent = {
   commit_index: number;
   timestamp_ms: number;
   movements?: Movement[];
+  /** The node has the movements from only one peer, so they may be false or incomplete. */
+  unconfirmed?: boolean;
 } & (
   | {
       event: "transaction";

@@ -254,7 +254,7 @@ static bool visit_item(void *context, const struct cr_history_item *item)
     struct cr_paging *paging = turn->search->request->paging;
     const struct cr_place place = cr_money_place_of(item);
     if (cr_place_is_before(place, s->next)) return true;
-    if (cr_place_is_before(s->next, place)) turn->err = CR_ERR_UNAVAILABLE;
+    if (cr_place_is_before(s->next, place) || item->is_unconfirmed) turn->err = CR_ERR_UNAVAILABLE;
     turn->goes_on = turn->err == CR_OK && add_rows(paging, s, item);
     if (!turn->goes_on) return false;
     s->shown = 0;
@@ -313,7 +313,9 @@ static enum cr_served serve_turn(struct cr_search *search, struct statement *s)
     struct cr_request *request = search->request;
     if (s->has_cursor && s->last > search->newest)
         return cr_answer_malformed(request, "'at' is before the end of the cursor's period");
-    search->floor = cr_max(search->floor, cr_money_extent_of(search->index).floor);
+    /* A false movement would change all balances before it. */
+    const struct cr_money_extent money = cr_money_extent_of(search->index);
+    search->floor = cr_max(search->floor, cr_max(money.floor, money.unconfirmed));
     enum cr_err err = s->is_begun ? CR_OK : begin_page(search, s);
     if (err == CR_OK && s->next.commit <= search->floor) err = CR_ERR_TRUNCATED;
     const bool is_ready = err == CR_OK;

@@ -24,6 +24,7 @@ struct cr_log_tip {
 struct cr_history_item {
     uint64_t commit, timestamp_ms;
     bool is_tx;
+    bool is_unconfirmed; /* signature and movements are one peer's word; set by cr_history_seek */
     struct cr_movements movements; /* of the transaction, or of the end of an epoch */
 
     struct cr_tx tx; /* a proposal has no signature */

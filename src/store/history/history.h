@@ -54,6 +54,7 @@ struct cr_history_cursor {
     uint64_t file;               /* its identity */
     struct cr_history_item item; /* valid until the next call */
     bool has_item;
+    bool is_unconfirmed;        /* the piece */
     struct cr_summaries *chain; /* if not NULL, it is kept at the point after `item` */
 };
 void cr_history_cursor_close(struct cr_history_cursor *cursor);

@@ -20,6 +20,7 @@ enum cr_err cr_history_cursor_open(struct cr_history_cursor *cursor, uint64_t co
     if (!h || !cr_history_find(h, commit, &entry)) return CR_ERR_NOT_FOUND;
     if (entry.health == CR_PIECE_FOREIGN) return CR_ERR_CORRUPT;
     cursor->file = entry.file;
+    cursor->is_unconfirmed = entry.is_unconfirmed;
     const enum cr_err err = cr_piece_open(&h->folder, entry.range, &cursor->piece);
     struct cr_piece_entry now;
     if (err == CR_ERR_CORRUPT && cr_history_find(h, commit, &now) && now.file != entry.file)
@@ -56,6 +57,7 @@ enum cr_err cr_history_seek(struct cr_history_cursor *cursor, uint64_t commit, u
         if (!is_before(&cursor->item, commit, position)) break;
     }
     cursor->has_item = true;
+    cursor->item.is_unconfirmed = cursor->is_unconfirmed;
     if (err == CR_ERR_NOT_FOUND || (err == CR_OK && cursor->item.commit != commit))
         err = CR_ERR_CORRUPT; /* its name promises this commit */
     return cr_history_cursor_fail(cursor, err);

@@ -23,7 +23,7 @@ enum {
      * owner and the id of the transaction. */
     GIVEN_BYTES = VERSION_BYTES + CR_HASH_BYTES + 8 + 2 * CR_HASH_BYTES,
     ACCOUNT_TX_BYTES = CR_HASH_BYTES + 1,
-    MONEY_EXTENT_BYTES = 3 * 8,
+    MONEY_EXTENT_BYTES = 4 * 8,
     SEARCHED_GIVES_MAX = 4,     /* of a commit, for which all runs are searched */
     WAIT_US = 300 * 1000,       /* how long a search waits for new commits */
     IMPATIENT_US = 2000 * 1000, /* after a wait times out, searches do not wait for this long */
@@ -284,6 +284,7 @@ static bool put_money_extent(struct cr_index *index)
     cr_store_le(bytes, index->money.added.floor, 8);
     cr_store_le(bytes + 8, index->money.added.newest, 8);
     cr_store_le(bytes + 16, index->money.added.first_movement, 8);
+    cr_store_le(bytes + 24, index->money.added.unconfirmed, 8);
     return index->money.writer == NULL || put_row(index, &key, bytes, sizeof bytes);
 }
 
@@ -331,7 +332,7 @@ static enum cr_err read_money_extent(struct cr_rows_cursor *cursor, struct cr_mo
         return err;
     if (row.value_bytes != MONEY_EXTENT_BYTES) return CR_ERR_CORRUPT;
     *out = (struct cr_money_extent){cr_load_le(row.value, 8), cr_load_le(row.value + 8, 8),
-                                    cr_load_le(row.value + 16, 8)};
+                                    cr_load_le(row.value + 16, 8), cr_load_le(row.value + 24, 8)};
     return CR_OK;
 }
 

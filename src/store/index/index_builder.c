@@ -145,6 +145,15 @@ static bool awaits_backfill(const struct cr_index *index, uint64_t floor)
     return index->newest > 0 && index->newest < floor && stats.awaits_peers;
 }
 
+/* Whether a confirmed piece has replaced one whose movements, which may be false, have rows. */
+static bool has_superseded_movements(const struct cr_index *index)
+{
+    const uint64_t commit = index->money.added.unconfirmed;
+    struct cr_piece_entry entry;
+    return commit > index->floor && cr_history_find(index->history, commit, &entry) &&
+           !entry.is_unconfirmed;
+}
+
 /* Lets old rows go. If commits are missing, all rows go: their records may have been deleted. They
  * also go if the history has gained older commits, because commits are added in their order. */
 static enum cr_err follow_floor(struct cr_index_builder *b)
@@ -153,7 +162,7 @@ static enum cr_err follow_floor(struct cr_index_builder *b)
     struct cr_store_failure failure;
     const uint64_t newest = cr_max(index->newest, b->scan.floor), floor = find_floor(index, newest);
     if (awaits_backfill(index, floor)) return CR_ERR_BUSY;
-    if (newest >= floor && !cr_index_is_outgrown(index)) {
+    if (newest >= floor && !cr_index_is_outgrown(index) && !has_superseded_movements(index)) {
         raise_floor(index, floor);
         if (b->scan.floor == 0) cr_rows_prune(index->rows, index->floor);
         return CR_OK;

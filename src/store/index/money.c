@@ -257,7 +257,9 @@ enum cr_err cr_money_put(struct cr_index *index, const struct cr_history_item *i
         else
             err = put_change(index, item, &changes[i]);
     }
-    if (added->first_movement == 0 && item->movements.count > 0)
+    if (item->is_unconfirmed)
+        added->unconfirmed = item->commit;
+    else if (added->first_movement == 0 && item->movements.count > 0)
         added->first_movement = item->commit;
     if (err == CR_OK && !item->is_tx) added->newest = item->commit;
     return err;

@@ -15,6 +15,7 @@ enum { CR_MONEY_ROWS_PER_SUM = 256 }; /* on average */
 struct cr_money_extent {
     uint64_t floor, newest;
     uint64_t first_movement; /* the first commit that had one; 0: none */
+    uint64_t unconfirmed;    /* the last commit that came from an unconfirmed piece; 0: none */
 };
 
 /* The end of a commit has the position CR_POSITION_MAX. */

@@ -207,6 +207,7 @@ void cr_node_watch_space(struct cr_node *node)
         c->state_bytes += index.bytes;
     }
     if (measure_disks(node, save_bytes)) act(node);
+    if (node->space >= CR_SPACE_SHORT) cr_state_db_free_pages_early(node->db);
     watch_shortage(node);
     watch_proofs(node);
     forecast(node, state_bytes);

@@ -95,6 +95,8 @@ void cr_state_db_release_aside(struct cr_state_db *db);
 uint32_t cr_state_db_scrub(struct cr_state_db *db, uint32_t bucket);
 /* The next execution begins a save, and the end of the next epoch gets a snapshot. */
 void cr_state_db_renew_saves(struct cr_state_db *db);
+/* Between executions, while the disk is short: makes a save due if that can free dead pages. */
+void cr_state_db_free_pages_early(struct cr_state_db *db);
 
 /* ---- the writer ---- */
 /* The state backend for the ledger. It lives as long as `db`, and may be called only between begin

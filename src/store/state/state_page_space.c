@@ -87,6 +87,15 @@ void cr_state_compact_pages(struct cr_state_db *db)
 
 /* ---- removal ---- */
 
+static struct cr_page_file_set files_of_newest_save_and_snapshots(const struct cr_state_db *db)
+{
+    const struct cr_snapshots *snapshots = &db->snapshots;
+    struct cr_page_file_set needed = db->saved[0].page_files;
+    for (uint32_t i = 0; i < snapshots->count; i++)
+        cr_page_file_set_join(&needed, &snapshots->items[i].page_files);
+    return needed;
+}
+
 /* Since the newest save began, the tree has only had pages of that save, and newer ones. */
 void cr_state_remove_page_files(struct cr_state_db *db)
 {
@@ -94,12 +103,29 @@ void cr_state_remove_page_files(struct cr_state_db *db)
     if (!db->pages.may_remove || db->saver != NULL || db->saved[1].execution == 0) return;
     if (cr_tree_oldest_read(db->tree) < db->saved[0].execution) return;
     if (cr_snapshots_reads_replaced(snapshots)) return;
-    struct cr_page_file_set needed = db->saved[0].page_files;
+    struct cr_page_file_set needed = files_of_newest_save_and_snapshots(db);
     cr_page_file_set_join(&needed, &db->saved[1].page_files);
-    for (uint32_t i = 0; i < snapshots->count; i++)
-        cr_page_file_set_join(&needed, &snapshots->items[i].page_files);
     cr_page_files_remove(db->pages.files, &needed, db->saved[0].page_clock);
     db->pages.may_remove = false;
+}
+
+/* No file is deleted before there are two saves. */
+static bool older_save_holds_files(const struct cr_state_db *db)
+{
+    const struct cr_page_file_set needed = files_of_newest_save_and_snapshots(db);
+    if (db->saved[1].execution == 0) return db->pages.written_counted > 0;
+    for (size_t i = 0; i < sizeof needed.bits; i++)
+        if (db->saved[1].page_files.bits[i] & ~needed.bits[i]) return true;
+    return false;
+}
+
+void cr_state_db_free_pages_early(struct cr_state_db *db)
+{
+    const uint64_t index_bytes = atomic_load_explicit(&db->index_bytes, memory_order_relaxed);
+    const uint64_t new_bytes = db->pages.written_bytes - db->pages.written_counted;
+    if (db->saver != NULL || db->save_failures.last.err != CR_OK) return;
+    if (new_bytes > cr_max(db->options.file_bytes, index_bytes) || older_save_holds_files(db))
+        atomic_store(&db->wants_save, true);
 }
 
 /* ---- without a save ---- */

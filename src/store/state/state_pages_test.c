@@ -201,6 +201,36 @@ static void dead_pages_cause_saves_and_are_deleted(void **state)
     expect_entries(begin_reading(), &model);
 }
 
+static void execute_on_short_disk(uint32_t executions, uint32_t changes)
+{
+    for (uint32_t i = 0; i < executions; i++) {
+        cr_state_db_free_pages_early(db);
+        change_entries(changes);
+        cr_state_save_work(db);
+    }
+}
+
+/* First the load has ended, as when the node refuses clients. Then it goes on. */
+static void a_short_disk_frees_dead_pages_early(void **state)
+{
+    (void)state;
+    options.budget_bytes = TEST_NO_PAGES;
+    open_db();
+    add_entries(2000);
+    while (count_page_files() < 40)
+        change_entries(10);
+    execute_on_short_disk(40, 0);
+    assert_in_range(count_page_files(), 1, 10);
+    const uint64_t saved = db->saved[0].commit;
+    execute_on_short_disk(10, 0);
+    assert_int_equal(db->saved[0].commit, saved);
+    while (db->pages.written_bytes < UINT64_C(80) * FILE_BYTES) {
+        execute_on_short_disk(1, 10);
+        assert_in_range(count_page_files(), 1, 16);
+    }
+    expect_entries(begin_reading(), &model);
+}
+
 /* With the sizes of a real node. */
 static void a_small_state_is_saved_after_one_file_of_pages(void **state)
 {
@@ -364,6 +394,7 @@ int main(void)
         PAGED_TEST(a_save_writes_only_what_has_changed),
         PAGED_TEST(a_save_of_many_pages_is_planned_and_paced),
         PAGED_TEST(dead_pages_cause_saves_and_are_deleted),
+        PAGED_TEST(a_short_disk_frees_dead_pages_early),
         PAGED_TEST(a_small_state_is_saved_after_one_file_of_pages),
         PAGED_TEST(short_runs_leave_few_files),
         PAGED_TEST(a_long_replay_deletes_its_dead_pages),

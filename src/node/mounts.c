@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,6 +89,26 @@ static bool is_listed(const struct list *list, const struct path *path)
     return false;
 }
 
+/* Whether the system should mount a disk here. A bound folder may have the device of its parent.
+ * Names are only compared, because a look at a dead network disk would hang. */
+static bool is_in_fstab(const struct path *path)
+{
+    FILE *table = setmntent("/etc/fstab", "r");
+    struct mntent entry;
+    struct path line;
+    const size_t count = strlen(path->text);
+    bool is_found = false;
+    if (table == NULL) return false;
+    while (!is_found && getmntent_r(table, &entry, line.text, sizeof line.text) != NULL) {
+        if (hasmntopt(&entry, "noauto")) continue;
+        if (hasmntopt(&entry, "bind") || hasmntopt(&entry, "rbind")) continue;
+        if (strncmp(entry.mnt_dir, path->text, count) != 0) continue;
+        is_found = entry.mnt_dir[count] == 0 || strcmp(entry.mnt_dir + count, "/") == 0;
+    }
+    (void)endmntent(table); /* it was only read */
+    return is_found;
+}
+
 bool cr_folder_is_bare(const char *path)
 {
     DIR *folder = opendir(path);
@@ -145,12 +166,29 @@ static bool check_mounted(const struct cr_config *config, const struct list *lis
     return false;
 }
 
+static bool check_fstab(const struct cr_config *config, struct path folder,
+                        struct cr_config_failure *failure)
+{
+    struct path point = resolve(folder);
+    if (!cr_folder_is_bare(folder.text) || strcmp(point.text, "/") == 0) return true;
+    while (!is_mount_point(&point) && !is_in_fstab(&point))
+        if (!go_up(&point)) return true;
+    if (is_mount_point(&point) || has_files_below(config, &point)) return true;
+    (void)snprintf(failure->text, sizeof failure->text,
+                   "no disk is mounted at '%.160s', but /etc/fstab has one for it: mount it. "
+                   "To do without it, give it the option 'noauto' there",
+                   point.text);
+    return false;
+}
+
 bool cr_mounts_check_listed(const struct cr_config *config, struct cr_config_failure *failure)
 {
     struct list list;
     read_list(config, &list);
     for (uint32_t i = 0; list.text[0] != 0 && i < FOLDERS; i++)
         if (!check_mounted(config, &list, folder_of(config, i), failure)) return false;
+    for (uint32_t i = 0; i < FOLDERS; i++)
+        if (!check_fstab(config, folder_of(config, i), failure)) return false;
     return true;
 }
 

@@ -4,7 +4,7 @@
  *
  * A bare mount point looks like a folder whose files were lost, which the node would fill again. So
  * each start lists the mount points of the node's folders in the file `mounts` of its home. A disk
- * that was replaced is mounted, and passes. */
+ * that was replaced is mounted, and passes. /etc/fstab also names disks that no start has seen. */
 #ifndef CR_NODE_MOUNTS_H
 #define CR_NODE_MOUNTS_H
 

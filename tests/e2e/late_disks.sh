@@ -35,6 +35,19 @@ check 'data that is not known as a disk gets no lock' refuses 'is its disk mount
 mv -T away node0/data
 [ -n "${E2E_MAY_MOUNT:-}" ] || { echo 'skipped: disks need a mount namespace'; exit; }
 
+if touch fstab && mount --bind fstab /etc/fstab; then
+    list_disk() { printf '%s\n' 'none / ext4 defaults' damaged "none $(pwd -P)/node0/data/index/ tmpfs $1" >fstab; }
+    list_disk nofail
+    rm -r node0/data/index && mkdir -m 700 node0/data/index
+    check 'a disk that no start has seen is known from fstab' refuses /etc/fstab
+    list_disk noauto
+    check 'unless the system does not mount it' works "$creto" config check --home node0
+    list_disk nofail
+    touch node0/data/index/used
+    check 'or its folder is in use' works "$creto" config check --home node0
+    rm node0/data/index/used && : >fstab
+fi
+
 mkdir away
 for folder in "${folders[@]}"; do own_disk "$folder"; done
 works "$creto" guard adopt --home node0

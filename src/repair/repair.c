@@ -6,6 +6,7 @@
 
 #include "node/peers/epochs_file.h"
 #include "repair/backup_manifest.h"
+#include "repair/downgrade.h"
 #include "repair/last_copy.h"
 #include "repair/members.h"
 #include "repair/reach.h"
@@ -475,6 +476,7 @@ void cr_repair_apply(struct cr_repair *r)
         cr_repair_write(job, cr_repair_in_data(job, CR_REPAIR_FIRST_SEGMENT).text, "", 0, true);
     rescue_history(r);
     apply_to_log(r);
+    if (r->downgrades_state) cr_downgrade_apply(r);
     if (r->pieces.count > 0) stage_pieces(r, &r->supply, &r->pieces);
     const struct cr_store_failure replay = replay_backup(r);
     if (r->rewrites_certificates)

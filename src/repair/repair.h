@@ -25,7 +25,7 @@ struct cr_repair {
 
     struct cr_plan plan;
     /* Steps that are more than moves. */
-    bool forgets_log_end;
+    bool forgets_log_end, downgrades_state;
     bool forgets_guard, forgets_vote, forgets_epochs_file, condemns_state, makes_first_segment,
         rewrites_certificates;
     bool replays;                   /* the log of the backup (replay.h) */

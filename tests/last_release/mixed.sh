@@ -85,6 +85,10 @@ must 'the converted state is deleted' eval 'stop 0 && works "$creto" repair --di
 check 'so 0.4.0 can repair again' works "$old" repair --home node0
 must 'and goes on' run_old 0
 must 'node 1 stops' stop 1
+must 'its state is converted back' works "$creto" repair --downgrade-state --apply --home node1
+check '0.4.0 finds it intact' fails_with 0 'nothing to repair' "$old" repair --home node1
+must 'and goes on with it' eval 'run_old 1 && executes_like 1 2 && stop 1'
+check 'without a rebuild' test ! -e node1/data/state/aside -a -z "$(grep 'event=state-' node1/node.log)"
 must 'its data is set aside' works "$creto" repair --set-aside data --apply --home node1
 must '0.4.0 restores its backup' works "$old" backup restore backup --home node1
 check 'and catches up' eval 'run_old 1 && executes_like 1 2'

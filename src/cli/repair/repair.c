@@ -7,12 +7,13 @@
 #include "cli/repair/job.h"
 #include "cli/shell.h"
 #include "config/genesis/genesis_file.h"
+#include "repair/downgrade.h"
 
 static struct {
     const char *home, *from;
     struct cr_words set_aside;
     uint64_t undo, discard, from_repair;
-    bool applies, accepts_loss, clears_halt, recalls_state, json;
+    bool applies, accepts_loss, clears_halt, recalls_state, downgrades_state, json;
 } wishes;
 
 static struct cr_config config;
@@ -52,6 +53,8 @@ static void make_plan(void)
         cr_repair_plan_supply(&repair, wishes.from);
     } else if (wishes.recalls_state) {
         cr_repair_plan_recall(&repair);
+    } else if (wishes.downgrades_state) {
+        cr_downgrade_plan(&repair);
     } else if (wishes.set_aside.count == 0 && !wishes.clears_halt) {
         cr_progress("reading all files in %s", config.data);
         cr_repair_find(&repair);
@@ -204,6 +207,8 @@ static int run_repair(const struct cr_command *command, int words, char **word)
         CR_OPT_SWITCH("clear-halt", &wishes.clears_halt, "let a node that has halted start again"),
         CR_OPT_SWITCH("former-state", &wishes.recalls_state,
                       "put back the damaged state that the node has replaced"),
+        CR_OPT_SWITCH("downgrade-state", &wishes.downgrades_state,
+                      "convert the state, so that version 0.4.0 can read it"),
         CR_OPT_NUMBER("undo", "N", &wishes.undo, 1, UINT32_MAX, "put back the files of repair N"),
         CR_OPT_NUMBER("discard", "N", &wishes.discard, 1, UINT32_MAX,
                       "delete the files of repair N; with --from, that backup counts as a copy"),
@@ -216,7 +221,7 @@ static int run_repair(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     const int tasks = (wishes.from != NULL || wishes.discard > 0) + (wishes.from_repair > 0) +
                       (wishes.set_aside.count > 0 || wishes.clears_halt) + wishes.recalls_state +
-                      (wishes.undo > 0);
+                      wishes.downgrades_state + (wishes.undo > 0);
     if (tasks > 1) {
         return cr_cli_fail(
             CR_EXIT_USAGE,

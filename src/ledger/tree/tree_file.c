@@ -148,6 +148,45 @@ struct cr_tree_entry cr_tree_file_find(const struct cr_tree_file *file, const st
     return (struct cr_tree_entry){.key = NULL};
 }
 
+/* ---- writing a saved tree without pages ---- */
+
+/* `leaves`: 0 for an inner node. */
+static bool write_node(struct cr_tree_sink *sink, const void *node, uint64_t leaves,
+                       uint64_t *reference)
+{
+    *reference = leaves << 56 | sink->at / CR_TREE_ALIGN;
+    sink->at += cr_tree_node_bytes(*reference);
+    return sink->write(sink->context, node, cr_tree_node_bytes(*reference));
+}
+
+/* `depth`: of the node's children. */
+static bool flatten_node(struct walk *walk, const struct cr_tree_inner *node, uint32_t depth,
+                         struct cr_tree_sink *sink, uint64_t *reference)
+{
+    struct cr_tree_inner flat = {0};
+    memcpy(flat.digests, node->digests, sizeof flat.digests);
+    for (uint32_t i = 0; i < CR_TREE_FANOUT; i++) {
+        uint64_t *child = &flat.children[i];
+        if (cr_tree_has_children(node->children[i])) {
+            const struct cr_tree_inner *below = node_below(walk, node, i, depth);
+            if (!flatten_node(walk, below, depth + CR_TREE_LEVELS, sink, child)) return false;
+        } else {
+            const struct cr_tree_group group = group_below(walk, node, i, depth);
+            if (group.count > 0 && !write_node(sink, group.leaves, group.count, child))
+                return false;
+        }
+        if (walk->buffer.has_failed) return false;
+    }
+    return write_node(sink, &flat, 0, reference);
+}
+
+bool cr_tree_file_flatten(const struct cr_tree_file *file, struct cr_tree_sink *sink,
+                          uint64_t *root)
+{
+    struct walk walk __attribute__((uninitialized));
+    return flatten_node(&walk, begin_walk(&walk, file), CR_TREE_LEVELS, sink, root);
+}
+
 /* ---- checking a saved tree ---- */
 
 /* Whether two keys share `depth` bits and ascend. Only such a group has a digest. */

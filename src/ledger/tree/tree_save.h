@@ -42,6 +42,9 @@ enum { CR_TREE_NODE_BYTES_MAX = 896 };
 /* Like cr_tree_save, for a tree that was saved without pages. */
 CR_MUST_CHECK bool cr_tree_file_convert(const struct cr_tree_file *file, struct cr_tree_sink *sink,
                                         uint64_t *root);
+/* The reverse: writes all groups among the inner nodes. It uses only `write` of the sink. */
+CR_MUST_CHECK bool cr_tree_file_flatten(const struct cr_tree_file *file, struct cr_tree_sink *sink,
+                                        uint64_t *root);
 /* Writes a subtree (ledger/tree/subtree.h) of up to CR_SUBTREE_BYTES_MAX. False: the file is
  * damaged, or no correct node requests this path. */
 CR_MUST_CHECK bool cr_tree_file_subtree(const struct cr_tree_file *file,

@@ -11,6 +11,7 @@
 #include "ledger/summary.h"
 #include "os/supervisor.h"
 #include "store/state/aside.h"
+#include "store/state/downgrade.h"
 #include "wire/cursor.h"
 
 /* ---- loading ---- */
@@ -76,11 +77,6 @@ static bool apply_number(struct cr_state_db *db, const struct cr_batch_record *r
     return true;
 }
 
-static bool is_about_pages(const struct cr_batch_record *record)
-{
-    return record->kind == CR_BATCH_ROW && record->key_bytes == 8 && record->value_bytes == 8;
-}
-
 /* These records come first. False: a file is missing, or too short. */
 static bool read_page_use(const struct cr_state_db *db, const uint8_t *bytes, size_t count,
                           struct cr_page_use *out)
@@ -88,7 +84,7 @@ static bool read_page_use(const struct cr_state_db *db, const uint8_t *bytes, si
     struct cr_batch_record record;
     for (size_t at = 0, used;; at += used) {
         used = cr_batch_record_read(bytes + at, count - at, &record);
-        if (used == 0 || !is_about_pages(&record)) return true;
+        if (used == 0 || !cr_index_is_about_pages(&record)) return true;
         const uint64_t number = cr_load_le(record.key, 8);
         if (number >= CR_PAGE_FILES_MAX) return false;
         if (cr_page_files_size(db->pages.files, number) < cr_load_le(record.value + 4, 4))
@@ -105,7 +101,7 @@ static bool apply_saved(struct cr_state_db *db, const uint8_t *bytes, size_t cou
         const uint32_t used = cr_batch_record_read(bytes + at, count - at, &record);
         if (used == 0) return false;
         at += used;
-        if (is_about_pages(&record)) continue;
+        if (cr_index_is_about_pages(&record)) continue;
         if (record.kind == CR_BATCH_ROW ? !apply_number(db, &record)
                                         : !apply_record(db, 0, &record))
             return false;
@@ -246,7 +242,7 @@ static bool describe_records(const uint8_t *bytes, size_t count, struct cr_snaps
     for (size_t at = 0, used; at < count; at += used) {
         used = cr_batch_record_read(bytes + at, count - at, &record);
         if (used == 0) return false;
-        if (is_about_pages(&record))
+        if (cr_index_is_about_pages(&record))
             cr_page_file_set_add(&out->page_files, cr_load_le(record.key, 8));
         if (record.kind == CR_BATCH_ROW && record.key_bytes == 4)
             note_file(out, cr_load_le(record.key, 4));
@@ -462,4 +458,37 @@ enum cr_err cr_state_load(struct cr_state_db *db, uint64_t newest, struct cr_sto
     cr_tree_publish(db->tree);
     if (!atomic_load_explicit(&db->condemned, memory_order_relaxed)) return CR_OK;
     return cr_store_fail(failure, CR_ERR_CORRUPT, "the state in '%s' is damaged", db->path);
+}
+
+/* ---- going back to an index without pages ---- */
+
+/* The oldest one first. */
+static enum cr_err flatten_saves(struct cr_state_db *db, const char *kind,
+                                 struct cr_store_failure *failure)
+{
+    const struct cr_files *io = db->options.io;
+    struct cr_saves saves;
+    enum cr_err err = cr_saves_list(db, kind, &saves, failure);
+    for (uint32_t i = saves.count; err == CR_OK && i-- > 0;) {
+        const struct cr_save_name name = cr_save_name(saves.commits[i], kind);
+        struct cr_index_end end = {0};
+        const int fd = cr_files_open(io, db->folder, name.text, O_RDONLY);
+        err = cr_state_index_check(io, fd, &db->genesis_id, &(struct cr_snapshot){0});
+        if (err == CR_OK) err = read_end(io, fd, &end);
+        err = err == CR_OK ? cr_index_flatten(db, name.text, fd, &end, failure)
+                           : explain(db, err, failure);
+        if (fd >= 0) cr_files_close(io, fd);
+    }
+    return err;
+}
+
+/* The newest save comes last, so an older program refuses the state until it can read all of it. */
+enum cr_err cr_state_db_downgrade(struct cr_state_db *db, struct cr_store_failure *failure)
+{
+    enum cr_err err = cr_state_save(db, failure);
+    atomic_store(&db->condemned, true); /* only in memory: closing must not save pages again */
+    if (err == CR_OK) err = flatten_saves(db, CR_STATE_SNAPSHOT, failure);
+    if (err == CR_OK) err = flatten_saves(db, CR_STATE_SAVE, failure);
+    if (err == CR_OK) abandon_pages(db);
+    return err;
 }

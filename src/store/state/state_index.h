@@ -30,10 +30,19 @@ static inline uint64_t cr_index_cached_bytes(const struct cr_state_db *db)
     return cr_max(2 * (uint64_t)db->options.file_bytes, CR_INDEX_BUFFER_BYTES);
 }
 
+static inline bool cr_index_is_about_pages(const struct cr_batch_record *record)
+{
+    return record->kind == CR_BATCH_ROW && record->key_bytes == 8 && record->value_bytes == 8;
+}
+
 /* Replaces the save of this commit, which is open, intact and without pages, by one with pages. */
 CR_MUST_CHECK enum cr_err cr_index_convert(struct cr_state_db *db, uint64_t commit, int fd,
                                            const struct cr_index_end *end,
                                            struct cr_state_progress *progress,
+                                           struct cr_store_failure *failure);
+/* The reverse, for the save or snapshot of this name. */
+CR_MUST_CHECK enum cr_err cr_index_flatten(struct cr_state_db *db, const char *name, int fd,
+                                           const struct cr_index_end *end,
                                            struct cr_store_failure *failure);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state_index_write.c: writes a saved index and its new pages, from the tree or from an index
- * without pages. */
+ * without pages. It also converts an index back. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@ enum { KEPT = 2 };
 
 struct cr_index_file {
     struct cr_state_db *db;
-    struct cr_page_use *use;
+    struct cr_page_use *use; /* NULL: the index gets no pages */
     const struct cr_files *io;
     int folder, fd;
     bool has_name;                  /* it is complete, and renamed */
@@ -194,7 +194,7 @@ static bool write_header(struct cr_index_file *save)
     uint8_t header[CR_INDEX_HEADER_BYTES] = {0};
     struct cr_writer cursor = cr_writer_of(header, sizeof header);
     cr_write_bytes(&cursor, CR_INDEX_MAGIC, CR_INDEX_MAGIC_BYTES);
-    cr_write_le(&cursor, CR_INDEX_VERSION, 8);
+    cr_write_le(&cursor, save->use ? CR_INDEX_VERSION : CR_INDEX_VERSION_WITHOUT_PAGES, 8);
     cr_write_hash(&cursor, &save->db->genesis_id);
     return write_bytes(save, header, sizeof header);
 }
@@ -204,7 +204,7 @@ static bool begin_records(struct cr_index_file *save)
     save->records_at = save->at + save->buffered;
     save->paced_from = UINT64_MAX; /* expiries are written under a lock that executions need */
     save->io->direct(save->io->context, save->fd, false);
-    return write_page_use(save);
+    return save->use == NULL || write_page_use(save);
 }
 
 static bool write_rest(struct cr_state_db *db, const struct cr_state_capture *capture,
@@ -233,12 +233,11 @@ static bool write_end(struct cr_index_file *save, uint64_t entries,
     return write_bytes(save, check.bytes, sizeof check.bytes) && flush(save);
 }
 
-static bool give_name(struct cr_index_file *file, uint64_t commit)
+static bool give_name(struct cr_index_file *file, const char *name)
 {
     const struct cr_files *io = file->io;
-    const struct cr_save_name name = cr_save_name(commit, CR_STATE_SAVE);
     file->has_name = sync_pages(file->db, false) && cr_files_sync(io, file->fd) &&
-                     io->rename(io->context, file->folder, CR_STATE_SAVING, name.text) == 0 &&
+                     io->rename(io->context, file->folder, CR_STATE_SAVING, name) == 0 &&
                      cr_files_sync_folder(io, file->folder);
     return file->has_name;
 }
@@ -302,7 +301,7 @@ enum cr_err cr_state_index_end(struct cr_state_db *db, const struct cr_state_cap
                                struct cr_index_file *file, struct cr_store_failure *failure)
 {
     if (!write_rest(db, capture, file) || !write_end(file, capture->entries, &capture->point) ||
-        !give_name(file, capture->head.index))
+        !give_name(file, cr_save_name(capture->head.index, CR_STATE_SAVE).text))
         return cannot_save(db, failure);
     atomic_store_explicit(&db->index_bytes, file->at, memory_order_relaxed);
     cr_saves_retire(db, CR_STATE_SAVE, KEPT);
@@ -363,10 +362,78 @@ enum cr_err cr_index_convert(struct cr_state_db *db, uint64_t commit, int fd,
     c->progress = progress;
     struct cr_index_file *file = begin_file(db, &c->use, failure);
     enum cr_err err = file != NULL ? CR_OK : failure->err;
-    if (file != NULL && !(convert(c, file) && give_name(file, commit)))
+    if (file != NULL &&
+        !(convert(c, file) && give_name(file, cr_save_name(commit, CR_STATE_SAVE).text)))
         err = cr_store_fail_errno(failure, "convert the index of the state in", db->path);
     if (err != CR_OK) db->hindered = *failure; /* the old index is intact */
     cr_state_index_close(file);
     free(c);
+    return err;
+}
+
+/* ---- the way back ---- */
+
+struct flattening {
+    struct cr_state_db *db;
+    int fd;
+    enum cr_err read; /* how the last read has ended */
+    uint64_t nodes[UINT8_MAX / CR_SUBTREE_LEVELS + 1][CR_TREE_NODE_BYTES_MAX / 8];
+    size_t records_bytes;
+    uint8_t records[];
+};
+
+static const void *read_paged_node(void *context, uint32_t depth, uint64_t offset, size_t count)
+{
+    struct flattening *f = context;
+    void *node = f->nodes[depth / CR_SUBTREE_LEVELS];
+    f->read = cr_files_read_all(f->db->options.io, f->fd, node, count, offset);
+    return f->read == CR_OK ? node : NULL;
+}
+
+static bool read_page(void *context, uint64_t place, const struct cr_hash *digest,
+                      struct cr_tree_page *out)
+{
+    struct flattening *f = context;
+    f->read = cr_page_files_read(f->db->pages.files, place, digest, true, out);
+    return f->read == CR_OK;
+}
+
+static bool flatten(struct flattening *f, const struct cr_index_end *end,
+                    struct cr_index_file *file)
+{
+    const struct cr_tree_file paged = {
+        .source = {f, NULL, read_page}, .read = read_paged_node, .root = end->root};
+    struct cr_tree_sink sink = sink_of(file);
+    struct cr_batch_record record;
+    f->read = cr_files_read_all(file->io, f->fd, f->records, f->records_bytes, end->records_at);
+    if (f->read != CR_OK || !cr_tree_file_flatten(&paged, &sink, &file->root) ||
+        !begin_records(file))
+        return false;
+    for (size_t at = 0, used; at < f->records_bytes; at += used) {
+        used = cr_batch_record_read(f->records + at, f->records_bytes - at, &record);
+        if (used == 0) return false;
+        if (!cr_index_is_about_pages(&record) && !write_bytes(file, f->records + at, used))
+            return false;
+    }
+    return write_end(file, end->entries, &end->point);
+}
+
+enum cr_err cr_index_flatten(struct cr_state_db *db, const char *name, int fd,
+                             const struct cr_index_end *end, struct cr_store_failure *failure)
+{
+    const size_t records_bytes = end->file_bytes - CR_INDEX_END_BYTES - end->records_at;
+    struct flattening *f = calloc(1, sizeof *f + records_bytes);
+    if (f == NULL) return cr_state_fail_memory(db, failure);
+    f->db = db;
+    f->fd = fd;
+    f->records_bytes = records_bytes;
+    struct cr_index_file *file = begin_file(db, NULL, failure);
+    enum cr_err err = file != NULL ? CR_OK : failure->err;
+    if (file != NULL && !(flatten(f, end, file) && give_name(file, name)))
+        err = cr_store_fail_errno(failure, "convert the index of the state in", db->path);
+    if (f->read == CR_ERR_CORRUPT)
+        err = cr_store_fail(failure, f->read, "a page of '%s/%s' is damaged", db->path, name);
+    cr_state_index_close(file);
+    free(f);
     return err;
 }

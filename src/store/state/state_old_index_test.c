@@ -4,6 +4,7 @@
 #include "store/testing/paged_state.h"
 
 #include "ledger/tree/tree_internal.h"
+#include "store/state/downgrade.h"
 
 static struct cr_ledger_head snapshots[2]; /* the older one first */
 static struct model models[2];             /* of these */
@@ -180,6 +181,58 @@ static void old_snapshots_are_served_and_gone_back_to(void **state)
     }
 }
 
+/* ---- the way back ---- */
+
+static void a_downgrade_writes_version_3(void **state)
+{
+    static struct test_file expected, found;
+    (void)state;
+    open_db();
+    add_entries(1000); /* some nodes have groups beside inner children */
+    save();
+    make_save_old();
+    const struct test_path path = path_in("state", cr_save_name(1, CR_STATE_SAVE).text);
+    file_load(path.text, &expected);
+    assert_int_equal(cr_state_db_downgrade(db, &failure), CR_OK);
+    close_db();
+    file_load(path.text, &found);
+    assert_int_equal(found.count, expected.count);
+    assert_memory_equal(found.bytes, expected.bytes, found.count);
+    assert_int_equal(names_with("state", CR_STATE_PAGES).count, 0);
+}
+
+/* One snapshot has pages, and one has never had any. The power fails after the failed call. */
+static void a_downgrade_that_fails_loses_nothing(void **state)
+{
+    (void)state;
+    make_old_state();
+    open_db();
+    const struct cr_ledger_head paged = take_snapshot();
+    change_entries(10);
+    close_db();
+    for (uint32_t call = 1, is_over = 0; !is_over; call++) {
+        struct cr_memory_disk *original = begin_copy();
+        open_db();
+        fault_reset();
+        fault->fail_at = call;
+        fault->error = ENOSPC;
+        const enum cr_err err = cr_state_db_downgrade(db, &failure);
+        is_over = !fault->hit;
+        assert_true(!is_over || (err == CR_OK && call > 10));
+        fault_reset();
+        close_db();
+        cr_memory_disk_crash(test_disk, &prng);
+        if (err == CR_OK)
+            assert_int_equal(version_of(paged.index, CR_STATE_SNAPSHOT),
+                             CR_INDEX_VERSION_WITHOUT_PAGES);
+        open_db();
+        expect_entries(begin_reading(), &model);
+        assert_true(fetch_snapshot(db, &paged, NULL) && fetch_snapshot(db, &snapshots[1], NULL));
+        kill_db();
+        end_copy(original);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +240,8 @@ int main(void)
         PAGED_TEST(a_failed_conversion_is_no_damage),
         PAGED_TEST(a_damaged_old_save_gives_way_to_the_one_before),
         PAGED_TEST(old_snapshots_are_served_and_gone_back_to),
+        PAGED_TEST(a_downgrade_writes_version_3),
+        PAGED_TEST(a_downgrade_that_fails_loses_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

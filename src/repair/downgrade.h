@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* downgrade.h: converts the state of a stopped node for version 0.4.0
+ * (docs/guides/upgrade-state.md). */
+#ifndef CR_REPAIR_DOWNGRADE_H
+#define CR_REPAIR_DOWNGRADE_H
+
+#include "repair/repair.h"
+
+/* Fails the job if the node has no state that version 0.4.0 could use. */
+void cr_downgrade_plan(struct cr_repair *repair);
+void cr_downgrade_apply(const struct cr_repair *repair);
+
+#endif

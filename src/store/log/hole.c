@@ -126,7 +126,7 @@ enum cr_err cr_log_find_hole(struct cr_log *log, const struct cr_log_position *a
 
 /* ---- salts ---- */
 
-/* Searches the first `count` bytes. CR_ERR_NOT_FOUND: nothing there is intact. CR_ERR_IO and errno. */
+/* Searches the first `count` bytes. CR_ERR_NOT_FOUND: nothing is intact. CR_ERR_IO and errno. */
 static enum cr_err read_salt(const struct cr_log *log, uint32_t segment, size_t count,
                              uint32_t *out)
 {

@@ -6,7 +6,7 @@
 
 #include "store/log/log.h"
 
-/* Salts all further segments, once no program that lacks salts can run this protocol. Any thread. */
+/* From protocol 4 on, which rules out a rollback, all further segments get a salt. Any thread. */
 void cr_log_follow_protocol(struct cr_log *log, uint32_t protocol);
 /* The same right after opening. It also salts the first segment, if that has no record yet. */
 CR_MUST_CHECK enum cr_err cr_log_begin_with_protocol(struct cr_log *log, uint32_t protocol,

@@ -13,7 +13,6 @@ import { fetchChange } from "../../../clients/js/src/trust_update.js";
 
 export { toBytes as bytesOf } from "../../../clients/js/src/bytes.js";
 export { printable } from "../../../clients/js/src/errors.js";
-export { findDefaultDispatcher, send } from "../../../clients/js/src/http.js";
 export {
   Client,
   ContractError,

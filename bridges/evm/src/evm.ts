@@ -18,7 +18,6 @@ import {
   TransactionReceiptNotFoundError,
 } from "viem";
 import { Failure, USAGE } from "./errors.js";
-import { post } from "./http.js";
 import { Payer } from "./payer.js";
 
 /** What the contract in Creto has pinned. */
@@ -70,12 +69,12 @@ const GAS_MAX = 200_000_000;
 /** Anybody can buy logs with gas. So the limits of an answer grow with the gas that it covers. */
 function transportOf(url: string, covered = 0n) {
   const gas = Math.min(Number(covered), GAS_MAX);
-  const bytesMax = ANSWER_BYTES_MAX + 2 * gas;
+  const timeout = ANSWER_MS + Math.floor(gas / 1000);
   return http(url, {
     retryCount: 0,
-    timeout: ANSWER_MS + Math.floor(gas / 1000),
-    fetchFn: (input, init = {}) => post(String(input), init, bytesMax) as Promise<Response>,
-    maxResponseBodySize: bytesMax,
+    timeout, // it ends with the headers, but a body can be late, too
+    fetchFn: (input, init) => fetch(input, { ...init, signal: AbortSignal.timeout(timeout) }),
+    maxResponseBodySize: ANSWER_BYTES_MAX + 2 * gas,
   });
 }
 

@@ -9,7 +9,7 @@ cr_layer(store
         history/history_open.c history/history_read.c history/history_upkeep.c history/piece.c
         history/history_merge.c history/leaves.c history/merge.c history/replay.c history/tiles.c history/transcriber.c
         history/backfill_serve.c history/handover.c history/piece_mark.c history/commit_set.c
-        log/correct.c log/hole_walk.c log/length.c log/salt.c
+        log/correct.c log/hole_walk.c log/length.c log/salt.c state/downgrade.c
         index/index.c index/index_builder.c index/index_earlier.c index/money.c index/replaced.c
         keys/guard.c keys/key_folder.c
         log/hole.c log/log.c log/log_floor.c log/log_open.c log/log_read.c log/record.c log/segment.c log/survey.c

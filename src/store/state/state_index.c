@@ -11,7 +11,6 @@
 #include "ledger/summary.h"
 #include "os/supervisor.h"
 #include "store/state/aside.h"
-#include "store/state/downgrade.h"
 #include "wire/cursor.h"
 
 /* ---- loading ---- */
@@ -483,11 +482,9 @@ static enum cr_err flatten_saves(struct cr_state_db *db, const char *kind,
 }
 
 /* The newest save comes last, so an older program refuses the state until it can read all of it. */
-enum cr_err cr_state_db_downgrade(struct cr_state_db *db, struct cr_store_failure *failure)
+enum cr_err cr_index_flatten_all(struct cr_state_db *db, struct cr_store_failure *failure)
 {
-    enum cr_err err = cr_state_save(db, failure);
-    atomic_store(&db->condemned, true); /* only in memory: closing must not save pages again */
-    if (err == CR_OK) err = flatten_saves(db, CR_STATE_SNAPSHOT, failure);
+    enum cr_err err = flatten_saves(db, CR_STATE_SNAPSHOT, failure);
     if (err == CR_OK) err = flatten_saves(db, CR_STATE_SAVE, failure);
     if (err == CR_OK) abandon_pages(db);
     return err;

@@ -44,5 +44,8 @@ CR_MUST_CHECK enum cr_err cr_index_convert(struct cr_state_db *db, uint64_t comm
 CR_MUST_CHECK enum cr_err cr_index_flatten(struct cr_state_db *db, const char *name, int fd,
                                            const struct cr_index_end *end,
                                            struct cr_store_failure *failure);
+/* That for all of them. It then deletes the pages. */
+CR_MUST_CHECK enum cr_err cr_index_flatten_all(struct cr_state_db *db,
+                                               struct cr_store_failure *failure);
 
 #endif

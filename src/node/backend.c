@@ -8,9 +8,11 @@
 #include "ledger/epochs/lost.h"
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/admission.h"
+#include "ledger/governance/allowance.h"
 #include "ledger/rules.h"
 #include "ledger/view.h"
 #include "node/node_internal.h"
+#include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "os/wake.h"
 #include "store/history/backfill.h"
@@ -166,7 +168,8 @@ static void read_payers_ahead(const struct cr_context *context, const struct cr_
 
 /* Refuses what the next commit would refuse for its account. The caller holds the lock of the
  * reader. */
-static void check_accounts(struct cr_node *node, struct cr_submission *list, uint32_t count)
+static void check_accounts(struct cr_node *node, struct cr_submission *list, uint32_t count,
+                           bool *is_urgent)
 {
     struct cr_state_reader *reader = node->submit_reader;
     struct cr_ledger_head head;
@@ -183,6 +186,7 @@ static void check_accounts(struct cr_node *node, struct cr_submission *list, uin
         cr_state_reader_drop_values(reader); /* one transaction can name a MiB of proposals */
         view.context.tx = list[i].tx;
         const enum cr_result result = cr_rules_judge(&view.context);
+        is_urgent[i] = view.settings.reads_per_second > 0 && cr_allowance_covers(&view.context);
         list[i].proposals_fuel = cr_fuel_of_proposals(&view.context);
         if (list[i].tx->needs_budget || list[i].proposals_fuel > 0)
             list[i].organisation =
@@ -293,11 +297,13 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     }
     const uint32_t refused = limit_inflow(node, list, count);
     check_signatures(node, list, count);
-    check_accounts(node, list, count);
+    bool is_urgent[CR_SUBMISSIONS_MAX] = {0};
+    check_accounts(node, list, count, is_urgent);
     pthread_mutex_unlock(&node->submit_lock);
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
         list[i].answer = take(node->mempool, &list[i]);
+        if (is_urgent[i]) cr_mempool_mark_urgent(node->mempool, &list[i].tx->id);
         any = any || list[i].answer == CR_SUBMIT_RECEIVED;
     }
     if (refused > 0) count_refused(node, refused);

@@ -8,6 +8,7 @@
 #include "node/byz.h"
 #include "node/halt.h"
 #include "node/node_internal.h"
+#include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "wire/message.h"
 
@@ -288,7 +289,9 @@ static bool submit(void *context, const struct cr_tx *tx, const uint8_t *bytes, 
 {
     const struct cr_node *node = context;
     (void)count;
-    return cr_mempool_add(node->mempool, tx, bytes) == CR_OK;
+    if (cr_mempool_add(node->mempool, tx, bytes) != CR_OK) return false;
+    cr_mempool_mark_urgent(node->mempool, &tx->id);
+    return true;
 }
 
 static bool is_pending(void *context, const struct cr_hash *id)

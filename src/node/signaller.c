@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "ledger/governance/settings.h"
+#include "node/pipeline/read_pace.h"
 #include "os/report.h"
 
 enum {
@@ -34,6 +35,7 @@ static void send(const struct cr_signaller *s, struct cr_tx_builder *builder)
     const size_t count = cr_tx_sign_with(builder, CR_ALG_MLDSA65, signature, sizeof signature);
     if (count == 0 || cr_tx_decode(builder->bytes, count, &tx) != CR_OK) return;
     (void)!cr_mempool_add(s->config.mempool, &tx, builder->bytes); /* or in the next run */
+    cr_mempool_mark_urgent(s->config.mempool, &tx.id);
 }
 
 /* Sends the signal for this window of commits, unless it was sent. The caller has opened a

@@ -48,7 +48,8 @@ void cr_node_take_tx(void *context, const struct cr_tx *tx, const uint8_t *bytes
         node->space >= CR_SPACE_REFUSES || is_costly(node, tx))
         return;
     cr_keycache_verify(node->keycache, node->reader, tx, 1, &verdict);
-    if (verdict == CR_SIG_VALID) (void)!cr_mempool_add(node->mempool, tx, bytes);
+    if (verdict == CR_SIG_VALID && cr_mempool_add(node->mempool, tx, bytes) == CR_OK)
+        cr_mempool_mark_urgent(node->mempool, &tx->id);
 }
 
 /* A node that has lost its votes cannot propose what it has taken from clients. It sends each

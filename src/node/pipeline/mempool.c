@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ledger/contracts/budgets.h"
+#include "ledger/reads.h"
 #include "node/pipeline/fuel_guess.h"
 #include "node/pipeline/read_pace.h"
 #include "os/clock.h"
@@ -30,6 +30,7 @@ struct sender {
     struct cr_hash account;
     uint32_t count, carried;
     uint64_t held_in; /* the last payload in which one of them had to wait for its reads */
+    uint64_t turn;    /* the payload of its arrival, or of its last urgent transaction */
     uint32_t next;    /* in its bucket, or among the unused senders */
 };
 
@@ -50,6 +51,7 @@ struct entry {
     uint32_t older, newer;   /* neighbours among all but calls, by arrival */
     uint32_t id_next;        /* next entry in the bucket of the id */
     uint32_t sender;
+    bool is_urgent;
 };
 
 struct queue {
@@ -84,6 +86,7 @@ struct cr_mempool {
     struct cr_fuel_guesses guesses;
     struct cr_read_pace pace;
     uint64_t payloads; /* that were begun */
+    bool has_jumped;   /* the last transaction was carried out of order, as an urgent one */
     uint32_t free_first;
     uint32_t oldest, newest;
     uint64_t final_bytes_total;
@@ -178,7 +181,7 @@ static uint32_t take_sender(struct cr_mempool *m, const struct cr_hash *account)
         CR_ASSERT(m->free_sender != NONE);
         *link = m->free_sender;
         m->free_sender = m->senders[*link].next;
-        m->senders[*link] = (struct sender){.account = *account, .next = NONE};
+        m->senders[*link] = (struct sender){.account = *account, .turn = m->payloads, .next = NONE};
     }
     m->senders[*link].count++;
     return *link;
@@ -430,6 +433,7 @@ static bool carry(struct cr_mempool *m, uint32_t i, struct filling *f)
     if (e->arrived_us > f->carrier.arrived_us_max) return false;
     unlink_waiting(m, i);
     e->carrier = f->carrier.round;
+    m->has_jumped = false;
     reserve_budgets(m, e);
     cr_histogram_add(&m->delays.proposed_us, f->now_us - e->arrived_us);
     cr_store_le(f->payload + f->bytes, e->bytes_count, 4);
@@ -437,6 +441,25 @@ static bool carry(struct cr_mempool *m, uint32_t i, struct filling *f)
     f->bytes += framed_bytes(e->bytes_count);
     f->txs_count++;
     return true;
+}
+
+/* Urgent transactions take turns with the others, and their accounts with each other. So a flood of
+ * them keeps nobody out either. */
+static void carry_urgent(struct cr_mempool *m, struct filling *f)
+{
+    struct sender *next = NULL;
+    uint32_t chosen = NONE;
+    if (m->pace.available == CR_READS_UNLIMITED || m->has_jumped) return;
+    if (!cr_read_pace_has_budget(&m->pace, 0)) return;
+    for (uint32_t i = m->queues[PLAIN].first; i != NONE; i = m->entries[i].next) {
+        struct sender *sender = &m->senders[m->entries[i].sender];
+        if (!m->entries[i].is_urgent || (next && next->turn <= sender->turn)) continue;
+        next = sender;
+        chosen = i;
+    }
+    if (next == NULL || !carry(m, chosen, f)) return;
+    next->turn = m->payloads;
+    m->has_jumped = true;
 }
 
 /* In the order of arrival, but an account whose next transaction may not read yet is skipped. */
@@ -497,6 +520,7 @@ size_t cr_mempool_take(struct cr_mempool *m, struct cr_mempool_carrier carrier, 
     CR_ASSERT(carrier.round != NONE);
     pthread_mutex_lock(&m->lock);
     filling.now_us = cr_now_us();
+    carry_urgent(m, &filling);
     if (m->calls.go_first) (void)carry_calls(m, &filling);
     carry_plain(m, &filling);
     if (carrier.enough_bytes > 0)
@@ -547,6 +571,14 @@ void cr_mempool_learn_reads(struct cr_mempool *m, const struct cr_read_report *r
 {
     pthread_mutex_lock(&m->lock);
     cr_read_pace_learn(&m->pace, report);
+    pthread_mutex_unlock(&m->lock);
+}
+
+void cr_mempool_mark_urgent(struct cr_mempool *m, const struct cr_hash *id)
+{
+    pthread_mutex_lock(&m->lock);
+    const uint32_t i = find(m, id);
+    if (i != NONE) m->entries[i].is_urgent = true;
     pthread_mutex_unlock(&m->lock);
 }
 

@@ -111,6 +111,50 @@ static void batches_and_small_transactions_share_the_budget(void **unused)
     assert_int_equal(offer(2, SMALL, 0), 5);
 }
 
+static void mark_urgent(uint32_t first, uint32_t count)
+{
+    for (uint32_t i = first; i < first + count; i++) {
+        const struct cr_hash id = id_of(i);
+        cr_mempool_mark_urgent(mempool, &id);
+    }
+}
+
+/* The budget admits one transaction at a time. Returns how many go before this one. */
+static uint32_t count_before(uint32_t number)
+{
+    const struct cr_hash id = id_of(number);
+    for (uint32_t count = 0;; count++) {
+        bool is_carried;
+        execute((struct cr_read_report){.available = 1});
+        assert_int_equal(offer(0, SMALL, 0), 1);
+        assert_true(cr_mempool_find(mempool, &id, &is_carried));
+        if (is_carried) return count;
+    }
+}
+
+/* A READY expires within seconds, and an approval for the decider counts as a batch. */
+static void an_urgent_transaction_passes_a_flood(void **unused)
+{
+    (void)unused;
+    reset();
+    execute((struct cr_read_report){.available = -1});
+    assert_int_equal(offer(1, SMALL, 200) + offer(2, 6, 1) + offer(3, BATCH, 1), 0);
+    mark_urgent(200, 2);
+    assert_int_equal(count_before(200), 0);
+    assert_int_equal(count_before(201), 1);
+}
+
+static void an_urgent_flood_keeps_nobody_out(void **unused)
+{
+    (void)unused;
+    reset();
+    execute((struct cr_read_report){.available = -1});
+    assert_int_equal(offer(1, SMALL, 1) + offer(2, 6, 200) + offer(3, 6, 1), 0);
+    mark_urgent(1, 201);
+    assert_int_equal(count_before(0), 1);
+    assert_int_equal(count_before(201), 0);
+}
+
 static uint32_t estimate(struct world *world, struct cr_op op)
 {
     const struct draft draft = draft_of(world, test_account(CALLER), op);
@@ -137,6 +181,8 @@ int main(void)
         cmocka_unit_test(only_other_accounts_pass_a_batch),
         cmocka_unit_test(a_window_grows_again),
         cmocka_unit_test(batches_and_small_transactions_share_the_budget),
+        cmocka_unit_test(an_urgent_transaction_passes_a_flood),
+        cmocka_unit_test(an_urgent_flood_keeps_nobody_out),
         cmocka_unit_test(a_proposal_cannot_hide_a_batch),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);

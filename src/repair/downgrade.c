@@ -35,6 +35,13 @@ void cr_downgrade_plan(struct cr_repair *r)
     r->downgrades_state = true;
 }
 
+/* Then the former state may be the last copy, and version 0.4.0 could not read it. */
+static bool is_being_replaced(const struct cr_state_db *db, const struct cr_ledger_head *head)
+{
+    const struct cr_state_aside *former = cr_state_db_aside(db);
+    return former->is_complete && head->index < former->commit;
+}
+
 void cr_downgrade_apply(const struct cr_repair *r)
 {
     struct cr_repair_job *job = r->job;
@@ -47,6 +54,9 @@ void cr_downgrade_apply(const struct cr_repair *r)
     enum cr_err err = cr_state_db_open_on(machine, cr_repair_in_data(job, "state").text,
                                           &r->genesis->id, &db, &head, &was_rebuilt, &failure);
     if (was_rebuilt) err = cr_store_fail(&failure, CR_ERR_CORRUPT, "the state is damaged");
+    if (err == CR_OK && is_being_replaced(db, &head)) {
+        err = cr_store_fail(&failure, CR_ERR_CORRUPT, "the state is not rebuilt yet");
+    }
     if (err == CR_OK) err = cr_state_db_downgrade(db, &failure);
     cr_state_db_close(db);
     if (err != CR_OK)

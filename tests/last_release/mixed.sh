@@ -89,6 +89,11 @@ must 'its state is converted back' works "$creto" repair --downgrade-state --app
 check '0.4.0 finds it intact' fails_with 0 'nothing to repair' "$old" repair --home node1
 must 'and goes on with it' eval 'run_old 1 && executes_like 1 2 && stop 1'
 check 'without a rebuild' test ! -e node1/data/state/aside -a -z "$(grep 'event=state-' node1/node.log)"
+saves=(node1/data/state/*.tree)
+rm -f node1/data/state/history/*.run "${saves[-1]%.tree}.snapshot" # so it must go back to an older commit
+downgrade() { "$creto" repair --downgrade-state --apply --home node1; }
+check 'a damaged state is not converted' fails_with 1 damaged downgrade
+check 'nor is its replacement, until it has caught up' fails_with 1 'start the node' downgrade
 must 'its data is set aside' works "$creto" repair --set-aside data --apply --home node1
 must '0.4.0 restores its backup' works "$old" backup restore backup --home node1
 check 'and catches up' eval 'run_old 1 && executes_like 1 2'

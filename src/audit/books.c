@@ -258,10 +258,16 @@ static bool add_tx(struct cr_books *books, const json_t *line, struct cr_tlog_le
     return true;
 }
 
+/* The mark of unconfirmed history does not count, because no line is taken on trust. */
+static size_t count_members(const json_t *line)
+{
+    return json_object_size(line) - json_is_true(json_object_get(line, "unconfirmed"));
+}
+
 /* Anything but these three members would be unproven text that looks like a transaction. */
 static bool add_epoch_end(struct cr_books *books, const json_t *line, uint64_t commit)
 {
-    if (json_object_size(line) != 3 || !json_object_get(line, "movements"))
+    if (count_members(line) != 3 || !json_object_get(line, "movements"))
         return cr_json_refuse(books->why, "it has no \"binary\", and is not the end of an epoch");
     return move_to(books, commit, UINT64_MAX) &&
            add_movements(books, json_object_get(line, "movements"), NULL, NULL);
@@ -275,7 +281,7 @@ static bool has_known_members(struct cr_books *books, const json_t *line)
     size_t known = 0;
     for (size_t i = 0; i < CR_COUNT_OF(names); i++)
         known += json_object_get(line, names[i]) != NULL;
-    return known == json_object_size(line) ||
+    return known == count_members(line) ||
            cr_json_refuse(books->why, "it has a member that no export has");
 }
 

@@ -15,7 +15,6 @@ enum {
 struct comparison {
     const char *own;
     bool is_exact;
-    bool ignores_marks;    /* "unconfirmed" */
     uint64_t first_commit; /* the first list ends here, because its history does; 0: it does not */
 };
 
@@ -44,7 +43,6 @@ static uint64_t commit_of(const json_t *item)
 static bool is_excused(const struct comparison *c, const json_t *part, const char *name)
 {
     if (is_among(name, c->own)) return true;
-    if (c->ignores_marks && strcmp(name, "unconfirmed") == 0) return true;
     if (c->is_exact) return false;
     if (is_among(name, cr_unsure_members)) return true;
     if (json_object_get(part, name))
@@ -103,9 +101,6 @@ enum cr_likeness cr_likeness_of(json_t *a, json_t *b, const char *own)
     const struct comparison loose = {.own = own, .first_commit = is_cut ? first_commit : 0};
     if (is_within(&exact, a, b, 0)) return CR_SAME;
     if (is_within(&loose, a, b, 0)) return CR_PART;
-    /* A node that only repeats one peer neither confirms nor contradicts it. */
-    if (is_within(&(struct comparison){.own = own, .ignores_marks = true}, a, b, 0))
-        return CR_APART;
     if (json_object_get(a, "type") || json_object_get(b, "type"))
         return cannot_know(a, b) || cannot_know(b, a) ? CR_APART : CR_CONTRARY;
     return first_commit != cr_client_number(b, "first_commit") ? CR_APART : CR_CONTRARY;

@@ -78,7 +78,7 @@ at export --epoch-ends >export
 check 'the export is complete, and explains both' equal \
     "$(reconcile export bank.r client.r --json | jq '.proven | length')" 2
 check 'also from Windows' works reconcile <(sed 's/$/\r/' export | iconv -f utf-8 -t utf-16) bank.r
-check 'and from a node that marks it' works reconcile <(jq -c '.unconfirmed = true' export) bank.r
+check 'and with the mark of a single node' works reconcile <(jq -c '.unconfirmed = true' export) bank.r
 check 'but the mark carries no text' refuses member '.unconfirmed = "approved"'
 check 'a missing transaction' refuses transactions 'select(.result != "no-such-key")'
 check 'a repeated one' refuses repeated 'if .result == "no-such-key" then ., . else . end'

@@ -48,9 +48,6 @@ export function likenessOf(a: Json, b: Json, own = ""): Likeness {
     return name === "next" ? cut > 0 : MEMBERS[name] === "prunable";
   };
   if (isWithin(a, b, mayDiffer, cut)) return "part";
-  // A node that only repeats one peer neither confirms nor contradicts it.
-  const isMark: Excuse = (part, name) => name === "unconfirmed" || mayDiffer(part, name);
-  if (isWithin(a, b, isMark)) return "apart";
   if (a.type || b.type) return cannotKnow(a, b) || cannotKnow(b, a) ? "apart" : "contrary";
   return first === otherFirst ? "contrary" : "apart";
 }

@@ -179,8 +179,6 @@ export type LedgerEvent = {
   commit_index: number;
   timestamp_ms: number;
   movements?: Movement[];
-  /** The node has the movements from only one peer, so they may be false or incomplete. */
-  unconfirmed?: boolean;
 } & (
   | {
       event: "transaction";

@@ -63,7 +63,5 @@ def likeness_of(a: Json, b: Json, own: str = "") -> int:
     is_cut = ("versions" in a or "transactions" in a) and "next" not in a and ours > theirs
     if is_within(a, b, own.split(), ours if is_cut else 0):
         return PART
-    if is_within(a, b, [*own.split(), "unconfirmed"], 0):
-        return APART  # a node that only repeats one peer neither confirms nor contradicts it
     is_apart = cannot_know(a, b) or cannot_know(b, a) if "type" in a or "type" in b else ours != theirs
     return APART if is_apart else CONTRARY

@@ -209,5 +209,4 @@ class Event(TypedDict, total=False):
     digest: str
     transactions: int
     movements: list[dict[str, Any]]  # money that no operation states, such as a fee
-    unconfirmed: bool  # the node has the movements from only one peer
     epoch: int

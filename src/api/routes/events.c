@@ -132,11 +132,10 @@ static bool pass_commit(struct turn *t, const struct cr_history_item *end)
         filter->after.commit == end->commit && filter->after.position == CR_POSITION_OF_COMMIT;
     if (has_it || !cr_event_filter_takes_commit(filter, end)) return true;
     return pass(t, (struct cr_place){end->commit, CR_POSITION_OF_COMMIT}, "commit",
-                json_pack("{s:I, s:o, s:I, s:i, s:o*, s:o*}", "commit_index",
-                          (json_int_t)end->commit, "digest", cr_json_id(&end->digest),
-                          "timestamp_ms", (json_int_t)end->timestamp_ms, "transactions",
-                          (int)end->txs_count, "movements", cr_json_movements(end->movements),
-                          "unconfirmed", end->is_unconfirmed ? json_true() : NULL));
+                json_pack("{s:I, s:o, s:I, s:i, s:o*}", "commit_index", (json_int_t)end->commit,
+                          "digest", cr_json_id(&end->digest), "timestamp_ms",
+                          (json_int_t)end->timestamp_ms, "transactions", (int)end->txs_count,
+                          "movements", cr_json_movements(end->movements)));
 }
 
 static bool pass_epoch(struct turn *t, const struct cr_history_item *end)

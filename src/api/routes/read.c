@@ -122,7 +122,6 @@ struct page {
     uint64_t limit, with_transactions;
     json_t *commits;
     json_t *transactions, *movements; /* of the last commit */
-    bool is_unconfirmed;              /* the same */
     size_t bytes;                     /* of all transactions */
 };
 
@@ -136,7 +135,6 @@ static bool has_failure(const struct cr_history_item *item)
 static bool add_transaction(void *context, const struct cr_history_item *item)
 {
     struct page *page = context;
-    page->is_unconfirmed = item->is_unconfirmed;
     if (!item->is_tx) {
         page->movements = cr_json_movements(item->movements);
         return true;
@@ -167,7 +165,6 @@ static bool add_commit(struct cr_request *request, struct page *page, json_t *co
         err = replay ? cr_replay_commit(replay, from, add_transaction, page) : CR_ERR_FULL;
         json_object_set_new(commit, "transaction_list", page->transactions);
         if (page->movements) json_object_set_new(commit, "movements", page->movements);
-        if (page->is_unconfirmed) json_object_set_new(commit, "unconfirmed", json_true());
     }
     if (err == CR_OK || err == CR_ERR_EXISTS) json_array_append(page->commits, commit);
     if (err != CR_ERR_EXISTS)

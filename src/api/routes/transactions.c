@@ -181,14 +181,13 @@ bool cr_read_outcome(struct cr_request *request, const struct cr_hash *id, struc
 
 json_t *cr_executed_json(const struct cr_history_item *item)
 {
-    return json_pack("{s:I, s:i, s:o, s:o, s:I, s:s, s:o, s:o*, s:o*}", "commit_index",
+    return json_pack("{s:I, s:i, s:o, s:o, s:I, s:s, s:o, s:o*}", "commit_index",
                      (json_int_t)item->commit, "position", (int)item->position, "id",
                      cr_json_id(&item->tx.id), "account", cr_json_id(&item->tx.account),
                      "timestamp_ms", (json_int_t)item->timestamp_ms, "result",
                      cr_result_label(item->result), "operations",
                      cr_json_effects(&item->tx, item->ops, item->trace), "movements",
-                     cr_json_movements(item->movements), "unconfirmed",
-                     item->is_unconfirmed ? json_true() : NULL);
+                     cr_json_movements(item->movements));
 }
 
 enum cr_served cr_serve_query(struct cr_request *request)
@@ -311,7 +310,6 @@ static json_t *contents_json(struct cr_request *request, struct contents *c)
     if (c->tx.signature == NULL) json_object_set_new(json, "proposal", json_true());
     json_t *movements = cr_json_movements(find_movements(request, c));
     if (movements) json_object_set_new(json, "movements", movements);
-    if (c->cursor.is_unconfirmed) json_object_set_new(json, "unconfirmed", json_true());
     json_t *transaction = cr_tx_json(&c->tx);
     const size_t count = cr_tx_json_find_loss(transaction, &c->tx, c->binary);
     json_object_set_new(json, "transaction", transaction);

@@ -43,8 +43,6 @@ static void print_contents(const json_t *answer)
                json_integer_value(json_object_get(movement, "amount")),
                cr_network_account(cr_client_text(movement, "account")).text);
     }
-    if (json_object_get(answer, "unconfirmed"))
-        puts("unconfirmed the node has its signature and movements from only one peer");
 }
 
 /* As `tx submit` would have ended. */

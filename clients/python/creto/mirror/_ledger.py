@@ -70,8 +70,7 @@ def follow_commits(client: Client, after: Head, unconfirmed: set[int] | None = N
     while True:
         complete: list[Event] = []
         for event in run(follower.fetch()):
-            is_marked = event.pop("unconfirmed", False)  # a digest must not depend on the mark
-            if unconfirmed is not None and (is_marked or follower.is_unconfirmed):
+            if unconfirmed is not None and follower.is_unconfirmed:
                 unconfirmed.add(commit)
             pending.append(event)
             if event["event"] == "commit":

@@ -12,7 +12,6 @@
 #include "ledger/rules.h"
 #include "ledger/view.h"
 #include "node/node_internal.h"
-#include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "os/wake.h"
 #include "store/history/backfill.h"

@@ -8,7 +8,6 @@
 #include "node/byz.h"
 #include "node/halt.h"
 #include "node/node_internal.h"
-#include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "wire/message.h"
 

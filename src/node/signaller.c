@@ -4,7 +4,6 @@
 #include <inttypes.h>
 
 #include "ledger/governance/settings.h"
-#include "node/pipeline/read_pace.h"
 #include "os/report.h"
 
 enum {

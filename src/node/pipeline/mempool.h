@@ -74,6 +74,9 @@ void cr_mempool_requeue(struct cr_mempool *mempool, uint32_t carrier);
 void cr_mempool_remove(struct cr_mempool *mempool, const struct cr_hash *id);
 /* After each run of the executor, before its transactions are removed. */
 void cr_mempool_learn_reads(struct cr_mempool *mempool, const struct cr_read_report *report);
+/* While reads are limited, this transaction need not wait behind a flood. Calls and unknown ids are
+ * ignored. */
+void cr_mempool_mark_urgent(struct cr_mempool *mempool, const struct cr_hash *id);
 
 /* ---- calls ---- */
 /* As cr_ledger_fuel_available returns it. Until the first time, one call fits. */

@@ -42,9 +42,4 @@ bool cr_read_pace_has_window(const struct cr_read_pace *pace, uint32_t reads, bo
 void cr_read_pace_take(struct cr_read_pace *pace, uint32_t named, uint32_t of_code);
 void cr_read_pace_give(struct cr_read_pace *pace, uint32_t named, uint32_t of_code);
 
-/* While reads are limited, this transaction need not wait behind a flood. Calls and unknown ids are
- * ignored. */
-struct cr_mempool;
-void cr_mempool_mark_urgent(struct cr_mempool *mempool, const struct cr_hash *id);
-
 #endif

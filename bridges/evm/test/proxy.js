@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A proxy before an EVM node, whose answers about logs are bad in the way that `mode` says.
 import { createServer } from "node:http";
-import { send } from "../dist/bridges/evm/src/creto.js";
+import { send } from "../dist/clients/js/src/http.js";
 import { takePort } from "./chain.js";
 
 const INVENTED = `0x${"99".repeat(32)}`;

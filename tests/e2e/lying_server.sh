@@ -52,7 +52,8 @@ lie range-cut forged-range
 lie range-swapped forged-range
 lie range-chain forged-range
 # The node may have caught up before it has verified the whole range: then it knows of the vertex alone.
-lie range-unsigned 'bad-(signature|payload)( forged-range)?'
+# If it asks the liar again after the pause, it can see both kinds of forgery.
+lie range-unsigned '(bad-payload|bad-signature|bad-payload bad-signature)( forged-range)?'
 check 'the log names node 3' eval 'grep -q "event=forged-range validator=node3" "$home/node2/node.log"'
 check 'and nobody else' eval '! grep "event=forged-range" "$home/node2/node.log" | grep -v validator=node3'
 check 'nobody halted' eval 'is_ready 0 && is_ready 1 && is_ready 2'

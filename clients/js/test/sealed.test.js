@@ -161,6 +161,8 @@ test("a malformed head is refused", () => {
 });
 
 const firstHead = { era: 0, generation: 1, previous: "00".repeat(32), recipient };
+const withoutRecords = (node) => (request) =>
+  request.path.startsWith("/v1/state/") ? problem(404, "no-such-key") : node(request);
 
 test("a head is approved only if its proposer or group reads, whatever one node says", async (t) => {
   stopLongTimers(t);
@@ -173,7 +175,8 @@ test("a head is approved only if its proposer or group reads, whatever one node 
     const transaction = Buffer.from(bytes.subarray(0, -2423)).toString("hex");
     const json = { id, state: "open", proposer, transaction };
     const liar = () => (lie ? { json: { ...json, ...lie } } : problem(404, "no-such-proposal"));
-    const { client } = await startClient(t, [liar, () => ({ json }), () => ({ json })]);
+    const honest = () => ({ json });
+    const { client } = await startClient(t, [liar, honest, honest].map(withoutRecords));
     return client.approve(key, id, terms);
   }
   await approve(bob, bob);
@@ -200,7 +203,7 @@ test("a head is checked through nested groups", async (t) => {
       return json ? { json: { ...json, ...lie } } : problem(404, "no-such-proposal");
     };
   const liar = answer({ transaction: undefined, operations: [] });
-  const { client } = await startClient(t, [liar, answer(), answer()]);
+  const { client } = await startClient(t, [liar, answer(), answer()].map(withoutRecords));
   const approve = (...proposal) => client.approve(key, store(...proposal), terms);
   const approval = (proposal, withdraw = false) => ({ op: "approve", proposal, withdraw });
   const readers = [{ account: ann, keyHash: eve, version: 1 }];

@@ -19,6 +19,12 @@ IDENTITY = Identity()
 HEAD = Head(0, 1, bytes(32), read_recipient(IDENTITY.recipient), [])
 
 
+def without_records(*nodes: Any) -> list[Any]:
+    def wrap(node: Any) -> Any:
+        return lambda request: (problem(404, "no-such-key") if "/v1/state/" in request.path else node)(request)
+    return [wrap(node) for node in nodes]
+
+
 def says(answer: Any) -> Any:
     status = {"genesis_id": GENESIS, "ready": True, "commit_index": 1}
     return lambda request: (200, status if request.path == "/v1/node/status" else answer, {})
@@ -32,7 +38,7 @@ class SealedNodes(NodeTest):
             tx = sign([{"op": "put", "key": "d/.seal", "value": head.encode()}], account=GROUP)
             truth = {"id": tx.id, "state": "open", "proposer": proposer, "transaction": tx.bytes[:-2423].hex()}
             liar = says(lie(truth)) if lie else problem(404, "no-such-proposal")
-            self.client(liar, says(truth), says(truth)).approve(KEY, tx.id, withdraw=withdraw)
+            self.client(*without_records(liar, says(truth), says(truth))).approve(KEY, tx.id, withdraw=withdraw)
 
         approve(BOB, BOB)
         approve(GROUP, EVE)
@@ -64,7 +70,7 @@ class SealedNodes(NodeTest):
             return {"op": "propose", "transaction": known[proposal]["transaction"]}
 
         put = {"op": "put", "key": "d/.seal", "value": HEAD._replace(readers=[HeadReader(ANN, EVE, 1)]).encode()}
-        client, good, bad = self.client(liar, honest, honest), store(ANN, put), store(EVE, put)
+        client, good, bad = self.client(*without_records(liar, honest, honest)), store(ANN, put), store(EVE, put)
         client.approve(KEY, store(EVE, approval(good), approval(bad, True)))
         client.approve(KEY, store(ANN, inner(good)))
         client.propose(KEY, GROUP, [approval(good)])

@@ -23,7 +23,7 @@ save() { # save NAME: a folder with all that an auditor gets, and the command's 
     local to=exports/$1
     mkdir -p "$to" && cp genesis.json "$to" && printf %s "$trusted" >"$to/trusted" && wait_until 60 has_receipts &&
         works make_trust --out "$to/trust.json" --certificates "$to/certificates.json" ${trusted:+--trusted $trusted} &&
-        run put export "$1" --receipt "$to/receipt"
+        wait_until 10 run put export "$1" --receipt "$to/receipt" # the history can lag behind such short epochs
 }
 recover() { # recover MANIFEST [OPTION...]
     run recover new "$@" --home node0 && run recover sign "$@" --home node0 && run recover apply "$1" --home node0 &&

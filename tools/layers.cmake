@@ -97,9 +97,6 @@ function(cr_unit_test layer source)
     set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     target_compile_definitions(${program} PRIVATE _GNU_SOURCE)
     target_compile_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-g1>) # it compiles sooner
-    if(CR_SANITIZE) # optimising most tests takes longer than running them
-        target_compile_options(${program} PRIVATE -O0)
-    endif()
     target_link_libraries(${program} PRIVATE cr_${layer} cr_dep_cmocka)
     if(CMAKE_C_COMPILER_ID STREQUAL GNU)
         # expect_assert_failure() is a setjmp: gcc then imagines paths that do not exist.

@@ -6,6 +6,7 @@
 # The longest pause is printed, not judged. The releases need libmicrohttpd-dev and a clone with its history.
 . "$(dirname "$0")/../e2e/lib.sh"
 . "$(dirname "$0")/customers/customers.bash"
+. "$(dirname "$0")/customers/links.bash"
 . "$(dirname "$0")/../last_release/release.bash"
 export XDG_DATA_HOME=$home/data
 cd "$home" || exit 1
@@ -22,7 +23,11 @@ stop() { flock 9 && kill "${started[$1]}" && ends_with "$1" "${2:-0}"; } 9>stopp
 says_ready() { [ "$("$creto" status --home "node$1" --json 2>/dev/null | jq .ready)" = true ]; }
 come_up() { start "$@" && wait_until 120 says_ready "$1"; }
 replace() { stop "$1" && come_up "$@"; }
-roll_back() { works "$creto" repair --set-aside state --apply --home "node$1" && come_up "$1" "$old"; }
+roll_back() {
+    local way=(--set-aside state)
+    [[ $release != */01a3bd4 ]] || way=(--downgrade-state)
+    works "$creto" repair "${way[@]}" --apply --home "node$1" && come_up "$1" "$old"
+}
 accept() { printf '[node]\naccept_protocol = 2\n' >>"node$1/creto.conf" && replace "$1" "$creto"; }
 
 # ---- load: four clients that know all nodes, each with another first one, and creto bench ----
@@ -185,7 +190,7 @@ late_1003() {
     must 'that command works' works "$creto" repair --clear-halt --set-aside state --apply --home node3
     catch_up
 }
-choose_3() { works "$creto" settings set protocol=3 --key client.key --api "$(urls 0 1 2)"; }
+choose() { works "$creto" settings set "protocol=$1" --key client.key --api "$(urls 0 1 2)"; }
 call_contract() { # it passes a payment on
     local -x CRETO_API=$(urls 0 1 2) CRETO_KEY=client.key
     base64 -d "$CRETO_ROOT/tests/contracts/payer.wasm.base64" >payer.wasm
@@ -209,7 +214,7 @@ rolling_2() {
     for n in 0 1 2 3; do must "node $n is upgraded" replace $n "$creto"; done
     must 'an epoch ends' pass_epochs 1
     check 'the protocol stays' shows 0 /v1/protocol '.protocol == 2'
-    must 'the decider chooses protocol 3' choose_3
+    must 'the decider chooses protocol 3' choose 3
     must 'the network changes to it' changes_protocol 1 3
     must 'node 1 is killed at once' crash 1
     check_late_rollback 1
@@ -222,11 +227,35 @@ rolling_2() {
     end_load
     end_customers
 }
-late_2() {
+rolling_3() {
+    local -x CR_NEXT_PROTOCOL=1
+    must 'programs with its libraries are built' works build_customers
+    begin 200 --set unbonding_ms=21d
+    start_customers
+    start_links
+    check_rollback
+    for n in 0 1 2 3; do must "node $n is upgraded" replace $n "$creto"; done
+    check_links between
+    must "the partner's relayer is upgraded" upgrade_relayer
+    check 'the protocol stays' shows 0 /v1/protocol '.protocol == 3'
+    must 'the decider chooses protocol 4' choose 4
+    must 'the network changes to it' changes_protocol 1 4
+    must 'node 1 is killed at once' crash 1
+    check_late_rollback 1
+    must 'two epochs of protocol 4 end' pass_epochs 2
+    must 'node 2 stops' stop 2
+    check_late_rollback 2
+    check_customers
+    check_links after
+    end_load
+    end_customers
+    end_links
+}
+late_for() { # late_for PROTOCOL
     begin 60
     for n in 0 1 2; do must "node $n is upgraded" replace $n "$creto"; done
-    must 'the decider chooses protocol 3' choose_3
-    must 'the network changes to it' changes_protocol 0 3
+    must "the decider chooses protocol $1" choose "$1"
+    must 'the network changes to it' changes_protocol 0 "$1"
     must 'the release ends with exit code 9' ends_with 3 9
     must 'a contract runs' call_contract
     must 'ten epochs pass' pass_epochs 10
@@ -234,11 +263,14 @@ late_2() {
         timeout 60 "$old" start --home node3
     catch_up
 }
+late_2() { late_for 3; }
+late_3() { CR_NEXT_PROTOCOL=1 late_for 4; }
 
-[ $# -gt 0 ] || set -- rolling_2 late_2 rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
+[ $# -gt 0 ] || set -- rolling_3 late_3 rolling_2 late_2 rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
 for case; do
     echo "--- $case"
     case $case in
+        *_3) use_release 01a3bd4 ;;
         *_2) use_release eebb96d ;;
         converted) use_release 162da8d ;;
         *) use_release 5dbcb80 ;;

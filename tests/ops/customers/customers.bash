@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# For upgrade.sh: a customer for each library of release 0.3.0. Each pays an account of its own again and again, and
+# For upgrade.sh: a customer for each library of a release. Each pays an account of its own again and again, and
 # prints a line for each payment. `started` has them at 9 to 11.
 customers=$CRETO_ROOT/tests/ops/customers
 languages=(c js python)

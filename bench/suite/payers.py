@@ -9,10 +9,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from .experiment import FULL, Figures, Rows, Unavailable, experiment, require, run, words
-from .network import Network, Node, network
+from .experiment import FULL, SECONDS, Figures, Rows, Unavailable, experiment, require, run, words
+from .network import Link, Network, Node, network
+from .speed import percentiles
 
-GENESIS = "--profile lan --set economy=1,fee_transaction=10 --account funds.key=10000000000"
+FEES = "--set economy=1,fee_transaction=10 --account funds.key=10000000000"
 PAYMENTS = 100000 if FULL else 16000
 
 
@@ -55,19 +56,40 @@ def pay(net: Network, accounts: int, payments: int) -> Figures:
             "memory of a node, MB": net.nodes[0].memory_bytes() / 1e6}
 
 
+def make_funds() -> None:
+    if "--payers" not in run("bin/creto help bench"):
+        raise Unavailable("creto bench of this build sends no payments")
+    run("bin/creto key new funds.key")
+
+
 @experiment("Many payers", "accounts", runs=(1, 3), plots=("CPU of a node for a payment, µs",))
 def payers() -> Rows:
     """Four validators at full load, with 1,024 open transactions and up to 64 in a request. Each is a payment with a
     fee from a random account. A node has prepared keys for about 11,000 accounts. The last row is of 2,000 payments
     after the state has been dropped from the page cache. A *wait* is any sleep of the thread, for the disk or for work.
     """
-    if "--payers" not in run("bin/creto help bench"):
-        raise Unavailable("creto bench of this build sends no payments")
-    run("bin/creto key new funds.key")
-    with network(genesis=GENESIS) as net:
+    make_funds()
+    with network(genesis=f"--profile lan {FEES}") as net:
         for accounts in 4096, 100000:
             pay(net, accounts, PAYMENTS // 2)  # sets the accounts up, and warms the caches
             yield f"{accounts:,}", pay(net, accounts, PAYMENTS)
         for node in net.nodes:
             drop_state_from_cache(node)
         yield "100,000, on disk", pay(net, 100000, 2000)
+
+
+@experiment("Payments far apart", "load", runs=(1, 3), on_request=True)
+def distant_payers() -> Rows:
+    """Four validators of the profile `wan` are 40 ms apart, one way, and each can send 100 Mbit/s. Each transaction is
+    a payment with a fee from a random one of 20,000 accounts, which are more than a node has prepared keys for.
+    Clients are beside their nodes. The full load has 1,024 open transactions, and up to 64 in a request."""
+    make_funds()
+    link, accounts = Link(), "--key funds.key --payers 20000"
+    with network(host=link.HOST, genesis=f"--profile wan {FEES}") as net:
+        run_load(net, f"{accounts} --txs {PAYMENTS // 2}")  # sets the accounts up, before there is any distance
+        link.set(40, megabits=100)
+        net.load(f"{accounts} --rate 500")  # the connections learn the distance
+        results = {"500 a second": net.load(f"{accounts} --rate 500", 3 * SECONDS),
+                   "full": run_load(net, f"{accounts} --txs {PAYMENTS}")[0]}
+        for row, result in results.items():
+            yield row, {"payments/s": result["transactions_per_second"], **percentiles(result, "p50", "p99")}

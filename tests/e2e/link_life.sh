@@ -7,16 +7,16 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/../last_release/release.bash"
 
-last=3
+last=3 limit=()
 if [ "${CR_EXHAUSTIVE:-}" = 1 ]; then
     last=100
     use_release 01a3bd4
     export OLD_CRETO=$old
 fi
-[ $# -gt 0 ] || set -- 1 $last
+[ $# -gt 0 ] || { set -- 1 $last; limit=(timeout --kill-after 10 $((600 + 60 * last))); }
 
 export MODULE=$home/link.wasm OLD_MODULE=$home/old/link.wasm
 must 'the contract is built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$MODULE"
 git -C "$CRETO_ROOT" archive --prefix old/ 01a3bd4 contracts src | tar -x -C "$home"
 must 'and that of 0.4.0' works make -C "$home/old/contracts" OUT="$home/old" "$OLD_MODULE"
-check 'each life holds' python3 -B "$CRETO_ROOT/tests/link/life" "$home" "$api_port" "$@"
+check 'each life holds' "${limit[@]}" python3 -B "$CRETO_ROOT/tests/link/life" "$home" "$api_port" "$@"

@@ -97,6 +97,9 @@ for job in range(given.jobs):
     ports.put(given.port + 10 * job)
 with context.Pool(given.jobs, maxtasksperchild=1) as pool:
     total = sum(pool.imap_unordered(run, range(given.first, given.last + 1)), Counter())
+    # The end of this block would send SIGTERM. A worker that is just starting loses that signal, and never ends.
+    pool.close()
+    pool.join()
 for what, count in sorted(total.items()):
     print(f"{count:12}  {what}")
 sys.exit(1 if total["lives that fail"] or not total else 0)

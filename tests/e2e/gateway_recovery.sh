@@ -35,6 +35,7 @@ must 'and a success and a rejection' equal "$(send_put lost) $(send_check)" '200
 must 'and a write of the library' works by_library lost-library
 must 'and two shared writes' equal "$(via=8 send_put untouched) $(via=8 send_put contested)" '200 200'
 contested=$(jq -r .id answer)
+must 'both nodes have them' wait_until 30 reached 1 "$(jq .commit_index answer)"
 abandoned=$(commit_of 1)
 localnet down
 rm -r node{0,1}/data
@@ -45,6 +46,7 @@ must 'and go on' start_network 2
 must 'so far that the lost writes are not voided' wait_until 60 reached 1 "$abandoned"
 
 must 'another program writes one of their records' works put 0 contested newer
+must 'both nodes show that' wait_until 30 eval '[[ $(get 1 "/v1/events?prefix=contested&after=$abandoned") = *newer* ]]'
 check 'the next shared write succeeds' equal "$(via=8 send_put next)" 200
 check 'only that transaction is withheld' equal "$(grep -oP 'writes-withheld.* id=\K\w+' shared.log)" "$contested"
 check 'so the newer value stays' equal "$(get 0 /v1/state/contested | jq -r .value)" newer

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 export CR_NEXT_PROTOCOL=1
-at() { "$creto" "$@" --home "$home"; }
+at() { "$creto" "$@" --home "$home" --api "$(url 0)"; }
 shows() { [ "$(get 0 "$1" | jq -c "$2")" = "$3" ]; }
 has_receipt() { works put 0 "$1" x --receipt "$1.r" && works "$creto-verify" "$1.r" --trust trust.json; }
 
@@ -44,8 +44,8 @@ check 'the mark does not become a member' fails_with 0 '1 unchanged' sealed impo
 
 seats_show() { shows /v1/validators ".validators | sort_by(.name) | $1" "$2"; }
 pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol | jq .epoch)" true; }
-must 'absent members are to be jailed soon' works at settings set absent_epochs=1
 localnet kill 3
+must 'absent members are to be jailed soon' works at settings set absent_epochs=1
 must 'a member is jailed' wait_until 60 seats_show '.[3].state' '"jailed"'
 check 'the dead standby does not get its vote' eval 'pass_epoch && seats_show "map(.stake)" "[1,1,1,1,0]"'
 check 'and is not expected to' seats_show '.[4].next_stake' 0

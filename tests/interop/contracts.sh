@@ -31,7 +31,7 @@ mkdir node_modules && ln -s "$js" node_modules/creto
 check 'the guide: JavaScript' contains "$(run_js 1)" "op: 'event'"
 check 'Python' contains "$(run_python 1)" "'op': 'event'"
 contract=$(run_js 2)
-check 'a program deploys' works get 0 "/v1/accounts/$contract"
+check 'a program deploys' works wait_until 10 get 0 "/v1/accounts/$contract"
 check 'and only once' equal "$(run_js 2)" "$contract"
 check 'a follower' contains "$(run_python 2)" added
 

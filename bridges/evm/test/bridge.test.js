@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { pipeline } from "node:stream";
 import { after, test } from "node:test";
@@ -150,8 +150,8 @@ test("many events arrive once each, with a lying node, kills and a reorganisatio
   await chain.mine(2);
   const final = (await chain.evm.block("finalized")).number;
   for (const name of "bcd") {
-    const hasSeen = () =>
-      Object.values(read(`eth.json.${name}/progress.json`).scanned)[0] === final;
+    const file = `eth.json.${name}/progress.json`;
+    const hasSeen = () => existsSync(file) && Object.values(read(file).scanned)[0] === final;
     await until(`${name} has seen the branch`, hasSeen);
   }
   await chain.ask("evm_revert", snapshot);
@@ -159,9 +159,10 @@ test("many events arrive once each, with a lying node, kills and a reorganisatio
   await ping(1001, 1, `0x${"ab".repeat(2048)}`);
   await expectArrivals();
 
+  const lie = `0x${"99".repeat(32)}/0`;
+  await until("the liar has voted", async () => (await recordsOf("votes")).has(lie));
   const events = (await creto("export")).match(/"name":"arrived"/g);
   assert.deepEqual([expected.size, events.length], [EVENTS + 2, EVENTS + 2]);
-  assert.ok((await recordsOf("votes")).has(`0x${"99".repeat(32)}/0`), "the liar has voted");
 });
 
 variant("answers that are huge, cut or late only delay an attestor", async () => {

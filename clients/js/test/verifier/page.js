@@ -23,6 +23,7 @@ const ALL = readdirSync("receipts").map((name) => `receipts/${name}`);
 test("the keyboard alone leads to a verdict", async () => {
   const files = [[TRUST], [RECEIPT]];
   page.on("filechooser", (chooser) => chooser.setFiles(files.shift()));
+  await page.evaluate("new Promise(requestAnimationFrame)"); // or a key can overtake the listener
   for (const result of ["#basis dl", "article.good"]) {
     await page.keyboard.press("Tab");
     await page.keyboard.press("Space");

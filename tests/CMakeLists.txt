@@ -41,15 +41,15 @@ endif()
 
 cr_e2e(LONG SCRIPTS accounting)
 cr_e2e(SCRIPTS dry_run_limits)
-cr_e2e(SCRIPTS access alone amnesia backup backup_history bad_input books commit_under_load conditions connections
-    contracts crash debug_mldsa disk_full epoch_counts epochs everyday gateway gateway_recovery gateway_signing greedy
+cr_e2e(SCRIPTS access alone books commit_under_load conditions connections
+    crash debug_mldsa disk_full epoch_counts everyday gateway gateway_recovery greedy
     groups halt help history http key_twice kill_one localnet lying_api maintenance mistakes names owners partition
-    dry_runs payers
-    pay_once preview proofs protocol_1 protocol_4 pruned receipts replace resources retry rows saved_files second_attempt
-    contexts full_keys gap one_liar second_validator service settings staking stored validators)
+    dry_runs payers preview proofs protocol_1 protocol_4 receipts resources retry rows saved_files second_attempt
+    contexts full_keys gap one_liar second_validator service settings staking stored)
 
 # Each of these takes about 30 s or more.
-cr_e2e(LONG SCRIPTS contexts_current sealing)
+cr_e2e(LONG SCRIPTS amnesia backup backup_history bad_input contexts_current contracts epochs gateway_signing pay_once
+    pruned replace sealing validators)
 cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage draft economy flood
     kept_history kill_all last_copy lying_server manual metrics old_age operations operator protocol protocol_3 recover
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)

@@ -34,7 +34,7 @@ cr_layer(ledger
         staking/reputation_test.c staking/rewards_test.c staking/slashing_test.c staking/votes_test.c
         tree/subtree_test.c tree/tree_memory_test.c tree/tree_page_test.c tree/tree_test.c
     USES base crypto wire wasm)
-cr_long(unit.ledger.draft_digests)
+cr_long(unit.ledger.draft_digests unit.ledger.released_digests unit.ledger.model)
 target_link_libraries(calls_test PRIVATE cr_crypto_ossl)
 target_link_libraries(economy_oracle_test PRIVATE cr_dep_jansson)
 foreach(test digest_test summary_test economy_oracle_test)

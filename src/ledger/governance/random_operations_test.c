@@ -2,6 +2,7 @@
 /* random_operations_test.c: random accounts send all operations with well-formed but hostile
  * fields, directly and in proposals. A second ledger is restarted before every commit,
  * sometimes from a snapshot. CR_SEEDS sets the number of histories. */
+#include "base/testing/sample.h"
 #include "ledger/accounts.h"
 #include "ledger/governance/account_keys.h"
 #include "ledger/governance/organisations.h"
@@ -398,7 +399,8 @@ static void run_history(uint32_t seed, uint32_t commits)
 static void random_operations_break_no_rule(void **unused)
 {
     const char *wanted = getenv("CR_SEEDS");
-    const uint32_t seeds = wanted ? (uint32_t)strtoul(wanted, NULL, 10) : 8;
+    const uint32_t usual = test_is_exhaustive() ? 8 : 3;
+    const uint32_t seeds = wanted ? (uint32_t)strtoul(wanted, NULL, 10) : usual;
     (void)unused;
     uint32_t seed = 0;
     while (seed < seeds)

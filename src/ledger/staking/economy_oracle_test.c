@@ -13,6 +13,7 @@
 
 #include <jansson.h>
 
+#include "base/testing/sample.h"
 #include "ledger/epochs/clock.h"
 
 enum { HISTORIES = 50 };
@@ -386,7 +387,7 @@ static void ledger_and_model_agree(void **state)
 {
     (void)state;
     const uint64_t first = from_environment("CR_FIRST_SEED", 0);
-    const uint64_t count = from_environment("CR_SEEDS", HISTORIES);
+    const uint64_t count = from_environment("CR_SEEDS", test_is_exhaustive() ? HISTORIES : 10);
     start_model(first, count);
     json_t *line = read_line();
     for (uint64_t i = 0; i < count; i++)

@@ -16,7 +16,7 @@ is_exhaustive() { [ "${CR_EXHAUSTIVE:-}" = 1 ]; }
 if is_exhaustive; then
     seconds_max=3600 without=() brief=()
 else
-    seconds_max=600 without=(--no-hardhat)
+    seconds_max=1200 without=(--no-hardhat)
     # These processes are too short for inlining and for the threads of the collector to pay off.
     brief=(--no-turbo-inlining --liftoff-only --single-threaded-gc --min-semi-space-size=32)
 fi

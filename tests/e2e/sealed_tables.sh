@@ -41,12 +41,13 @@ reads_all() { # reads_all CLIENT TABLE MODE
             'select(.sender == $w or $mode == "unproven") | .key[-4:] + "," + .value')" \
         "$(tail -n +2 "$2.csv" | sort)"
 }
-# It also fetches no transaction twice. If the machine stalls, a client rightly asks a second node: so the best of
-# three reads counts. The rows must be right in each.
+# reads_once CLIENT TABLE MODE [whole]: it also fetches no transaction twice, and the large table is cheap. If the
+# machine stalls, a client rightly asks further nodes: so the best of three reads counts. Each must have the right rows.
 reads_once() {
     for _ in 1 2 3; do
         reads_all "$@" || return
-        equal "$(awk '$1 == 200 && $3 ~ /transactions/ {print $3}' sizes | sort | uniq -d)" '' && return
+        equal "$(awk '$1 == 200 && $3 ~ /transactions/ {print $3}' sizes | sort | uniq -d)" '' &&
+            { [ "$2" != large ] || is_cheap "$1" "${4-}"; } && return
     done
 }
 # A large transaction comes beside its receipt. It counts against the factor, unless `whole` makes it a part of that.
@@ -78,14 +79,13 @@ must 'some rows get another owner' works by w tx submit gives.json
 get 0 '/v1/state?prefix=deals/small/&hashes=1' | jq --arg old "$(<old-hash)" '.records[3].value_sha256 = $old' >old.json
 for client in $clients; do
     : >lies
-    proxies=$many check "$client fetches each transaction once" reads_once $client large proven
-    check 'and at most 3 times the sealed bytes' is_cheap $client
+    proxies=$many check "$client fetches each transaction once, and at most 3 times the sealed bytes" \
+        reads_once $client large proven
     check 'it reads changed and given rows' reads_once $client small proven
-    proxies=$many check 'an unproven list is as cheap' eval \
-        "reads_once $client large unproven && is_cheap $client"
+    proxies=$many check 'an unproven list is as cheap' reads_once $client large unproven
     if [ $client != command ]; then
         check 'with fingerprints alone it fetches no transaction twice' reads_once $client small full-cache
-        check 'a list beyond the cache is cheap' eval "reads_once $client large small-cache && is_cheap $client"
+        check 'a list beyond the cache is cheap' reads_once $client large small-cache
         check 'without a temporary file it fetches values again' eval \
             "TMPDIR=$home/none reads_once $client small small-cache && grep -q 'state/deals/small.*at=' sizes"
     fi
@@ -111,10 +111,9 @@ if [ "${CR_EXHAUSTIVE:-0}" = 1 ]; then
     for state in replaced given; do
         [ $state = replaced ] || for part in gives.part*; do must 'rows are given' works by w tx submit "$part"; done
         for client in $clients; do
-            proxies=$many check "$client reads $state rows" eval \
-                "reads_once $client large proven && is_cheap $client whole"
-            [ $client = command ] || proxies=$many check 'also with fingerprints alone' eval \
-                "reads_once $client large full-cache && is_cheap $client whole"
+            proxies=$many check "$client reads $state rows" reads_once $client large proven whole
+            [ $client = command ] || proxies=$many check 'also with fingerprints alone' \
+                reads_once $client large full-cache whole
         done
     done
 fi

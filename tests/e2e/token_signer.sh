@@ -104,7 +104,8 @@ check 'none of this has reached the token' equal "$(logins)" "$before"
 # ---- rotation ----
 check 'a key does not leave the token unasked' fails_with 2 --to-file rotate 0
 check 'a key in the token does not become an owner' fails_with 7 'owns this validator' rotate 1 --signer signer
-wait_until 30 shows 0 /v1/validators '.validators[0] | .owner != .signer'
+must 'the owner of the first validator is in effect' \
+    wait_until 30 shows 0 /v1/validators '.validators[] | select(.name == "node0") | .owner != .signer'
 fault crash-login
 check 'a crash at a login is no refusal of a PIN that has worked' \
     eval '! rotate 0 --signer signer --fresh &>/dev/null && [ ! -e signer/pin-refused ]'

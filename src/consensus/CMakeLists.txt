@@ -4,3 +4,4 @@ cr_layer(consensus SOURCES committee.c schedule.c schedule_state.c score.c valid
         protocol_doc_test.c schedule_state_test.c
     USES base crypto wire dag)
 target_compile_definitions(protocol_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+cr_long(unit.consensus.wave)

@@ -8,3 +8,4 @@ cr_layer(core
         bar/bar_test.c copies_test.c closing_test.c emit_test.c leaders_test.c liveness_test.c peer_state_test.c restart_test.c
         queues_test.c vertex_memory_test.c
     USES base crypto wire dag consensus)
+cr_long(unit.core.twins)

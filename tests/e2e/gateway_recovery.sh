@@ -46,7 +46,8 @@ must 'and go on' start_network 2
 must 'so far that the lost writes are not voided' wait_until 60 reached 1 "$abandoned"
 
 must 'another program writes one of their records' works put 0 contested newer
-must 'both nodes show that' wait_until 30 eval '[[ $(get 1 "/v1/events?prefix=contested&after=$abandoned") = *newer* ]]'
+must 'both nodes show that' \
+    wait_until 30 eval '[[ $(get 1 "/v1/events?prefix=contested&after=$abandoned&limit=100") = *newer* ]]'
 check 'the next shared write succeeds' equal "$(via=8 send_put next)" 200
 check 'only that transaction is withheld' equal "$(grep -oP 'writes-withheld.* id=\K\w+' shared.log)" "$contested"
 check 'so the newer value stays' equal "$(get 0 /v1/state/contested | jq -r .value)" newer

@@ -31,7 +31,9 @@ must 'all snapshots are later than its last commit' wait_until 60 snapshots_afte
 localnet kill 2
 rm -r "$home/node2/data" "$home/node2/keys/guard"
 export CRETO_STORAGE_KEEP_BYTES=0 # else it would fetch the old commits
-must 'a node with a new disk comes back' eval 'localnet restart 2; wait_until 40 is_ready 2'
+echo 9000 >"$home/node2/free-mib"  # 9 %
+LD_PRELOAD=$(inject_library) must 'a node with a new disk comes back' \
+    eval 'localnet restart 2; wait_until 40 is_ready 2'
 first=$(field 2 .first_commit)
 must 'its history begins later' test "$first" -gt $((last + 1))
 check 'the metric says so' equal "$(metric 2 creto_first_commit)" "$first"
@@ -49,7 +51,10 @@ check 'and no changed record is deleted' fails_with 7 'conflict "table/b"' merge
 has_tile() { cmp -s <(get 2 "$1") <(get 0 "$1") && get 2 "$1" >/dev/null; }
 must 'the log grows by a tile' wait_until 60 grow_to $(($(log_size 0) + 256))
 tile=/tlog/tile/1/000.p/$(($(log_size 2) / 256))
-check 'it has the tile above its leaves' wait_until 30 has_tile "$tile"
+check 'it asks for space' contains "$("$creto" status --api "$(url 2)")" 'make space'
+check 'and fetches nothing meanwhile' eval '! has_tile "$tile"'
+echo 11000 >"$home/node2/free-mib"
+check 'then it has the tile above its leaves' wait_until 30 has_tile "$tile"
 
 text=$(pay second 2)
 check 'there the outcome is unknown' contains "$text" 'code 5'

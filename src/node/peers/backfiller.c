@@ -366,8 +366,8 @@ struct cr_log_repairer cr_backfiller_repairs(struct cr_backfiller *b)
 void cr_backfiller_tick(struct cr_backfiller *b)
 {
     const struct cr_node *node = b->node;
-    /* Old history must not take the space that the log needs. */
-    const bool may_fetch = node->space_near < CR_SPACE_SHORT && !node->view->halted;
+    /* Old history must not take the space that the log needs. The status asks for space then. */
+    const bool may_fetch = node->space < CR_SPACE_SHORT && !node->view->halted;
     const struct cr_authors up =
         may_fetch ? cr_authors_and(node->view->up, &node->view->same_era) : (struct cr_authors){0};
     cr_thread_lock(&b->thread);

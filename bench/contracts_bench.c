@@ -389,8 +389,7 @@ static void put_load(struct wasm_buffer *body, uint32_t address)
 static void export_loop(uint32_t import)
 {
     static struct wasm_buffer body;
-    const struct cr_wasm_import *host =
-        &cr_contract_environment(CR_PROTOCOL_NEWEST).imports[import];
+    const struct cr_wasm_import *host = &cr_contract_environment(CR_PROTOCOL_3).imports[import];
     body.count = 0;
     wasm_put(&body, WASM(OP_I32_CONST, 0));
     wasm_put_op(&body, OP_I32_CONST, LARGE);
@@ -417,12 +416,12 @@ static void export_loop(uint32_t import)
 
 static void deploy_looper_and_callees(void)
 {
-    const struct cr_wasm_import *imports = cr_contract_environment(CR_PROTOCOL_NEWEST).imports;
+    const struct cr_wasm_import *imports = cr_contract_environment(CR_PROTOCOL_3).imports;
     wasm_begin(&builder);
-    for (uint32_t i = 0; i < cr_contract_environment(CR_PROTOCOL_NEWEST).imports_count; i++)
+    for (uint32_t i = 0; i < cr_contract_environment(CR_PROTOCOL_3).imports_count; i++)
         wasm_import(&builder, imports[i].module, imports[i].name, imports[i].signature);
     wasm_memory(&builder, 7, 7);
-    for (uint32_t i = 0; i < cr_contract_environment(CR_PROTOCOL_NEWEST).imports_count; i++)
+    for (uint32_t i = 0; i < cr_contract_environment(CR_PROTOCOL_3).imports_count; i++)
         export_loop(i);
     bench.looper = deploy(wasm_finish(&builder), "");
 

@@ -118,6 +118,8 @@ cr_e2e(LONG VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS commit_under_load vali
 cr_e2e(EXHAUSTIVE VARIANT protocol_1 SET E2E_PROTOCOL=1 SCRIPTS catch_up kill_one)
 cr_e2e(LONG VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS receipts stored)
 cr_e2e(EXHAUSTIVE VARIANT protocol_2 SET E2E_PROTOCOL=2 SCRIPTS recover state_sync)
+cr_e2e(LONG VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS stored table_edits)
+cr_e2e(EXHAUSTIVE VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS log_repair replace)
 
 cr_e2e(LONG SCRIPTS build_needs)
 

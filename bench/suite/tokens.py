@@ -24,11 +24,10 @@ def new_accounts() -> list[str]:
 
 
 @contextmanager
-def token_chain(receivers: list[str], options: str = "", next_protocol: str = "0") -> Iterator[Network]:
+def token_chain(receivers: list[str], options: str) -> Iterator[Network]:
     """Writes an operation into each of the files `payment`, `pay`, `transfer` and `batch`."""
     accounts = " ".join(f"--account {number}.key=1" for number in range(BATCH))
-    with network(genesis=f"--profile lan --account funds.key=1000000000 {accounts} {options}",
-                 creto=f"env CR_NEXT_PROTOCOL={next_protocol} bin/creto") as net:
+    with network(genesis=f"--profile lan --account funds.key=1000000000 {accounts} {options}") as net:
         call = {"op": "call", "contract": deploy(net, module("token"), json.dumps({"supply": 10**9})),
                 "function": "pay", "fuel": 200_000}
         payment: dict[str, object] = {"to": receivers[0], "amount": 1}
@@ -53,14 +52,14 @@ def sustained(net: Network, name: str, transfers: int) -> Figures:
 
 
 def default_budget(receivers: list[str]) -> Rows:
-    with token_chain(receivers) as net:
+    with token_chain(receivers, "--protocol 3") as net:
         yield "default budget, pay", sustained(net, "pay", 1)
         yield f"default budget, pay {BATCH}", sustained(net, "batch", BATCH)
 
 
 def raised_budget(receivers: list[str]) -> Rows:
     rates: dict[str, list[float]] = {"payment": [], "pay": [], "transfer": []}
-    with token_chain(receivers, "--protocol 4 --set fuel_per_second=1000000000", next_protocol="1") as net:
+    with token_chain(receivers, "--protocol 4 --set fuel_per_second=1000000000") as net:
         for _ in range(TURNS):
             for name in rates:
                 key = "funds.key" if name == "payment" else f"{net.home}/client.key"

@@ -2,6 +2,9 @@
 #
 # `make` builds a module from each C file, and `make test` runs the scripts *.test.
 
+# The oldest protocol on which the modules run. After a change, run `make clean`.
+PROTOCOL = 4
+
 CRETO   ?= creto
 MODULES := $(patsubst %.c,%.wasm,$(wildcard *.c))
 

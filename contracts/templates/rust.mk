@@ -3,6 +3,9 @@
 # `make` builds @NAME@.wasm, and `make test` runs the scripts *.test.
 # A file @NAME@.flags has further options for cargo.
 
+# The oldest protocol on which the modules run. After a change, run `make clean`.
+PROTOCOL = 4
+
 CRETO ?= creto
 
 all: | rust-toolchain

@@ -39,12 +39,6 @@ const struct cr_genesis *cr_machines_genesis(void)
     return &genesis;
 }
 
-static uint32_t newest_protocol(void)
-{
-    return cr_max32(cr_world.protocol, CR_PROTOCOL_NEWEST);
-}
-CR_REPLACE(cr_newest_protocol, newest_protocol);
-
 static void make_genesis(void)
 {
     struct cr_config_failure failure;

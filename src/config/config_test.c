@@ -294,8 +294,8 @@ static void accepting_the_draft_means_protocol_2(void **state)
     assert_int_equal(load("[node]\naccept_protocol = 1\n"), CR_OK);
     assert_int_equal(config.accept_protocol, 1);
     assert_int_equal(load("[node]\naccept_protocol = 1002\n"), CR_ERR_CONFIG);
-    assert_int_equal(load("[node]\naccept_protocol = 4\n"), CR_ERR_CONFIG);
-    assert_non_null(strstr(failure.text, "the newest is 3"));
+    assert_int_equal(load("[node]\naccept_protocol = 5\n"), CR_ERR_CONFIG);
+    assert_non_null(strstr(failure.text, "the newest is 4"));
 }
 
 int main(void)

@@ -5,8 +5,7 @@
 
 #include "wire/features.h"
 
-/* The newest protocol that this program knows. New networks get it by default. With
- * CR_NEXT_PROTOCOL=1 in the environment, which is for tests, it is CR_PROTOCOL_UNFROZEN. */
+/* The newest protocol that this program knows. New networks get it by default. */
 uint32_t cr_newest_protocol(void);
 
 /* Whether this process has the rules of a protocol that some input names. If not, `why` has both

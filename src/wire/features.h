@@ -9,12 +9,8 @@
 
 #include "wire/commit.h"
 
-enum {
-    /* The newest protocol that is frozen, and the default of new networks. */
-    CR_PROTOCOL_NEWEST = CR_PROTOCOL_3,
-    /* Its bytes may still change, so only tests choose it (os/protocol.h). */
-    CR_PROTOCOL_UNFROZEN = CR_PROTOCOL_4,
-};
+/* The newest protocol that is frozen, and the default of new networks. */
+enum { CR_PROTOCOL_NEWEST = CR_PROTOCOL_4 };
 
 #define CR_FEATURES(X)                                                                         \
     X(GOVERNANCE)     /* settings, groups, organisations, stake: ledger/rules.h */             \

@@ -321,6 +321,14 @@ class Scenario:
         for half in modules[:16], modules[16:]:
             self.chain.send(answer, *(deploy(module.code, self.me) for module in half), answer, answer)
 
+    def limit_reads(self) -> None:
+        chain = self.chain
+        chain.change_settings(reads_per_second=100)
+        for count in 200, 1, 7:
+            commit = chain.write(*({"op": "put", "key": f"read/{number}", "value": "x"} for number in range(count)))
+            chain.charge_budgets(commit, 1000 * (4 + count), b"reads")
+            chain.compare_entries(commit)
+
 
 def main() -> None:
     creto, home, url = sys.argv[1:]
@@ -339,6 +347,7 @@ def main() -> None:
     scenario.pause_and_overdraw()
     scenario.pause_in_protocol_4()
     scenario.list_modules()
+    scenario.limit_reads()
     same("the kinds that were never seen", sorted(REQUIRED - scenario.chain.seen), [])
 
 

@@ -264,14 +264,15 @@ class Chain:
                 "due": self.ledger_time(commit) + contract["notice_ms"],
                 "input_hash": blake3(op.get("input", b"")).hex()}
 
-    def charge_budgets(self, commit: int, fuel: int) -> None:
-        """The only seat has all stake."""
-        now, rate = 1000 * self.ledger_time(commit), self.settings["fuel_per_second"]
-        old = self.model.get(("BUDGETS", None), {"clock": now, "commit": commit, "pool": FUEL_MAX, "seats": [FUEL_MAX]})
+    def charge_budgets(self, commit: int, fuel: int, name: bytes | None = None) -> None:
+        """The only seat has all stake. The budgets of reads have a name."""
+        now = 1000 * self.ledger_time(commit)
+        rate = 1000 * self.settings["reads_per_second"] if name else self.settings["fuel_per_second"]
+        old = self.model.get(("BUDGETS", name), {"clock": now, "commit": commit, "pool": FUEL_MAX, "seats": [FUEL_MAX]})
         clock = max(now, old["clock"] + (commit - old["commit"]) * self.settings["round_delay_us"])
         seat = old["seats"][0] + rate * clock // 10**6 - rate * old["clock"] // 10**6
         pool = min(FUEL_MAX, old["pool"] + max(0, seat - FUEL_MAX))
-        self.model["BUDGETS", None] = {"clock": clock, "commit": commit, "pool": max(0, pool - fuel),
+        self.model["BUDGETS", name] = {"clock": clock, "commit": commit, "pool": max(0, pool - fuel),
                                        "seats": [min(seat, FUEL_MAX) - max(0, fuel - pool)]}
 
     # ---- entries ----

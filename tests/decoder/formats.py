@@ -221,7 +221,7 @@ def decode_named(kind: str, name: Reader, body: Reader) -> tuple[Name, Fields]:
             return (kind, name.take(6)), {"bytes": body.number(4, most=1_000_000),
                                           "codes": [body.id() for _ in range(body.number(1, 1, 32))]}
         case "BUDGETS":
-            return (kind, None), {
+            return (kind, name.take(5) if name.rest == b"reads" else None), {
                 "clock": body.number(8), "commit": body.number(8), "pool": body.number(8, most=FUEL_MAX),
                 "seats": [body.number(8, -2**63, FUEL_MAX) for _ in range(body.number(2, 1, 128))]}
         case "WRITER" if name.rest:

@@ -87,8 +87,7 @@ check 'a panic fails with its message' passes rust panic.test
 must 'they are built' works make -C "$root/contracts" PROTOCOL=4 OUT="$home/4" "$home"/4/{token,extras}.wasm
 cp "$modules/counter.wasm" 4
 cp "$modules/token.wasm" 4/token_3.wasm
-check 'they know each contract, and leave out pauses' \
-    works env CR_NEXT_PROTOCOL=1 creto contract test --modules 4 "$root/tests/contracts/protocol_4.test"
+check 'they know each contract, and leave out pauses' passes 4 "$root/tests/contracts/protocol_4.test"
 
 # ---- new contracts ----
 new_passes() { works creto contract new "$@" && works make -C "$1" test; } # new_passes NAME OPTION...
@@ -96,7 +95,8 @@ check 'a new escrow passes' new_passes escrow --language rust
 check 'a new contract in Rust passes' new_passes 1st-try --language rust
 check 'a new contract in C passes' new_passes test --language c
 check 'a new swap passes' new_passes market --example swap
-check 'its token is the shipped one' cmp market/token.wasm "$modules/token.wasm"
+check 'its token is the shipped one' cmp market/token.wasm 4/token.wasm
+check 'also for protocol 3' eval 'works make -C market clean test PROTOCOL=3 && cmp market/token.wasm 4/token_3.wasm'
 sed -i 's/TEXT("count")), 1)/TEXT("count")), 2)/' test/test.c
 check 'a changed contract is built again, and fails' fails_with 2 'expected the output 1, but got 2' make -C test test
 
@@ -131,5 +131,5 @@ check 'a letter of credit with 500 bytes of goods takes at most 300,000 fuel' pa
 
 if [ "${CR_EXHAUSTIVE:-}" = 1 ]; then
     must 'the examples are built for protocol 4' works make -C "$root/contracts" OUT="$modules" PROTOCOL=4 rust
-    CR_NEXT_PROTOCOL=1 check 'they know contracts and pauses' passes "$modules" "$root/tests/contracts/pauses.test"
+    check 'they know contracts and pauses' passes "$modules" "$root/tests/contracts/pauses.test"
 fi

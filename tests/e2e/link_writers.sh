@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=40
-export XDG_DATA_HOME=$home/data XDG_STATE_HOME=$home/state CR_NEXT_PROTOCOL=1
+export XDG_DATA_HOME=$home/data XDG_STATE_HOME=$home/state
 build_old() {
     mkdir old && git -C "$CRETO_ROOT" archive 01a3bd4 contracts src | tar -x -C old &&
         make -C old/contracts OUT="$home/old" "$home/old/link.wasm"

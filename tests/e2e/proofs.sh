@@ -8,7 +8,7 @@ certified() { [ "$(metric "$1" creto_epoch_certified)" -ge "$2" ] 2>/dev/null; }
 
 idle_ms=40
 must 'four nodes come up' up 4 --epoch-rounds 30
-check 'a new network has protocol 3' equal "$(jq .protocol "$home/genesis.json")" 3
+check 'a new network has protocol 4' equal "$(jq .protocol "$home/genesis.json")" 4
 check 'a transaction is final' eval 'put 1 a b --wait final >/dev/null'
 
 proof="$home/proof of a.json"
@@ -42,7 +42,7 @@ check 'all nodes agree' agree 0 1 2 3
 check 'the end has a certificate' wait_until 20 certified 0 3
 certificates="$home/all epochs.json"
 text=$("$creto" epoch show 3 --chain --out "$certificates" --api "$(url 0)" 2>&1)
-check 'it names the protocol' equal "$(jq '.[1].protocol' "$certificates")" 3
+check 'it names the protocol' equal "$(jq '.[1].protocol' "$certificates")" 4
 checker=$(sed 's/.*can check it: //; s/ FILE$//' <<<"$text")
 check 'the genesis proves it, by the command that was printed' eval "$checker"' "$home/genesis.json" >/dev/null'
 jq '.[1].protocol = 1' "$certificates" >"$home/other.json"

@@ -30,9 +30,9 @@ must 'creto-byz is built' test -x "$byz"
 idle_ms=40
 must 'seven nodes come up' up 7 --protocol 1 --epoch-rounds 60
 check 'the network begins with protocol 1' equal "$(protocol 0 '[.protocol, .known, .next.protocol]')" '[1,3,2]'
-text=$("$creto" start --home "$home/node0" --set node.accept_protocol=4 2>&1)
+text=$("$creto" start --home "$home/node0" --set node.accept_protocol=5 2>&1)
 check 'an unknown protocol cannot be accepted' equal $? 2
-check 'and it says what is known' contains "$text" "the newest is 3"
+check 'and it says what is known' contains "$text" "the newest is 4"
 must 'it gets a history' write_history
 play 5 0; released=$played
 play 6 1; old=$played

@@ -39,8 +39,8 @@ check 'nor from a file' refuses 2 tx submit - --home "$home" <<<'{"op":"settings
 echo '{"op":"settings","settings":{"protocol":3}}' |
     "$creto" tx build - --genesis genesis.json --account client.key --valid-until 9999 >choice.json
 check 'nor offline' refuses 2 tx sign choice.json --genesis genesis.json --key client.key --yes
-check 'and this one does not choose 4' fails_with 2 'protocol 4 needs a newer program; this one knows up to 3' \
-    at settings set protocol=4
+check 'and this one does not choose 5' fails_with 2 'protocol 5 needs a newer program; this one knows up to 4' \
+    at settings set protocol=5
 check 'so the chain waits for its decider' eval 'pass_epoch && shows /v1/protocol .protocol 2'
 
 write_until_told &

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a network changes from protocol 3 to 4, and goes on giving receipts. Then only a standby that runs gets votes.
-# Method: four members and a standby, whose programs know the protocol that is not frozen.
+# Method: four members and a standby. creto-byz plays an older program.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-export CR_NEXT_PROTOCOL=1
 at() { "$creto" "$@" --home "$home" --api "$(url 0)"; }
 shows() { [ "$(get 0 "$1" | jq -c "$2")" = "$3" ]; }
 has_receipt() { works put 0 "$1" x --receipt "$1.r" && works "$creto-verify" "$1.r" --trust trust.json; }
@@ -15,8 +14,6 @@ localnet kill 4
 must 'it has a trust file' works at trust new
 printf '\0asm\1\0\0\0\1\5\1\x60\0\1\x7e\2\x11\1\6creto1\6paused\0\0' >new.wasm
 check 'a module with a new import names its protocol' contains "$("$creto" contract check new.wasm)" 'protocol 4'
-check 'also without the variable' fails_with 2 '(paused) needs protocol 4' \
-    env -u CR_NEXT_PROTOCOL "$creto" contract check new.wasm
 check 'the chain refuses it' fails_with 1 'needs protocol 4, and this chain has protocol 3' at contract deploy new.wasm
 check 'and a high budget' fails_with 2 'out of range' at settings set fuel_per_second=200000000
 must 'the decider chooses protocol 4' works at settings set protocol=4 token_decimals=2
@@ -54,5 +51,5 @@ check 'it does once it runs' wait_until 60 seats_show '[.[3,4].stake]' '[0,1]'
 
 must 'a new genesis is made' works "$creto" genesis new new.json --chain new --validator node0/validator.json
 check 'it has protocol 4' equal "$(jq .protocol new.json)" 4
-check 'and is refused without the variable' fails_with 2 'protocol 4 needs a newer program' \
-    env -u CR_NEXT_PROTOCOL "$creto" genesis show new.json
+check 'an older program refuses it' fails_with 2 'protocol 4 needs a newer program' \
+    env BYZ_STRATEGY=honest BYZ_PROTOCOL=3 "$creto-byz" genesis show new.json

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 tests=$(cd "$(dirname "$0")" && pwd)
 cd "$home" || exit 1
-must 'a node comes up' up 1
+must 'a node comes up' up 1 --protocol 3 # 4 always refuses an unknown proposal: protocol_4.sh
 export CRETO_API=$(url 0) CRETO_TRUST=trust.json
 : >lies
 python3 "$tests/seal_liar.py" "$(url 0)" $((api_port + 1)) 2>proxy.log &

@@ -5,7 +5,6 @@
 # its state, and compares them with its JSON and with what was sent. It fails if any kind has never occurred.
 . "$(dirname "$0")/lib.sh"
 
-export CR_NEXT_PROTOCOL=1
 idle_ms=20
 must 'a node comes up with protocol 2' up 1 --protocol 2 --epoch-rounds 8
 "$creto" key show "$home/client.key" --json >"$home/client.json"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a frozen protocol and the files of its nodes stay what they were at its release.
 # Method: a network of tests/stored. The first two nodes run alone, so no peer can help them.
-stored=$(realpath "$(dirname "$0")/../stored/protocol-${E2E_PROTOCOL:-3}")
+stored=$(realpath "$(dirname "$0")/../stored/protocol-${E2E_PROTOCOL:-4}")
 . "$stored/../answers.sh"
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1

@@ -60,7 +60,11 @@ check 'opened JSON is not published' is_kept_secret < <(sed s,deals/,j/, open.js
 check 'nor if it is unproven' is_kept_secret < <(creto list $p --json --unproven "${seal[@]}" | sed s,deals/,j/n,)
 check 'nor as whole objects' is_kept_secret --prefix k/ --key-column key <open.jsonl
 creto list $p --csv "${seal[@]}" >open.csv 2>said
-check 'opened CSV comes with a warning' contains "$(<said)" 'can publish them'
+if [ "${E2E_PROTOCOL:-}" = 3 ]; then
+    check 'opened CSV comes with a warning' contains "$(<said)" 'can publish them'
+else
+    check 'nor is opened CSV' is_kept_secret < <(sed s,deals/,j/, open.csv)
+fi
 check 'no node has got it' equal "$(creto export | grep -cE '"key": ?"[jk]/')" 0
 check 'it can be sealed again' works creto import <(sed s,/u/,/v/, open.csv) "${seal[@]}"
 check 'or published on purpose' works creto import <(sed s,deals/,g/, open.jsonl) --unguarded

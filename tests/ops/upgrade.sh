@@ -228,7 +228,6 @@ rolling_2() {
     end_customers
 }
 rolling_3() {
-    local -x CR_NEXT_PROTOCOL=1
     must 'programs with its libraries are built' works build_customers
     begin 200 --set unbonding_ms=21d
     start_customers
@@ -264,7 +263,7 @@ late_for() { # late_for PROTOCOL
     catch_up
 }
 late_2() { late_for 3; }
-late_3() { CR_NEXT_PROTOCOL=1 late_for 4; }
+late_3() { late_for 4; }
 
 [ $# -gt 0 ] || set -- rolling_3 late_3 rolling_2 late_2 rolling_1 rolling_1003 late_1 pruned_1 late_1003 converted
 for case; do

@@ -3,6 +3,7 @@
 case $stored in # the stored files name their ports
     */protocol-2) E2E_API_PORT=7680 E2E_P2P_PORT=7730 ;;
     */protocol-3) E2E_API_PORT=7690 E2E_P2P_PORT=7740 ;;
+    */protocol-4) E2E_API_PORT=7700 E2E_P2P_PORT=7750 ;;
 esac
 export CRETO_STORAGE_ARCHIVE=true # no commit is pruned by its age, or skipped by a snapshot
 export CRETO_RECORDER_BYTES=0

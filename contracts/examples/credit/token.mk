@@ -7,5 +7,5 @@ test: token.wasm
 token.wasm:
 	mkdir -p target
 	test -d target/token || $(CRETO) contract new target/token >/dev/null
-	$(MAKE) -C target/token
+	$(MAKE) -C target/token PROTOCOL=$(PROTOCOL)
 	cp target/token/token.wasm $@

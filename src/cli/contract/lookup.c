@@ -27,8 +27,9 @@ int cr_cli_need_imports(struct cr_urls *urls, uint32_t needed)
     if (code != CR_EXIT_OK || cr_protocol_reaches(protocol, needed)) return code;
     return cr_cli_fail(CR_EXIT_FAILED,
                        "bad-module: the module needs protocol %u, and this chain has protocol %u; "
-                       "upgrade the chain, or leave out the newer imports of docs/spec/host.md",
-                       needed, protocol);
+                       "upgrade the chain, or write PROTOCOL = %u into the Makefile and build "
+                       "anew (docs/reference/kits.md)",
+                       needed, protocol, protocol);
 }
 
 int cr_cli_contracts_are_paused(struct cr_urls *urls, bool *out)

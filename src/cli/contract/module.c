@@ -35,19 +35,12 @@ static int read_file(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_
     return CR_EXIT_OK;
 }
 
-/* `needed` is the protocol that would accept the module, or 0. */
-static int report_refusal(const char *path, const struct cr_wasm_refusal *refusal, uint32_t needed)
+static int report_refusal(const char *path, const struct cr_wasm_refusal *refusal)
 {
     char name[96] = "";
     if (refusal->name_bytes > 0)
         (void)snprintf(name, sizeof name, " (%.*s)", (int)cr_min(refusal->name_bytes, 80),
                        (const char *)refusal->name);
-    if (needed != 0) {
-        return cr_cli_fail(CR_EXIT_USAGE,
-                           "%s: bad-module: an import%s needs protocol %u, and this "
-                           "program has protocol %u; build the module without it",
-                           path, name, needed, cr_newest_protocol());
-    }
     return cr_cli_fail(CR_EXIT_USAGE, "%s: bad-module: at byte 0x%x%s: %s%s%s", path,
                        refusal->offset, name, refusal->reason, refusal->advice ? "; " : "",
                        refusal->advice ? refusal->advice : "");
@@ -62,7 +55,7 @@ uint32_t cr_cli_module_protocol(const uint8_t *bytes, size_t count)
 {
     void *memory = allocate_for(count);
     uint32_t found = 0, next = CR_PROTOCOL_3;
-    while (memory != NULL && found == 0 && cr_protocol_is_known(next, CR_PROTOCOL_UNFROZEN)) {
+    while (memory != NULL && found == 0 && cr_protocol_is_known(next, CR_PROTOCOL_NEWEST)) {
         const struct cr_wasm_environment environment = cr_contract_environment(next);
         struct cr_wasm_refusal refusal;
         if (cr_wasm_load(&environment, bytes, count, memory, &refusal) != NULL) found = next;
@@ -97,7 +90,7 @@ static int load(const char *path, uint8_t bytes[CR_MODULE_BYTES_MAX], size_t *co
     const struct cr_wasm_module *module =
         cr_wasm_load(&environment, bytes, *count, memory, &refusal);
     if (module == NULL)
-        code = report_refusal(path, &refusal, cr_cli_module_protocol(bytes, *count));
+        code = report_refusal(path, &refusal);
     else if (functions != NULL)
         list_functions(module, functions);
     free(memory);

@@ -417,7 +417,7 @@ static int run_localnet_up(const struct cr_command *command, int words, char **w
                       "UDP port of node 0; default 7000"),
         CR_OPT_NUMBER("epoch-rounds", "N", &flags.epoch_rounds, 1, 1u << 30,
                       "of a new network: rounds of an epoch; default 20000"),
-        CR_OPT_TEXT("protocol", "1|2|3", &flags.protocol, "of a new network; default 3"),
+        CR_OPT_TEXT("protocol", "1|2|3|4", &flags.protocol, "of a new network; default 4"),
         CR_OPT_SWITCH("tls", &flags.tls,
                       "of a new network: TLS and tokens, 363 ports above those of HTTP"),
         cr_assignments_option(&flags.settings),

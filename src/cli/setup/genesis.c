@@ -196,8 +196,8 @@ static struct new_genesis given = {
 static const struct cr_option new_options[] = {
     CR_OPT_TEXT("chain", "NAME", &given.chain, "name of the chain (required)"),
     CR_OPT_TEXT("profile", "lan|wan", &given.profile, "rhythm: one site, or many (default wan)"),
-    CR_OPT_TEXT("protocol", "1|2|3", &given.protocol,
-                "the rules (default 3); 2 has no contracts, 1 no governance"),
+    CR_OPT_TEXT("protocol", "1|2|3|4", &given.protocol,
+                "the rules (default 4); 2 has no contracts, 1 no governance"),
     CR_OPT_LIST("validator", "FILE", &given.validators,
                 "validator.json of a member; again for each"),
     CR_OPT_LIST("standby", "FILE", &given.standbys,

@@ -179,7 +179,7 @@ static void format_1_names_no_protocol(void **state)
     char *text = read_file(&count);
     assert_non_null(strstr(text, "\"format\":3,"));
     free(text);
-    made->protocol = CR_PROTOCOL_3 + 1;
+    made->protocol = CR_PROTOCOL_4 + 1;
     assert_int_equal(save(), CR_ERR_CONFIG);
 }
 
@@ -534,7 +534,7 @@ static void wrong_files_are_explained(void **state)
     replace("\"format\":1", "\"format\":3,\"protocol\":1003", "protocol: 1003 needs format 2");
     replace("\"format\":1", "\"format\":3,\"protocol\":0", "protocol: out of range");
     replace("\"format\":1", "\"format\":2,\"protocol\":1000",
-            "protocol 1000 needs a newer program; this one knows up to 3");
+            "protocol 1000 needs a newer program; this one knows up to 4");
     replace("\"timestamp_ms\":1700000000000", "\"timestamp_ms\":0", "timestamp_ms");
     replace("\"gc_depth\":64", "\"gc_depth\":65", "must be 8 to 64");
     replace("\"gc_depth\":64,", "", "gc_depth is missing");

@@ -8,7 +8,7 @@
 
 /* From the oldest to the newest; the last three are unknown. */
 static const uint32_t order[] = {1, 1003, 2, 3, 4, 5, 1004, UINT32_MAX};
-enum { RELEASED = 4, KNOWN = 5 };
+enum { RELEASED = 5, KNOWN = 5 };
 
 #define NAME(name) #name,
 static const char *const names[] = {CR_FEATURES(NAME)};

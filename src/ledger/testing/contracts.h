@@ -34,7 +34,7 @@ static inline struct world *contracts_world_open_at(uint32_t protocol)
 {
     struct world *world = contracts_world_new();
     world->genesis.protocol = protocol;
-    world->host.newest_protocol = CR_PROTOCOL_UNFROZEN;
+    world->host.newest_protocol = CR_PROTOCOL_NEWEST;
     cr_ledger_start_genesis(world->ledger);
     return world;
 }

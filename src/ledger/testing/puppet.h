@@ -11,7 +11,7 @@
 #include "ledger/contracts/runner.h"
 #include "wasm/testing.h"
 
-/* From 1 on in the order of the imports of cr_contract_environment(CR_PROTOCOL_NEWEST). */
+/* From 1 on in the order of the imports of cr_contract_environment(CR_PROTOCOL_3). */
 enum puppet_command {
     DO_NOTHING = 0,
     DO_INPUT,
@@ -56,7 +56,7 @@ static inline void puppet_put_argument(struct wasm_buffer *body, uint32_t number
 
 static inline void puppet_put_host_call(struct wasm_buffer *body, uint32_t import)
 {
-    const char *signature = cr_contract_environment(CR_PROTOCOL_NEWEST).imports[import].signature;
+    const char *signature = cr_contract_environment(CR_PROTOCOL_3).imports[import].signature;
     const char result = strchr(signature, ':')[1];
     if (result != 0) wasm_put_op(body, OP_I32_CONST, PUPPET_RESULT);
     for (uint32_t i = 0; signature[i] != ':'; i++)
@@ -92,8 +92,8 @@ static inline struct puppet_module puppet_module(int32_t variant)
     static struct wasm_builder b;
     static struct wasm_buffer body;
     struct puppet_module module;
-    const struct cr_wasm_import *imports = cr_contract_environment(CR_PROTOCOL_NEWEST).imports;
-    CR_ASSERT(cr_contract_environment(CR_PROTOCOL_NEWEST).imports_count == DO_VERIFY);
+    const struct cr_wasm_import *imports = cr_contract_environment(CR_PROTOCOL_3).imports;
+    CR_ASSERT(cr_contract_environment(CR_PROTOCOL_3).imports_count == DO_VERIFY);
     wasm_begin(&b);
     for (uint32_t i = 0; i < DO_VERIFY; i++)
         wasm_import(&b, imports[i].module, imports[i].name, imports[i].signature);

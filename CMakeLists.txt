@@ -4,7 +4,7 @@
 # and tests are declared with are in tools/layers.cmake.
 
 cmake_minimum_required(VERSION 3.25)
-project(creto VERSION 0.4.0 LANGUAGES C)
+project(creto VERSION 0.5.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)

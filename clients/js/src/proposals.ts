@@ -81,7 +81,8 @@ export async function checkApprovals(
         "not-reader",
         `the proposer of ${id} knows the secret of the new generation, but is none of its readers`,
       );
-    await guard.checkProposal(findHazards(operations, [sender, group]), nodes.signal);
+    const hazards = findHazards(operations, [sender, group]).filter((each) => !each.isLoneHead);
+    await guard.check(hazards, nodes.signal);
     for (const next of approvedBy(operations)) all.add(next);
     if (all.size > CHECKED_MAX)
       throw new SealError("too-many", "it approves too many proposals to check them");

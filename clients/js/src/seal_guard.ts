@@ -56,8 +56,8 @@ export function refusalOf({ label, name }: Hazard): SealError {
   return new SealError(label, `${reason}. A client with the option unguarded does not check this`);
 }
 
-/** The protocol of the chain decides. */
-const mayBeTolerated = ({ isLoneHead, accounts }: Hazard) => isLoneHead && accounts.length === 1;
+/** Programs for version 0.4.0 set a head in this way, on purpose. */
+const isTolerated = ({ isLoneHead, accounts }: Hazard) => isLoneHead && accounts.length === 1;
 
 /** Decides which hazards are real. */
 export class SealGuard {
@@ -92,28 +92,17 @@ export class SealGuard {
   /** Throws what is certain without a node. */
   checkOpened(hazards: Hazard[]): void {
     for (const hazard of hazards)
-      if (this.#opened.has(hazard.name) && !hazard.receiver && !mayBeTolerated(hazard))
+      if (this.#opened.has(hazard.name) && !hazard.receiver && !isTolerated(hazard))
         throw refusalOf(hazard);
   }
 
   async check(hazards: Hazard[], signal?: AbortSignal): Promise<void> {
-    await this.refuse(await this.findReal(hazards, signal), signal);
+    this.refuse(await this.findReal(hazards, signal));
   }
 
-  /** For the hazards of a proposal that is to be approved. */
-  async checkProposal(hazards: Hazard[], signal?: AbortSignal): Promise<void> {
-    for (const hazard of await this.findReal(hazards, signal))
-      if (!(hazard.isLoneHead && (await this.#toleratesLoneHeads(signal)))) throw refusalOf(hazard);
-  }
-
-  #toleratesLoneHeads(signal?: AbortSignal): Promise<boolean> {
-    return unlessAborted(new SealSurvey(this.nodes).toleratesLoneHeads(), signal);
-  }
-
-  async refuse(real: Hazard[], signal?: AbortSignal): Promise<void> {
+  refuse(real: Hazard[]): void {
     for (const hazard of real) {
-      if (!(mayBeTolerated(hazard) && (await this.#toleratesLoneHeads(signal))))
-        throw refusalOf(hazard);
+      if (!isTolerated(hazard)) throw refusalOf(hazard);
       this.nodes.warnings.give(refusalOf(hazard).message);
     }
   }

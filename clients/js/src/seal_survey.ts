@@ -78,12 +78,6 @@ export class SealSurvey {
     return record !== undefined && isPlain(record) && writerOf(record) === account;
   }
 
-  /** Programs for version 0.4.0 put a head alone on purpose. They ran only on these protocols. */
-  async toleratesLoneHeads(): Promise<boolean> {
-    const answer = await this.#read<{ protocol: number }>("/v1/protocol", "no-such-resource");
-    return [1, 1003, 2, 3].includes(answer?.protocol ?? 1);
-  }
-
   /** Row 4 of the rule. */
   isReservedFor(name: string, { writer }: FoundHead): Promise<boolean> {
     const answer = this.#reservations.get(name) ?? this.#readReservation(name, writer);

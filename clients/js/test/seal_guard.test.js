@@ -66,28 +66,10 @@ test("a retry gets the outcome of a transaction from before the collection", asy
   assert.equal((await (await start(t, answers)).client.submit(tx)).state, "final");
 });
 
-test("a head that is put alone is refused from protocol 4 on", async (t) => {
-  const operations = [put("d/.seal", "CSH1")];
-  const lone = signTransaction(key, operations, { genesisId: GENESIS, validUntil: 9 });
-  const chain = { epoch: 1, known: 4, next: { protocol: 5, stake: 0, quorum: 1, validators: [] } };
-  const parties = { group: key.account, proposer: key.account, approvals: [], last_result: "ok" };
-  const terms = { state: "open", mode: "atomic", weight: 1, threshold: 2, valid_until_commit: 9 };
-  const answers = {
-    "state/d/.seal": HEAD,
-    [`transactions/${lone.id}`]: problem(404, "unknown-transaction"),
-    [`proposals/${lone.id}`]: { json: { id: lone.id, operations, ...parties, ...terms } },
-    protocol: { json: { ...chain, protocol: 3 } },
-  };
-  const { client, warnings } = await start(t, answers);
-  await client.approve(key, lone.id);
-  await client.sign(key, operations);
+test("a head that is put alone gets a warning", async (t) => {
+  const { client, warnings } = await start(t, { "state/d/.seal": HEAD });
+  await client.sign(key, [put("d/.seal", "CSH1")]);
   assert.match(warnings.join(), /damages-collection/);
-  answers.protocol = { json: { ...chain, protocol: 4 } };
-  await assert.rejects(client.sign(key, operations), { result: "damages-collection" });
-  await assert.rejects(client.submit(lone), { result: "damages-collection" });
-  await assert.rejects(client.approve(key, lone.id), { result: "damages-collection" });
-  answers.protocol = OUTAGE;
-  await assert.rejects(client.sign(key, operations), { name: "NodeError" });
 });
 
 test("without an index only own plain records change", async (t) => {

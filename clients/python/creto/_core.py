@@ -88,7 +88,8 @@ async def check_approvals(nodes: Nodes, guard: SealGuard, sender: str, ids: list
                    for readers in readers_of_heads([op])):
             raise SealError("not-reader", f"the proposer of {proposal['id']} knows the secret of the new generation, "
                             "but is none of its readers")
-        await guard.check_proposal(find_hazards(proposal["operations"], sender, proposal.get("group", sender)))
+        hazards = find_hazards(proposal["operations"], sender, proposal.get("group", sender))
+        await guard.check([each for each in hazards if not each.is_lone_head])
         waiting |= set(approved_by(proposal["operations"])) - seen
         seen |= waiting
         if len(seen) > CHECKED_MAX:

@@ -59,9 +59,16 @@ def refusal_of(hazard: Hazard) -> SealError:
                      f"{ADVICE[hazard.label]}. A client with the option unguarded does not check this")
 
 
-def may_be_tolerated(hazard: Hazard) -> bool:
-    """The protocol of the chain decides."""
+def is_tolerated(hazard: Hazard) -> bool:
+    """Programs for version 0.4.0 set a head in this way, on purpose."""
     return hazard.is_lone_head and len(hazard.accounts) == 1
+
+
+def refuse(real: list[Hazard]) -> None:
+    for hazard in real:
+        if not is_tolerated(hazard):
+            raise refusal_of(hazard)
+        warn(str(refusal_of(hazard)))
 
 
 async def concerns(survey: SealSurvey, hazard: Hazard, head: FoundHead) -> bool:
@@ -106,24 +113,10 @@ class SealGuard:
 
     def check_opened(self, hazards: list[Hazard]) -> None:
         """Raises what is certain without a node."""
-        for hazard in hazards:
-            if hazard.name in self.opened and not hazard.receiver and not may_be_tolerated(hazard):
-                raise refusal_of(hazard)
+        refuse([each for each in hazards if each.name in self.opened and not each.receiver and not is_tolerated(each)])
 
     async def check(self, hazards: list[Hazard]) -> None:
-        await self.refuse(await self.find_real(hazards))
-
-    async def check_proposal(self, hazards: list[Hazard]) -> None:
-        """For the hazards of a proposal that is to be approved."""
-        for hazard in await self.find_real(hazards):
-            if not (hazard.is_lone_head and await self._survey.tolerates_lone_heads()):
-                raise refusal_of(hazard)
-
-    async def refuse(self, real: list[Hazard]) -> None:
-        for hazard in real:
-            if not (may_be_tolerated(hazard) and await self._survey.tolerates_lone_heads()):
-                raise refusal_of(hazard)
-            warn(str(refusal_of(hazard)))
+        refuse(await self.find_real(hazards))
 
     def _choose_survey(self) -> SealSurvey:
         now, survey = time.monotonic(), self._survey

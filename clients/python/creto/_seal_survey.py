@@ -65,10 +65,6 @@ class SealSurvey:
         record = await self._read(path_of_key("/v1/state/", key), "no-such-key")
         return bool(record) and not is_sealed(record) and writer_of(record) == account
 
-    async def tolerates_lone_heads(self) -> bool:
-        """Programs for version 0.4.0 put a head alone on purpose. They ran only on these protocols."""
-        return (await self._read("/v1/protocol", "no-such-resource")).get("protocol", 1) in (1, 1003, 2, 3)
-
     async def is_reserved_for(self, name: bytes, writer: str) -> bool:
         """Row 4 of the rule."""
         if (name, writer) not in self._reservations:

@@ -10,7 +10,7 @@ from unittest import mock
 
 from blake3 import blake3
 
-from creto import AsyncClient, Client, NodeError, SealError, Transaction
+from creto import AsyncClient, NodeError, SealError, Transaction
 from creto._age import encrypt, read_recipient
 from creto._bytes import to_bytes
 from creto._seal_formats import binding_of, decode_head
@@ -144,9 +144,8 @@ class Sealed(unittest.TestCase):
         with mock.patch("time.time", lambda: time.time_ns() / 1e9 + 121):
             self.refuses("too-old", deals.put, ANN.key, "py/g/2", "")
 
-        careless = Client(URLS, trust=TRUST, tls=TLS, unguarded=True)
         for head in first, decode_head(stored("py/g/.seal"))._replace(recipient=first.recipient):
-            settle(careless.submit(careless.sign(ANN.key, [put("py/g/.seal", head.encode())])))
+            send(ANN, [put("py/g/.seal", head.encode())])
             self.refuses("went-back", open_as(ANN, deals.file, remembered=heads[-1]).put, ANN.key, "py/g/2", "")
             self.refuses("went-back", deals.renew, ANN.key)
 

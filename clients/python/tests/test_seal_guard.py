@@ -62,24 +62,9 @@ class Guard(NodeTest):
     def test_a_retry_gets_the_outcome_of_a_transaction_from_before_the_collection(self) -> None:
         self.assertEqual(self.start(SEALED | {f"transactions/{TX.id}": FINAL}).submit(TX)["state"], "final")
 
-    def test_a_head_that_is_put_alone_is_refused_from_protocol_4_on(self) -> None:
-        lone = sign(operations := [put("d/.seal", "CSH1")])
-        chain = {"epoch": 1, "known": 4, "next": {"protocol": 5, "stake": 0, "quorum": 1, "validators": []}}
-        proposal = {"id": lone.id, "operations": operations, "group": KEY.account, "proposer": KEY.account,
-                    "approvals": [], "state": "open", "mode": "atomic", "weight": 1, "threshold": 2,
-                    "valid_until_commit": 9, "last_result": "ok"}
-        answers = SEALED | {f"transactions/{lone.id}": problem(404, "unknown-transaction"),
-                            f"proposals/{lone.id}": proposal, "protocol": chain | {"protocol": 3}}
-        client = self.start(answers)
-        client.sign(KEY, operations)
+    def test_a_head_that_is_put_alone_gets_a_warning(self) -> None:
+        self.start(SEALED).sign(KEY, [put("d/.seal", "CSH1")])
         self.assert_warned("damages-collection")
-        client.approve(KEY, lone.id)
-        answers["protocol"] = chain | {"protocol": 4}
-        self.assertRaisesRegex(SealError, "damages-collection", client.sign, KEY, operations)
-        self.assertRaisesRegex(SealError, "damages-collection", client.submit, lone)
-        self.assertRaisesRegex(SealError, "damages-collection", client.approve, KEY, lone.id)
-        answers["protocol"] = problem(503, "unavailable", "unknown")
-        self.assertRaises(NodeError, client.sign, KEY, operations)
 
     def test_without_an_index_only_own_plain_records_change(self) -> None:
         client = self.start(PLANTED | {"state": problem(404, "not-indexed", "unknown"), "state/d/sealed": CIPHERTEXT,

@@ -168,9 +168,8 @@ test("a writer needs a young receipt, and never goes back", async (context) => {
   now.mock.restore();
 
   const second = decodeHead(await stored("js/g/.seal"));
-  const careless = newClient(urls, { unguarded: true });
   for (const head of [first, encodeHead({ ...second, recipient: decodeHead(first).recipient })]) {
-    await settle(await careless.submit(await careless.sign(ann.key, [put("js/g/.seal", head)])));
+    await send(ann, [put("js/g/.seal", head)]);
     await refuses(open(deals.file, ann, { remembered }).put(ann.key, "js/g/2", ""), "went-back");
     await refuses(deals.renew(ann.key), "went-back");
   }

@@ -3,7 +3,7 @@
 # `make` builds a module from each C file, and `make test` runs the scripts *.test.
 
 # The oldest protocol on which the modules run. After a change, run `make clean`.
-PROTOCOL = 4
+PROTOCOL = @PROTOCOL@
 
 CRETO   ?= creto
 MODULES := $(patsubst %.c,%.wasm,$(wildcard *.c))

@@ -4,7 +4,7 @@
 # A file @NAME@.flags has further options for cargo.
 
 # The oldest protocol on which the modules run. After a change, run `make clean`.
-PROTOCOL = 4
+PROTOCOL = @PROTOCOL@
 
 CRETO ?= creto
 

@@ -95,8 +95,8 @@ check 'a new escrow passes' new_passes escrow --language rust
 check 'a new contract in Rust passes' new_passes 1st-try --language rust
 check 'a new contract in C passes' new_passes test --language c
 check 'a new swap passes' new_passes market --example swap
-check 'its token is the shipped one' cmp market/token.wasm 4/token.wasm
-check 'also for protocol 3' eval 'works make -C market clean test PROTOCOL=3 && cmp market/token.wasm 4/token_3.wasm'
+check 'its token is the shipped one' cmp market/token.wasm "$modules/token.wasm"
+check 'also for protocol 4' eval 'new_passes newer --example swap --protocol 4 && cmp newer/token.wasm 4/token.wasm'
 sed -i 's/TEXT("count")), 1)/TEXT("count")), 2)/' test/test.c
 check 'a changed contract is built again, and fails' fails_with 2 'expected the output 1, but got 2' make -C test test
 

@@ -29,7 +29,7 @@ is_halted() { [ "$(field "$1" .halted)" = true ]; }
 must 'creto-byz is built' test -x "$byz"
 idle_ms=40
 must 'seven nodes come up' up 7 --protocol 1 --epoch-rounds 60
-check 'the network begins with protocol 1' equal "$(protocol 0 '[.protocol, .known, .next.protocol]')" '[1,3,2]'
+check 'the network begins with protocol 1' equal "$(protocol 0 '[.protocol, .known, .next.protocol]')" '[1,4,2]'
 text=$("$creto" start --home "$home/node0" --set node.accept_protocol=5 2>&1)
 check 'an unknown protocol cannot be accepted' equal $? 2
 check 'and it says what is known' contains "$text" "the newest is 4"

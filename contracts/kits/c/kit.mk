@@ -17,7 +17,7 @@ WASM_CFLAGS := --target=wasm32 -mcpu=mvp -mbulk-memory -msign-ext -mnontrapping-
     -std=c17 -ffreestanding -nostdlib -Xclang -Os -flto -Wall -Wextra -Wconversion
 
 # With PROTOCOL=4 a module uses the host functions of that protocol, and older chains refuse it.
-WASM_CFLAGS += $(if $(PROTOCOL),-DCRETO_PROTOCOL=$(PROTOCOL))
+WASM_CFLAGS += $(if $(filter-out 3,$(PROTOCOL)),-DCRETO_PROTOCOL=$(PROTOCOL))
 
 # The stack lies first, so that an overflow traps and overwrites nothing. Loads cost a quarter if the memory
 # has at most 8 pages. The names of the functions stay, for the messages about traps.

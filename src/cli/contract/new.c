@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* creto contract new */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -9,6 +10,7 @@
 #include "cli/cli.h"
 #include "cli/contract/templates.h"
 #include "cli/shell.h"
+#include "wire/features.h"
 
 #define EXAMPLES \
     "counter (c, rust), escrow (rust), token (c), registry (c), swap (c), credit (rust)"
@@ -19,6 +21,7 @@ struct project {
     char folder[CR_PATH_BYTES_MAX];
     const char *name; /* the end of `folder` */
     const struct cr_template *template;
+    uint64_t protocol;
 };
 
 /* Either may be NULL, for any. */
@@ -104,10 +107,12 @@ static char *replace(char *text, const char *from, const char *to)
 
 static char *fill_in(const struct project *project, const char *text)
 {
-    char module[NAME_BYTES_MAX];
+    char module[NAME_BYTES_MAX], protocol[24];
+    (void)snprintf(protocol, sizeof protocol, "%" PRIu64, project->protocol);
     (void)snprintf(module, sizeof module, " %s.wasm", project->template->example);
     char *copy = replace(strdup(text), module, " @NAME@.wasm");
     copy = replace(copy, "@SOURCE@", project->template->source_path);
+    copy = replace(copy, "@PROTOCOL@", protocol);
     copy = replace(copy, "@EXAMPLE@", project->template->example);
     return replace(copy, "@NAME@", project->name);
 }
@@ -165,6 +170,7 @@ static int write_project(const struct project *project)
 
 static int run_new(const struct cr_command *command, int words, char **word)
 {
+    struct project project = {.protocol = CR_PROTOCOL_3}; /* scripts deploy to older chains */
     const char *language = NULL, *example = NULL;
     bool json = false;
     struct cr_words rest;
@@ -172,11 +178,12 @@ static int run_new(const struct cr_command *command, int words, char **word)
         CR_OPT_TEXT("language", "NAME", &language, "c or rust; default: that of the example"),
         CR_OPT_TEXT("example", "NAME", &example,
                     "what to begin with; default: the example called NAME, else counter"),
+        CR_OPT_NUMBER("protocol", "3|4", &project.protocol, CR_PROTOCOL_3, CR_PROTOCOL_4,
+                      "the oldest on which it runs; default 3"),
         CR_OPT_JSON(&json)};
     int code = cr_options_read(command, words, word, list, CR_COUNT_OF(list), &rest);
     if (code >= 0) return code;
 
-    struct project project = {0};
     code = choose_folder(&project, rest.list[0]);
     if (code == CR_EXIT_OK) code = choose_template(&project, example, language);
     if (code == CR_EXIT_OK) code = write_project(&project);
@@ -196,8 +203,11 @@ static int run_new(const struct cr_command *command, int words, char **word)
 
 const struct cr_command cr_contract_new_commands[] = {
     {"contract new", "NAME", run_new, "Make a folder with a contract, its kit and its tests",
-     "  $ creto contract new escrow --language rust && make -C escrow test\n"
-     "  $ creto contract new points --example token\n"
+     "  $ creto contract new escrow --protocol 4 && make -C escrow test\n"
+     "  $ creto contract new points --example token --protocol 4\n"
+     "\n"
+     "  Give --protocol 4 if your chain has it, as new ones do. Only then does the\n"
+     "  contract recognise all other contracts, and leave pauses out of deadlines.\n"
      "\n"
      "  The examples are\n  " EXAMPLES ".\n",
      NULL},

@@ -75,9 +75,12 @@ class Auditor:
 
     def trust(self, *words, recoveries):
         trusted = ["--trusted", ",".join(recoveries)] if recoveries else []
+        starts = self.network.count_starts()
         done = self.ask("trust", *words, "--genesis", "genesis.json", *trusted)
         # A backup can end with the first commit of an epoch, whose certificate a recovery then loses.
         warnings = [line for line in done.stderr.splitlines() if "warning" in line and "last validators" not in line]
+        if warnings and self.network.count_starts() > starts:
+            warnings = [line for line in warnings if "cannot read" not in line]
         self.expect("honest nodes give a warning", not warnings, done.stderr)
         return self.expect_code("no trust file is made", done)
 

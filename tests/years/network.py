@@ -164,6 +164,11 @@ class Network:
         for node in self.nodes:
             wait_until(f"{node.name} lacks nothing", lambda node=node: self.is_whole(node, epoch))
 
+    def count_starts(self):
+        """A node that has fallen behind starts anew by itself, and its port is closed for a moment."""
+        self.settle()
+        return sum(Path(f"{node.name}.log").read_text().count("event=started") for node in self.nodes)
+
     def stop(self, how=signal.SIGTERM):
         for node in self.running():
             node.process.send_signal(how)

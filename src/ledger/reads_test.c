@@ -149,6 +149,56 @@ static void a_module_counts_unless_it_is_listed(void **unused)
     world_close(world);
 }
 
+/* Its function "run" calls `paused` until the fuel is gone. */
+static struct cr_hash deploy_reader(struct world *world)
+{
+    static const uint8_t bytes[] = "\0asm\1\0\0\0"
+                                   "\1\x08\2\x60\0\1\x7e\x60\0\0"
+                                   "\2\x11\1\6creto1\6paused\0\0"
+                                   "\3\2\1\1"
+                                   "\7\7\1\3run\0\1"
+                                   "\x0a\x0c\1\x0a\0\3\x40\x10\0\x1a\x0c\0\x0b\x0b";
+    const struct cr_op code = {.type = CR_OP_CODE, .value = bytes, .value_bytes = sizeof bytes - 1};
+    EXPECT(send_op(world, OWNER, code), OK);
+    return deploy(world, op_deploy(cr_hash_of(bytes, code.value_bytes), &nothing));
+}
+
+/* Three proposals leave a seat with one vote of 3,001 a debt of 13,700 reads, more than the pool
+ * holds. Its own share would need 30 hours for the difference. The whole rate needs 137 s for the
+ * debt, and 100 s for the pool. */
+static void reads_that_nobody_can_save_pay_debts(void **unused)
+{
+    (void)unused;
+    enum { SMALL = 3 };
+    struct world *world = contracts_world_new();
+    world->genesis.protocol = world->host.newest_protocol = CR_PROTOCOL_4;
+    world->genesis.params.epoch_ms = CR_DAY_MS; /* it caps the ledger time */
+    for (uint32_t seat = 0; seat < SEATS; seat++)
+        world->genesis.validators[seat].stake = seat == SMALL ? 1 : 1000;
+    cr_ledger_start_genesis(world->ledger);
+    const struct cr_genesis_group rule = rule_of(1, CALLER, 2);
+    struct cr_op call = op_call(deploy_reader(world), &nothing);
+    call.fuel = CR_FUEL_MAX / 100 * 99;
+    EXPECT(send_op(world, CALLER, cr_groups_op_of(&rule)), OK);
+    set_setting(world, "reads_per_second", 100);
+
+    assert_int_equal(flood(world, SMALL, BURST - 1), BURST - 1);
+    tx_begin(world, CALLER, 0);
+    for (uint32_t i = 0; i < 3; i++) {
+        const struct draft draft = draft_of(world, rule_id(&rule), call);
+        const struct cr_op propose = op_propose(&draft);
+        cr_tx_add(&world->builder, &propose);
+    }
+    EXPECT(tx_run(world), OK);
+    world->waited_ms += 135000;
+    EXPECT(send_op(world, CALLER, op_nothing()), OVER_FUEL);
+    world->waited_ms += 5000;
+    EXPECT(send_op(world, CALLER, op_nothing()), OK);
+    world->waited_ms += 200000; /* the seat saves only from its own share */
+    assert_int_equal(flood(world, SMALL, BURST), CR_READS_SAVED_MAX / BATCH);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +208,7 @@ int main(void)
         cmocka_unit_test(a_closing_commit_is_limited),
         cmocka_unit_test(every_way_to_read_counts),
         cmocka_unit_test(a_module_counts_unless_it_is_listed),
+        cmocka_unit_test(reads_that_nobody_can_save_pay_debts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

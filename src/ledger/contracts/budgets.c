@@ -120,6 +120,17 @@ static uint64_t fuel_between(uint64_t from_us, uint64_t to_us, uint64_t per_seco
     return fuel < INT64_MAX ? (uint64_t)fuel : INT64_MAX;
 }
 
+/* A debt can exceed the pool. A seat with little stake would then wait on an idle chain. */
+static void pay_debts(struct cr_budgets *budgets, uint64_t unused)
+{
+    for (uint32_t seat = 0; seat < budgets->count; seat++) {
+        if (budgets->seats[seat] >= 0) continue;
+        const uint64_t paid = cr_min(unused, (uint64_t)-budgets->seats[seat]);
+        budgets->seats[seat] += (int64_t)paid;
+        unused -= paid;
+    }
+}
+
 static void share(struct cr_budgets *budgets, const struct cr_entry_committee *votes, uint64_t fuel)
 {
     uint64_t total = 0, left = fuel;
@@ -129,7 +140,8 @@ static void share(struct cr_budgets *budgets, const struct cr_entry_committee *v
         const uint64_t part = (uint64_t)((cr_u128)fuel * votes->stake[seat] / total);
         left -= part - fill(&budgets->seats[seat], part);
     }
-    (void)fill(&budgets->pool, left);
+    const uint64_t unused = fill(&budgets->pool, left);
+    if (budgets->kind == CR_BUDGET_READS) pay_debts(budgets, unused);
 }
 
 static uint64_t rate_of(const struct cr_settings *settings, enum cr_budget_kind kind)

@@ -868,6 +868,11 @@ int64_t cr_ledger_reads_available(const struct cr_ledger *ledger, uint32_t seat)
     return cr_reads_available(&reads, seat);
 }
 
+uint64_t cr_ledger_reads_per_second(const struct cr_ledger *ledger)
+{
+    return ledger->settings.reads_per_second;
+}
+
 void cr_ledger_check(const struct cr_ledger *ledger)
 {
     cr_ledger_check_state(&ledger->host->state, ledger->genesis, &ledger->head);

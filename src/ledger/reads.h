@@ -35,5 +35,7 @@ void cr_reads_end_commit(const struct cr_reads *reads);
 
 /* Between two commits: what the seat has for the next one, if no other seat uses the pool. */
 int64_t cr_ledger_reads_available(const struct cr_ledger *ledger, uint32_t seat);
+/* Of the running epoch; 0: no limit. */
+uint64_t cr_ledger_reads_per_second(const struct cr_ledger *ledger);
 
 #endif

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "node/node_internal.h"
+#include "node/pipeline/early_verify.h"
+#include "os/clock.h"
 
 /* ---- verified vertices ---- */
 
@@ -16,18 +18,21 @@ static uint32_t fault_of(enum cr_verify_result result)
     CR_UNREACHABLE();
 }
 
-/* Without it (memory is short) the executor verifies. */
+/* The executor verifies the signatures of a body that gets no verdicts here. */
 static void verify_clients(struct cr_node *node, uint32_t handle)
 {
     struct cr_body *body = cr_body_get(&node->bodies, handle);
-    if (body->payload_count == 0) return;
-    body->verdicts = calloc(body->payload_count, 1);
+    const uint32_t count = body->payload_count;
+    if (count == 0 ||
+        !cr_executor_admit_early_verify(node->executor, body->ref.author, count, cr_now_us()))
+        return;
+    body->verdicts = calloc(count, 1);
     if (!body->verdicts) return;
-    body->ids = malloc(body->payload_count * sizeof body->ids[0]);
+    body->ids = malloc(count * sizeof body->ids[0]);
     const struct cr_verify_clients clients = {.body = handle,
                                               .payload = body->block->bytes + body->payload_offset,
                                               .payload_bytes = body->payload_bytes,
-                                              .payload_count = body->payload_count,
+                                              .payload_count = count,
                                               .verdicts = body->verdicts,
                                               .ids = body->ids};
     cr_verify_clients(node->verify, &clients);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "audit/manifest.h"
+#include "base/bucket.h"
 #include "ledger/contracts/budgets.h"
 #include "ledger/contracts/runner.h"
 #include "ledger/epochs/protocol.h"
@@ -16,6 +17,7 @@
 #include "node/pipeline/background.h"
 #include "node/pipeline/call_timer.h"
 #include "node/pipeline/checkpoint.h"
+#include "node/pipeline/early_verify.h"
 #include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "store/log/salt.h"
@@ -105,6 +107,7 @@ struct cr_executor {
     struct cr_ledger_head head_before;
     struct cr_executor_stats stats_before;
     struct cr_meter tally;
+    struct cr_bucket verified_early[CR_VALIDATORS_MAX]; /* transactions, by author */
 };
 
 /* ---- callbacks of the ledger ---- */
@@ -429,6 +432,21 @@ void cr_executor_set_api(struct cr_executor *e, struct cr_api *api)
 void cr_executor_set_seat(struct cr_executor *e, uint32_t seat)
 {
     e->seat = seat;
+}
+
+/* Only a closing commit changes the rate, and none runs in the background. */
+bool cr_executor_admit_early_verify(struct cr_executor *e, uint32_t author, uint32_t txs_count,
+                                    uint64_t now_us)
+{
+    enum { READS_LEAST = CR_READS_PER_TX + 1, BURST = 2 * CR_READS_SAVED_MAX / READS_LEAST };
+    const uint32_t per_s = (uint32_t)(cr_ledger_reads_per_second(e->ledger) / READS_LEAST);
+    CR_ASSERT(author < CR_VALIDATORS_MAX);
+    if (per_s == 0) return true;
+    struct cr_bucket bucket = e->verified_early[author];
+    for (uint32_t i = 0; i < txs_count; i++)
+        if (!cr_bucket_take(&bucket, per_s, BURST, now_us)) return false;
+    e->verified_early[author] = bucket;
+    return true;
 }
 
 void cr_executor_set_meter(struct cr_executor *e, struct cr_meter *meter)

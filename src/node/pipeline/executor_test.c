@@ -6,8 +6,11 @@
 #include <sched.h>
 #include <sys/eventfd.h>
 
+#include "crypto/verifier.h"
 #include "ledger/entry.h"
 #include "ledger/testing.h"
+#include "node/node_internal.h"
+#include "node/pipeline/early_verify.h"
 #include "store/testing.h"
 #include "verify/workers.h"
 
@@ -226,6 +229,58 @@ static void a_write_without_a_budget_waits_for_the_refill(void **state)
     }
 }
 
+/* The budgets admit 4,000 transactions at once, and 2,000 a second. */
+static void senders_are_looked_up_no_faster_than_the_budgets_admit(void **state)
+{
+    (void)state;
+    assert_true(cr_executor_admit_early_verify(executor, 1, 4000, 0));
+    assert_false(cr_executor_admit_early_verify(executor, 1, 1, 0));
+    assert_true(cr_executor_admit_early_verify(executor, 2, 4000, 0));
+    assert_false(cr_executor_admit_early_verify(executor, 1, 2001, 1000000));
+    assert_true(cr_executor_admit_early_verify(executor, 1, 2000, 1000000));
+}
+
+/* Whether a member goes on to the signature of a transaction that a peer has passed on. */
+static bool considers_forwarded(uint32_t ops_count)
+{
+    static struct cr_host_view view = {.committee.protocol = CR_PROTOCOL_4};
+    static struct cr_node node;
+    struct cr_keycache_stats stats;
+    struct cr_tx tx;
+    cr_verifier_use(cr_verifier_start(NULL));
+    node.view = &view;
+    node.genesis = &world->genesis;
+    node.accepting = true;
+    node.keycache = cr_keycache_new(0, 1);
+    assert_int_equal(cr_state_reader_open(config.db, &node.reader), CR_OK);
+    tx_begin(world, 0, 0);
+    for (uint32_t i = 0; i < ops_count; i++)
+        tx_delete(world, "key");
+    tx_end(world);
+    assert_int_equal(cr_tx_decode(world->payload + 4, world->payload_bytes - 4, &tx), CR_OK);
+    cr_node_take_tx(&node, &tx, world->payload + 4);
+    cr_keycache_stats(node.keycache, &stats);
+    cr_keycache_free(node.keycache);
+    cr_state_reader_close(node.reader);
+    world_forget_commit(world);
+    return stats.misses > 0;
+}
+
+/* A READY has two operations. */
+static void a_peer_cannot_pass_on_more_reads_than_a_report_has(void **state)
+{
+    (void)state;
+    assert_true(considers_forwarded(2));
+    assert_false(considers_forwarded(3));
+}
+
+static void peers_are_not_limited_without_a_limit_of_reads(void **state)
+{
+    (void)state;
+    assert_true(cr_executor_admit_early_verify(executor, 1, CR_PAYLOAD_TXS_MAX, 0));
+    assert_true(considers_forwarded(3));
+}
+
 /* ---- large commits ---- */
 
 enum keys { ANY_KEYS, ONE_KEY, ONE_BRANCH, KINDS_OF_KEYS };
@@ -321,6 +376,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_duplicate_leaves_the_mempool, begin, end),
         cmocka_unit_test_setup_teardown(a_write_without_a_budget_waits_for_the_refill,
                                         begin_with_few_reads, end),
+        cmocka_unit_test_setup_teardown(senders_are_looked_up_no_faster_than_the_budgets_admit,
+                                        begin_with_few_reads, end),
+        cmocka_unit_test_setup_teardown(a_peer_cannot_pass_on_more_reads_than_a_report_has,
+                                        begin_with_few_reads, end),
+        cmocka_unit_test_setup_teardown(peers_are_not_limited_without_a_limit_of_reads, begin, end),
         cmocka_unit_test_setup_teardown(threads_change_no_digest, begin, end),
         cmocka_unit_test_setup_teardown(many_expiring_ids_leave_the_main_loop, begin, end),
     };

@@ -239,6 +239,31 @@ static void rehearsals_are_limited(void **state)
     world_close(world);
 }
 
+/* Each part begins with a call that only computes. */
+static void add_call_or_put(uint32_t number)
+{
+    struct script script = {0};
+    DO(&script, DO_LOG, 0, 0);
+    DO(&script, DO_SPIN);
+    if (number % CR_TX_MANY == 0)
+        add_call(&script, 4000000);
+    else
+        add_put(number);
+}
+
+/* The first rehearsal overdraws the credit. The fuel of the call would pay that back, but its few
+ * reads do not. So the second call is not rehearsed. */
+static void rehearsals_are_limited_by_reads(void **state)
+{
+    (void)state;
+    make_state(100);
+    (void)execute(add_call_or_put, CR_TX_MANY + 1, true, false);
+    const uint32_t runs = logs;
+    (void)execute(add_call_or_put, CR_TX_MANY + 1, true, true);
+    assert_int_equal(logs, runs + 1);
+    world_close(world);
+}
+
 /* The first 20 transactions use up the budget with one key. The others name many keys. */
 static void add_failing_deletes(uint32_t number)
 {
@@ -291,6 +316,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(a_part_waits_together), DISK_TEST(rehearsals_are_limited),
+        DISK_TEST(rehearsals_are_limited_by_reads),
         DISK_TEST(nothing_is_read_beyond_the_budget_of_reads),
         DISK_TEST(a_reader_waits_once_for_pages_and_once_for_entries)};
     return cmocka_run_group_tests(tests, NULL, NULL);

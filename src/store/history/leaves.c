@@ -91,17 +91,38 @@ static void consider_head(const struct cr_leaves *leaves, uint64_t commit, const
         consider(&(struct mark){{commit + 1, 0}, head.log}, goal, best);
 }
 
-/* Protocol 1 stores no heads. The first epoch after it begins with an empty log. */
-static void consider_first_epoch(const struct cr_leaves *leaves, const struct goal *goal,
-                                 struct mark *best)
+/* Of a commit in the log; 0 if it cannot be read. */
+static uint32_t read_protocol(const struct cr_leaves *leaves, uint64_t commit)
 {
-    const struct cr_state *state = cr_state_reader_state(leaves->replay->walk.reader);
-    const struct cr_epoch *epoch = &leaves->head.epoch;
-    struct cr_entry_committee before;
-    if (cr_validators_stakes(leaves->replay->cursor.history->genesis, state, epoch->number - 1,
-                             &before) &&
-        !cr_protocol_has(before.protocol, CR_FEATURE_SUMMARIES))
-        consider(&(struct mark){.next = {epoch->index + 1, 0}}, goal, best);
+    struct cr_commit_walk *walk = &leaves->replay->walk;
+    struct cr_commit_row row;
+    struct cr_commit_view view;
+    struct cr_entry_committee committee;
+    const bool is_read =
+        cr_state_reader_commit(walk->reader, commit, &row) &&
+        cr_commit_walk_record(walk, &row, &view) == CR_OK &&
+        cr_validators_stakes(leaves->replay->cursor.history->genesis,
+                             cr_state_reader_state(walk->reader), view.head.epoch, &committee);
+    return is_read ? committee.protocol : 0;
+}
+
+/* Protocol 1 has no leaves and stores no heads. Its history is written only after its end, which
+ * can take many epochs. So this searches the log for the first commit after it. */
+static void consider_protocol_change(const struct cr_leaves *leaves, const struct goal *goal,
+                                     struct mark *best)
+{
+    const uint64_t floor = cr_log_floor(leaves->replay->walk.log).commit;
+    uint64_t before = floor, after = leaves->head.epoch.index + 1;
+    while (before + 1 < after) {
+        const uint64_t middle = before + (after - before) / 2;
+        const uint32_t protocol = read_protocol(leaves, middle);
+        if (protocol == 0) return;
+        if (cr_protocol_has(protocol, CR_FEATURE_SUMMARIES))
+            after = middle;
+        else
+            before = middle;
+    }
+    if (before > floor) consider(&(struct mark){.next = {after, 0}}, goal, best);
 }
 
 /* Of the open piece. */
@@ -198,9 +219,9 @@ static struct mark find_start(struct cr_leaves *leaves, const struct goal *goal)
     }
     consider_head(leaves, leaves->head.epoch.index, goal, &best);
     consider_head(leaves, cr_log_floor(leaves->replay->walk.log).commit, goal, &best);
-    if (best.next.commit == 0) consider_first_epoch(leaves, goal, &best);
     if (best.next.commit == 0 || goal->index - best.edge.size > NEAR_LEAVES)
         consider_history(leaves, goal, &best);
+    if (best.next.commit == 0) consider_protocol_change(leaves, goal, &best);
     return best;
 }
 

@@ -97,6 +97,27 @@ static void a_node_that_changes_its_chain_is_not_called_late(void **state)
     stop();
 }
 
+static const char *refuse_later_era(struct cr_pool_node *node, uint64_t epoch,
+                                    struct cr_pool_reply *reply)
+{
+    (void)epoch;
+    reply->is_of_later_era = node->index > 0;
+    return reply->is_of_later_era ? "it reports a recovery" : NULL;
+}
+
+/* The context is outdated, and one node still waits for the recovered state. */
+static void a_starting_node_hides_no_recovery(void **state)
+{
+    (void)state;
+    start(false, CR_TRANSPORT_TCP);
+    add(0, "{\"type\":\"urn:creto:problem:unavailable\"}")->status = 503;
+    add(1, RECORD("k", "v"));
+    add(2, RECORD("k", "v"));
+    pool->on_epoch = refuse_later_era;
+    assert_non_null(strstr(cr_call_error(get("/v1/state/k")), "it reports a recovery"));
+    stop();
+}
+
 static void with_agree_a_liar_is_overruled(void **state)
 {
     (void)state;
@@ -407,6 +428,7 @@ int main(void)
         cmocka_unit_test(a_key_that_a_proxy_would_change_goes_into_the_query),
         cmocka_unit_test(without_a_genesis_two_nodes_name_the_chain),
         cmocka_unit_test(a_node_that_changes_its_chain_is_not_called_late),
+        cmocka_unit_test(a_starting_node_hides_no_recovery),
         cmocka_unit_test(with_agree_a_liar_is_overruled),
         cmocka_unit_test(a_liar_neither_skips_records_nor_chooses_an_old_commit),
         cmocka_unit_test(a_liar_chooses_no_future_commit),

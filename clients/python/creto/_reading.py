@@ -166,6 +166,9 @@ class Reading:
 
     def explain(self) -> NodeError:
         """Why no answer counts."""
+        recovered = [peer for peer, error in self.failures.items() if error.result == "recovered"]
+        if recovered and self.nodes.are_enough(recovered):
+            return self.failures[recovered[0]]
         errors = [v.says.content for v in self.poll.having("doubt") if isinstance(v.says.content, NodeError)]
         unknown = [error for error in errors if error.status == 202 or error.status == 404 and self.is_compared]
         best = most_telling(unknown or [*errors, *self.failures.values()] or [NodeError("no further node is left")])

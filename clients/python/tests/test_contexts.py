@@ -108,6 +108,12 @@ class Contexts(ContextTest):
         self.assertRaises(OutcomeOpen, self.open(member(results(item(tx))), down, down).submit, tx)
         self.assertRaisesRegex(NodeError, "--trusted", self.open(*[member(record("x"), 10 ** 9 + 1)] * 4).get, "a")
 
+    def test_a_node_that_is_not_back_yet_hides_no_recovery(self) -> None:
+        for late in (down, problem(503, "unavailable"), member(record("abandoned"))):
+            with self.assertRaisesRegex(NodeError, "context update --trusted") as caught:
+                self.open(late, *[member(record("x"), 10 ** 9 + 1)] * 3).get("k")
+            self.assertEqual(caught.exception.result, "recovered")
+
     def test_a_recovery_ends_a_follower(self) -> None:
         client = self.open(*[member(record("x"), 10 ** 9 + 1)] * 4)
         with self.assertRaisesRegex(NodeError, "--trusted") as caught:

@@ -70,3 +70,6 @@ check 'the true one is entered' works creto context update \
     --trusted "1000000000:$(get 0 /v1/epochs/1000000000 | jq -r .origin)"
 check 'and all goes on' eval 'works creto put b 2 --receipt b.proof && works creto-verify b.proof'
 check 'a skipped epoch is explained' fails_with 3 'before the recovery' creto epoch service 999999999
+make_newcomer 5 2>/dev/null
+check 'a node whose key has no seat in the manifest is warned' fails_with 0 "no member in m.json has this node's key" \
+    creto recover apply m.json --home node5 --trusted "1000000000:$(get 0 /v1/epochs/1000000000 | jq -r .origin)"

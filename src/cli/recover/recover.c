@@ -356,8 +356,8 @@ static int show(struct recovery *r)
     return r->json ? examine(r) : code;
 }
 
-/* The keys may have been replaced after the commit that counts. */
-static int refuse_key(const struct recovery *r)
+/* The keys may have been replaced after the commit that counts. `step` follows their restore. */
+static struct cr_repair_path explain_unknown_key(const struct recovery *r, const char *step)
 {
     const struct cr_epoch_chain *chain = &r->manifest.chain;
     const struct cr_key_folder keys = {&cr_files_system, r->config.keys};
@@ -367,16 +367,22 @@ static int refuse_key(const struct recovery *r)
             cr_public_key_account(&chain->validators[seat].consensus_key);
         if (!cr_key_folder_find_old(&keys, &account, path)) continue;
         *strrchr(path, '/') = 0;
-        return cr_cli_fail(CR_EXIT_AUTH,
-                           "no member in %s has this node's key, but one has a former key: run "
-                           "'creto key restore --replace' with %s or its backup, and sign again; "
-                           "see docs/guides/recovery.md",
-                           r->path, path);
+        return cr_repair_path("no member in %s has this node's key, but one has a former key: run "
+                              "'creto key restore --replace' with %s or its backup, and %s; "
+                              "see docs/guides/recovery.md",
+                              r->path, path, step);
     }
-    return cr_cli_fail(CR_EXIT_AUTH,
-                       "no member in %s has this node's key; if the keys were replaced after"
-                       " its commit, see docs/guides/recovery.md",
-                       r->path);
+    return cr_repair_path("no member in %s has this node's key; if the keys were replaced after"
+                          " its commit, see docs/guides/recovery.md",
+                          r->path);
+}
+
+static bool has_seat(const struct recovery *r)
+{
+    const struct cr_epoch_chain *chain = &r->manifest.chain;
+    for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++)
+        if (cr_public_key_equal(&chain->validators[seat].consensus_key, r->node.key)) return true;
+    return false;
 }
 
 static int add_vote(struct recovery *r)
@@ -389,7 +395,8 @@ static int add_vote(struct recovery *r)
            !cr_public_key_equal(&m->chain.validators[seat].consensus_key, r->node.key);
          seat = cr_authors_next(members, seat + 1))
         before += cr_authors_has(&m->signers, seat);
-    if (seat == CR_VALIDATORS_MAX) return refuse_key(r);
+    if (seat == CR_VALIDATORS_MAX)
+        return cr_cli_fail(CR_EXIT_AUTH, "%s", explain_unknown_key(r, "sign again").text);
     /* The epoch of such a manifest may have begun, so a lost guard has to stay lost. */
     if (cr_recovery_manifest_has_quorum(m) || cr_authors_has(&m->signers, seat)) return CR_EXIT_OK;
     const int code = cr_stopped_node_sign(&r->node, m, signature);
@@ -476,6 +483,8 @@ static int apply(struct recovery *r)
     if (!has_state && r->node.head.index > 0) code = abandon_branch(r);
     if (code != CR_EXIT_OK) return code;
     r->next = has_state ? "start the node" : "start the node; it fetches the state from the others";
+    if (!has_seat(r))
+        cr_repair_warn(r->job, "warning: %s", explain_unknown_key(r, "then start the node").text);
     if (!has_state) code = install_peers(r);
     return code == CR_EXIT_OK ? cr_stopped_node_apply(&r->node, m) : code;
 }

@@ -10,6 +10,7 @@ has_receipt() { works put 0 "$1" x --receipt "$1.r" && works "$creto-verify" "$1
 
 idle_ms=50
 must 'a network of protocol 3 comes up' up 4 --standbys 1 --protocol 3 --epoch-rounds 30 --set absent_epochs=0
+must 'a restart saves states of that protocol' eval 'works put 3 a 1 && localnet down && start_network 4 --standbys 1'
 localnet kill 4
 must 'it has a trust file' works at trust new
 printf '\0asm\1\0\0\0\1\5\1\x60\0\1\x7e\2\x11\1\6creto1\6paused\0\0' >new.wasm
@@ -41,7 +42,11 @@ check 'the mark does not become a member' fails_with 0 '1 unchanged' sealed impo
 
 seats_show() { shows /v1/validators ".validators | sort_by(.name) | $1" "$2"; }
 pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol | jq .epoch)" true; }
+has_followed() { [ "$(get 3 /v1/protocol | jq .protocol)" = 4 ]; }
+must 'a member has followed the change' wait_until 60 has_followed
 localnet kill 3
+check 'a killed node is not rolled back' fails_with 2 'cannot run' \
+    "$creto" repair --downgrade-state --apply --home node3
 must 'absent members are to be jailed soon' works at settings set absent_epochs=1
 must 'a member is jailed' wait_until 60 seats_show '.[3].state' '"jailed"'
 check 'the dead standby does not get its vote' eval 'pass_epoch && seats_show "map(.stake)" "[1,1,1,1,0]"'

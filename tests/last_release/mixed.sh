@@ -98,3 +98,11 @@ must 'its data is set aside' works "$creto" repair --set-aside data --apply --ho
 must '0.4.0 restores its backup' works "$old" backup restore backup --home node1
 check 'and catches up' eval 'run_old 1 && executes_like 1 2'
 check 'nobody is accused' equal "$(get 2 /v1/offences)" '{"offences":[]}'
+
+# ---- the state sync has given the log of node 3 a floor ----
+must 'an upgrade copies the floor' eval 'stop 3 && run_new 3 && stop 3 && test -e node3/data/log/floor.copy'
+downgrade_3() { "$creto" repair --downgrade-state --apply --home node3; }
+mv node3/data/log/floor .
+check 'a rollback keeps the last copy' fails_with 1 'floor of the log is damaged' downgrade_3
+mv floor node3/data/log
+check 'but leaves none that could get old' eval 'works downgrade_3 && test ! -e node3/data/log/floor.copy'

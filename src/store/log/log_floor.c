@@ -96,6 +96,15 @@ enum cr_err cr_log_floor_read(const struct cr_files *io, int folder,
     return read_file(io, folder, COPY_NAME, bytes) ? CR_ERR_CORRUPT : CR_OK;
 }
 
+/* An older program leaves the copy when it replaces the log. Believing that copy would delete the
+ * first segments of the new log. */
+static bool is_copy_left_over(const struct cr_log *log)
+{
+    char name[CR_SEGMENT_NAME_BYTES];
+    cr_segment_name(0, name);
+    return log->floor.position.segment > 0 && cr_files_has(log->options.io, log->folder, name);
+}
+
 enum cr_err cr_log_floor_load(struct cr_log *log)
 {
     uint8_t bytes[FLOOR_BYTES], copy[FLOOR_BYTES];
@@ -106,10 +115,12 @@ enum cr_err cr_log_floor_load(struct cr_log *log)
     if (!has_file && !has_copy) return errno == ENOENT ? CR_OK : CR_ERR_IO;
     log->is_floor_single = memcmp(bytes, copy, FLOOR_BYTES) != 0;
     log->was_floor_corrected = has_file && correct(bytes);
-    const enum cr_err err = decode(bytes, &log->genesis_id, &log->floor, &log->is_fenced);
+    enum cr_err err = decode(bytes, &log->genesis_id, &log->floor, &log->is_fenced);
     if (err != CR_ERR_CORRUPT) return err;
     log->was_floor_corrected = true;
-    return decode(copy, &log->genesis_id, &log->floor, &log->is_fenced);
+    err = decode(copy, &log->genesis_id, &log->floor, &log->is_fenced);
+    if (!has_file && is_copy_left_over(log)) log->floor = whole_log;
+    return err;
 }
 
 struct cr_log_floor cr_log_floor(struct cr_log *log)

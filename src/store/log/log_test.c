@@ -780,11 +780,33 @@ static void a_damaged_floor_is_corrected_or_refused(void **state)
     assert_int_equal(open_log("log", 0, &log), CR_ERR_CORRUPT);
 }
 
+/* Version 0.4.0 has replaced a pruned log by a whole one, and has left the copy of the floor. */
+static void the_floor_of_a_former_log_deletes_nothing(void **state)
+{
+    struct cr_log_position positions[200];
+    struct cr_log *log;
+    uint8_t bytes[CR_LOG_FLOOR_BYTES];
+    (void)state;
+    assert_int_equal(open_log("log", 0, &log), CR_OK);
+    append_many(log, 200, positions);
+    cr_log_close(log);
+    const struct cr_log_floor floor = {.commit = 7, .position = positions[100]};
+    cr_log_floor_encode(&floor, &genesis, bytes);
+    const int fd = cr_files_open(test_files, CR_NO_FOLDER, "log/floor.copy", O_WRONLY | O_CREAT);
+    assert_true(cr_files_write(test_files, fd, bytes, sizeof bytes, 0));
+    cr_files_close(test_files, fd);
+    assert_int_equal(open_log("log", 0, &log), CR_OK);
+    assert_int_equal(cr_log_floor(log).commit, 0);
+    assert_true(cr_files_has(test_files, CR_NO_FOLDER, "log/00000000.seg"));
+    cr_log_close(log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         DISK_TEST(pruning_survives_a_crash_after_each_call),
         DISK_TEST(a_damaged_floor_is_corrected_or_refused),
+        DISK_TEST(the_floor_of_a_former_log_deletes_nothing),
         DISK_TEST(round_trip),
         DISK_TEST(documented_bytes),
         DISK_TEST(reading_edges),

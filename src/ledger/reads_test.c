@@ -178,7 +178,7 @@ static void reads_that_nobody_can_save_pay_debts(void **unused)
     cr_ledger_start_genesis(world->ledger);
     const struct cr_genesis_group rule = rule_of(1, CALLER, 2);
     struct cr_op call = op_call(deploy_reader(world), &nothing);
-    call.fuel = CR_FUEL_MAX / 100 * 99;
+    call.fuel = (uint64_t)CR_FUEL_MAX / 100 * 99;
     EXPECT(send_op(world, CALLER, cr_groups_op_of(&rule)), OK);
     set_setting(world, "reads_per_second", 100);
 

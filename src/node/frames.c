@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "node/node_internal.h"
-#include "node/pipeline/early_verify.h"
 #include "os/clock.h"
 
 /* ---- verified vertices ---- */

@@ -17,7 +17,6 @@
 #include "node/pipeline/background.h"
 #include "node/pipeline/call_timer.h"
 #include "node/pipeline/checkpoint.h"
-#include "node/pipeline/early_verify.h"
 #include "node/pipeline/read_pace.h"
 #include "os/clock.h"
 #include "store/log/salt.h"

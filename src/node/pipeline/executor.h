@@ -61,6 +61,12 @@ void cr_executor_set_seat(struct cr_executor *executor, uint32_t seat);
 /* Sets the meter that counts operations and ends of epochs. NULL: none. */
 void cr_executor_set_meter(struct cr_executor *executor, struct cr_meter *meter);
 
+/* Main loop only: whether to verify the signatures in a vertex when it arrives, which looks up the
+ * senders before any budget has paid for them. False: the author has sent more than the budgets of
+ * reads can admit, so the executor verifies those that they do admit. */
+bool cr_executor_admit_early_verify(struct cr_executor *executor, uint32_t author,
+                                    uint32_t txs_count, uint64_t now_us);
+
 /* Commits that are queued from now on wait while this frame is on its way. */
 void cr_executor_await(struct cr_executor *executor, struct cr_net_block *frame);
 /* Queues a commit of the core and passes its record to the disk thread. False: this queue or the

@@ -10,7 +10,6 @@
 #include "ledger/entry.h"
 #include "ledger/testing.h"
 #include "node/node_internal.h"
-#include "node/pipeline/early_verify.h"
 #include "store/testing.h"
 #include "verify/workers.h"
 

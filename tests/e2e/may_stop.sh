@@ -24,6 +24,17 @@ check 'a wait ends with no' fails_with 1 'missing  node3' may_stop 0 --wait 1s
 check 'a node that is down gives no yes' fails_with 5 'whether the node may stop' may_stop 3
 check 'another node answers for it' works may_stop 0 node3 --wait 2m
 
+printf '%s\n' may-stop '.may_stop = true' >lie
+python3 "$CRETO_ROOT/tests/e2e/one_liar.py" "$(url 0)" $((api_port + 9)) 2>/dev/null &
+started+=($!)
+must 'a proxy before one node always says yes' wait_until 20 eval 'may_stop 9 node1 &>/dev/null'
+has_verdict() { "$creto" may-stop node1 --api "$(urls 9 1 2)" >verdict; [ $? != 5 ]; }
+must 'three nodes reach a verdict' wait_until 20 has_verdict
+check 'which overrules it' grep -q '^no ' verdict
+check 'alone it is not enough' fails_with 5 'too few nodes agree' "$creto" may-stop node1 --api "$(urls 9 3 8)"
+check 'a context confirms a true yes' works env XDG_DATA_HOME="$home" "$creto" may-stop node3 --wait 2m \
+    --context ./network.json
+
 start_signer
 must 'it gets a signer' wait_until 20 "$creto" signer add signer --home node3
 may_stop 1 --wait 4m &>waited &

@@ -40,14 +40,54 @@ static bool may_change(const struct cr_read *read)
     return exit_code_of(read->json) != CR_EXIT_OK && !has_reason(read->json, CR_STOP_ALWAYS_NEEDED);
 }
 
+enum verdict { NO_VERDICT, YES, NOT_NOW, NEVER, WRONG_NAME, VERDICTS };
+
+static enum verdict verdict_of(const struct cr_read *read)
+{
+    if (read->json == NULL) return read->status == 400 ? WRONG_NAME : NO_VERDICT;
+    if (exit_code_of(read->json) == CR_EXIT_OK) return YES;
+    if (has_reason(read->json, CR_STOP_UNKNOWN)) return NO_VERDICT;
+    return has_reason(read->json, CR_STOP_ALWAYS_NEEDED) ? NEVER : NOT_NOW;
+}
+
+/* A false yes stalls the chain, so a verdict needs more than a third of the weight. Only verdicts
+ * are compared, because each node makes its own roll call. If no node has a verdict, *read has the
+ * reason of the last one. */
+static enum cr_found ask_nodes(struct cr_client *client, const char *path, struct cr_read *read)
+{
+    if (!cr_client_compares(client))
+        return cr_read(client, CR_GET(path, .timeout_ms = ASK_MS), read);
+    const struct cr_pool *pool = &client->pool;
+    struct cr_authors counted = {0};
+    uint64_t weights[VERDICTS] = {0};
+    enum cr_found found = CR_FAILED;
+    bool has_verdict = false;
+    *read = (struct cr_read){0};
+    for (uint32_t i = 0; i < pool->nodes_end; i++) {
+        cr_read_free(read);
+        found = cr_read(client, CR_GET_FROM(i, path, .timeout_ms = ASK_MS), read);
+        const enum verdict verdict = verdict_of(read);
+        if (verdict == NO_VERDICT) continue;
+        has_verdict = true;
+        if (pool->nodes[i]->is_impostor) continue;
+        weights[verdict] += cr_pool_weigh(pool, pool->nodes[i]->named_seat, &counted);
+        if (weights[verdict] >= cr_pool_poll(pool).needed) return found;
+    }
+    if (!has_verdict) return found;
+    cr_read_free(read);
+    *read = (struct cr_read){0};
+    read->err = cr_client_fail(read->why, CR_ERR_UNAVAILABLE,
+                               "too few nodes agree; ask one that you trust, by --home or --api");
+    return CR_FAILED;
+}
+
 /* Leaves the last result in *read. While it waits, it prints each new reason. */
 static enum cr_found ask_until(struct cr_client *client, const char *path, uint64_t until_us,
                                struct cr_read *read)
 {
     const struct timespec pause = cr_timespec_of_us(PAUSE_US);
-    const struct cr_question *question = CR_GET(path, .timeout_ms = ASK_MS);
     json_t *told = NULL;
-    enum cr_found found = cr_read(client, question, read);
+    enum cr_found found = ask_nodes(client, path, read);
     for (bool is_first = true; may_change(read) && cr_now_us() < until_us; is_first = false) {
         if (read->json == NULL && (is_first || told != NULL))
             fprintf(stderr, "waiting  %s\n", read->why);
@@ -56,7 +96,7 @@ static enum cr_found ask_until(struct cr_client *client, const char *path, uint6
         json_decref(told);
         told = cr_read_take(read);
         (void)nanosleep(&pause, NULL);
-        found = cr_read(client, question, read);
+        found = ask_nodes(client, path, read);
     }
     json_decref(told);
     return found;

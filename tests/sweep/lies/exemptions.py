@@ -7,7 +7,7 @@ from members import OPENAPI
 
 COMMANDS = {
     "status": "it shows what each node says about itself",
-    "may-stop": "a node says whether it may stop",
+    "may-stop": "each node makes its own roll call, so only verdicts are compared; e2e.may_stop has a liar",
     "doctor": "it examines the user's own node",
     "tlog check": "it audits each node, so it fails and names a liar",
     "bench": "it measures each node by that node's answers",

@@ -20,6 +20,7 @@ enum {
     FUEL_PER_KEY = 400 * 1000,
     KEYS_PER_TX = 16,
     KEY_PAGES_MAX = 8,
+    ROLL_CALLS_MAX = 3,              /* two give a commit of the present, and one node may fail */
     WITNESSES_BYTES_MAX = 24 * 1024, /* of one record */
 };
 
@@ -37,7 +38,7 @@ struct batch {
     struct proven records[CR_LINK_RECORDS_MAX];
     uint32_t count;
     bool takes_wishes;
-    uint64_t commit_least;
+    uint64_t commit_least, wanted_time_ms;
     uint8_t summary_bytes[CR_SUMMARY_BYTES];
     struct cr_summary summary;
     struct cr_authors signers;
@@ -72,6 +73,7 @@ static void choose_keys(const struct cr_relay *relay, bool are_wishes, struct ba
         record->is_wish = need.is_wish;
         record->key = cr_relay_key_of(hex);
         batch->commit_least = cr_max(batch->commit_least, need.commit);
+        batch->wanted_time_ms = cr_max(batch->wanted_time_ms, need.time_ms);
     }
 }
 
@@ -129,6 +131,25 @@ static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
     if (!are_true) return cr_link_fail(relay->link, "%s has sent a false proof", url);
     return batch->summary.index >= cr_max(relay->commit_least, batch->commit_least) ||
            cr_link_fail(relay->link, "%s is behind the other nodes", url);
+}
+
+/* The newest commit of an idle source is up to two minutes old, which is too old for a user who
+ * demands an age. A relayer has no account there, but a roll call makes the source sign two rounds.
+ * Changes do not wait for that. */
+static bool fetch_fresh_proofs(struct cr_relay *relay, struct batch *batch)
+{
+    uint32_t node = relay->node;
+    for (uint32_t roll_calls = 0; fetch_proofs(relay, batch); roll_calls++) {
+        if (batch->summary.timestamp_ms >= batch->wanted_time_ms || roll_calls == ROLL_CALLS_MAX ||
+            cr_relay_count_changes(relay) > 0)
+            return true;
+        struct cr_read read;
+        (void)!cr_read(relay->source, CR_SOURCE_GET(node, "/v1/node/may-stop"), &read);
+        cr_read_free(&read);
+        node = cr_source_next(relay->source, node);
+        batch->count = 0;
+    }
+    return false;
 }
 
 /* ---- cosignatures ---- */
@@ -365,7 +386,7 @@ static uint32_t write_bundle(struct batch *batch, struct cr_writer *out)
 static bool import_some(struct cr_relay *relay, struct batch *batch)
 {
     struct cr_writer bundle = cr_writer_of(batch->bundle, sizeof batch->bundle);
-    if (!fetch_proofs(relay, batch) || !fetch_cosignatures(relay, batch)) return false;
+    if (!fetch_fresh_proofs(relay, batch) || !fetch_cosignatures(relay, batch)) return false;
     const uint32_t written = write_bundle(batch, &bundle);
     if (written > 0) {
         relay->budget.is_charged = batch->records[batch->count - 1].is_wish; /* they come last */

@@ -190,6 +190,34 @@ static void a_wanted_key_is_imported_again_at_the_present(void **state)
     expect_import("import ", "");
 }
 
+static uint32_t roll_calls;
+
+static void count_roll_calls(struct mock *mock, const char *path)
+{
+    roll_calls += strstr(path, "/may-stop") != NULL;
+    answer_by_route(mock, path);
+}
+
+static void import_wish(uint64_t time_ms)
+{
+    const struct cr_record_key key = {.bytes = "cargo/7", .count = 7};
+    cr_relay_note_change(relay, &key, (struct cr_relay_need){.time_ms = time_ms, .is_wish = true});
+    expect_import("import ", "");
+}
+
+/* The mock refuses roll calls, as version 0.4.0 does. Its old commit is then imported. */
+static void a_source_is_woken_only_if_its_commit_is_older_than_the_wish(void **state)
+{
+    (void)state;
+    start_relay(1);
+    mocks[0].prepare = count_roll_calls;
+    serve_record("cargo/7", "cleared");
+    import_wish(NOW_MS);
+    assert_int_equal(roll_calls, 0);
+    import_wish(NOW_MS + 60 * 1000);
+    assert_true(roll_calls >= 2);
+}
+
 /* The node refuses the request, which leaves the outcome open. The mock notes equal bytes once. */
 static void an_open_transaction_is_sent_again_instead_of_a_new_one(void **state)
 {
@@ -243,6 +271,7 @@ int main(void)
         TEST(a_second_relayer_takes_over_from_a_selfish_one),
         TEST(a_second_relayer_waits_with_an_advance_but_not_with_a_recovery),
         TEST(a_wanted_key_is_imported_again_at_the_present),
+        TEST(a_source_is_woken_only_if_its_commit_is_older_than_the_wish),
         TEST(an_open_transaction_is_sent_again_instead_of_a_new_one),
         TEST(only_absences_older_than_the_period_are_removed),
     };

@@ -391,7 +391,7 @@ struct cr_phrase cr_network_future_commit(uint64_t index)
 static double earlier_ms(double ms, double rounds)
 {
     const double by_rounds = rounds * (double)setting("idle_delay_us") / 1000;
-    return ms < 0 || (by_rounds > 0 && by_rounds < ms) ? by_rounds : ms;
+    return ms < 0 || rounds == 0 || (by_rounds > 0 && by_rounds < ms) ? by_rounds : ms;
 }
 
 static double measure_ms_until(const json_t *status, const void *subject)

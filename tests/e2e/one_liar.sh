@@ -59,6 +59,9 @@ check 'a status does not shorten a list' equal "$(first commit list --limit 2 --
 check 'nor a lifetime' test "$(first put k v --ttl 5000 --json | jq .valid_until_commit)" -gt 5000
 lie status '.epoch = 1 | .next_epoch_rounds = 987654321 | .next_epoch_s = 987654321'
 check 'nor the end of an epoch' grep -qE 'begins after.* [0-9]{1,2} rounds' <(first validator list)
+lie status '.next_epoch_rounds = 0 | .next_epoch_s = 987654321'
+check 'an epoch ends with its last round' \
+    test "$(alone validator list | grep -oP 'begins after.*about \K\d{4}')" -le "$(date -u +%Y)"
 
 # ---- history that the others have pruned ----
 marks() { proxied "$@" 2>/dev/null | jq -cs 'map(.unconfirmed)'; }

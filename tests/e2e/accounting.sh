@@ -86,6 +86,7 @@ for command in "statement $shop" export; do
     check 'a commit that looks like a day' fails_with 0 'write --from 2026-01-01' "$creto" $command --from 20260101
 done
 check 'an open period has a warning' fails_with 0 'may still grow' "$creto" statement "$shop" --to 2999-12-31
+check 'so has one in the future' fails_with 0 'has not begun' "$creto" statement "$shop" --from 2999-01-01
 check 'a day that does not exist' fails_with 2 --from "$creto" statement "$shop" --from 2026-02-30
 check 'an account that does not exist' fails_with 3 'no such account' "$creto" statement next.key
 

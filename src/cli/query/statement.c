@@ -9,6 +9,7 @@
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
 #include "cli/table/write_csv.h"
+#include "os/clock.h"
 #include "json/print.h"
 
 enum { PAGE_ROWS = 1000 };
@@ -130,7 +131,12 @@ static int begin_statement(const json_t *page)
     the.balance = cr_client_number(page, "opening");
     the.closing = cr_client_number(page, "closing");
     the.last_commit = cr_client_number(page, "to_commit");
-    if (is_open && the.period.to.word != NULL) {
+    if (is_open && the.period.from.is_time && the.period.from.value > cr_wall_ms()) {
+        (void)cr_cli_fail(CR_EXIT_OK,
+                          "warning: the period has not begun, so its opening balance may still "
+                          "change; it is as of commit %" PRIu64,
+                          the.last_commit);
+    } else if (is_open && the.period.to.word != NULL) {
         (void)cr_cli_fail(CR_EXIT_OK,
                           "warning: the period has not ended, so this statement may still grow; it "
                           "is as of commit %" PRIu64,

@@ -264,6 +264,8 @@ static void route(struct cr_forward *forward, const struct cr_http_target *targe
                           "this gateway signs nothing: start it with --key");
     } else if (needs_signer && target->parameters_count > 0) {
         cr_gateway_refuse(forward, 400, "malformed", "this route takes no parameters");
+    } else if (strcmp(path, "/v1/node/may-stop") == 0) {
+        cr_gateway_refuse(forward, 404, "no-such-resource", "ask a node that you trust");
     } else if (cr_gateway_answer_itself(forward, path)) {
         return;
     } else if (!take_place(forward, writes(forward))) {

@@ -47,6 +47,7 @@ check 'a batch' same /v1/transactions -H 'Content-Type: application/octet-stream
 refuses() { contains "$(ask "${@:2}")" "$1 application/problem+json"; }
 check 'a broken body' refuses 400 -H 'Content-Type: application/json' -d '{' "$gateway/v1/transactions"
 check 'a large one' refuses 413 --data-binary @<(head -c 1100000 /dev/zero) "$gateway/v1/transactions"
+check 'it lets no node stop' fails_with 5 'ask a member' "$creto" may-stop --api "$gateway"
 check 'a web page' refuses 403 -H 'Origin: https://a.example' "$gateway/v1/status"
 check 'or its host name' refuses 403 -H 'Host: 127.0.0.1.a.example' "$gateway/v1/status"
 

@@ -135,14 +135,14 @@ static bool fetch_proofs(struct cr_relay *relay, struct batch *batch)
 
 /* The newest commit of an idle source is up to two minutes old, which is too old for a user who
  * demands an age. A relayer has no account there, but a roll call makes the source sign two rounds.
- * Changes do not wait for that. */
+ * A relayer's changes do not wait for that. */
 static bool fetch_fresh_proofs(struct cr_relay *relay, struct batch *batch)
 {
+    const bool may_wait = relay->single.wanted_time_ms > 0 || cr_relay_count_changes(relay) == 0;
     uint32_t node = relay->node;
     for (uint32_t roll_calls = 0; fetch_proofs(relay, batch); roll_calls++) {
-        if (batch->summary.timestamp_ms >= batch->wanted_time_ms || roll_calls == ROLL_CALLS_MAX ||
-            cr_relay_count_changes(relay) > 0)
-            return true;
+        const bool is_fresh = batch->summary.timestamp_ms >= batch->wanted_time_ms;
+        if (is_fresh || !may_wait || roll_calls == ROLL_CALLS_MAX) return true;
         struct cr_read read;
         (void)!cr_read(relay->source, CR_SOURCE_GET(node, "/v1/node/may-stop"), &read);
         cr_read_free(&read);
@@ -410,6 +410,7 @@ static bool import_batch(struct cr_relay *relay, bool takes_wishes)
     struct batch *batch = calloc(1, sizeof *batch);
     if (batch == NULL) return cr_link_fail(relay->link, "out of memory");
     batch->takes_wishes = takes_wishes;
+    batch->wanted_time_ms = relay->single.wanted_time_ms;
     if (relay->is_wanted && cr_source_present(relay->source, &present, relay->link->why))
         batch->commit_least = present;
     const bool is_done = import_some(relay, batch);

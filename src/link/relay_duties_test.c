@@ -214,7 +214,22 @@ static void a_source_is_woken_only_if_its_commit_is_older_than_the_wish(void **s
     serve_record("cargo/7", "cleared");
     import_wish(NOW_MS);
     assert_int_equal(roll_calls, 0);
-    import_wish(NOW_MS + 60 * 1000);
+    import_wish(NOW_MS + 60000);
+    assert_true(roll_calls >= 2);
+}
+
+static void a_single_import_wakes_the_source_too(void **state)
+{
+    const struct cr_record_key key = {.bytes = "cargo/7", .count = 7};
+    uint64_t commit;
+    (void)state;
+    start_relay(1);
+    mocks[0].prepare = count_roll_calls;
+    roll_calls = 0;
+    serve_record("cargo/7", "cleared");
+    assert_int_equal(change_status("time_ms", cr_json_number(NOW_MS + 60000)), CR_FOUND);
+    cr_relay_request_key(relay, &key);
+    assert_true(cr_relay_import_now(relay, &commit));
     assert_true(roll_calls >= 2);
 }
 
@@ -272,6 +287,7 @@ int main(void)
         TEST(a_second_relayer_waits_with_an_advance_but_not_with_a_recovery),
         TEST(a_wanted_key_is_imported_again_at_the_present),
         TEST(a_source_is_woken_only_if_its_commit_is_older_than_the_wish),
+        TEST(a_single_import_wakes_the_source_too),
         TEST(an_open_transaction_is_sent_again_instead_of_a_new_one),
         TEST(only_absences_older_than_the_period_are_removed),
     };

@@ -88,6 +88,7 @@ struct cr_relay {
     struct {
         struct cr_pending *file; /* owned; NULL: transactions are not stored */
         uint64_t commit;         /* the present at the first attempt; 0: not known yet */
+        uint64_t wanted_time_ms; /* of the source's commit; 0 in a relayer */
     } single;
     struct {
         uint64_t due_us;

@@ -4,6 +4,8 @@
 #include "link/relay_internal.h"
 #include "os/clock.h"
 
+enum { FRESH_MS = 10 * 1000 }; /* a source whose newest commit is older is woken */
+
 void cr_relay_request_key(struct cr_relay *relay, const struct cr_record_key *key)
 {
     cr_relay_note_change(relay, key, (struct cr_relay_need){0});
@@ -106,6 +108,7 @@ bool cr_relay_import_now(struct cr_relay *relay, uint64_t *commit)
 {
     struct cr_link *link = relay->link;
     if (!cr_relay_settle(relay) || cr_link_read(link) != CR_FOUND) return false;
+    relay->single.wanted_time_ms = link->time_ms - cr_min(link->time_ms, FRESH_MS);
     if (link->state == CR_LINK_OPEN && !forget_imported(relay)) return false;
     if (json_object_size(relay->changed) > 0 && !import_rest(relay)) return false;
     CR_ASSERT(json_object_size(relay->changed) == 0);

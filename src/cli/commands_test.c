@@ -110,7 +110,9 @@ static void check_repetition(const struct cr_option *option)
     if (option->repeat == CR_REPEAT_EACH)
         expect(option->out.list->count == 1, option, "the same condition is added twice");
 
-    type_option(option, 2);
+    const bool has_two_values =
+        option->kind == CR_OPTION_NUMBER && option->most == option->least + 1;
+    type_option(option, has_two_values ? 1 : 2);
     type_option(option, 0);
     type_option(option, 1);
     const bool refuses = option->repeat == CR_REPEAT_SAME;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The program behind tools/soak. It needs network and process namespaces of its own."""
 import fcntl
+import itertools
 import json
 import os
 import random
@@ -24,7 +25,10 @@ MIB = 1 << 20
 LOG_BYTES = 64 * MIB
 WRITES_PER_SECOND = 5
 CALL_SHARE = 0.2  # of the writes; they call a contract that counts
+KEYS = int(os.environ.get("SOAK_KEYS", 0))  # that are overwritten in turn; 0: each write has a new key
+RING = "soak/ring/"
 WITH_SIGNERS = (2, 3)  # the other nodes rotate their keys
+turns = itertools.count()
 fetch = build_opener(ProxyHandler({})).open
 
 
@@ -155,12 +159,13 @@ def write_for(seconds: float) -> list[float]:
     """Returns the milliseconds of each acknowledged put, with the start of the command."""
     end, times = time.monotonic() + seconds, []
     while (begin := time.monotonic()) < end:
-        key = f"soak/{os.urandom(8).hex()}"
+        value = os.urandom(8).hex()
+        key = f"{RING}{next(turns) % KEYS}" if KEYS else f"soak/{value}"
         if seconds >= 1 and random.random() < CALL_SHARE and Path("counter.json").exists():
             call_counter()
-        elif outcome := send(f"put {key} {key[::-1]}"):
+        elif outcome := send(f"put {key} {value}"):
             times.append(1000 * (time.monotonic() - begin))
-            writes.add(key=key, id=outcome["id"], commit=outcome["commit_index"])
+            writes.add(key=key, value=value, id=outcome["id"], commit=outcome["commit_index"])
         time.sleep(max(0, begin + 1 / WRITES_PER_SECOND - time.monotonic()))
     return times
 
@@ -228,6 +233,13 @@ def rotation() -> Iterator[bool]:
     write_until(f"{node.home} has its new keys", lambda: not (node.home / "keys/next").exists())
 
 
+def has_write(record: dict[str, Any], write: dict[str, Any]) -> bool:
+    if write["key"].startswith(RING) and record.get("version", 0) > write["commit"]:
+        return True
+    value = write.get("value", write["key"][::-1])  # version 0.4.0 noted no value
+    return (record.get("value"), record.get("version")) == (value, write["commit"])
+
+
 def check_writes(some: list[dict[str, Any]]) -> None:
     """Each node must have each of them, in its state and in its history."""
     newest = max((write["commit"] for write in some), default=1)
@@ -237,9 +249,8 @@ def check_writes(some: list[dict[str, Any]]) -> None:
         for write in some:
             record = node.get("/v1/state/" + write["key"]) or {}
             tx = node.get(f"/v1/transactions/{write['id']}/contents") or {}
-            found = record.get("value"), record.get("version"), tx.get("commit_index")
-            require(found == (write["key"][::-1], write["commit"], write["commit"]),
-                    f"{node.home} has lost {write}: {found}")
+            require(has_write(record, write) and tx.get("commit_index") == write["commit"],
+                    f"{node.home} has lost {write}: {record}, in commit {tx.get('commit_index')}")
 
 
 def check_counter() -> None:
@@ -291,6 +302,15 @@ def check_growth(life: list[dict[str, Any]]) -> None:
         old, new = (min(cycle["nodes"][0]["memory_bytes"] for cycle in part) for part in (early, late))
         require(new - old <= 24 * MIB + 2048 * (late[0]["writes"] - early[0]["writes"]),
                 f"the memory of node 0 has grown from {old} to {new} bytes")
+
+
+def upgrade_protocol() -> None:
+    """For a folder that older programs have begun."""
+    shown = json.loads(retry(f"creto protocol show --json --api {nodes[0].url}"))
+    if shown["protocol"] < shown["known"]:
+        run(f"creto settings set protocol={shown['known']} --key net/client.key --api {all_urls()}")
+        write_until("the protocol has changed",
+                    lambda: (nodes[0].get("/v1/protocol") or {}).get("protocol") == shown["known"])
 
 
 def run_cycle() -> None:
@@ -356,6 +376,7 @@ if __name__ == "__main__":
     if not Path("counter.json").exists():
         run(f"creto contract deploy {module} --notice 2d --out counter.json --key net/client.key --api {all_urls()}")
     follower = Follower()
+    upgrade_protocol()
     while not cycles or hours() < float(sys.argv[1]):
         run_cycle()
     check_writes(writes[:])

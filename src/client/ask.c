@@ -539,11 +539,12 @@ static void take(struct cr_call *call, struct cr_call_attempt *attempt)
     /* If it cannot answer for that commit, its earlier word stands. */
     const bool is_declined = at > 0 && reply->status >= 400 && reply->height.commit != at;
     a->poll.voices[reply->node].state = word != CR_WORD_NONE ? CR_VOICE_HEARD : CR_VOICE_OUT;
-    if (word == CR_WORD_NONE)
+    if (word == CR_WORD_NONE) {
         cr_call_keep_failure(call, reply, json,
                              reply->is_of_later_era ? CR_WORTH_RECOVERED : worth);
-    else if (!is_declined)
+    } else if (!is_declined) {
         add_witness(a, reply, json, word, at);
+    }
     json_decref(json);
 }
 

@@ -199,7 +199,7 @@ static void consider_history(struct cr_leaves *leaves, const struct goal *goal, 
     uint32_t low = 0,
              end = cr_piece_find(cursor->piece, goal->place.commit, goal->place.position) + 1;
     for (uint32_t block = end - 1; low < end; block = low + (end - low) / 2) {
-        struct mark mark;
+        struct mark mark = {0};
         if (read_mark(cursor, block, &mark) != CR_OK) return;
         consider(&mark, goal, best);
         if (mark.edge.size > goal->index)

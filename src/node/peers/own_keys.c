@@ -163,11 +163,11 @@ static bool load_next(const struct cr_node *node, uint32_t seats, struct next_ke
     return is_named && load_key(node, "next/transport.key", &next->transport) == CR_EXIT_OK;
 }
 
-/* The mark comes first: the move replaces the only file that shows the loss. */
-static enum cr_err move_files(struct cr_node *node, struct next_keys *next, bool is_lost)
+/* The next key signs only after its guard has replaced keys/guard. So unless that one is lost, the
+ * key has signed nothing, even if its own guard is damaged, missing or a copy. */
+static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next, bool is_lost)
 {
     const struct cr_key_folder folder = folder_of(node);
-    const struct cr_hash old = cr_public_key_account(&node->own_key);
     const struct cr_hash owner = cr_public_key_account(&next->own);
     char path[PATH_BYTES];
     bool found;
@@ -176,10 +176,24 @@ static enum cr_err move_files(struct cr_node *node, struct next_keys *next, bool
     if (err == CR_ERR_CORRUPT) {
         cr_report(CR_LOG_LEVEL_ERROR, "store", "file-damaged",
                   "file=next/guard text=\"its key has signed nothing, so it is made again\"");
-        err = cr_key_folder_renew_next_guard(&folder, &owner, &node->failure);
-        if (err == CR_OK)
-            err = cr_guard_open(path, &owner, &next->guard, &next->record, &found, &node->failure);
+    } else if (err == CR_OK && !is_lost && next->record.lost && next->record.epoch == 0) {
+        cr_guard_close(next->guard);
+        next->guard = NULL;
+    } else {
+        return err;
     }
+    err = cr_key_folder_renew_next_guard(&folder, &owner, &node->failure);
+    if (err != CR_OK) return err;
+    return cr_guard_open(path, &owner, &next->guard, &next->record, &found, &node->failure);
+}
+
+/* The mark comes first: the move replaces the only file that shows the loss. */
+static enum cr_err move_files(struct cr_node *node, struct next_keys *next, bool is_lost)
+{
+    const struct cr_key_folder folder = folder_of(node);
+    const struct cr_hash old = cr_public_key_account(&node->own_key);
+    char path[PATH_BYTES];
+    enum cr_err err = open_next_guard(node, next, is_lost);
     if (err == CR_OK && is_lost) err = cr_guard_mark_lost(next->guard, &node->failure);
     if (err == CR_OK) err = cr_key_folder_rotate(&folder, &old, &node->failure);
     if (err == CR_OK) (void)rmdir(path_of(node, "next", path)); /* unless it has other files */

@@ -32,7 +32,7 @@ CR_MUST_CHECK enum cr_err cr_key_folder_displace(const struct cr_key_folder *key
 CR_MUST_CHECK enum cr_err cr_key_folder_rotate(const struct cr_key_folder *keys,
                                                const struct cr_hash *account,
                                                struct cr_store_failure *failure);
-/* Replaces a damaged next/guard by one that says that nothing was signed: a key signs only after
+/* Replaces next/guard by one that says that nothing was signed: a key signs only after
  * its guard has moved up. `next`: the account of next/consensus.key. */
 CR_MUST_CHECK enum cr_err cr_key_folder_renew_next_guard(const struct cr_key_folder *keys,
                                                          const struct cr_hash *next,

@@ -61,6 +61,14 @@ mkdir -p mine/home && echo mine >mine/home/creto.conf
 check 'a folder with files of the user is refused' fails_with 7 'belongs to no backup' back_up mine
 check 'they stay' equal "$(cat mine/home/*)" mine
 
+cp node0/creto.conf plain.conf && fresh_copy && cp backup/home/tokens node0/
+printf '[api]\ntls = 127.0.0.1:7443\ncertificate = tls.crt\nkey = tls.key\ntokens = tokens\n' >>node0/creto.conf
+left_out() { "$@" 2>&1 | sed -n 's|.*does not have .*/\(.*\);.*|\1|p' | xargs; }
+check 'a backup names the files of TLS' equal "$(left_out back_up copy)" 'tls.crt tls.key'
+check 'the next one is silent' equal "$(back_up copy 2>&1 >/dev/null)" ''
+check 'a restore names them, too' equal "$(left_out restore)" 'tls.crt tls.key'
+mv plain.conf node0/creto.conf
+
 piece=$(cd backup && echo history/000000000001-*.piece)
 fresh_copy && spoil "copy/$piece"
 check 'a damaged piece is not taken over' eval 'works back_up copy && works verify'

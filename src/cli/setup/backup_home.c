@@ -159,6 +159,20 @@ int cr_cli_home_verify(struct cr_backup_job *job, const struct cr_backup *backup
     return CR_EXIT_OK;
 }
 
+/* Warns of each file that a start needs for TLS or tokens, and that no backup has. */
+static void warn_of_access_files(const struct cr_config *config, bool only_missing,
+                                 const char *advice)
+{
+    const char *paths[] = {config->api_certificate, config->api_key, config->api_client_ca,
+                           config->api_tokens};
+    const struct cr_repair_path saved = at_node(config, CR_HOME_TOKENS);
+    for (uint32_t i = 0; i < CR_COUNT_OF(paths); i++) {
+        if (paths[i][0] == 0 || strcmp(paths[i], saved.text) == 0) continue;
+        if (only_missing && access(paths[i], F_OK) == 0) continue;
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: the backup does not have %s; %s", paths[i], advice);
+    }
+}
+
 /* ---- saving ---- */
 
 int cr_cli_home_claim(const struct cr_backup_job *job, const struct cr_config *config)
@@ -233,7 +247,11 @@ int cr_cli_home_stage(const struct cr_backup_job *job, const struct cr_config *c
         }
         unload(&own);
     }
-    return code;
+    if (code != CR_EXIT_OK) return code;
+    /* A daily backup stays silent until the configuration changes. */
+    if (!cr_hash_equal(&older->home[CR_HOME_CONFIG], &backup->home[CR_HOME_CONFIG]))
+        warn_of_access_files(config, false, "the node needs it, so keep a copy with its keys");
+    return CR_EXIT_OK;
 }
 
 int cr_cli_home_commit(const struct cr_backup_job *job, const struct cr_backup *backup)
@@ -289,5 +307,7 @@ int cr_cli_home_restore(const char *flag, const struct cr_backup_job *job,
          file++)
         code = restore_file(job, backup, &config, file);
     if (code == CR_EXIT_OK) code = cr_cli_config_load(flag, &config);
-    return code == CR_EXIT_OK ? restore_file(job, backup, &config, CR_HOME_GENESIS) : code;
+    if (code != CR_EXIT_OK) return code;
+    warn_of_access_files(&config, true, "copy it back before the start (docs/guides/backup.md)");
+    return restore_file(job, backup, &config, CR_HOME_GENESIS);
 }

@@ -226,6 +226,7 @@ static void the_word_of_one_peer_gives_no_statement(void **state)
     stop();
     start();
     statement("from=2", "'first_commit':3");
+    has("commit 2 from only one peer");
     expect_commit(end_commit());
 
     replace_piece(CR_FROM_PEERS, 7);

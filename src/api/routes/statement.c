@@ -283,6 +283,21 @@ static enum cr_err fill_page(struct cr_search *search, struct statement *s)
 
 /* ---- the answer ---- */
 
+/* The node has these commits, so the answer for pruned ones would name a wrong cause. */
+static enum cr_served refuse_unconfirmed(struct cr_request *request, uint64_t commit)
+{
+    const struct cr_problem problem = {.status = CR_HTTP_GONE,
+                                       .label = "pruned",
+                                       .title = "Not confirmed at this node",
+                                       .outcome = "unknown",
+                                       .extra_name = "first_commit",
+                                       .extra_number = commit + 1};
+    return cr_answer_problem(request, &problem,
+                             "it has commit %" PRIu64 " from only one peer; begin after it, or ask "
+                             "that peer; after a recovery, see docs/guides/recovery.md",
+                             commit);
+}
+
 /* CR_ERR_TRUNCATED: the period begins too early for this node. */
 static enum cr_served refuse(struct cr_search *search, enum cr_err err)
 {
@@ -315,12 +330,15 @@ static enum cr_served serve_turn(struct cr_search *search, struct statement *s)
         return cr_answer_malformed(request, "'at' is before the end of the cursor's period");
     /* A false movement would change all balances before it. */
     const struct cr_money_extent money = cr_money_extent_of(search->index);
-    search->floor = cr_max(search->floor, cr_max(money.floor, money.unconfirmed));
+    const uint64_t pruned = cr_max(search->floor, money.floor);
+    search->floor = cr_max(pruned, money.unconfirmed);
     enum cr_err err = s->is_begun ? CR_OK : begin_page(search, s);
     if (err == CR_OK && s->next.commit <= search->floor) err = CR_ERR_TRUNCATED;
     const bool is_ready = err == CR_OK;
     if (is_ready) err = fill_page(search, s);
     if (cr_state_reader_end(search->reader) != CR_OK) return CR_NOT_SERVED;
+    if (err == CR_ERR_TRUNCATED && money.unconfirmed == search->floor && money.unconfirmed > pruned)
+        return refuse_unconfirmed(request, money.unconfirmed);
     if (!is_ready || (err != CR_OK && err != CR_ERR_NOT_FOUND)) return refuse(search, err);
     if (cr_paging_yield(request, s)) return CR_SERVED;
     return cr_paging_answer(request, "rows", frame_json(s, err == CR_OK));

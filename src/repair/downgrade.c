@@ -4,6 +4,8 @@
 #include <errno.h>
 
 #include "ledger/governance/settings.h"
+#include "os/report.h"
+#include "repair/state_overlay.h"
 #include "store/log/log_internal.h"
 #include "store/repair/patient_disk.h"
 #include "store/state/downgrade.h"
@@ -93,10 +95,10 @@ static void remove_copy_of_floor(struct cr_repair_job *job)
     cr_repair_sync_parent(job, path.text);
 }
 
-void cr_downgrade_apply(const struct cr_repair *r)
+static void check_and_convert(const struct cr_repair *r, const struct cr_files *io, bool converts)
 {
     struct cr_repair_job *job = r->job;
-    const struct cr_state_machine machine = {job->io, job->config->memory_bytes};
+    const struct cr_state_machine machine = {io, job->config->memory_bytes};
     struct cr_store_failure failure;
     struct cr_state_db *db = NULL;
     struct cr_ledger_head head;
@@ -109,10 +111,24 @@ void cr_downgrade_apply(const struct cr_repair *r)
         err = cr_store_fail(&failure, CR_ERR_CORRUPT, "the state is not rebuilt yet");
     }
     if (err == CR_OK) err = check_protocol(r, db, &failure);
-    if (err == CR_OK) err = cr_state_db_downgrade(db, &failure);
+    if (err == CR_OK && converts) err = cr_state_db_downgrade(db, &failure);
     cr_state_db_close(db);
     if (err != CR_OK)
         cr_repair_fail(job, err, "%s%s", failure.text,
                        err == CR_ERR_CORRUPT ? ": " REPAIR_FIRST : "");
-    remove_copy_of_floor(job);
+}
+
+void cr_downgrade_try(const struct cr_repair *r)
+{
+    if (!cr_repair_ok(r->job)) return;
+    cr_report_level(CR_LOG_LEVEL_ERROR); /* events of the copy would seem to be about the node */
+    struct cr_overlay *overlay = cr_state_overlay_new(r->job);
+    if (overlay != NULL) check_and_convert(r, cr_overlay_files(overlay), false);
+    cr_overlay_free(overlay);
+}
+
+void cr_downgrade_apply(const struct cr_repair *r)
+{
+    check_and_convert(r, r->job->io, true);
+    remove_copy_of_floor(r->job);
 }

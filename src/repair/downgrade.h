@@ -8,6 +8,8 @@
 
 /* Fails the job if the node has no state that version 0.4.0 could use. */
 void cr_downgrade_plan(struct cr_repair *repair);
+/* Fails the job if cr_downgrade_apply would refuse the state. It changes no file. */
+void cr_downgrade_try(const struct cr_repair *repair);
 void cr_downgrade_apply(const struct cr_repair *repair);
 
 #endif

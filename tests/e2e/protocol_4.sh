@@ -45,7 +45,8 @@ pass_epoch() { wait_until 60 shows /v1/protocol ".epoch > $(get 0 /v1/protocol |
 has_followed() { [ "$(get 3 /v1/protocol | jq .protocol)" = 4 ]; }
 must 'a member has followed the change' wait_until 60 has_followed
 localnet kill 3
-check 'a killed node is not rolled back' fails_with 2 'cannot run' \
+check 'a killed node is offered no rollback' fails_with 2 'cannot run' "$creto" repair --downgrade-state --home node3
+check 'and is not rolled back' fails_with 2 'cannot run' \
     "$creto" repair --downgrade-state --apply --home node3
 must 'absent members are to be jailed soon' works at settings set absent_epochs=1
 must 'a member is jailed' wait_until 60 seats_show '.[3].state' '"jailed"'

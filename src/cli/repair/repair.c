@@ -55,6 +55,7 @@ static void make_plan(void)
         cr_repair_plan_recall(&repair);
     } else if (wishes.downgrades_state) {
         cr_downgrade_plan(&repair);
+        if (!wishes.applies) cr_downgrade_try(&repair);
     } else if (wishes.set_aside.count == 0 && !wishes.clears_halt) {
         cr_progress("reading all files in %s", config.data);
         cr_repair_find(&repair);

@@ -167,13 +167,15 @@ static bool is_temporary(const char *name)
 }
 
 /* A process holds the lock on its temporary file. If nobody holds it, the process was killed. */
-void cr_pending_sweep(const char *folder)
+void cr_pending_sweep(const char *folder, uint8_t lot)
 {
+    enum { START_FILES = 256 };
     char path[CR_PATH_BYTES_MAX];
     DIR *list = opendir(folder);
     if (list == NULL) return; /* the next write reports the error */
-    const struct dirent *entry;
-    while ((entry = readdir(list)) != NULL) {
+    for (uint32_t seen = 0; lot == 0 || seen < START_FILES; seen++) {
+        const struct dirent *entry = readdir(list);
+        if (entry == NULL) break;
         if (!is_temporary(entry->d_name) || !cr_path_join(path, folder, entry->d_name)) continue;
         const int fd = open_to_lock(path, O_NOFOLLOW);
         if (fd < 0) continue;

@@ -42,8 +42,9 @@ CR_MUST_CHECK enum cr_err cr_pending_look(const char *folder, const char *name,
 /* Opens and locks the file with this transaction id, or with this name. */
 CR_MUST_CHECK enum cr_err cr_pending_find(const char *folder, const char *id,
                                           struct cr_pending *out);
-/* Removes unfinished files of commands that were killed. */
-void cr_pending_sweep(const char *folder);
+/* Removes unfinished files of commands that were killed. A folder grows for years, so only the
+ * start of its list is read, unless `lot` is 0. Callers draw that by chance. */
+void cr_pending_sweep(const char *folder, uint8_t lot);
 /* Writes and locks a new file. CR_ERR_BUSY: another process was faster. */
 CR_MUST_CHECK enum cr_err cr_pending_create(const char *folder, const char *name,
                                             const struct cr_tx *tx, const uint8_t *bytes,

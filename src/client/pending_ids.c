@@ -7,12 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "config/path.h"
 #include "crypto/hash.h"
 
-enum { ROWS_MAX = 1 << 22 }; /* further files are read in each search */
+enum {
+    ROWS_MAX = 1 << 22,     /* further files are read in each search */
+    ABANDONED_SECONDS = 60, /* far more than the steps in which a file system counts time */
+};
 
 struct row {
     uint8_t name[CR_HASH_BYTES];
@@ -63,26 +67,56 @@ static void load_cache(struct search *s)
     s->rows_count = count;
 }
 
+static const struct row *find_row(const struct search *s, const struct cr_hash *name)
+{
+    if (s->rows_count == 0) return NULL;
+    return bsearch(name->bytes, s->rows, s->rows_count, sizeof *s->rows, compare_names);
+}
+
+static void add_row(const struct search *s, const struct cr_hash *name)
+{
+    struct row row;
+    if (s->rows_count == ROWS_MAX) return;
+    memcpy(row.name, name->bytes, sizeof row.name);
+    memcpy(row.client_id, s->file.tx.client_id, sizeof row.client_id);
+    memcpy(row.check, check_of(&row).bytes, sizeof row.check);
+    (void)!write(s->fd, &row, sizeof row); /* else the next search reads the file again */
+}
+
+/* Only with `once` does a name always stand for the same client id. So the row of another file is
+ * named after its present version. False: the file is new, and will probably go soon. */
+static bool name_version(const struct search *s, const char *name, struct cr_hash *out)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct stat status;
+    struct cr_hasher hasher;
+    if (!cr_path_join(path, s->folder, name) || stat(path, &status) != 0) return false;
+    cr_hasher_init(&hasher);
+    cr_hasher_add(&hasher, name, strlen(name));
+    cr_hasher_add_le(&hasher, (uint64_t)status.st_mtim.tv_sec, 8);
+    cr_hasher_add_le(&hasher, (uint64_t)status.st_ctim.tv_sec, 8);
+    cr_hasher_add_le(&hasher, (uint64_t)status.st_ctim.tv_nsec, 8);
+    *out = cr_hasher_end(&hasher);
+    return status.st_mtim.tv_sec < time(NULL) - ABANDONED_SECONDS;
+}
+
 static enum cr_err compare_file(struct search *s, const char *name)
 {
     const struct cr_tx *own = s->tx, *its = &s->file.tx;
-    struct row row;
-    if (cr_hex_decode(name, strlen(name), row.name, sizeof row.name) != CR_OK)
+    struct cr_hash plain, version;
+    if (cr_hex_decode(name, strlen(name), plain.bytes, CR_HASH_BYTES) != CR_OK)
         return CR_ERR_NOT_FOUND;
-    const struct row *known =
-        s->rows_count > 0 ? bsearch(&row, s->rows, s->rows_count, sizeof row, compare_names) : NULL;
+    const struct row *known = find_row(s, &plain);
+    const bool has_version = known == NULL && name_version(s, name, &version);
+    if (has_version) known = find_row(s, &version);
     if (known != NULL && memcmp(known->client_id, own->client_id, sizeof own->client_id) != 0)
         return CR_ERR_NOT_FOUND;
 
     const enum cr_err err = cr_pending_look(s->folder, name, &s->file);
     cr_pending_close(&s->file);
     if (err != CR_OK) return err;
-    /* Only with `once` does a name always stand for the same client id. */
-    if (known == NULL && s->file.once && s->rows_count < ROWS_MAX) {
-        memcpy(row.client_id, its->client_id, sizeof row.client_id);
-        memcpy(row.check, check_of(&row).bytes, sizeof row.check);
-        (void)!write(s->fd, &row, sizeof row); /* else the next search reads the file again */
-    }
+    if (known == NULL && (s->file.once || has_version))
+        add_row(s, s->file.once ? &plain : &version);
     const bool is_same = memcmp(its->client_id, own->client_id, sizeof own->client_id) == 0 &&
                          memcmp(its->chain, own->chain, sizeof own->chain) == 0 &&
                          cr_hash_equal(&its->account, &own->account);

@@ -150,11 +150,30 @@ static void unfinished_files_of_killed_commands_are_removed(void **state)
     const int fd = open(written, O_WRONLY | O_CREAT | O_EXCL, 0600);
     assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
     assert_int_equal(close(open(left, O_WRONLY | O_CREAT | O_EXCL, 0600)), 0);
-    cr_pending_sweep(folder);
+    cr_pending_sweep(folder, 1);
     assert_int_equal(access(left, F_OK), -1);
     assert_int_equal(access(written, F_OK), 0);
     assert_int_equal(unlink(written), 0);
     assert_int_equal(close(fd), 0);
+}
+
+static void a_large_folder_is_seldom_read_whole(void **state)
+{
+    enum { FILES = 1000 };
+    static char paths[FILES][CR_PATH_BYTES_MAX];
+    uint32_t left = 0;
+    (void)state;
+    for (uint32_t i = 0; i < FILES; i++) {
+        snprintf(paths[i], sizeof paths[i], "%s/.creto-pending.%06u", folder, i);
+        assert_int_equal(close(open(paths[i], O_WRONLY | O_CREAT | O_EXCL, 0600)), 0);
+    }
+    cr_pending_sweep(folder, 1);
+    for (uint32_t i = 0; i < FILES; i++)
+        left += access(paths[i], F_OK) == 0;
+    assert_in_range(left, FILES / 2, FILES - 1);
+    cr_pending_sweep(folder, 0);
+    for (uint32_t i = 0; i < FILES; i++)
+        assert_int_equal(access(paths[i], F_OK), -1);
 }
 
 static void files_of_the_user_stay(void **state)
@@ -165,7 +184,7 @@ static void files_of_the_user_stay(void **state)
     for (size_t i = 0; i < CR_COUNT_OF(names); i++) {
         assert_true(cr_path_join(path, folder, names[i]));
         assert_int_equal(close(open(path, O_WRONLY | O_CREAT | O_EXCL, 0600)), 0);
-        cr_pending_sweep(folder);
+        cr_pending_sweep(folder, 1);
         assert_int_equal(unlink(path), 0);
     }
 }
@@ -191,7 +210,7 @@ int mkostemp(char *path, int flags)
 {
     const int fd = mkstemp(path);
     (void)flags;
-    if (steals) cr_pending_sweep(folder);
+    if (steals) cr_pending_sweep(folder, 1);
     steals = false;
     return fd;
 }
@@ -285,6 +304,31 @@ static void a_used_id_is_found_whatever_the_cache_says(void **state)
     assert_int_equal(unlink(path), 0);
 }
 
+/* Set up: a file without `once`. Must hold: it gets one row when it is old, and that row does not
+ * count for another version of the file. */
+static void an_abandoned_file_is_read_once(void **state)
+{
+    char path[CR_PATH_BYTES_MAX];
+    const struct cr_tx another = {.client_id = {1}};
+    (void)state;
+    create(false);
+    assert_int_equal(find_same_id("", another), CR_ERR_NOT_FOUND);
+    assert_true(cr_path_join(path, folder, CR_PENDING_IDS_FILE));
+    const int cache = open(path, O_RDONLY);
+    assert_int_equal(lseek(cache, 0, SEEK_END), 0);
+    assert_int_equal(futimens(pending.fd, (struct timespec[2]){[1].tv_sec = 1000}), 0);
+    assert_int_equal(find_same_id("", another), CR_ERR_NOT_FOUND);
+    assert_int_equal(find_same_id("", (struct cr_tx){0}), CR_OK);
+    assert_int_equal(lseek(cache, 0, SEEK_END), 64);
+    assert_int_equal(ftruncate(pending.fd, 10), 0);
+    assert_int_equal(futimens(pending.fd, (struct timespec[2]){[1].tv_sec = 2000}), 0);
+    assert_int_equal(find_same_id("", another), CR_ERR_CORRUPT);
+    assert_int_equal(cr_pending_remove(&pending), CR_OK);
+    cr_pending_close(&pending);
+    assert_int_equal(close(cache), 0);
+    assert_int_equal(unlink(path), 0);
+}
+
 static int make_folder(void **state)
 {
     (void)state;
@@ -305,12 +349,14 @@ int main(void)
         cmocka_unit_test(outcomes_of_transactions_with_an_id_are_kept),
         cmocka_unit_test(damaged_files_are_not_treated_as_missing),
         cmocka_unit_test(unfinished_files_of_killed_commands_are_removed),
+        cmocka_unit_test(a_large_folder_is_seldom_read_whole),
         cmocka_unit_test(files_of_the_user_stay),
         cmocka_unit_test(a_locked_file_is_open_for_writing),
         cmocka_unit_test(removed_new_file_is_made_again),
         cmocka_unit_test(refused_payments_are_kept),
         cmocka_unit_test(only_a_lifetime_above_the_limit_is_too_long),
         cmocka_unit_test(a_used_id_is_found_whatever_the_cache_says),
+        cmocka_unit_test(an_abandoned_file_is_read_once),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

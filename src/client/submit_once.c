@@ -79,8 +79,7 @@ static enum cr_err name_entry(struct run *r)
     memcpy(r->fields.client_id, hash.bytes, sizeof r->fields.client_id);
     cr_pending_name(&r->fields, key, no_operations, r->name);
     json_decref(no_operations);
-    /* A sweep lists the whole folder, so only one key in 256 makes one. */
-    if (hash.bytes[0] == 0) cr_pending_sweep(r->request->folder);
+    cr_pending_sweep(r->request->folder, hash.bytes[0]);
     return CR_OK;
 }
 

@@ -37,7 +37,7 @@ int cr_submit_find_folder(struct cr_submit *s)
     s->folder = folder;
     s->keeps = err == CR_OK && access(folder, R_OK | W_OK | X_OK) == 0;
     if (s->keeps) {
-        cr_pending_sweep(folder);
+        cr_pending_sweep(folder, (uint8_t)cr_now_us());
         return CR_EXIT_OK;
     }
     return cannot_keep(s, cr_cli_reason(err == CR_OK ? CR_ERR_IO : err));

@@ -58,6 +58,7 @@ must 'and pays with it' wait_until 30 eval \
     '"$creto" transfer "$owner" 0.05 --key next.key --account "$shop" &>/dev/null'
 must 'a commission' works as_owner commission node0 "$client" --share-bps 5000
 must 'the stake comes back' wait_until 60 eval 'as_owner withdraw node0 &>/dev/null || ! sleep 0.5'
+check 'nobody is left waiting for more' fails_with 1 'nothing is unbonding' as_owner withdraw node0
 must 'the commission is earned' wait_until 30 eval \
     '"$creto" validator show node0 --json | jq -e ".commission.pending > 0" >/dev/null'
 must 'rewards are claimed' works as_owner claim node0

@@ -116,9 +116,11 @@ static int tell_money(const struct cr_tx_outcome *outcome, int code)
     int ignored;
     const json_t *after =
         answer != NULL ? cr_cli_find_validator(answer, wanted.name, &ignored) : NULL;
-    if (after != NULL && too_early)
+    if (after != NULL && too_early) {
         cr_cli_print_bonds(after);
-    else if (after != NULL) {
+        if (cr_client_number(after, "unbonding") == 0 && cr_client_number(after, "leaving") == 0)
+            puts("            nothing is unbonding, so waiting does not help");
+    } else if (after != NULL) {
         print_moved(outcome,
                     same_epoch ? cr_cli_find_validator(wanted.before, wanted.name, &ignored) : NULL,
                     after);

@@ -45,8 +45,10 @@ check 'or by default' equal "$(open_joining)" 0
 
 localnet down && rm -r node? genesis.json localnet.json client.key
 echo 5000 >free-mib # with so little space the node puts off writing its history
-LD_PRELOAD=$(inject_library) INJECT_FOLDER=$home CRETO_NODE_ACCEPT_PROTOCOL=2 must 'a network of protocol 1 comes up' \
-    up 1 --protocol 1 --epoch-rounds 100 --set tx_ttl_max=10000
+must 'a network of protocol 1 comes up' up 1 --protocol 1 --epoch-rounds 100 --set tx_ttl_max=10000
+unproven=$(put 0 unproven 1 | jq -r .id)
+localnet down
+LD_PRELOAD=$(inject_library) INJECT_FOLDER=$home CRETO_NODE_ACCEPT_PROTOCOL=2 must 'it starts again' start_network 1
 must 'it shows protocol 2' await /v1/protocol '^\{[^{]*"protocol":2[,}]'
 check 'and takes its operations' equal "$(result_of 9000 '{"op":"check","key":"a","absent":true}')" ok
 check 'and gives receipts' works at put a 1 --receipt a.r
@@ -55,3 +57,5 @@ must 'transactions shall live longer' works at settings set tx_ttl_max=60000
 must 'it shows that' await_setting tx_ttl_max 60000
 check 'and takes such a transaction' equal "$(result_of 50000 '{"op":"put","key":"b","value":"1"}')" ok
 check 'the epoch before still has receipts' works at tx receipt "$early" --out early.r
+check 'but protocol 1 has none' \
+    equal "$(curl --silent "$(url 0)/v1/transactions/$unproven/receipt" | jq '.type | endswith("no-proof")')" true

@@ -304,7 +304,12 @@ enum cr_err cr_leaves_find(struct cr_leaves *leaves, struct cr_place place, stru
     struct piece piece;
     if (describe_piece(leaves, place.commit, &range, &piece) == CR_OK && !piece.has_leaves)
         return CR_ERR_PROTOCOL;
-    return find_one(leaves, (struct goal){UINT64_MAX, place}, before, out);
+    const enum cr_err err = find_one(leaves, (struct goal){UINT64_MAX, place}, before, out);
+    if (err != CR_ERR_NOT_FOUND) return err;
+    /* The commits of protocol 1 may not be in a piece yet. */
+    const uint32_t protocol = read_protocol(leaves, place.commit);
+    const bool has_no_leaves = protocol != 0 && !cr_protocol_has(protocol, CR_FEATURE_SUMMARIES);
+    return has_no_leaves ? CR_ERR_PROTOCOL : err;
 }
 
 enum cr_err cr_leaves_at(struct cr_leaves *leaves, uint64_t index, struct cr_tlog *before,

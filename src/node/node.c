@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -160,6 +159,7 @@ static void watch_evidence(struct cr_node *node)
 static void do_periodic_chores(struct cr_node *node)
 {
     const struct cr_host_view *view = node->view;
+    cr_heap_tend(&node->heap, node->now_us, cr_clock_us(CLOCK_PROCESS_CPUTIME_ID));
     cr_node_watch_space(node);
     cr_monitor_update(node);
     watch_evidence(node);
@@ -422,15 +422,6 @@ static void check_memory(const struct cr_config *config)
               "bytes=%" PRIu64 " budget_bytes=%" PRIu64 " text=\"%s\"", bytes, budget, advice);
 }
 
-/* By default, glibc returns the memory of large vertices to the kernel, which clears it again for
- * the next round. Each arena keeps its own, so a small machine has few of them. */
-static void keep_freed_memory(void)
-{
-    if (cr_machine_is_small()) (void)mallopt(M_ARENA_MAX, 2);
-    (void)mallopt(M_MMAP_THRESHOLD, 2 * CR_FRAME_BYTES_MAX);
-    (void)mallopt(M_TRIM_THRESHOLD, 8 * CR_FRAME_BYTES_MAX);
-}
-
 static int run(const struct cr_config *config, bool has_new_data)
 {
     int code = CR_EXIT_OK;
@@ -447,7 +438,7 @@ static int run(const struct cr_config *config, bool has_new_data)
 int cr_node_run(const struct cr_config *config)
 {
     set_signals();
-    keep_freed_memory();
+    cr_heap_prepare();
     cr_report_level(config->log_level);
     const bool is_confined = config->sandbox && !config->core_dumps;
     /* Without its keys the start fails, and the home may be a bare mount point. */

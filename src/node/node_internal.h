@@ -35,6 +35,7 @@
 #include "node/upkeep/scrubber.h"
 #include "node/upkeep/shortage.h"
 #include "node/upkeep/space.h"
+#include "os/heap.h"
 #include "os/report.h"
 #include "store/keys/guard.h"
 #include "store/state/snapshot.h"
@@ -208,8 +209,9 @@ struct cr_node {
     size_t core_bytes;
     struct cr_recorder *recorder; /* NULL: off */
     struct cr_node_decoded decoded;
-    uint32_t last_round;  /* that the stored transactions need to be committed; 0: there are none */
-    uint64_t chores_us;   /* when the work is due that nobody waits for */
+    uint32_t last_round; /* that the stored transactions need to be committed; 0: there are none */
+    uint64_t chores_us;  /* when the work is due that nobody waits for */
+    struct cr_heap heap;
     bool index_is_behind; /* its builder has not been told of the last execution */
 
     int wake_fd, signal_fd;

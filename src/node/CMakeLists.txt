@@ -20,7 +20,7 @@ cr_layer(node
         upkeep/historian.c upkeep/pruner.c
         upkeep/summarist.c upkeep/recorder.c upkeep/scrubber.c
         upkeep/shortage.c upkeep/space.c upkeep/watch_space.c
-    TESTS epoch_state_test.c evidence_reporter_test.c files_test.c host_io_test.c limits_doc_test.c
+    TESTS epoch_state_test.c evidence_reporter_test.c files_test.c frames_test.c host_io_test.c limits_doc_test.c
         lists_test.c open_state_test.c pruned_test.c sandbox_test.c signaller_test.c state_sync_test.c
         statement_test.c trusted_epoch_test.c written_test.c
         metrics/meter_test.c metrics/metric_table_golden_test.c metrics/metrics_text_test.c
@@ -33,6 +33,10 @@ cr_layer(node
     USES base crypto wasm crypto_ossl wire dag consensus ledger peer core host os json store net verify config audit api
     LIBS cr_dep_jansson cr_dep_seccomp)
 target_compile_definitions(limits_doc_test PRIVATE CR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+# frames_test is the workers, the executor and the host.
+target_link_options(frames_test PRIVATE
+    LINKER:--wrap=cr_verify_done,--wrap=cr_verify_release,--wrap=cr_verify_clients
+    LINKER:--wrap=cr_node_has_room,--wrap=cr_host_on_verified,--wrap=cr_executor_admit_early_verify)
 # host_io_test is the network.
 target_link_options(host_io_test PRIVATE LINKER:--wrap=cr_net_send,--wrap=cr_net_peer_stats)
 # peer_address_test is the resolver.

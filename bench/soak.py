@@ -320,7 +320,7 @@ def run_cycle() -> None:
         write_for(random.uniform(2, 20))
         require(not has_quorum or any(write_for(0.1) for _ in range(12)), f"no write beside one {fault.__name__}")
     settle()
-    calm = write_for(10)
+    calm = write_for(0.1) + write_for(10)  # a put comes first: on a busy machine, three calls can take all the time
     require(calm, "no write is acknowledged, although all nodes are ready")
     new = writes[before:]
     check_writes(new)

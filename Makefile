@@ -39,6 +39,7 @@ test-last-release: ## run the last release's tests of commands and libraries on 
 	@tools/deps --check
 	@tools/python
 	@tools/build release
+	@$(MAKE) -s -C contracts bridges
 	@tests/last_release/run $(ARGS)
 
 test-ops: ## packages, image, deployments, alerts, upgrades; slow, and needs root

@@ -29,7 +29,8 @@ enum { CR_PROTOCOL_NEWEST = CR_PROTOCOL_4 };
     X(LIVE_SEATS)     /* a seat gets votes only after a sign of life */                        \
     X(LOADED_MODULES) /* budgets pay for a module only if nodes may have to load it */         \
     X(CONTRACT_FACTS) /* contracts learn the kind of an id, and the time in pauses */          \
-    X(EXACT_WRITERS)  /* a PUT in the commit of a GIVE always changes the writer */
+    X(EXACT_WRITERS)  /* a PUT in the commit of a GIVE always changes the writer */            \
+    X(PAID_DEBTS)     /* what no budget can save pays the debts of seats */
 
 #define CR_FEATURE_ENUM(name) CR_FEATURE_##name,
 enum cr_feature { CR_FEATURES(CR_FEATURE_ENUM) CR_FEATURES_COUNT };

@@ -4,6 +4,7 @@
 #include "ledger/epochs/validators.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/named_entry.h"
+#include "wire/features.h"
 
 enum { OVERDRAFT_MAX = CR_FUEL_MAX + CR_TX_BYTES_MAX * CR_FUEL_PER_STORED_BYTE };
 
@@ -131,7 +132,8 @@ static void pay_debts(struct cr_budgets *budgets, uint64_t unused)
     }
 }
 
-static void share(struct cr_budgets *budgets, const struct cr_entry_committee *votes, uint64_t fuel)
+static void share(const struct cr_context *context, struct cr_budgets *budgets,
+                  const struct cr_entry_committee *votes, uint64_t fuel)
 {
     uint64_t total = 0, left = fuel;
     for (uint32_t seat = 0; seat < votes->count; seat++)
@@ -141,7 +143,8 @@ static void share(struct cr_budgets *budgets, const struct cr_entry_committee *v
         left -= part - fill(&budgets->seats[seat], part);
     }
     const uint64_t unused = fill(&budgets->pool, left);
-    if (budgets->kind == CR_BUDGET_READS) pay_debts(budgets, unused);
+    if (cr_protocol_has((uint32_t)context->settings->rules, CR_FEATURE_PAID_DEBTS))
+        pay_debts(budgets, unused);
 }
 
 static uint64_t rate_of(const struct cr_settings *settings, enum cr_budget_kind kind)
@@ -160,7 +163,7 @@ static void refill(const struct cr_context *context, struct cr_budgets *budgets)
         cr_max(context->now_ms * 1000, budgets->clock_us + commits * settings->round_delay_us);
     struct cr_entry_committee votes __attribute__((uninitialized));
     if (cr_validators_stakes(context->genesis, context->state, context->epoch->number, &votes))
-        share(budgets, &votes, fuel_between(budgets->clock_us, now_us, rate));
+        share(context, budgets, &votes, fuel_between(budgets->clock_us, now_us, rate));
     budgets->clock_us = now_us;
     budgets->commit = context->commit_index;
 }
@@ -213,7 +216,7 @@ uint64_t cr_budgets_wait_us(const struct cr_context *context, uint32_t seat)
     while (enough - too_little > 1) {
         const uint64_t fuel = (too_little + enough) / 2;
         struct cr_budgets later = now;
-        share(&later, &votes, fuel);
+        share(context, &later, &votes, fuel);
         *(cr_budgets_available(&later, seat) > 0 ? &enough : &too_little) = fuel;
     }
     return enough * 1000000 / per_second;

@@ -146,6 +146,40 @@ static void commits_refill_budgets_without_time(void **unused)
     world_close(world);
 }
 
+/* A call with a module takes more than the pool holds, and the seat has almost no share. Returns
+ * how many of twenty such transactions run, one each second. */
+static uint32_t overdraw_small_seat(uint32_t protocol)
+{
+    enum { SMALL = 3 };
+    static const uint8_t junk[CR_MODULE_BYTES_MAX];
+    const struct cr_op code = {.type = CR_OP_CODE, .value = junk, .value_bytes = sizeof junk};
+    struct world *world = contracts_world_new();
+    uint32_t ran = 0;
+    world->genesis.protocol = world->host.newest_protocol = protocol;
+    world->genesis.params.epoch_ms = CR_DAY_MS; /* it caps the ledger time */
+    for (uint32_t seat = 0; seat < world->genesis.validators_count; seat++)
+        world->genesis.validators[seat].stake = seat == SMALL ? 1 : 100000;
+    cr_ledger_start_genesis(world->ledger);
+    const struct cr_op call = op_burn(deploy_puppet(world), CR_FUEL_MAX);
+    world->author = SMALL;
+    for (uint32_t turn = 0; turn < 20; turn++) {
+        world->waited_ms += 1000;
+        tx_begin(world, CALLER, 0);
+        cr_tx_add(&world->builder, &call);
+        cr_tx_add(&world->builder, &code);
+        ran += tx_run(world) != CR_RESULT_OVER_FUEL;
+    }
+    world_close(world);
+    return ran;
+}
+
+static void fuel_that_nobody_can_save_pays_debts(void **unused)
+{
+    (void)unused;
+    assert_in_range(overdraw_small_seat(CR_PROTOCOL_3), 10, 11);
+    assert_int_equal(overdraw_small_seat(CR_PROTOCOL_4), 20);
+}
+
 /* The other seats are full, so all of the refill helps. */
 static void a_seat_knows_when_it_can_go_on(void **unused)
 {
@@ -241,6 +275,7 @@ int main(void)
         cmocka_unit_test(stored_code_and_closing_commits_are_limited),
         cmocka_unit_test(a_pause_stops_contracts_and_not_its_own_end),
         cmocka_unit_test(commits_refill_budgets_without_time),
+        cmocka_unit_test(fuel_that_nobody_can_save_pays_debts),
         cmocka_unit_test(a_seat_knows_when_it_can_go_on),
         cmocka_unit_test(declared_fuel_counts_for_quota_and_fee_at_any_depth),
         cmocka_unit_test(a_node_sees_the_fuel_behind_an_approval),

@@ -40,7 +40,8 @@ cr_layer(cli
         table/header.c table/names.c table/short_rows.c
         table/read_json.c table/rows.c table/send.c table/source.c table/write_csv.c
         table/edit.c table/merge.c table/saved.c table/saved_import.c table/show.c table/spelling.c
-        tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c tx/tx.c tx/tx_pending.c
+        tx/group_path.c tx/interrupt.c tx/possession.c tx/proposing.c tx/record.c tx/trial.c
+        tx/tx.c tx/tx_pending.c
         tx/dry_run.c tx/file.c tx/offline.c tx/once.c tx/result.c tx/tx_report.c
         tx/submit_actions.c tx/submit_entry.c tx/submit_send.c tx/submit_sign.c
         validator/member_count.c

@@ -269,15 +269,9 @@ static int explain_late_approval(const struct cr_tx_outcome *outcome, int code)
 /* The member may have approved again since the interrupted run whose withdrawal was reported. */
 static int check_withdrawn(const struct cr_tx_outcome *outcome)
 {
-    char member[2 * CR_HASH_BYTES + 1];
     json_t *proposal = NULL;
-    bool has_approved = false;
     const int code = read_proposal(outcome->urls, approved, &proposal);
-    const json_t *approvals = json_object_get(proposal, "approvals");
-    cr_hex_encode(outcome->sender->bytes, CR_HASH_BYTES, member);
-    for (size_t i = 0; i < json_array_size(approvals); i++)
-        has_approved |=
-            strcmp(cr_client_text(json_array_get(approvals, i), "account"), member) == 0;
+    const bool has_approved = cr_proposal_has_approval(proposal, outcome->sender);
     json_decref(proposal);
     if (!has_approved) return code;
     return cr_cli_fail(CR_EXIT_CONFLICT,

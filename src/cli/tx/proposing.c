@@ -8,8 +8,7 @@
 #include "json/members.h"
 
 enum {
-    ROLES_MAX = 3,    /* that may send one operation */
-    GROUPS_MAX = 256, /* that one search asks for */
+    ROLES_MAX = 3, /* that may send one operation */
     PATH_BYTES = 32 + 2 * CR_HASH_BYTES,
 };
 
@@ -83,12 +82,18 @@ static const struct right *right_of(const json_t *op)
     return NULL;
 }
 
+/* NULL: there are not so many. */
+static const json_t *operation_at(const struct cr_tx_file *file, size_t index)
+{
+    if (json_is_array(file->operations)) return json_array_get(file->operations, index);
+    return index == 0 ? file->operations : NULL;
+}
+
 /* Of the first operation that not every account may send, which is *op. NULL: there is none. */
 static const struct right *find_right(const struct cr_tx_file *file, const json_t **op)
 {
-    const bool many = json_is_array(file->operations);
-    for (size_t i = 0; i < (many ? json_array_size(file->operations) : 1); i++) {
-        *op = many ? json_array_get(file->operations, i) : file->operations;
+    for (size_t i = 0; operation_at(file, i) != NULL; i++) {
+        *op = operation_at(file, i);
         if (right_of(*op) != NULL) return right_of(*op);
     }
     return NULL;
@@ -170,121 +175,92 @@ static int find_holder(struct cr_urls *urls, enum role role, const json_t *op, s
 
 /* ---- paths through groups ---- */
 
-/* A breadth-first search, so it finds a shortest path. */
-struct search {
-    uint32_t count;
-    struct cr_group_path paths[GROUPS_MAX]; /* from the top to each group that was met */
-};
-
-static void add_subgroup(struct search *search, const struct cr_group_path *path,
-                         const struct cr_hash *group)
+/* Only the decider's choice of an owner is final, and a thief can make any group the owner. So the
+ * owner's role is not preferred for that. */
+static bool names_owner(const json_t *op)
 {
-    if (path->count == CR_EXECUTIONS_MAX || search->count == GROUPS_MAX) return;
-    for (uint32_t i = 0; i < search->count; i++)
-        if (cr_hash_equal(&search->paths[i].groups[search->paths[i].count - 1], group)) return;
-    struct cr_group_path *longer = &search->paths[search->count++];
-    *longer = *path;
-    longer->groups[longer->count++] = *group;
+    return strcmp(cr_client_text(op, "op"), "profile") == 0 && json_object_get(op, "owner") != NULL;
 }
 
-/* Whether `account` is a member. The other members that are groups are searched later. */
-static bool visit_group(struct search *search, const struct cr_group_path *path,
-                        const json_t *group, const struct cr_hash *account)
-{
-    const json_t *members = json_object_get(group, "members");
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        const struct cr_hash id = id_of(member, "account");
-        if (cr_hash_equal(&id, account)) return true;
-        if (json_is_true(json_object_get(member, "is_group"))) add_subgroup(search, path, &id);
-    }
-    return false;
-}
-
-/* Where a time ends a proposal, no number of commits shall end it earlier. */
-static uint64_t commits_of_proposal(const json_t *group)
-{
-    const bool is_timed = json_object_get(group, "proposal_ttl_ms") != NULL;
-    return is_timed ? UINT64_C(1) << 40 : cr_client_number(group, "proposal_ttl_max");
-}
-
-/* From `top` down to a group of which `account` is a member. Empty: there is no such path. */
-static int search_groups(struct cr_urls *urls, const struct cr_hash *top,
-                         const struct cr_hash *account, struct cr_group_path *out)
-{
-    static struct search search;
-    int code = CR_EXIT_OK;
-    *out = (struct cr_group_path){0};
-    search.count = 0;
-    if (!cr_hash_is_zero(top)) add_subgroup(&search, out, top);
-    for (uint32_t i = 0; i < search.count && out->count == 0 && code == CR_EXIT_OK; i++) {
-        const struct cr_group_path *path = &search.paths[i];
-        char text[PATH_BYTES];
-        json_t *group;
-        code =
-            cr_cli_look_up(urls, path_of("accounts", &path->groups[path->count - 1], text), &group);
-        if (visit_group(&search, path, group, account)) {
-            *out = *path;
-            out->proposal_ttl_max = commits_of_proposal(group);
-        }
-        json_decref(group);
-    }
-    return code;
-}
-
-/* From an account that may send the operations down to a group of which `actor` is a member. Empty:
- * the actor sends them itself. */
-static int find_upper_path(struct cr_urls *urls, const struct cr_path_query *query,
-                           const struct cr_hash *actor, struct cr_group_path *out)
+/* Extends the path up to an account that may send the operations, if there is a way. */
+static int add_upper_groups(struct cr_urls *urls, const struct cr_path_query *query,
+                            struct cr_group_path *path)
 {
     const json_t *op = NULL;
     const struct right *right =
         cr_hash_is_zero(&query->from) ? find_right(&query->file, &op) : NULL;
+    const struct cr_hash actor = path->count > 0 ? path->groups[0] : query->signer;
     struct cr_hash holders[ROLES_MAX] = {query->from};
+    struct cr_group_paths found = {0};
     int code = CR_EXIT_OK;
-    *out = (struct cr_group_path){0};
     for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
         if (right != NULL) code = find_holder(urls, right->roles[i], op, &holders[i]);
-        if (cr_hash_equal(&holders[i], actor)) return code;
+        if (cr_hash_equal(&holders[i], &actor)) return code;
     }
-    for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK && out->count == 0; i++)
-        code = search_groups(urls, &holders[i], actor, out);
-    if (out->count > 0 && right != NULL && right->roles[0] == APPROVER)
-        memmove(out->groups, out->groups + 1, --out->count * sizeof out->groups[0]);
-    if (code == CR_EXIT_OK && out->count > 0 && right != NULL &&
+    for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
+        const struct cr_hash *searched = i > 0 ? &holders[i - 1] : NULL;
+        code = cr_group_paths_search(urls, &holders[i], &actor, searched, &found);
+        if (found.count > 0 && !names_owner(op)) break;
+    }
+    if (code != CR_EXIT_OK) return code;
+    for (uint32_t i = 0; i < found.count && right != NULL && right->roles[0] == APPROVER; i++) {
+        struct cr_group_path *one = &found.list[i];
+        memmove(one->groups, one->groups + 1, --one->count * sizeof one->groups[0]);
+    }
+    code = cr_group_path_extend(urls, &found, &(struct cr_group_path){0}, path);
+    if (code == CR_EXIT_OK && found.list[0].count > 0 && right != NULL &&
         could_be_misled(&query->file, right))
-        return refuse_to_guess(&out->groups[0]);
+        return refuse_to_guess(&path->groups[0]);
     return code;
 }
 
-static int refuse_stranger(const struct cr_path_query *query)
+static int refuse_stranger(const struct cr_hash *account, const struct cr_hash *as)
 {
-    char signer[2 * CR_HASH_BYTES + 1], group[2 * CR_HASH_BYTES + 1];
-    cr_hex_encode(query->signer.bytes, CR_HASH_BYTES, signer);
-    cr_hex_encode(query->as.bytes, CR_HASH_BYTES, group);
+    char member[2 * CR_HASH_BYTES + 1], group[2 * CR_HASH_BYTES + 1];
+    cr_hex_encode(account->bytes, CR_HASH_BYTES, member);
+    cr_hex_encode(as->bytes, CR_HASH_BYTES, group);
     return cr_cli_fail(CR_EXIT_FAILED,
                        "--as: not a group of which %s is a member; nothing was sent. See: %s "
                        "account show %s",
-                       signer, cr_shell_program(), group);
+                       member, cr_shell_program(), group);
+}
+
+/* From the signer up through the groups of --as. */
+static int add_named_groups(struct cr_urls *urls, const struct cr_path_query *query,
+                            struct cr_group_path *path)
+{
+    struct cr_group_path above = query->as;
+    int code = CR_EXIT_OK;
+    while (above.count > 0 && code == CR_EXIT_OK) {
+        const struct cr_hash *group = &above.groups[--above.count];
+        const struct cr_hash *member = path->count > 0 ? &path->groups[0] : &query->signer;
+        struct cr_group_paths found = {0};
+        code = cr_group_paths_search(urls, group, member, NULL, &found);
+        if (code == CR_EXIT_OK && found.count == 0) code = refuse_stranger(member, group);
+        if (code == CR_EXIT_OK) code = cr_group_path_extend(urls, &found, &above, path);
+    }
+    return code;
+}
+
+static bool is_withdrawal(const json_t *op)
+{
+    return json_is_true(json_object_get(op, "withdraw"));
 }
 
 int cr_proposing_find_path(struct cr_urls *urls, const struct cr_path_query *query,
                            struct cr_group_path *out)
 {
-    struct cr_group_path lower;
     *out = (struct cr_group_path){0};
-    if (cr_hash_equal(&query->as, &query->signer)) return CR_EXIT_OK;
-    int code = search_groups(urls, &query->as, &query->signer, &lower);
-    if (code != CR_EXIT_OK) return code;
-    if (lower.count == 0 && !cr_hash_is_zero(&query->as)) return refuse_stranger(query);
-    code = find_upper_path(urls, query, lower.count > 0 ? &query->as : &query->signer, out);
-    if (code != CR_EXIT_OK || lower.count == 0) return code;
-    if (out->count + lower.count > CR_EXECUTIONS_MAX)
-        return cr_cli_fail(CR_EXIT_USAGE, "--as: more than %d nested groups", CR_EXECUTIONS_MAX);
-    memcpy(out->groups + out->count, lower.groups, lower.count * sizeof lower.groups[0]);
-    out->count += lower.count;
-    out->proposal_ttl_max = lower.proposal_ttl_max;
-    return CR_EXIT_OK;
+    if (query->as.count == 1 && cr_hash_equal(&query->as.groups[0], &query->signer))
+        return CR_EXIT_OK;
+    int code = add_named_groups(urls, query, out);
+    if (code == CR_EXIT_OK) code = add_upper_groups(urls, query, out);
+    for (size_t i = 0; code == CR_EXIT_OK && operation_at(&query->file, i) != NULL; i++) {
+        const json_t *op = operation_at(&query->file, i);
+        const char *id = cr_client_text(op, "proposal");
+        if (is_withdrawal(op)) code = cr_group_path_check_withdrawal(urls, out, &query->signer, id);
+    }
+    return code;
 }
 
 /* ---- the transaction ---- */
@@ -385,19 +361,24 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
     json_t *proposal = fetch_proposal(tx, &id);
     for (uint32_t i = 1; i < CR_EXECUTIONS_MAX; i++) {
         struct cr_read results;
-        const struct cr_hash approved =
-            id_of(json_array_get(json_object_get(proposal, "operations"), 0), "proposal");
-        if (cr_hash_is_zero(&approved) ||
+        const json_t *operations = json_object_get(proposal, "operations");
+        const json_t *first = json_array_get(operations, 0);
+        const struct cr_hash approved = id_of(first, "proposal");
+        if (json_array_size(operations) != 1 || cr_hash_is_zero(&approved) ||
             strcmp(cr_client_text(proposal, "state"), "executed") != 0)
             break;
         const bool is_known = cr_proposing_read_results(proposal, NULL, &results);
         const bool has_failed = cr_client_count_failed(results.json) > 0;
         cr_read_free(&results);
         if (has_failed) break; /* independent operations can fail in an executed proposal */
+        json_t *next = is_known ? fetch_proposal(tx, &approved) : bare_proposal(&id, NULL);
+        if (is_withdrawal(first) && strcmp(cr_client_text(next, "state"), "gone") == 0) {
+            json_decref(next); /* as it was meant to be */
+            break;
+        }
         json_decref(proposal);
-        if (!is_known) return bare_proposal(&id, NULL);
         id = approved;
-        proposal = fetch_proposal(tx, &id);
+        proposal = next;
     }
     return proposal;
 }
@@ -410,14 +391,4 @@ bool cr_proposing_waits_for_fuel(const json_t *proposal)
         needs_fuel |= strcmp(cr_client_text(json_array_get(operations, i), "op"), "code") == 0;
     return needs_fuel && strcmp(cr_client_text(proposal, "state"), "open") == 0 &&
            cr_client_number(proposal, "weight") >= cr_client_number(proposal, "threshold");
-}
-
-bool cr_proposing_has_approved(const json_t *proposal, const struct cr_hash *account)
-{
-    const json_t *approvals = json_object_get(proposal, "approvals");
-    for (size_t i = 0; i < json_array_size(approvals); i++) {
-        const struct cr_hash approver = id_of(json_array_get(approvals, i), "account");
-        if (cr_hash_equal(&approver, account)) return true;
-    }
-    return false;
 }

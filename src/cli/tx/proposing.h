@@ -4,23 +4,14 @@
 #ifndef CR_CLI_TX_PROPOSING_H
 #define CR_CLI_TX_PROPOSING_H
 
-#include "cli/requests.h"
-#include "ledger/governance/approvals.h"
+#include "cli/tx/group_path.h"
 #include "json/tx_file.h"
-
-/* The operations come from the first group. Each further one is a member of the one before it, and
- * the signer is a member of the last. Without groups they come from the signer. */
-struct cr_group_path {
-    uint32_t count;
-    struct cr_hash groups[CR_EXECUTIONS_MAX];
-    uint64_t proposal_ttl_max;
-};
 
 struct cr_path_query {
     struct cr_tx_file file;
     struct cr_hash signer;
-    struct cr_hash as;   /* the signer acts as this group; zero: as itself */
-    struct cr_hash from; /* the operations must come from this account; zero: ask the network */
+    struct cr_group_path as; /* the groups that the user has named */
+    struct cr_hash from;     /* the operations must come from it; zero: ask the network */
 };
 
 int cr_proposing_find_path(struct cr_urls *urls, const struct cr_path_query *query,
@@ -34,7 +25,7 @@ struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step
                                  const struct cr_tx *fields);
 
 /* The proposal that a transaction proposes or approves with its first operation, as a node shows
- * it. If that was executed and has approved another one, that one. Only "id" if no node can say
+ * it. If that was executed and has only approved another one, that one. Only "id" if no node can say
  * what became of it; with the "state" "gone" if it was withdrawn or has expired. NULL: there is
  * none. Prints nothing. */
 json_t *cr_proposing_follow(const struct cr_tx *tx);
@@ -47,6 +38,5 @@ CR_MUST_CHECK bool cr_proposing_read_results(const json_t *proposal, const struc
 /* Whether it is open although it has enough approvals, because it has met `over-fuel`. Then the
  * next approval executes it, also one of a member that has approved it before. */
 bool cr_proposing_waits_for_fuel(const json_t *proposal);
-bool cr_proposing_has_approved(const json_t *proposal, const struct cr_hash *account);
 
 #endif

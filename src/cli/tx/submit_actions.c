@@ -117,7 +117,7 @@ static int print_outcome(struct cr_submit *s, const struct cr_tx *tx,
 {
     if (end->delivery == CR_DELIVERY_FINAL) cr_submit_approve_again(s);
     const bool is_new = !cr_hash_is_zero(&s->from);
-    const struct cr_hash *named = s->as != NULL ? &s->sender.as : &tx->account;
+    const struct cr_hash *named = s->as != NULL ? &s->sender.as.groups[0] : &tx->account;
     struct cr_tx_outcome outcome = {.sender = is_new ? &s->from : named,
                                     .prints = !s->json,
                                     .urls = &s->urls,

@@ -45,12 +45,14 @@ int cr_submit_find_folder(struct cr_submit *s)
 
 /* ---- the file of another run ---- */
 
-/* The same operations for another group are another command. */
+/* The same operations for another group are another command. By another path they are not, or
+ * the group could pay twice. */
 static void name_file(const struct cr_submit *s, const char *client_id, const json_t *root,
                       char name[CR_PENDING_NAME_BYTES])
 {
     struct cr_tx fields = s->fields;
-    const struct cr_hash senders[] = {fields.account, s->sender.as, s->sender.from};
+    const struct cr_group_path *as = &s->sender.as;
+    const struct cr_hash senders[] = {fields.account, as->groups[0], s->sender.from};
     if (s->as != NULL || !cr_hash_is_zero(&s->sender.from))
         fields.account = cr_hash_of(senders, sizeof senders);
     json_t *without_proof = json_object_get(root, "proof") != NULL ? json_deep_copy(root) : NULL;
@@ -69,9 +71,9 @@ static enum cr_err open_by_id(struct cr_submit *s, const json_t *root)
         return CR_ERR_NOT_FOUND; /* signing will complete them, or say what is wrong */
     cr_hex_encode(hash.bytes, CR_HASH_BYTES, hex);
     json_t *operations = json_pack("[s]", hex);
-    if (cr_hash_equal(&s->sender.as, &s->fields.account)) { /* as itself: the same command */
-        s->as = NULL;
-        s->sender.as = (struct cr_hash){{0}};
+    if (s->sender.as.count == 1 && cr_hash_equal(s->sender.as.groups, &s->fields.account)) {
+        s->as = NULL; /* as itself: the same command */
+        s->sender.as = (struct cr_group_path){0};
     }
     name_file(s, s->client_id, operations, s->name);
     json_decref(operations);

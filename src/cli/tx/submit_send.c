@@ -89,7 +89,7 @@ int cr_submit_send_aside(struct cr_submit *s, const json_t *operations, const ch
 static bool waits_for_approval(const json_t *proposal, const struct cr_tx *tx)
 {
     return cr_proposing_waits_for_fuel(proposal) &&
-           cr_proposing_has_approved(proposal, &tx->account);
+           cr_proposal_has_approval(proposal, &tx->account);
 }
 
 static bool send_approval(struct cr_submit *s, const json_t *proposal)

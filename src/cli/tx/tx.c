@@ -57,7 +57,7 @@ static int apply_options(const struct cr_command *command, const struct cr_tx_co
     }
     s->again |= own->repeats != NULL;
     s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
-    int code = s->as != NULL ? cr_cli_account_of(s->as, &s->sender.as) : CR_EXIT_OK;
+    int code = s->as != NULL ? cr_group_path_read(s->as, &s->sender.as) : CR_EXIT_OK;
     if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
     if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
     if (code == CR_EXIT_OK && own->home != NULL && own->home_may_be_down)
@@ -212,7 +212,7 @@ static int take_own_key(struct cr_submit *s)
     s->key_path = s->own->key;
     s->registers = true;
     s->as = s->account = NULL;
-    s->sender.as = (struct cr_hash){{0}};
+    s->sender.as = (struct cr_group_path){0};
     return load_key(s);
 }
 
@@ -256,7 +256,8 @@ static int run(struct cr_submit *s, const struct cr_tx_command *own, json_t *roo
     int code = load_key(s);
     if (code == CR_EXIT_OK) code = set_client_id(s);
     if (code == CR_EXIT_OK && own->complete != NULL)
-        code = own->complete(root, &s->urls, s->as != NULL ? &s->sender.as : &s->fields.account);
+        code =
+            own->complete(root, &s->urls, s->as != NULL ? s->sender.as.groups : &s->fields.account);
     if (code == CR_TX_NEEDS_OWN_KEY) code = take_own_key(s);
     if (code != CR_EXIT_OK) return code;
     /* Unknown, not failed: the transaction of an earlier run may have been executed. */

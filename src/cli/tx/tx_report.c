@@ -325,8 +325,24 @@ static uint64_t epoch_of_new_key(const json_t *op)
     return epoch;
 }
 
+/* False: these operations have not begun a takeover. */
+static bool say_when_takeover_is_due(const json_t *operations)
+{
+    if (strcmp(cr_client_text(json_array_get(operations, 0), "op"), "decider") != 0) return false;
+    json_t *answer = cr_network_detail("/v1/settings", "whether this is a takeover");
+    const json_t *takeover = json_object_get(answer, "takeover");
+    const bool is_pending = json_is_object(takeover);
+    if (is_pending) {
+        fprintf(stderr, "creto: this takes effect %s, unless the decider objects\n",
+                cr_network_from(takeover, "epoch", "from_ms").text);
+    }
+    json_decref(answer);
+    return is_pending;
+}
+
 static void say_from_when(const json_t *operations)
 {
+    if (say_when_takeover_is_due(operations)) return;
     bool waits = cr_json_op_has(operations, CR_TRAIT_WAITS_FOR_EPOCH);
     for (size_t i = 0; i < json_array_size(operations); i++)
         waits |= cr_json_op_has(json_array_get(operations, i), CR_TRAIT_WAITS_FOR_EPOCH);

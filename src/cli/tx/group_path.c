@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/tx/group_path.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "cli/account_word.h"
+#include "cli/network.h"
+#include "cli/shell.h"
+#include "wire/features.h"
+#include "json/members.h"
+
+enum { GROUPS_MAX = 256 }; /* that one search asks for */
+
+struct id_text {
+    char text[2 * CR_HASH_BYTES + 1];
+};
+
+static struct id_text text_of(const struct cr_hash *id)
+{
+    struct id_text out;
+    cr_hex_encode(id->bytes, CR_HASH_BYTES, out.text);
+    return out;
+}
+
+static bool lists_account(const json_t *list, const struct cr_hash *account)
+{
+    const struct id_text id = text_of(account);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(cr_client_text(json_array_get(list, i), "account"), id.text) == 0) return true;
+    return false;
+}
+
+bool cr_proposal_has_approval(const json_t *proposal, const struct cr_hash *account)
+{
+    return lists_account(json_object_get(proposal, "approvals"), account);
+}
+
+static int refuse_depth(void)
+{
+    return cr_cli_fail(CR_EXIT_USAGE, "--as: more than %d nested groups", CR_EXECUTIONS_MAX);
+}
+
+int cr_group_path_read(const char *word, struct cr_group_path *out)
+{
+    const char *separator = access(word, F_OK) == 0 ? "" : ","; /* a file's name may have one */
+    char *copy = strdup(word), *rest = copy;
+    int code = CR_EXIT_OK;
+    CR_ASSERT(copy != NULL);
+    *out = (struct cr_group_path){0};
+    while (code == CR_EXIT_OK && rest != NULL) {
+        const char *name = strsep(&rest, separator);
+        code = out->count < CR_EXECUTIONS_MAX ? cr_cli_account_of(name, &out->groups[out->count++])
+                                              : refuse_depth();
+    }
+    free(copy);
+    return code;
+}
+
+/* ---- searching ---- */
+
+/* Breadth first. A group is met once for each path to it. */
+struct search {
+    const struct cr_hash *avoided;
+    bool is_cut;
+    uint32_t count;
+    struct cr_group_path paths[GROUPS_MAX];
+};
+
+static void add_group(struct search *search, const struct cr_group_path *path,
+                      const struct cr_hash *group)
+{
+    if (path->count == CR_EXECUTIONS_MAX || cr_hash_is_zero(group)) return;
+    if (search->avoided != NULL && cr_hash_equal(group, search->avoided)) return;
+    for (uint32_t i = 0; i < path->count; i++)
+        if (cr_hash_equal(&path->groups[i], group)) return;
+    search->is_cut = search->count == GROUPS_MAX;
+    if (search->is_cut) return;
+    struct cr_group_path *longer = &search->paths[search->count++];
+    *longer = *path;
+    longer->groups[longer->count++] = *group;
+}
+
+static void add_subgroups(struct search *search, const struct cr_group_path *path,
+                          const json_t *members)
+{
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        struct cr_hash id;
+        if (json_is_true(json_object_get(member, "is_group")) &&
+            cr_json_read_hex(json_object_get(member, "account"), id.bytes, CR_HASH_BYTES))
+            add_group(search, path, &id);
+    }
+}
+
+/* Where a time ends a proposal, no number of commits shall end it earlier. */
+static uint64_t commits_of_proposal(const json_t *group)
+{
+    const bool is_timed = json_object_get(group, "proposal_ttl_ms") != NULL;
+    return is_timed ? UINT64_C(1) << 40 : cr_client_number(group, "proposal_ttl_max");
+}
+
+int cr_group_paths_search(struct cr_urls *urls, const struct cr_hash *top,
+                          const struct cr_hash *account, const struct cr_hash *avoided,
+                          struct cr_group_paths *found)
+{
+    static struct search search;
+    search = (struct search){.avoided = avoided};
+    add_group(&search, &(struct cr_group_path){0}, top);
+    for (uint32_t i = 0; i < search.count; i++) {
+        struct cr_group_path *path = &search.paths[i];
+        char route[32 + 2 * CR_HASH_BYTES];
+        json_t *group;
+        (void)snprintf(route, sizeof route, "/v1/accounts/%s",
+                       text_of(&path->groups[path->count - 1]).text);
+        const int code = cr_cli_look_up(urls, route, &group);
+        if (code != CR_EXIT_OK) return code;
+        const json_t *members = json_object_get(group, "members");
+        path->proposal_ttl_max = commits_of_proposal(group);
+        if (!lists_account(members, account))
+            add_subgroups(&search, path, members);
+        else if (found->count < CR_COUNT_OF(found->list))
+            found->list[found->count++] = *path;
+        else
+            found->may_have_more = true;
+        json_decref(group);
+    }
+    found->may_have_more |= search.is_cut;
+    return CR_EXIT_OK;
+}
+
+/* ---- choosing ---- */
+
+static void print_choice(const struct cr_group_path *above, const struct cr_group_path *choice,
+                         const struct cr_group_path *below)
+{
+    const struct cr_group_path *parts[] = {above, choice, below};
+    struct cr_phrase names[CR_EXECUTIONS_MAX]; /* first, because asking for them may print */
+    for (uint32_t i = 0; i < choice->count; i++)
+        names[i] = cr_network_name(text_of(&choice->groups[i]).text);
+    const char *before = "       --as ";
+    for (uint32_t part = 0; part < CR_COUNT_OF(parts); part++) {
+        for (uint32_t i = 0; i < parts[part]->count; i++, before = ",") {
+            fprintf(stderr, "%s%s", before,
+                    cr_network_account_word(text_of(&parts[part]->groups[i]).text));
+        }
+    }
+    before = "  # ";
+    for (uint32_t i = 0; i < choice->count; i++) {
+        if (names[i].text[0] == 0) continue;
+        fprintf(stderr, "%s%s", before, names[i].text);
+        before = ", ";
+    }
+    fputc('\n', stderr);
+}
+
+/* On older chains, released programs rely on the first path. */
+static int ask_to_choose(struct cr_urls *urls, const struct cr_group_paths *found,
+                         const struct cr_group_path *above, const struct cr_group_path *below)
+{
+    uint32_t protocol;
+    int code = cr_cli_running_protocol(urls, &protocol);
+    if (code != CR_EXIT_OK) return code;
+    if (cr_protocol_reaches(protocol, CR_PROTOCOL_4)) {
+        code = cr_cli_fail(CR_EXIT_USAGE,
+                           "you can do this through several groups, and anybody can list you in "
+                           "one; nothing was signed. Name yours with --as");
+    } else {
+        (void)cr_cli_fail(code, "warning: you can do this through several groups, and anybody can "
+                                "list you in one; the first is taken, unless --as names another");
+    }
+    for (uint32_t i = 0; i < found->count; i++)
+        print_choice(above, &found->list[i], below);
+    if (found->may_have_more) fputs("       there are too many groups to list all\n", stderr);
+    return code;
+}
+
+int cr_group_path_extend(struct cr_urls *urls, const struct cr_group_paths *found,
+                         const struct cr_group_path *above, struct cr_group_path *path)
+{
+    if (found->count == 0) return CR_EXIT_OK;
+    const bool is_clear = found->count == 1 && !found->may_have_more;
+    const int code = is_clear ? CR_EXIT_OK : ask_to_choose(urls, found, above, path);
+    if (code != CR_EXIT_OK) return code;
+    struct cr_group_path whole = found->list[0];
+    if (whole.count + path->count > CR_EXECUTIONS_MAX) return refuse_depth();
+    for (uint32_t i = 0; i < path->count; i++)
+        whole.groups[whole.count++] = path->groups[i];
+    if (path->count > 0) whole.proposal_ttl_max = path->proposal_ttl_max;
+    *path = whole;
+    return CR_EXIT_OK;
+}
+
+/* ---- withdrawing ---- */
+
+/* Also within the proposals that it makes. */
+static bool would_approve(const json_t *proposal, const char *id)
+{
+    json_t *operations = json_array();
+    bool approves = false;
+    CR_ASSERT(operations != NULL);
+    json_array_extend(operations, json_object_get(proposal, "operations"));
+    for (size_t i = 0; i < json_array_size(operations) && !approves; i++) {
+        const json_t *op = json_array_get(operations, i);
+        approves = strcasecmp(cr_client_text(op, "proposal"), id) == 0 &&
+                   !json_is_true(json_object_get(op, "withdraw"));
+        json_array_extend(operations, json_object_get(op, "operations"));
+    }
+    json_decref(operations);
+    return approves;
+}
+
+static bool waits_on_path(const json_t *proposal, const struct cr_group_path *path,
+                          const struct cr_hash *signer)
+{
+    if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return false;
+    for (uint32_t i = 0; i < path->count; i++) {
+        const struct cr_hash *member = i + 1 < path->count ? &path->groups[i + 1] : signer;
+        if (strcmp(cr_client_text(proposal, "group"), text_of(&path->groups[i]).text) == 0)
+            return cr_proposal_has_approval(proposal, member);
+    }
+    return false;
+}
+
+int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
+                                   const struct cr_hash *signer, const char *id)
+{
+    struct cr_pages pages = {.client = urls->client,
+                             .question = *CR_GET("/v1/proposals?state=open"),
+                             .list = "proposals",
+                             .limit = 100};
+    int code = CR_EXIT_OK;
+    while (path->count > 0 && !pages.is_done && code == CR_EXIT_OK) {
+        if (cr_pages_next(&pages) != CR_FOUND)
+            return cr_cli_unknown("whether your approval waits in your group", &pages.page);
+        for (size_t i = 0; i < json_array_size(pages.items) && code == CR_EXIT_OK; i++) {
+            const json_t *proposal = json_array_get(pages.items, i);
+            if (!waits_on_path(proposal, path, signer) || !would_approve(proposal, id)) continue;
+            code = cr_cli_fail(CR_EXIT_CONFLICT,
+                               "your approval still waits in a proposal of your group; nothing was "
+                               "signed. Withdraw it there: %s proposal approve %s --withdraw",
+                               cr_shell_program(), cr_client_text(proposal, "id"));
+        }
+    }
+    cr_read_free(&pages.page);
+    return code;
+}

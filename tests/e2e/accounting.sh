@@ -76,7 +76,8 @@ for row in 'bond -300' 'withdrawal 100' reward "closing $(balance "$owner")"; do
     check "the owner has $row" contains "$(rows "$owner")" "$row"
 done
 check 'the commission has a row' contains "$(rows "$client")" commission
-check 'text has decimals and names' contains "$("$creto" statement "$shop" | tr -s ' ')" '-0.05 10.17 owner of node0'
+check 'text has decimals and names' contains "$("$creto" statement "$shop" | tr -s ' ')" \
+    "-0.05 10.17 owner of node0 today (${owner:0:8})"
 check 'a reference is no formula' contains "$("$creto" statement "$shop" --csv)" "\"'=1+1"
 referenced() { "$creto" statement "$1" --json | jq -sc 'map(select(.reference == "invoice/17").amount)'; }
 check 'a caller labels only its own payment' equal "$(referenced "$contract") $(referenced "$shop")" '[7] []'

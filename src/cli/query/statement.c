@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/account_word.h"
+#include "cli/context/chosen.h"
 #include "cli/query/period.h"
 #include "cli/query/whole_list.h"
 #include "cli/table/csv.h"
@@ -48,10 +49,15 @@ static struct cr_phrase time_of(const json_t *row)
     return out;
 }
 
+/* Another account may have had a role at the time of the payment. */
 static struct cr_phrase party_name_of(const json_t *row)
 {
     const char *party = cr_client_text(row, "party");
-    return party[0] != 0 ? cr_network_name(party) : (struct cr_phrase){""};
+    struct cr_phrase name = party[0] != 0 ? cr_network_name(party) : (struct cr_phrase){""};
+    const size_t count = strlen(name.text);
+    if (count > 0 && cr_cli_own_name_of(party) == NULL)
+        (void)snprintf(name.text + count, sizeof name.text - count, " today (%.8s)", party);
+    return name;
 }
 
 static void print_cell(const char *text)

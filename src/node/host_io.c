@@ -96,6 +96,7 @@ static void store(void *context, const struct cr_host_vertex *vertex)
                                       .is_needed = vertex->own && is_needed(node),
                                       .lost = vertex->lost,
                                       .guard = vertex->guard};
+    if (vertex->own) node->rotation.proposed_epoch = vertex->guard.epoch;
     if (!vertex->is_draft) cr_monitor_on_vertex(&node->monitor, &body->ref, &body->parents);
     cr_body_take(&node->bodies, vertex->body);
     CR_ASSERT(cr_disk_put(node->disk, &item)); /* cr_node_has_room reserves room for a step */

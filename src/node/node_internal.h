@@ -123,7 +123,8 @@ struct cr_node_rotation {
     /* The validators of that epoch until it begins, afterwards those of the next one. */
     struct cr_genesis_validator later[CR_VALIDATORS_MAX];
     uint32_t later_count;
-    uint64_t awaited_vote; /* the epoch that the signer of the old key has yet to sign; 0: none */
+    uint64_t awaited_vote;   /* the epoch that the signer of the old key has yet to sign; 0: none */
+    uint64_t proposed_epoch; /* of the last vertex of this process; 0: none */
     uint64_t watched_us, turn_us;
     uint64_t grace_us;                     /* until then connections may have replaced keys */
     uint64_t connected_us, handshakes_bad; /* when a quorum was last connected; the count then */
@@ -327,6 +328,8 @@ CR_MUST_CHECK int cr_node_open_keys(struct cr_node *node); /* returns an exit co
 /* Whether the chain may have protocol 2, as far as that is known before the state is open. */
 bool cr_node_keys_may_change(const struct cr_node *node);
 bool cr_node_had_key(const struct cr_node *node, const struct cr_public_key *key); /* in keys/old */
+/* The consensus key in keys/next. False: there is none that can be loaded. */
+bool cr_node_next_key(const struct cr_node *node, struct cr_public_key *out);
 enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_record *guard);
 /* The others may have begun the epoch of keys/next without this node. So while it is cut off, each
  * call shows them the other transport key. */

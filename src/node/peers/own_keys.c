@@ -132,6 +132,17 @@ bool cr_node_had_key(const struct cr_node *node, const struct cr_public_key *key
     return cr_key_folder_find_old(&folder, &account, path);
 }
 
+bool cr_node_next_key(const struct cr_node *node, struct cr_public_key *out)
+{
+    struct cr_consensus_key *key = NULL;
+    char path[PATH_BYTES];
+    if (cr_consensus_key_load(path_of(node, "next/consensus.key", path), &key) != CR_OK)
+        return false;
+    *out = key->public;
+    cr_consensus_key_free(key);
+    return true;
+}
+
 /* ---- rotation ---- */
 
 /* Everything in keys/next, opened. After the rotation: what it has replaced. */
@@ -163,9 +174,18 @@ static bool load_next(const struct cr_node *node, uint32_t seats, struct next_ke
     return is_named && load_key(node, "next/transport.key", &next->transport) == CR_EXIT_OK;
 }
 
-/* The next key signs only after its guard has replaced keys/guard. So unless that one is lost, the
- * key has signed nothing, even if its own guard is damaged, missing or a copy. */
-static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next, bool is_lost)
+/* Whether this folder has been the validator until now, so that the next key has not signed
+ * elsewhere. A guard that is merely not lost does not show that: `creto init` makes one, too. */
+static bool has_signed_last_epoch(const struct cr_node *node, const struct cr_guard_record *guard)
+{
+    const uint64_t epoch =
+        cr_max(node->rotation.proposed_epoch, guard->round > 0 ? guard->epoch : 0);
+    return !guard->lost && epoch > 0 && epoch + 1 == node->view->epoch.number;
+}
+
+/* The next key signs here only after its guard has replaced keys/guard. A guard that is missing or
+ * a copy has come with a key from elsewhere, and stays lost unless that key `is_unused`. */
+static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next, bool is_unused)
 {
     const struct cr_key_folder folder = folder_of(node);
     const struct cr_hash owner = cr_public_key_account(&next->own);
@@ -176,7 +196,7 @@ static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next,
     if (err == CR_ERR_CORRUPT) {
         cr_report(CR_LOG_LEVEL_ERROR, "store", "file-damaged",
                   "file=next/guard text=\"its key has signed nothing, so it is made again\"");
-    } else if (err == CR_OK && !is_lost && next->record.lost && next->record.epoch == 0) {
+    } else if (err == CR_OK && is_unused && next->record.lost && next->record.epoch == 0) {
         cr_guard_close(next->guard);
         next->guard = NULL;
     } else {
@@ -188,13 +208,14 @@ static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next,
 }
 
 /* The mark comes first: the move replaces the only file that shows the loss. */
-static enum cr_err move_files(struct cr_node *node, struct next_keys *next, bool is_lost)
+static enum cr_err move_files(struct cr_node *node, struct next_keys *next,
+                              const struct cr_guard_record *guard)
 {
     const struct cr_key_folder folder = folder_of(node);
     const struct cr_hash old = cr_public_key_account(&node->own_key);
     char path[PATH_BYTES];
-    enum cr_err err = open_next_guard(node, next, is_lost);
-    if (err == CR_OK && is_lost) err = cr_guard_mark_lost(next->guard, &node->failure);
+    enum cr_err err = open_next_guard(node, next, has_signed_last_epoch(node, guard));
+    if (err == CR_OK && guard->lost) err = cr_guard_mark_lost(next->guard, &node->failure);
     if (err == CR_OK) err = cr_key_folder_rotate(&folder, &old, &node->failure);
     if (err == CR_OK) (void)rmdir(path_of(node, "next", path)); /* unless it has other files */
     return err;
@@ -237,9 +258,11 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
 {
     struct cr_node *node = context;
     struct next_keys next = {0};
+    /* Only this guard knows that the node has signed a recovery, which abandons this epoch. */
+    if (node->view->epoch.number < cr_era_start(guard->epoch)) return CR_ERR_NOT_FOUND;
     enum cr_err err =
         load_next(node, seats, &next) ? cr_node_ask_signer(node, next.consensus) : CR_ERR_NOT_FOUND;
-    if (err == CR_OK) err = move_files(node, &next, guard->lost);
+    if (err == CR_OK) err = move_files(node, &next, guard);
     if (err == CR_OK) {
         *guard = next.record;
         use_next(node, &next);

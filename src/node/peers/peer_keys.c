@@ -64,9 +64,12 @@ static void read_next_epoch(struct cr_node *node)
 static uint32_t find_own_seat(const struct cr_node *node)
 {
     if (node->view->self != CR_NET_NOBODY) return node->view->self;
+    struct cr_public_key next; /* epochs.json may be from after a rotation that we have missed */
+    const bool has_next = cr_node_next_key(node, &next);
     for (uint32_t seat = 0; seat < cr_node_peers_count(node); seat++) {
         const struct cr_public_key *key = &cr_node_peer_profile(node, seat)->consensus_key;
         if (cr_public_key_equal(key, &node->own_key) || cr_node_had_key(node, key)) return seat;
+        if (has_next && cr_public_key_equal(key, &next)) return seat;
     }
     return CR_NET_NOBODY;
 }

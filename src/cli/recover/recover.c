@@ -356,12 +356,39 @@ static int show(struct recovery *r)
     return r->json ? examine(r) : code;
 }
 
+static bool has_seat(const struct recovery *r, const struct cr_public_key *key)
+{
+    const struct cr_epoch_chain *chain = &r->manifest.chain;
+    for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++)
+        if (cr_public_key_equal(&chain->validators[seat].consensus_key, key)) return true;
+    return false;
+}
+
+static bool has_missed_rotation(const struct recovery *r)
+{
+    const struct cr_repair_path path = cr_repair_in_keys(r->job, "next/consensus.key");
+    struct cr_public_key key;
+    return cr_repair_has(r->job, path.text) &&
+           cr_cli_node_public_key(path.text, &key) == CR_EXIT_OK && has_seat(r, &key);
+}
+
 /* The keys may have been replaced after the commit that counts. `step` follows their restore. */
 static struct cr_repair_path explain_unknown_key(const struct recovery *r, const char *step)
 {
     const struct cr_epoch_chain *chain = &r->manifest.chain;
     const struct cr_key_folder keys = {&cr_files_system, r->config.keys};
     char path[CR_KEY_PATH_BYTES];
+    if (has_seat(r, r->node.key)) {
+        return cr_repair_path(
+            "this node is no member in %s: it has no votes there, so it does not sign; "
+            "apply the file when the members have signed it",
+            r->path);
+    }
+    if (has_missed_rotation(r)) {
+        return cr_repair_path("no member in %s has this node's key, but one has its next key: run "
+                              "'creto key restore --replace' with %s/next, and %s",
+                              r->path, r->config.keys, step);
+    }
     for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++) {
         const struct cr_hash account =
             cr_public_key_account(&chain->validators[seat].consensus_key);
@@ -375,14 +402,6 @@ static struct cr_repair_path explain_unknown_key(const struct recovery *r, const
     return cr_repair_path("no member in %s has this node's key; if the keys were replaced after"
                           " its commit, see docs/guides/recovery.md",
                           r->path);
-}
-
-static bool has_seat(const struct recovery *r)
-{
-    const struct cr_epoch_chain *chain = &r->manifest.chain;
-    for (uint32_t seat = 0; seat < chain->committee.validators_count; seat++)
-        if (cr_public_key_equal(&chain->validators[seat].consensus_key, r->node.key)) return true;
-    return false;
 }
 
 static int add_vote(struct recovery *r)
@@ -483,7 +502,7 @@ static int apply(struct recovery *r)
     if (!has_state && r->node.head.index > 0) code = abandon_branch(r);
     if (code != CR_EXIT_OK) return code;
     r->next = has_state ? "start the node" : "start the node; it fetches the state from the others";
-    if (!has_seat(r))
+    if (!has_seat(r, r->node.key))
         cr_repair_warn(r->job, "warning: %s", explain_unknown_key(r, "then start the node").text);
     if (!has_state) code = install_peers(r);
     return code == CR_EXIT_OK ? cr_stopped_node_apply(&r->node, m) : code;

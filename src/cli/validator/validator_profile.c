@@ -203,11 +203,21 @@ static int refuse_planted_keys(void)
                        wishes.config.keys);
 }
 
+/* 'key restore --replace' can leave the keys in use there. Naming them would rotate nothing. */
+static bool is_next_key_in_use(const struct cr_public_key *own)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_public_key next;
+    return has_file("next/consensus.key") && !has_file("next/guard") &&
+           cr_cli_validator_key(&wishes.config, "next/consensus.key", path, &next) == CR_EXIT_OK &&
+           cr_public_key_equal(&next, own);
+}
+
 /* Keys that a proposal still names may be needed after all, so they are only renamed. */
-static int give_up_next_keys(const json_t *item)
+static int give_up_next_keys(const json_t *item, const struct cr_public_key *own)
 {
     char next[CR_PATH_BYTES_MAX], unused[CR_PATH_BYTES_MAX + 32];
-    if (!wishes.renews || !has_file("next")) return CR_EXIT_OK;
+    if (!has_file("next") || !(wishes.renews || is_next_key_in_use(own))) return CR_EXIT_OK;
     if (!json_equal(json_object_get(item, "signer"), json_object_get(item, "next_signer"))) {
         return cr_cli_fail(CR_EXIT_CONFLICT, "the chain has accepted new keys for this validator: "
                                              "wait for their epoch, then rotate again");
@@ -284,7 +294,7 @@ static int fill_rotation(json_t *op, const json_t *answer, struct cr_urls *urls)
     if (names_key(item, "owner", &own)) memcpy(wishes.signer, path, sizeof wishes.signer);
     code = check_name(item);
     if (code == CR_EXIT_OK) code = check_token(item, path);
-    if (code == CR_EXIT_OK) code = give_up_next_keys(item);
+    if (code == CR_EXIT_OK) code = give_up_next_keys(item, &own);
     if (code == CR_EXIT_OK) code = refuse_next_key_in_token();
     if (code == CR_EXIT_OK) code = refuse_planted_keys();
     if (code == CR_EXIT_OK) code = make_next_keys(item, &consensus, &transport);

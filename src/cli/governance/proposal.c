@@ -294,6 +294,7 @@ static int run_approve(const struct cr_command *command, int words, char **word)
                                           .options_count = 1,
                                           .make = make_approve,
                                           .check_new = check_heads,
+                                          .withdraws = &withdraws,
                                           .conclude = conclude_approval};
     return cr_tx_submit_with(command, words, word, &approve);
 }

@@ -242,25 +242,14 @@ static int add_named_groups(struct cr_urls *urls, const struct cr_path_query *qu
     return code;
 }
 
-static bool is_withdrawal(const json_t *op)
-{
-    return json_is_true(json_object_get(op, "withdraw"));
-}
-
 int cr_proposing_find_path(struct cr_urls *urls, const struct cr_path_query *query,
                            struct cr_group_path *out)
 {
     *out = (struct cr_group_path){0};
     if (query->as.count == 1 && cr_hash_equal(&query->as.groups[0], &query->signer))
         return CR_EXIT_OK;
-    int code = add_named_groups(urls, query, out);
-    if (code == CR_EXIT_OK) code = add_upper_groups(urls, query, out);
-    for (size_t i = 0; code == CR_EXIT_OK && operation_at(&query->file, i) != NULL; i++) {
-        const json_t *op = operation_at(&query->file, i);
-        const char *id = cr_client_text(op, "proposal");
-        if (is_withdrawal(op)) code = cr_group_path_check_withdrawal(urls, out, &query->signer, id);
-    }
-    return code;
+    const int code = add_named_groups(urls, query, out);
+    return code == CR_EXIT_OK ? add_upper_groups(urls, query, out) : code;
 }
 
 /* ---- the transaction ---- */
@@ -372,7 +361,8 @@ json_t *cr_proposing_follow(const struct cr_tx *tx)
         cr_read_free(&results);
         if (has_failed) break; /* independent operations can fail in an executed proposal */
         json_t *next = is_known ? fetch_proposal(tx, &approved) : bare_proposal(&id, NULL);
-        if (is_withdrawal(first) && strcmp(cr_client_text(next, "state"), "gone") == 0) {
+        if (json_is_true(json_object_get(first, "withdraw")) &&
+            strcmp(cr_client_text(next, "state"), "gone") == 0) {
             json_decref(next); /* as it was meant to be */
             break;
         }

@@ -191,6 +191,10 @@ int cr_submit_sign(struct cr_submit *s)
     s->fields.flags = s->sender.file.independent ? CR_TX_INDEPENDENT : 0;
     s->sender.signer = s->fields.account;
     int code = cr_proposing_find_path(&s->urls, &s->sender, &path);
+    if (code == CR_EXIT_OK && s->own->withdraws != NULL && *s->own->withdraws) {
+        const char *id = cr_client_text(s->sender.file.operations, "proposal");
+        code = cr_group_path_check_withdrawal(&s->urls, &path, &s->sender.signer, id);
+    }
     if (code != CR_EXIT_OK) return code;
     const struct cr_tx fields = cr_proposing_fields(&path, 0, &s->fields);
     s->from = fields.account;

@@ -66,6 +66,7 @@ struct cr_tx_command {
     /* May be NULL. Is asked before a proposal is signed, which would fail only after all have
      * approved. Prints a failure and returns the exit code. */
     int (*check_proposal)(const struct cr_hash *sender);
+    const bool *withdraws; /* may be NULL. The signer takes its own approval back */
     /* May be NULL. Says what the outcome means for this command, and returns the exit code. */
     int (*conclude)(const struct cr_tx_outcome *outcome, int code);
     /* May be NULL. `conclude` sets it to have the operations signed and sent once more. They must

@@ -99,6 +99,10 @@ check 'a restarted node without a quorum has receipts' \
     wait_until 20 eval 'get 0 "/v1/transactions/$id/receipt" | verify - &>/dev/null'
 check 'but none of records' equal "$(status_of /v1/receipts/never)" 202
 check 'its export may be incomplete' contains "$(at export 2>&1 >/dev/null)" 'is stale'
+for command in export 'statement client.key'; do
+    check "it closes no past period: $command" \
+        fails_with 5 'not reached' at $command --to "$(date -u +%FT%T.%3NZ)"
+done
 check 'the page can be removed' equal "$(status_of /)" 404
 curl -sN "$(url 0)/v1/events" >stream &
 started+=($!)

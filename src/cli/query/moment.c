@@ -6,6 +6,7 @@
 
 #include "cli/query/period.h"
 #include "config/quantity.h"
+#include "os/clock.h"
 #include "store/history/commit_set.h"
 
 #define DIGITS "0123456789"
@@ -46,6 +47,7 @@ struct search {
     uint64_t commit;     /* the last one whose agreed time is no later */
     bool has_next;       /* the commit after it was seen */
     bool is_unconfirmed; /* one of those times is */
+    bool may_be_behind;  /* the node that has named no later commit */
     struct cr_read read; /* the last one */
 };
 
@@ -65,6 +67,7 @@ static bool bisect(struct search *s, uint64_t first, uint64_t late)
         } else {
             late = middle;
             s->has_next = found != NULL;
+            s->may_be_behind = s->read.warning[0] != 0;
         }
         s->is_unconfirmed |= s->read.is_unconfirmed;
         cr_read_free(&s->read);
@@ -113,7 +116,8 @@ static int find_before_gap(struct search *s, const char *moment, uint64_t *out)
                        has_ranges ? "has a gap at" : "begins after", moment);
 }
 
-static int find_commit(struct cr_urls *urls, const char *word, uint64_t unix_ms, uint64_t *out)
+static int find_commit(struct cr_urls *urls, const char *word, uint64_t unix_ms, bool is_of_period,
+                       uint64_t *out)
 {
     struct cr_client_chain chain;
     struct search s = {.urls = urls, .unix_ms = unix_ms};
@@ -125,6 +129,9 @@ static int find_commit(struct cr_urls *urls, const char *word, uint64_t unix_ms,
     *out = s.commit;
     if (s.commit < first && first > 1) return find_before_gap(&s, word, out);
     if (s.has_next) return CR_EXIT_OK;
+    if (is_of_period && s.may_be_behind && unix_ms < cr_wall_ms())
+        return cr_cli_fail(CR_EXIT_UNKNOWN,
+                           "the node has not reached %s; ask another one, or name commits", word);
     return cr_cli_fail(CR_EXIT_OK,
                        "warning: no commit is later than %s yet, so this may still change; it is "
                        "as of commit %" PRIu64,
@@ -158,7 +165,7 @@ int cr_cli_add_at(struct cr_query *query, char separator, char *path, size_t pat
     if (query->at == NULL) return code;
     warn_if_like_a_day("at", query->at);
     if (cr_moment_read(query->at, &unix_ms))
-        code = find_commit(&query->urls, query->at, unix_ms, &commit);
+        code = find_commit(&query->urls, query->at, unix_ms, false, &commit);
     else if (!cr_quantity_read(query->at, strlen(query->at), 0, &commit) || commit > INT64_MAX)
         code = refuse_word("at", query->at);
     const size_t end = strlen(path);
@@ -197,10 +204,10 @@ int cr_period_find_commits(struct cr_urls *urls, struct cr_period *period)
     struct cr_bound *from = &period->from, *to = &period->to;
     int code = CR_EXIT_OK;
     if (from->is_time && from->value > 0)
-        code = find_commit(urls, from->word, from->value - 1, &from->value);
+        code = find_commit(urls, from->word, from->value - 1, true, &from->value);
     from->value += from->is_time;
     if (code == CR_EXIT_OK && to->is_time)
-        code = find_commit(urls, to->word, to->value, &to->value);
+        code = find_commit(urls, to->word, to->value, true, &to->value);
     from->is_time = to->is_time = false;
     return code;
 }

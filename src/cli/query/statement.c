@@ -128,9 +128,21 @@ static void print_heading(bool is_open)
     printf(TEXT_COLUMNS "  other party\n", "time", "kind", "amount", "balance");
 }
 
-static int begin_statement(const json_t *page)
+/* A node that is behind takes a period for open that has long ended. */
+static bool may_have_ended(const struct cr_read *read)
 {
+    const struct cr_bound *to = &the.period.to;
+    return read->warning[0] != 0 && to->word != NULL && (!to->is_time || to->value < cr_wall_ms());
+}
+
+static int begin_statement(const struct cr_read *read)
+{
+    const json_t *page = read->json;
     const bool is_open = json_is_true(json_object_get(page, "open"));
+    if (is_open && may_have_ended(read)) {
+        return cr_cli_fail(CR_EXIT_UNKNOWN, "the node has not reached the end of the period; ask "
+                                            "another one, or leave out --to");
+    }
     if (!the.query.json && !cr_network_knows_decimals())
         return cr_cli_fail(CR_EXIT_UNKNOWN, "a statement needs the decimals; try again");
     the.is_begun = true;
@@ -173,7 +185,7 @@ static int print_page(struct cr_pages *pages)
                            pages->page.why);
     }
     cr_network_warn(pages->page.warning);
-    const int code = the.is_begun ? CR_EXIT_OK : begin_statement(pages->page.json);
+    const int code = the.is_begun ? CR_EXIT_OK : begin_statement(&pages->page);
     if (code != CR_EXIT_OK) return code;
     for (size_t i = 0; i < json_array_size(pages->items); i++) {
         json_t *row = json_array_get(pages->items, i);

@@ -58,11 +58,19 @@ check 'so does a new link' works "$creto" link new own.json --genesis genesis.js
 
 cd "$installed" || exit 1
 expected=$(jq -cS .committees "$home/new.json")
-check 'JavaScript crosses it' equal "$(node --input-type=module --eval '
+update_in_JavaScript() {
+    node --input-type=module --eval '
 import { Client } from "creto";
 await new Client([process.env.CRETO_API], { trust: process.argv[1], onTrust: console.log }).updateTrust();
-' "$(<"$home/old.json")" | jq -cS .committees)" "$expected"
-check 'and Python' equal "$("$PYTHON" -Bc '
+' "$(<"$home/old.json")"
+}
+update_in_Python() {
+    "$PYTHON" -Bc '
 import os, sys, creto
 creto.Client([os.environ["CRETO_API"]], trust=sys.argv[1], on_trust=print).update_trust()
-' "$(<"$home/old.json")" | jq -cS .committees)" "$expected"
+' "$(<"$home/old.json")"
+}
+for language in JavaScript Python; do
+    check "$language crosses it" equal "$(update_in_$language | jq -cS .committees)" "$expected"
+    CRETO_API=$(url 9) check 'and says if no node answers' fails_with 1 'out of date' update_in_$language
+done

@@ -40,7 +40,7 @@ export class Proofs {
       try {
         return await this.record(key);
       } catch (error) {
-        await this.client.updateTrust();
+        await this.client.updateTrust().catch(() => Promise.reject(error));
         if (this.client.trust?.epoch === epoch) throw error;
       }
     }

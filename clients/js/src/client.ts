@@ -625,9 +625,11 @@ export class Client {
    * Adds the validators and keys that the nodes can prove to `trust`, and calls `onTrust` if there
    * are any. A call for a receipt does so once an hour, and before it refuses a quorum.
    * @throws TypeError if the client has no trust file.
+   * @throws NodeError if no node answers.
    */
-  updateTrust(): Promise<void> {
-    return unlessAborted(this.#parts.receipts.updateTrust(), this.#nodes.signal);
+  async updateTrust(): Promise<void> {
+    if (!(await unlessAborted(this.#parts.receipts.updateTrust(), this.#nodes.signal)))
+      throw new NodeError("the trust may be out of date: no node has sent the keys of validators");
   }
 
   /**

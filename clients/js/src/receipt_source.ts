@@ -71,7 +71,7 @@ const hasNoQuorum = ({ cause }: NodeError) =>
   cause instanceof ReceiptError && cause.step === "quorum";
 
 export class ReceiptSource {
-  #update?: { done: Promise<void>; withKeys: boolean };
+  #update?: { done: Promise<boolean>; withKeys: boolean };
   #updatedAt = performance.now();
 
   constructor(
@@ -81,15 +81,15 @@ export class ReceiptSource {
     readonly onTrust?: (file: string) => unknown,
   ) {}
 
-  /** One update runs at a time. Stakes need no keys. */
-  async updateTrust(withKeys = true): Promise<void> {
+  /** One update runs at a time. Stakes need no keys. False: no node has sent its keys. */
+  async updateTrust(withKeys = true): Promise<boolean> {
     while (withKeys && this.#update?.withKeys === false) await this.#update.done;
     const end = () => {
       this.#update = undefined;
       if (withKeys) this.#updatedAt = performance.now();
     };
     this.#update ??= { withKeys, done: this.#runUpdate(withKeys).finally(end) };
-    await this.#update.done;
+    return this.#update.done;
   }
 
   async updateOldTrust(signal?: AbortSignal): Promise<void> {
@@ -97,12 +97,13 @@ export class ReceiptSource {
       await unlessAborted(this.updateTrust(), signal);
   }
 
-  async #runUpdate(withKeys: boolean): Promise<void> {
+  async #runUpdate(withKeys: boolean): Promise<boolean> {
     const known = this.trust;
     if (!known) throw new TypeError("this client has no trust file");
-    const trust = await updateTrust(this.nodes, known, this.timeoutMs, withKeys);
+    const { trust, hasKeys } = await updateTrust(this.nodes, known, this.timeoutMs, withKeys);
     if (writeTrust(trust) !== writeTrust(known)) await this.onTrust?.(writeTrust(trust));
     this.trust = trust;
+    return hasKeys;
   }
 
   /** No problem that a node reports ends the search: another node may have the proof. */

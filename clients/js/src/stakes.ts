@@ -49,7 +49,7 @@ export class Stakes {
   #checked = 0;
   /** Undefined: enough nodes have yet to answer a check. */
   #checkedAt?: number;
-  #check?: Promise<void>;
+  #check?: Promise<unknown>;
   /** Of nodes that have named an epoch which the check has not reached. */
   readonly #pauses = new Map<Peer, { ms: number; until: number }>();
 
@@ -83,7 +83,7 @@ export class Stakes {
     else if (performance.now() > this.#checkedAt + CHECK_MS) this.#startCheck();
   }
 
-  #startCheck(): Promise<void> {
+  #startCheck(): Promise<unknown> {
     this.#check ??= this.receipts
       .updateTrust(false)
       .catch((error) => void this.nodes.warnings.tell(`the trust is not updated: ${error}`))

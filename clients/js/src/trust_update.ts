@@ -184,7 +184,10 @@ async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number)
   }
 }
 
-/** Returns a copy with what the nodes can prove within this time. It enters no later era. */
+/**
+ * Returns a copy with what the nodes can prove within this time, and whether any has sent its keys.
+ * It enters no later era.
+ */
 export async function updateTrust(
   nodes: Nodes,
   known: Trust,
@@ -195,6 +198,8 @@ export async function updateTrust(
   const halfMs = Math.min(Math.max(timeoutMs, STRAGGLER_MS), UPDATE_MS_MAX) / 2;
   await addCommittees(nodes, trust, performance.now() + halfMs);
   const deadline = performance.now() + halfMs;
-  if (withKeys) await canvass(nodes, (asker, node) => addKeys(asker, node, trust, deadline));
-  return trust;
+  const replies = withKeys
+    ? await canvass(nodes, (asker, node) => addKeys(asker, node, trust, deadline))
+    : [];
+  return { trust, hasKeys: replies.some(({ error }) => !error) };
 }

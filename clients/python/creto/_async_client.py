@@ -100,7 +100,7 @@ class AsyncClient:
 
     async def update_trust(self) -> None:
         """See Client.update_trust."""
-        await self._core.receipts.update_trust()
+        await self._core.receipts.update_trust(needs_answer=True)
 
     async def genesis_id(self) -> str:
         """See Client.genesis_id."""

@@ -45,9 +45,9 @@ class Receipts:
         self._updated_at = time.monotonic()
         self._lock = threading.RLock()  # never held across an await
 
-    async def update_trust(self) -> None:
+    async def update_trust(self, needs_answer: bool = False) -> None:
         while known := self.trust:
-            text = await update_trust(self._nodes, known, self._timeout)
+            text, has_keys = await update_trust(self._nodes, known, self._timeout)
             trust = Trust(text)
             with self._lock:
                 if self.trust is not known:  # another call has updated it meanwhile
@@ -57,7 +57,9 @@ class Receipts:
                         self._on_trust(text)
                     self.trust = trust
                 self._updated_at = time.monotonic()
-                return
+            if needs_answer and not has_keys:
+                raise NodeError("the trust may be out of date: no node has sent the keys of validators")
+            return
         raise ValueError("this client has no trust file")
 
     async def update_old_trust(self) -> None:

@@ -189,21 +189,24 @@ def add_keys(file: Json, taken: Counter[str], body: bytes) -> int:
     return int(page.get("next", 0))
 
 
-async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> str:
-    """Returns the file with what the nodes can prove within this time. It enters no later era."""
+async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> tuple[str, bool]:
+    """Returns the file with what the nodes can prove within this time, and whether any has sent its keys.
+    It enters no later era."""
     file = copy.deepcopy(known.file)
     await add_committees(nodes, file, time.monotonic() + timeout / 2)
     deadline = time.monotonic() + timeout / 2 / len(nodes.all)
+    senders: list[Peer] = []
 
     def ask_keys(peer: Peer) -> Steps[None]:
         read, start = partial(add_keys, file, Counter()), 0
         while True:
             start = (yield from nodes.ask(peer, Request(f"/v1/cosigners?from={start}"), read)).value()
             if start <= 0 or time.monotonic() > deadline:
+                senders.append(peer)
                 return
 
     await ask_all(nodes, ask_keys)
-    return json.dumps(file, indent=1) + "\n"
+    return json.dumps(file, indent=1) + "\n", bool(senders)
 
 
 def trust_from_genesis(genesis: str | bytes, genesis_id: str) -> str:

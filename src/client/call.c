@@ -314,7 +314,7 @@ static enum cr_worth discard_foreign(const struct cr_call *call, struct cr_pool_
     const bool is_denial = status == 401 || status == 403 || status == 407;
     char why[120];
     (void)snprintf(why, sizeof why, "it answers %d, but not as a creto node does; %s", status,
-                   status == 400 ? "does it need https://?"
+                   status == 400 ? "does it need https://? Or a client certificate?"
                                  : "is it a proxy without a route to one?");
     cr_call_discard(call, reply,
                     is_denial       ? CR_ERR_PERMISSION

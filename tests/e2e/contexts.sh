@@ -32,6 +32,7 @@ check 'another URL gives another fingerprint' fails_with 4 'another fingerprint'
     creto context add trade "$(edited '.nodes[1].url += "/x"')" --fingerprint "$print"
 must 'an editor does not' works creto context add trade mailed.json --fingerprint "$print" "${tokens[@]}"
 check 'the first context is current' equal "$(cd / && creto get a)" 1
+check 'its trust has another command' fails_with 3 "'creto context update'" creto trust update
 check 'it supplies the genesis' works creto trust new
 check 'and the trust file' works creto tlog check --state head
 check 'the library takes it' works pay_once trade client.key user order-1 '{"op":"put","key":"c","value":"3"}'

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/audit/receipts.h"
+#include "cli/context/chosen.h"
 #include "cli/signer.h"
 #include "client/trust/update.h"
 
@@ -162,7 +163,9 @@ static int run_trust_update(const struct cr_command *command, int words, char **
     if (code >= 0) return code;
     struct cr_trust trust;
     given.before = cr_cli_trust_load(given.path, true, &trust, &code);
-    return given.before != NULL ? extend(cr_cli_replace_file) : code;
+    if (given.before != NULL) return extend(cr_cli_replace_file);
+    if (given.words.count > 0 || cr_cli_context_word() == NULL) return code;
+    return cr_cli_fail(code, "for the validators of your context, run 'creto context update'");
 }
 
 const struct cr_command cr_trust_commands[] = {

@@ -35,15 +35,18 @@ check 'and knows that they have signed nothing' eval '! logs signing-state-lost'
 
 pass_epoch
 must 'its data is saved' works at 3 backup new data
-localnet kill 3
+localnet down # or the peers would tell it what its key has signed
 mv node3 lost
 works at 3 init --name node3 --address "127.0.0.1:$((p2p_port + 3))"
 cp lost/creto.conf node3/
 works at 3 key restore first --next
 works at 3 backup restore data
-start_anew
-must 'a new folder takes the same keys' wait_until 30 has_rotated
-check 'and does not take them for unused' logs signing-state-lost
+"$creto" start --home node3 2>node3/node.log &
+started+=($!)
+must 'a new folder takes the same keys' wait_until 30 logs keys-rotated
+check 'and does not take them for unused' wait_until 10 logs signing-state-lost
+kill $! && wait $!
+must 'it signs again beside its peers' eval 'start_network 4 && wait_until 30 is_ready 3'
 
 localnet kill 3
 must 'it misses a rotation' eval 'rotate && pass_epoch'

@@ -400,6 +400,8 @@ void cr_node_compare_clocks(struct cr_node *node, const struct cr_core_stats *co
 void cr_node_backend(struct cr_node *node, struct cr_api_backend *out);
 /* era.c: node.trusted_epoch, or the recovery that was applied here if that is later. */
 struct cr_trusted_epoch cr_node_checkpoint(struct cr_node *node);
+/* The first epoch of the newest recovery in which this node has signed anything. */
+uint64_t cr_node_promised_era(const struct cr_node *node);
 /* After the log is executed: a node that knows of a later recovery must not run its core. Returns
  * an exit code, or ends the phase. */
 CR_MUST_CHECK int cr_node_check_era(struct cr_node *node);

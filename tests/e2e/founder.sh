@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: the founder of a chain that others have joined loses its data. It signs nothing alone, and its advice works.
-# Then it changes to new keys whose guard is damaged.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 export CRETO_STORAGE_SNAPSHOT_SECONDS=1
@@ -41,10 +40,3 @@ works "$creto" init --epochs proof.json --home node0
 start 0
 must 'the step brings it back' wait_until 60 is_ready 0
 check 'with the record' equal "$("$creto" get day --api "$(url 0)")" monday
-
-stop 0
-must 'its keys are rotated' works "$creto" validator rotate --home node0 --key client.key --api "$(url 1)"
-echo damaged >node0/keys/next/guard
-: >node0/node.log && start 0
-check 'it signs with them' wait_until 40 eval 'grep -q event=keys-rotated node0/node.log && is_ready 0'
-check 'and knows what they have signed' eval '! grep event=signing-state-lost node0/node.log'

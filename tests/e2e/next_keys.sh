@@ -21,32 +21,38 @@ recover() { at "$2" recover "$1" manifest.json --trusted "$trusted"; } # recover
 idle_ms=50
 must 'the nodes come up' up 4 --standbys 1 --epoch-rounds 60 --set absent_epochs=0,replace_ms=0
 
-# Without a quorum the epoch cannot end while the guard is removed.
-works "$creto" account register --key node3/keys/consensus.key
-localnet pause 1
-localnet pause 2
-check 'a rotation waits' fails_with 5 'not known' at 3 validator rotate --key client.key --timeout 1
-must 'its keys are saved' works at 3 key backup first --next
-rm node3/keys/next/guard
-localnet resume 1
-localnet resume 2
-must 'a running node takes keys without a guard' wait_until 30 has_rotated
-check 'and knows that they have signed nothing' eval '! logs signing-state-lost'
-
+# A rotation by two owners waits, so that its guard can be spoiled meanwhile.
+for name in a b; do works "$creto" key new $name.key && works "$creto" account register --key $name.key; done
+owners=$("$creto" group new --threshold 2 --member a.key --member b.key --key a.key --json | jq -r .group)
+works "$creto" validator profile node3 --owner "$owners" --key client.key
 pass_epoch
-must 'its data is saved' works at 3 backup new data
-localnet down # or the peers would tell it what its key has signed
-mv node3 lost
-works at 3 init --name node3 --address "127.0.0.1:$((p2p_port + 3))"
-cp lost/creto.conf node3/
-works at 3 key restore first --next
-works at 3 backup restore data
-"$creto" start --home node3 2>node3/node.log &
-started+=($!)
-must 'a new folder takes the same keys' wait_until 30 logs keys-rotated
-check 'and does not take them for unused' wait_until 10 logs signing-state-lost
-kill $! && wait $!
-must 'it signs again beside its peers' eval 'start_network 4 && wait_until 30 is_ready 3'
+
+spoil_guard() { if [ "$1" = damaged ]; then echo damaged >node3/keys/next/guard; else rm -f node3/keys/next/guard; fi; }
+for guard in missing damaged; do
+    : >node3/node.log
+    rotation=$(at 3 validator rotate --key a.key --json 2>/dev/null | jq -r .proposal.id)
+    must 'its keys are saved' works at 3 key backup keys.$guard --next
+    spoil_guard $guard
+    must 'the rotation is approved' works "$creto" proposal approve "$rotation" --key b.key
+    must "a running node takes keys whose guard is $guard" wait_until 30 has_rotated
+    check 'and knows that they have signed nothing' eval '! logs signing-state-lost'
+
+    pass_epoch
+    must 'its data is saved' works at 3 backup new data.$guard
+    localnet down # or the peers would tell it what its key has signed
+    mv node3 lost.$guard
+    works at 3 init --name node3 --address "127.0.0.1:$((p2p_port + 3))"
+    cp lost.$guard/creto.conf node3/
+    works at 3 key restore keys.$guard --next
+    works at 3 backup restore data.$guard
+    spoil_guard $guard
+    "$creto" start --home node3 2>node3/node.log &
+    started+=($!)
+    must 'a new folder takes the same keys' wait_until 30 logs keys-rotated
+    check 'and does not take them for unused' wait_until 10 logs signing-state-lost
+    kill $! && wait $!
+    must 'it signs again beside its peers' eval 'start_network 4 && wait_until 30 is_ready 3'
+done
 
 localnet kill 3
 must 'it misses a rotation' eval 'rotate && pass_epoch'
@@ -79,7 +85,8 @@ works at 3 key backup later
 works at 3 key restore former --replace
 works at 3 key restore later --next
 must 'it signs the recovery with its former key' eval 'make_manifest && works recover sign 3'
-for attempt in first second; do
-    check "the $attempt start is refused" contains "$(timeout 30 "$creto" start --home node3 2>&1)" 'recover apply'
-done
+is_refused() { contains "$(timeout 30 "$creto" start --home node3 2>&1)" 'recover apply'; }
+check 'a start is refused' is_refused
 check 'it still has that key' cmp {former,node3/keys}/consensus.key
+must 'its guard is given up' works at 3 guard forget
+check 'a start is still refused' is_refused

@@ -96,7 +96,7 @@ static void print_fate(void *context, enum cr_old_key_fate fate, const char *pat
                path);
         return;
     case CR_OLD_KEYS_UNUSED:
-        printf("kept %s: 'validator rotate --fresh' has put these keys aside; if neither the "
+        printf("kept %s: 'validator rotate' has put these keys aside; if neither the "
                "chain nor an open proposal names them, add --displaced\n",
                path);
         return;

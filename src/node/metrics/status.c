@@ -254,7 +254,7 @@ static void advise(const struct cr_node *node, const struct cr_core_stats *core,
     } else if (node->rotation.is_replaced) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "its seat has got another consensus key: stop this node, and run the one "
-                       "that has the key (docs/guides/keys.md)");
+                       "that has the key, or 'creto key restore --next' (docs/guides/keys.md)");
     } else if (node->rotation.is_stranded) {
         (void)snprintf(s->advice, sizeof s->advice,
                        "no handshake succeeds: if any validator has new keys, see 'creto init "

@@ -183,8 +183,8 @@ static bool has_signed_last_epoch(const struct cr_node *node, const struct cr_gu
     return !guard->lost && epoch > 0 && epoch + 1 == node->view->epoch.number;
 }
 
-/* The next key signs here only after its guard has replaced keys/guard. A guard that is missing or
- * a copy has come with a key from elsewhere, and stays lost unless that key `is_unused`. */
+/* The next key signs here only after its guard has replaced keys/guard. But a guard that is damaged,
+ * missing or a copy may have come with a key from elsewhere. It is lost unless that `is_unused`. */
 static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next, bool is_unused)
 {
     const struct cr_key_folder folder = folder_of(node);
@@ -195,14 +195,17 @@ static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next,
                                     &next->record, &found, &node->failure);
     if (err == CR_ERR_CORRUPT) {
         cr_report(CR_LOG_LEVEL_ERROR, "store", "file-damaged",
-                  "file=next/guard text=\"its key has signed nothing, so it is made again\"");
+                  "file=next/guard text=\"it is made again\"");
     } else if (err == CR_OK && is_unused && next->record.lost && next->record.epoch == 0) {
         cr_guard_close(next->guard);
         next->guard = NULL;
     } else {
         return err;
     }
-    err = cr_key_folder_renew_next_guard(&folder, &owner, &node->failure);
+    if (is_unused)
+        err = cr_key_folder_renew_next_guard(&folder, &owner, &node->failure);
+    else
+        err = unlink(path) == 0 ? CR_OK : cr_store_fail_errno(&node->failure, "remove", path);
     if (err != CR_OK) return err;
     return cr_guard_open(path, &owner, &next->guard, &next->record, &found, &node->failure);
 }
@@ -258,8 +261,8 @@ enum cr_err cr_node_rotate_keys(void *context, uint32_t seats, struct cr_guard_r
 {
     struct cr_node *node = context;
     struct next_keys next = {0};
-    /* Only this guard knows that the node has signed a recovery, which abandons this epoch. */
-    if (node->view->epoch.number < cr_era_start(guard->epoch)) return CR_ERR_NOT_FOUND;
+    /* A recovery has abandoned this epoch, and needs the present key. */
+    if (node->view->epoch.number < cr_node_promised_era(node)) return CR_ERR_NOT_FOUND;
     enum cr_err err =
         load_next(node, seats, &next) ? cr_node_ask_signer(node, next.consensus) : CR_ERR_NOT_FOUND;
     if (err == CR_OK) err = move_files(node, &next, guard);

@@ -44,8 +44,17 @@ check 'the proposing group ends its proposal' works by ann approve "$id" --withd
 check 'which is gone' fails_with 3 'no such proposal' "$creto" proposal show "$id"
 id=$(proposal bob put k v --as "$board")
 check 'an approval asks' fails_with 2 'nothing was signed' by ann approve "$id"
+check 'and takes the same --as as a proposal' fails_with 0 "$id  executed" by ann approve "$id" --as "$board,$bank"
+id=$(proposal ann put k v --as "$(group 2 ann.key "$desk"),$desk")
+check 'a seat of her own does not divert a withdrawal' fails_with 7 'withdraw nothing' by ann approve "$id" --withdraw
 shadow=$(group 1 "$desk" eve.key)
 check 'so do two paths that meet' fails_with 2 'several groups' by ann put k v --as "$(group 2 "$shadow" "$bank")"
+layer=(eve.key)
+for _ in 1 2 3; do
+    mapfile -t layer < <(for weight in {1..7}; do group 1 "${layer[@]}" "bob.key=$weight"; done)
+done
+check 'a search that is cut short does not say no' fails_with 2 'too many groups' \
+    by ann put k v --as "$(group 1 "${layer[@]}")"
 cp ann.key a,b.key
 check 'the name of a file may have a comma' works by ann put mine v --as a,b.key
 

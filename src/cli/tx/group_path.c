@@ -180,6 +180,10 @@ static int ask_to_choose(struct cr_urls *urls, const struct cr_group_paths *foun
 int cr_group_path_extend(struct cr_urls *urls, const struct cr_group_paths *found,
                          const struct cr_group_path *above, struct cr_group_path *path)
 {
+    if (found->count == 0 && found->may_have_more) {
+        return cr_cli_fail(CR_EXIT_USAGE, "there are too many groups to search them all; nothing "
+                                          "was signed. Name each of yours, as in --as OUTER,INNER");
+    }
     if (found->count == 0) return CR_EXIT_OK;
     const bool is_clear = found->count == 1 && !found->may_have_more;
     const int code = is_clear ? CR_EXIT_OK : ask_to_choose(urls, found, above, path);
@@ -212,8 +216,8 @@ static bool would_approve(const json_t *proposal, const char *id)
     return approves;
 }
 
-static bool waits_on_path(const json_t *proposal, const struct cr_group_path *path,
-                          const struct cr_hash *signer)
+static bool has_waiting_approval(const json_t *proposal, const struct cr_group_path *path,
+                                 const struct cr_hash *signer)
 {
     if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return false;
     for (uint32_t i = 0; i < path->count; i++) {
@@ -221,23 +225,24 @@ static bool waits_on_path(const json_t *proposal, const struct cr_group_path *pa
         if (strcmp(cr_client_text(proposal, "group"), text_of(&path->groups[i]).text) == 0)
             return cr_proposal_has_approval(proposal, member);
     }
-    return false;
+    return cr_proposal_has_approval(proposal, signer);
 }
 
-int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
-                                   const struct cr_hash *signer, const char *id)
+static int check_waiting(struct cr_urls *urls, const struct cr_group_path *path,
+                         const struct cr_hash *signer, const char *id)
 {
     struct cr_pages pages = {.client = urls->client,
                              .question = *CR_GET("/v1/proposals?state=open"),
                              .list = "proposals",
                              .limit = 100};
     int code = CR_EXIT_OK;
-    while (path->count > 0 && !pages.is_done && code == CR_EXIT_OK) {
+    while (!pages.is_done && code == CR_EXIT_OK) {
         if (cr_pages_next(&pages) != CR_FOUND)
             return cr_cli_unknown("whether your approval waits in your group", &pages.page);
         for (size_t i = 0; i < json_array_size(pages.items) && code == CR_EXIT_OK; i++) {
             const json_t *proposal = json_array_get(pages.items, i);
-            if (!waits_on_path(proposal, path, signer) || !would_approve(proposal, id)) continue;
+            if (!has_waiting_approval(proposal, path, signer) || !would_approve(proposal, id))
+                continue;
             code = cr_cli_fail(CR_EXIT_CONFLICT,
                                "your approval still waits in a proposal of your group; nothing was "
                                "signed. Withdraw it there: %s proposal approve %s --withdraw",
@@ -245,5 +250,43 @@ int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_p
         }
     }
     cr_read_free(&pages.page);
+    return code;
+}
+
+/* Anybody can give the signer a seat of its own, through which it would withdraw nothing. */
+static int check_other_groups(struct cr_urls *urls, const json_t *proposal,
+                              const struct cr_hash *signer)
+{
+    const json_t *approvals = json_object_get(proposal, "approvals");
+    int code = CR_EXIT_OK;
+    for (size_t i = 0; i < json_array_size(approvals) && code == CR_EXIT_OK; i++) {
+        const json_t *account = json_object_get(json_array_get(approvals, i), "account");
+        struct cr_group_paths found = {0};
+        struct cr_hash id;
+        if (!cr_json_read_hex(account, id.bytes, CR_HASH_BYTES)) continue;
+        code = cr_group_paths_search(urls, &id, signer, NULL, &found);
+        if (code != CR_EXIT_OK || found.count == 0) continue;
+        code = cr_cli_fail(CR_EXIT_CONFLICT,
+                           "this would withdraw nothing, but a group that lists you has approved; "
+                           "nothing was signed. Find yours in 'proposal show', and add --as GROUP");
+    }
+    return code;
+}
+
+int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
+                                   const struct cr_hash *signer, const char *id)
+{
+    char route[32 + 2 * CR_HASH_BYTES];
+    json_t *proposal = NULL;
+    (void)snprintf(route, sizeof route, "/v1/proposals/%.64s", id);
+    int code = cr_cli_look_up(urls, route, &proposal);
+    if (code == CR_EXIT_OK && strcmp(cr_client_text(proposal, "state"), "open") == 0) {
+        const bool is_direct = path->count == 0;
+        const bool has_approved =
+            cr_proposal_has_approval(proposal, is_direct ? signer : &path->groups[0]);
+        if (!has_approved || !is_direct) code = check_waiting(urls, path, signer, id);
+        if (!has_approved && code == CR_EXIT_OK) code = check_other_groups(urls, proposal, signer);
+    }
+    json_decref(proposal);
     return code;
 }

@@ -35,8 +35,8 @@ int cr_group_paths_search(struct cr_urls *urls, const struct cr_hash *top,
  * has the groups that the user has named before them. */
 int cr_group_path_extend(struct cr_urls *urls, const struct cr_group_paths *found,
                          const struct cr_group_path *above, struct cr_group_path *path);
-/* Fails if an approval of the proposal `id` still waits in a proposal of one of these groups. To
- * propose its withdrawal there would leave it in force. */
+/* Fails if a withdrawal by this path would miss the signer's approval of the proposal `id`: that
+ * still waits in a subgroup, or has come by another path. */
 int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
                                    const struct cr_hash *signer, const char *id);
 

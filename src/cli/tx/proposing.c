@@ -182,6 +182,12 @@ static bool names_owner(const json_t *op)
     return strcmp(cr_client_text(op, "op"), "profile") == 0 && json_object_get(op, "owner") != NULL;
 }
 
+/* An approval comes from a member of the proposal's group, and not from that group. */
+static void drop_top(struct cr_group_path *path)
+{
+    memmove(path->groups, path->groups + 1, --path->count * sizeof path->groups[0]);
+}
+
 /* Extends the path up to an account that may send the operations, if there is a way. */
 static int add_upper_groups(struct cr_urls *urls, const struct cr_path_query *query,
                             struct cr_group_path *path)
@@ -190,12 +196,15 @@ static int add_upper_groups(struct cr_urls *urls, const struct cr_path_query *qu
     const struct right *right =
         cr_hash_is_zero(&query->from) ? find_right(&query->file, &op) : NULL;
     const struct cr_hash actor = path->count > 0 ? path->groups[0] : query->signer;
+    const bool approves = right != NULL && right->roles[0] == APPROVER;
     struct cr_hash holders[ROLES_MAX] = {query->from};
     struct cr_group_paths found = {0};
     int code = CR_EXIT_OK;
     for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
         if (right != NULL) code = find_holder(urls, right->roles[i], op, &holders[i]);
-        if (cr_hash_equal(&holders[i], &actor)) return code;
+        if (!cr_hash_equal(&holders[i], &actor)) continue;
+        if (approves && path->count > 0 && operation_at(&query->file, 1) == NULL) drop_top(path);
+        return code;
     }
     for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
         const struct cr_hash *searched = i > 0 ? &holders[i - 1] : NULL;
@@ -203,10 +212,8 @@ static int add_upper_groups(struct cr_urls *urls, const struct cr_path_query *qu
         if (found.count > 0 && !names_owner(op)) break;
     }
     if (code != CR_EXIT_OK) return code;
-    for (uint32_t i = 0; i < found.count && right != NULL && right->roles[0] == APPROVER; i++) {
-        struct cr_group_path *one = &found.list[i];
-        memmove(one->groups, one->groups + 1, --one->count * sizeof one->groups[0]);
-    }
+    for (uint32_t i = 0; i < found.count && approves; i++)
+        drop_top(&found.list[i]);
     code = cr_group_path_extend(urls, &found, &(struct cr_group_path){0}, path);
     if (code == CR_EXIT_OK && found.list[0].count > 0 && right != NULL &&
         could_be_misled(&query->file, right))
@@ -236,8 +243,8 @@ static int add_named_groups(struct cr_urls *urls, const struct cr_path_query *qu
         const struct cr_hash *member = path->count > 0 ? &path->groups[0] : &query->signer;
         struct cr_group_paths found = {0};
         code = cr_group_paths_search(urls, group, member, NULL, &found);
-        if (code == CR_EXIT_OK && found.count == 0) code = refuse_stranger(member, group);
         if (code == CR_EXIT_OK) code = cr_group_path_extend(urls, &found, &above, path);
+        if (code == CR_EXIT_OK && found.count == 0) code = refuse_stranger(member, group);
     }
     return code;
 }

@@ -25,8 +25,8 @@ struct cr_tx cr_proposing_fields(const struct cr_group_path *path, uint32_t step
                                  const struct cr_tx *fields);
 
 /* The proposal that a transaction proposes or approves with its first operation, as a node shows
- * it. If that was executed and has only approved another one, that one. Only "id" if no node can say
- * what became of it; with the "state" "gone" if it was withdrawn or has expired. NULL: there is
+ * it. If that was executed and has only approved another one, that one. Only "id" if no node can
+ * say what became of it; with the "state" "gone" if it was withdrawn or has expired. NULL: there is
  * none. Prints nothing. */
 json_t *cr_proposing_follow(const struct cr_tx *tx);
 /* Of an executed proposal with independent operations, which may have failed, or with a trace: its

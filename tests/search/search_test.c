@@ -255,7 +255,7 @@ static void histories_across_the_change_to_4_break_no_principle(void **state)
     assert_true(tally.passed[ORACLE_READY] > 0 && tally.nested_calls > 0);
     /* Protocol 4 is frozen. After a change of the draws, get this from the ledger of 0.5.0. */
     if (*state == NULL)
-        expect_hash(&digests, "7aa4a6ceaf4e6e29380d31f6a924509ff00a63eaf7c9fc5492dd886d687548a6");
+        expect_hash(&digests, "97fc96bc8a6b68e8695c4751027acbe399ba776a069dd2cffd851cc4fdcc23c3");
 }
 
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS

@@ -49,15 +49,10 @@ static struct cr_phrase time_of(const json_t *row)
     return out;
 }
 
-/* Another account may have had a role at the time of the payment. */
 static struct cr_phrase party_name_of(const json_t *row)
 {
     const char *party = cr_client_text(row, "party");
-    struct cr_phrase name = party[0] != 0 ? cr_network_name(party) : (struct cr_phrase){""};
-    const size_t count = strlen(name.text);
-    if (count > 0 && cr_cli_own_name_of(party) == NULL)
-        (void)snprintf(name.text + count, sizeof name.text - count, " today (%.8s)", party);
-    return name;
+    return party[0] != 0 ? cr_network_name(party) : (struct cr_phrase){""};
 }
 
 static void print_cell(const char *text)
@@ -87,10 +82,12 @@ static void print_csv_row(const json_t *row)
 static void print_text_row(const json_t *row)
 {
     const struct cr_phrase name = party_name_of(row);
-    const char *party = name.text[0] != 0 ? name.text : cr_client_text(row, "party");
+    const char *id = cr_client_text(row, "party"), *party = name.text[0] != 0 ? name.text : id;
     printf(TEXT_COLUMNS, time_of(row).text, cr_client_text(row, "kind"),
            money_of(row, "amount", "+").text, money_of(row, "balance", "").text);
     if (party[0] != 0) printf("  %s", party);
+    /* Another account may have had that role at the time of the payment. */
+    if (name.text[0] != 0 && cr_cli_own_name_of(id) == NULL) printf(" today (%.8s)", id);
     if (json_object_get(row, "reference") != NULL) {
         fputs("  for ", stdout);
         (void)cr_print_quoted(json_object_get(row, "reference"));

@@ -184,7 +184,7 @@ static bool has_signed_last_epoch(const struct cr_node *node, const struct cr_gu
 }
 
 /* The next key signs here only after its guard has replaced keys/guard. But a guard that is damaged,
- * missing or a copy may have come with a key from elsewhere. It is lost unless that `is_unused`. */
+ * missing or a copy may have come with a key from elsewhere. It is lost unless `is_unused`. */
 static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next, bool is_unused)
 {
     const struct cr_key_folder folder = folder_of(node);

@@ -183,7 +183,7 @@ static bool has_signed_last_epoch(const struct cr_node *node, const struct cr_gu
     return !guard->lost && epoch > 0 && epoch + 1 == node->view->epoch.number;
 }
 
-/* The next key signs here only after its guard has replaced keys/guard. But a guard that is damaged,
+/* The next key signs here only after its guard has replaced keys/guard. A guard that is damaged,
  * missing or a copy may have come with a key from elsewhere. It is lost unless `is_unused`. */
 static enum cr_err open_next_guard(struct cr_node *node, struct next_keys *next, bool is_unused)
 {

@@ -27,7 +27,7 @@ trap=$(group 1 eve.key ann.key)
 board=$(group 2 "$bank" "$trap" bob.key)
 check 'protocol 3 warns of several paths' fails_with 0 'the first is taken' by ann put old 1 --as "$board"
 
-works by client settings set protocol=4
+works by client settings set protocol=4 takeover_ms=3600000
 works by client validator profile node0 --owner "$trap"
 works by client decider set "$board"
 must 'the board decides' wait_until 20 shows /v1/settings .decider "$board"

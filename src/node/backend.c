@@ -205,7 +205,6 @@ static enum cr_submit may_submit(const struct cr_node *node)
 {
     struct cr_verify_stats stats;
     if (!atomic_load_explicit(&node->accepting, memory_order_acquire)) return CR_SUBMIT_UNAVAILABLE;
-    if (!atomic_load_explicit(&node->member, memory_order_acquire)) return CR_SUBMIT_UNAVAILABLE;
     if (atomic_load_explicit(&node->degraded.read_only, memory_order_relaxed))
         return CR_SUBMIT_UNAVAILABLE;
     cr_verify_stats(node->verify, &stats);
@@ -279,10 +278,14 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
 {
     struct cr_node *node = context;
     enum cr_submit may = may_submit(node);
+    const bool is_member = atomic_load_explicit(&node->member, memory_order_acquire);
     bool any = false;
     pthread_mutex_lock(&node->status_lock);
     struct progress now = {.index = node->figures.status.executed_index};
+    const bool is_following = node->figures.status.following;
     pthread_mutex_unlock(&node->status_lock);
+    /* A standby takes nothing. But it refuses what members refuse, or clients would wait for it. */
+    if (!is_member && (!is_following || may == CR_SUBMIT_FULL)) may = CR_SUBMIT_UNAVAILABLE;
     CR_ASSERT(count <= CR_SUBMISSIONS_MAX);
     for (uint32_t i = 0; i < count; i++)
         list[i].answer = look_up(node, &list[i]);
@@ -294,14 +297,14 @@ static void submit(void *context, struct cr_submission *list, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].answer == CR_SUBMIT_RECEIVED) list[i].answer = judge_new(&now, may, &list[i]);
     }
-    const uint32_t refused = limit_inflow(node, list, count);
+    const uint32_t refused = is_member ? limit_inflow(node, list, count) : 0;
     check_signatures(node, list, count);
     bool is_urgent[CR_SUBMISSIONS_MAX] = {0};
     check_accounts(node, list, count, is_urgent);
     pthread_mutex_unlock(&node->submit_lock);
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].answer != CR_SUBMIT_RECEIVED) continue;
-        list[i].answer = take(node->mempool, &list[i]);
+        list[i].answer = is_member ? take(node->mempool, &list[i]) : CR_SUBMIT_UNAVAILABLE;
         if (is_urgent[i]) cr_mempool_mark_urgent(node->mempool, &list[i].tx->id);
         any = any || list[i].answer == CR_SUBMIT_RECEIVED;
     }

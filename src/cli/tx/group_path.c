@@ -102,28 +102,29 @@ static uint64_t commits_of_proposal(const json_t *group)
     return is_timed ? UINT64_C(1) << 40 : cr_client_number(group, "proposal_ttl_max");
 }
 
-int cr_group_paths_search(struct cr_urls *urls, const struct cr_hash *top,
-                          const struct cr_hash *account, const struct cr_hash *avoided,
+int cr_group_paths_search(struct cr_urls *urls, const struct cr_group_search *query,
                           struct cr_group_paths *found)
 {
     static struct search search;
-    search = (struct search){.avoided = avoided};
-    add_group(&search, &(struct cr_group_path){0}, top);
+    const struct cr_hash validators = cr_validators_group();
+    search = (struct search){.avoided = query->avoided};
+    add_group(&search, &(struct cr_group_path){0}, query->top);
     for (uint32_t i = 0; i < search.count; i++) {
         struct cr_group_path *path = &search.paths[i];
+        const struct cr_hash *id = &path->groups[path->count - 1];
         char route[32 + 2 * CR_HASH_BYTES];
         json_t *group;
-        (void)snprintf(route, sizeof route, "/v1/accounts/%s",
-                       text_of(&path->groups[path->count - 1]).text);
+        (void)snprintf(route, sizeof route, "/v1/accounts/%s", text_of(id).text);
         const int code = cr_cli_look_up(urls, route, &group);
         if (code != CR_EXIT_OK) return code;
         const json_t *members = json_object_get(group, "members");
         path->proposal_ttl_max = commits_of_proposal(group);
-        if (!lists_account(members, account))
+        const bool is_member = lists_account(members, query->account);
+        if (!is_member || (query->doubts_seat && cr_hash_equal(id, &validators)))
             add_subgroups(&search, path, members);
-        else if (found->count < CR_COUNT_OF(found->list))
+        if (is_member && found->count < CR_COUNT_OF(found->list))
             found->list[found->count++] = *path;
-        else
+        else if (is_member)
             found->may_have_more = true;
         json_decref(group);
     }
@@ -264,7 +265,8 @@ static int check_other_groups(struct cr_urls *urls, const json_t *proposal,
         struct cr_group_paths found = {0};
         struct cr_hash id;
         if (!cr_json_read_hex(account, id.bytes, CR_HASH_BYTES)) continue;
-        code = cr_group_paths_search(urls, &id, signer, NULL, &found);
+        const struct cr_group_search search = {.top = &id, .account = signer};
+        code = cr_group_paths_search(urls, &search, &found);
         if (code != CR_EXIT_OK || found.count == 0) continue;
         code = cr_cli_fail(CR_EXIT_CONFLICT,
                            "this would withdraw nothing, but a group that lists you has approved; "

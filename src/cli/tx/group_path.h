@@ -24,15 +24,19 @@ struct cr_group_paths {
     struct cr_group_path list[8];
 };
 
+struct cr_group_search {
+    const struct cr_hash *top, *account;
+    const struct cr_hash *avoided; /* no path has this group; may be NULL */
+    bool doubts_seat; /* a seat among the validators may be a gift, so look into the others, too */
+};
+
 /* Reads the value of --as: groups with commas between them. */
 int cr_group_path_read(const char *word, struct cr_group_path *out);
-/* Adds the paths from `top` down to a group of which `account` is a member, short ones first. None
- * has the group `avoided`, which may be NULL. */
-int cr_group_paths_search(struct cr_urls *urls, const struct cr_hash *top,
-                          const struct cr_hash *account, const struct cr_hash *avoided,
+/* Adds the paths from `top` down to a group of which `account` is a member, short ones first. */
+int cr_group_paths_search(struct cr_urls *urls, const struct cr_group_search *query,
                           struct cr_group_paths *found);
 /* Puts the one that was found before `path`. If there are several, the user is to choose; `above`
- * has the groups that the user has named before them. */
+ * has the groups that --as must name before them. */
 int cr_group_path_extend(struct cr_urls *urls, const struct cr_group_paths *found,
                          const struct cr_group_path *above, struct cr_group_path *path);
 /* Fails if a withdrawal by this path would miss the signer's approval of the proposal `id`: that

@@ -207,14 +207,19 @@ static int add_upper_groups(struct cr_urls *urls, const struct cr_path_query *qu
         return code;
     }
     for (uint32_t i = 0; i < ROLES_MAX && code == CR_EXIT_OK; i++) {
-        const struct cr_hash *searched = i > 0 ? &holders[i - 1] : NULL;
-        code = cr_group_paths_search(urls, &holders[i], &actor, searched, &found);
+        const struct cr_group_search search = {.top = &holders[i],
+                                               .account = &actor,
+                                               .avoided = i > 0 ? &holders[i - 1] : NULL,
+                                               .doubts_seat = true};
+        code = cr_group_paths_search(urls, &search, &found);
         if (found.count > 0 && !names_owner(op)) break;
     }
     if (code != CR_EXIT_OK) return code;
     for (uint32_t i = 0; i < found.count && approves; i++)
         drop_top(&found.list[i]);
-    code = cr_group_path_extend(urls, &found, &(struct cr_group_path){0}, path);
+    struct cr_group_path above = {.groups = {cr_validators_group()}};
+    if (approves && cr_hash_equal(&holders[0], &above.groups[0])) above.count = 1;
+    code = cr_group_path_extend(urls, &found, &above, path);
     if (code == CR_EXIT_OK && found.list[0].count > 0 && right != NULL &&
         could_be_misled(&query->file, right))
         return refuse_to_guess(&path->groups[0]);
@@ -242,7 +247,8 @@ static int add_named_groups(struct cr_urls *urls, const struct cr_path_query *qu
         const struct cr_hash *group = &above.groups[--above.count];
         const struct cr_hash *member = path->count > 0 ? &path->groups[0] : &query->signer;
         struct cr_group_paths found = {0};
-        code = cr_group_paths_search(urls, group, member, NULL, &found);
+        const struct cr_group_search search = {.top = group, .account = member};
+        code = cr_group_paths_search(urls, &search, &found);
         if (code == CR_EXIT_OK) code = cr_group_path_extend(urls, &found, &above, path);
         if (code == CR_EXIT_OK && found.count == 0) code = refuse_stranger(member, group);
     }

@@ -51,6 +51,8 @@ function* tabulate(rows: Row[], answer: Record<string, unknown>): Iterable<strin
     const balance = plainAmount(totals[kind]);
     return ["", textCell(kind), "", "", "", "", balance, "", `${commit}`];
   };
+  if (answer.open && (readPeriod().toMs ?? Infinity) < Date.now())
+    throw new Error("This node has not reached the end of the period. Ask another one.");
   checkSums(rows, totals);
   yield COLUMNS.split(" ");
   yield total("opening", Math.max(totals.from_commit - 1, 0));

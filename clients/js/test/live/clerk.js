@@ -233,6 +233,9 @@ test("a clerk reads the live page", async (context) => {
     await tamper(/\/statement\?limit/, ({ rows }) => rows.pop());
     await press("Download CSV");
     await sees(".failure", "do not add up");
+    await tamper(/\/statement\?limit/, (json) => Object.assign(json, { open: true }));
+    await press("Download CSV");
+    await sees(".failure", "has not reached the end");
   });
 
   await check("the views are accessible, and fit a phone", async () => {

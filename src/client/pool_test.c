@@ -385,13 +385,16 @@ static void bloated_answers_are_dropped(void **state)
     static char padded[CR_STATUS_BYTES_MAX + 2];
     (void)state;
     (void)snprintf(padded, sizeof padded, "%-*s", CR_STATUS_BYTES_MAX + 1, FINAL(""));
-    start(false, CR_TRANSPORT_TCP);
-    add(0, padded);
-    add(1, FINAL(",\"x\":[{}]"));
-    add(2, EXPIRED);
-    add(3, EXPIRED);
-    assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
-    stop();
+    const char *const bloated[] = {padded, FINAL(",\"x\":[{}]")};
+    for (size_t i = 0; i < CR_COUNT_OF(bloated); i++) {
+        start(false, CR_TRANSPORT_TCP);
+        add(0, bloated[i]);
+        add(1, bloated[i]); /* one alone would be outvoted anyway */
+        add(2, EXPIRED);
+        add(3, EXPIRED);
+        assert_int_equal(outcome_of(submit()), CR_OUTCOME_EXPIRED);
+        stop();
+    }
 }
 
 static void a_failure_needs_a_second_node(void **state)

@@ -517,6 +517,7 @@ static void an_undone_write_does_not_follow_one_that_was_in_flight(void **state)
         chain.held = 0;
         gateway->signer->chain_us = 0; /* a recovery takes its time */
         assert_int_equal(await_status(later), 200);
+        chain.events_count = 0; /* the journal must know it, because the events may lag */
         restart(true);
         expect_puts(200, "b3");
         assert_string_equal(chain.written, "123");

@@ -66,7 +66,11 @@ check 'a takeover says when it is due' fails_with 0 'unless the decider objects'
     by eve decider set eve.key --as validators
 id=$(proposal ann validator profile node0 --owner bob.key --as "$board,$bank")
 works by bob approve "$id"
-check "the decider's rescue holds" fails_with 1 not-owner by eve validator profile node0 --owner eve.key --as "$trap"
+# In the same epoch this fails. In a later one it becomes an open proposal of the board.
+check 'the thief tries again' contains "$(by eve validator profile node0 --owner eve.key --as "$trap" 2>&1)" final
+must 'two epochs pass' wait_until 20 shows /v1/validators ".epoch >= $(get 0 /v1/validators | jq '.epoch + 2')" true
+check "the decider's rescue holds" shows /v1/validators '.validators[0].owner' \
+    "$("$creto" account show bob.key --json | jq -r .id)"
 
 # ---- proposals of a subgroup ----
 pair=$(group 2 ann.key eve.key)

@@ -19,7 +19,7 @@ check 'and the metric' wait_until 30 eval '[ "$(metric 0 creto_standby_ready)" =
 check 'which names it' equal "$(get 0 /metrics | grep '^creto_standby{')" 'creto_standby{validator="node4"} 1'
 "$creto" key new "$home/stranger.key" >/dev/null
 check 'it delays no refusal' fails_with 1 'regist' "$creto" put k v --key "$home/stranger.key" --api "$(urls 4 0 1 2)"
-check 'but takes nothing' fails_with 5 'is unavailable' put 4 k v --timeout 1s
+check 'but takes nothing' fails_with 5 'is unavailable' put 4 k v --timeout 3s
 printf '%s\n' node/status '.peers[].state = "down" | (.next_epoch_s, .next_epoch_rounds) = 999999999' >"$home/lie"
 env -C "$home" python3 "$CRETO_ROOT/tests/e2e/one_liar.py" "$(url 0)" $((api_port + 9)) 2>/dev/null &
 liar=$!

@@ -78,7 +78,7 @@ def payers() -> Rows:
         yield "100,000, on disk", pay(net, 100000, 2000)
 
 
-@experiment("Payments far apart", "load", runs=(1, 3), on_request=True)
+@experiment("Payments far apart", "load", runs=(3, 3))
 def distant_payers() -> Rows:
     """Four validators of the profile `wan` are 40 ms apart, one way, and each can send 100 Mbit/s. Each transaction is
     a payment with a fee from a random one of 20,000 accounts, which are more than a node has prepared keys for.

@@ -86,7 +86,7 @@ demo-faults: ## validators are stalled, slowed, partitioned and killed under loa
 	@tools/build release creto inject
 	@tools/demo-faults
 
-demo-economy: deps ## members vote; a crash, a standby, an equivocator, rewards, Prometheus; ends by itself
+demo-economy: deps ## members vote; a standby, slashing, rewards; installs Prometheus into the system; ends by itself
 	@command -v prometheus >/dev/null || echo 'demo: installing the package prometheus; its service is not started'
 	@tools/deps --prometheus
 	@echo 'demo: building build/bin/creto and creto-byz; the first time this takes about a minute'

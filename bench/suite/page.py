@@ -51,7 +51,10 @@ HEADLINES = [  # text, experiment, row, columns
     ("operations/s, 64 of 128 bytes under one signature", "batches", "Creto", ["puts/s"]),
     ("transactions/s, one operation each, bundled", "transactions", "Creto, bundled", ["puts/s"]),
     ("puts/s at the gateway, with shared signatures", "applications", "gateway, shared", ["puts/s"]),
-    ("time until a transaction is final, at 500 a second: p50, p99", "latency", "500", ["p50, ms", "p99, ms"])]
+    ("time until a transaction is final, at 500 a second: p50, p99", "latency", "500", ["p50, ms", "p99, ms"]),
+    ("the same for payments of 20,000 accounts, validators 40 ms apart", "distant_payers", "500 a second",
+     ["p50, ms", "p99, ms"]),
+    ("such payments/s, with 1,024 open", "distant_payers", "full", ["payments/s"])]
 
 HEAD = """<!doctype html><html lang="en"><meta charset="utf-8"><title>Creto: benchmarks</title>
 <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,"><style>

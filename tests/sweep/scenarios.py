@@ -101,7 +101,7 @@ scenario("transfer, with a receipt", lambda w: f"{w.shop} 1.50 --receipt receipt
 scenario("transfer, once", lambda w: f"{w.shop} 1.50 --once {w.name()}")
 scenario("transfer, once again", lambda w: f"{w.shop} 1.50 --once {w.record()} --receipt receipt", code=7)
 scenario("transfer, too much", lambda w: f"{w.shop} 99.00 --key {w.saver}", code=1)
-scenario("transfer, for a group", lambda w: f"{w.shop} 1.50 --as {w.group}")
+scenario("transfer, for a group", lambda w: f"{w.shop} 0.02 --as {w.group}")
 scenario("transfer, for a group once again", lambda w: f"{w.shop} 1.50 --as {w.pair} --once {w.record()}", code=1)
 scenario("tx submit", lambda w: f"{w.payments(1, TOO_MUCH)} --strict", code=1)
 scenario("tx submit, for a group", lambda w: f"{w.payments(TOO_MUCH, TOO_MUCH)} --as {w.group} --strict", code=1)
@@ -257,7 +257,8 @@ scenario("validator rotate", lambda w: f"--home {w.rotated_home} --api {w.net.pr
 scenario("validator pardon", lambda w: "node0", code=1)
 scenario("validator offer", lambda w: f"--home {w.newcomer(w.economy)} --owner {w.shop}", network="economy",
          varies=r"127[.\d]+")
-scenario("validator join", lambda w: f"{w.newcomer(w.economy)}/validator.json 1.00", network="economy")
+scenario("validator join", lambda w: f"{w.newcomer(w.economy)}/validator.json 1.00", network="economy",
+         varies=r"creto: warning: this network can have \d+ members.*")  # each run adds one
 scenario("validator bond", lambda w: f"{w.staker} 1.00", **MONEY)
 scenario("validator unbond", lambda w: f"{w.staker} 0.01", **MONEY)
 scenario("validator exit", lambda w: w.new_staker(), **MONEY)

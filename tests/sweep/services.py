@@ -26,7 +26,11 @@ def serving(world, process, use):
 def relay(world, process):
     def read_record():
         record = world.net.run(f"link get {process.args[3]} cargo/7")
-        return record.returncode == 0 and (0, record.stdout, "")
+        if record.returncode != 0:
+            return None
+        process.terminate()
+        messages = to_its_end(world, process)[2].splitlines(keepends=True)
+        return 0, record.stdout, "".join(line for line in messages if "overruled" in line)
     return serving(world, process, read_record)
 
 

@@ -99,6 +99,8 @@ class Sweeper:
             self.stage = self.new_stage()
         for _ in range(TRIES):
             trial = Trial(self.stage, setup, call)
+            if call.title == "link relay" and trial.unchecked_paths():  # it may have been stopped within a question
+                trial = Trial(self.stage, setup, call)
             if setup.first_liar > 0 or not trial.missed_routes():
                 break
         else:

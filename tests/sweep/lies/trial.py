@@ -75,6 +75,7 @@ class Trial:
         for request in self.hearing.requests:
             route = route_of(request)
             if rules_of(route)["kind"] == "compared" and not is_hint(request.path):
-                # Each node has its own position in the events.
-                asked[request.front in self.liars].add(route if route == "/v1/events" else without_moment(request.path))
+                # The witnesses of a list get the hash of the first page. Each node has its own position in the events.
+                path = re.sub(r"&known=\w+", "", without_moment(request.path))
+                asked[request.front in self.liars].add(route if route == "/v1/events" else path)
         return asked[True] - asked[False]

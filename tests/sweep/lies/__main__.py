@@ -135,6 +135,8 @@ def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
         return False
     if setup.has_context and call.title in KNOWN_BY_CONTEXT:
         return False
+    if setup.are_old and call.title == "POST /v1/transactions/outcomes":  # they have no such route to lie on
+        return False
     if only is not None:
         return bool(re.search(only, f"{setup.name}, {call}"))
     if call.title == "link relay":  # which nodes it asks depends on the speed of the machine

@@ -196,10 +196,14 @@ call_contract() { # it passes a payment on
     base64 -d "$CRETO_ROOT/tests/contracts/payer.wasm.base64" >payer.wasm
     "$creto" key show client.key --json | jq -r .account | tr a-f A-F | basenc --base16 --decode >receiver
     works "$creto" contract deploy payer.wasm --out payer.json &&
-        works "$creto" contract call payer.json pay @receiver --pay 5
+        "$creto" contract call payer.json pay @receiver --pay 5 --json >call.json
 }
 originals() { contents "$1" | grep -E "node$1/(keys|data/(log|history|epochs))"; } # the rest can be made again
-exported_calls() { "$creto" export --api "$(url "$1")" | grep '"op":"call"'; }
+exported_calls() {
+    local commit
+    commit=$(jq .commit_index call.json)
+    "$creto" export --from "$commit" --to "$commit" --api "$(url "$1")" | grep '"op":"call"'
+}
 check_late_rollback() { # of a stopped node
     originals "$1" >before
     check 'the release says what to do' fails_with 2 'newer program' timeout 60 "$old" start --home "node$1"

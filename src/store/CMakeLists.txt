@@ -25,7 +25,7 @@ cr_layer(store
         state/state_condemn.c state/state_convert.c state/state_db.c state/state_import.c state/state_index.c
         state/state_live.c state/state_names.c state/state_reader.c state/state_rows.c state/state_save.c
         state/state_apply.c state/state_scan.c state/state_space.c state/state_writer.c
-    TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c
+    TESTS epochs_test.c testing/memory_disk_test.c protocol_change_test.c repair/inspect_test.c
         backup/backup_test.c backup/backup_history_test.c backup/backup_state_test.c
         history/commit_walk_test.c history/handover_test.c history/history_test.c history/commit_set_test.c
         index/index_given_test.c index/index_test.c

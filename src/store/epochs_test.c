@@ -160,6 +160,36 @@ static size_t make_vote(uint64_t epoch)
     return writer.position;
 }
 
+static uint32_t survey_reads, failing_read;
+
+static ssize_t read_bytes(void *disk, int fd, void *bytes, size_t count, uint64_t offset)
+{
+    if (++survey_reads != failing_read) return test_files->read(disk, fd, bytes, count, offset);
+    errno = ESTALE;
+    return -1;
+}
+
+/* Goal: a certificate that cannot be read now ends a survey, and does not count as damaged.
+ * Method: each read fails in turn. */
+static void an_unread_certificate_is_no_damage(void **state)
+{
+    (void)state;
+    struct cr_epochs *epochs = open_both();
+    assert_true(cr_epochs_put(epochs, 2, body, make_vote(2)));
+    cr_epochs_close(epochs);
+    struct cr_files files = *test_files;
+    files.read = read_bytes;
+    enum cr_err err = CR_ERR_IO;
+    for (failing_read = 1; err != CR_OK; failing_read++) {
+        struct cr_epochs_survey found;
+        struct cr_store_failure failure;
+        struct seen seen = {.most = 8};
+        survey_reads = 0;
+        err = cr_epochs_survey_with(&files, "epochs", see, &seen, &found, &failure);
+        assert_int_equal(err != CR_OK, survey_reads >= failing_read);
+    }
+}
+
 /* Goal: a survey finds every certificate and every kept vote that is whole, and none else.
  * Method: one of each kind; the file is damaged in the middle, torn, and gone. */
 static void surveys(void **state)
@@ -397,6 +427,7 @@ int main(void)
         DISK_TEST(torn_tail),
         DISK_TEST(old_damage),
         DISK_TEST(places),
+        DISK_TEST(an_unread_certificate_is_no_damage),
         DISK_TEST(surveys),
         DISK_TEST(one_vote),
         DISK_TEST(a_synced_certificate_in_a_new_file_survives_a_crash),

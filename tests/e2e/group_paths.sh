@@ -84,3 +84,33 @@ check 'that advice works' fails_with 1 no-such-proposal by eve approve "$inner"
 jq -n --arg id "$outer" '[{op: "approve", proposal: $id}, {op: "put", key: "paid", value: "1"}]' >batch.json
 inner=$(proposal eve tx submit batch.json --as "$pair")
 check 'an executed batch is not called open' fails_with 0 "$inner  executed" by ann approve "$inner"
+
+# ---- approvals that a withdrawal could miss ----
+pair=$(group 2 ann.key bob.key)
+outer=$(proposal eve put gone v --as "$(group 2 "$pair" eve.key)")
+inner=$(proposal ann approve "$outer")
+works by eve approve "$outer" --withdraw
+check 'a proposer cannot hide its proposal for a while' fails_with 7 "approve $inner --withdraw" \
+    by ann approve "$outer" --withdraw
+works by ann approve "$inner" --withdraw
+check 'without a waiting approval it is just gone' fails_with 1 'no open proposal' by ann approve "$outer" --withdraw
+
+outer=$(proposal eve put twice v --as "$(group 4 "$pair=2" ann.key eve.key)")
+works by ann approve "$outer"
+inner=$(proposal ann approve "$outer" --as "$pair")
+check 'a direct approval hides no waiting one' fails_with 7 "approve $inner --withdraw" \
+    by ann approve "$outer" --withdraw
+
+firm=$(group 2 "$pair" client.key)
+outer=$(proposal eve put deep v --as "$(group 2 "$firm" eve.key)")
+middle=$(proposal client approve "$outer")
+inner=$(proposal ann approve "$middle")
+check 'an approval waits two levels down' fails_with 7 "approve $inner --withdraw" by ann approve "$outer" --withdraw
+
+firm=$(group 3 "$pair" client.key eve.key)
+outer=$(proposal eve put passed v --as "$(group 2 "$firm" eve.key)")
+middle=$(proposal client approve "$outer")
+works by bob approve "$(proposal ann approve "$middle")"
+works by eve approve "$outer" --withdraw
+check "a group's approval waits for a hidden proposal" fails_with 7 "approve $middle --withdraw" \
+    by ann approve "$outer" --withdraw

@@ -12,7 +12,7 @@
 #include "wire/features.h"
 #include "json/members.h"
 
-enum { GROUPS_MAX = 256 }; /* that one search asks for */
+enum { GROUPS_MAX = 256, PROPOSALS_MAX = 256 }; /* that one search asks for */
 
 struct id_text {
     char text[2 * CR_HASH_BYTES + 1];
@@ -200,37 +200,98 @@ int cr_group_path_extend(struct cr_urls *urls, const struct cr_group_paths *foun
 
 /* ---- withdrawing ---- */
 
-/* Also within the proposals that it makes. */
-static bool would_approve(const json_t *proposal, const char *id)
+static int look_up_proposal(struct cr_urls *urls, const char *id, json_t **out)
+{
+    char route[32 + 2 * CR_HASH_BYTES];
+    (void)snprintf(route, sizeof route, "/v1/proposals/%.64s", id);
+    return cr_cli_look_up(urls, route, out);
+}
+
+static bool is_open(const json_t *proposal)
+{
+    return strcmp(cr_client_text(proposal, "state"), "open") == 0;
+}
+
+/* Finds out whether the execution of `proposal` could approve `id`, also through the proposals that
+ * it makes or approves. If these are too many to read, the answer is yes. */
+static int could_approve(struct cr_urls *urls, const json_t *proposal, const char *id, bool *out)
 {
     json_t *operations = json_array();
-    bool approves = false;
+    uint32_t lookups = 0;
+    int code = CR_EXIT_OK;
     CR_ASSERT(operations != NULL);
     json_array_extend(operations, json_object_get(proposal, "operations"));
-    for (size_t i = 0; i < json_array_size(operations) && !approves; i++) {
+    *out = false;
+    for (size_t i = 0; i < json_array_size(operations) && !*out && code == CR_EXIT_OK; i++) {
         const json_t *op = json_array_get(operations, i);
-        approves = strcasecmp(cr_client_text(op, "proposal"), id) == 0 &&
-                   !json_is_true(json_object_get(op, "withdraw"));
+        const char *approved = cr_client_text(op, "proposal");
         json_array_extend(operations, json_object_get(op, "operations"));
+        if (approved[0] == 0 || json_is_true(json_object_get(op, "withdraw"))) continue;
+        json_t *next = NULL;
+        *out = strcasecmp(approved, id) == 0 || ++lookups > PROPOSALS_MAX;
+        if (!*out) code = look_up_proposal(urls, approved, &next);
+        if (is_open(next)) json_array_extend(operations, json_object_get(next, "operations"));
+        json_decref(next);
     }
     json_decref(operations);
-    return approves;
+    return code;
 }
 
-static bool has_waiting_approval(const json_t *proposal, const struct cr_group_path *path,
-                                 const struct cr_hash *signer)
+/* Finds out whether a group that lists the signer, at any depth, has approved the proposal. */
+static int has_group_approval(struct cr_urls *urls, const json_t *proposal,
+                              const struct cr_hash *signer, bool *out)
 {
-    if (strcmp(cr_client_text(proposal, "state"), "open") != 0) return false;
-    for (uint32_t i = 0; i < path->count; i++) {
-        const struct cr_hash *member = i + 1 < path->count ? &path->groups[i + 1] : signer;
-        if (strcmp(cr_client_text(proposal, "group"), text_of(&path->groups[i]).text) == 0)
-            return cr_proposal_has_approval(proposal, member);
+    const json_t *approvals = json_object_get(proposal, "approvals");
+    int code = CR_EXIT_OK;
+    *out = false;
+    for (size_t i = 0; i < json_array_size(approvals) && !*out && code == CR_EXIT_OK; i++) {
+        const json_t *account = json_object_get(json_array_get(approvals, i), "account");
+        struct cr_group_paths found = {0};
+        struct cr_hash id;
+        if (!cr_json_read_hex(account, id.bytes, CR_HASH_BYTES)) continue;
+        const struct cr_group_search search = {.top = &id, .account = signer};
+        code = cr_group_paths_search(urls, &search, &found);
+        *out = found.count > 0;
     }
-    return cr_proposal_has_approval(proposal, signer);
+    return code;
 }
 
-static int check_waiting(struct cr_urls *urls, const struct cr_group_path *path,
-                         const struct cr_hash *signer, const char *id)
+struct withdrawal {
+    const struct cr_group_path *path;
+    const struct cr_hash *signer;
+    const char *id;
+    bool is_gone; /* the proposal; so its group is unknown, and the path may be incomplete */
+};
+
+static bool has_own_approval(const json_t *proposal, const struct withdrawal *withdrawal)
+{
+    const struct cr_group_path *path = withdrawal->path;
+    for (uint32_t i = 0; i + 1 < path->count; i++) {
+        if (strcmp(cr_client_text(proposal, "group"), text_of(&path->groups[i]).text) == 0)
+            return cr_proposal_has_approval(proposal, &path->groups[i + 1]);
+    }
+    return cr_proposal_has_approval(proposal, withdrawal->signer);
+}
+
+static int check_inner(struct cr_urls *urls, const json_t *inner,
+                       const struct withdrawal *withdrawal)
+{
+    const bool is_own = has_own_approval(inner, withdrawal);
+    bool waits = false;
+    if (!is_open(inner) || (!is_own && !withdrawal->is_gone)) return CR_EXIT_OK;
+    int code = could_approve(urls, inner, withdrawal->id, &waits);
+    if (code == CR_EXIT_OK && waits && !is_own)
+        code = has_group_approval(urls, inner, withdrawal->signer, &waits);
+    if (code != CR_EXIT_OK || !waits) return code;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "%syour approval still waits in a proposal of your group; nothing was "
+                       "signed. Withdraw it there: %s proposal approve %s --withdraw",
+                       withdrawal->is_gone ? "this proposal is gone, but can be made again, and "
+                                           : "",
+                       cr_shell_program(), cr_client_text(inner, "id"));
+}
+
+static int check_waiting(struct cr_urls *urls, const struct withdrawal *withdrawal)
 {
     struct cr_pages pages = {.client = urls->client,
                              .question = *CR_GET("/v1/proposals?state=open"),
@@ -240,15 +301,8 @@ static int check_waiting(struct cr_urls *urls, const struct cr_group_path *path,
     while (!pages.is_done && code == CR_EXIT_OK) {
         if (cr_pages_next(&pages) != CR_FOUND)
             return cr_cli_unknown("whether your approval waits in your group", &pages.page);
-        for (size_t i = 0; i < json_array_size(pages.items) && code == CR_EXIT_OK; i++) {
-            const json_t *proposal = json_array_get(pages.items, i);
-            if (!has_waiting_approval(proposal, path, signer) || !would_approve(proposal, id))
-                continue;
-            code = cr_cli_fail(CR_EXIT_CONFLICT,
-                               "your approval still waits in a proposal of your group; nothing was "
-                               "signed. Withdraw it there: %s proposal approve %s --withdraw",
-                               cr_shell_program(), cr_client_text(proposal, "id"));
-        }
+        for (size_t i = 0; i < json_array_size(pages.items) && code == CR_EXIT_OK; i++)
+            code = check_inner(urls, json_array_get(pages.items, i), withdrawal);
     }
     cr_read_free(&pages.page);
     return code;
@@ -256,39 +310,29 @@ static int check_waiting(struct cr_urls *urls, const struct cr_group_path *path,
 
 /* Anybody can give the signer a seat of its own, through which it would withdraw nothing. */
 static int check_other_groups(struct cr_urls *urls, const json_t *proposal,
-                              const struct cr_hash *signer)
+                              const struct withdrawal *withdrawal)
 {
-    const json_t *approvals = json_object_get(proposal, "approvals");
-    int code = CR_EXIT_OK;
-    for (size_t i = 0; i < json_array_size(approvals) && code == CR_EXIT_OK; i++) {
-        const json_t *account = json_object_get(json_array_get(approvals, i), "account");
-        struct cr_group_paths found = {0};
-        struct cr_hash id;
-        if (!cr_json_read_hex(account, id.bytes, CR_HASH_BYTES)) continue;
-        const struct cr_group_search search = {.top = &id, .account = signer};
-        code = cr_group_paths_search(urls, &search, &found);
-        if (code != CR_EXIT_OK || found.count == 0) continue;
-        code = cr_cli_fail(CR_EXIT_CONFLICT,
-                           "this would withdraw nothing, but a group that lists you has approved; "
-                           "nothing was signed. Find yours in 'proposal show', and add --as GROUP");
-    }
-    return code;
+    const struct cr_group_path *path = withdrawal->path;
+    bool has_approved;
+    if (cr_proposal_has_approval(proposal, path->count > 0 ? &path->groups[0] : withdrawal->signer))
+        return CR_EXIT_OK;
+    const int code = has_group_approval(urls, proposal, withdrawal->signer, &has_approved);
+    if (code != CR_EXIT_OK || !has_approved) return code;
+    return cr_cli_fail(CR_EXIT_CONFLICT,
+                       "this would withdraw nothing, but a group that lists you has approved; "
+                       "nothing was signed. Find yours in 'proposal show', and add --as GROUP");
 }
 
 int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
                                    const struct cr_hash *signer, const char *id)
 {
-    char route[32 + 2 * CR_HASH_BYTES];
     json_t *proposal = NULL;
-    (void)snprintf(route, sizeof route, "/v1/proposals/%.64s", id);
-    int code = cr_cli_look_up(urls, route, &proposal);
-    if (code == CR_EXIT_OK && strcmp(cr_client_text(proposal, "state"), "open") == 0) {
-        const bool is_direct = path->count == 0;
-        const bool has_approved =
-            cr_proposal_has_approval(proposal, is_direct ? signer : &path->groups[0]);
-        if (!has_approved || !is_direct) code = check_waiting(urls, path, signer, id);
-        if (!has_approved && code == CR_EXIT_OK) code = check_other_groups(urls, proposal, signer);
-    }
+    int code = look_up_proposal(urls, id, &proposal);
+    const struct withdrawal withdrawal = {path, signer, id, .is_gone = proposal == NULL};
+    if (code == CR_EXIT_OK && (withdrawal.is_gone || is_open(proposal)))
+        code = check_waiting(urls, &withdrawal);
+    if (code == CR_EXIT_OK && is_open(proposal))
+        code = check_other_groups(urls, proposal, &withdrawal);
     json_decref(proposal);
     return code;
 }

@@ -40,7 +40,8 @@ int cr_group_paths_search(struct cr_urls *urls, const struct cr_group_search *qu
 int cr_group_path_extend(struct cr_urls *urls, const struct cr_group_paths *found,
                          const struct cr_group_path *above, struct cr_group_path *path);
 /* Fails if a withdrawal by this path would miss the signer's approval of the proposal `id`: that
- * still waits in a subgroup, or has come by another path. */
+ * still waits in a subgroup, or has come by another path. A proposal that is gone counts, too,
+ * because its proposer can make it again with the same id. */
 int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_path *path,
                                    const struct cr_hash *signer, const char *id);
 

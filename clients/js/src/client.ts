@@ -45,6 +45,7 @@ import {
 import { checkTls, type TlsOptions } from "./transport.js";
 import { type DryRun, type DryRunOptions, type QueryResult, query, runDry } from "./trials.js";
 import type { Trust } from "./trust.js";
+import { CUT_SHORT } from "./trust_update.js";
 import type {
   Account,
   ClientOptions,
@@ -625,10 +626,13 @@ export class Client {
    * Adds the validators and keys that the nodes can prove to `trust`, and calls `onTrust` if there
    * are any. A call for a receipt does so once an hour, and before it refuses a quorum.
    * @throws TypeError if the client has no trust file.
-   * @throws NodeError if no node answers.
+   * @throws NodeError if no node answers, or if the nodes list more than they prove in time. A
+   * repetition goes on from what was proven.
    */
   async updateTrust(): Promise<void> {
-    if (!(await unlessAborted(this.#parts.receipts.updateTrust(), this.#nodes.signal)))
+    const update = await unlessAborted(this.#parts.receipts.updateTrust(), this.#nodes.signal);
+    if (!update.isWhole) throw new NodeError(CUT_SHORT);
+    if (!update.hasKeys)
       throw new NodeError("the trust may be out of date: no node has sent the keys of validators");
   }
 

@@ -23,7 +23,7 @@ import { RESULTS } from "./tables.js";
 import { pause, unlessAborted } from "./tasks.js";
 import { checkContents, isIndependent, type Transaction } from "./transaction.js";
 import { eraOf, type Trust, writeTrust } from "./trust.js";
-import { updateTrust } from "./trust_update.js";
+import { type Update, updateTrust } from "./trust_update.js";
 import type { LedgerRecord } from "./types.js";
 
 const HOUR_MS = 3_600_000;
@@ -71,7 +71,7 @@ const hasNoQuorum = ({ cause }: NodeError) =>
   cause instanceof ReceiptError && cause.step === "quorum";
 
 export class ReceiptSource {
-  #update?: { done: Promise<boolean>; withKeys: boolean };
+  #update?: { done: Promise<Update>; withKeys: boolean };
   #updatedAt = performance.now();
 
   constructor(
@@ -81,8 +81,8 @@ export class ReceiptSource {
     readonly onTrust?: (file: string) => unknown,
   ) {}
 
-  /** One update runs at a time. Stakes need no keys. False: no node has sent its keys. */
-  async updateTrust(withKeys = true): Promise<boolean> {
+  /** One update runs at a time. Stakes need no keys. */
+  async updateTrust(withKeys = true): Promise<Update> {
     while (withKeys && this.#update?.withKeys === false) await this.#update.done;
     const end = () => {
       this.#update = undefined;
@@ -97,13 +97,14 @@ export class ReceiptSource {
       await unlessAborted(this.updateTrust(), signal);
   }
 
-  async #runUpdate(withKeys: boolean): Promise<boolean> {
+  async #runUpdate(withKeys: boolean): Promise<Update> {
     const known = this.trust;
     if (!known) throw new TypeError("this client has no trust file");
-    const { trust, hasKeys } = await updateTrust(this.nodes, known, this.timeoutMs, withKeys);
+    const update = await updateTrust(this.nodes, known, this.timeoutMs, withKeys);
+    const { trust } = update;
     if (writeTrust(trust) !== writeTrust(known)) await this.onTrust?.(writeTrust(trust));
     this.trust = trust;
-    return hasKeys;
+    return update;
   }
 
   /** No problem that a node reports ends the search: another node may have the proof. */

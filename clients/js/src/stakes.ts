@@ -8,6 +8,7 @@ import type { ReceiptSource } from "./receipt_source.js";
 import type { Reply } from "./reply.js";
 import { unlessAborted } from "./tasks.js";
 import { eraOf, type Trust, weigh } from "./trust.js";
+import { CUT_SHORT } from "./trust_update.js";
 
 const CHECK_MS = 30_000;
 
@@ -50,6 +51,8 @@ export class Stakes {
   /** Undefined: enough nodes have yet to answer a check. */
   #checkedAt?: number;
   #check?: Promise<unknown>;
+  /** The last check has not reached a known change, so former validators would be believed. */
+  #isCutShort = false;
   /** Of nodes that have named an epoch which the check has not reached. */
   readonly #pauses = new Map<Peer, { ms: number; until: number }>();
 
@@ -79,13 +82,16 @@ export class Stakes {
 
   /** Calls wait for the first check. Later ones run beside them. */
   async ready(signal?: AbortSignal): Promise<void> {
-    if (this.#checkedAt === undefined) await unlessAborted(this.#startCheck(), signal);
+    if (this.#checkedAt === undefined || this.#isCutShort)
+      await unlessAborted(this.#startCheck(), signal);
     else if (performance.now() > this.#checkedAt + CHECK_MS) this.#startCheck();
+    if (this.#isCutShort) throw new NodeError(CUT_SHORT);
   }
 
   #startCheck(): Promise<unknown> {
     this.#check ??= this.receipts
       .updateTrust(false)
+      .then(({ isWhole }) => (this.#isCutShort = !isWhole))
       .catch((error) => void this.nodes.warnings.tell(`the trust is not updated: ${error}`))
       .finally(() => (this.#check = undefined));
     return this.#check;

@@ -8,6 +8,7 @@ import {
   changeOf,
   type Endorsement,
   isEndorsed,
+  isNewest,
   isSignedByQuorum,
   signersOf,
 } from "./certificate.js";
@@ -20,12 +21,22 @@ import { eraOf, SEATS_MAX, type Trust } from "./trust.js";
 
 const PAGE_EPOCHS = 8192;
 const GAP_TRIES_MAX = 64;
-/** After so many of its changes without a proof, the list of a node is ignored. */
-const UNPROVEN_MAX = 4;
+/** After so many changes that no certificate shows, a node's list needs the word of others. */
+const MISSES_MAX = 4;
 /** The time that a context loses to a node whose changes few others list, and nobody proves. */
 const DOUBT_MS = 3000;
 const STRAGGLER_MS = 1000;
 const UPDATE_MS_MAX = 600_000;
+export const CUT_SHORT =
+  "the trust is out of date: the nodes list more changes of validators than they have proven in time";
+
+export interface Update {
+  trust: Trust;
+  /** No time limit has kept it from a change. */
+  isWhole: boolean;
+  /** Some node has sent its keys. */
+  hasKeys: boolean;
+}
 
 /** Its signers must be a quorum of the newest committee. */
 function readCertificate(text: string, epoch: number, trust: Trust): Change {
@@ -71,7 +82,7 @@ async function listChanges(nodes: Nodes, after: number) {
   );
   const isQuiet = nodes.stakes && nodes.with({ needed: nodes.stakes.quorum }).areEnough(quiet);
   const pages = (isQuiet ? quiet : replies).flatMap(({ node, value }) =>
-    value ? { node, ...value, unproven: 0, leftMs: DOUBT_MS } : [],
+    value ? { node, ...value, misses: 0, leftMs: DOUBT_MS } : [],
   );
   return pages.sort((a, b) => b.through - a.through);
 }
@@ -120,10 +131,13 @@ async function proveChange(
   }
 }
 
-/** It passes over a change that no node proves: a node may have invented it. */
-async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Promise<void> {
-  let isProven = true;
-  for (let after = trust.epoch ?? 1; performance.now() < deadline; ) {
+/**
+ * False: it ends before a change that enough nodes list, after `ms` without progress.
+ * It skips a change that no node proves: a node may have invented it.
+ */
+async function addCommittees(nodes: Nodes, trust: Trust, ms: number): Promise<boolean> {
+  let [isProven, deadline] = [true, performance.now() + ms];
+  for (let after = trust.epoch ?? 1; ; ) {
     const pages = await listChanges(nodes, after);
     const changes = [...new Set(pages.flatMap((page) => page.changes))].sort((a, b) => a - b);
     const through = pages[0]?.through ?? after;
@@ -131,29 +145,35 @@ async function addCommittees(nodes: Nodes, trust: Trust, deadline: number): Prom
     if (!isProven && changes[0] !== after + 1) changes.unshift(after + 1);
     for (const [i, listed] of changes.entries()) {
       const listers = pages.filter((page) => page.changes.includes(listed));
-      if (listers.length > 0 && listers.every((page) => page.unproven >= UNPROVEN_MAX)) continue;
       const isDoubted =
-        nodes.stakes &&
-        listers.length > 0 &&
-        listers.length < pages.length &&
-        !nodes.areEnough(listers);
-      const leftMs = isDoubted ? Math.max(...listers.map((page) => page.leftMs)) : UPDATE_MS_MAX;
+        listers.length > 0 && listers.length < pages.length && !nodes.areEnough(listers);
+      if (isDoubted && listers.every((page) => page.misses >= MISSES_MAX)) continue;
+      if (!isDoubted && performance.now() > deadline) return false;
+      const leftMs =
+        isDoubted && nodes.stakes ? Math.max(...listers.map((page) => page.leftMs)) : UPDATE_MS_MAX;
       if (leftMs <= 0) continue;
       const [begunAt, last] = [performance.now(), (changes[i + 1] ?? through + 1) - 1];
       const change = await proveChange(nodes, trust, [listed, last], leftMs, deadline);
+      // An invented change can have a true certificate.
+      const isChange = change !== undefined && !isNewest(trust, change.committee);
+      const spentMs = performance.now() - begunAt;
       isProven = change !== undefined;
       if (change) addChange(trust, change);
       if (change) nodes.stakes?.adopt(trust);
-      if (performance.now() > deadline) return;
-      for (const page of isProven ? [] : listers) {
-        page.unproven++;
-        page.leftMs -= performance.now() - begunAt;
+      for (const page of isChange ? [] : listers) {
+        page.misses++;
+        page.leftMs -= spentMs;
       }
+      if (isChange) deadline = performance.now() + ms;
+      else if (isDoubted) deadline += spentMs; // the listers have paid for this time
     }
     const settled = pages.filter((page) => page.changes.every((at) => at <= (trust.epoch ?? 1)));
     const checked = nodes.areEnough(settled) ? nodes.findReached(settled)?.through : after;
     if (nodes.areEnough(pages) || nodes.stakes?.narrow) nodes.stakes?.adopt(trust, checked);
-    if ((nodes.findReached(pages)?.through ?? after) < after + PAGE_EPOCHS) return;
+    if ((nodes.findReached(pages)?.through ?? after) < after + PAGE_EPOCHS) return true;
+    const further = pages.filter((page) => page.through === after + PAGE_EPOCHS);
+    if (further.length > 1 && nodes.areEnough(further)) deadline = performance.now() + ms;
+    if (performance.now() > deadline) return false;
     after = through;
   }
 }
@@ -184,22 +204,19 @@ async function addKeys(nodes: Nodes, node: Peer, trust: Trust, deadline: number)
   }
 }
 
-/**
- * Returns a copy with what the nodes can prove within this time, and whether any has sent its keys.
- * It enters no later era.
- */
+/** Adds to a copy what the nodes can prove. It enters no later era. */
 export async function updateTrust(
   nodes: Nodes,
   known: Trust,
   timeoutMs: number,
   withKeys: boolean,
-) {
+): Promise<Update> {
   const trust = { ...known, keys: { ...known.keys } };
   const halfMs = Math.min(Math.max(timeoutMs, STRAGGLER_MS), UPDATE_MS_MAX) / 2;
-  await addCommittees(nodes, trust, performance.now() + halfMs);
+  const isWhole = await addCommittees(nodes, trust, halfMs);
   const deadline = performance.now() + halfMs;
   const replies = withKeys
     ? await canvass(nodes, (asker, node) => addKeys(asker, node, trust, deadline))
     : [];
-  return { trust, hasKeys: replies.some(({ error }) => !error) };
+  return { trust, isWhole, hasKeys: replies.some(({ error }) => !error) };
 }

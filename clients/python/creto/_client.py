@@ -89,7 +89,8 @@ class Client:
     def update_trust(self) -> None:
         """Adds the validators and keys that the nodes can prove to `trust`, and calls `on_trust` if
         there are any. A call for a receipt does so once an hour, and before it refuses a quorum.
-        Raises ValueError if the client has no trust file, and NodeError if no node answers."""
+        Raises ValueError if the client has no trust file, and NodeError if no node answers, or if the nodes
+        list more than they prove in time. A repetition goes on from what was proven."""
         run(self._core.receipts.update_trust(needs_answer=True))
 
     def genesis_id(self) -> str:

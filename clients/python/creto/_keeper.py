@@ -5,11 +5,12 @@ import time
 from typing import cast
 
 from ._context import Context, needed_by, weigh
+from ._errors import NodeError
 from ._http import check_time_limit
 from ._nodes import Nodes, Peer
 from ._receipt_fetch import Receipts
 from ._trust import Trust, era_of
-from ._trust_update import PAGE_EPOCHS, list_changes
+from ._trust_update import CUT_SHORT, PAGE_EPOCHS, list_changes
 
 PAUSE_SECONDS_MAX = 30  # between two checks
 
@@ -56,7 +57,9 @@ class Keeper:
             ends |= {peer: min(ends[peer], epoch - 1) for peer in listers}
         quiet = [end for end in ends.values() if nodes.are_enough(peer for peer in ends if ends[peer] >= end)]
         if with_news and not self._rule_out_changes(set(ends) - with_news):
-            await self._receipts.update_trust()
+            if not await self._receipts.update_trust():
+                self._checked_at = 0  # former validators would be believed, so all calls wait for the next check
+                raise NodeError(CUT_SHORT)
         self._checked, self._checked_at = max([self._checked, *quiet]), time.monotonic()
         self._weigh()
         for peer, pause in self._pauses.items():

@@ -22,7 +22,7 @@ from ._tables import RESULTS
 from ._terms import confirm_chain
 from ._transaction import Transaction, signed_part_of
 from ._trust import Trust, era_of
-from ._trust_update import update_trust
+from ._trust_update import CUT_SHORT, update_trust
 
 HOUR = 3600
 FRESH_SECONDS = 120
@@ -45,9 +45,10 @@ class Receipts:
         self._updated_at = time.monotonic()
         self._lock = threading.RLock()  # never held across an await
 
-    async def update_trust(self, needs_answer: bool = False) -> None:
+    async def update_trust(self, needs_answer: bool = False) -> bool:
+        """Returns False if it was cut short. What it has proven is kept."""
         while known := self.trust:
-            text, has_keys = await update_trust(self._nodes, known, self._timeout)
+            text, is_whole, has_keys = await update_trust(self._nodes, known, self._timeout)
             trust = Trust(text)
             with self._lock:
                 if self.trust is not known:  # another call has updated it meanwhile
@@ -57,9 +58,11 @@ class Receipts:
                         self._on_trust(text)
                     self.trust = trust
                 self._updated_at = time.monotonic()
+            if needs_answer and not is_whole:
+                raise NodeError(CUT_SHORT)
             if needs_answer and not has_keys:
                 raise NodeError("the trust may be out of date: no node has sent the keys of validators")
-            return
+            return is_whole
         raise ValueError("this client has no trust file")
 
     async def update_old_trust(self) -> None:

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PublicKey
@@ -23,8 +23,15 @@ from ._trust import ERA_EPOCHS, SEATS_MAX, Trust, era_of, is_quorum
 Json = dict[str, Any]
 PAGE_EPOCHS = 8192
 GAP_TRIES_MAX = 64
-MISSES_MAX = 4  # changes in a row that a node lists, and nobody proves
-DOUBT_SECONDS = 3.0  # that a context loses to a node whose changes few others list, and nobody proves
+MISSES_MAX = 4  # changes in a row that a node lists, and no certificate shows
+DOUBT_SECONDS = 3.0  # that a context loses to a node whose changes few others list, and no certificate shows
+CUT_SHORT = "the trust is out of date: the nodes list more changes of validators than they have proven in time"
+
+
+class Update(NamedTuple):
+    text: str
+    is_whole: bool  # no time limit has kept it from a change
+    has_keys: bool  # some node has sent its keys
 
 
 def key_of(text: str) -> bytes:
@@ -141,36 +148,47 @@ async def cross_gap(nodes: Nodes, file: Json, epochs: range, deadline: float, cu
     return False
 
 
-async def add_committees(nodes: Nodes, file: Json, deadline: float) -> None:
-    """It passes over a change that no node proves. A node may have invented it, and must not use up the time."""
-    after, is_proven = file.get("epoch", 1), True
+async def add_committees(nodes: Nodes, file: Json, seconds: float) -> bool:
+    """Returns False if it ends before a change that enough nodes list, after this time without progress.
+
+    It skips a change that no node proves. A node may have invented it, and must not use up the time."""
+    after, is_proven, deadline = file.get("epoch", 1), True, time.monotonic() + seconds
     misses: Counter[Peer] = Counter()
     seconds_left, further = dict.fromkeys(nodes.all, DOUBT_SECONDS if nodes.keep_current else math.inf), nodes.all
-    while time.monotonic() < deadline:
+    while True:
         listed, ends = await list_changes(nodes, after)
         if not is_proven:  # a gap may reach into this page
             listed.setdefault(after + 1, set()).update(further)
         changes, through = sorted(listed), max([after, *ends.values()])
         needed = min(nodes.needed, sum(peer.weight for peer in ends))
         for epoch, end in zip(changes, [*changes[1:], through + 1]):
-            listers, begun_at, cutoff = listed[epoch], time.monotonic(), math.inf
-            if sum(peer.weight for peer in listers) < needed:
+            listers, begun_at, cutoff, count = listed[epoch], time.monotonic(), math.inf, len(file["committees"])
+            if is_doubted := sum(peer.weight for peer in listers) < needed:
                 cutoff = begun_at + max(seconds_left[peer] if misses[peer] < MISSES_MAX else 0 for peer in listers)
+            elif begun_at > deadline:
+                return False
             if cutoff <= begun_at:
                 continue
             is_proven = (await add_epoch(nodes, file, epoch, cutoff)
                          or await cross_gap(nodes, file, range(epoch, end), deadline, cutoff))
-            for peer in listers:
-                misses[peer] = 0 if is_proven else misses[peer] + 1
-                seconds_left[peer] -= 0 if is_proven else time.monotonic() - begun_at
-            if time.monotonic() > deadline:
-                return
+            is_change, spent = len(file["committees"]) > count, time.monotonic() - begun_at
+            for peer in listers:  # an invented change can have a true certificate
+                misses[peer] = 0 if is_change else misses[peer] + 1
+                seconds_left[peer] -= 0 if is_change else spent
+            if is_change:
+                deadline = time.monotonic() + seconds
+            elif is_doubted:  # the listers have paid for this time
+                deadline += spent
         further = [peer for peer in ends if ends[peer] == after + PAGE_EPOCHS]
         if sum(peer.weight for peer in further) < needed:
             misses.update(further)
             further = [peer for peer in further if misses[peer] < MISSES_MAX]
+        elif len(further) > 1 and nodes.are_enough(further):
+            deadline = time.monotonic() + seconds
+        elif further and time.monotonic() > deadline:
+            return False
         if not further:
-            return
+            return True
         after = through
 
 
@@ -189,11 +207,10 @@ def add_keys(file: Json, taken: Counter[str], body: bytes) -> int:
     return int(page.get("next", 0))
 
 
-async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> tuple[str, bool]:
-    """Returns the file with what the nodes can prove within this time, and whether any has sent its keys.
-    It enters no later era."""
+async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> Update:
+    """Adds what the nodes can prove. It enters no later era."""
     file = copy.deepcopy(known.file)
-    await add_committees(nodes, file, time.monotonic() + timeout / 2)
+    is_whole = await add_committees(nodes, file, timeout / 2)
     deadline = time.monotonic() + timeout / 2 / len(nodes.all)
     senders: list[Peer] = []
 
@@ -206,7 +223,7 @@ async def update_trust(nodes: Nodes, known: Trust, timeout: float) -> tuple[str,
                 return
 
     await ask_all(nodes, ask_keys)
-    return json.dumps(file, indent=1) + "\n", bool(senders)
+    return Update(json.dumps(file, indent=1) + "\n", is_whole, bool(senders))
 
 
 def trust_from_genesis(genesis: str | bytes, genesis_id: str) -> str:

@@ -26,6 +26,8 @@ check 'and finds an invented key' fails_with 4 trust.keys \
     creto context check "$(edited '.trust.keys[] += ["00" * 1312]')" "${tokens[@]}"
 check 'and invented stakes' fails_with 4 trust.committees \
     creto context check "$(edited '.trust.committees[0].stakes[] = 2')" "${tokens[@]}"
+check 'and an invented transport key' fails_with 4 trust.transport_keys \
+    creto context check "$(edited '.trust.transport_keys |= (.node0 = .node1)')" "${tokens[@]}"
 jq --sort-keys --tab . network.json | sed 's/$/\r/' | iconv -t UTF-16 >mailed.json
 print=$(fingerprint network.json)
 check 'another URL gives another fingerprint' fails_with 4 'another fingerprint' \

@@ -46,6 +46,9 @@ check 'or stall the update' bears 'epochs/\d' @never
 must 'a validator replaces its keys' on 1 validator rotate
 has_keys() { jq -e '.keys | length == 6 and all(length > 0)' user/creto/contexts/service/trust.json >/dev/null; }
 check 'the gateway learns them' wait_until 60 has_keys
+check 'a true file still passes its check' fails_with 0 'have changed since' creto context check network.json
+jq '.trust.transport_keys |= (.node0 = .node1)' network.json >invented.json
+check 'but no invented key' fails_with 4 trust.transport_keys creto context check invented.json
 for n in 2 3 4; do localnet kill node$n; done
 check 'and reaches it over HTTP/3' wait_until 30 works get 9 /v1/state/a
 

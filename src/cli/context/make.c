@@ -119,15 +119,13 @@ static void print_event(void *context, enum cr_trust_event event, const char *te
         (void)cr_cli_fail(CR_EXIT_OK, "warning: %s", text);
 }
 
-/* Asks the nodes of the.context. With NULL for `trust` it begins at the genesis. */
-static int prove(const json_t *trust, const char *trusted, json_t **out)
+/* Asks the nodes of the.context. Without a file in the order it begins at the genesis. */
+static int prove(struct cr_trust_order order, json_t **out)
 {
-    const struct cr_trust_order order = {.genesis = &the.genesis,
-                                         .file = trust,
-                                         .name = "the context",
-                                         .trusted = trusted,
-                                         .on_event = print_event};
     char why[CR_WHY_BYTES];
+    order.genesis = &the.genesis;
+    order.name = "the context";
+    order.on_event = print_event;
     const int code = cr_cli_urls_of_context(&given.nodes, &the.context, &the.urls);
     if (code != CR_EXIT_OK) return code;
     cr_tracker_close(&the.urls.client->pool);
@@ -156,7 +154,8 @@ static int complete_file(json_t *file, const json_t *trust)
     int code = apply_each(&given.urls, nodes, set_url);
     if (code == CR_EXIT_OK) code = apply_each(&given.authorities, nodes, set_authority);
     if (code == CR_EXIT_OK) code = use_file(file);
-    if (code == CR_EXIT_OK && !given.is_offline) code = prove(trust, given.trusted, &proven);
+    if (code == CR_EXIT_OK && !given.is_offline)
+        code = prove((struct cr_trust_order){.file = trust, .trusted = given.trusted}, &proven);
     if (proven != NULL) json_object_set_new(file, "trust", proven);
     if (code == CR_EXIT_OK) code = date_nodes(nodes, json_object_get(file, "trust"));
     return code == CR_EXIT_OK ? use_file(file) : code;
@@ -236,6 +235,23 @@ static int compare(const json_t *claimed, const json_t *proven, const char *memb
                        "trust.%s is not what the nodes prove now; ask for a new file", member);
 }
 
+/* An update replaces these keys. So after a rotation they are proven for the epoch of the file. */
+static int check_transport_keys(const json_t *claimed, const json_t *fresh)
+{
+    static const char member[] = "transport_keys";
+    const json_t *keys = json_object_get(claimed, member);
+    if (keys == NULL || json_equal(keys, json_object_get(fresh, member))) return CR_EXIT_OK;
+    const struct cr_trust_order order = {.trusted = given.trusted,
+                                         .until = cr_client_number(claimed, "epoch")};
+    json_t *former = NULL;
+    int code = prove(order, &former);
+    if (code == CR_EXIT_OK) code = compare(claimed, former, member);
+    json_decref(former);
+    if (code != CR_EXIT_OK) return code;
+    return cr_cli_fail(code, "the keys of validators have changed since this file was made; "
+                             "clients follow that by themselves");
+}
+
 /* An update only adds, so anything invented is still there afterwards. */
 static int run_check(const struct cr_command *command, int words, char **word)
 {
@@ -247,11 +263,12 @@ static int run_check(const struct cr_command *command, int words, char **word)
     if (code >= 0) return code;
     code = open_named(&name);
     if (code == CR_EXIT_OK) code = use_file(the.before.network);
-    if (code == CR_EXIT_OK) code = prove(NULL, given.trusted, &fresh);
-    if (code == CR_EXIT_OK) code = prove(the.context.proven, NULL, &updated);
+    if (code == CR_EXIT_OK) code = prove((struct cr_trust_order){.trusted = given.trusted}, &fresh);
+    if (code == CR_EXIT_OK)
+        code = prove((struct cr_trust_order){.file = the.context.proven}, &updated);
     for (size_t i = 0; i < CR_COUNT_OF(members) && code == CR_EXIT_OK; i++)
         code = compare(updated, fresh, members[i]);
-    if (code == CR_EXIT_OK) code = compare(the.context.proven, fresh, "transport_keys");
+    if (code == CR_EXIT_OK) code = check_transport_keys(the.context.proven, fresh);
     if (code == CR_EXIT_OK) cr_network_file_print(name, &the.context, given.json);
     json_decref(updated);
     json_decref(fresh);

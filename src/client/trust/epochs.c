@@ -504,6 +504,7 @@ enum cr_err cr_trust_add_epochs(struct cr_trust_job *job, uint32_t node)
             job->nodes[node].url, cr_era_start(latest));
         return CR_ERR_UNTRUSTED;
     }
+    const uint64_t last = job->order->until > 0 ? cr_min(job->order->until, latest) : latest;
     err = pass_trusted(job, node);
-    return err == CR_OK ? walk(job, node, latest) : err;
+    return err == CR_OK ? walk(job, node, last) : err;
 }

@@ -26,7 +26,8 @@ pay() { "$creto" tx submit payment --key "$home/client.key" --api "$(url 0)" --j
 printf '{"op":"put","key":"a","value":"b"}' >payment
 check 'an outcome that was not printed is not known' says 5 'run the same command again' eval 'pay >/dev/full'
 id=$("$creto" tx pending --json | jq -r '.pending[0].id')
-check 'the same command tells it, and sends nothing new' equal "$(pay 2>/dev/null | jq -r .id)" "$id"
+check 'the same command tells it, and sends nothing new' equal "$(pay 2>repeated | jq -r .id)" "$id"
+check 'it cannot know which run has executed it' grep -q 'may have executed only now' repeated
 
 # ---- the wrong folder ----
 check 'status does not answer for another folder' says 3 'there is no folder' "$creto" status --home typo

@@ -7,12 +7,16 @@
 #include "client/fuel.h"
 #include "client/proven.h"
 #include "client/sign.h"
+#include "crypto/mldsa/reference.h"
 #include "os/clock.h"
 
 #define ASKING_AGAIN \
     "creto: a recovery may have undone the earlier outcome; asking again with the same bytes\n"
 #define NOTHING_NEW \
     "creto: this is the outcome of an earlier run of the same command; nothing new was sent\n"
+#define SENT_AGAIN                                                                         \
+    "creto: this is the outcome of an earlier run's transaction, which may have executed " \
+    "only now; it was repeated, and nothing new was sent\n"
 
 struct cr_pay_options cr_submit_pay_options(bool has_key)
 {
@@ -53,11 +57,23 @@ static int free_receipt_path(struct cr_submit *s, bool is_reopened)
     return code == CR_EXIT_OK ? cr_cli_receipt_check_free(&s->receipt) : code;
 }
 
-/* The key of the account may have changed since the transaction was stored. */
-static void load_transaction(struct cr_submit *s, bool may_have_other_key)
+static bool is_signed_by(const struct cr_tx *tx, const struct cr_public_key *key)
+{
+    const struct cr_verify_item item = {.context = (const uint8_t *)CR_TX_CONTEXT,
+                                        .context_bytes = CR_TX_CONTEXT_BYTES,
+                                        .message = tx->id.bytes,
+                                        .message_bytes = CR_HASH_BYTES,
+                                        .signature = tx->signature,
+                                        .signature_bytes = tx->signature_bytes};
+    return tx->sig_alg == key->alg && cr_mldsa_reference_verify(key, &item);
+}
+
+/* The key of the account may have changed since the transaction was stored. A recovery can also
+ * bring its first key back, which needs no --account. */
+static void load_transaction(struct cr_submit *s)
 {
     char why[CR_WHY_BYTES];
-    if (may_have_other_key) {
+    if (!is_signed_by(&s->pending.tx, &s->public)) {
         if (cr_sign_again(s->key, s->public.alg, &s->pending.tx, s->bytes, &s->tx, why) == CR_OK)
             return;
         (void)cr_cli_fail(CR_EXIT_OK, "warning: the stored signature is used: %s", why);
@@ -72,7 +88,7 @@ static int resume_entry(struct cr_submit *s)
     s->pay.entry = cr_pending_entry(&s->pending.tx, s->pending.json);
     const bool is_reopened = cr_pay_is_reopened(&s->pay);
     const bool was_refused = s->pay.entry.outcome == CR_FATE_REFUSED;
-    load_transaction(s, s->account != NULL || was_refused);
+    load_transaction(s);
     int code = free_receipt_path(s, is_reopened);
     if (code == CR_EXIT_OK && was_refused) code = check_new(s, true);
     if (code == CR_EXIT_OK && is_reopened) fputs(ASKING_AGAIN, stderr);
@@ -200,7 +216,7 @@ static int report_verdict(struct cr_submit *s)
         warn_of_repetition(s);
     else if (cr_pay_is_repeated(&s->pay) && !cr_pay_is_reopened(&s->pay) &&
              s->further_approvals == 0 && !s->has_sent_aside)
-        fputs(NOTHING_NEW, stderr);
+        fputs(s->pay.verdict == CR_PAY_AS_STORED ? NOTHING_NEW : SENT_AGAIN, stderr);
     return code;
 }
 

@@ -39,7 +39,7 @@ if(NOT CR_SANITIZE) # these link or preload code without sanitizers
     cr_e2e(SCRIPTS backup_home environment)
 endif()
 
-cr_e2e(LONG SCRIPTS accounting next_keys)
+cr_e2e(LONG SCRIPTS accounting next_keys restored_keys)
 cr_e2e(SCRIPTS dry_run_limits group_paths given_seat)
 cr_e2e(SCRIPTS access alone books commit_under_load conditions connections
     crash debug_mldsa disk_full epoch_counts everyday gateway gateway_recovery greedy

@@ -140,6 +140,11 @@ int cr_cli_node_public_key(const char *path, struct cr_public_key *out);
 
 /* ---- validator.json and public keys (public_files.c) ---- */
 int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out);
+/* After a restore: if the folder's validator.json names other keys than it has, in use or next,
+ * writes the keys in use into it. Returns whether they were others. A failure is only reported.
+ * `known` is the consensus key or NULL; it spares a person the passphrase. */
+bool cr_cli_validator_follow_keys(const struct cr_config *config,
+                                  const struct cr_public_key *known);
 /* People compare the id that a file names, so it must be that of the key or rule beside it. */
 int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr_hash *id);
 int cr_cli_public_key_load(const char *path, struct cr_public_key *out);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* public_files.c: reads what members hand to each other: validator.json and public keys. */
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/cli.h"
 #include "cli/pkcs11.h"
@@ -55,6 +57,60 @@ int cr_cli_validator_load(const char *path, struct cr_genesis_validator *out)
     code = read_validator(path, json, out);
     json_decref(json);
     return code;
+}
+
+static json_t *hex_of(const struct cr_public_key *key)
+{
+    return cr_json_hex(key->bytes, cr_alg_key_bytes(key->alg));
+}
+
+/* The public key of a file in the folder of keys, in hexadecimal; NULL: there is none. */
+static json_t *key_in_folder(const struct cr_config *config, const char *name)
+{
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_public_key key;
+    if (!cr_path_join(path, config->keys, name) || access(path, R_OK) != 0 ||
+        cr_cli_node_public_key(path, &key) != CR_EXIT_OK)
+        return NULL;
+    return hex_of(&key);
+}
+
+static void rewrite_validator(const char *path, const json_t *json)
+{
+    char *text = json_dumps(json, JSON_INDENT(2));
+    CR_ASSERT(text != NULL);
+    const enum cr_err err = cr_cli_replace_file(path, text);
+    free(text);
+    if (err == CR_OK)
+        (void)cr_cli_fail(CR_EXIT_OK, "%s now names the keys of this folder", path);
+    else
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: %s keeps other keys: %s", path, cr_cli_reason(err));
+}
+
+bool cr_cli_validator_follow_keys(const struct cr_config *config, const struct cr_public_key *known)
+{
+    char path[CR_PATH_BYTES_MAX];
+    if (!cr_path_join(path, config->home, "validator.json")) return false;
+    json_t *json = json_load_file(path, 0, NULL);
+    const json_t *named = json_object_get(json, "consensus_key");
+    json_t *consensus = NULL;
+    if (named != NULL)
+        consensus = known != NULL ? hex_of(known) : key_in_folder(config, "consensus.key");
+    const bool differs = consensus != NULL && !json_equal(named, consensus);
+    json_t *next = differs ? key_in_folder(config, "next/consensus.key") : NULL;
+    json_t *transport =
+        differs && !json_equal(named, next) ? key_in_folder(config, "transport.key") : NULL;
+    const bool is_outdated = transport != NULL;
+    if (is_outdated) {
+        json_object_set(json, "consensus_key", consensus);
+        json_object_set(json, "transport_key", transport);
+        rewrite_validator(path, json);
+    }
+    json_decref(transport);
+    json_decref(next);
+    json_decref(consensus);
+    json_decref(json);
+    return is_outdated;
 }
 
 int cr_cli_check_named_id(const char *path, const json_t *named, const struct cr_hash *id)

@@ -377,19 +377,17 @@ static int run_backup_forget(const struct cr_command *command, int words, char *
 
 /* A guard that is still there tells what the key has signed. It also tells how long the log was,
  * and the restored one may be shorter. */
-static int prepare_guard(const struct cr_config *config, struct cr_guard **guard)
+static int prepare_guard(const struct cr_config *config, const struct cr_public_key *key,
+                         struct cr_guard **guard)
 {
     char path[CR_PATH_BYTES_MAX];
-    struct cr_public_key key;
     struct cr_guard_record record;
     struct cr_store_failure failure = {0};
     bool found;
-    const int code = cr_cli_validator_key(config, "consensus.key", path, &key);
-    if (code != CR_EXIT_OK) return code;
     if (!cr_path_join(path, config->keys, "guard") ||
         !cr_files_has(&cr_files_system, CR_NO_FOLDER, path))
         return CR_EXIT_OK;
-    const struct cr_hash owner = cr_public_key_account(&key);
+    const struct cr_hash owner = cr_public_key_account(key);
     const enum cr_err err = cr_guard_open(path, &owner, guard, &record, &found, &failure);
     return err == CR_OK ? CR_EXIT_OK : cr_cli_fail(cr_cli_exit_of(err), "%s", failure.text);
 }
@@ -436,8 +434,11 @@ static int restore(struct wishes *wishes, const struct cr_config *config,
                    const struct cr_backup *backup)
 {
     const char *folder = wishes->words.list[0];
+    char path[CR_PATH_BYTES_MAX];
+    struct cr_public_key key;
     struct cr_guard *guard = NULL;
-    int code = prepare_guard(config, &guard);
+    int code = cr_cli_validator_key(config, "consensus.key", path, &key);
+    if (code == CR_EXIT_OK) code = prepare_guard(config, &key, &guard);
     if (code != CR_EXIT_OK) return code;
     cr_progress("restoring the backup in %s", folder);
     wishes->job.io = &cr_files_system; /* a node needs a disk that syncs folders */
@@ -451,6 +452,11 @@ static int restore(struct wishes *wishes, const struct cr_config *config,
     if (err == CR_ERR_NO_SPACE) name_discard(config, backup, folder);
     if (code != CR_EXIT_OK) return code;
     name_newer_commits(config, backup);
+    if (cr_cli_validator_follow_keys(config, &key)) {
+        (void)cr_cli_fail(CR_EXIT_OK, "warning: these keys are not those of the backup. If they "
+                                      "are newer, prove them before the start with 'creto init "
+                                      "--epochs' (docs/guides/backup.md)");
+    }
     (void)cr_cli_check_saved_protocol(config, CR_EXIT_OK);
     print_backup(wishes, backup, wishes->job.damaged > 0 ? "salvaged" : "restored",
                  "restored_bytes", NULL);

@@ -42,6 +42,7 @@ static void restore_keys(struct cr_repair_job *job, const char *folder, bool rep
         printf("%s: %s\n", cr_key_file_path(job->config->keys, role).text,
                is_copied[role] ? "restored" : "is this key already");
     }
+    if (cr_repair_ok(job)) (void)cr_cli_validator_follow_keys(job->config, NULL);
 }
 
 static int run_key_restore(const struct cr_command *command, int words, char **word)

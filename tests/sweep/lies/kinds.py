@@ -111,6 +111,8 @@ def about_members(stage: Stage, question: Question, asked: Request) -> Iterator[
 
 def spoil(answer: Answer, number: int) -> Answer:
     lines = answer.body.split(b"\n")
+    if not lines[number]:  # the empty line of a receipt moves with the number of its signatures
+        number -= 1
     line = bytearray(lines[number])
     at = len(line) * 6 // 7
     line[at] = ord("2" if line[at] == ord("1") else "1")

@@ -101,6 +101,11 @@ inner=$(proposal ann approve "$outer" --as "$pair")
 check 'a direct approval hides no waiting one' fails_with 7 "approve $inner --withdraw" \
     by ann approve "$outer" --withdraw
 
+outer=$(proposal ann put own v --as "$(group 3 "$pair=2" ann.key)")
+inner=$(proposal ann approve "$outer" --as "$pair")
+check 'a proposer can end its proposal, with a warning' fails_with 0 "approve $inner --withdraw" \
+    by ann approve "$outer" --withdraw
+
 firm=$(group 2 "$pair" client.key)
 outer=$(proposal eve put deep v --as "$(group 2 "$firm" eve.key)")
 middle=$(proposal client approve "$outer")

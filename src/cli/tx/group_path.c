@@ -261,6 +261,7 @@ struct withdrawal {
     const struct cr_hash *signer;
     const char *id;
     bool is_gone; /* the proposal; so its group is unknown, and the path may be incomplete */
+    bool ends_it; /* the signer is its proposer */
 };
 
 static bool has_own_approval(const json_t *proposal, const struct withdrawal *withdrawal)
@@ -283,6 +284,12 @@ static int check_inner(struct cr_urls *urls, const json_t *inner,
     if (code == CR_EXIT_OK && waits && !is_own)
         code = has_group_approval(urls, inner, withdrawal->signer, &waits);
     if (code != CR_EXIT_OK || !waits) return code;
+    if (withdrawal->ends_it) {
+        return cr_cli_fail(CR_EXIT_OK,
+                           "warning: your approval also waits in a proposal of your group, and "
+                           "counts if this one is made again: %s proposal approve %s --withdraw",
+                           cr_shell_program(), cr_client_text(inner, "id"));
+    }
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "%syour approval still waits in a proposal of your group; nothing was "
                        "signed. Withdraw it there: %s proposal approve %s --withdraw",
@@ -328,7 +335,10 @@ int cr_group_path_check_withdrawal(struct cr_urls *urls, const struct cr_group_p
 {
     json_t *proposal = NULL;
     int code = look_up_proposal(urls, id, &proposal);
-    const struct withdrawal withdrawal = {path, signer, id, .is_gone = proposal == NULL};
+    const bool is_proposer =
+        strcmp(cr_client_text(proposal, "proposer"), text_of(signer).text) == 0;
+    const struct withdrawal withdrawal = {path, signer, id, .is_gone = proposal == NULL,
+                                          .ends_it = is_proposer && path->count == 0};
     if (code == CR_EXIT_OK && (withdrawal.is_gone || is_open(proposal)))
         code = check_waiting(urls, &withdrawal);
     if (code == CR_EXIT_OK && is_open(proposal))

@@ -32,9 +32,10 @@ make_volume() { # make_volume GROUP KIND NAME [MODE|CONFIGMAP...]: as fsGroup le
                 [ -e "$home/configmaps/$file" ] || continue
                 install -m 644 "$home/configmaps/$file" "$folder/..data" && ln -s "..data/$file" "$folder" || return
             done ;;
-        configMap)
+        configMap) # a running container never sees half a file
             for file in $(object ConfigMap "$3" '.binaryData | keys[]'); do
-                object ConfigMap "$3" ".binaryData[\"$file\"]" | base64 -d >"$folder/$file" || return
+                object ConfigMap "$3" ".binaryData[\"$file\"]" | base64 -d >"$folder.new" &&
+                    mv "$folder.new" "$folder/$file" || return
             done ;;
     esac
 }

@@ -18,7 +18,7 @@ as_user() { # as_user SCRIPT: its processes end with it
         exec chroot --userspec=1000:1000 "$0" env -i -C "$1" HOME=/home/ann PATH=/usr/bin bash -ec "$2"' \
         "$machine" "$sources" "$1"
 }
-asked_by() { as_user "$1" 2>&1 | sed -n 's/.*Debian packages: //p'; }
+asked_by() { as_user "$1" 2>&1 | sed -n 's/.*Debian packages: //p' | xargs; }
 has_no_warnings() { ! grep -A 8 ': warning: ' "$machine/tmp/build.log"; }
 logged() { as_user "$1" >"$machine/tmp/build.log" 2>&1 || { tail -n 60 "$machine/tmp/build.log"; false; }; }
 
@@ -27,7 +27,7 @@ ln -s usr/{bin,lib,lib64} "$machine"
 ln -s mawk "$machine/usr/bin/awk"
 tools/files | tar -c --files-from - | tar -x -C "$machine$sources"
 chown -R 1000:1000 "$machine"/{tmp,home/ann}
-must 'a bare machine is unpacked' add bash dash coreutils grep sed make
+must 'a bare machine is unpacked' add bash dash coreutils libc-bin grep sed make
 
 read -ra packages < <(asked_by 'make localnet')
 must "make localnet asks for ${packages[*]}" add "${packages[@]}" \

@@ -99,8 +99,9 @@ class Sweeper:
             self.stage = self.new_stage()
         for _ in range(TRIES):
             trial = Trial(self.stage, setup, call)
-            if call.title == "link relay" and trial.unchecked_paths():  # it may have been stopped within a question
-                trial = Trial(self.stage, setup, call)
+            for _ in range(TRIES if call.title == "link relay" else 0):
+                if trial.unchecked_paths():  # it may have been stopped before its turn at an honest node
+                    trial = Trial(self.stage, setup, call)
             if setup.first_liar > 0 or not trial.missed_routes():
                 break
         else:
@@ -108,7 +109,8 @@ class Sweeper:
         lies = lies_about(self.stage, trial.questions)
         assert trial.code == call.code, f"the scenario does not work: {trial.lines()} {trial.accusations}"
         assert lies or setup.first_liar > 0, "it asks nothing"
-        assert "overruled" not in str(trial.accusations) + trial.parts["said"], "an honest node is overruled"
+        said = "\n".join([*trial.accusations, trial.parts["said"]])
+        assert "overruled" not in said, f"an honest node is overruled: {said}"
         return trial, [lie for lie in lies if re.search(self.options.lie, str(lie))]
 
     def sweep(self, setup: Setup, call: Call) -> tuple[list[Lie], list[str]]:

@@ -10,11 +10,13 @@
 enum {
     DEPTH_MAX = 5, /* below it, all members must be equal */
     CLOCKS_APART_MS_MAX = 2000,
+    ESTIMATES_APART_MS_MAX = 60 * 1000,
 };
 
 struct comparison {
     const char *own;
     bool is_exact;
+    bool has_pruned_more;  /* the history of the first node begins later */
     uint64_t first_commit; /* the first list ends here, because its history does; 0: it does not */
 };
 
@@ -39,12 +41,22 @@ static uint64_t commit_of(const json_t *item)
     return cr_max(cr_client_number(item, "commit_index"), cr_client_number(item, "version"));
 }
 
+static bool are_close(const json_t *a, const json_t *b, const char *name)
+{
+    const uint64_t ours = cr_client_number(a, name), theirs = cr_client_number(b, name);
+    return cr_min(ours, theirs) > 0 &&
+           cr_max(ours, theirs) - cr_min(ours, theirs) <= ESTIMATES_APART_MS_MAX;
+}
+
 /* Whether `part` may differ from a fuller answer in this member. */
-static bool is_excused(const struct comparison *c, const json_t *part, const char *name)
+static bool is_excused(const struct comparison *c, const json_t *part, const json_t *whole,
+                       const char *name)
 {
     if (is_among(name, c->own)) return true;
     if (c->is_exact) return false;
     if (is_among(name, cr_unsure_members)) return true;
+    if (is_among(name, cr_estimated_members)) return are_close(part, whole, name);
+    if (strcmp(name, "first_commit") == 0) return c->has_pruned_more;
     if (json_object_get(part, name))
         return strcmp(name, "trace") == 0 ? is_word(part, name, "unavailable")
                                           : strcmp(name, "pruned") == 0;
@@ -69,12 +81,12 @@ static bool is_within(const struct comparison *c, json_t *part, json_t *whole, u
     json_object_foreach(part, name, value)
     {
         if (!is_within(c, value, json_object_get(whole, name), depth + 1) &&
-            !is_excused(c, part, name))
+            !is_excused(c, part, whole, name))
             return false;
     }
     json_object_foreach(whole, name, value)
     {
-        if (!json_object_get(part, name) && !is_excused(c, part, name)) return false;
+        if (!json_object_get(part, name) && !is_excused(c, part, whole, name)) return false;
     }
     return true;
 }
@@ -91,19 +103,33 @@ static bool cannot_know(const json_t *problem, const json_t *other)
     return strstr(cr_client_text(problem, "detail"), "history begins") != NULL; /* version 0.4.0 */
 }
 
+static bool differ_in(const json_t *a, const json_t *b, const char *name)
+{
+    const json_t *ours = json_object_get(a, name), *theirs = json_object_get(b, name);
+    return ours != theirs && !json_equal(ours, theirs);
+}
+
+/* Nodes keep different histories, and a busy one ends its page early. */
+static bool cover_the_same(const json_t *a, const json_t *b)
+{
+    return !differ_in(a, b, "first_commit") && !differ_in(a, b, "next") &&
+           !differ_in(a, b, "next_position");
+}
+
 enum cr_likeness cr_likeness_of(json_t *a, json_t *b, const char *own)
 {
     const uint64_t first_commit = cr_client_number(a, "first_commit");
+    const bool has_pruned_more = first_commit > cr_client_number(b, "first_commit");
     const bool is_cut = (json_object_get(a, "versions") || json_object_get(a, "transactions")) &&
-                        !json_object_get(a, "next") &&
-                        first_commit > cr_client_number(b, "first_commit");
+                        !json_object_get(a, "next") && has_pruned_more;
     const struct comparison exact = {.own = own, .is_exact = true};
-    const struct comparison loose = {.own = own, .first_commit = is_cut ? first_commit : 0};
+    const struct comparison loose = {
+        .own = own, .has_pruned_more = has_pruned_more, .first_commit = is_cut ? first_commit : 0};
     if (is_within(&exact, a, b, 0)) return CR_SAME;
     if (is_within(&loose, a, b, 0)) return CR_PART;
     if (json_object_get(a, "type") || json_object_get(b, "type"))
         return cannot_know(a, b) || cannot_know(b, a) ? CR_APART : CR_CONTRARY;
-    return first_commit != cr_client_number(b, "first_commit") ? CR_APART : CR_CONTRARY;
+    return cover_the_same(a, b) ? CR_CONTRARY : CR_APART;
 }
 
 /* A copy whose output ends before the clock. NULL: it has none, or memory is short. */

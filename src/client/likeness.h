@@ -9,7 +9,7 @@
 
 enum cr_likeness {
     CR_CONTRARY,
-    CR_APART, /* they differ because the nodes keep different histories */
+    CR_APART, /* they differ, but both may be true */
     CR_PART,  /* the second says all that the first says */
     CR_SAME,
 };

@@ -878,5 +878,8 @@ const char cr_prunable_members[] =
     "timestamp_ms leader_round leaders state_root transaction writer quote needs_quote ";
 
 const char cr_unsure_members[] =
-    "first_commit gap detail ends_ms expires_ms from_ms until_ms may_leave_from_ms "
-    "recovery_from_ms unjail_from_ms withdraw_from_ms unjail_epoch withdraw_epoch ";
+    "gap detail ";
+
+const char cr_estimated_members[] =
+    "ends_ms expires_ms from_ms until_ms may_leave_from_ms recovery_from_ms unjail_from_ms "
+    "withdraw_from_ms ";

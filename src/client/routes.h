@@ -24,8 +24,9 @@ struct cr_route {
     const char *own; /* the members that are not compared, with blanks between them */
 };
 extern const struct cr_route cr_routes[];
-/* Such lists of the members that a node may have pruned, and of those that it only estimates. */
-extern const char cr_prunable_members[], cr_unsure_members[];
+/* Such lists of the members that a node may have pruned, that speak of the node, and that are dates
+ * by its clock. */
+extern const char cr_prunable_members[], cr_unsure_members[], cr_estimated_members[];
 /* Of one transaction in the answer to a submission, and of a page of events. */
 extern const struct cr_shape_member cr_outcome_shape[], cr_events_shape[];
 

@@ -59,7 +59,7 @@ static bool is_pinned(const struct cr_voice *voice)
 }
 
 /* Adds the height and the overruled. An honest node may differ at another commit, so a node is
- * overruled only at the commit of the whole group. After a plain round, clocks may differ, too. */
+ * overruled only at the commit of the whole group. Without a target, clocks may differ, too. */
 static void complete(const struct tally *t, struct cr_ruling *ruling)
 {
     const struct cr_voice *voices = t->poll->voices;
@@ -72,8 +72,8 @@ static void complete(const struct tally *t, struct cr_ruling *ruling)
     }
     if (ruling->height.commit == 0) return;
     CR_FOR_EACH_VOICE (i, &against) {
-        const bool has_one_clock = t->poll->is_fixed || t->poll->round < ROUND_OF_ALL ||
-                                   (is_pinned(&voices[i]) && is_pinned(&voices[ruling->chosen]));
+        const bool has_one_clock =
+            t->poll->is_fixed || (is_pinned(&voices[i]) && is_pinned(&voices[ruling->chosen]));
         if (has_one_clock && voices[i].height.commit == highest && ruling->height.commit == highest)
             cr_authors_add(&ruling->overruled, i);
     }

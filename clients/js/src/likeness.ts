@@ -5,13 +5,19 @@ import { isObject, type Json } from "./shape.js";
 
 const DEPTH_MAX = 5; // below it, all members must be equal
 const NESTING_MAX = 64;
+const ESTIMATES_APART_MS_MAX = 60_000;
 
 /** "part": the other answer includes this one. "apart": they differ, but both may be true. */
 export type Likeness = "same" | "part" | "apart" | "contrary";
-type Excuse = (part: Json, name: string) => boolean;
+type Excuse = (name: string, part: Json, whole: Json) => boolean;
 
 const numberOf = (value: unknown) => (typeof value === "number" ? value : 0);
 const commitOf = (item?: Json) => Math.max(numberOf(item?.commit_index), numberOf(item?.version));
+const areClose = (a: number, b: number) =>
+  Math.min(a, b) > 0 && Math.abs(a - b) <= ESTIMATES_APART_MS_MAX;
+/** Nodes keep different histories, and a busy one ends its page early. */
+const coverTheSame = (a: Json, b: Json) =>
+  ["first_commit", "next", "next_position"].every((name) => a[name] === b[name]);
 
 /** Lists of `a` may end before the commit `cut`. */
 function isWithin(a: unknown, b: unknown, isExcused: Excuse, cut = 0, depth = 0): boolean {
@@ -23,7 +29,7 @@ function isWithin(a: unknown, b: unknown, isExcused: Excuse, cut = 0, depth = 0)
   }
   if (!isObject(a) || !isObject(b)) return a === b;
   const names = Object.keys({ ...a, ...b });
-  return names.every((n) => fits(a[n], b[n]) || (depth <= DEPTH_MAX && isExcused(a, n)));
+  return names.every((n) => fits(a[n], b[n]) || (depth <= DEPTH_MAX && isExcused(n, a, b)));
 }
 
 /** Whether the node with this problem cannot know what the other one says. */
@@ -37,19 +43,21 @@ function cannotKnow({ type, first_commit, detail }: Json, other: Json): boolean 
 
 /** `own`: the members that belong to one node, with blanks between them. */
 export function likenessOf(a: Json, b: Json, own = ""): Likeness {
-  const isOwn: Excuse = (_, name) => name !== "" && own.split(" ").includes(name);
+  const isOwn = (name: string) => name !== "" && own.split(" ").includes(name);
   if (isWithin(a, b, isOwn)) return "same";
   const [first, otherFirst] = [a.first_commit, b.first_commit].map(numberOf);
   const cut = (a.versions || a.transactions) && !("next" in a) && first > otherFirst ? first : 0;
-  const mayDiffer: Excuse = (part, name) => {
-    if (isOwn(part, name) || MEMBERS[name] === "unsure") return true;
+  const mayDiffer: Excuse = (name, part, whole) => {
+    if (isOwn(name) || MEMBERS[name] === "unsure") return true;
+    if (MEMBERS[name] === "estimated") return areClose(numberOf(part[name]), numberOf(whole[name]));
+    if (name === "first_commit") return first > otherFirst;
     if (name in part) return name === "trace" ? part.trace === "unavailable" : name === "pruned";
     if (name === "value" || name === "owner") return part.pruned === true;
     return name === "next" ? cut > 0 : MEMBERS[name] === "prunable";
   };
   if (isWithin(a, b, mayDiffer, cut)) return "part";
   if (a.type || b.type) return cannotKnow(a, b) || cannotKnow(b, a) ? "apart" : "contrary";
-  return first === otherFirst ? "contrary" : "apart";
+  return coverTheSame(a, b) ? "contrary" : "apart";
 }
 
 /** For numbers of which a greater one confirms a smaller one, and fully so within `margin`. */

@@ -73,11 +73,11 @@ function findConfirmed<V extends Voice>(poll: Poll<V>, all: V[], isExact = false
   const voices = groupOf(chosen);
   const { height } = voices.reduce((a, b) => (isBelow(b.height, a.height) ? b : a));
   const highest = Math.max(...voices.map((v) => v.height.commit));
-  // An honest node may differ at another commit, or after a plain round by its clock.
+  // An honest node may differ at another commit, or without a target by its clock.
   const isBeside = (v: V) => v.height.commit === highest && height.commit === highest;
   const against = height.commit > 0 ? contraryTo(poll, chosen, saying(poll, "answer")) : [];
-  const isEarly = !poll.floor || poll.round < ROUND_OF_ALL;
-  const overruled = against.filter((v) => isBeside(v) && (isEarly || [v, chosen].every(isPinned)));
+  const hasOneClock = (v: V) => !poll.floor || [v, chosen].every(isPinned);
+  const overruled = against.filter((v) => isBeside(v) && hasOneClock(v));
   return { step: "accept", chosen, voices, height, overruled } satisfies Ruling<V>;
 }
 

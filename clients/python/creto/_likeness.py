@@ -2,13 +2,14 @@
 """How the words of two nodes relate (docs/spec/answers.md, Comparing). Pure; tests/vectors/rule.json binds it."""
 import json
 import re
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._routes import MEMBERS
 
-# APART: the nodes keep different histories. PART: the second says all that the first says.
+# APART: they differ, but both may be true. PART: the second says all that the first says.
 CONTRARY, APART, PART, SAME = range(4)
 DEPTH_MAX = 5  # below it, all members must be equal
+ESTIMATES_APART_MS_MAX = 60_000
 PROBLEM = "urn:creto:problem:"
 Json = dict[str, Any]
 canonical = json.JSONEncoder(sort_keys=True).encode  # to Python, 1 equals 1.0 and True
@@ -27,24 +28,43 @@ def commit_of(item: Any) -> int:
     return number_of(item, "commit_index", "version")
 
 
-def may_differ(part: Json, name: str, cut: int) -> bool:
-    if MEMBERS.get(name) == "unsure":
-        return True
-    if name in part:
-        return name == "pruned" or name == "trace" and part[name] == "unavailable"
-    return name in MEMBERS or name == "next" and cut > 0 or name in ("value", "owner") and part.get("pruned") is True
+class Leeway(NamedTuple):
+    """In what an answer may differ from a fuller one."""
+    has_pruned_more: bool
+    cut: int  # above 0, the commit at which its list ends
+
+    def allows(self, name: str, part: Json, whole: Json) -> bool:
+        kind = MEMBERS.get(name)
+        if kind == "unsure":
+            return True
+        if kind == "estimated":
+            early, late = sorted((number_of(part, name), number_of(whole, name)))
+            return early > 0 and late - early <= ESTIMATES_APART_MS_MAX
+        if name == "first_commit":
+            return self.has_pruned_more
+        if name in part:
+            return name == "pruned" or name == "trace" and part[name] == "unavailable"
+        if name in ("value", "owner"):
+            return part.get("pruned") is True
+        return self.cut > 0 if name == "next" else kind == "prunable"
 
 
-def is_within(part: Any, whole: Any, own: list[str], cut: int | None, depth: int = 0) -> bool:
-    """Without `cut`, only own members may differ. Above 0 it is the commit at which the list of `part` ends."""
+def is_within(part: Any, whole: Any, own: list[str], leeway: Leeway | None, depth: int = 0) -> bool:
+    """Without `leeway`, only own members may differ."""
     if depth <= DEPTH_MAX and type(part) is type(whole) is list:
-        is_cut = cut and depth == 1 and (rest := whole[len(part):]) and commit_of(rest[0]) < cut
+        is_cut = leeway and depth == 1 and (rest := whole[len(part):]) and commit_of(rest[0]) < leeway.cut
         return bool(is_cut or len(part) == len(whole)) and all(
-            is_within(ours, theirs, own, cut, depth + 1) for ours, theirs in zip(part, whole))
+            is_within(ours, theirs, own, leeway, depth + 1) for ours, theirs in zip(part, whole))
     if depth <= DEPTH_MAX and type(part) is type(whole) is dict:
-        return all(name in part and name in whole and is_within(part[name], whole[name], own, cut, depth + 1)
-                   or name in own or cut is not None and may_differ(part, name, cut) for name in {*part, *whole})
+        return all(name in part and name in whole and is_within(part[name], whole[name], own, leeway, depth + 1)
+                   or name in own or leeway is not None and leeway.allows(name, part, whole)
+                   for name in {*part, *whole})
     return bool(part == whole) and canonical(part) == canonical(whole)
+
+
+def cover_the_same(a: Json, b: Json) -> bool:
+    """Nodes keep different histories, and a busy one ends its page early."""
+    return all(a.get(name) == b.get(name) for name in ("first_commit", "next", "next_position"))
 
 
 def cannot_know(problem: Json, other: Json) -> bool:
@@ -61,7 +81,7 @@ def likeness_of(a: Json, b: Json, own: str = "") -> int:
         return SAME
     ours, theirs = number_of(a, "first_commit"), number_of(b, "first_commit")
     is_cut = ("versions" in a or "transactions" in a) and "next" not in a and ours > theirs
-    if is_within(a, b, own.split(), ours if is_cut else 0):
+    if is_within(a, b, own.split(), Leeway(ours > theirs, ours if is_cut else 0)):
         return PART
-    is_apart = cannot_know(a, b) or cannot_know(b, a) if "type" in a or "type" in b else ours != theirs
+    is_apart = cannot_know(a, b) or cannot_know(b, a) if "type" in a or "type" in b else not cover_the_same(a, b)
     return APART if is_apart else CONTRARY

@@ -88,9 +88,9 @@ class Poll:
             return None
         group = self._backing(best, among, least)
         height, highest = min(v.height for v in group), max(v.height[1] for v in group)
-        # An honest node may differ at another commit, or after a plain round by its clock.
+        # An honest node may differ at another commit, or without a target by its clock.
         liars = [v for v in self.against(best, "answer") if v.height[1] == highest == height[1]
-                 and (self.is_fixed or self.round < ROUND_OF_ALL or v.pinned == best.pinned == highest)]
+                 and (self.is_fixed or v.pinned == best.pinned == highest)]
         return Ruling("accept", group, best, height, liars if height[1] else [])
 
     def _heaviest(self, step: Literal["doubt", "unconfirmed"], among: list[Voice]) -> Ruling:

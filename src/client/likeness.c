@@ -103,9 +103,16 @@ static bool cannot_know(const json_t *problem, const json_t *other)
     return strstr(cr_client_text(problem, "detail"), "history begins") != NULL; /* version 0.4.0 */
 }
 
+/* An object is no bound of a page: the `next` of the protocol or the settings is their content. */
+static const json_t *bound_of(const json_t *answer, const char *name)
+{
+    const json_t *member = json_object_get(answer, name);
+    return json_is_object(member) ? NULL : member;
+}
+
 static bool differ_in(const json_t *a, const json_t *b, const char *name)
 {
-    const json_t *ours = json_object_get(a, name), *theirs = json_object_get(b, name);
+    const json_t *ours = bound_of(a, name), *theirs = bound_of(b, name);
     return ours != theirs && !json_equal(ours, theirs);
 }
 

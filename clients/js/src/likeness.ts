@@ -15,9 +15,11 @@ const numberOf = (value: unknown) => (typeof value === "number" ? value : 0);
 const commitOf = (item?: Json) => Math.max(numberOf(item?.commit_index), numberOf(item?.version));
 const areClose = (a: number, b: number) =>
   Math.min(a, b) > 0 && Math.abs(a - b) <= ESTIMATES_APART_MS_MAX;
+/** An object is no bound of a page: the `next` of the protocol or the settings is their content. */
+const boundOf = (member: unknown) => (isObject(member) ? undefined : member);
 /** Nodes keep different histories, and a busy one ends its page early. */
 const coverTheSame = (a: Json, b: Json) =>
-  ["first_commit", "next", "next_position"].every((name) => a[name] === b[name]);
+  ["first_commit", "next", "next_position"].every((name) => boundOf(a[name]) === boundOf(b[name]));
 
 /** Lists of `a` may end before the commit `cut`. */
 function isWithin(a: unknown, b: unknown, isExcused: Excuse, cut = 0, depth = 0): boolean {

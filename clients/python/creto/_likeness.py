@@ -62,9 +62,15 @@ def is_within(part: Any, whole: Any, own: list[str], leeway: Leeway | None, dept
     return bool(part == whole) and canonical(part) == canonical(whole)
 
 
+def bound_of(answer: Json, name: str) -> Any:
+    """An object is no bound of a page: the `next` of the protocol or the settings is their content."""
+    member = answer.get(name)
+    return None if isinstance(member, dict) else member
+
+
 def cover_the_same(a: Json, b: Json) -> bool:
     """Nodes keep different histories, and a busy one ends its page early."""
-    return all(a.get(name) == b.get(name) for name in ("first_commit", "next", "next_position"))
+    return all(bound_of(a, name) == bound_of(b, name) for name in ("first_commit", "next", "next_position"))
 
 
 def cannot_know(problem: Json, other: Json) -> bool:

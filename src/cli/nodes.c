@@ -239,23 +239,35 @@ int cr_cli_urls(const struct cr_nodes *nodes, struct cr_urls *out)
     return code == CR_EXIT_OK ? open_client(nodes, &local, out) : code;
 }
 
+static bool is_in_sync(struct cr_client *client)
+{
+    struct cr_read status;
+    const bool is = cr_read(client, CR_GET("/v1/node/status"), &status) == CR_FOUND &&
+                    !json_is_true(json_object_get(status.json, "syncing"));
+    cr_read_free(&status);
+    return is;
+}
+
+/* False if its nodes shall not be asked; `own` may have a client all the same. */
+static bool open_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *own)
+{
+    struct local_access local = {0};
+    add_localnet(home, own, &local);
+    if (own->count > 0) /* it names all nodes of a network, so no other one may stand in */
+        return open_client(nodes, &local, own) == CR_EXIT_OK;
+    return getenv("CRETO_API") == NULL && access(home, F_OK) == 0 &&
+           add_home(home, own, &local) == CR_EXIT_OK &&
+           open_client(nodes, &local, own) == CR_EXIT_OK && is_in_sync(own->client);
+}
+
 void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls)
 {
     static struct cr_urls own;
-    struct local_access local = {0};
     if (home == NULL || nodes->api != NULL || nodes->client.context != NULL) return;
-    add_localnet(home, &own, &local);
-    if (own.count > 0) { /* it names all nodes of a network, so no other one may stand in */
-        if (open_client(nodes, &local, &own) == CR_EXIT_OK) *urls = own;
-        return;
-    }
-    if (getenv("CRETO_API") != NULL) return;
-    if (access(home, F_OK) != 0 || add_home(home, &own, &local) != CR_EXIT_OK ||
-        open_client(nodes, &local, &own) != CR_EXIT_OK)
-        return;
-    struct cr_read status;
-    if (cr_read(own.client, CR_GET("/v1/node/status"), &status) == CR_FOUND &&
-        !json_is_true(json_object_get(status.json, "syncing")))
+    if (open_home(nodes, home, &own)) {
+        cr_cli_urls_close(urls);
         *urls = own;
-    cr_read_free(&status);
+    } else {
+        cr_cli_urls_close(&own);
+    }
 }

@@ -136,7 +136,7 @@ static void make_vertices(void)
 
 /* The results in the order in which they return. */
 static struct outcome {
-    uint32_t count, clients_count;
+    uint32_t count, clients_given, clients_count;
     struct {
         struct cr_hash digest;
         enum cr_verify_result result;
@@ -194,9 +194,10 @@ static void give_clients(struct cr_verify *v, uint32_t body)
                                               .payload_count = header->payload_count,
                                               .verdicts = outcome.clients[body].verdicts};
     cr_verify_clients(v, &clients);
+    outcome.clients_given++;
 }
 
-/* Collects finished jobs. False once all jobs are done. */
+/* Collects finished jobs. False once all jobs have returned. */
 static bool pump(struct cr_verify *v)
 {
     struct cr_verify_job *job;
@@ -211,9 +212,7 @@ static bool pump(struct cr_verify *v)
         outcome.clients[clients.body].invalid = clients.invalid;
         outcome.clients[outcome.clients_count++].body = clients.body;
     }
-    struct cr_verify_stats stats;
-    cr_verify_stats(v, &stats);
-    return cr_verify_count(v) > 0 || stats.clients_waiting > 0;
+    return cr_verify_count(v) > 0 || outcome.clients_count < outcome.clients_given;
 }
 
 static void run(uint32_t workers)
@@ -235,7 +234,9 @@ static void run(uint32_t workers)
     }
     while (pump(v))
         wait_for_wake();
-    pump(v);
+    struct cr_verify_stats stats;
+    cr_verify_stats(v, &stats);
+    assert_int_equal(stats.clients_waiting, 0);
     close_verify(v);
 }
 

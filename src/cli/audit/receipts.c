@@ -14,7 +14,7 @@ enum { FILE_BYTES_MAX = 4 << 20 }; /* of a receipt, in every verifier */
 
 json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out, int *code)
 {
-    static json_t *json;
+    static json_t *loaded; /* a command may ask twice, and still use the first answer */
     const char *path = flag != NULL ? flag : getenv("CRETO_TRUST");
     char why[CR_JSON_WHY_BYTES];
     *code = CR_EXIT_OK;
@@ -26,8 +26,11 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
     }
     if (path == NULL && is_needed)
         *code = cr_cli_fail(CR_EXIT_USAGE, "--trust FILE is missing; 'creto trust new' makes it");
-    json = path != NULL ? cr_cli_load_long_json(path, code) : NULL;
-    if (json == NULL || cr_trust_read(json, out, why)) return json;
+    json_t *json = path != NULL ? cr_cli_load_long_json(path, code) : NULL;
+    if (json == NULL) return NULL;
+    if (loaded == NULL) loaded = json_array();
+    (void)json_array_append(loaded, json);
+    if (cr_trust_read(json, out, why)) return json;
     *code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, why);
     return NULL;
 }

@@ -18,7 +18,7 @@ static int run_receipt_renew(const struct cr_command *command, int words, char *
     code = cr_cli_receipt_load(query.words.list[0], NULL, &old);
     if (code == CR_EXIT_OK) (void)cr_cli_trust_load(order.trust_flag, true, &order.trust, &code);
     if (code == CR_EXIT_OK) code = cr_cli_urls(&query.nodes, &query.urls);
-    if (code == CR_EXIT_OK) code = cr_cli_receipt_prepare(&order);
+    if (code == CR_EXIT_OK) code = cr_cli_receipt_check_free(&order);
     order.renews = &old;
     if (old.kind == CR_TREE_OF_LOG) order.id = &old.leaf.id;
     return code == CR_EXIT_OK ? cr_cli_receipt_fetch(&query.urls, &order) : code;

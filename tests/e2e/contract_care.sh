@@ -67,6 +67,7 @@ check 'a receipt proves code, owner and notice' \
     works verify token.r state=contract "contract=$token" "code=$(code_of token)" "owner=$client" notice=86400
 check 'and an announcement' says "upgrade={\"code\":\"$(code_of renamed)\"" verify slow.r
 check 'it can be renewed' works "$creto" receipt renew slow.r --trust trust.json --out renewed.r
+check 'also with a trust file that can be read only once' works "$creto" receipt renew slow.r --trust <(cat trust.json)
 check 'an account has no such receipt' fails_with 3 'no contract' contract receipt shop.json --out none.r
 
 # ---- a script on this state ----

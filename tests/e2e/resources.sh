@@ -27,7 +27,7 @@ for fd in "${fds[@]}"; do exec {fd}>&-; done
 flood() {
     local urls=() i
     for ((i = 0; i < 400; i++)); do urls+=(--output /dev/null "$(url 0)/v1/commits?limit=1000"); done
-    while :; do
+    until [ -e "$home/enough" ]; do
         curl --silent --parallel --parallel-immediate --parallel-max 300 --max-time 30 "${urls[@]}" 2>/dev/null
     done
 }
@@ -38,7 +38,10 @@ sleep 1
 answered=0
 for i in $(seq 20); do alive 0 && answered=$((answered + 1)); done
 check 'health checks are answered under a flood' equal $answered 20
-{ kill -KILL $flood $(pgrep -P $flood); wait $flood; } 2>/dev/null
+touch "$home/enough"
+wait $flood
+is_calm() { get 0 /metrics | awk '/^creto_api_connections[{ ]/ {open += $2} END {exit !(open >= 1 && open <= 8)}'; }
+must 'the flood leaves no connections that could evict those below' wait_until 20 is_calm
 
 # ---- more large requests than there is memory for ----
 cat >"$home/uploads.py" <<'END'

@@ -446,6 +446,7 @@ int cr_node_run(const struct cr_config *config)
     /* The right to make it later would also cover the configuration beside it. */
     const bool has_new_data = is_confined && has_keys && mkdir(config->data, 0700) == 0;
     if (has_keys) cr_access_prepare(config);
+    cr_log_lines_hold(); /* a thread that starts before the sandbox would stay outside it */
     if (is_confined)
         cr_sandbox_enter(config->keys, config->data);
     else

@@ -13,7 +13,7 @@ static struct {
     pthread_mutex_t lock;
     pthread_cond_t filled, written;
     int fd;
-    bool started, writing;
+    bool held, started, writing;
     size_t count; /* bytes in buffers[filling]; the thread writes the other one */
     uint32_t filling;
     char buffers[2][CR_LOG_LINES_BYTES_MAX];
@@ -70,21 +70,28 @@ static void *write_queued_lines(void *context)
     return NULL;
 }
 
+void cr_log_lines_hold(void)
+{
+    CR_ASSERT(!lines.started);
+    lines.held = true;
+}
+
 bool cr_log_lines_start(int fd)
 {
     CR_ASSERT(!lines.started);
     lines.fd = fd;
     cr_cond_init(&lines.written);
     /* Detached, because a write may hang for ever. */
-    if (!cr_thread_create(NULL, "cr-log-lines", write_queued_lines, NULL)) return false;
-    lines.started = true;
-    return true;
+    lines.started = cr_thread_create(NULL, "cr-log-lines", write_queued_lines, NULL);
+    lines.held = false;
+    if (!lines.started) write_lines(fd, lines.buffers[lines.filling], lines.count);
+    return lines.started;
 }
 
 bool cr_log_lines_put(const char *line, size_t count)
 {
     pthread_mutex_lock(&lines.lock);
-    if (!lines.started) {
+    if (!lines.started && !lines.held) {
         pthread_mutex_unlock(&lines.lock);
         write_line(lines.fd, line, count);
         return true;

@@ -16,8 +16,10 @@ enum {
 
 /* Call it once per process; the thread runs until exit. False: no thread could be started. */
 CR_MUST_CHECK bool cr_log_lines_start(int fd);
+/* Queues lines until cr_log_lines_start, for a program that may not start a thread yet. */
+void cr_log_lines_hold(void);
 /* Any thread. A line ends with a newline. False: the line is dropped, because the queue is full.
- * Before cr_log_lines_start the calling thread writes to standard error itself. */
+ * Before a start or a hold, the calling thread writes to standard error itself. */
 CR_MUST_CHECK bool cr_log_lines_put(const char *line, size_t count);
 /* Waits until all queued lines are written, CR_LOG_LINES_FLUSH_MS at most. */
 void cr_log_lines_flush(void);

@@ -95,10 +95,10 @@ check 'a node whose log nobody reads is ready' wait_until 20 is_ready 3
 kill -TERM $node
 gone() { ! kill -0 $node 2>/dev/null; }
 check 'and ends by SIGTERM' wait_until 10 gone
-"$creto" start --home "$home/node3" 2>&$full &
+CRETO_NODE_SANDBOX=false "$creto" start --home "$home/node3" 2>&$full & # it reports that before it has threads
 node=$!
 started+=("$node")
-check 'it starts again' wait_until 20 is_ready 3
+check 'it starts again, also without its sandbox' wait_until 20 is_ready 3
 kill -SEGV $node
 check 'and ends when it crashes' wait_until 10 gone
 exec {full}>&-

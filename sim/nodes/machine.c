@@ -216,6 +216,10 @@ void cr_log_lines_flush(void)
 {
 }
 
+void cr_log_lines_hold(void)
+{
+}
+
 /* The operator decides on a recovery only by the status, and after a wait. */
 static bool asks_for_step(const char *text)
 {

@@ -38,6 +38,8 @@ check 'the writer does not' fails_with 4 'not sealed to a generation' read_by w 
 check 'the largest value' eval 'works seal_by w largest @largest && read_by a largest | cmp - largest'
 check 'one byte more is refused' fails_with 2 'at most 6453 bytes' seal_by w more - < <(cat largest; printf x)
 check 'an empty value' eval 'works seal_by w empty "" && equal "$(read_by a empty)" ""'
+check 'a trust file that can be read only once serves the seal and the receipt' \
+    works seal_by w empty '' --receipt empty.receipt --trust <(cat trust.json)
 check 'a key outside is refused' fails_with 2 "begins with 'deals/'" by w put other/1 TOPSECRET --seal deals.json
 check 'and so is one of its own records' fails_with 2 'no dot' seal_by w .seal TOPSECRET
 

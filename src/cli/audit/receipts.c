@@ -12,9 +12,21 @@
 enum { PASSES = 3 };               /* over all nodes, while one waits for its quorum */
 enum { FILE_BYTES_MAX = 4 << 20 }; /* of a receipt, in every verifier */
 
+/* A command may ask twice, but a pipe can be read only once. */
+static json_t *load_once(const char *path, int *code)
+{
+    static json_t *by_path;
+    json_t *json = json_object_get(by_path, path);
+    if (json != NULL) return json;
+    json = cr_cli_load_long_json(path, code);
+    if (json == NULL) return NULL;
+    if (by_path == NULL) by_path = json_object();
+    (void)json_object_set_nocheck(by_path, path, json);
+    return json;
+}
+
 json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out, int *code)
 {
-    static json_t *loaded; /* a command may ask twice, and still use the first answer */
     const char *path = flag != NULL ? flag : getenv("CRETO_TRUST");
     char why[CR_JSON_WHY_BYTES];
     *code = CR_EXIT_OK;
@@ -26,10 +38,8 @@ json_t *cr_cli_trust_load(const char *flag, bool is_needed, struct cr_trust *out
     }
     if (path == NULL && is_needed)
         *code = cr_cli_fail(CR_EXIT_USAGE, "--trust FILE is missing; 'creto trust new' makes it");
-    json_t *json = path != NULL ? cr_cli_load_long_json(path, code) : NULL;
+    json_t *json = path != NULL ? load_once(path, code) : NULL;
     if (json == NULL) return NULL;
-    if (loaded == NULL) loaded = json_array();
-    (void)json_array_append(loaded, json);
     if (cr_trust_read(json, out, why)) return json;
     *code = cr_cli_fail(CR_EXIT_USAGE, "%s: %s", path, why);
     return NULL;

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -78,11 +79,16 @@ void cr_log_lines_hold(void)
 
 bool cr_log_lines_start(int fd)
 {
+    sigset_t all, before;
     CR_ASSERT(!lines.started);
     lines.fd = fd;
     cr_cond_init(&lines.written);
+    /* Signals are for the other threads, which may begin to watch for them later. */
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before);
     /* Detached, because a write may hang for ever. */
     lines.started = cr_thread_create(NULL, "cr-log-lines", write_queued_lines, NULL);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
     lines.held = false;
     if (!lines.started) write_lines(fd, lines.buffers[lines.filling], lines.count);
     return lines.started;

@@ -65,7 +65,7 @@ for resource in space inodes; do
     started+=($!)
     check "the node waits for a signer without $resource" wait_until 20 awaits_room
     check 'its log says why' wait_until 20 grep -q 'signer-away.*is full: free space' node0/node.log
-    check 'so does that of the signer' grep -q "the disk of 'signer' is full" signer.log
+    check 'so does that of the signer' wait_until 20 grep -q "the disk of 'signer' is full" signer.log
     rm signer/other*
     check 'both go on when there is room' eval 'wait_until 20 is_ready 0 && certifies'
 done

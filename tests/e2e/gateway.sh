@@ -51,6 +51,13 @@ check 'it lets no node stop' fails_with 5 'ask a member' "$creto" may-stop --api
 check 'a web page' refuses 403 -H 'Origin: https://a.example' "$gateway/v1/status"
 check 'or its host name' refuses 403 -H 'Host: 127.0.0.1.a.example' "$gateway/v1/status"
 
+open_full_pipe
+"$creto" gateway --home . --listen "127.0.0.1:$((api_port + 8))" 2>&$full &
+started+=($!) unread=$!
+check 'a gateway whose log nobody reads is ready' wait_until 20 is_ready 8
+kill $unread
+check 'and ends by SIGTERM' wait_until 10 eval '! kill -0 $unread 2>/dev/null'
+
 "$creto" bench --api "$gateway" --rate 200 --seconds 2 --json >load.json 2>/dev/null &
 wait_until 20 eval '[ "$(metric 9 "creto_client_requests_total{result=\"answered\"}")" -gt 150 ]'
 localnet kill 0

@@ -61,7 +61,7 @@ check 'a whole journal needs no history' equal "$(send e)" 200
 for journal in old lost; do
     start 1 $journal
     [ $journal = old ] || check 'which looks like a first start, and says what it cannot check' \
-        equal "$(send i) $(grep -c journal-unchecked gateway.log)" '200 1'
+        equal "$(send i) $(count_logged journal-unchecked gateway.log)" '200 1'
     check 'it answers for a key that the node has' equal "$(send e)" '200 true'
     check 'which shows the loss, so it signs nothing' equal "$(send b)" 503
     advice=$(grep -o -- '--accept-gap [0-9]*' answer)

@@ -159,7 +159,7 @@ works "$creto" token remove read --file callers
 LC_ALL=C sed -i 's/"valid_until":/"valid_until" /g' journal
 start late.key
 check 'a damaged entry signs nothing' \
-    equal "$(send e "$note") $(grep -c journal-failed gateway.log)" '503 unavailable 1'
+    equal "$(send e "$note") $(count_logged journal-failed gateway.log)" '503 unavailable 1'
 crash
 truncate -s 12288 journal
 check 'a journal that is cut off is refused' fails_with 2 damaged "$creto" "${signing[@]}" --key client.key

@@ -58,8 +58,8 @@ check 'but the command still reads through it' \
     works "$creto" account show "$shop" --api "$(url 9)" --token-file <(echo "$(url 9) $(cut -d' ' -f3 header)")
 set_fault none
 check 'it recovers by itself' wait_until 20 is_final pay 4
-check 'the log has both' equal "$(grep -o 'hardware-[a-z]*' gateway.log | tail -n 2 | xargs)" \
-    'hardware-failed hardware-ready'
+has_both() { [ "$(grep -o 'hardware-[a-z]*' gateway.log | tail -n 2 | xargs)" = 'hardware-failed hardware-ready' ]; }
+check 'the log has both' wait_until 10 has_both
 check 'and a metric counts' test "$(failures)" -gt "$before"
 
 check 'a shared write fails in a crash' with_fault crash is_open crashed write first

@@ -71,6 +71,12 @@ wait_until() { # wait_until SECONDS COMMAND...: on a shared machine it may take 
         sleep 0.1
     done
 }
+count_logged() { wait_until 10 grep -q "$1" "$2"; grep -c "$1" "$2"; } # count_logged TEXT LOG, once it has one
+open_full_pipe() { # sets $full to a descriptor at which each write waits
+    mkfifo "$home/full.pipe"
+    exec {full}<>"$home/full.pipe"
+    head -c 65536 /dev/zero >&$full # as much as a pipe holds
+}
 inject_library() { # prints a path of inject.so for LD_PRELOAD, which cannot have the blanks of a checkout's path
     ln -sf "$CRETO_BIN_DIR/inject.so" "$home/.inject.so" && echo "$home/.inject.so"
 }

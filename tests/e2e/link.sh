@@ -132,7 +132,7 @@ works port delete cargo/7
 put_many 200 first
 check 'large, binary, deleted and many records arrive' end_equal
 check 'a deleted one is known to be absent' fails_with 3 'had no such record' link get cargo/7
-check 'a key that is too long is reported' contains "$(<relay.log)" event=key-too-long
+check 'a key that is too long is reported' wait_until 10 grep -q event=key-too-long relay.log
 check 'in the metrics, too' contains "$(fetch_from 8 /metrics | sed 's/{.*}//')" $'creto_link_open 1\n'
 names_in() { grep -oE 'creto_link_[a-z_]+' | sort -u; }
 check 'the alerts use only metrics that exist' \

@@ -62,6 +62,13 @@ relay 7 --from "$CRETO_API"
 check 'a watcher refuses another network' wait_until 30 grep -q 'another chain' relay7.log
 kill "${relayers[7]}"
 
+open_full_pipe
+"$creto" link relay port.json --metrics "127.0.0.1:$((api_port + 4))" --from "$CRETO_API" 2>&$full &
+started+=($!) unread=$!
+has_failed_twice() { fetch_from 4 /metrics | grep -qE '^creto_link_failures_total.* ([2-9]|[0-9]{2,})$'; }
+check 'a relayer whose log nobody reads goes on' wait_until 30 has_failed_twice
+kill $unread
+
 # ---- old records ----
 has_records() { [ -n "$("$creto" list "$1/" --contract port.json)" ]; }
 must 'the first generation has records' has_records 1

@@ -83,11 +83,7 @@ kill -TERM $node
 wait $node
 
 # ---- nobody reads the log ----
-mkfifo "$home/pipe"
-sleep 300 <"$home/pipe" &
-started+=("$!")
-exec {full}>"$home/pipe"
-head -c 65536 /dev/zero >&$full # as much as a pipe holds
+open_full_pipe
 "$creto" start --home "$home/node3" 2>&$full &
 node=$!
 started+=("$node")

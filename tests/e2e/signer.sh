@@ -79,6 +79,10 @@ fi
 
 stop $signer && start_signer
 check 'the node waits for a restart of the signer' works put 0 a 3
+stop $signer && open_full_pipe
+"$creto" signer start signer --passphrase-file phrase 2>&$full &
+started+=($!) signer=$!
+must 'a signer whose log nobody reads signs' works put 0 a 3
 stop $signer && start_signer && wait_until 20 grep -q started signer.log
 mv signer/socket signer/behind
 python3 "$spoiler" signer/socket signer/behind >spoiled &

@@ -18,6 +18,7 @@
 #include "node/start_check.h"
 #include "os/clock.h"
 #include "os/exit.h"
+#include "os/log_lines.h"
 #include "os/report.h"
 #include "os/supervisor.h"
 
@@ -177,27 +178,42 @@ static enum cr_err start_worker(struct process *p, struct cr_token_access *token
     return cr_store_fail_errno(failure, "start the token worker of", p->ring.folder);
 }
 
+/* True: a signal has ended it, and its records are synced. */
+static bool run(struct process *p, struct cr_store_failure *failure)
+{
+    const char *folder = p->ring.folder;
+    cr_report(CR_LOG_LEVEL_INFO, "signer", "started", "version=" CR_VERSION);
+    cr_supervisor_turn(cr_now_us());
+    if (!serve_until_signal(p))
+        cr_store_fail(failure, CR_ERR_IO, "a disk was mounted at '%s': start again", folder);
+    else if (!cr_keyring_close(&p->ring))
+        cr_store_fail_errno(failure, "sync", folder);
+    else if (p->watched[SIGNALS].revents == 0)
+        cr_store_fail(failure, CR_ERR_UNAVAILABLE, "its token worker has exited: start again");
+    else
+        return true;
+    return false;
+}
+
 int cr_signer_process_run(const char *folder, const char *passphrase, struct cr_token_access *token)
 {
     static struct process p;
     struct cr_store_failure failure = {0};
+    bool is_good = false;
     p.ring.folder = folder;
     p.ring.passphrase = passphrase;
     cr_crash_forbid_dumps();
     if (start_worker(&p, token, &failure) == CR_OK && open_process(&p, &failure) == CR_OK) {
+        cr_log_lines_hold(); /* a thread that starts before the sandbox would stay outside it */
         cr_sandbox_enter(folder, folder);
-        cr_report(CR_LOG_LEVEL_INFO, "signer", "started", "version=" CR_VERSION);
-        cr_supervisor_turn(cr_now_us());
-        if (!serve_until_signal(&p))
-            cr_store_fail(&failure, CR_ERR_IO, "a disk was mounted at '%s': start again", folder);
-        else if (!cr_keyring_close(&p.ring))
-            cr_store_fail_errno(&failure, "sync", folder);
-        else if (p.watched[SIGNALS].revents == 0)
-            cr_store_fail(&failure, CR_ERR_UNAVAILABLE, "its token worker has exited: start again");
+        if (cr_log_lines_start(STDERR_FILENO))
+            is_good = run(&p, &failure);
         else
-            return CR_EXIT_OK;
+            cr_store_fail(&failure, CR_ERR_FULL, "cannot start a thread");
     }
-    report("failed", &failure);
+    if (!is_good) report("failed", &failure);
+    cr_log_lines_flush();
+    if (is_good) return CR_EXIT_OK;
     if (p.watched[WORKER].revents != 0) return CR_EXIT_FAILED;
     return failure.err == CR_ERR_CONFIG ? CR_EXIT_USAGE : (int)cr_start_exit_of(failure.err);
 }

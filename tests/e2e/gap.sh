@@ -42,6 +42,7 @@ check 'a certificate in the gap names the next one' \
     fails_with 3 'its next one is of epoch' "$creto" epoch show "$missing"
 check 'a new trust file names the gap' fails_with 0 'no node proves the validators' trust new --out new.json
 check 'and proves the receipt' verifies gap.receipt new.json
+check 'standard input cannot be updated' fails_with 2 'name a file' trust update - <old.json
 cp old.json updated.json
 works trust update updated.json --trusted "$(get 0 /v1/epochs/latest | jq -r '"\(.epoch):\(.origin)"')"
 check 'an update with a trusted epoch has the same' \

@@ -79,6 +79,7 @@ on 0 recover new last.json --number 1000000
 check 'no author uses up the numbers' fails_with 7 'give it as --number' at 2 recover sign last.json
 cp -a node2 node8
 check 'unless the signer agrees' on 8 recover sign last.json --number 1000000
+check 'standard input cannot take a vote' fails_with 2 'name a file' at 0 recover sign - <first.json
 must 'two members sign' on '0 1' recover sign first.json
 check 'they are too few' fails_with 4 'too few signatures' at 0 recover apply first.json
 check 'a key signs one manifest' fails_with 7 'another manifest' at 0 recover sign rival.json

@@ -161,6 +161,8 @@ static int run_trust_update(const struct cr_command *command, int words, char **
 {
     int code = read_options(command, words, word, false);
     if (code >= 0) return code;
+    if (strcmp(given.path, "-") == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "name a file: it gets the update");
     struct cr_trust trust;
     given.before = cr_cli_trust_load(given.path, true, &trust, &code);
     if (given.before != NULL) return extend(cr_cli_replace_file);

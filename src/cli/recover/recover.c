@@ -556,6 +556,8 @@ static int run(const struct cr_command *command, int words, char **word,
         cr_options_read(command, words, word, step == plan ? of_plan : of_others, count, &files);
     if (code >= 0) return code;
     r.path = files.list[0];
+    if (step == sign && strcmp(r.path, "-") == 0)
+        return cr_cli_fail(CR_EXIT_USAGE, "name a file: it gets the signature");
     code = cr_cli_config_load_mounted(r.home, &r.config);
     if (code != CR_EXIT_OK) return code;
     (void)signal(SIGXFSZ, SIG_IGN);

@@ -29,6 +29,9 @@
 
 /* Prints "creto: " and the message to stderr; returns `code`. */
 int cr_cli_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* For a command that runs until it is stopped: from now on, no message and no line of the log
+ * waits for the reader of stderr. Returns an exit code. */
+int cr_cli_become_service(void);
 /* Asks on stderr, and reads the answer from stdin. */
 bool cr_cli_confirm(const char *question);
 /* Whether all output was written; a full disk is noticed only here. Prints a failure. */

@@ -60,20 +60,20 @@ static int serve(struct cr_client *client, const struct cr_gateway_options *opti
 {
     struct cr_gateway *gateway = NULL;
     char why[CR_WHY_BYTES];
-    if (!cr_log_lines_start(STDERR_FILENO))
-        return cr_cli_fail(CR_EXIT_FAILED, "cannot start a thread");
+    int code = cr_cli_become_service();
+    if (code != CR_EXIT_OK) return code;
     enum cr_err err = cr_gateway_open(client, options, &gateway, why);
     if (err == CR_OK) {
         cr_node_raise_files_limit();
         const uint32_t max = cr_node_connections(CONNECTIONS_MAX, 1);
         err = cr_gateway_listen(gateway, address, cr_max32(max, CR_GATEWAY_CONNECTIONS_MIN), why);
     }
-    cr_log_lines_flush(); /* before an error, or the question for a PIN */
-    int code = err == CR_OK ? CR_EXIT_OK : cr_cli_fail(exit_code_of(err), "%s", why);
+    if (err != CR_OK) code = cr_cli_fail(exit_code_of(err), "%s", why);
+    if (key && cr_pkcs11_file_of(key) && isatty(STDERR_FILENO))
+        cr_log_lines_flush(); /* before the question for a PIN */
     if (code == CR_EXIT_OK && key) code = cr_cli_pkcs11_login(given.key, key, true);
     if (code == CR_EXIT_OK) code = serve_until_stop(gateway, &client->pool.loop);
     cr_gateway_close(gateway);
-    cr_log_lines_flush();
     return code;
 }
 

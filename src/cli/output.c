@@ -4,24 +4,39 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "cli/cli.h"
 #include "cli/query/whole_list.h"
+#include "os/log_lines.h"
+#include "os/report.h"
 
 static char failure[1024]; /* the last message of cr_cli_fail */
 static bool printed;       /* JSON was printed to stdout */
+static bool is_service;    /* messages are queued with the lines of the log */
+
+int cr_cli_become_service(void)
+{
+    cr_progress_end();
+    is_service = cr_log_lines_start(STDERR_FILENO);
+    return is_service ? CR_EXIT_OK : cr_cli_fail(CR_EXIT_FAILED, "cannot start a thread");
+}
 
 int cr_cli_fail(int code, const char *format, ...)
 {
-    char text[sizeof failure];
+    char text[sizeof failure], line[sizeof "creto: \n" + sizeof text];
     va_list list;
     va_start(list, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): false positive of clang 14 */
     (void)vsnprintf(text, sizeof text, format, list); /* a cut text still helps */
     va_end(list);
     cr_text_make_visible(text); /* the message may quote text from a file or a node */
-    fprintf(stderr, "creto: %s\n", text);
+    (void)snprintf(line, sizeof line, "creto: %s\n", text);
+    if (is_service)
+        cr_report_line(line);
+    else
+        fputs(line, stderr);
     if (code != CR_EXIT_OK) memcpy(failure, text, sizeof text);
     return code;
 }
@@ -60,6 +75,7 @@ int cr_cli_finish(int code, int words, char **word)
     cr_list_end(code);
     cr_progress_end();
     const bool lost = !cr_cli_printed();
+    if (is_service) cr_log_lines_flush();
     if (code == CR_EXIT_OK && lost) return CR_EXIT_UNKNOWN; /* the command itself has succeeded */
     if (code == CR_EXIT_OK || printed || !cr_options_have(words, word, "json")) return code;
     if (failure[0] == 0) (void)snprintf(failure, sizeof failure, "failed; see standard error");

@@ -87,6 +87,12 @@ static void report_dropped(void)
         atomic_fetch_add_explicit(&dropped_unreported, count, memory_order_relaxed);
 }
 
+static void count_dropped(void)
+{
+    atomic_fetch_add_explicit(&dropped, 1, memory_order_relaxed);
+    atomic_fetch_add_explicit(&dropped_unreported, 1, memory_order_relaxed);
+}
+
 void cr_report(enum cr_log_level level, const char *part, const char *event, const char *fields,
                ...)
 {
@@ -96,9 +102,13 @@ void cr_report(enum cr_log_level level, const char *part, const char *event, con
     va_start(args, fields);
     const bool good = put(level, part, event, fields, args);
     va_end(args);
-    if (good) return;
-    atomic_fetch_add_explicit(&dropped, 1, memory_order_relaxed);
-    atomic_fetch_add_explicit(&dropped_unreported, 1, memory_order_relaxed);
+    if (!good) count_dropped();
+}
+
+void cr_report_line(const char *line)
+{
+    report_dropped();
+    if (!cr_log_lines_put(line, strlen(line))) count_dropped();
 }
 
 uint64_t cr_report_dropped(void)

@@ -25,6 +25,8 @@ bool cr_report_wanted(enum cr_log_level level);
 /* `fields` is a format string for "key=value key=value", or "". Lines above 1 KiB are cut. */
 void cr_report(enum cr_log_level level, const char *part, const char *event, const char *fields,
                ...) __attribute__((format(printf, 4, 5)));
+/* A line of another form, with its newline. It is queued, or dropped and counted, like an event. */
+void cr_report_line(const char *line);
 
 /* Number of lines dropped since the process started, because the reader of the log was too slow. */
 uint64_t cr_report_dropped(void);

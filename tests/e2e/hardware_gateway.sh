@@ -41,6 +41,11 @@ check 'a start that fails sends no PIN' logs_in 0 fails_with 7 --listen "${gatew
 must 'with a wrong PIN it stays up' logs_in 1 start is_unready --passphrase-file wrong-pin
 check 'and does not send it again' logs_in 0 is_open 'check the PIN' pay 1
 check 'it stops' stop
+open_full_pipe
+"${gateway[@]}" --listen "127.0.0.1:$((api_port + 9))" --passphrase-file wrong-pin 2>&$full &
+started+=($!) pid=$!
+must 'its warning does not wait for the reader of the log' wait_until 10 ask /livez --fail --max-time 1 -o /dev/null
+check 'nor does its end' stop
 
 # ---- faults ----
 must 'it starts while the module is away' with_fault away start is_unready

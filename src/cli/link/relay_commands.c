@@ -2,7 +2,6 @@
 /* creto link relay, creto link import */
 #include <inttypes.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include "cli/account_word.h"
 #include "cli/link/words.h"
@@ -12,7 +11,6 @@
 #include "client/sign.h"
 #include "link/relay.h"
 #include "os/clock.h"
-#include "os/log_lines.h"
 #include "os/report.h"
 
 enum { IMPORT_US = 30 * 1000 * 1000, RETRY_US = 250 * 1000 };
@@ -119,11 +117,9 @@ static int run_relay(const struct cr_command *command, int words, char **word)
                            "%s; choose another --metrics", the.link.why);
     }
     code = cr_cli_pkcs11_login(the.key_path, the.key->secret, true);
+    if (code == CR_EXIT_OK) code = cr_cli_become_service();
     if (code != CR_EXIT_OK) return code;
-    cr_progress_end();
     (void)signal(SIGPIPE, SIG_IGN);
-    if (!cr_log_lines_start(STDERR_FILENO))
-        return cr_cli_fail(CR_EXIT_FAILED, "cannot start a thread");
     for (;;)
         cr_relay_wait(the.relay, cr_relay_step(the.relay));
 }

@@ -6,9 +6,11 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "os/log_lines.h"
+#include "os/report.h"
 
 static int ends[2];
 
@@ -21,6 +23,21 @@ static uint32_t put_until_dropped(void)
         if (!cr_log_lines_put(line, (size_t)bytes)) return count;
         count++;
     }
+}
+
+/* Must hold: a line that does not fit is counted, and the log says so before the next one. */
+static void a_dropped_line_is_reported(void **state)
+{
+    (void)state;
+    static char too_long[CR_LOG_LINES_BYTES_MAX + 2];
+    char found[512] = "";
+    memset(too_long, 'x', sizeof too_long - 1);
+    cr_report_line(too_long);
+    assert_int_equal(cr_report_dropped(), 1);
+    cr_report_line("next\n");
+    for (size_t count = 0; strstr(found, "next\n") == NULL; count++)
+        assert_true(count + 1 < sizeof found && read(ends[0], found + count, 1) == 1);
+    assert_non_null(strstr(found, "event=lines-dropped count=1 "));
 }
 
 /* Must hold: putting lines never blocks, and every accepted line arrives once the pipe is read. */
@@ -65,6 +82,7 @@ static int start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_dropped_line_is_reported),
         cmocka_unit_test(logging_does_not_block_on_a_hanging_reader),
         cmocka_unit_test(lines_are_dropped_when_the_log_cannot_be_written),
     };

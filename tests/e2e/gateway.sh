@@ -55,8 +55,10 @@ open_full_pipe
 "$creto" gateway --home . --listen "127.0.0.1:$((api_port + 8))" 2>&$full &
 started+=($!) unread=$!
 check 'a gateway whose log nobody reads is ready' wait_until 20 is_ready 8
+asked_ms=$(date +%s%3N)
 kill $unread
 check 'and ends by SIGTERM' wait_until 10 eval '! kill -0 $unread 2>/dev/null'
+check 'after half a second for its last lines' test $(($(date +%s%3N) - asked_ms)) -ge 450
 
 "$creto" bench --api "$gateway" --rate 200 --seconds 2 --json >load.json 2>/dev/null &
 wait_until 20 eval '[ "$(metric 9 "creto_client_requests_total{result=\"answered\"}")" -gt 150 ]'

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # release.bash: builds the program of a release from git, once. Sourced after e2e/lib.sh.
+last_release=8260dad # 0.5.0
 build_release() ( # build_release COMMIT FOLDER
     mkdir -p "$2" && git -C "$CRETO_ROOT" archive "$1" | tar -x -C "$2" && cd "$2" &&
         ln -sfn "$CRETO_ROOT/.deps" .deps && cmake --preset release -DCR_WERROR=OFF && ninja -C build/release creto

@@ -11,6 +11,8 @@ home=$(mktemp -d "${TMPDIR:-/tmp}/creto-e2e.XXXXXX")
 api_port=${E2E_API_PORT:-7480}
 p2p_port=${E2E_P2P_PORT:-7500}
 export CRETO_SANDBOX_KILLS=1
+PYTHONPATH=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..") # for tests/bed
+export PYTHONPATH PYTHONDONTWRITEBYTECODE=1
 [[ $creto != */[at]san/bin/creto ]] || export CRETO_NODE_SANDBOX=false # sanitizers start programs
 [ -z "${E2E_ANSWERS:-}" ] || rm -f "$E2E_ANSWERS/$api_port".* # of its last run
 passed=0 failed=0

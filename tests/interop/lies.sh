@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../e2e/lib.sh"
 clients=${SWEEP_CLIENTS:-${CRETO_ROOT:?set it to the folder of the sources}/clients}
 unset CRETO_{CONTEXT,TOKEN_FILE,CA_FILE}
-export PYTHONPATH=$CRETO_ROOT/tests/sweep:$clients/python PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH=$PYTHONPATH:$CRETO_ROOT/tests/sweep:$clients/python
 also_ended() {
     local list
     for list in "$home"/world*/*/localnet.json; do "$creto" localnet down --home "${list%/*}" &>/dev/null; done

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 import ways
-from proxy import Run
+from bed.proxy import Run
 from slips import MARK, Case, make_plain_work, make_roles, make_slips
 from stage import Stage
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable
 
-from proxy import Request
+from bed.proxy import Request
 from stage import ROOT, Operation, Stage
 from world import CRETO, PATIENCE_S, wait_until
 

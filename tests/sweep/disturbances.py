@@ -4,7 +4,7 @@ import json
 import time
 
 import members
-from proxy import Answer
+from bed.proxy import Answer
 
 UNAVAILABLE = Answer(503, [("Content-Type", "application/problem+json"), ("Creto-Level", "0")],
                      b'{"type":"urn:creto:problem:unavailable","title":"Unavailable","status":503}')

@@ -4,7 +4,7 @@ returns what an ordinary command would: an exit code, output and messages."""
 import json
 from pathlib import Path
 
-from proxy import Request
+from bed.proxy import Request
 from world import PATIENCE_S, wait_until
 
 UNKNOWN = 5

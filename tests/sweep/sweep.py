@@ -18,8 +18,8 @@ from pathlib import Path
 
 import judge
 import services
+from bed.proxy import Run
 from disturbances import KINDS
-from proxy import Run
 from scenarios import SCENARIOS
 from world import CRETO, World
 

@@ -10,7 +10,7 @@ import time
 from functools import cached_property
 from pathlib import Path
 
-from proxy import Proxy, Request
+from bed.proxy import Proxy, Request
 
 CRETO = str(Path(os.environ["CRETO_BIN_DIR"], "creto").absolute())
 NODES = os.environ.get("SWEEP_NODES", CRETO)  # the program of the nodes, which may be another release

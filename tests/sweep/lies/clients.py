@@ -22,8 +22,8 @@ from typing import Any, Callable, Iterator
 
 import creto
 import services
+from bed.proxy import Answer, Request
 from creto import sealed
-from proxy import Answer, Request
 from world import CRETO, PATIENCE_S, wait_until
 
 from .exemptions import is_own_header

@@ -10,8 +10,8 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Iterator
 
+from bed.proxy import Request
 from members import route_of
-from proxy import Request
 from world import CRETO
 
 from .exemptions import CONTEXT_CACHE

@@ -8,8 +8,8 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Callable
 
+from bed.proxy import Answer, Proxy, Request
 from members import route_of
-from proxy import Answer, Proxy, Request
 
 WRITE = "/v1/transactions"
 OUTCOMES = "/v1/transactions/outcomes"

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 
 import creto
 import members
-from proxy import Answer, Request
+from bed.proxy import Answer, Request
 
 from .exemptions import is_hint, is_own, rules_of
 from .fronts import OUTCOMES, WRITE, Lie, Question, any_answer, problem, with_headers, with_json, without_moment

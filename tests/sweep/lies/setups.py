@@ -6,7 +6,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from proxy import Answer, Request
+from bed.proxy import Answer, Request
 from world import NODES, Network, World, shared, wait_until
 
 from .fronts import Fronts

@@ -7,8 +7,18 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from .commands import CRETO, Program, stop, wait_until
+from .commands import CRETO, PATIENCE_S, Program, stop, wait_until
 from .node import Node
+
+
+def make_localnet(home: Path, ports: range, program: Program, *options: object) -> list[Node]:
+    """Returns the stopped nodes of a new `creto localnet`. Their peers use the ports 20 above."""
+    try:
+        program.run("localnet", "up", "--home", home, "-n", len(ports), "--api-port", ports[0],
+                    "--p2p-port", ports[0] + 20, "--timeout", PATIENCE_S, *options)
+    finally:
+        program.attempt("localnet", "down", "--home", home)
+    return [Node(home / f"node{number}", port, port + 20, program) for number, port in enumerate(ports)]
 
 
 class Network:

@@ -5,6 +5,5 @@
 # place of the clients in C.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
-also_ended() { "$creto" localnet down --home "$home/world/net" &>/dev/null; }
 PYTHONPATH=$PYTHONPATH:$CRETO_ROOT/tests/sweep:$CRETO_ROOT/clients/python \
     check 'every way refuses every slip' "${PYTHON:-python3}" -B "$CRETO_ROOT/tests/sealing" "$api_port" "$@"

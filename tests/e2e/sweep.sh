@@ -4,9 +4,5 @@
 # its repetition pays nothing twice.
 # Method: tests/sweep/sweep.py, which gets the options of this script: --only PATTERN, --kind NAME.
 . "$(dirname "$0")/lib.sh"
-also_ended() {
-    local list
-    for list in "$home"/world*/*/localnet.json; do "$creto" localnet down --home "${list%/*}" &>/dev/null; done
-}
 must 'the contracts are built' works make -C "$CRETO_ROOT/contracts" OUT="$home" "$home"/{counter,link,steps}.wasm
 check 'each command bears each disturbance' python3 -B "$CRETO_ROOT/tests/sweep/sweep.py" "$home" "$api_port" "$@"

@@ -8,10 +8,6 @@
 clients=${SWEEP_CLIENTS:-${CRETO_ROOT:?set it to the folder of the sources}/clients}
 unset CRETO_{CONTEXT,TOKEN_FILE,CA_FILE}
 export PYTHONPATH=$PYTHONPATH:$CRETO_ROOT/tests/sweep:$clients/python
-also_ended() {
-    local list
-    for list in "$home"/world*/*/localnet.json; do "$creto" localnet down --home "${list%/*}" &>/dev/null; done
-}
 bundle() {
     ln -s "$clients/js/node_modules" "$home"
     printf 'export * from "%s";\n' "$clients"/js/src/{,sealed/}index.ts >"$home/all.ts"

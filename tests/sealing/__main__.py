@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 
 import ways
+from bed.commands import ending_services
 from bed.proxy import Run
 from slips import MARK, Case, make_plain_work, make_roles, make_slips
 from stage import Stage
@@ -53,6 +54,7 @@ def try_way(stage: Stage, way: ways.Way, slips: list[Case]) -> bool:
     return not faults
 
 
+@ending_services()
 def main() -> None:
     stage = Stage(Path("world").absolute(), int(sys.argv[1]))
     slips, before = make_slips(stage), stage.records("deals/")

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable
 
+from bed.commands import BIN, CRETO, PATIENCE_S, wait_until
 from bed.proxy import Request
 from stage import ROOT, Operation, Stage
-from world import CRETO, PATIENCE_S, wait_until
 
 Ending = tuple[bool, str]  # whether it has failed, and what it has said
 Operations = list[Operation]
@@ -68,7 +68,7 @@ def command(title: str, line: Callable[..., str], only: str = "", **options: boo
     """`line` gets the stage and the operations; with `only`, the single operation."""
     def run_command(stage: Stage, operations: Operations) -> Ending:
         words = line(stage, operations[0] if only else operations)
-        return run(stage, CRETO, *shlex.split(f"{title.partition(',')[0]} {words}"))
+        return run(stage, CRETO.path, *shlex.split(f"{title.partition(',')[0]} {words}"))
     return Way(title, run_command, only, **options)
 
 
@@ -149,10 +149,10 @@ def start_gateway(stage: Stage, sender: Path, options: str) -> tuple[int, str]:
     port, folder = stage.port + 1 + start_gateway.cache_info().currsize, Path.cwd()
     token = stage.do("token new caller --right write --file callers").strip()
     line = f"gateway --listen 127.0.0.1:{port} --callers {folder}/callers --key {sender} --journal journal {options}"
-    process = subprocess.Popen([CRETO, *shlex.split(line)], env=environment_of(stage), stderr=subprocess.DEVNULL)
+    process = subprocess.Popen([CRETO.path, *shlex.split(line)], env=environment_of(stage), stderr=subprocess.DEVNULL)
     stage.processes.enter_context(process)
     stage.processes.callback(process.kill)
-    wait_until(is_ready)
+    wait_until("the gateway is ready", is_ready)
     return port, token
 
 
@@ -172,7 +172,7 @@ GATEWAYS = [Way("gateway", functools.partial(post, ""), tries_roles=True),
 # ---- the C library ----
 
 def function(name: str, words: Callable[[Operations], list[str]], only: str = "", **options: bool) -> Way:
-    program = Path(CRETO).with_name("lies_client")
+    program = BIN / "lies_client"
     return Way(name, lambda stage, ops: run(stage, program, name.partition(",")[0], *words(ops)), only, **options)
 
 

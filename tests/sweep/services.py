@@ -4,8 +4,8 @@ returns what an ordinary command would: an exit code, output and messages."""
 import json
 from pathlib import Path
 
+from bed.commands import PATIENCE_S, wait_until
 from bed.proxy import Request
-from world import PATIENCE_S, wait_until
 
 UNKNOWN = 5
 
@@ -17,7 +17,7 @@ def to_its_end(world, process):
 
 def serving(world, process, use):
     """Tries `use` until it has a result, and stops the service."""
-    result = wait_until(lambda: use() if process.poll() is None else to_its_end(world, process))
+    result = wait_until("it serves", lambda: use() if process.poll() is None else to_its_end(world, process), 0.02)
     process.terminate()
     process.wait(PATIENCE_S)
     return result
@@ -26,11 +26,11 @@ def serving(world, process, use):
 def relay(world, process):
     def read_record():
         record = world.net.run(f"link get {process.args[3]} cargo/7")
-        if record.returncode != 0:
+        if record.code != 0:
             return None
         process.terminate()
         messages = to_its_end(world, process)[2].splitlines(keepends=True)
-        return 0, record.stdout, "".join(line for line in messages if "overruled" in line)
+        return 0, record.output, "".join(line for line in messages if "overruled" in line)
     return serving(world, process, read_record)
 
 

@@ -18,10 +18,11 @@ from pathlib import Path
 
 import judge
 import services
+from bed.commands import CRETO, ending_services
 from bed.proxy import Run
 from disturbances import KINDS
 from scenarios import SCENARIOS
-from world import CRETO, World
+from world import World
 
 WORLDS = 4  # most runs wait, so several go on side by side
 IS_EXHAUSTIVE = os.environ.get("CR_EXHAUSTIVE") == "1"
@@ -75,7 +76,7 @@ class Trial:
         if disturbance and disturbance.timeout and COMMANDS[self.scenario.command] and self.scenario.takes_timeout:
             words = [*words, "--timeout", disturbance.timeout]
         self.world.proxy.run = Run(disturbance)
-        with subprocess.Popen([CRETO, *words], env=self.network.environment(self.network.proxy), text=True,
+        with subprocess.Popen([CRETO.path, *words], env=self.network.environment(self.network.proxy), text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
             try:
                 ended = (self.scenario.drive or services.to_its_end)(self.world, process)
@@ -114,6 +115,7 @@ def sweep(world, scenario, kinds):
     return len(cases), faults and [f"undisturbed: {expected}", *faults]
 
 
+@ending_services()
 def sweep_share(number, options):
     """Runs every n-th scenario in a world of its own. Returns whether each has passed."""
     world = World(options.folder / f"world{number}", options.port + 4 * number)

@@ -5,73 +5,67 @@ import json
 import os
 import re
 import shlex
-import subprocess
-import time
+import signal
 from functools import cached_property
 from pathlib import Path
 
-from bed.proxy import Proxy, Request
+import bed.network
+from bed.commands import CRETO, Program, wait_until
+from bed.proxy import Proxy
 
-CRETO = str(Path(os.environ["CRETO_BIN_DIR"], "creto").absolute())
-NODES = os.environ.get("SWEEP_NODES", CRETO)  # the program of the nodes, which may be another release
+NODES = Program(Path(os.environ.get("SWEEP_NODES", CRETO.path)))  # which may be another release
 ID = re.compile(r"\b[0-9a-f]{32,}\b")
-PATIENCE_S = 120
 
 
-def wait_until(condition):
-    until = time.monotonic() + PATIENCE_S
-    while not (result := condition()):
-        assert time.monotonic() < until, "waited in vain"
-        time.sleep(0.02)
-    return result
+class Network(bed.network.Network):
+    """A local network behind the world's proxy. Its epochs are short until `freeze` is called."""
 
-
-class Network:
-    """After its first epochs no further one ends, so that runs of a command can be compared."""
-
-    def __init__(self, world, name, port, settings, stakes=(1,)):
-        self.world, self.home, self.port = world, world.folder / name, port
-        self.ports = range(port, port + len(stakes))
-        self.url, self.proxy = f"http://127.0.0.1:{port}", world.proxy.add_node(*self.ports)
-        self.key, self.genesis = self.home / "client.key", self.home / "genesis.json"
-        self.trust = self.home / "trust.json"
-        self.do(f"localnet up -n {len(stakes)} --home {self.home} --api-port {port} --p2p-port {port + 20} "
-                f"--set epoch_rounds=8,idle_delay_us=20000,unbonding_ms=21d{settings}")
-        for number, stake in enumerate(stakes):
+    def __init__(self, world, name, port, settings, stakes=(1,), program=NODES):
+        self.home, self.port, self.ports = world.folder / name, port, range(port, port + len(stakes))
+        self.url, self.proxy = f"http://127.0.0.1:{port}", world.front(self.ports)
+        self.key, self.trust = self.home / "client.key", self.home / "trust.json"
+        nodes = bed.network.make_localnet(self.home, self.ports, program, "--set",
+                                          f"epoch_rounds=8,idle_delay_us=20000,unbonding_ms=21d{settings}")
+        super().__init__(nodes, self.home / "genesis.json")
+        self.up()
+        for node, stake in zip(self.nodes, stakes):
             if stake != 1:
-                self.do(f"validator stake node{number} {stake}")
-                wait_until(lambda: self.validator(f"node{number}")["stake"] == stake)
-        wait_until(lambda: self.get("/v1/settings")["epoch"] > 2)
+                self.do(f"validator stake {node.name} {stake}")
+                wait_until("the stake counts", lambda: self.validators()[node.name]["stake"] == stake)
+        wait_until("two epochs have ended", lambda: self.get("/v1/settings")["epoch"] > 2)
+
+    def freeze(self):
+        """No further epoch ends, so that runs of a command can be compared."""
         self.do("settings set epoch_rounds=0 epoch_ms=6h idle_delay_us=400ms")
-        wait_until(lambda: self.get("/v1/settings")["settings"]["epoch_rounds"] == 0)
+        wait_until("the settings count", lambda: self.get("/v1/settings")["settings"]["epoch_rounds"] == 0)
         epoch = self.get("/v1/settings")["epoch"]
-        wait_until(lambda: self.get("/v1/epochs/latest").get("epoch") == epoch)
-        self.do(f"trust new --genesis {self.genesis} --out {self.trust}")
+        wait_until("the epoch has a certificate", lambda: self.get("/v1/epochs/latest")["epoch"] == epoch)
 
-    def get(self, path):
-        return Request(self.port, "GET", path, {}).forward().json()
+    def write_trust(self):
+        self.trust.unlink(missing_ok=True)
+        self.do(f"trust new --genesis {self.genesis} --out {self.trust} {self.trusted()}")
 
-    def validator(self, name):
-        return next(each for each in self.get("/v1/validators")["validators"] if each["name"] == name)
+    def trusted(self):
+        """The option that names its recoveries."""
+        return f"--trusted {','.join(self.recoveries)}" if self.recoveries else ""
 
     def environment(self, url):
         user = Path.cwd() / ".user"
         return {**os.environ, "CRETO_API": url, "CRETO_KEY": str(self.key), "CRETO_TRUST": str(self.trust),
                 "XDG_DATA_HOME": str(user), "XDG_STATE_HOME": str(user)}
 
+    def user(self):
+        """Its commands do not pass the proxy."""
+        return Program(environment=self.environment(self.url))
+
     def run(self, line):
-        program = NODES if line.startswith(("localnet", "recover")) else CRETO
-        return subprocess.run([program, *shlex.split(line)], env=self.environment(self.url), capture_output=True,
-                              text=True, stdin=subprocess.DEVNULL, timeout=PATIENCE_S)
+        return self.user().attempt(*shlex.split(line))
 
     def do(self, line, code=0):
-        """Runs a command without the proxy, and returns its output."""
-        done = self.run(line)
-        assert done.returncode == code, f"creto {line} exits with {done.returncode}: {done.stdout}{done.stderr}"
-        return done.stdout
+        return self.user().run(*shlex.split(line), code=code)
 
     def json(self, line, code=0):
-        return json.loads(self.do(f"{line} --json", code))
+        return self.user().json(*shlex.split(line), code=code)
 
     def position(self):
         return self.get("/v1/events?limit=1")["next"]
@@ -111,7 +105,23 @@ class World:
         self.interface = Path(__file__).resolve().parents[2] / "contracts/examples/counter/counter.interface.json"
         self.numbers = itertools.count(100000)
         self.ids = set()  # which are the same in each run of a command
+        self.networks = []
         folder.mkdir()
+
+    def found(self, name, port, settings, stakes=(1,)):
+        network = Network(self, name, port, settings, stakes)
+        self.networks.append(network)
+        network.freeze()
+        network.write_trust()
+        return network
+
+    def front(self, ports):
+        """Returns the URLs at which clients reach these nodes."""
+        return ",".join(map(self.proxy.add_node, ports))
+
+    def close(self):
+        for network in self.networks:
+            network.stop(signal.SIGKILL)
 
     def do(self, line, code=0):
         return self.net.do(line, code)
@@ -197,16 +207,16 @@ class World:
 
     @shared
     def net(self):
-        return Network(self, "net", self.port, ",token_decimals=2")
+        return self.found("net", self.port, ",token_decimals=2")
 
     @shared
     def economy(self):
-        return Network(self, "economy", self.port + 1,
-                       ",token_decimals=2,economy=1,vote_value=100000,emission=1000,emission_ms=1s,open_joining=1")
+        return self.found("economy", self.port + 1,
+                          ",token_decimals=2,economy=1,vote_value=100000,emission=1000,emission_ms=1s,open_joining=1")
 
     @shared
     def source(self):
-        source = Network(self, "source", self.port + 2, "")
+        source = self.found("source", self.port + 2, "")
         source.do(f"prefix set cargo/ {source.key}")
         source.do("put cargo/7 shipped")
         self.before_change(source, "cargo/7")

@@ -8,13 +8,14 @@ import argparse
 import hashlib
 import os
 import re
-import signal
 import sys
 import textwrap
 import traceback
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import replace
 from pathlib import Path
+
+from bed.commands import ending_services
 
 from .calls import CALLS, find_uncovered
 from .clients import Call
@@ -150,26 +151,23 @@ def is_chosen(setup: Setup, call: Call, only: str | None) -> bool:
     return IS_EXHAUSTIVE or setup is SETUPS[0] or bool(CENTRAL.match(str(call)))
 
 
+@ending_services()
 def sweep_share(number: int, options: argparse.Namespace) -> list[tuple[int, bool]]:
     """Stages of one kind share its scenarios. Returns for each the number of lies, and whether it has passed."""
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     kind, sweeper, verdicts = STAGES[number], Sweeper(number, options), []
     chosen = [(setup, call) for setup in SETUPS for call in CALLS
               if setup.stage is kind and is_chosen(setup, call, options.only)]
-    try:
-        for setup, call in chosen[number - STAGES.index(kind)::STAGES.count(kind)]:
-            try:
-                told, faults = sweeper.sweep(setup, call)
-            except AssertionError as failure:
-                told, faults = [], [str(failure)]
-            except Exception:
-                told, faults = [], [traceback.format_exc(limit=-1)]
-            details = "".join(textwrap.indent(fault.rstrip(), "      ") + "\n" for fault in faults)
-            summary = told[0] if len(told) == 1 else f"{len(told)} lies"
-            print(f"{'FAIL' if faults else 'ok':5} {setup.name}, {call}: {summary}\n{details}", end="", flush=True)
-            verdicts.append((len(told), not faults))
-    finally:
-        sweeper.stage.close()
+    for setup, call in chosen[number - STAGES.index(kind)::STAGES.count(kind)]:
+        try:
+            told, faults = sweeper.sweep(setup, call)
+        except AssertionError as failure:
+            told, faults = [], [str(failure)]
+        except Exception:
+            told, faults = [], [traceback.format_exc(limit=-1)]
+        details = "".join(textwrap.indent(fault.rstrip(), "      ") + "\n" for fault in faults)
+        summary = told[0] if len(told) == 1 else f"{len(told)} lies"
+        print(f"{'FAIL' if faults else 'ok':5} {setup.name}, {call}: {summary}\n{details}", end="", flush=True)
+        verdicts.append((len(told), not faults))
     return verdicts
 
 

@@ -22,9 +22,9 @@ from typing import Any, Callable, Iterator
 
 import creto
 import services
+from bed.commands import BIN, CRETO, PATIENCE_S, wait_until
 from bed.proxy import Answer, Request
 from creto import sealed
-from world import CRETO, PATIENCE_S, wait_until
 
 from .exemptions import is_own_header
 from .setups import Stage
@@ -72,11 +72,11 @@ def run_program(stage: Stage, *words: Any, drive: Callable[..., Ending] | None =
 
 
 def run_command(command: str, drive: Callable[..., Ending] | None, stage: Stage, line: str) -> Ending:
-    return run_program(stage, CRETO, *shlex.split(f"{command} {line}"), drive=drive)
+    return run_program(stage, CRETO.path, *shlex.split(f"{command} {line}"), drive=drive)
 
 
 def run_c(name: str, stage: Stage, words: list[Any]) -> Ending:
-    return run_program(stage, Path(CRETO).with_name("lies_client"), name, *words)
+    return run_program(stage, BIN / "lies_client", name, *words)
 
 
 def run_mirror(stage: Stage, line: str) -> Ending:
@@ -117,8 +117,8 @@ def run_gateway(method: str, stage: Stage, asked: tuple[str, Any]) -> Ending:
         except ConnectionRefusedError:
             return False
 
-    with started(stage, CRETO, "gateway", *shlex.split(options)) as process:
-        wait_until(knows_a_liar)
+    with started(stage, CRETO.path, "gateway", *shlex.split(options)) as process:
+        wait_until("the gateway knows a liar", knows_a_liar, 0.02)
         answers = [describe_answer(stage, request.forward()) for _ in range(1 + signs)]
         process.terminate()
         log = process.communicate(timeout=PATIENCE_S)[1]

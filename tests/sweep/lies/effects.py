@@ -10,9 +10,9 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Iterator
 
+from bed.commands import BIN
 from bed.proxy import Request
 from members import route_of
-from world import CRETO
 
 from .exemptions import CONTEXT_CACHE
 from .fronts import WRITE
@@ -62,7 +62,7 @@ def describe_value(stage: Stage, value: Any) -> Any:
     if isinstance(value, str) and value.startswith(RECEIPT):
         path = stage.folder / "receipt"
         path.write_text(value)
-        verifier = subprocess.run([f"{CRETO}-verify", path, "--trust", stage.network.trust, "--json"],
+        verifier = subprocess.run([BIN / "creto-verify", path, "--trust", stage.network.trust, "--json"],
                                   capture_output=True, text=True)
         return f"a receipt for {verifier.stdout}{verifier.stderr}".replace('\n', " ")
     return value

@@ -2,12 +2,14 @@
 """The networks on which nodes lie, and how clients name them."""
 import json
 import shutil
-import subprocess
+import signal
 from dataclasses import dataclass
 from pathlib import Path
 
+from bed.commands import wait_until
+from bed.node import Node
 from bed.proxy import Answer, Request
-from world import NODES, Network, World, shared, wait_until
+from world import NODES, Network, World, shared
 
 from .fronts import Fronts
 
@@ -31,15 +33,13 @@ class Stage(World):
         self.proxy = fronts
         self.past: dict[tuple[int, str], Answer] = {}
 
-    def close(self) -> None:
-        for each in self.folder.glob("*/localnet.json"):
-            subprocess.run([NODES, "localnet", "down", "--home", each.parent], capture_output=True)
+    def front(self, ports: range) -> str:
+        return self.proxy.add_node(*ports)
 
     def is_worn(self) -> bool:
         """Scenarios add validators, of which a chain takes 128."""
-        networks = [each for each in vars(self).values() if isinstance(each, Network)]
         return any(len(each.get("/v1/validators")["validators"]) > 40 or commit_of(each.port) > 20_000
-                   for each in networks)
+                   for each in self.networks)
 
     def remember(self, network: Network, *paths: str) -> None:
         for path in paths:
@@ -52,11 +52,12 @@ class Stage(World):
     def settle(self) -> int:
         """Returns a commit that all nodes have. A liar may side with an honest node that lags."""
         commit = max(map(commit_of, self.network.ports))
-        wait_until(lambda: len(self.network.ports) == 1 or min(map(commit_of, self.network.ports)) >= commit)
+        wait_until("all nodes have the commit",
+                   lambda: len(self.network.ports) == 1 or min(map(commit_of, self.network.ports)) >= commit, 0.02)
         return commit
 
-    def found(self) -> Network:
-        network = Network(self, "net", self.port + 4, ",token_decimals=2", self.stakes)
+    def found_net(self) -> Network:
+        network = self.found("net", self.port + 4, ",token_decimals=2", self.stakes)
         self.remember(network, "/v1/node/status", "/tlog/checkpoint")
         self.past[network.port, "/v1/epochs/latest"] = Request(network.port, "GET", "/v1/epochs/2", {}).forward()
         self.keep(network.trust.read_text() + json.dumps(network.get("/v1/validators")))
@@ -64,7 +65,7 @@ class Stage(World):
 
     @shared
     def net(self) -> Network:
-        return self.found()
+        return self.found_net()
 
     @shared
     def network_file(self) -> Path:
@@ -110,29 +111,27 @@ class Recovered(Stage):
     """A copy of the validator has recovered the chain, and the original goes on with the abandoned branch."""
     left_out = f"{Stage.left_out}|trust new|service"  # they need --trusted, or an epoch that has ended since
 
-    def found(self) -> Network:
-        network = super().found()
+    def found_net(self) -> Network:
+        network = super().found_net()
         home, original = network.home, self.folder / "abandoned"
         self.abandoned_port = network.port + 1
-        network.do(f"localnet down --home {home}")
+        network.stop()
         shutil.copytree(home.rename(original), home)
-        for verb in ("new", "sign", "apply"):
-            network.do(f"recover {verb} manifest.json --home {home}/node0")
-        trusted = "{epoch}:{origin}".format(**network.json(f"recover show manifest.json --home {home}/node0"))
-        network.do(f"localnet up --home {home}")
-        network.do(f"trust update {network.trust} --genesis {network.genesis} --trusted {trusted}")
-        self.abandoned = subprocess.Popen(
-            [NODES, "start", "--home", original / "node0", "--set", f"api.listen=127.0.0.1:{self.abandoned_port}",
-             "--set", f"p2p.listen=127.0.0.1:{self.abandoned_port + 20}"], stderr=subprocess.DEVNULL)
-        write = f"put invoice/1 abandoned --api http://127.0.0.1:{self.abandoned_port}"
-        wait_until(lambda: network.run(write).returncode == 0)
+        network.recover(network.nodes[0])
+        network.up()
+        network.do(f"trust update {network.trust} --genesis {network.genesis} {network.trusted()}")
+        self.abandoned = Node(original / "node0", self.abandoned_port, self.abandoned_port + 20, NODES)
+        self.abandoned.words += ("--set", f"api.listen=127.0.0.1:{self.abandoned.port}",
+                                 "--set", f"p2p.listen=127.0.0.1:{self.abandoned.p2p_port}")
+        self.abandoned.start()
+        write = f"put invoice/1 abandoned --api {self.abandoned.url}"
+        wait_until("the abandoned branch takes a write", lambda: network.run(write).code == 0)
         return network
 
     def close(self) -> None:
         super().close()
         if "abandoned" in vars(self):
-            self.abandoned.kill()
-            self.abandoned.wait()
+            self.abandoned.stop(signal.SIGKILL)
 
 
 def commit_of(port: int) -> int:

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/backup/backup_internal.h"
 #include "store/log/correct.h"
+#include "store/log/hole_walk.h"
 #include "store/log/length.h"
 #include "store/log/salt.h"
 #include "store/testing/log_sample.h"
@@ -87,6 +88,42 @@ static void lost_sectors_and_segments_are_holes(void **state)
         assert_int_equal(open_log("log", 120, &log), CR_OK);
         assert_in_range(fill_holes(log), offset < SEGMENT ? 0 : 10, offset < SEGMENT ? 10 : 50);
         assert_true(check_log(log) == 120);
+        cr_log_close(log);
+    }
+}
+
+/* Goal: a start searches the log before anything repairs it, and must get past a record that a cut
+ * has cost only zeros. Method: cut each old segment before the last byte of its first record, and
+ * then of its second one. */
+static void a_search_passes_a_record_that_has_lost_only_zeros(void **state)
+{
+    static const uint8_t body[1500] = {1};
+    struct cr_log_position at[6];
+    struct cr_log_hole hole;
+    struct cr_log *log;
+    (void)state;
+    for (uint32_t cut = 0; cut < 4; cut++) {
+        char name[CR_SEGMENT_NAME_BYTES];
+        use_new_disk();
+        assert_int_equal(open_log("log", 0, &log), CR_OK);
+        for (size_t i = 0; i < CR_COUNT_OF(at); i++) {
+            assert_int_equal(
+                cr_log_append(log, CR_LOG_COMMIT, body, sizeof body, NULL, 0, &at[i], &failure),
+                CR_OK);
+            assert_int_equal(cr_log_sync(log, &failure), CR_OK);
+        }
+        cr_log_close(log);
+        cr_segment_name(at[cut].segment, name);
+        const int fd = cr_files_open(test_files, CR_NO_FOLDER, path_in("log", name).text, O_RDWR);
+        const size_t end = at[cut].offset + CR_RECORD_HEADER_BYTES + sizeof body;
+        assert_int_equal(test_files->resize(test_files->context, fd, end - 1), 0);
+        cr_files_close(test_files, fd);
+        assert_int_equal(open_log("log", CR_COUNT_OF(at), &log), CR_OK);
+        const bool cuts_next = at[cut + 1].segment == at[cut].segment;
+        assert_int_equal(cuts_next, cut % 2 == 0);
+        assert_int_equal(cr_log_seek_hole(log, at[0], UINT64_MAX, &hole, &failure),
+                         cuts_next ? CR_OK : CR_ERR_NOT_FOUND);
+        if (cuts_next) assert_int_equal(hole.first.sequence, at[cut + 1].sequence);
         cr_log_close(log);
     }
 }
@@ -437,6 +474,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         DISK_TEST(every_flipped_byte_is_found),
         DISK_TEST(lost_sectors_and_segments_are_holes),
+        DISK_TEST(a_search_passes_a_record_that_has_lost_only_zeros),
         DISK_TEST(a_header_is_restored_without_the_records_below_the_floor),
         DISK_TEST(a_record_inside_a_value_ends_no_hole),
         DISK_TEST(a_record_inside_a_torn_tail_is_cut_off),

@@ -6,7 +6,7 @@
 #include "store/log/hole.h"
 
 /* Finds the first hole that begins between `from` and record `last`. CR_ERR_NOT_FOUND: there is
- * none. */
+ * none. A segment that was cut short may get its size back. */
 CR_MUST_CHECK enum cr_err cr_log_seek_hole(struct cr_log *log, struct cr_log_position from,
                                            uint64_t last, struct cr_log_hole *out,
                                            struct cr_store_failure *failure);

@@ -311,6 +311,8 @@ int cr_stopped_node_apply(struct cr_stopped_node *stopped,
     err = set_halt_aside(node, manifest->chain.epoch);
     if (err == CR_OK)
         err = cr_state_db_abandon_results(node->db, stopped->head.index, &node->failure);
+    if (err == CR_OK && node->index)
+        err = cr_index_abandon(node->index, stopped->head.index, &node->failure);
     if (err == CR_OK && stopped->is_ahead_of_log) err = begin_log_after(node, stopped->head.index);
     /* The new era shares no segment with holes, or with abandoned commits behind them. */
     if (err == CR_OK && is_log_damaged(node)) err = cr_log_begin_segment(node->log, &node->failure);

@@ -502,6 +502,35 @@ enum cr_err cr_index_reopen(struct cr_index *index, struct cr_store_failure *fai
     return CR_OK;
 }
 
+/* The extent does not tell: runs can be ahead of it, and a start lowers it to the state. */
+static enum cr_err find_row_after(struct cr_index *index, uint64_t commit)
+{
+    struct row_key key = begin_key(ROWS_EXTENT + 1, NULL);
+    struct cr_rows_cursor *cursor = NULL;
+    struct cr_batch_record row;
+    enum cr_err err = cr_rows_cursor_open(index->rows, &cursor);
+    while (err == CR_OK) {
+        err = cr_rows_cursor_seek(cursor, key.bytes, key.count, &row);
+        if (err != CR_OK || age_of(&row, &row, commit) == CR_ROW_YOUNG) break;
+        key.count = 0;
+        add_bytes(&key, row.key, row.key_bytes);
+        add_bytes(&key, (const uint8_t[]){0}, 1);
+    }
+    cr_rows_cursor_close(cursor);
+    return err;
+}
+
+enum cr_err cr_index_abandon(struct cr_index *index, uint64_t kept,
+                             struct cr_store_failure *failure)
+{
+    const enum cr_err err = find_row_after(index, kept);
+    if (err == CR_ERR_NOT_FOUND) return CR_OK;
+    if (err != CR_OK && err != CR_ERR_CORRUPT)
+        return cr_store_fail(failure, err, "cannot read '%s': %s", index->path, cr_err_text(err));
+    cr_index_condemn(index);
+    return cr_index_reopen(index, failure);
+}
+
 void cr_index_close(struct cr_index *index)
 {
     struct cr_store_failure failure;

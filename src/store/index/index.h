@@ -25,6 +25,10 @@ struct cr_index_options {
 CR_MUST_CHECK enum cr_err cr_index_open(const char *path, const struct cr_hash *genesis_id,
                                         const struct cr_index_options *options, uint64_t newest,
                                         struct cr_index **out, struct cr_store_failure *failure);
+/* Before a recovery gives the numbers after `kept` to other commits: deletes all rows if any is of
+ * such a commit. It reads the whole index. No builder may run. */
+CR_MUST_CHECK enum cr_err cr_index_abandon(struct cr_index *index, uint64_t kept,
+                                           struct cr_store_failure *failure);
 /* Deletes an index that is not open. */
 CR_MUST_CHECK enum cr_err cr_index_delete(const struct cr_files *io, const char *path,
                                           struct cr_store_failure *failure);

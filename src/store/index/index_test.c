@@ -317,6 +317,35 @@ static void commits_that_the_log_lost_are_added_again(void **state)
     cr_index_close(index);
 }
 
+/* Goal: no search finds a transaction that a recovery has given up, and an index without one stays.
+ * Method: an earlier start has already lowered the extent to the kept commit. */
+static void a_recovery_deletes_the_rows_of_abandoned_commits(void **state)
+{
+    (void)state;
+    for (uint64_t kept = 100; kept >= 99; kept--) {
+        struct cr_index *index = open_in(test_files, "index", 0);
+        struct cr_index_search *search;
+        struct cr_account_tx tx;
+        uint32_t owner;
+        for (uint64_t commit = 1; commit <= 100; commit++)
+            put_commit(index, commit);
+        cr_index_close(index);
+        cr_index_close(open_in(test_files, "index", kept));
+        index = open_in(test_files, "index", kept);
+        assert_int_equal(cr_index_abandon(index, kept, &failure), CR_OK);
+        cr_index_close(index);
+        index = open_in(test_files, "index", kept + 1);
+        assert_int_equal(newest, kept == 100 ? 100 : 0);
+        (void)writes_of(100, &owner, (struct write[OPS]){{0}});
+        const struct cr_hash account = owner_of(owner);
+        assert_int_equal(cr_index_begin(index, 0, &search), CR_OK);
+        assert_int_equal(cr_index_account_tx(search, &account, 100, CR_POSITION_MAX, &tx),
+                         kept == 100 ? CR_OK : CR_ERR_NOT_FOUND);
+        cr_index_end(search);
+        cr_index_close(index);
+    }
+}
+
 /* A search reports the damage that it finds, and the index is then rebuilt. */
 static void damage_is_made_good(void **state)
 {
@@ -608,6 +637,7 @@ int main(void)
         DISK_TEST(a_search_goes_on_beside_commits),
         STORE_TEST(killed_writers_lose_no_row),
         DISK_TEST(commits_that_the_log_lost_are_added_again),
+        DISK_TEST(a_recovery_deletes_the_rows_of_abandoned_commits),
         DISK_TEST(damage_is_made_good),
         DISK_TEST(a_missing_file_is_damage),
         DISK_TEST(an_empty_state_has_an_empty_index),

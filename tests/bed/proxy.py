@@ -1,10 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A proxy between a command and its nodes. It numbers the requests, and lets a disturbance answer each."""
+"""The HTTP server of the tests. It stands before a node, and lets a function answer each request.
+
+`listen` takes any such function. `Proxy` numbers the requests of each run of a command, so that one can be disturbed.
+"""
 import http.client
 import http.server
 import json
+import signal
 import threading
+from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any, Protocol
+from urllib.parse import urlsplit
 
 
 @dataclass
@@ -13,7 +20,7 @@ class Answer:
     headers: list[tuple[str, str]]
     body: bytes
 
-    def json(self):
+    def json(self) -> Any:
         """The body, if it is JSON."""
         return json.loads(self.body) if self.body.startswith(b"{") else None
 
@@ -28,7 +35,7 @@ class Request:
     answer: Answer | None = None  # of the node
     front: str = ""  # the URL at which the proxy has received it
 
-    def forward(self):
+    def forward(self) -> Answer:
         node = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
         try:
             node.request(self.method, self.path, self.body or None, self.headers)
@@ -40,19 +47,26 @@ class Request:
             node.close()
 
 
+Respond = Callable[[Request], Answer | None]  # None closes the connection
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
+    server: "Server"
 
-    def setup(self):
-        super().setup()
-        self.run = self.server.proxy.run  # a request that outlives its command must not count for the next one
+    def handle(self) -> None:
+        self.respond = self.server.choose_responder()
+        try:
+            super().handle()
+        except (ConnectionError, http.client.HTTPException):
+            pass  # the command or the node has ended
 
-    def do_GET(self):
+    def do_GET(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = Request(self.server.node_port, self.command, self.path, dict(self.headers), body)
         request.front = self.server.url
-        answer = self.run.answer(request)
+        answer = self.respond(request)
         if answer is None:
             self.close_connection = True
             return
@@ -65,23 +79,46 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_POST = do_GET
 
-    def handle(self):
-        try:
-            super().handle()
-        except (ConnectionError, http.client.IncompleteRead):
-            pass  # the command or the node has ended
+
+class Server(http.server.ThreadingHTTPServer):
+    """It serves until the process ends. Each connection keeps the function that was chosen when it opened."""
+    request_queue_size = 64
+
+    def __init__(self, choose_responder: Callable[[], Respond], node_port: int, port: int = 0) -> None:
+        super().__init__(("127.0.0.1", port), Handler)
+        self.choose_responder, self.node_port = choose_responder, node_port
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        threading.Thread(target=self.serve_forever, args=[None], daemon=True).start()
+
+
+def listen(respond: Respond, node_port: int = 0, port: int = 0) -> str:
+    """Returns the URL. Port 0 is any free port. A function that forwards no request needs no node."""
+    return Server(lambda: respond, node_port, port).url
+
+
+def port_of(url: str) -> int:
+    return urlsplit(url).port or 80
+
+
+def serve_forever(respond: Respond, node_url: str, port: str) -> None:
+    """The main function of a proxy that a script starts with these two arguments."""
+    listen(respond, port_of(node_url), int(port))
+    signal.pause()
+
+
+class Disturbance(Protocol):
+    def answer(self, number: int, request: Request) -> Answer | None: ...
 
 
 class Run:
     """The requests of one run of a command."""
 
-    def __init__(self, disturbance=None):
+    def __init__(self, disturbance: Disturbance | None = None) -> None:
         self.disturbance = disturbance
-        self.requests = []
+        self.requests: list[Request] = []
         self.lock = threading.Lock()
 
-    def answer(self, request):
-        """None closes the connection."""
+    def answer(self, request: Request) -> Answer | None:
         if request.path == "/readyz":  # clients send these probes by the clock
             return request.forward()
         with self.lock:
@@ -91,13 +128,9 @@ class Run:
 
 
 class Proxy:
-    def __init__(self):
+    def __init__(self) -> None:
         self.run = Run()
 
-    def add_node(self, node_port):
-        """Returns the URL at which the proxy stands for that node."""
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        server.proxy, server.node_port = self, node_port
-        server.url = f"http://127.0.0.1:{server.server_port}"
-        threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
-        return server.url
+    def add_node(self, node_port: int) -> str:
+        """Returns the URL of the proxy for that node. A request that outlives its command counts for no later run."""
+        return Server(lambda: self.run.answer, node_port).url

@@ -94,19 +94,9 @@ check 'an account that does not exist' fails_with 3 'no such account' "$creto" s
 
 # A faulty node sends the first page of this statement, as changed by a filter, and then fails.
 from_faulty_node() {
-    get 0 "/v1/accounts/$shop/statement?limit=2" | jq "$1" >page.json
-    python3 - "$creto" statement "$shop" --json <<'PYTHON'
-import http.server, subprocess, sys, threading
-class Node(http.server.BaseHTTPRequestHandler):
-    def do_GET(self) -> None:
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.end_headers()
-        self.wfile.write(b"{}" if "cursor" in self.path else open("page.json", "rb").read())
-server = http.server.HTTPServer(("127.0.0.1", 0), Node)
-threading.Thread(target=server.serve_forever, daemon=True).start()
-sys.exit(subprocess.call([*sys.argv[1:], "--api", f"http://127.0.0.1:{server.server_port}"]))
-PYTHON
+    local page
+    page=$(get 0 "/v1/accounts/$shop/statement?limit=2" | jq "$1")
+    python3 "$CRETO_ROOT/tests/e2e/fixed_answer.py" 200 "$page" "$creto" statement "$shop" --json
 }
 check 'a lost page is marked' fails_with 5 incomplete from_faulty_node .
 check 'an early end is noticed' fails_with 4 incomplete from_faulty_node 'del(.next)'

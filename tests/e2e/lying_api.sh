@@ -2,28 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node that lies cannot make a command sign, or a member approve, something else than was meant.
 # Nor does it get a false committee into a trust file, or keep a true one out.
-# Method: one validator, and before it a proxy that passes each answer through the jq program in the file `lie`.
-# Its only receipt is `old.r`.
+# Method: one validator, and before it jq_liar.py, which passes each answer through a jq program.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 idle_ms=20
 must 'a node comes up' up 1 --epoch-rounds 20
-python3 -c 'import http.server, subprocess, sys
-class Proxy(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    def do_GET(self):
-        true = subprocess.check_output(["curl", "--silent", sys.argv[1] + self.path])
-        if "receipt" in self.path:
-            body = open("old.r", "rb").read()
-        else:
-            body = subprocess.check_output(["jq", "--from-file", "lie"], input=true)
-        self.send_response(404 if b"urn:creto:problem" in body else 200)
-        self.send_header("Creto-Level", "0")
-        self.send_header("Content-Length", len(body))
-        self.end_headers()
-        self.wfile.write(body)
-http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Proxy).serve_forever()' \
-    "$(url 0)" $((api_port + 1)) 2>proxy.log &
+python3 "$CRETO_ROOT/tests/e2e/jq_liar.py" "$(url 0)" $((api_port + 1)) 2>proxy.log &
 started+=($!)
 lied() { echo "$1" >lie && "$creto" "${@:2}" --api "$(url 1)"; } # lied PROGRAM COMMAND...
 send() { "$creto" "$@" --key client.key --api "$(url 0)" --pending pending --json; }

@@ -134,15 +134,6 @@ check '--at takes milliseconds' equal "$(c get t/quick --at "$(time_of "$ms")" -
 check 'and keeps to them' equal "$(c list t/quick --at "$(time_of $((ms - 1)))" && echo none)" none
 check 'a number that looks like a day' contains "$(c list --at 20261231 2>&1)" 'write --at 2026-12-31'
 
-check 'a node of version 0.4.0 does not know' fails_with 5 'newer than' python3 - "$creto" list --writer "$cleo" <<'EOF'
-import http.server, subprocess, sys, threading
-class Node(http.server.BaseHTTPRequestHandler):
-    def do_GET(self) -> None:
-        self.send_response(400)
-        self.send_header("Content-Type", "application/problem+json")
-        self.end_headers()
-        self.wfile.write(b'{"type":"urn:creto:problem:malformed","title":"Refused","status":400,"outcome":"definite"}')
-server = http.server.HTTPServer(("127.0.0.1", 0), Node)
-threading.Thread(target=server.serve_forever, daemon=True).start()
-sys.exit(subprocess.call([*sys.argv[1:], "--api", f"http://127.0.0.1:{server.server_port}"]))
-EOF
+refusal='{"type":"urn:creto:problem:malformed","title":"Refused","status":400,"outcome":"definite"}'
+check 'a node of version 0.4.0 does not know' fails_with 5 'newer than' \
+    python3 "$CRETO_ROOT/tests/e2e/fixed_answer.py" 400 "$refusal" "$creto" list --writer "$cleo"

@@ -6,12 +6,11 @@ replay    It repeats its first answer to each path.
 reserved  It says that each prefix is reserved, and repeats one page of records.
 """
 import functools
-import http.server
 import itertools
 import json
 import sys
-import urllib.error
-import urllib.request
+
+from bed.proxy import Answer, Request, port_of, serve_forever
 
 URL, PORT, MODE = sys.argv[1:]
 numbers = itertools.count()
@@ -38,11 +37,8 @@ def lie(answer):
 
 
 def ask(path):
-    try:
-        true = urllib.request.urlopen(URL + path)
-    except urllib.error.HTTPError as problem:
-        true = problem
-    return true.status, true.headers["Content-Type"], true.read()
+    true = Request(port_of(URL), "GET", path, {}).forward()
+    return true.status, dict(true.headers).get("Content-Type", ""), true.body
 
 
 def invent(answer):
@@ -68,17 +64,11 @@ def ask_or_reserve(path):
 answer_to = {"false": ask_and_lie, "replay": functools.cache(ask), "reserved": ask_or_reserve}[MODE]
 
 
-class Proxy(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_GET(self):
-        status, kind, body = answer_to(self.path)
-        self.send_response(status)
-        self.send_header("Creto-Level", "0")
-        self.send_header("Content-Type", kind)
-        self.send_header("Content-Length", len(body))
-        self.end_headers()
-        self.wfile.write(body)
+def respond(request):
+    if request.method != "GET":
+        return Answer(501, [], b"")
+    status, kind, body = answer_to(request.path)
+    return Answer(status, [("Creto-Level", "0"), ("Content-Type", kind)], body)
 
 
-http.server.ThreadingHTTPServer(("127.0.0.1", int(PORT)), Proxy).serve_forever()
+serve_forever(respond, URL, PORT)

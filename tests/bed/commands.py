@@ -91,6 +91,7 @@ class Service:
     def __init__(self, log: Path, *words: object, program: Program = CRETO) -> None:
         self.log, self.words, self.program = log, words, program
         self.process: subprocess.Popen[bytes] | None = None  # None after `stop`; it stays if the service exits
+        self.log_offset = 0  # at its last start
 
     def runs(self) -> bool:
         return self.process is not None and self.process.poll() is None
@@ -99,12 +100,17 @@ class Service:
         if self.runs():
             return
         with self.log.open("a") as log:  # in a session of its own, it gets its own share of the processors
+            self.log_offset = log.tell()
             self.process = subprocess.Popen([self.program.path, *map(str, self.words)], env=self.program.environment,
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         _started.append(self.process)
 
     def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
         stop(self, how=how)
+
+    def read_last_run(self) -> str:
+        """The log since the last start."""
+        return self.log.read_bytes()[self.log_offset:].decode(errors="replace") if self.log.exists() else ""
 
 
 def stop(*services: Service, how: signal.Signals = signal.SIGTERM) -> None:

@@ -33,12 +33,18 @@ class Node(Service):
                                               f"[p2p]\nlisten = 127.0.0.1:{self.p2p_port}\n")
 
     def configure(self, section: str, *lines: str) -> None:
-        with (self.home / "creto.conf").open("a") as file:
-            print(f"[{section}]", *lines, sep="\n", file=file)
+        """Each line replaces an earlier line with its key, since a node refuses a key that is set twice."""
+        path, kept, current = self.home / "creto.conf", [], ""
+        keys = {line.partition("=")[0].strip() for line in lines}
+        for line in path.read_text().splitlines():
+            current = line.strip("[] ") if line.startswith("[") else current
+            if current != section or line.partition("=")[0].strip() not in keys:
+                kept.append(line)
+        path.write_text("\n".join([*kept, f"[{section}]", *lines, ""]))
 
-    def fetch(self, path: str, body: bytes | None = None) -> bytes | None:
+    def fetch(self, path: str, body: bytes | None = None, seconds: float = ANSWER_S) -> bytes | None:
         """Posts the body, if there is one. None stands for any failure."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=ANSWER_S)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=seconds)
         try:
             headers = {} if body is None else {"Content-Type": "application/octet-stream"}
             connection.request("GET" if body is None else "POST", path, body, headers)

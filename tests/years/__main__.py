@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """years SEED FOLDER API_PORT P2P_PORT: a network lives through random steps of the guides, and is then audited."""
 import os
-import signal
 import sys
-from pathlib import Path
 from random import Random
 
 from auditor import Auditor
-from network import Network, Stuck
+from bed.commands import Fault, ending_services
+from network import Network
 from steps import STEPS, back_up
 
 
@@ -38,21 +37,19 @@ def main():
     os.mkdir(folder)
     os.chdir(folder)
     os.environ["XDG_STATE_HOME"] = folder
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     random = Random(int(seed))
     steps = choose_steps(int(seed), random)
     print("     ", *(step.__name__ for step in steps), flush=True)
     network = Network(int(api_port), int(p2p_port))
     auditor = Auditor(network)
-    try:
-        live(network, auditor, steps, random)
-    except Stuck as stuck:
-        auditor.faults["a step fails"] = stuck
-        for node in network.nodes:
-            events = [line for line in Path(f"{node.name}.log").read_text().splitlines() if "event=epoch" not in line]
-            print(f"--- {node.name}: {node.status()}", *events[-5:], sep="\n")
-    finally:
-        network.stop(signal.SIGKILL)
+    with ending_services():
+        try:
+            live(network, auditor, steps, random)
+        except Fault as fault:
+            auditor.faults["a step fails"] = fault
+            for node in network.nodes:
+                events = [line for line in node.log.read_text().splitlines() if "event=epoch" not in line]
+                print(f"--- {node.name}: {node.status()}", *events[-5:], sep="\n")
     for kind, detail in auditor.faults.items():
         print(f"      {kind}: {detail}")
     return 1 if auditor.faults else 0

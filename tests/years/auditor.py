@@ -5,7 +5,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from network import attempt, creto, wait_until
+from bed.commands import BIN, CRETO, Program, wait_until
 
 PRICE = 1050
 ABANDONED = 4
@@ -13,7 +13,7 @@ RECOVERED = 7
 
 
 def verify(receipt, trust, *options):
-    return attempt(receipt, "--trust", trust, "--json", *options, program="creto-verify")
+    return Program(BIN / "creto-verify").attempt(receipt, "--trust", trust, "--json", *options)
 
 
 class Auditor:
@@ -29,18 +29,18 @@ class Auditor:
             self.faults.setdefault(kind, detail.strip())
 
     def expect_code(self, kind, done, code=0):
-        self.expect(kind, done.returncode == code, f"exit code {done.returncode}: {done.stderr}")
-        return done.returncode == code
+        self.expect(kind, done.code == code, f"exit code {done.code}: {done.messages}")
+        return done.code == code
 
     def ask(self, *words):
-        return attempt(*words, "--api", self.network.urls())
+        return CRETO.attempt(*words, "--api", self.network.urls())
 
     def pay(self, number, *options):
         """The same command again is the rule while the outcome is open."""
         def has_paid():
             done = self.ask("transfer", "shop.key", PRICE, "--key", "decider.key", "--id", f"{number:032x}",
                             "--pending", "pending", *options)
-            return done.returncode != 5 and done
+            return done.code != 5 and done
         self.expect_code("a payment fails", wait_until("a payment has an outcome", has_paid))
 
     def keep_receipts(self):
@@ -50,7 +50,7 @@ class Auditor:
         self.pay(self.payments, "--receipt", paid)
         self.network.ask("put", "invoice", self.payments, "--key", "decider.key")
         wait_until("a record has a receipt",
-                   lambda: self.ask("proof", "get", "invoice", "--receipt", record).returncode == 0)
+                   lambda: self.ask("proof", "get", "invoice", "--receipt", record).code == 0)
         self.receipts += [(paid, signed_ms), (record, 0)]
 
     # ---- recoveries ----
@@ -78,10 +78,10 @@ class Auditor:
         starts = self.network.count_starts()
         done = self.ask("trust", *words, "--genesis", "genesis.json", *trusted)
         # A backup can end with the first commit of an epoch, whose certificate a recovery then loses.
-        warnings = [line for line in done.stderr.splitlines() if "warning" in line and "last validators" not in line]
+        warnings = [line for line in done.messages.splitlines() if "warning" in line and "last validators" not in line]
         if warnings and self.network.count_starts() > starts:
             warnings = [line for line in warnings if "cannot read" not in line]
-        self.expect("honest nodes give a warning", not warnings, done.stderr)
+        self.expect("honest nodes give a warning", not warnings, done.messages)
         return self.expect_code("no trust file is made", done)
 
     def check_receipt(self, receipt, signed_ms):
@@ -89,7 +89,7 @@ class Auditor:
         done = verify(receipt, "new.json")
         if not self.expect_code("a new trust file refuses a true receipt", done):
             return
-        proven = json.loads(done.stdout)
+        proven = json.loads(done.output)
         early_ms = signed_ms - proven["timestamp_ms"]
         self.expect("a payment is dated too early", early_ms <= 1000, f"{receipt}: by {early_ms:.0f} ms")
         text = Path(receipt).read_bytes()
@@ -111,11 +111,10 @@ class Auditor:
 
     def check_books(self):
         """Adds up the lines of the customer without the help of `creto reconcile`."""
-        shop, customer = (json.loads(creto("key", "show", key, "--json"))["account"]
-                          for key in ("shop.key", "decider.key"))
+        shop, customer = (CRETO.json("key", "show", key)["account"] for key in ("shop.key", "decider.key"))
         keeper = self.network.keeper()
         sums = Counter({shop: 1, customer: 1_000_000_000})
-        for line in map(json.loads, creto("export", "--api", keeper.url).splitlines()):
+        for line in map(json.loads, CRETO.run("export", "--api", keeper.url).splitlines()):
             for op in line["operations"]:
                 if op["op"] == "transfer":
                     sums[line["account"]] -= op["amount"]
@@ -139,8 +138,8 @@ class Auditor:
             if not self.expect_code("a balance has no receipt", done):
                 return
         self.network.pass_epochs(1)
-        Path("export").write_text(creto("export", "--epoch-ends", "--api", self.network.keeper().url))
-        self.expect_code("the books do not close", attempt(
+        Path("export").write_text(CRETO.run("export", "--epoch-ends", "--api", self.network.keeper().url))
+        self.expect_code("the books do not close", CRETO.attempt(
             "reconcile", "export", *(key + ".r" for key in keys), "--trust", "new.json", "--genesis", "genesis.json"))
 
     def audit(self):

@@ -1,20 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the guides have operators do. A step gets the network, the auditor and a source of choices."""
-import json
 import shutil
 import signal
 import time
 from pathlib import Path
 
-from network import STAKE, Node, wait_until
+from bed.commands import wait_until
+from network import STAKE, Node
 
 
 def rotate(network, auditor, random):
     node = random.choice(network.nodes)
-    before = network.validators()[node.name]["signer"]
-    network.ask("validator", "rotate", "--home", node.home, "--key", node.owner)
-    wait_until("the new keys count", lambda: network.validators()[node.name]["signer"] != before)
-    network.pass_epochs(1)
+    network.rotate(node, "--key", node.owner)
 
 
 def fail_over(network, auditor, random):
@@ -29,6 +26,7 @@ def add_member(network, auditor, random):
     if len(network.nodes) > 5:
         remove_member(network, auditor, random)
     node = Node(len(network.nodes) + len(network.former), *network.ports)
+    shutil.copy(network.genesis, node.home)
     network.introduce(node)
     network.ask("account", "register", "--key", node.owner)
     network.ask("transfer", node.owner, 2 * STAKE, "--key", "decider.key")
@@ -51,15 +49,9 @@ def remove_member(network, auditor, random):
     network.former.append(node)
 
 
-def replace_disk(network, node):
-    node.stop()
-    node.lose_disk()
-    network.introduce(node)
-
-
 def new_disks(network, auditor, random):
     for node in random.sample(network.nodes, random.choice([1, 2, 5])):
-        replace_disk(network, node)
+        network.replace_disk(node)
         node.start()
         network.settle()
 
@@ -76,24 +68,20 @@ def restore(network, auditor, random):
     if not node.backup:
         back_up(node)
         auditor.keep_receipts()
-    replace_disk(network, node)
-    node.run("backup", "restore", node.backup)
-    node.start()
+    network.restore(node, node.backup)
 
 
 def prune(network, auditor, random):
     """Three nodes keep the history, so that one can leave while another has a new disk."""
     node = random.choice([node for node in network.nodes if node.prunes] or network.nodes)
     node.prunes = True
-    replace_disk(network, node)
-    node.start()
+    network.prune(node)
 
 
 def outage(network, auditor, random):
     network.stop(signal.SIGKILL)
     time.sleep(2)
-    for node in network.nodes:
-        node.start()
+    network.start()
     auditor.keep_receipts()
 
 
@@ -103,19 +91,9 @@ def recover(network, auditor, random):
     lost = auditor.pay_in_vain()
     network.stop()
     for node in network.nodes:
-        shutil.rmtree(node.home / "data")
-        node.configure()
-    manifest = f"manifest{len(network.recoveries)}.json"
-    chosen.run("backup", "restore", chosen.backup)
-    chosen.run("recover", "new", manifest)
-    shown = json.loads(chosen.run("recover", "show", manifest, "--json"))
-    network.recoveries.append(f"{shown['epoch']}:{shown['origin']}")
-    members = {row["name"] for row in json.loads(Path(manifest).read_text())["validators"] if row["stake"] > 0}
+        node.reset_configuration()
+    network.recover_from(chosen, chosen.backup)
     for node in network.nodes:
-        if node.name in members:
-            node.run("recover", "sign", manifest, "--trusted", network.recoveries[-1])
-    for node in network.nodes:
-        node.run("recover", "apply", manifest, "--trusted", network.recoveries[-1])
         node.backup = None
         node.start()
     network.settle()

@@ -9,11 +9,12 @@ import textwrap
 import time
 from random import Random
 
+from bed.commands import Fault, happens, require
 from harms import OF_DISK, Case, NoSuchFile, all_cases, fill, harm_files
-from judge import Judge, check_backup, expect
-from nodes import Fault, Network, Node, happens
+from judge import Judge, check_backup
 from person import Person
 from setups import unpack
+from world import Network, Node
 
 
 def mount_disks(case: Case, network: Network, victims: list[Node]) -> None:
@@ -31,13 +32,13 @@ def run_short(case: Case, network: Network, victims: list[Node], person: Person)
     network.up()
     fillers = [fill(node.home / case.pattern, case.harm) for node in victims]
     for node in victims:
-        epoch = node.status("epoch") + 2
+        epoch = node.field("epoch") + 2
 
         def has_outcome() -> bool:
             network.try_write(node, seconds=1)
             is_named = re.search(r"space|inode|disk", person.listen_to(node))
             return bool(is_named or (not case.is_in("data") and node.get(f"/v1/epochs/{epoch}")))
-        expect(happens(has_outcome, 3 * person.patience_s), f"{node.name} does not name the shortage")
+        require(happens(has_outcome, 3 * person.patience_s), f"{node.name} does not name the shortage")
     network.try_write(network.nodes[-1], seconds=1)
     network.note_certificates()
     for filler in fillers:
@@ -48,14 +49,14 @@ def drill_backup(case: Case, network: Network, person: Person, random: Random) -
     node = network.nodes[0]
     if case.harm in OF_DISK:
         filler = fill(node.backup, case.harm)
-        expect(person.enter_at(node, "backup", "new", node.backup).code != 0, "a full disk takes a backup")
-        expect(not check_backup(node, person), "a failed backup has spoiled the former one")
+        require(person.enter_at(node, "backup", "new", node.backup).code != 0, "a full disk takes a backup")
+        require(not check_backup(node, person), "a failed backup has spoiled the former one")
         shutil.rmtree(filler)
         node.run("backup", "new", node.backup)
     else:
         harm_files(case, network, node, random, person.story)
     while complaint := check_backup(node, person):
-        expect(person.follow(node, complaint), "no advice repairs the backup")
+        require(person.follow(node, complaint), "no advice repairs the backup")
 
 
 def drill_nodes(case: Case, network: Network, person: Person, random: Random) -> None:
@@ -84,12 +85,10 @@ def drill_nodes(case: Case, network: Network, person: Person, random: Random) ->
 def drill(case: Case, options: argparse.Namespace, story: list[str]) -> None:
     network = unpack(case.setup)
     person = Person(network, options.patience, story)
-    try:
+    with network.closing():
         mount_disks(case, network, network.nodes[:case.setup.victims])
         steps = drill_backup if case.is_in("backup") else drill_nodes
         steps(case, network, person, Random(f"{options.seed} {case}"))
-    finally:
-        network.close()
 
 
 def holds(case: Case, options: argparse.Namespace) -> bool:

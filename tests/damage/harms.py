@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 
-from nodes import Network, Node
 from setups import SETUPS, Setup
+from world import Network, Node
 
 OF_FILE = ("flip", "cut", "remove")
 OF_DISK = ("no-space", "no-inodes")

@@ -4,19 +4,15 @@ import re
 import shutil
 from pathlib import Path
 
+from bed.commands import CRETO, require
 from harms import OF_DISK, OF_FILE, Case
-from nodes import LIVE, Fault, Network, Node, Write, creto
 from person import Person
 from setups import unharmed_home
+from world import LIVE, Network, Node, Write
 
 # Each byte of these files is in use, so a check must notice any harm.
 NOTICED = ("vertex", "piece", "results", "log", "keys")
 NO_OVERLAP = 5  # the exit code of `creto forensics`
-
-
-def expect(holds: object, fault: str) -> None:
-    if not holds:
-        raise Fault(fault)
 
 
 class Judge:
@@ -45,7 +41,7 @@ class Judge:
     def find_problem(self) -> str:
         """Names something that has an intact copy, but that the running nodes do not serve."""
         for node in self.network.nodes:
-            if not node.status("ready"):
+            if not node.is_ready():
                 return f"{node.name} is not ready"
         for write in self.network.writes:
             has_copy = self.has_ledger or write.commit <= self.victims[0].backed_up
@@ -66,35 +62,35 @@ class Judge:
     def check_verdict(self, node: Node, person: Person) -> None:
         """That of `creto repair`, right after the harm."""
         is_clean = person.enter_at(node, "repair").code == 0
-        expect(is_clean or self.case.harm != "none", "the check finds damage at a healthy node")
+        require(is_clean or self.case.harm != "none", "the check finds damage at a healthy node")
         must_notice = self.case.kind in NOTICED and self.case.harm in OF_FILE
-        expect(not (is_clean and must_notice), "the check does not notice the harm")
+        require(not (is_clean and must_notice), "the check does not notice the harm")
 
     def check_effort(self, person: Person, checks_first: bool) -> None:
         is_one_bit = self.case.harm == "flip" and self.case.is_in("data") and self.others
         is_small = is_one_bit or self.case.harm in OF_DISK or len(self.others) > 2 * len(self.victims)
-        expect(not (is_small and person.recovery), "the members had to sign a recovery")
+        require(not (is_small and person.recovery), "the members had to sign a recovery")
         if is_one_bit and self.case.kind == "vertex" and not checks_first:
-            expect(not person.followed, "one bit of the log needs a person")
+            require(not person.followed, "one bit of the log needs a person")
 
     def check_running(self, person: Person) -> None:
         kept = re.search(r"all up to commit (\d+)", person.recovery)
         for write in self.network.writes if kept else []:
-            expect(write.commit > int(kept[1]) or self.has_record(self.victims[0], write),
-                   f"the recovery has claimed to keep commit {write.commit}")
+            require(write.commit > int(kept[1]) or self.has_record(self.victims[0], write),
+                    f"the recovery has claimed to keep commit {write.commit}")
         for node in self.network.nodes:
-            expect(not node.status("halted"), f"{node.name} has halted")
-            expect(node.metric("creto_equivocations_total") == 0, f"{node.name} has seen a key sign twice")
+            require(not node.field("halted"), f"{node.name} has halted")
+            require(node.metric("creto_equivocations_total") == 0, f"{node.name} has seen a key sign twice")
 
     def check_stopped(self, person: Person) -> None:
         gone = self.on_disks - self.find_transactions(self.network.nodes, [])
         for write in self.network.writes:
-            expect(write.value not in gone or write.commit <= self.victims[0].backed_up,
-                   f"the last copy of the transaction of commit {write.commit} is deleted")
+            require(write.value not in gone or write.commit <= self.victims[0].backed_up,
+                    f"the last copy of the transaction of commit {write.commit} is deleted")
         for node in self.victims:
             report = person.enter("forensics", unharmed_home(self.case.setup, node), node.home,
                                   "--genesis", LIVE / "genesis.json", "--json")
-            expect(report.code == NO_OVERLAP or '"guilty":[]' in report.text, "the logs do not clear all keys")
+            require(report.code == NO_OVERLAP or '"guilty":[]' in report.text, "the logs do not clear all keys")
 
 
 def check_backup(node: Node, person: Person) -> str:
@@ -104,11 +100,11 @@ def check_backup(node: Node, person: Person) -> str:
         return verdict.text
     home = LIVE / "restored"
     shutil.rmtree(home, ignore_errors=True)
-    creto("key", "restore", node.key_backup, "--home", home)
-    expect(person.enter("backup", "restore", node.backup, "--home", home).code == 0,
-           "a verified backup cannot be restored")
+    CRETO.run("key", "restore", node.key_backup, "--home", home)
+    require(person.enter("backup", "restore", node.backup, "--home", home).code == 0,
+            "a verified backup cannot be restored")
     for name in ("genesis.json", "creto.conf", "validator.json"):
-        expect((home / name).exists() and (home / name).read_bytes() == (node.home / name).read_bytes(),
-               f"a verified backup has a wrong {name}")
-    expect(person.enter("repair", "--home", home).code == 0, "a verified backup gives a damaged node")
+        require((home / name).exists() and (home / name).read_bytes() == (node.home / name).read_bytes(),
+                f"a verified backup has a wrong {name}")
+    require(person.enter("repair", "--home", home).code == 0, "a verified backup gives a damaged node")
     return ""

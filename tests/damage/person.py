@@ -7,7 +7,8 @@ import time
 from collections import Counter
 from typing import Callable
 
-from nodes import LIVE, Fault, Network, Node, Result, attempt, happens, stop
+from bed.commands import CRETO, Fault, Result, Service, happens, stop
+from world import LIVE, Network, Node
 
 # Advice that is no command in quotation marks.
 PHRASES = {
@@ -27,6 +28,11 @@ def find_advice(text: str) -> list[str]:
     return [command for _, command in sorted(found) if not IGNORED.search(command)]
 
 
+def read_complaints(service: Service) -> str:
+    """Since its last start, the newest first."""
+    return "\n".join(line for line in reversed(service.read_last_run().splitlines()) if "level=info" not in line)
+
+
 class Person:
     def __init__(self, network: Network, patience_s: float, story: list[str]) -> None:
         self.network = network
@@ -38,7 +44,7 @@ class Person:
         self.recovery = ""  # what the author of the manifest was told
 
     def enter(self, *words: object) -> Result:
-        result = attempt(*words)
+        result = CRETO.attempt(*words)
         self.story.append(f"$ creto {' '.join(map(str, words))}: exit code {result.code}\n{result.text.rstrip()}")
         return result
 
@@ -49,7 +55,7 @@ class Person:
 
     def recover(self) -> Result:
         nodes, manifest = self.network.nodes, LIVE / "manifest.json"
-        author = max(reversed(nodes), key=lambda node: node.status("commit_index"))
+        author = max(reversed(nodes), key=lambda node: node.field("commit_index"))
         stop(*nodes)
         result = self.enter_at(author, "recover", "new", manifest)
         if result.code != 0:
@@ -81,7 +87,7 @@ class Person:
             config = node.home / "creto.conf"
             config.write_text(config.read_text().replace("archive = true", ""))
             self.story.append(f"storage.archive is unset in {config}")
-            return Result(0, "")
+            return Result(0, "", "")
         if command.startswith("init --epochs"):
             return self.prove_keys(node)
         if command.startswith("signer forget"):
@@ -123,8 +129,8 @@ class Person:
     # ---- whole tasks ----
 
     def listen_to(self, node: Node) -> str:
-        status = [node.status("not_ready_because"), node.status("advice")]
-        return "\n".join(filter(None, [*status, node.complaints(), node.signer.complaints()]))
+        status = [node.field("not_ready_because"), node.field("advice")]
+        return "\n".join(filter(None, [*status, read_complaints(node), read_complaints(node.signer)]))
 
     def help_one(self, nodes: list[Node]) -> bool:
         for node in nodes:

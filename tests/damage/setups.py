@@ -8,7 +8,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from nodes import CLIENT, LIVE, Network, Node, attempt, creto, wait_until
+from bed.commands import CRETO, wait_until
+from world import CLIENT, LIVE, Network, Node
 
 
 @dataclass(frozen=True)
@@ -42,11 +43,10 @@ SETUPS = {setup.name: setup for setup in [
 
 def found(setup: Setup, network: Network) -> None:
     founders = network.nodes[:setup.validators - setup.newcomers]
-    creto("key", "new", CLIENT)
+    CRETO.run("key", "new", CLIENT)
     for number, node in enumerate(network.nodes):
-        node.run("init", "--name", node.name, "--address", node.p2p)
+        node.init()
         node.run("key", "backup", node.key_backup)
-        (node.home / "creto.conf").write_text(f"[api]\nlisten = {node.api}\n[p2p]\nlisten = {node.p2p}\n")
         node.configure("storage", "snapshot_seconds = 1")
         node.configure("api", "hosts = *")
         node.configure("recorder", "bytes = 0")
@@ -55,12 +55,10 @@ def found(setup: Setup, network: Network) -> None:
         elif setup.others_forget:
             node.configure("storage", "keep_bytes = 0")
             node.forgets = True
-    validators = [word for node in founders for word in ("--validator", node.home / "validator.json")]
-    creto("genesis", "new", LIVE / "genesis.json", "--chain", "damage", "--profile", "lan", *validators,
-          "--decider", CLIENT, "--account", f"{CLIENT}=1000000", "--epoch-rounds", 30, "--epoch-time", 0,
-          "--set", "idle_delay_us=60000,absent_epochs=0")
+    network.write_genesis("--chain", "damage", "--decider", CLIENT, "--account", f"{CLIENT}=1000000",
+                          "--epoch-rounds", 30, "--epoch-time", 0, "--set", "idle_delay_us=60000,absent_epochs=0",
+                          founders=founders)
     for node in network.nodes:
-        shutil.copy(LIVE / "genesis.json", node.home)
         node.has_signer = setup.has_signers
         if node.has_signer:
             node.start_signer()
@@ -68,8 +66,8 @@ def found(setup: Setup, network: Network) -> None:
     Network(founders).up()
     for node in network.nodes[len(founders):]:
         node.start()
-        creto("validator", "add", node.home / "validator.json", "--key", CLIENT, "--api", founders[0].url)
-        wait_until(f"{node.name} has joined", lambda: node.status("ready"))
+        CRETO.run("validator", "add", node.home / "validator.json", "--key", CLIENT, "--api", founders[0].url)
+        wait_until(f"{node.name} has joined", node.is_ready)
 
 
 def grow_logs(setup: Setup, network: Network) -> None:
@@ -78,10 +76,10 @@ def grow_logs(setup: Setup, network: Network) -> None:
     def load_until_enough() -> bool:
         is_long = len(list(first.home.glob("data/log/*.seg"))) >= setup.segments
         forgetful = [node for node in network.nodes if node.forgets]
-        if is_long and all(node.status("first_commit") > network.writes[0].commit for node in forgetful):
+        if is_long and all(node.field("first_commit") > network.writes[0].commit for node in forgetful):
             return True
-        attempt("bench", "--api", first.url, "--clients", 2, "--rate", 100, "--seconds", 1,
-                "--ops-per-tx", 16, "--op-bytes", 4000, "--keys", 50)
+        CRETO.attempt("bench", "--api", first.url, "--clients", 2, "--rate", 100, "--seconds", 1,
+                      "--ops-per-tx", 16, "--op-bytes", 4000, "--keys", 50)
         return False
     wait_until("the logs are long enough", load_until_enough)
 
@@ -107,7 +105,8 @@ def live_through(setup: Setup, network: Network) -> None:
     if setup.certificates_mb:
         age(setup, network)
     for node in victims if setup.has_backup else []:
-        wait_until("a backup is made", lambda: attempt("backup", "new", node.backup, "--home", node.home).code == 0)
+        wait_until("a backup is made",
+                   lambda: CRETO.attempt("backup", "new", node.backup, "--home", node.home).code == 0)
         node.backed_up = json.loads((node.backup / "manifest.json").read_text())["commit"]
     network.write(other)
     network.pass_epoch()
@@ -120,12 +119,10 @@ def live_through(setup: Setup, network: Network) -> None:
 def prepare(setup: Setup) -> Network:
     network = Network([Node(number) for number in range(setup.validators)])
     LIVE.mkdir()
-    try:
+    with network.closing():
         found(setup, network)
         live_through(setup, network)
         network.stop()
-    finally:
-        network.close()
     LIVE.rename(setup.name)
     return network
 

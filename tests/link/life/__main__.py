@@ -12,8 +12,9 @@ from collections import Counter
 from pathlib import Path
 from random import Random
 
+from bed.commands import Fault, ending_services
 from judge import KEYS
-from nodes import Wrong, kill, note, processes
+from nodes import note
 from steps import STEPS, change_records, disturb, pay_on_truth, try_payment
 from world import World
 
@@ -65,12 +66,11 @@ def run(seed: int) -> Counter[str]:
     folder.mkdir()
     os.chdir(folder)
     try:
-        live(seed, steps, met, port)
+        with ending_services():
+            live(seed, steps, met, port)
     except Exception as problem:
-        fault = f"\n      {problem if isinstance(problem, Wrong) else traceback.format_exc()}{tails()}"
+        fault = f"\n      {problem if isinstance(problem, Fault) else traceback.format_exc()}{tails()}"
     finally:
-        for process in processes:
-            kill(process)
         ports.put(port)
     if fault and given.keep:
         shutil.copytree(folder, given.keep / str(seed), ignore=shutil.ignore_patterns("data"), dirs_exist_ok=True)

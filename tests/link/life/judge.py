@@ -3,7 +3,7 @@
 import dataclasses
 from typing import Any
 
-from nodes import require
+from bed.commands import require
 
 KEYS = ["cargo/1", "cargo/2", "cargo/3", "cargo/sea/4"]
 

@@ -1,37 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real nodes and commands in the current folder. They share a clock that can be set ahead, and sync no disk."""
+"""The nodes and commands of a life, in the current folder. They share a clock that can be set ahead."""
 import contextlib
-import http.client
 import json
 import os
 import shutil
-import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
-BIN = Path(os.environ["CRETO_BIN_DIR"]).absolute()
-CRETO = BIN / "creto"
-PATIENCE_S = int(os.environ.get("PATIENCE_S", 180))
-processes: list[subprocess.Popen] = []
-
-
-class Wrong(Exception):
-    """The life does not hold."""
-
-
-def require(fact: object, complaint: str) -> None:
-    if not fact:
-        raise Wrong(complaint)
-
-
-def wait_until(what: str, condition: Callable[[], Any], pause_s: float = 0.1) -> Any:
-    until = time.monotonic() + PATIENCE_S
-    while not (result := condition()):
-        require(time.monotonic() < until, f"waited in vain until {what}")
-        time.sleep(pause_s)
-    return result
+import bed.network
+import bed.node
+from bed.commands import BIN, CRETO, PATIENCE_S, Program, Result, Service, require, wait_until
 
 
 def note(text: str) -> None:
@@ -39,43 +18,26 @@ def note(text: str) -> None:
         print(time.strftime("%T"), text.rstrip(), file=log)
 
 
-def environment(folder: str) -> dict[str, str]:
-    return {"LD_LIBRARY_PATH": str(BIN), "LD_PRELOAD": "inject.so", "INJECT_FOLDER": folder, "HOME": os.getcwd()}
+class RepeatingProgram(Program):
+    """Repeats a command while its outcome is unknown, as the help says. Each attempt is noted."""
+
+    def attempt_once(self, *words: object) -> Result:
+        result = super().attempt(*words)
+        note(f"{self.spell(*words)}: {result.code} {result.messages}")
+        return result
+
+    def attempt(self, *words: object) -> Result:
+        def conclude() -> Result | None:
+            result = self.attempt_once(*words)
+            return None if result.code == 5 else result
+
+        return wait_until(f"'{words[0]} {words[1]}' has an outcome", conclude, 0.5)
 
 
-def attempt(*words: object) -> subprocess.CompletedProcess:
-    done = subprocess.run([CRETO, *map(str, words)], env=environment("."), text=True, capture_output=True,
-                          timeout=10 * PATIENCE_S)
-    note(f"creto {' '.join(map(str, words))}: {done.returncode} {done.stderr}")
-    return done
-
-
-def conclude(*words: object) -> subprocess.CompletedProcess:
-    """Repeats the command while its outcome is unknown, as its help says."""
-    def run() -> subprocess.CompletedProcess | None:
-        done = attempt(*words)
-        return None if done.returncode == 5 else done
-
-    return wait_until(f"'{words[0]} {words[1]}' has an outcome", run, 0.5)
-
-
-def creto(*words: object) -> str:
-    done = conclude(*words)
-    require(done.returncode == 0, f"'{words[0]} {words[1]}' exits with {done.returncode}: {done.stderr}")
-    return done.stdout
-
-
-def spawn(name: str, *words: object, program: Path = CRETO, folder: str = ".") -> subprocess.Popen:
-    note(f"{name} starts: {' '.join(map(str, words))}")
-    with open(f"{name}.log", "a") as log:
-        processes.append(subprocess.Popen([program, *map(str, words)], env=environment(folder), stdout=log, stderr=log,
-                                          start_new_session=True))  # its own share of the processors
-    return processes[-1]
-
-
-def kill(process: subprocess.Popen) -> None:
-    process.kill()
-    process.wait()
+def with_clock(folder: Path = Path("."), path: Path = CRETO.path) -> RepeatingProgram:
+    """The program obeys the files `clock-s` and `sync-ms` in this folder."""
+    return RepeatingProgram(path, {"LD_LIBRARY_PATH": str(BIN), "LD_PRELOAD": "inject.so",
+                                   "INJECT_FOLDER": str(folder), "HOME": os.getcwd()})
 
 
 def set_clock(ahead_s: int) -> None:
@@ -84,71 +46,61 @@ def set_clock(ahead_s: int) -> None:
     os.replace("clock-s.new", "clock-s")
 
 
-class Node:
+def spawn(name: str, *words: object, path: Path = CRETO.path) -> Service:
+    note(f"{name} starts: {' '.join(map(str, words))}")
+    service = Service(Path(f"{name}.log"), *words, program=with_clock(path=path))
+    service.start()
+    return service
+
+
+class Node(bed.node.Node):
     """It takes two ports."""
 
-    def __init__(self, name: str, port: int) -> None:
-        self.name = self.home = name
-        self.port = port
-        self.url = f"http://127.0.0.1:{port}"
-        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-        self.run("init", "--name", name, "--address", f"127.0.0.1:{port + 1}")
-        Path(name, "sync-ms").write_text("0")
-        Path(name, "creto.conf").write_text(f"[api]\nlisten = 127.0.0.1:{port}\n[recorder]\nbytes = 0\n"
-                                            "[storage]\nsnapshot_seconds = 1\nkeep_bytes = 0\n")
-
-    def run(self, *words: object) -> str:
-        return creto(*words, "--home", self.home)
+    def __init__(self, home: Path, port: int) -> None:
+        super().__init__(home, port, port + 1, with_clock(home))
 
     def start(self) -> None:
+        note(f"{self.name} starts")
         shutil.copy("clock-s", self.home)
-        self.process = spawn(self.name, "start", "--home", self.home, folder=self.home)
+        super().start()
 
     def ask(self, path: str, body: str | None = None) -> dict:
-        def fetch() -> dict | None:
-            require(self.process.poll() is None, f"{self.name} has exited with {self.process.returncode}")
-            try:
-                self.connection.request("GET" if body is None else "POST", path, body and body.encode(),
-                                        {"Content-Type": "application/octet-stream"})
-                response = self.connection.getresponse()
-                text = response.read()
-                return json.loads(text) if response.status == 200 else None
-            except (OSError, http.client.HTTPException):
-                self.connection.close()
-                return None
+        def fetch() -> bytes | None:
+            require(self.runs(), f"{self.name} has exited with {self.process.returncode}")
+            return self.fetch(path, body and body.encode(), PATIENCE_S)
 
-        return wait_until(f"{self.name} answers {path}", fetch)
+        return json.loads(wait_until(f"{self.name} answers {path}", fetch))
 
     def status(self) -> dict:
         return self.ask("/v1/node/status")
 
 
-class Network:
+class Network(bed.network.Network):
+    """Its nodes keep no history, and sync no disk."""
+
     def __init__(self, name: str, size: int, port: int, *options: object) -> None:
-        self.nodes = [Node(f"{name}{number}", port + 2 * number) for number in range(size)]
-        self.first = self.nodes[0]
-        self.urls = ",".join(node.url for node in self.nodes)
-        members = [word for node in self.nodes for word in ("--validator", f"{node.home}/validator.json")]
-        creto("genesis", "new", f"{name}.json", "--chain", name, "--profile", "lan", "--decider", "admin.key",
-              "--epoch-time", 0, "--set", "absent_epochs=0,unbonding_ms=21d", *members, *options)
+        super().__init__([Node(Path(f"{name}{number}"), port + 2 * number) for number in range(size)],
+                         Path(f"{name}.json"), with_clock())
         for node in self.nodes:
-            shutil.copy(f"{name}.json", f"{node.home}/genesis.json")
-        self.start()
+            node.init()
+            node.configure("recorder", "bytes = 0")
+            node.configure("storage", "snapshot_seconds = 1", "keep_bytes = 0")
+            (node.home / "sync-ms").write_text("0")
+        self.write_genesis("--chain", name, "--decider", "admin.key", "--epoch-time", 0,
+                           "--set", "absent_epochs=0,unbonding_ms=21d", *options)
+        self.up()
 
-    def start(self) -> None:
-        for node in self.nodes:
-            node.start()
-        wait_until("the nodes are ready", lambda: all(node.status()["ready"] for node in self.nodes))
+    @property
+    def first(self) -> Node:
+        return self.nodes[0]
 
-    def stop(self) -> None:
-        for node in self.nodes:
-            node.process.terminate()
-        for node in self.nodes:
-            node.process.wait()
+    def urls(self) -> str:
+        """Also those of stopped nodes."""
+        return ",".join(node.url for node in self.nodes)
 
     def send(self, signer: str, *words: object) -> dict:
         """Returns the outcome, which all nodes have by then."""
-        outcome = json.loads(creto(*words, "--key", f"{signer}.key", "--api", self.first.url, "--json"))
+        outcome = self.client.json(*words, "--key", f"{signer}.key", "--api", self.first.url)
         for node in self.nodes[1:]:
             node.ask(f"/v1/state?limit=1&values=0&at={outcome['commit_index']}")
         return outcome
@@ -161,12 +113,13 @@ class Network:
     def fork(self) -> Iterator[None]:
         """Copies of the nodes run in their place. Afterwards the nodes are stopped, and know nothing of that."""
         self.stop()
+        originals = self.nodes
+        self.nodes = [Node(shutil.copytree(node.home, Path(f"{node.name}.copy")), node.port) for node in originals]
         for node in self.nodes:
-            node.home = shutil.copytree(node.name, f"{node.name}.copy")
             node.run("guard", "adopt")
-        self.start()
+        self.up()
         yield
         self.stop()
         for node in self.nodes:
             shutil.rmtree(node.home)
-            node.home = node.name
+        self.nodes = originals

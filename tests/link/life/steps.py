@@ -3,11 +3,12 @@
 import copy
 import json
 import re
+import signal
 import time
-from pathlib import Path
 
+from bed.commands import require, wait_until
 from judge import KEYS
-from nodes import attempt, creto, kill, note, require, spawn, wait_until
+from nodes import note, spawn
 from world import MODULE, World
 
 MOODS = ["late", "down", "stuck", "hiding", "lying", "foreign"]
@@ -66,9 +67,9 @@ def lose_answer(world: World) -> None:
     named = []
 
     def send() -> bool:
-        done = attempt(*words, "--timeout", "2s")
-        require(done.returncode == 5, f"a payment without an answer exits with {done.returncode}")
-        named.extend(re.findall("[0-9a-f]{64}", done.stderr))
+        done = world.creto.attempt_once(*words, "--timeout", "2s")
+        require(done.code == 5, f"a payment without an answer exits with {done.code}")
+        named.extend(re.findall("[0-9a-f]{64}", done.messages))
         return world.received() != world.paid
 
     wait_until("the payment arrives", send)
@@ -76,7 +77,8 @@ def lose_answer(world: World) -> None:
         world.delete(key)
         world.settle()
     world.counter.mood = "honest"
-    require(json.loads(creto(*words))["id"] in named, "a payment without an answer has not named its transaction")
+    outcome = json.loads(world.creto.run(*words))
+    require(outcome["id"] in named, "a payment without an answer has not named its transaction")
     world.paid += amount
     world.count_money()
 
@@ -102,8 +104,8 @@ def age(world: World) -> None:
 def rotate(world: World) -> None:
     """So many keys change that the others are no quorum."""
     for node in world.random.sample(world.source.nodes, 2):
-        node.run("validator", "rotate")
-        wait_until(f"{node.name} has new keys", lambda: not Path(node.home, "keys/next").exists())
+        world.source.rotate(node)
+        wait_until(f"{node.name} has new keys", lambda: not (node.home / "keys/next").exists())
         change_records(world)
     world.source.next_epoch()
 
@@ -111,8 +113,8 @@ def rotate(world: World) -> None:
 def prune(world: World) -> None:
     """The source forgets the commits in which its keys have changed. Only full segments of a log can go."""
     def has_pruned() -> bool:
-        attempt("bench", "--api", world.source.first.url, "--clients", 1, "--rate", 50, "--seconds", 1,
-                "--ops-per-tx", 16, "--op-bytes", 8000, "--keys", 16)
+        world.creto.attempt_once("bench", "--api", world.source.first.url, "--clients", 1, "--rate", 50, "--seconds", 1,
+                                 "--ops-per-tx", 16, "--op-bytes", 8000, "--keys", 16)
         return all(node.status()["first_commit"] > last for node in world.source.nodes)
 
     world.settle()
@@ -175,9 +177,9 @@ def pin_holder(world: World) -> None:
 def upgrade(world: World) -> None:
     """A life with this step begins with the contract of 0.4.0."""
     words = ["contract", "upgrade", "link.json", MODULE, *world.at_bank("admin")]
-    creto(*words)
+    world.creto.run(*words)
     wait_hours(world, 2 * 24)  # its notice
-    creto(*words)
+    world.creto.run(*words)
     change_records(world)
     world.settle()
     pin_holder(world)
@@ -217,7 +219,7 @@ def misdirect(world: World) -> None:
         write_truly(world)
         time.sleep(2)
         world.moved.mood = "foreign"
-    kill(stray)
+    stray.stop(signal.SIGKILL)
 
 
 def import_from_fork(world: World) -> str:
@@ -240,7 +242,7 @@ def fork(world: World) -> None:
     world.settle()
     world.kill_relayers()
     key = import_from_fork(world)
-    world.source.start()
+    world.source.up()
     if world.random.random() < 0.5:
         forged = world.imported_at(key)
         wait_until("the source is past the fork", lambda: world.source.first.status()["commit_index"] > forged)
@@ -257,13 +259,8 @@ def recover(world: World) -> None:
         import_from_fork(world)
         world.met["abandoned records"] += 1
     world.source.stop()
-    manifest = f"manifest{next(world.numbers)}.json"
-    world.source.first.run("recover", "new", manifest)
-    shown = json.loads(world.source.first.run("recover", "show", manifest, "--json"))
-    for verb in ("sign", "apply"):
-        for node in world.source.nodes:
-            node.run("recover", verb, manifest, "--trusted", f"{shown['epoch']}:{shown['origin']}")
-    world.source.start()
+    world.source.recover(world.source.first)
+    world.source.up()
     world.need_relayer()
     await_freeze(world)
 

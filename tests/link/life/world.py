@@ -6,14 +6,14 @@ import json
 import os
 import re
 import signal
-import subprocess
 from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 from random import Random
 
+from bed.commands import CRETO, Service, require, wait_until
 from judge import KEYS, Judge
-from nodes import CRETO, Network, attempt, conclude, creto, kill, note, require, set_clock, spawn, wait_until
+from nodes import Network, note, set_clock, spawn, with_clock
 from proxy import Proxy
 
 MODULE, OLD_MODULE = os.environ["MODULE"], os.environ["OLD_MODULE"]
@@ -28,15 +28,16 @@ class World:
 
     def __init__(self, random: Random, met: Counter[str], port: int, size: int) -> None:
         self.random, self.met = random, met
+        self.creto = with_clock()
         self.judge = Judge()
         self.numbers = itertools.count(1)
         self.ahead_s = self.paid = 0
         self.prefixes = {"cargo/": "port"}
         self.written: dict[str, list[str]] = {key: [] for key in KEYS}  # also in forks
         self.suspects: dict[str, list[str]] = {key: [] for key in KEYS}  # values that the link may still have
-        self.relayers: dict[str, subprocess.Popen] = {}
+        self.relayers: dict[str, Service] = {}
         set_clock(0)
-        self.ids = {name: json.loads(creto("key", "new", f"{name}.key", "--json"))["account"] for name in PARTIES}
+        self.ids = {name: self.creto.json("key", "new", f"{name}.key")["account"] for name in PARTIES}
         accounts = [word for name in PARTIES for word in ("--account", f"{name}.key={BALANCE}")]
         self.source = Network("source", size, port + 2, *accounts, "--prefix", "cargo/=port.key",
                               "--epoch-rounds", 8, "--set", "idle_delay_us=200000")
@@ -44,8 +45,8 @@ class World:
         self.slow, self.faulty, self.moved = (Proxy(self.source.nodes[-1].port, port) for _ in range(3))
         self.counter = Proxy(port, port)  # at which the buyer pays
         self.urls = [node.url for node in self.source.nodes[:2]] + [self.slow.url, self.faulty.url]
-        creto("context", "new", "--genesis", "source.json", "--out", "network.json", "--offline",
-              *(word for node in self.source.nodes for word in ("--node", f"{node.name}={node.url}")))
+        self.creto.run("context", "new", "--genesis", "source.json", "--out", "network.json", "--offline",
+                       *(word for node in self.source.nodes for word in ("--node", f"{node.name}={node.url}")))
 
     def deploy(self, is_old: bool) -> None:
         epoch = self.source.next_epoch()
@@ -53,23 +54,25 @@ class World:
             init = {"chain": "source", "prefix": "cargo/", "period_ms": 14 * 24 * 3600 * 1000,
                     "watchers": [self.ids["watcher"]]}
             init |= {name: epoch[name] for name in ("genesis_id", "epoch", "origin")}
-            creto("contract", "deploy", OLD_MODULE, json.dumps(init), "--out", "link.json", *self.at_bank("admin"))
+            self.creto.run("contract", "deploy", OLD_MODULE, json.dumps(init), "--out", "link.json",
+                           *self.at_bank("admin"))
         else:
-            creto("link", "new", "link.json", "--genesis", "source.json", "--prefix", "cargo/", "--module", MODULE,
-                  "--from", self.source.urls, "--watcher", "watcher.key", *self.at_bank("admin"))
+            self.creto.run("link", "new", "link.json", "--genesis", "source.json", "--prefix", "cargo/",
+                           "--module", MODULE, "--from", self.source.urls(), "--watcher", "watcher.key",
+                           *self.at_bank("admin"))
         self.link = json.loads(Path("link.json").read_text())["contract"]
         self.judge.writer = None if is_old else "port"
 
     def at_bank(self, signer: str) -> list[str]:
-        return ["--key", f"{signer}.key", "--api", self.bank.urls]
+        return ["--key", f"{signer}.key", "--api", self.bank.urls()]
 
     def pass_hours(self, hours: int) -> None:
         self.source.stop()
         self.bank.stop()
         self.ahead_s += hours * 3600
         set_clock(self.ahead_s)
-        self.bank.start()
-        self.source.start()
+        self.bank.up()
+        self.source.up()
         for network in (self.bank, self.source):
             network.send("admin", "put", "clock", self.ahead_s)
 
@@ -111,10 +114,10 @@ class World:
     def start_relayer(self, name: str) -> None:
         urls = ",".join(self.random.sample(self.urls, len(self.urls)))
         source = "network.json" if self.random.random() < 0.2 and name != "veteran" else urls
-        program = OLD_CRETO if name == "veteran" else CRETO
+        program = OLD_CRETO if name == "veteran" else CRETO.path
         if program and name not in self.relayers:
             self.relayers[name] = spawn(name, "link", "relay", "link.json", "--from", source, *self.at_bank(name),
-                                        program=Path(program))
+                                        path=Path(program))
             self.met[f"starts of the {name}"] += 1
 
     def need_relayer(self) -> None:
@@ -125,7 +128,7 @@ class World:
         """Without names, all."""
         for name in self.relayers.keys() & (names or PARTIES):
             note(f"{name} is killed")
-            kill(self.relayers.pop(name))
+            self.relayers.pop(name).stop(signal.SIGKILL)
             self.met["kills of a relayer"] += 1
 
     @contextlib.contextmanager
@@ -133,13 +136,13 @@ class World:
         """If this relayer runs, it sleeps meanwhile, and then goes on with what it has known."""
         if sleeper := self.relayers.pop(name, None):
             note(f"{name} sleeps")
-            sleeper.send_signal(signal.SIGSTOP)
+            sleeper.process.send_signal(signal.SIGSTOP)
         yield
         if sleeper:
             self.kill_relayers(name)
             self.relayers[name] = sleeper
             note(f"{name} wakes")
-            sleeper.send_signal(signal.SIGCONT)
+            sleeper.process.send_signal(signal.SIGCONT)
             self.met["steps through which a relayer sleeps"] += 1
 
     def trust(self, *options: str) -> None:
@@ -155,7 +158,7 @@ class World:
         return json.loads(record["value"])["commit"]
 
     def import_key(self, key: str) -> None:
-        said = creto("link", "import", "link.json", key, "--from", self.source.urls, *self.at_bank("admin"))
+        said = self.creto.run("link", "import", "link.json", key, "--from", self.source.urls(), *self.at_bank("admin"))
         commit = self.imported_at(key)
         require(commit >= int(re.findall(r"commit (\d+)", said)[0]), f"{key} is at commit {commit} after: {said}")
         require(commit >= self.judge.now(key).commit, f"'link import' has left {key} at the old commit {commit}")
@@ -169,8 +172,8 @@ class World:
         return json.loads(answer["output"]) if answer["result"] == "ok" else {}
 
     def status(self) -> dict:
-        for name, process in self.relayers.items():
-            require(process.poll() is None, f"the {name} has exited with {process.returncode}")
+        for name, relayer in self.relayers.items():
+            require(relayer.runs(), f"the {name} has exited with {relayer.process.returncode}")
         return self.query("status")
 
     def check(self, key: str, value: str | None, **more: int) -> dict:
@@ -206,18 +209,18 @@ class World:
             del self.suspects[key][:-2]
 
     def require_closed(self, state: str) -> None:
-        shown = json.loads(creto("link", "show", "link.json", "--json", "--api", self.bank.urls))["state"]
+        shown = self.creto.json("link", "show", "link.json", "--api", self.bank.urls())["state"]
         require(shown == state, f"the link is {shown}, and not {state}")
         for key in KEYS:
             for value in [None, *self.suspects[key]]:
                 require(not self.check(key, value), f"{key}={value} passes, but the link is {state}")
 
     def get(self, key: str) -> None:
-        done = attempt("link", "get", "link.json", key, "--json", "--api", self.bank.urls)
-        if done.returncode == 0:
-            at = json.loads(done.stdout)
+        done = self.creto.attempt_once("link", "get", "link.json", key, "--json", "--api", self.bank.urls())
+        if done.code == 0:
+            at = json.loads(done.output)
             self.judge.passes(key, at["value"], at)
-        elif said := re.search(r"no such record in commit (\d+)", done.stderr):
+        elif said := re.search(r"no such record in commit (\d+)", done.messages):
             version = [each for each in self.judge.versions[key] if each.commit <= int(said[1])][-1]
             require(version.value is None, f"'link get' denies {version}")
 
@@ -235,18 +238,18 @@ class World:
     def pay(self, conditions: dict[str, str | None], has_age: bool = False) -> bool:
         amount = next(self.numbers)
         age = ["--linked-age", f"{AGE_MS}ms"] if has_age else []
-        done = conclude(*self.transfer(amount, conditions), *age, "--api", self.bank.urls)
-        require(done.returncode in (0, 7), f"a payment exits with {done.returncode}: {done.stderr}")
-        if done.returncode == 0:
-            outcome = json.loads(done.stdout)
+        done = self.creto.attempt(*self.transfer(amount, conditions), *age, "--api", self.bank.urls())
+        require(done.code in (0, 7), f"a payment exits with {done.code}: {done.messages}")
+        if done.code == 0:
+            outcome = json.loads(done.output)
             require(len(outcome["trace"]) == len(conditions), "a payment has not checked each condition")
             for (key, value), call in zip(conditions.items(), outcome["trace"]):
                 since_ms = outcome["timestamp_ms"] - AGE_MS if has_age else 0
                 self.judge.passes(key, value, json.loads(call["output"]), since_ms)
             self.paid += amount
-        self.met["payments" if done.returncode == 0 else "refused payments"] += 1
+        self.met["payments" if done.code == 0 else "refused payments"] += 1
         self.count_money()
-        return done.returncode == 0
+        return done.code == 0
 
     def count_money(self) -> None:
         require(self.received() == self.paid, f"the shop has other money than the {self.paid} that commands have paid")

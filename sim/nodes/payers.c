@@ -150,7 +150,8 @@ static uint32_t count_contracts(void)
 /* One call in eight traps with all fuel, so that later ones wait for a budget. */
 static void send_script(struct cr_op *ops, size_t count)
 {
-    struct script_cast cast = {CR_NAIVE_ACCOUNTS, count_contracts(), {{{0}}}, {{{0}}}};
+    struct script_cast cast = {.accounts_count = CR_NAIVE_ACCOUNTS,
+                               .contracts_count = count_contracts()};
     struct script script = {0};
     struct cr_op *op = &ops[count - 1];
     for (uint32_t i = 0; i < cast.accounts_count; i++)

@@ -10,6 +10,7 @@
 
 #include "ledger/contracts/runner.h"
 #include "wasm/testing.h"
+#include "wire/features.h"
 
 /* From 1 on in the order of the imports of cr_contract_environment(CR_PROTOCOL_3). */
 enum puppet_command {
@@ -35,14 +36,14 @@ enum puppet_command {
     DO_TRAP,
     DO_SPIN,
     DO_RECURSE,
-    DO_GROW, /* by so many pages */
-    PUPPET_COMMANDS,
+    DO_GROW,         /* by so many pages */
+    PUPPET_COMMANDS, /* from here on: the host functions of later protocols, in their order */
 };
 
 enum {
     PUPPET_RESULT = 16 * 1024 - 8,
     PUPPET_SCRATCH = 16 * 1024, /* zeros, up to the end of the page */
-    PUPPET_PLAY = DO_VERIFY,    /* the index of the function that plays the script */
+    PUPPET_PLAY = DO_VERIFY,    /* the function that plays the script, with protocol 3 */
     PUPPET_MODULE_BYTES_MAX = 2048,
 };
 
@@ -56,7 +57,7 @@ static inline void puppet_put_argument(struct wasm_buffer *body, uint32_t number
 
 static inline void puppet_put_host_call(struct wasm_buffer *body, uint32_t import)
 {
-    const char *signature = cr_contract_environment(CR_PROTOCOL_3).imports[import].signature;
+    const char *signature = cr_contract_environment(CR_PROTOCOL_NEWEST).imports[import].signature;
     const char result = strchr(signature, ':')[1];
     if (result != 0) wasm_put_op(body, OP_I32_CONST, PUPPET_RESULT);
     for (uint32_t i = 0; signature[i] != ':'; i++)
@@ -66,14 +67,25 @@ static inline void puppet_put_host_call(struct wasm_buffer *body, uint32_t impor
     if (result != 0) wasm_put(body, WASM(OP_I64_STORE, 0, 0));
 }
 
-static inline void puppet_put_command(struct wasm_buffer *body, enum puppet_command command)
+/* The number of host functions that `protocol` has beyond those of protocol 3. */
+static inline uint32_t puppet_later_imports(uint32_t protocol)
 {
+    if (!cr_protocol_has(protocol, CR_FEATURE_CONTRACTS)) return 0;
+    return cr_contract_environment(protocol).imports_count - DO_VERIFY;
+}
+
+/* `play` is the index of the function that plays the script. */
+static inline void puppet_put_command(struct wasm_buffer *body, uint32_t command, uint32_t play)
+{
+    CR_ASSERT(command < 64); /* a constant of one byte */
     wasm_put(body, WASM(OP_LOCAL_GET, 0, OP_I32_LOAD, 0, 0, OP_I32_CONST, (uint8_t)command,
                         OP_I32_EQ, OP_IF, WASM_VOID));
     if (command <= DO_VERIFY) puppet_put_host_call(body, command - 1);
+    if (command >= PUPPET_COMMANDS)
+        puppet_put_host_call(body, DO_VERIFY + command - PUPPET_COMMANDS);
     if (command == DO_TRAP) wasm_put(body, WASM(OP_UNREACHABLE));
     if (command == DO_SPIN) wasm_put(body, WASM(OP_LOOP, WASM_VOID, OP_BR, 0, OP_END));
-    if (command == DO_RECURSE) wasm_put_op(body, OP_CALL, PUPPET_PLAY + 1);
+    if (command == DO_RECURSE) wasm_put_op(body, OP_CALL, play + 1);
     if (command == DO_GROW) {
         puppet_put_argument(body, 0, 'i');
         wasm_put(body, WASM(OP_MEMORY_GROW, 0, OP_DROP));
@@ -86,16 +98,17 @@ struct puppet_module {
     uint8_t bytes[PUPPET_MODULE_BYTES_MAX];
 };
 
-/* Each variant has another hash. */
-static inline struct puppet_module puppet_module(int32_t variant)
+/* It imports all host functions of `protocol`. Each variant has another hash. */
+static inline struct puppet_module puppet_module_of(uint32_t protocol, int32_t variant)
 {
     static struct wasm_builder b;
     static struct wasm_buffer body;
     struct puppet_module module;
-    const struct cr_wasm_import *imports = cr_contract_environment(CR_PROTOCOL_3).imports;
+    const struct cr_wasm_import *imports = cr_contract_environment(CR_PROTOCOL_NEWEST).imports;
+    const uint32_t later = puppet_later_imports(protocol), play = PUPPET_PLAY + later;
     CR_ASSERT(cr_contract_environment(CR_PROTOCOL_3).imports_count == DO_VERIFY);
     wasm_begin(&b);
-    for (uint32_t i = 0; i < DO_VERIFY; i++)
+    for (uint32_t i = 0; i < DO_VERIFY + later; i++)
         wasm_import(&b, imports[i].module, imports[i].name, imports[i].signature);
     wasm_memory(&b, 1, WASM_NO_MAXIMUM);
     wasm_global(&b, variant);
@@ -104,14 +117,14 @@ static inline struct puppet_module puppet_module(int32_t variant)
     wasm_put_op(&body, OP_I32_CONST, 0);
     wasm_put_op(&body, OP_I32_CONST, CR_CALL_BYTES_MAX);
     wasm_put(&body, WASM(OP_CALL, DO_INPUT - 1, OP_DROP, OP_LOOP, WASM_VOID));
-    for (enum puppet_command command = DO_INPUT; command < PUPPET_COMMANDS; command++)
-        puppet_put_command(&body, command);
+    for (uint32_t command = DO_INPUT; command < PUPPET_COMMANDS + later; command++)
+        puppet_put_command(&body, command, play);
     wasm_put(&body, WASM(OP_LOCAL_GET, 0, OP_I32_LOAD, 0, 4, OP_LOCAL_TEE, 0, OP_BR_IF, 0, OP_END));
     wasm_function(&b, ":", 1, wasm_view(&body));
-    wasm_function(&b, ":", 0, WASM(OP_CALL, PUPPET_PLAY + 1));
-    wasm_export(&b, "run", PUPPET_PLAY);
-    wasm_export(&b, "init", PUPPET_PLAY);
-    wasm_export(&b, "migrate", PUPPET_PLAY);
+    wasm_function(&b, ":", 0, WASM(OP_CALL, (uint8_t)(play + 1)));
+    wasm_export(&b, "run", play);
+    wasm_export(&b, "init", play);
+    wasm_export(&b, "migrate", play);
     wasm_export(&b, "takes", wasm_function(&b, "i:", 0, WASM(OP_NOP)));
 
     const struct wasm_bytes code = wasm_finish(&b);
@@ -119,6 +132,12 @@ static inline struct puppet_module puppet_module(int32_t variant)
     memcpy(module.bytes, code.bytes, code.count);
     module.count = (uint32_t)code.count;
     return module;
+}
+
+/* Every protocol with contracts accepts this one. */
+static inline struct puppet_module puppet_module(int32_t variant)
+{
+    return puppet_module_of(CR_PROTOCOL_3, variant);
 }
 
 /* ---- scripts ---- */

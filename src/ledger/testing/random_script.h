@@ -14,6 +14,7 @@ enum { SCRIPT_KEYS = 4, SCRIPT_IDS_MAX = 8 };
 
 /* Whom a script may name. It needs one account at least. */
 struct script_cast {
+    uint32_t protocol; /* whose host functions it calls; 0 counts as 3 */
     uint32_t accounts_count, contracts_count;
     struct cr_hash accounts[SCRIPT_IDS_MAX], contracts[SCRIPT_IDS_MAX];
 };
@@ -53,11 +54,16 @@ static inline void script_draw_put(struct script *script, struct cr_prng *prng)
         DO(script, DO_PUT, key_at, strlen(key), value_at, choice == 5 ? 0 : strlen(text));
 }
 
-static inline void script_draw_other(struct script *script, struct cr_prng *prng, uint64_t id_at)
+/* A host function of a later protocol gets the id as each argument. An event shows its result. */
+static inline void script_draw_other(struct script *script, struct cr_prng *prng, uint32_t protocol,
+                                     uint64_t id_at)
 {
+    enum { CHOICES = 8 };
     const uint64_t key_at = script_data(script, "a/x", 3), name_at = key_at + 2;
     const uint32_t bytes = script_below(prng, 4) == 0 ? CR_CALL_BYTES_MAX : 8;
-    switch (script_below(prng, 8)) {
+    const uint32_t choice = script_below(prng, CHOICES + puppet_later_imports(protocol));
+    if (choice >= CHOICES) DO(script, PUPPET_COMMANDS + choice - CHOICES, id_at, id_at, id_at);
+    switch (choice) {
     case 0: DO(script, DO_GET, key_at, 3, PUPPET_SCRATCH, bytes); break;
     case 1: DO(script, DO_READ, key_at, 3, PUPPET_SCRATCH, bytes); break;
     case 2: DO(script, DO_BALANCE, id_at); break;
@@ -102,7 +108,7 @@ static inline void script_draw(struct script *script, struct cr_prng *prng,
         } else if (choice == 3) {
             DO(script, DO_TRANSFER, ID(script, id), amount);
         } else if (choice == 4) {
-            script_draw_other(script, prng, ID(script, id));
+            script_draw_other(script, prng, cast->protocol, ID(script, id));
         } else {
             script_draw_put(script, prng);
         }

@@ -91,6 +91,7 @@ static const struct {
     {"collude 7", COLLUSION},
     {"collude 8", COLLUSION},
     {"gap_without_an_entry", COLLUSION},
+    {"request_put_off", "needs uplinks: scenario narrow"},
     {"record_in_slices", "needs a large commit: sim/floods_test.c"},
     {"signer", SIGNERS},
     {"draft_resumed", SIGNERS},

@@ -300,10 +300,9 @@ static struct cr_sim *simulate(uint32_t nodes, const struct cr_testing_network *
                                               .on_commit = note_commit};
     struct cr_sim *sim = cr_testing_begin(nodes, 1, network, &hooks);
     seen.vertices = seen.waited_us = 0;
-    sim->genesis->protocol = sim->plan.protocol = CR_PROTOCOL_2;
     cr_testing_start_all(sim);
     cr_cluster_run_until(sim, 1000 * ms);
-    CR_ASSERT(sim->nodes[0].view->committee.protocol == CR_PROTOCOL_2 && seen.vertices > 0);
+    CR_ASSERT(seen.vertices > 0);
     return sim;
 }
 

@@ -6,6 +6,7 @@
 
 #include "crypto/hash.h"
 #include "wire/commit_record.h"
+#include "wire/features.h"
 #include "wire/payload.h"
 
 static struct cr_frame *frame_of(uint32_t bytes_count)
@@ -134,7 +135,7 @@ static bool payload_is_well_formed(const struct cr_vertex *vertex)
     const struct cr_header *header = &vertex->header;
     const struct cr_hash root = cr_hash_of(vertex->payload, header->payload_bytes);
     if (!cr_hash_equal(&root, &header->payload_root)) return false;
-    return cr_payload_check_in(CR_PROTOCOL_4, vertex->payload, header->payload_bytes,
+    return cr_payload_check_in(CR_PROTOCOL_NEWEST, vertex->payload, header->payload_bytes,
                                header->payload_count) == CR_OK;
 }
 

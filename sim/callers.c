@@ -17,11 +17,11 @@ enum {
     TICK_US = 100 * 1000, /* calls are sent at its multiples, so that they meet in one commit */
 };
 
-void cr_callers_init(struct cr_sim *sim)
+/* A chain that gets contracts by a change of its protocol has the default budgets. */
+static void set_budgets(struct cr_sim *sim)
 {
     static const uint64_t rates[] = {200000, 5000000, 50000000};
     struct cr_genesis *genesis = sim->genesis;
-    struct cr_arena arena;
     if (!cr_protocol_has(genesis->protocol, CR_FEATURE_CONTRACTS)) return;
     genesis->settings[genesis->settings_count++] = (struct cr_genesis_setting){
         cr_setting_named("fuel_per_second")->id, rates[sim->seed % CR_COUNT_OF(rates)]};
@@ -30,6 +30,13 @@ void cr_callers_init(struct cr_sim *sim)
         genesis->settings[genesis->settings_count++] =
             (struct cr_genesis_setting){reads->id, READS_PER_SECOND};
     }
+}
+
+void cr_callers_init(struct cr_sim *sim)
+{
+    struct cr_arena arena;
+    if (sim->plan.calls == 0) return;
+    set_budgets(sim);
     cr_arena_init_measure(&arena);
     (void)cr_runner_init(&arena);
     cr_arena_init(&arena, cr_run_take_aligned(arena.bytes_used), arena.bytes_used);
@@ -45,7 +52,7 @@ struct cr_runner *cr_callers_runner(const struct cr_sim *sim, uint32_t node, str
 void cr_callers_schedule(struct cr_sim *sim)
 {
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_CALLERS, 0);
-    for (uint32_t i = 0; sim->callers.runner && i < CR_SIM_CALLS_MAX; i++) {
+    for (uint32_t i = 0; i < sim->plan.calls; i++) {
         const uint64_t at_us = cr_prng_below(&prng, sim->plan.faults_until_us);
         const uint32_t node = script_below(&prng, sim->nodes_count);
         cr_heap_push(&sim->heap, (struct cr_happening){.at_us = at_us / TICK_US * TICK_US,
@@ -74,9 +81,11 @@ static struct cr_op draw_call(const struct script_cast *cast, struct cr_prng *pr
 void cr_callers_send(struct cr_sim *sim, uint32_t node)
 {
     struct cr_sim_callers *callers = &sim->callers;
+    const uint32_t protocol = sim->economy.protocol;
+    if (!cr_protocol_has(protocol, CR_FEATURE_CONTRACTS)) return; /* not yet */
     struct cr_prng prng = cr_prng_stream(sim->seed, CR_PURPOSE_CALLERS, ++callers->sent);
     struct cr_client_tx tx = {.submit_us = sim->now_us};
-    struct script_cast cast = {.accounts_count = SCRIPT_IDS_MAX};
+    struct script_cast cast = {.protocol = protocol, .accounts_count = SCRIPT_IDS_MAX};
     struct script scripts[2] = {{0}};
     struct puppet_module module;
     struct cr_op ops[2];
@@ -86,7 +95,7 @@ void cr_callers_send(struct cr_sim *sim, uint32_t node)
         ops[i] = draw_call(&cast, &prng, &scripts[i]);
     size_t count = 1 + script_below(&prng, 2);
     if (cast.contracts_count < CONTRACTS_WANTED && callers->sent < DEPLOYS_MAX) {
-        module = puppet_module((int32_t)script_below(&prng, 2));
+        module = puppet_module_of(protocol, (int32_t)script_below(&prng, 2));
         ops[0] =
             (struct cr_op){.type = CR_OP_CODE, .value = module.bytes, .value_bytes = module.count};
         ops[1].type = CR_OP_DEPLOY;

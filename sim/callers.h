@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* callers.h: the clients of scenario `contracts`. They deploy puppets and call them with random
+/* callers.h: the clients of a plan with `calls`. They deploy puppets and call them with random
  * scripts, until the faults end. The traces of the first execution of each commit must rebuild the
  * records and balances of all contracts in its state; all other nodes must have that state root. */
 #ifndef CR_SIM_CALLERS_H
@@ -8,10 +8,8 @@
 #include "clients.h"
 #include "executor.h"
 
-enum { CR_SIM_CALLS_MAX = 300 }; /* transactions of these clients in a run */
-
 struct cr_sim_callers {
-    struct cr_runner *runner; /* of the nodes with even numbers; NULL: another scenario */
+    struct cr_runner *runner; /* of the nodes with even numbers; NULL: the plan has no calls */
     struct rebuilt *rebuilt;
     bool has_news; /* since the last comparison */
     uint32_t sent;

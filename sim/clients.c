@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "wire/features.h"
 #include "wire/payload.h"
 
 enum {
@@ -196,7 +197,8 @@ bool cr_sim_clients_is_promised(const struct cr_sim *sim, const struct cr_client
     const struct cr_sim_node *node = &sim->nodes[tx->node];
     if (tx->of_liar || !tx->of_process) return !tx->of_liar;
     /* A node without votes stops forwarding a report when that of another node is recorded. */
-    if (node->view->committee.protocol >= CR_PROTOCOL_2 && !cr_sim_node_is_member(node))
+    if (cr_protocol_has(node->view->committee.protocol, CR_FEATURE_FORWARDING) &&
+        !cr_sim_node_is_member(node))
         return false;
     return node->incarnation == tx->incarnation && !has_expired(sim, tx);
 }

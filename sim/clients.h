@@ -28,7 +28,7 @@ struct cr_client_tx {
     bool is_leaked;          /* a liar has used it before its client was to send it */
     bool of_process;         /* made by a node: lost if its process ends */
     uint32_t counter_client; /* from 1: which client of the counter has made it (counter.h) */
-    uint64_t expires;        /* of such a one: its mempool drops it after this commit; 0: never */
+    uint64_t expires;        /* a mempool drops it after this commit; 0: never */
     uint64_t submit_us;      /* when it is sent first */
     bool taken;              /* accepted by this process of `node` */
     uint32_t node;

@@ -296,7 +296,8 @@ static void run_until_upgraded(struct cr_sim *sim)
     while (!cr_programs_have_upgraded(sim)) {
         if (sim->now_us >= until_us) {
             cr_cluster_report_stuck(sim);
-            cr_run_fail("STUCK: all nodes signal protocol 2, and it does not begin");
+            cr_run_fail("STUCK: all nodes signal protocol %" PRIu32 ", and it does not begin",
+                        cr_plan_last_protocol(&sim->plan));
         }
         cr_cluster_run_until(sim, sim->now_us + 50000);
     }

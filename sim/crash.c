@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "wire/features.h"
+
 enum {
     ENTRIES_MAX = 2,
     TRAP_NUMBER = 1000, /* of the plan entry that is added */
@@ -27,7 +29,7 @@ struct script {
     uint32_t epoch_rounds;                     /* 0: one epoch */
     uint32_t nodes;                            /* 0: four */
     uint32_t changes;                          /* of the validators */
-    uint32_t earlier;                          /* a protocol from which it changes to 2; 0: none */
+    uint32_t earlier; /* it changes from this protocol; 0: has the newest */
 };
 
 #define US(ms)          (UINT64_C(1000) * (ms))
@@ -96,6 +98,16 @@ static const struct script scripts[] = {
      .ms = 1200,
      .epoch_rounds = 8,
      .earlier = CR_PROTOCOL_DRAFT},
+    {.name = "contracts",
+     .text = "protocol 2 ends, and protocol 3 begins",
+     .ms = 1200,
+     .epoch_rounds = 8,
+     .earlier = CR_PROTOCOL_2},
+    {.name = "newest",
+     .text = "the chain changes to the newest protocol",
+     .ms = 1200,
+     .epoch_rounds = 8,
+     .earlier = CR_PROTOCOL_NEWEST - 1},
 };
 
 void cr_crash_points_print(void)
@@ -119,7 +131,7 @@ static void make_plan(struct cr_plan *plan, const struct script *script)
                              .nodes_count = script->nodes ? script->nodes : CR_SIM_NODES_MIN,
                              .faults_until_us = US(script->ms),
                              .fast = 1,
-                             .protocol = script->earlier ? script->earlier : CR_PROTOCOL_2,
+                             .protocol = script->earlier ? script->earlier : CR_PROTOCOL_NEWEST,
                              .signal_ms = script->earlier != 0,
                              .setup = {.network_kind = 1,
                                        .equal_stakes = 1,

@@ -16,7 +16,7 @@ enum {
     EXPIRIES_MAX = 4096,
     VALUES_BYTES_MAX = 1 << 20,
     PAYLOADS_MAX = 4096, /* vertices of one commit */
-    EPOCH_ENTRIES = 4,   /* that each epoch of protocol 2 leaves, and their bytes for each seat */
+    EPOCH_ENTRIES = 4,   /* that an epoch leaves after protocol 1, and their bytes for each seat */
     EPOCH_BYTES = 128,
 };
 
@@ -54,11 +54,11 @@ static void on_result(void *context, const struct cr_ledger_tx_result *result)
     cr_sim_clients_on_result(executor->sim, executor->node, result);
 }
 
-/* The most epochs of protocol 2 while the faults last; the other limits have room for the rest. */
+/* The most epochs with entries while the faults last; the other limits have room for the rest. */
 static uint32_t count_epochs(const struct cr_plan *plan)
 {
     const struct cr_sim_setup *setup = &plan->setup;
-    if (cr_plan_keeps_protocol_1(plan) || setup->epoch_rounds == 0) return 0;
+    if (cr_plan_last_protocol(plan) == CR_PROTOCOL_1 || setup->epoch_rounds == 0) return 0;
     return (uint32_t)(plan->faults_until_us / setup->round_delay_us /
                       cr_max(setup->epoch_rounds, CR_EPOCH_ROUNDS_MIN));
 }
@@ -66,17 +66,15 @@ static uint32_t count_epochs(const struct cr_plan *plan)
 static struct cr_ledger *build(struct cr_sim_executor *executor, struct cr_arena *arena)
 {
     const struct cr_plan *plan = &executor->sim->plan;
-    const bool has_contracts = executor->sim->callers.runner != NULL;
     const uint32_t txs = /* each is remembered */
-        plan->setup.txs_count + (has_contracts ? CR_SIM_CALLS_MAX : 0) +
-        (plan->counters > 0 ? CR_SIM_COUNTER_TXS_MAX : 0);
+        plan->setup.txs_count + plan->calls + (plan->counters > 0 ? CR_SIM_COUNTER_TXS_MAX : 0);
     const uint32_t epochs = count_epochs(plan);
     const uint32_t epoch_bytes = EPOCH_BYTES * (1 + executor->sim->nodes_count);
     const struct cr_state_memory_limits limits = {
         .entries_max = ENTRIES_MAX + txs + EPOCH_ENTRIES * epochs,
         .expiries_max = EXPIRIES_MAX + txs,
         .bytes_max =
-            VALUES_BYTES_MAX * (has_contracts ? 2u : 1u) + 64 * txs + epoch_bytes * epochs};
+            VALUES_BYTES_MAX * (plan->calls > 0 ? 2u : 1u) + 64 * txs + epoch_bytes * epochs};
     executor->keeper = cr_state_memory_init(arena, &limits);
     executor->host = (struct cr_ledger_host){.context = executor,
                                              .verify = verify,

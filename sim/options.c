@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "crash.h"
+#include "wire/features.h"
 
 static void print_help(void)
 {
@@ -21,9 +22,10 @@ static void print_help(void)
            "  --twice            run each one twice: another trace fails (each 100th is anyway)\n"
            "  --nodes N          nodes in the cluster, %d to %d (4)\n"
            "  --seconds S        virtual seconds of faults (10)\n"
-           "  --protocol N       chains that would begin with protocol 2 or 3 have N, from 3 on\n"
+           "  --protocol N       every chain has protocol N; in scenario programs it changes to N\n"
+           "                     (by the seed: mostly %d, else an older one or a change)\n"
            "  --scenario NAME    which faults:\n",
-           CR_SIM_NODES_MIN, CR_SIM_NODES_MAX);
+           CR_SIM_NODES_MIN, CR_SIM_NODES_MAX, CR_PROTOCOL_NEWEST);
     cr_scenarios_print();
     printf(
         "  --plan-random      the plan comes from the seed (the default)\n"
@@ -182,9 +184,7 @@ static void read_option(struct cr_sim_arguments *out, int key, int argc, char **
         return;
     case KEY_SECONDS: out->seconds = (uint32_t)number_of("seconds", 1, CR_SIM_SECONDS_MAX); return;
     case KEY_SCENARIO: out->scenario = scenario_of(optarg); return;
-    case KEY_PROTOCOL:
-        out->protocol = (uint32_t)number_of("protocol", CR_PROTOCOL_3, CR_PROTOCOL_4);
-        return;
+    case KEY_PROTOCOL: out->protocol = (uint32_t)number_of("protocol", 1, UINT32_MAX); return;
     case KEY_PLAN_RANDOM: return; /* what happens anyway */
     case KEY_REPLAY: out->replay = optarg; return;
     case KEY_WRITE_PLAN: out->write_plan = optarg; return;
@@ -232,6 +232,11 @@ void cr_sim_arguments_read(struct cr_sim_arguments *out, int argc, char **argv)
         fprintf(
             stderr,
             "creto-sim: seed, count, nodes, protocol, seconds and scenario stand in the plan\n");
+        exit(CR_SIM_EXIT_USAGE);
+    }
+    if (!cr_scenario_allows_protocol(out->scenario, out->protocol)) {
+        fprintf(stderr, "creto-sim: scenario %s cannot run with --protocol %" PRIu32 "\n",
+                out->scenario->name, out->protocol);
         exit(CR_SIM_EXIT_USAGE);
     }
     if (optind < argc) {

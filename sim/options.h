@@ -12,7 +12,7 @@ struct cr_sim_arguments {
     uint64_t count;
     uint32_t nodes_count;
     uint32_t seconds;  /* of faults */
-    uint32_t protocol; /* in place of 2 or 3 in a genesis; 0: as drawn */
+    uint32_t protocol; /* in which every chain ends; 0: the seed decides */
     const struct cr_scenario *scenario;
     const char *skip;       /* numbers of plan entries to leave out; may be NULL */
     const char *replay;     /* a plan to execute instead of a seed's; may be NULL */

@@ -10,7 +10,7 @@
 #include "faults/adversary.h"
 #include "faults/minority.h"
 #include "faults/strategies.h"
-#include "wire/commit.h"
+#include "wire/features.h"
 
 struct fault_row {
     const char *name;
@@ -153,7 +153,7 @@ static const struct cr_scenario scenarios[] = {
      true, false, true, CR_EXPECT_HELD},
     {"counter", "64 clients increase one record with conditional writes", COUNTER, true, false,
      false, CR_EXPECT_HELD},
-    {"contracts", "protocol 3: clients deploy and call, while nodes die and disks fail", CONTRACTS,
+    {"contracts", "clients deploy and call contracts, while nodes die and disks fail", CONTRACTS,
      true, false, false, CR_EXPECT_HELD},
     {"gain", "liars try to get more than their share of leader slots and rewards", GAIN, false,
      false, false, CR_EXPECT_HELD},
@@ -260,45 +260,84 @@ static void draw_epochs(struct cr_plan *plan)
     const uint64_t kind = cr_prng_below(&prng, needed ? 3 : 6);
     const uint32_t rounds = 3 + (uint32_t)cr_prng_below(&prng, 60);
     const uint32_t ms = 200 + (uint32_t)cr_prng_below(&prng, 4000);
-    /* Protocol 2 ends an epoch by time after ten seconds at the earliest. */
-    if (kind <= 1 || (needed && plan->protocol >= CR_PROTOCOL_2)) plan->setup.epoch_rounds = rounds;
+    /* With agreed limits, an epoch ends by time after ten seconds at the earliest. */
+    if (kind <= 1 || (needed && cr_protocol_has(plan->protocol, CR_FEATURE_AGREED_LIMITS)))
+        plan->setup.epoch_rounds = rounds;
     if (kind >= 1 && kind <= 2) plan->setup.epoch_ms = ms;
 }
 
-/* Five of eight chains begin with protocol 2. One has protocol 1 to its end, one changes over from
- * it, and one from the draft. */
-static void draw_protocol(struct cr_plan *plan)
+/* A chain begins with a protocol, and either keeps it or changes to the next one. */
+struct course {
+    uint32_t first, last;
+};
+
+enum { COURSES_MAX = 32 };
+
+static bool can_run(const struct cr_scenario *scenario, struct course course)
 {
-    enum start { NEWEST, OLDEST, FROM_1, FROM_DRAFT, STARTS };
-    struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 5);
-    const struct cr_scenario *scenario = plan->scenario;
-    const bool is_newest = cr_prng_below(&prng, 2) == 1;
-    enum start start = (enum start)cr_prng_below(&prng, STARTS);
-    uint32_t signal_ms = 1 + (uint32_t)cr_prng_below(&prng, plan->faults_until_us / 2000 + 1);
-    if (scenario->faults == CONTRACTS) {
-        plan->protocol = CR_PROTOCOL_3;
-        return;
-    }
-    if (scenario->faults & BIT(OLD_PROGRAM)) {
-        start = start == FROM_DRAFT ? FROM_DRAFT : FROM_1;
-        signal_ms = 1;
-    } else if (scenario->faults == ECONOMY) { /* protocol 1 has none of its operations */
-        start = start == FROM_DRAFT ? FROM_DRAFT : NEWEST;
-    } else if (is_newest || scenario->faults == ABSENCES || scenario->faults == COUNTER ||
-               scenario->faults == GAIN) {
-        start = NEWEST;
-    } else if (scenario->expect != CR_EXPECT_HELD && start != NEWEST) { /* no epoch may ever end */
-        start = OLDEST;
-    }
-    plan->protocol = start == NEWEST       ? CR_PROTOCOL_2
-                     : start == FROM_DRAFT ? CR_PROTOCOL_DRAFT
-                                           : CR_PROTOCOL_1;
-    if (start >= FROM_1) plan->signal_ms = signal_ms;
+    const bool changes = course.first != course.last;
+    const bool is_revised = cr_protocol_has(course.first, CR_FEATURE_REVISED_RULES);
+    if (scenario->faults & BIT(OLD_PROGRAM)) return changes;
+    if (scenario->faults == CONTRACTS) return cr_protocol_has(course.last, CR_FEATURE_CONTRACTS);
+    /* These scenarios use operations or promises that protocol 1 and the draft lack. */
+    if (scenario->faults == ECONOMY)
+        return is_revised || (cr_protocol_is_draft(course.first) && changes);
+    if (scenario->faults == ABSENCES || scenario->faults == COUNTER) return is_revised;
+    if (cr_scenario_is_gain(scenario) || cr_scenario_is_pauses(scenario))
+        return is_revised && !changes;
+    /* A change needs the end of an epoch, which may never come in these scenarios. */
+    if (scenario->expect != CR_EXPECT_HELD || cr_scenario_is_late(scenario) ||
+        cr_scenario_is_minority(scenario))
+        return !changes;
+    return true;
 }
 
-bool cr_plan_keeps_protocol_1(const struct cr_plan *plan)
+/* Lists the courses of a scenario from the oldest to the newest, and returns their number. Unless
+ * `last` is 0, they end with that protocol, and change to it only if the scenario needs that. */
+static uint32_t list_courses(const struct cr_scenario *scenario, uint32_t last,
+                             struct course courses[COURSES_MAX])
 {
-    return plan->protocol <= CR_PROTOCOL_1 && plan->signal_ms == 0;
+    const bool may_change = last == 0 || !can_run(scenario, (struct course){last, last});
+    uint32_t count = 0;
+    for (uint32_t first = CR_PROTOCOL_1; cr_protocol_is_known(first, CR_PROTOCOL_NEWEST);
+         first = first == CR_PROTOCOL_1 ? CR_PROTOCOL_DRAFT : cr_protocol_after(first)) {
+        for (uint32_t changes = 0; changes <= may_change; changes++) {
+            const struct course course = {first, changes ? cr_protocol_after(first) : first};
+            if (!cr_protocol_is_known(course.last, CR_PROTOCOL_NEWEST)) continue;
+            CR_ASSERT(count < COURSES_MAX);
+            if (can_run(scenario, course) && (last == 0 || course.last == last))
+                courses[count++] = course;
+        }
+    }
+    return count;
+}
+
+bool cr_scenario_allows_protocol(const struct cr_scenario *scenario, uint32_t protocol)
+{
+    struct course courses[COURSES_MAX];
+    return list_courses(scenario, protocol, courses) > 0;
+}
+
+/* Three of four seeds take the newest course. All older ones share the other seeds equally. */
+static void draw_protocol(struct cr_plan *plan, uint32_t last)
+{
+    struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 5);
+    struct course courses[COURSES_MAX];
+    const uint32_t count = list_courses(plan->scenario, last, courses);
+    CR_ASSERT(count > 0);
+    const bool is_older = cr_prng_below(&prng, 4) == 0;
+    const uint64_t older = cr_prng_below(&prng, cr_max(count - 1, 1));
+    const uint32_t signal_ms = 1 + (uint32_t)cr_prng_below(&prng, plan->faults_until_us / 2000 + 1);
+    const struct course course = courses[is_older ? older : count - 1];
+    plan->protocol = course.first;
+    if (course.first != course.last)
+        plan->signal_ms = plan->scenario->faults & BIT(OLD_PROGRAM) ? 1 : signal_ms;
+}
+
+uint32_t cr_plan_last_protocol(const struct cr_plan *plan)
+{
+    const uint32_t first = cr_max32(plan->protocol, CR_PROTOCOL_1);
+    return plan->signal_ms > 0 ? cr_protocol_after(first) : first;
 }
 
 bool cr_scenario_is_economy(const struct cr_scenario *scenario)
@@ -401,8 +440,8 @@ static struct cr_plan_entry draw(const struct cr_plan *plan, enum cr_fault fault
         entry.to_us -= entry.from_us;
         entry.from_us = 0;
         /* What version 0.1.0 signs at the boundary counts like a lie: together they are F. And it
-         * cannot run the draft. */
-        if (plan->setup.liars != 0 || plan->protocol == CR_PROTOCOL_DRAFT) entry.value = 1;
+         * runs only protocol 1. */
+        if (plan->setup.liars != 0 || plan->protocol != CR_PROTOCOL_1) entry.value = 1;
     }
     if (fault == CR_FAULT_NO_BARS) entry.from_us = 0;
     if (cr_fault_is_lie(fault)) entry.node = nth_liar(plan->setup.liars, entry.node);
@@ -518,7 +557,6 @@ static void make_late(struct cr_plan *plan)
     const uint64_t until_us = plan->faults_until_us;
     setup->idle_delay_us = setup->round_delay_us;
     setup->epoch_rounds = setup->epoch_ms = setup->changes = setup->joiner = 0;
-    plan->signal_ms = 0;
     for (uint32_t i = 0; i < plan->nodes_count; i++) {
         const uint32_t some = 1u + (uint32_t)cr_prng_below(&prng, everyone - 1);
         const uint32_t group = cr_prng_below(&prng, 2) == 0 ? everyone & ~(1u << i) : some;
@@ -535,8 +573,6 @@ static void use_profile(struct cr_plan *plan)
 {
     const bool is_wan = plan->seed / 2 % 2 == 1;
     const uint32_t delay_us = is_wan ? 25000 : 4000;
-    plan->protocol = CR_PROTOCOL_2;
-    plan->signal_ms = 0;
     plan->setup = (struct cr_sim_setup){.network_kind = is_wan ? CR_NETWORK_REGIONS : 0,
                                         .equal_stakes = 1,
                                         .gc_depth = CR_GC_DEPTH,
@@ -578,17 +614,26 @@ static void draw_absent(struct cr_plan *plan)
         plan->absent |= 1u << cr_prng_below(&prng, plan->nodes_count);
 }
 
-/* In the default mix, one in eight of the seeds that reach protocol 2. */
+/* In the default mix, one in eight of the seeds that reach protocol 2 or a later one. */
 static void draw_counters(struct cr_plan *plan)
 {
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 12);
     const bool is_drawn = plan->scenario->faults == ALL && cr_prng_below(&prng, 8) == 0;
-    if (plan->scenario->faults == COUNTER || (is_drawn && !cr_plan_keeps_protocol_1(plan)))
-        plan->counters = CR_SIM_COUNTERS_MAX;
+    if (!cr_protocol_reaches(cr_plan_last_protocol(plan), CR_PROTOCOL_2)) return;
+    if (plan->scenario->faults == COUNTER || is_drawn) plan->counters = CR_SIM_COUNTERS_MAX;
+}
+
+/* In the other scenarios, one in four of the seeds that reach a protocol with contracts. */
+static void draw_calls(struct cr_plan *plan)
+{
+    struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SETUP, 13);
+    if (!cr_protocol_has(cr_plan_last_protocol(plan), CR_FEATURE_CONTRACTS)) return;
+    if (plan->scenario->faults == CONTRACTS || cr_prng_below(&prng, 4) == 0)
+        plan->calls = CR_SIM_CALLS_MAX;
 }
 
 void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uint64_t until_us,
-                  const struct cr_scenario *scenario)
+                  const struct cr_scenario *scenario, uint32_t protocol)
 {
     CR_ASSERT(nodes_count >= CR_SIM_NODES_MIN && nodes_count <= CR_SIM_NODES_MAX);
     *plan = (struct cr_plan){.seed = seed,
@@ -597,12 +642,13 @@ void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uin
                              .faults_until_us = until_us,
                              .expect = scenario->expect};
     draw_setup(plan);
-    draw_protocol(plan);
+    draw_protocol(plan, protocol);
     plan->fast = plan->seed % 5 > 0;
     draw_epochs(plan);
     draw_changes(plan);
     draw_absent(plan);
     draw_counters(plan);
+    draw_calls(plan);
     if (cr_scenario_is_gain(scenario)) {
         cr_strategy_plan(plan);
         return;
@@ -676,9 +722,11 @@ void cr_plan_print(const struct cr_plan *plan)
            setup->round_delay_us, setup->idle_delay_us, setup->round_timeout_us,
            setup->checkpoint_commits);
     if (plan->signal_ms > 0)
-        printf("  signals for protocol 2 from %.3f s\n", plan->signal_ms / 1e3);
+        printf("  signals for protocol %" PRIu32 " from %.3f s\n", cr_plan_last_protocol(plan),
+               plan->signal_ms / 1e3);
     if (plan->absent != 0) printf("  nodes %04" PRIx32 " may be absent\n", plan->absent);
     if (plan->counters > 0) printf("  %" PRIu32 " clients of the counter\n", plan->counters);
+    if (plan->calls > 0) printf("  %" PRIu32 " transactions for contracts\n", plan->calls);
     printf("  faults until %.3f s\n", (double)plan->faults_until_us / 1e6);
     for (uint32_t i = 0; i < plan->entries_count; i++) {
         const struct cr_plan_entry *entry = &plan->entries[i];

@@ -17,6 +17,7 @@ enum {
     CR_SIM_NODES_MAX = 31, /* sets of nodes are bits of 32 */
     CR_SIM_SECONDS_MAX = 100000,
     CR_SIM_COUNTERS_MAX = 64,
+    CR_SIM_CALLS_MAX = 300,
     CR_PLAN_ENTRIES_MAX = 256,
     CR_NETWORK_REGIONS = 4, /* network_kind: five regions of the world, as for the profile wan */
 };
@@ -197,12 +198,13 @@ struct cr_plan {
     const struct cr_scenario *scenario;
     uint32_t nodes_count;
     uint64_t faults_until_us; /* everything has ended by then */
-    /* A plan file may leave out these five: then they are 0. */
+    /* A plan file may leave out these six: then they are 0. */
     uint32_t protocol;  /* of the genesis: enum cr_protocol */
-    uint32_t signal_ms; /* from then on the nodes signal protocol 2 (faults/programs.h); 0: never */
+    uint32_t signal_ms; /* from then on nodes signal the next one (faults/programs.h); 0: never */
     uint32_t absent;    /* bit mask of the nodes that may go down for long (faults/absences.h) */
     uint32_t counters;  /* clients of the counter (counter.h) */
-    uint32_t fast;      /* the setting fast_commits of a genesis of protocol 2 */
+    uint32_t calls;     /* transactions that deploy and call contracts (callers.h) */
+    uint32_t fast;      /* the setting fast_commits of the genesis, from protocol 2 on */
     struct cr_sim_setup setup;
     enum cr_expect expect;
     uint32_t entries_count;
@@ -220,8 +222,10 @@ static inline struct cr_plan_entry *cr_plan_add(struct cr_plan *plan, enum cr_fa
     return entry;
 }
 
+/* With `protocol` 0 the seed decides it. Otherwise the chain ends in that protocol, which the
+ * scenario must allow. */
 void cr_plan_make(struct cr_plan *plan, uint64_t seed, uint32_t nodes_count, uint64_t until_us,
-                  const struct cr_scenario *scenario);
+                  const struct cr_scenario *scenario, uint32_t protocol);
 /* Leaves out the entries with these numbers: "3,7". Returns NULL, or the part of the text that
  * begins with the first unknown number. */
 const char *cr_plan_skip(struct cr_plan *plan, const char *list);
@@ -231,8 +235,10 @@ bool cr_fault_forgets(enum cr_fault fault);
 /* Whether liars and nodes with such faults are at most F, as a plan with CR_EXPECT_HELD
  * requires. */
 bool cr_plan_is_within_f(const struct cr_plan *plan);
-/* Whether the chain begins with protocol 1, and stays with it. */
-bool cr_plan_keeps_protocol_1(const struct cr_plan *plan);
+/* The protocol in which the chain ends: that of its genesis or, with signals, the next one. */
+uint32_t cr_plan_last_protocol(const struct cr_plan *plan);
+/* Whether the chains of this scenario can end in this protocol. */
+bool cr_scenario_allows_protocol(const struct cr_scenario *scenario, uint32_t protocol);
 /* Whether this is `late`, which compares the number of commits while liars are late and while they
  * are silent. */
 bool cr_scenario_is_late(const struct cr_scenario *scenario);

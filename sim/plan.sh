@@ -13,7 +13,8 @@ trace() { "$sim" "$@" --json 2>/dev/null | sed -n 's/.*"trace":"\([0-9a-f]*\)".*
 passed=0
 for options in '--seed 0x100' '--seed 7 --nodes 7' '--seed 3 --scenario storm' \
     '--seed 4 --scenario calm --seconds 3' '--seed 5 --scenario absent --seconds 3' \
-    '--seed 6 --scenario counter --seconds 3' '--seed 7 --scenario programs --seconds 3'; do
+    '--seed 6 --scenario counter --seconds 3' '--seed 7 --scenario programs --seconds 3' \
+    '--seed 8 --scenario contracts --seconds 3'; do
     # shellcheck disable=SC2086 # options are words
     "$sim" $options --write-plan "$plan"
     # shellcheck disable=SC2086
@@ -22,8 +23,23 @@ for options in '--seed 0x100' '--seed 7 --nodes 7' '--seed 3 --scenario storm' \
     passed=$((passed + 1))
 done
 
+# The newest protocol is that of most seeds. Each older one, and each change, has some.
+newest=$("$sim" --help | sed -n 's/.*by the seed: mostly \([0-9]*\),.*/\1/p')
+for seed in $(seq 200); do
+    "$sim" --seed "$seed" --write-plan "$plan"
+    awk '$1 == "protocol" { p = $2 } $1 == "signal_ms" { c = "+" } END { print p c }' "$plan"
+done >"$dir/protocols"
+[ "$(grep -cx "$newest" "$dir/protocols")" -gt 130 ] || die "few seeds have protocol $newest"
+for older in 1003 $(seq $((newest - 1))); do
+    grep -qx "$older" "$dir/protocols" || die "no seed keeps protocol $older"
+    grep -qx "$older+" "$dir/protocols" || die "no seed changes from protocol $older"
+done
+"$sim" --protocol 1003 --write-plan "$plan"
+grep -qx 'protocol 1003' "$plan" && ! grep -q signal_ms "$plan" || die '--protocol is ignored'
+passed=$((passed + 3))
+
 "$sim" --seed 0x100 --write-plan "$plan"
-sed -E '/^(fast|protocol|signal_ms|absent|counters) /d' "$plan" >"$dir/good" # lines that a plan may leave out
+sed -E '/^(fast|protocol|signal_ms|absent|counters|calls) /d' "$plan" >"$dir/good" # lines that a plan may leave out
 refused() { # refused LINE SED-EXPRESSION
     sed "$2" "$dir/good" >"$plan"
     if "$sim" --replay "$plan" >"$dir/out" 2>&1; then die "a bad plan ran: sed $2"; fi
@@ -46,7 +62,9 @@ refused 22 '22s/.*/fault 1 fire 5 9 0 0x1 0/; 23,$d'
 refused 22 '22s/.*/fault 1 crash 5 99999999999 0 0x1 0/; 23,$d'
 refused 23 '22,$s/.*/fault 1 crash 5 9 0 0x1 0/'
 refused 21 '22,$d; s/^joiner.*/joiner 1/'
-refused 22 '22s/.*/protocol 5/; 23,$d'
+refused 22 '22s/.*/protocol 99/; 23,$d'
+refused 22 '22s/.*/calls 1/; 23,$d'
+refused 23 "22s/.*/protocol $newest\nsignal_ms 1/; 23,\$d; s/^epoch_rounds.*/epoch_rounds 8/"
 refused 22 '22s/.*/counters 65/; 23,$d'
 refused 15 '16,$d; s/^round_window.*/round_window 33/'
 wrong() { # wrong OPTION...: exit code 2, and a line
@@ -59,6 +77,8 @@ wrong() { # wrong OPTION...: exit code 2, and a line
 wrong --seed -1
 wrong --scenario rain
 wrong --nodes 3
+wrong --protocol 99
+wrong --scenario contracts --protocol 2
 wrong --skip 3,x
 wrong --skip 999
 wrong --record 9:"$dir/never"

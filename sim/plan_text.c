@@ -7,7 +7,7 @@
  *      nodes 4
  *      ms 10000
  *      gc_depth 16                                  every value of CR_SETUP, one a line
- *      protocol 1003                              optional, like fast, signal_ms, absent, counters
+ *      protocol 1003                                optional, like the others of optional_rows
  *      expect fork                                  what it must come to; held if it is not there
  *      fault 3 partition 1200000 3400000 2 0x5 0  number, kind, from, to, node, group, value
  *
@@ -22,7 +22,7 @@
 
 #include "base/limits.h"
 #include "plan.h"
-#include "wire/commit.h"
+#include "wire/features.h"
 
 enum {
     LINE_BYTES_MAX = 160,
@@ -63,6 +63,7 @@ static const struct {
     {"signal_ms", CR_SIM_SECONDS_MAX * 1000, offsetof(struct cr_plan, signal_ms)},
     {"absent", (1u << CR_SIM_NODES_MAX) - 1, offsetof(struct cr_plan, absent)},
     {"counters", CR_SIM_COUNTERS_MAX, offsetof(struct cr_plan, counters)},
+    {"calls", CR_SIM_CALLS_MAX, offsetof(struct cr_plan, calls)},
 };
 
 bool cr_plan_write(const struct cr_plan *plan, const char *path)
@@ -261,8 +262,14 @@ static bool is_complete(const struct reader *reader)
         return refuse(reader, "with changes all has to hold: what is more than F changes too");
     if (setup->joiner > 0 && (setup->changes == 0 || reader->plan->nodes_count < 5))
         return refuse(reader, "a joiner wants changes, and five nodes");
-    if (reader->plan->protocol > CR_PROTOCOL_4 && reader->plan->protocol != CR_PROTOCOL_DRAFT)
-        return refuse(reader, "protocol should be 1 to 4, or %d", CR_PROTOCOL_DRAFT);
+    if (!cr_protocol_is_known(reader->plan->protocol, CR_PROTOCOL_NEWEST))
+        return refuse(reader, "protocol should be 1 to %d, or %d", CR_PROTOCOL_NEWEST,
+                      CR_PROTOCOL_DRAFT);
+    const uint32_t last = cr_plan_last_protocol(reader->plan);
+    if (!cr_protocol_is_known(last, CR_PROTOCOL_NEWEST))
+        return refuse(reader, "signal_ms wants a protocol that is not the newest");
+    if (reader->plan->calls > 0 && !cr_protocol_has(last, CR_FEATURE_CONTRACTS))
+        return refuse(reader, "calls want a protocol with contracts");
     if (reader->plan->signal_ms > 0 && setup->epoch_rounds == 0 && setup->epoch_ms == 0)
         return refuse(reader, "signal_ms wants epochs that end");
     return true;

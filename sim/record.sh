@@ -17,7 +17,7 @@ for seed in 1 2 3; do
     "$CRETO_BIN_DIR/creto-sim" --seed $seed --scenario changes --nodes 5 --seconds 4 --record "1:$file" >/dev/null
     "$CRETO_BIN_DIR/creto" replay "$file" >"$file.text"
     tail -1 "$file.text"
-    grep -q '^segment .*, epoch [2-9]' "$file.text"
+    grep -qE '^segment .*, epoch ([2-9]|1[0-9])' "$file.text"
     tail -1 "$file.text" | grep -q ' [1-9][0-9]* marks equal'
 done
 "$CRETO_BIN_DIR/creto-sim" --seed 1 --record "2:$file" >/dev/null

@@ -35,7 +35,7 @@ static void print_economy(const struct cr_totals *totals, FILE *out)
     const struct cr_economy_totals *all = &totals->economy;
     if (all->epochs > 0) {
         fprintf(out,
-                "protocol 2: epochs %" PRIu64 ", operations %" PRIu64
+                "after protocol 1: epochs %" PRIu64 ", operations %" PRIu64
                 ", jailed for absence %" PRIu64 ", unjailed %" PRIu64 ", slashed %" PRIu64
                 ", joined %" PRIu64 "; runs with a changeover %" PRIu64
                 ", with absent nodes %" PRIu64 "\n",

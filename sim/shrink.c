@@ -94,6 +94,11 @@ static void shrink_txs(struct shrinker *shrinker)
         candidate.counters /= 2;
         if (!try(shrinker, &candidate)) break;
     }
+    while (shrinker->plan->calls > 0) {
+        struct cr_plan candidate = *shrinker->plan;
+        candidate.calls /= 2;
+        if (!try(shrinker, &candidate)) break;
+    }
     while (shrinker->plan->setup.txs_count > 0) {
         struct cr_plan candidate = *shrinker->plan;
         candidate.setup.txs_count /= 2;

@@ -14,7 +14,6 @@
 #include "report.h"
 #include "run.h"
 #include "shrink.h"
-#include "wire/features.h"
 
 /* Of our processor time: what else the machine does is no matter of ours. */
 static double seconds_now(void)
@@ -28,9 +27,7 @@ static void make_plan(struct cr_plan *plan, const struct cr_sim_arguments *argum
 {
     if (!arguments->replay) {
         cr_plan_make(plan, seed, arguments->nodes_count, (uint64_t)arguments->seconds * 1000000,
-                     arguments->scenario);
-        if (arguments->protocol > 0 && cr_protocol_reaches(plan->protocol, CR_PROTOCOL_2))
-            plan->protocol = arguments->protocol;
+                     arguments->scenario, arguments->protocol);
     } else if (!cr_plan_read(plan, arguments->replay)) {
         exit(CR_SIM_EXIT_USAGE);
     }

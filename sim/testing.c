@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "wire/features.h"
+
 static struct cr_sim cluster;
 
 /* A broken invariant ends the program: there is no next seed. */
@@ -72,7 +74,7 @@ struct cr_sim *cr_testing_begin(uint32_t nodes, uint64_t seed,
     plan =
         (struct cr_plan){.seed = seed,
                          .nodes_count = nodes,
-                         .protocol = network->fast ? CR_PROTOCOL_2 : CR_PROTOCOL_1,
+                         .protocol = CR_PROTOCOL_NEWEST,
                          .fast = network->fast,
                          .scenario = cr_scenario_find("storm"), /* demands least */
                          .faults_until_us = network->epoch_rounds > 0 ? minute_us : UINT64_MAX / 2,

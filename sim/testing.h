@@ -2,7 +2,7 @@
 /* testing.h: a simulated cluster that a test or a bench controls, instead of a plan: it starts and
  * stops nodes and delays single frames. With hooks, disks, signatures and executors take no
  * time, so that what is left is waiting for messages, and answers to SYNC are as large as those of
- * the product. One cluster at a time. */
+ * the product. The chain has the newest protocol. One cluster at a time. */
 #ifndef CR_SIM_TESTING_H
 #define CR_SIM_TESTING_H
 
@@ -18,7 +18,7 @@ struct cr_sim_hooks {
 
 /* 0: the usual value. */
 struct cr_testing_network {
-    bool fast; /* protocol 2 with the row `fast`; else protocol 1 */
+    bool fast; /* the setting fast_commits */
     uint32_t round_delay_us, idle_delay_us, round_timeout_us;
     uint32_t score_window, gc_depth, round_window, epoch_rounds;
     uint32_t delay_us, jitter_us; /* of every link */

@@ -11,6 +11,7 @@
 #include "crypto/hash.h"
 #include "faults/operator.h"
 #include "ledger/staking/offences.h"
+#include "wire/features.h"
 
 enum {
     TX_BYTES_MAX = CR_EVIDENCE_BYTES_MAX + 16 * 1024,
@@ -60,10 +61,11 @@ void cr_sim_accuse_send(struct cr_sim_node *node, const uint8_t *evidence, size_
 
 /* ---- on record ---- */
 
-/* Protocol 2 records an offence for each kind. */
+/* After protocol 1, an offence is recorded for each kind. */
 static bool is_by_kind(const struct cr_sim *sim, uint32_t node)
 {
-    return cr_sim_executor_protocol(&sim->nodes[node].executor) >= CR_PROTOCOL_2;
+    return cr_protocol_has(cr_sim_executor_protocol(&sim->nodes[node].executor),
+                           CR_FEATURE_REPUTATION);
 }
 
 /* What an operation accuses of, without the time. Its form is right. */
@@ -204,7 +206,7 @@ void cr_sim_accuse_on_report(const struct cr_sim_node *node, const struct cr_tx 
         if (op.type != CR_OP_EVIDENCE) continue;
         const struct cr_offence offence = offence_of(&op);
         const struct cr_hash id = cr_sim_validator_id(node->sim, offence.author);
-        if (node->view->committee.protocol >= CR_PROTOCOL_2
+        if (cr_protocol_has(node->view->committee.protocol, CR_FEATURE_REPUTATION)
                 ? cr_offences_find(state, &id, offence.epoch, offence.conflict, &found)
                 : cr_ledger_find_offence(state, &id, offence.epoch, &found))
             cr_run_fail("node %" PRIu32 " reports an offence of node %" PRIu32 " that is on record",

@@ -12,6 +12,7 @@
 #include "faults/programs.h"
 #include "stored_state.h"
 #include "wire/evidence.h"
+#include "wire/features.h"
 
 enum {
     INSTANT_US = 100 * 1000,        /* detects cores that wake up far too often */
@@ -114,7 +115,9 @@ static void check_time(const struct cr_sim_node *node, const struct cr_commit *c
     check->time_ms = commit->timestamp_ms;
     if (commit->timestamp_ms <= check->latest_ms || !has_risen) return;
     if (node->sim->plan.expect != CR_EXPECT_HELD) return;
-    if (node->view->committee.protocol < CR_PROTOCOL_2 && commit->leader_round == 1) return;
+    if (!cr_protocol_has(node->view->committee.protocol, CR_FEATURE_AGREED_LIMITS) &&
+        commit->leader_round == 1)
+        return;
     cr_run_fail("commit %" PRIu64 " is %" PRIu64 " ms ahead of the clocks of all correct nodes",
                 commit->index, commit->timestamp_ms - check->latest_ms);
 }

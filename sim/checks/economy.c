@@ -336,7 +336,7 @@ void cr_sim_economy_check(const struct cr_sim_executor *executor)
     all->totals.upgrades = all->protocol != sim->genesis->protocol;
     epoch_at(sim, audit.epoch)->replace_ms =
         cr_settings_running(sim->genesis, audit.state).replace_ms;
-    if (audit.protocol < CR_PROTOCOL_2) return;
+    if (!cr_protocol_has(audit.protocol, CR_FEATURE_GOVERNANCE)) return;
 
     const struct cr_settings settings = cr_settings_running(sim->genesis, audit.state);
     audit.economy = cr_economy_get(sim->genesis, audit.state);

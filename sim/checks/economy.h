@@ -43,7 +43,7 @@ struct cr_sim_economy {
     uint32_t staying_in_jail;    /* since the end of the faults */
     struct cr_economy_totals {
         uint64_t epochs, absences, slashes, returns, operations, joins;
-        uint64_t upgrades, outlasted; /* runs that changed to protocol 2; that had absent nodes */
+        uint64_t upgrades, outlasted; /* runs that changed the protocol; that had absent nodes */
     } totals;
 };
 

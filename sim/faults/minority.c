@@ -63,7 +63,6 @@ void cr_minority_plan(struct cr_plan *plan)
 {
     struct cr_prng prng = cr_prng_stream(plan->seed, CR_PURPOSE_SWARM, 20);
     const uint32_t correct = plan->nodes_count - (plan->nodes_count - 1) / 3;
-    plan->signal_ms = 0;
     plan->setup = (struct cr_sim_setup){.equal_stakes = 1,
                                         .gc_depth = CR_GC_DEPTH,
                                         .round_delay_us = 4000,

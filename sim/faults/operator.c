@@ -82,7 +82,8 @@ static void stay_bounded(struct cr_sim *sim, struct span *span, uint32_t node, s
 void cr_operator_make_tx(const struct cr_sim *sim, const struct cr_public_key *key, uint32_t number,
                          const struct cr_op *ops, size_t ops_count, struct cr_client_tx *out)
 {
-    struct cr_tx fields = {.account = cr_public_key_account(key), .valid_until_commit = 20000};
+    struct cr_tx fields = {.account = cr_public_key_account(key),
+                           .valid_until_commit = out->expires > 0 ? out->expires : 20000};
     struct cr_tx_builder builder;
     uint8_t signature[CR_SIG_BYTES_MAX];
     const size_t signature_bytes = cr_alg_sig_bytes(key->alg);
@@ -138,7 +139,8 @@ void cr_operator_send_away(struct cr_sim_node *node)
         const uint32_t number = node->mempool[i].number;
         const struct cr_client_tx *tx = &node->sim->clients.txs[number];
         if (tx->of_liar) continue; /* no client waits for it */
-        if (tx->of_process && node->view->committee.protocol >= CR_PROTOCOL_2)
+        if (tx->of_process &&
+            cr_protocol_has(node->view->committee.protocol, CR_FEATURE_FORWARDING))
             cr_sim_node_submit(node, number); /* it stays: the host sends it to members */
         else
             cr_sim_clients_submit(node->sim, node->self + 1, number);

@@ -18,7 +18,8 @@ void cr_operator_init(struct cr_sim *sim);
 void cr_operator_schedule(struct cr_sim *sim, uint64_t until_us);
 /* The operation that adds or invites the last node. Its bytes are valid until the next call. */
 struct cr_op cr_operator_add_joiner(const struct cr_sim *sim);
-/* Makes a transaction of these operations, signed with `key`. `number` makes its id unique. */
+/* Makes a transaction of these operations, signed with `key`. `number` makes its id unique.
+ * If the caller has set `out->expires`, the transaction is valid until that commit. */
 void cr_operator_make_tx(const struct cr_sim *sim, const struct cr_public_key *key, uint32_t number,
                          const struct cr_op *ops, size_t ops_count, struct cr_client_tx *out);
 

@@ -131,9 +131,11 @@ static uint64_t draw_value(const struct cr_sim *sim, const struct cr_setting *se
 
 static const struct cr_setting *draw_setting(const struct cr_sim *sim, struct cr_prng *prng)
 {
+    const uint32_t last = cr_plan_last_protocol(&sim->plan);
+    const uint32_t protocol = cr_protocol_reaches(last, CR_PROTOCOL_2) ? last : CR_PROTOCOL_2;
     uint32_t count = 0;
-    /* A later protocol must not change what a seed draws. */
-    while (cr_setting_at(count) && cr_protocol_reaches(CR_PROTOCOL_2, cr_setting_at(count)->since))
+    /* The settings of a later protocol must not change what a stored plan draws. */
+    while (cr_setting_at(count) && cr_protocol_reaches(protocol, cr_setting_at(count)->since))
         count++;
     for (;;) {
         const struct cr_setting *setting = cr_setting_at((uint32_t)cr_prng_below(prng, count));
@@ -181,7 +183,7 @@ static struct cr_op join(struct cr_sim *sim, uint64_t amount, struct cr_prng *pr
     const struct cr_hash id = cr_sim_validator_id(sim, sim->nodes_count - 1);
     const struct cr_public_key key = owner_of(sim, sim->nodes_count - 1);
     const struct cr_hash owner = cr_public_key_account(&key);
-    const uint32_t protocol = (uint32_t)DRAW(prng, CR_PROTOCOL_2, sim->genesis->protocol);
+    const uint32_t protocol = (uint32_t)DRAW(prng, CR_PROTOCOL_NEWEST, sim->genesis->protocol);
     const struct cr_hash digest =
         cr_possession_digest(&sim->genesis->id, protocol, CR_OP_JOIN, &owner);
     struct cr_op op = cr_operator_add_joiner(sim);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* owners.h: the settings of a genesis of protocol 2, and in the scenarios `economy` and `absent`
+/* owners.h: the settings of the genesis, and in the scenarios `economy` and `absent`
  * the transactions of the validators' owners and of the deciding account. They are drawn before the
  * run, so the ledger refuses many of them.
  *

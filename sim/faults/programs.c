@@ -3,10 +3,16 @@
 
 #include "cluster.h"
 #include "faults/fault_coverage.h"
+#include "faults/operator.h"
 #include "ledger/epochs/protocol.h"
 #include "ledger/epochs/validators.h"
+#include "ledger/governance/settings.h"
+#include "wire/op_form.h"
 
-enum { RELEASED = 0, NEW = CR_PROTOCOL_2 };
+enum {
+    RELEASED = 0,
+    CHOICE_NUMBER = 400000, /* above those of the callers' transactions */
+};
 
 static bool has_signals(const struct cr_sim *sim)
 {
@@ -27,8 +33,7 @@ uint32_t cr_programs_strays(const struct cr_sim *sim)
 static uint32_t newest_of(const struct cr_sim_node *node, uint64_t *until_us)
 {
     const struct cr_sim *sim = node->sim;
-    const uint32_t first = sim->genesis->protocol;
-    uint32_t newest = cr_protocol_reaches(first, NEW) ? first : (uint32_t)NEW;
+    uint32_t newest = cr_plan_last_protocol(&sim->plan);
     *until_us = 0;
     for (uint32_t i = 0; i < sim->plan.entries_count; i++) {
         const struct cr_plan_entry *entry = &sim->plan.entries[i];
@@ -93,9 +98,30 @@ void cr_programs_begin_epoch(struct cr_sim_node *node)
 static bool may_signal(const struct cr_sim_node *node)
 {
     const struct cr_sim *sim = node->sim;
-    return has_signals(sim) && sim->now_us >= sim->plan.signal_ms * UINT64_C(1000) &&
-           node->executor.newest_protocol == NEW && node->view->committee.protocol != NEW &&
+    if (!has_signals(sim) || sim->now_us < sim->plan.signal_ms * UINT64_C(1000)) return false;
+    const uint32_t next = cr_plan_last_protocol(&sim->plan);
+    return node->executor.newest_protocol == next && node->view->committee.protocol != next &&
            cr_sim_node_is_member(node);
+}
+
+/* The decider chooses the next protocol once in each epoch until it begins, because the
+ * transaction can expire, and because another decision can undo it (faults/owners.h). */
+static void choose_protocol(const struct cr_sim_node *node, uint64_t expires)
+{
+    struct cr_sim *sim = node->sim;
+    struct cr_client_tx tx = {.submit_us = sim->now_us, .expires = expires};
+    uint8_t bytes[CR_SETTING_BYTES];
+    const struct cr_op op = {.type = CR_OP_SETTINGS, .value = bytes, .value_bytes = sizeof bytes};
+    if (cr_hash_is_zero(&sim->genesis->operator_account) ||
+        !cr_protocol_has(sim->genesis->protocol, CR_FEATURE_REVISED_RULES) ||
+        node->view->epoch.number <= sim->chosen_in)
+        return;
+    sim->chosen_in = node->view->epoch.number;
+    cr_store_le(bytes, cr_setting_named("protocol")->id, 2);
+    cr_store_le(bytes + 2, cr_plan_last_protocol(&sim->plan), 8);
+    cr_operator_make_tx(sim, &sim->clients.keys[CR_SIM_OPERATOR],
+                        CHOICE_NUMBER + (uint32_t)sim->chosen_in, &op, 1, &tx);
+    cr_sim_clients_send(sim, &tx, node->self);
 }
 
 void cr_programs_signal(struct cr_sim_node *node)
@@ -108,10 +134,12 @@ void cr_programs_signal(struct cr_sim_node *node)
     if (!may_signal(node)) return;
     tx.expires = cr_signal_valid_until(node->view->params.tx_ttl_max,
                                        cr_ledger_head(node->executor.ledger)->index);
+    choose_protocol(node, tx.expires);
     if (tx.expires == node->signalled) return;
     node->signalled = tx.expires;
     tx.bytes = cr_run_take_raw(CR_SIGNAL_BYTES_MAX);
-    tx.id = cr_signal_build(sim->genesis, key, NEW, tx.expires, &builder, tx.bytes);
+    tx.id = cr_signal_build(sim->genesis, key, cr_plan_last_protocol(&sim->plan), tx.expires,
+                            &builder, tx.bytes);
     if (cr_signal_is_executed(&node->executor.host.state, &tx.id)) return;
     const struct cr_hash account = cr_public_key_account(key);
     cr_stub_sign(&tx.id, account.bytes, CR_HASH_BYTES, signature, sizeof signature);
@@ -122,5 +150,5 @@ void cr_programs_signal(struct cr_sim_node *node)
 
 bool cr_programs_have_upgraded(const struct cr_sim *sim)
 {
-    return !has_signals(sim) || sim->economy.protocol == NEW;
+    return !has_signals(sim) || sim->economy.protocol == cr_plan_last_protocol(&sim->plan);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* programs.h: the change to protocol 2, with old and new programs (docs/spec/upgrades.md 6.9).
+/* programs.h: a change of the protocol, with old and new programs (docs/spec/upgrades.md 6.9).
  *
- * From `signal_ms` of the plan on, nodes signal protocol 2, and an epoch begins with it when a
- * quorum does. The node of an entry `old-program` runs an older program until the entry ends:
+ * From `signal_ms` of the plan on, nodes signal the protocol after that of the genesis. An epoch
+ * begins with it when a quorum does and, where the rules ask for that, the decider has chosen it.
+ * The node of an entry `old-program` runs an older program until the entry ends:
  *   0  version 0.1.0, which reads no signals: it must halt where an epoch begins with protocol 2
  *   1  one that knows only the protocol of the genesis: it must end there, and lose nothing */
 #ifndef CR_SIM_PROGRAMS_H
@@ -25,9 +26,9 @@ bool cr_programs_is_over(struct cr_sim_node *node);
 /* An epoch begins. If version 0.1.0 begins it differently from all others, the node is marked as
  * `forked`. */
 void cr_programs_begin_epoch(struct cr_sim_node *node);
-/* Sends or renews the signal of this node, if that is due. */
+/* Sends or renews the signal of this node, if that is due, and the decider's choice with it. */
 void cr_programs_signal(struct cr_sim_node *node);
-/* Whether protocol 2 has begun, or the plan has no signals. */
+/* Whether the next protocol has begun, or the plan has no signals. */
 bool cr_programs_have_upgraded(const struct cr_sim *sim);
 
 #endif

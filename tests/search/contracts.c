@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* contracts.c: the random operations of protocol 3. All contracts are puppets, so each call chooses
+/* contracts.c: the random operations on contracts. All contracts are puppets, so each call chooses
  * what its author has written. */
 #include "tests/search/search.h"
 
 enum { CONTRACTS_WANTED = 6, SPIN_FUEL_MAX = 100 * 1000 };
 
-static const struct puppet_module *module_numbered(uint32_t number)
+static const struct puppet_module *module_numbered(const struct history *h, uint32_t number)
 {
-    static struct puppet_module modules[MODULES + 1];
-    if (modules[number].count == 0) modules[number] = puppet_module((int32_t)number);
-    return &modules[number];
+    static struct puppet_module modules[CR_PROTOCOL_NEWEST + 1][MODULES + 1];
+    struct puppet_module *module = &modules[puppet_protocol(h)][number];
+    if (module->count == 0) *module = puppet_module_of(puppet_protocol(h), (int32_t)number);
+    return module;
 }
 
 /* Nobody stores the last one. */
 static struct cr_hash any_code(struct history *h)
 {
     const struct puppet_module *module =
-        module_numbered(one_in(h, 16) ? MODULES : draw(h, MODULES));
+        module_numbered(h, one_in(h, 16) ? MODULES : draw(h, MODULES));
     return cr_hash_of(module->bytes, module->count);
 }
 
@@ -31,7 +32,7 @@ static uint64_t any_notice(struct history *h)
 static void add_script(struct history *h, enum side side, struct action *a)
 {
     static const uint64_t fuels[] = {0, 9000, 100000, 100000, 100000, 300000, 300000, 2000000};
-    struct script_cast cast = {.accounts_count = 2};
+    struct script_cast cast = {.protocol = puppet_protocol(h), .accounts_count = 2};
     struct script script = {0};
     cast.accounts[0] = any_account(h);
     cast.accounts[1] = one_in(h, 4) ? (struct cr_hash){{1}} : own_account(h, side);
@@ -63,7 +64,7 @@ static struct cr_hash any_caller(struct history *h, enum side side)
 
 struct cr_hash make_code(struct history *h, enum side side, struct action *a)
 {
-    const struct puppet_module *module = module_numbered(draw(h, MODULES));
+    const struct puppet_module *module = module_numbered(h, draw(h, MODULES));
     a->op.value = module->bytes;
     a->op.value_bytes = module->count - one_in(h, 16);
     return own_account(h, side);
@@ -122,7 +123,7 @@ void deploy_first_contracts(struct history *h)
 {
     const struct cr_settings *settings = &h->view.settings;
     for (uint32_t i = 0; i < MODULES; i++) {
-        const struct puppet_module *module = module_numbered(i);
+        const struct puppet_module *module = module_numbered(h, i);
         const struct cr_op code = {
             .type = CR_OP_CODE, .value = module->bytes, .value_bytes = module->count};
         struct cr_op deploy = {

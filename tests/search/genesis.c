@@ -203,8 +203,8 @@ void start_chain(struct history *h)
     const bool changes_over = h->plan->protocol == CR_PROTOCOL_2 && first < CR_COUNT_OF(protocols);
     const uint64_t balance = balances[draw(h, CR_COUNT_OF(balances))];
     genesis->protocol = changes_over ? protocols[first] : h->plan->protocol;
-    if (plans_contracts(h) && first < 2) genesis->protocol = CR_PROTOCOL_2;
-    if (plans_protocol_4(h)) genesis->protocol = CR_PROTOCOL_3;
+    if (h->plan->deploys_first || (plans_contracts(h) && first < 2))
+        genesis->protocol = h->plan->protocol - 1;
     world->host.verify = verify_marked;
     world->host.verify_vertex = verify_by_key;
     world->host.newest_protocol = plans_contracts(h) ? h->plan->protocol : CR_PROTOCOL_2;

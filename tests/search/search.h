@@ -71,7 +71,8 @@ enum {
 
 struct plan {
     uint32_t seed;
-    uint32_t protocol; /* whose rules are judged; a history may begin with an earlier one */
+    uint32_t protocol;  /* whose rules are judged; a history may begin with an earlier one */
+    bool deploys_first; /* it begins in the protocol before, and has contracts before it changes */
     bool is_printed;
     bool restarts; /* a new ledger with an empty cache executes every other commit */
     bool omits[PARTS];
@@ -226,7 +227,7 @@ bool one_in(struct history *h, uint32_t count);
 /* The draws for one part of a history, which do not depend on the other parts. */
 void begin_part(struct history *h, uint32_t part);
 __attribute__((format(printf, 2, 3))) void note(const struct history *h, const char *format, ...);
-/* Whether the running epoch has the protocol of the plan, or 2 or 3 on the way to it. */
+/* Whether the running epoch has the protocol of the plan, or an earlier one from 2 on. */
 bool is_judged(const struct history *h);
 /* Ends the history. In an epoch that is not judged it returns. */
 __attribute__((format(printf, 3, 4))) void violate(struct history *h, enum oracle oracle,
@@ -268,10 +269,10 @@ static inline bool has_feature(const struct history *h, enum cr_feature feature)
     return cr_protocol_has(h->net.votes.protocol, feature);
 }
 
-/* Such a history begins in protocol 3, and has contracts before it changes over. */
-static inline bool plans_protocol_4(const struct history *h)
+/* The protocol whose host functions the contracts of this history use. */
+static inline uint32_t puppet_protocol(const struct history *h)
 {
-    return h->plan->protocol == CR_PROTOCOL_4;
+    return h->plan->protocol - h->plan->deploys_first;
 }
 
 static inline uint64_t faulty_of(const struct cr_entry_committee *votes)
@@ -320,7 +321,7 @@ void open_books(struct history *h);
 void book_transfer(const struct cr_hash *sender, const struct cr_op *op);
 void close_books(struct history *h);
 
-/* ---- watch_contracts.c, watch_fuel.c: the oracles of protocol 3 ---- */
+/* ---- watch_contracts.c, watch_fuel.c: the oracles of contracts ---- */
 
 /* For a transaction or proposal whose operations ran. */
 void watch_contracts(struct history *h, const struct cr_ledger_tx_result *result);

@@ -1,20 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* search_test.c: the search for faults in the rules (docs/internals/search.md).
  *
- *   CR_SEEDS=N          so many histories of protocol 2
- *   CR_CONTRACT_SEEDS=N so many of protocol 3 and no others; A-B: the seeds from A to below B
- *   CR_NEXT_SEEDS=N     the same for histories that change from protocol 3 to 4
- *   CR_SEED=N           prints one, shrunk if it has a violation; draft-N: one of protocol 1003;
- *                       contracts-N: one of protocol 3; next-N: one that changes to 4
- *   CR_DRAFT_SEEDS=N    lists the violations in so many histories of protocol 1003 */
+ *   CR_SEEDS=N           so many histories of the newest protocol and no others;
+ *                        A-B: the seeds from A to below B
+ *   CR_PLAIN_SEEDS=N     the same for protocol 2
+ *   CR_CONTRACT_SEEDS=N  the same for protocol 3
+ *   CR_NEXT_SEEDS=N      the same for histories that change from protocol 3 to 4
+ *   CR_DRAFT_SEEDS=N     lists the violations in so many histories of protocol 1003
+ *   CR_SEED=N            prints one, shrunk if it has a violation; plain-N, contracts-N, next-N or
+ *                        draft-N: one of these kinds */
+#include "base/testing/sample.h"
 #include "tests/search/search.h"
 
 enum {
-    SEEDS = 200,
-    CONTRACT_SEEDS = 40,
-    NEXT_SEEDS = 20,
     RESTARTS_EVERY = 8,
     BOUNDS = 2 * 128 /* two for each id of a setting */
+};
+
+/* A kind of history. `make test` runs the first `sample` seeds, and `make test-all` all `seeds`. */
+struct kind {
+    const char *variable, *prefix; /* of CR_SEED */
+    uint32_t protocol;
+    bool deploys_first;
+    uint32_t sample, seeds;
+    /* A released protocol is frozen: these digests cover all commits of so many histories. After a
+     * change of the draws, get them from the ledger of that release. */
+    const char *sample_digest, *digest;
+};
+
+enum { NEWEST, PLAIN, CONTRACTS, NEXT, DRAFT, KINDS };
+
+static const struct kind kinds[KINDS] = {
+    [NEWEST] = {"CR_SEEDS", "", CR_PROTOCOL_NEWEST, .sample = 150, .seeds = 300},
+    [PLAIN] = {"CR_PLAIN_SEEDS", "plain-", CR_PROTOCOL_2, .sample = 24, .seeds = 200,
+               .sample_digest = "0900efd419ce9974a3ec9fcaccd4e9dfd73f3014c6cb83d8f96500ab8d44bfbd",
+               .digest = "7255f4fffb5e63f64d0deffa0e560a1baab91e4bb166a723d8e2491cc5c2734e"},
+    [CONTRACTS] = {"CR_CONTRACT_SEEDS", "contracts-", CR_PROTOCOL_3, .sample = 10, .seeds = 40,
+                   .sample_digest =
+                       "7820b752864fb8660fa3b1fb670e0e2b680ff9b17e4ce29cfd3cbe97371d130a",
+                   .digest = "137cda79e1506ddd3a77cef05fc4e5ae614c426c75c4951cd51b228896897838"},
+    [NEXT] = {"CR_NEXT_SEEDS", "next-", CR_PROTOCOL_4, .deploys_first = true, .sample = 10,
+              .seeds = 20,
+              .sample_digest = "853feac8023a04553c57328c2607280651baa5ef31b85e2705e513d75f207085",
+              .digest = "97fc96bc8a6b68e8695c4751027acbe399ba776a069dd2cffd851cc4fdcc23c3"},
+    [DRAFT] = {"CR_DRAFT_SEEDS", "draft-", CR_PROTOCOL_DRAFT},
 };
 
 static struct history history;
@@ -49,9 +78,9 @@ static void note_bounds(const struct cr_settings *settings)
 }
 
 /* The setting `protocol` has only one value that can be in force. */
-static uint32_t count_unmet_pairs(void)
+static uint32_t count_unmet_pairs(uint32_t protocol)
 {
-    const struct cr_settings settings = {.rules = CR_PROTOCOL_2};
+    const struct cr_settings settings = {.rules = protocol};
     const struct cr_setting *a, *b;
     uint32_t count = 0;
     for (uint32_t i = 1; (a = cr_setting_at(i)) != NULL; i++) {
@@ -78,7 +107,7 @@ static struct cr_hash run_once(const struct plan *plan)
         start_chain(h);
         run_steps(h);
         cr_ledger_check(h->world->ledger);
-        if (is_protocol(h, CR_PROTOCOL_2) && !plans_contracts(h)) note_bounds(&h->view.settings);
+        if (is_protocol(h, plan->protocol)) note_bounds(&h->view.settings);
         if (run_account_trials(h)) run_seat_trials(h);
         check_contracts(h, true);
         cr_ledger_check(h->world->ledger);
@@ -144,25 +173,74 @@ static enum oracle print_history(struct plan plan)
     return run_history(&plan);
 }
 
-static uint32_t read_number(const char *text)
+/* The number must be followed by `last`. */
+static uint32_t read_number(const char *text, char last)
 {
     char *end;
     const unsigned long number = strtoul(text, &end, 10);
-    if (end == text || *end != 0 || number > UINT32_MAX) fail_msg("'%s' is not a number", text);
+    if (end == text || *end != last || number > UINT32_MAX) fail_msg("'%s' is not a number", text);
     return (uint32_t)number;
+}
+
+static struct plan plan_of(const struct kind *kind, uint32_t seed)
+{
+    return (struct plan){
+        .seed = seed, .protocol = kind->protocol, .deploys_first = kind->deploys_first};
+}
+
+static void print_tally(uint32_t protocol, uint32_t count)
+{
+    printf("protocol %u: %u histories, %" PRIu64 " transactions, %" PRIu64 " epochs, %" PRIu64
+           " changeovers; %" PRIu64 " left no honest majority, %" PRIu64 " have no verdict\n",
+           protocol, count, tally.transactions, tally.epochs, tally.changeovers, tally.reconciled,
+           tally.undecided);
+    if (!cr_protocol_has(protocol, CR_FEATURE_CONTRACTS)) return;
+    printf("  %" PRIu64 " deploys, %" PRIu64 " calls, %" PRIu64 " nested, %" PRIu64
+           " in proposals, %" PRIu64 " actions, %" PRIu64 " upgrades after a notice, %" PRIu64
+           " over-fuel\n",
+           tally.successes[CR_OP_DEPLOY], tally.successes[CR_OP_CALL], tally.nested_calls,
+           tally.proposed_calls, tally.actions, tally.noticed_upgrades,
+           tally.results[CR_RESULT_OVER_FUEL]);
+}
+
+/* Runs the seeds that the variable of `kind` names, or its usual ones. Returns their number. */
+static uint32_t search(const struct kind *kind)
+{
+    const char *wanted = getenv(kind->variable), *dash = wanted ? strchr(wanted, '-') : NULL;
+    const uint32_t usual = test_is_exhaustive() ? kind->seeds : kind->sample;
+    const uint32_t first = dash ? read_number(wanted, '-') : 0;
+    const uint32_t end = wanted ? read_number(dash ? dash + 1 : wanted, 0) : usual;
+    const bool is_frozen = first == 0 && kind->digest != NULL;
+    uint32_t violations = 0;
+    assert_true(first < end);
+    tally = (struct tally){0};
+    digests = (struct cr_hash){0};
+    memset(met, 0, sizeof met);
+    for (struct plan plan = plan_of(kind, first); plan.seed < end; plan.seed++) {
+        if (run_history(&plan) != ORACLE_NONE) {
+            printf("CR_SEED=%s%u %s: %s\n", kind->prefix, plan.seed, oracle_label(history.violated),
+                   history.reason);
+            violations++;
+        }
+        if (is_frozen && plan.seed + 1 == kind->sample) expect_hash(&digests, kind->sample_digest);
+        if (is_frozen && plan.seed + 1 == kind->seeds) expect_hash(&digests, kind->digest);
+    }
+    print_tally(kind->protocol, end - first);
+    if (kind != &kinds[DRAFT]) assert_int_equal(violations, 0);
+    return end - first;
 }
 
 /* ---- tests ---- */
 
 /* A search that does not get far would hold, too. */
-static void expect_reach(uint32_t seeds)
+static void expect_reach(uint32_t protocol, uint32_t seeds)
 {
     /* By cr_settings_conflict: three of the delays and tx_ttl_max, three fees, and open_joining. */
     enum { PAIRS_IN_CONFLICT = 7 };
     static const enum oracle trials[] = {ORACLE_GUARDIAN, ORACLE_DECIDE,  ORACLE_ADMIT,
                                          ORACLE_WITHDRAW, ORACLE_REPLACE, ORACLE_EXPEL};
     for (uint32_t type = 0; type <= UINT8_MAX; type++)
-        if (is_op_type(CR_PROTOCOL_2, type) && tally.successes[type] == 0)
+        if (is_op_type(protocol, type) && tally.successes[type] == 0)
             fail_msg("operation %u has never succeeded", type);
     for (size_t i = 0; i < CR_COUNT_OF(trials); i++)
         assert_true(tally.passed[trials[i]] > seeds / 4);
@@ -170,28 +248,7 @@ static void expect_reach(uint32_t seeds)
     assert_true(tally.replaced > 0);
     assert_true(tally.reconciled < seeds / 4);
     assert_true(tally.undecided < seeds / 50);
-    assert_int_equal(count_unmet_pairs(), PAIRS_IN_CONFLICT);
-}
-
-static void histories_of_protocol_2_break_no_principle(void **state)
-{
-    const char *wanted = getenv("CR_SEEDS");
-    const uint32_t seeds = wanted ? read_number(wanted) : SEEDS;
-    struct plan plan = {.protocol = CR_PROTOCOL_2};
-    (void)state;
-    for (; plan.seed < seeds; plan.seed++) {
-        if (run_history(&plan) == ORACLE_NONE) continue;
-        (void)print_history(plan);
-        fail_msg("CR_SEED=%u: %s", plan.seed, history.reason);
-    }
-    printf("%u histories, %" PRIu64 " transactions, %" PRIu64 " epochs, %" PRIu64
-           " changeovers; %" PRIu64 " left no honest majority, %" PRIu64 " have no verdict\n",
-           seeds, tally.transactions, tally.epochs, tally.changeovers, tally.reconciled,
-           tally.undecided);
-    if (seeds >= SEEDS) expect_reach(seeds);
-    /* Protocol 2 is frozen. After a change of the draws, get this from the ledger of 0.3.0. */
-    if (seeds == SEEDS)
-        expect_hash(&digests, "7255f4fffb5e63f64d0deffa0e560a1baab91e4bb166a723d8e2491cc5c2734e");
+    assert_int_equal(count_unmet_pairs(protocol), PAIRS_IN_CONFLICT);
 }
 
 static void expect_reach_of_contracts(void)
@@ -208,54 +265,37 @@ static void expect_reach_of_contracts(void)
     assert_true(tally.noticed_upgrades > 0 && tally.spared_seats > 0);
 }
 
-/* `wanted` is a count or a range of seeds, or NULL for `usual` ones. Returns how many have run. */
-static uint32_t search_with_contracts(uint32_t protocol, const char *kind, char *wanted,
-                                      uint32_t usual)
+static void histories_of_the_newest_protocol_break_no_principle(void **state)
 {
-    struct plan plan = {.protocol = protocol};
-    char *dash = wanted ? strchr(wanted, '-') : NULL;
-    uint32_t violations = 0;
-    if (dash != NULL) *dash = 0;
-    const uint32_t first = dash ? read_number(wanted) : 0;
-    const uint32_t end = wanted ? read_number(dash ? dash + 1 : wanted) : usual;
-    tally = (struct tally){0};
-    digests = (struct cr_hash){0};
-    for (plan.seed = first; plan.seed < end; plan.seed++) {
-        if (run_history(&plan) == ORACLE_NONE) continue;
-        printf("CR_SEED=%s-%u %s: %s\n", kind, plan.seed, oracle_label(history.violated),
-               history.reason);
-        violations++;
-    }
-    printf("%u histories, %" PRIu64 " transactions, %" PRIu64 " changeovers; %" PRIu64
-           " deploys, %" PRIu64 " calls, %" PRIu64 " nested, %" PRIu64 " in proposals, %" PRIu64
-           " actions, %" PRIu64 " upgrades after a notice, %" PRIu64 " over-fuel\n",
-           end - first, tally.transactions, tally.changeovers, tally.successes[CR_OP_DEPLOY],
-           tally.successes[CR_OP_CALL], tally.nested_calls, tally.proposed_calls, tally.actions,
-           tally.noticed_upgrades, tally.results[CR_RESULT_OVER_FUEL]);
-    assert_int_equal(violations, 0);
-    if (end - first >= CONTRACT_SEEDS) expect_reach_of_contracts();
-    return end - first;
+    const uint32_t count = search(&kinds[NEWEST]);
+    (void)state;
+    if (count < kinds[NEWEST].sample) return;
+    expect_reach(CR_PROTOCOL_NEWEST, count);
+    expect_reach_of_contracts();
+    assert_true(tally.passed[ORACLE_READY] > 0);
 }
 
-/* The state is the text of CR_CONTRACT_SEEDS, or NULL. */
-static void histories_with_contracts_break_no_principle(void **state)
+static void histories_of_protocol_2_break_no_principle(void **state)
 {
-    (void)search_with_contracts(CR_PROTOCOL_3, "contracts", *state, CONTRACT_SEEDS);
-    /* Protocol 3 is frozen. After a change of the draws, get this from the ledger of 0.4.0. */
-    if (*state == NULL)
-        expect_hash(&digests, "137cda79e1506ddd3a77cef05fc4e5ae614c426c75c4951cd51b228896897838");
+    const uint32_t count = search(&kinds[PLAIN]);
+    (void)state;
+    if (count >= kinds[PLAIN].seeds) expect_reach(CR_PROTOCOL_2, count);
 }
 
-/* The state is the text of CR_NEXT_SEEDS, or NULL. */
+static void histories_of_protocol_3_break_no_principle(void **state)
+{
+    (void)state;
+    if (search(&kinds[CONTRACTS]) >= kinds[CONTRACTS].seeds) expect_reach_of_contracts();
+}
+
 static void histories_across_the_change_to_4_break_no_principle(void **state)
 {
-    const uint32_t count = search_with_contracts(CR_PROTOCOL_4, "next", *state, NEXT_SEEDS);
-    if (count < NEXT_SEEDS) return;
+    const uint32_t count = search(&kinds[NEXT]);
+    (void)state;
+    if (count < kinds[NEXT].seeds) return;
     assert_true(tally.changeovers >= count - count / 10);
     assert_true(tally.passed[ORACLE_READY] > 0 && tally.nested_calls > 0);
-    /* Protocol 4 is frozen. After a change of the draws, get this from the ledger of 0.5.0. */
-    if (*state == NULL)
-        expect_hash(&digests, "97fc96bc8a6b68e8695c4751027acbe399ba776a069dd2cffd851cc4fdcc23c3");
+    if (count >= kinds[CONTRACTS].seeds) expect_reach_of_contracts();
 }
 
 /* The table of docs/internals/search.md. A change of the draws needs other seeds: CR_DRAFT_SEEDS
@@ -276,7 +316,7 @@ static void the_faults_of_the_draft_are_found(void **state)
     };
     (void)state;
     for (size_t i = 0; i < CR_COUNT_OF(finds); i++) {
-        const struct plan plan = {.seed = finds[i].seed, .protocol = CR_PROTOCOL_DRAFT};
+        const struct plan plan = plan_of(&kinds[DRAFT], finds[i].seed);
         if (run_history(&plan) != finds[i].oracle)
             fail_msg("CR_SEED=draft-%u does not show fault %02u", plan.seed, finds[i].fault);
     }
@@ -286,52 +326,38 @@ static void the_faults_of_the_draft_are_found(void **state)
 
 static void one_history_is_printed(void **state)
 {
-    static const struct {
-        const char *prefix;
-        uint32_t protocol;
-    } kinds[] = {{"draft-", CR_PROTOCOL_DRAFT},
-                 {"contracts-", CR_PROTOCOL_3},
-                 {"next-", CR_PROTOCOL_4},
-                 {"", CR_PROTOCOL_2}};
-    const char *text = *state;
-    size_t i = 0;
-    while (strncmp(text, kinds[i].prefix, strlen(kinds[i].prefix)) != 0)
-        i++;
-    const struct plan plan = {.seed = read_number(text + strlen(kinds[i].prefix)),
-                              .protocol = kinds[i].protocol};
-    if (print_history(plan) != ORACLE_NONE) fail_msg("%s", history.reason);
+    const char *text = getenv("CR_SEED");
+    const struct kind *kind = &kinds[KINDS - 1];
+    (void)state;
+    while (strncmp(text, kind->prefix, strlen(kind->prefix)) != 0)
+        kind--; /* the first has no prefix */
+    if (print_history(plan_of(kind, read_number(text + strlen(kind->prefix), 0))) != ORACLE_NONE)
+        fail_msg("%s", history.reason);
 }
 
 static void violations_of_the_draft_are_listed(void **state)
 {
-    const uint32_t seeds = read_number(*state);
-    for (struct plan plan = {.protocol = CR_PROTOCOL_DRAFT}; plan.seed < seeds; plan.seed++)
-        if (run_history(&plan) != ORACLE_NONE)
-            printf("draft-%u %s: %s\n", plan.seed, oracle_label(history.violated), history.reason);
+    (void)state;
+    (void)search(&kinds[DRAFT]);
 }
 
 int main(void)
 {
-    char *seed = getenv("CR_SEED"), *draft_seeds = getenv("CR_DRAFT_SEEDS");
-    const struct CMUnitTest replay[] = {cmocka_unit_test_prestate(one_history_is_printed, seed)};
-    const struct CMUnitTest list[] = {
-        cmocka_unit_test_prestate(violations_of_the_draft_are_listed, draft_seeds)};
-    char *contract_seeds = getenv("CR_CONTRACT_SEEDS");
-    const struct CMUnitTest contracts[] = {
-        cmocka_unit_test_prestate(histories_with_contracts_break_no_principle, contract_seeds)};
-    char *next_seeds = getenv("CR_NEXT_SEEDS");
-    const struct CMUnitTest next[] = {
-        cmocka_unit_test_prestate(histories_across_the_change_to_4_break_no_principle, next_seeds)};
+    const struct CMUnitTest replay[] = {cmocka_unit_test(one_history_is_printed)};
+    const struct CMUnitTest list[] = {cmocka_unit_test(violations_of_the_draft_are_listed)};
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(histories_of_protocol_2_break_no_principle),
-        cmocka_unit_test(histories_with_contracts_break_no_principle),
-        cmocka_unit_test(histories_across_the_change_to_4_break_no_principle),
-        cmocka_unit_test(the_faults_of_the_draft_are_found),
+        [NEWEST] = cmocka_unit_test(histories_of_the_newest_protocol_break_no_principle),
+        [PLAIN] = cmocka_unit_test(histories_of_protocol_2_break_no_principle),
+        [CONTRACTS] = cmocka_unit_test(histories_of_protocol_3_break_no_principle),
+        [NEXT] = cmocka_unit_test(histories_across_the_change_to_4_break_no_principle),
+        [DRAFT] = cmocka_unit_test(the_faults_of_the_draft_are_found),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
-    if (seed != NULL) return cmocka_run_group_tests(replay, NULL, NULL);
-    if (draft_seeds != NULL) return cmocka_run_group_tests(list, NULL, NULL);
-    if (contract_seeds != NULL) return cmocka_run_group_tests(contracts, NULL, NULL);
-    if (next_seeds != NULL) return cmocka_run_group_tests(next, NULL, NULL);
+    if (getenv("CR_SEED")) return cmocka_run_group_tests(replay, NULL, NULL);
+    if (getenv(kinds[DRAFT].variable)) return cmocka_run_group_tests(list, NULL, NULL);
+    for (uint32_t i = 0; i < KINDS; i++) {
+        const struct CMUnitTest one[] = {tests[i]};
+        if (getenv(kinds[i].variable)) return cmocka_run_group_tests(one, NULL, NULL);
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -257,11 +257,11 @@ static void the_faults_of_protocol_3_are_found(void **state)
     assert_true(counts[WEAKER] > 0 && counts[CULPRIT_KEPT] > 0 && counts[NOT_REPLACED] > 0);
 }
 
-static void a_chain_of_protocol_4_goes_on(void **state)
+static void a_chain_of_the_newest_protocol_goes_on(void **state)
 {
     uint32_t counts[VERDICTS] = {0};
     (void)state;
-    search(CR_PROTOCOL_4, counts);
+    search(CR_PROTOCOL_NEWEST, counts);
     assert_int_equal(counts[WEAKER] + counts[CULPRIT_KEPT] + counts[NOT_REPLACED], 0);
     assert_true(counts[TWO_FAULTS] < counts[GOES_ON] / 20);
 }
@@ -269,6 +269,6 @@ static void a_chain_of_protocol_4_goes_on(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_faults_of_protocol_3_are_found),
-                                       cmocka_unit_test(a_chain_of_protocol_4_goes_on)};
+                                       cmocka_unit_test(a_chain_of_the_newest_protocol_goes_on)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

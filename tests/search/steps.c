@@ -138,7 +138,7 @@ static void begin_contracts(struct history *h)
         (void)act_honestly(h, h->view.settings.decider, &a.op);
         wait_for_epoch(h);
     }
-    if (!plans_protocol_4(h)) deploy_first_contracts(h);
+    if (!h->plan->deploys_first) deploy_first_contracts(h);
 }
 
 void run_steps(struct history *h)
@@ -152,7 +152,7 @@ void run_steps(struct history *h)
     const uint32_t count = 2 * SET_UP_STEPS + draw(h, STEPS_MAX - 2 * SET_UP_STEPS);
     uint32_t upgrade_at = draw(h, count);
     if (plans_contracts(h)) upgrade_at = is_protocol(h, h->plan->protocol) ? 0 : upgrade_at / 2;
-    if (plans_protocol_4(h)) deploy_first_contracts(h);
+    if (h->plan->deploys_first) deploy_first_contracts(h);
     for (uint32_t i = 0; i < count; i++) {
         h->signals = !cr_protocol_is_draft(h->plan->protocol) && i >= upgrade_at;
         if (h->plan->omits[i]) continue;

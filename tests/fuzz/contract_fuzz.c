@@ -14,8 +14,7 @@
 
 enum { FUEL_MAX = 1000 * 1000 /* of an operation: an endless one must end soon */ };
 
-static struct cr_genesis genesis = {.protocol = CR_PROTOCOL_3,
-                                    .params = {.checkpoint_commits = 1, .tx_ttl_max = 64},
+static struct cr_genesis genesis = {.params = {.checkpoint_commits = 1, .tx_ttl_max = 64},
                                     .validators_count = 1,
                                     .validators = {{.name = "a",
                                                     .address = "host:1",
@@ -129,10 +128,17 @@ static void take_chain(struct cr_arena *arena)
     ledger = cr_ledger_init(arena, &genesis, &host);
 }
 
-static void start_chain(void)
+static uint32_t protocol_of(uint8_t first_byte)
+{
+    const uint32_t choice = first_byte / 2u % (CR_PROTOCOL_NEWEST - CR_PROTOCOL_2);
+    return choice == 0 ? CR_PROTOCOL_NEWEST : CR_PROTOCOL_2 + choice;
+}
+
+static void start_chain(uint32_t protocol)
 {
     static void *memory;
     struct cr_arena arena;
+    genesis.protocol = protocol;
     for (uint8_t i = 0; i < (uint8_t)SAMPLE_ACCOUNTS; i++) {
         genesis.accounts[i] = (struct cr_genesis_account){{CR_ALG_MLDSA44, {i}}, 1000000};
         ids[i] = cr_public_key_account(&genesis.accounts[i].key);
@@ -152,7 +158,7 @@ static void deploy_puppets(void)
     struct cr_tx_builder builder;
     begin(&builder, 0);
     for (int32_t i = 0; i < SAMPLE_CODES; i++) {
-        const struct puppet_module module = puppet_module(i);
+        const struct puppet_module module = puppet_module_of(genesis.protocol, i);
         ids[SAMPLE_FIRST_CODE + i] = cr_hash_of(module.bytes, module.count);
         cr_tx_add(&builder, &(struct cr_op){.type = CR_OP_CODE,
                                             .value = module.bytes,
@@ -176,7 +182,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     struct cr_tx_builder builder;
     struct cr_account account;
     if (bytes_count == 0 || bytes_count > sizeof input) return 0;
-    start_chain();
+    start_chain(protocol_of(bytes[0]));
     deploy_puppets();
     memcpy(input, bytes, bytes_count);
     trial_replace_marks(ids, SAMPLE_IDS, input + 1, bytes_count - 1);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* contract_seeds.c: the seeds with operations and traces of protocol 3. */
+/* contract_seeds.c: the seeds with the operations and traces of contracts. */
 #include "contract_samples.h"
 #include "ledger/testing/random_script.h"
 #include "receipt/receipt.h"
 #include "seeds.h"
 #include "json/tx.h"
 
-enum { SCRIPTS = 8, FUEL = 300000 };
+enum { SCRIPTS = 12, NEWEST_SCRIPTS = 8, FUEL = 300000 };
 
 static uint8_t bytes[64 * 1024];
 
@@ -32,7 +32,7 @@ static void put_scripts(uint32_t number)
     cast.accounts[0] = trial_mark(1);
     for (uint32_t i = 0; i < SAMPLE_CONTRACTS; i++)
         cast.contracts[i] = trial_mark(SAMPLE_FIRST_CONTRACT + i);
-    cr_write_le(&out, number % 4 != 0, 1);
+    cr_write_le(&out, (number % 4 != 0) + (number < NEWEST_SCRIPTS ? 0u : SAMPLE_PROTOCOL_3), 1);
     for (uint32_t i = 0; i < 4; i++) {
         struct script script = {0};
         script_draw(&script, &prng, &cast, true, 0);
@@ -45,6 +45,27 @@ static void put_scripts(uint32_t number)
     }
     snprintf(name, sizeof name, "scripts-%u", number);
     cr_seeds_write("contract_fuzz", name, bytes, out.position);
+}
+
+/* Calls each host function that came after protocol 3, with an account, a contract and an unknown
+ * id, and emits the results. */
+static void put_later_imports(void)
+{
+    const struct cr_hash ids[] = {trial_mark(1), trial_mark(SAMPLE_FIRST_CONTRACT), {{1}}};
+    struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
+    struct script script = {0};
+    for (size_t i = 0; i < CR_COUNT_OF(ids); i++) {
+        const uint64_t id_at = ID(&script, ids[i]);
+        for (uint32_t later = 0; later < puppet_later_imports(CR_PROTOCOL_NEWEST); later++) {
+            DO(&script, PUPPET_COMMANDS + later, id_at, id_at, id_at);
+            DO(&script, DO_EMIT, TEXT(&script, "x"), PUPPET_RESULT, 8);
+        }
+    }
+    DO(&script, DO_AMOUNT);
+    const struct cr_op op = call_of(0, &script);
+    cr_write_le(&out, 0, 1);
+    cr_op_write(&out, &op);
+    cr_seeds_write("contract_fuzz", "later-imports", bytes, out.position);
 }
 
 static struct cr_trace make_trace(void)
@@ -95,6 +116,27 @@ struct cr_ledger_tx_result cr_seeds_contract_result(void)
                                         .trace = make_trace()};
 }
 
+/* A proposal that calls the contract of trial_fuzz.c, deploys another and upgrades the first. */
+static void put_trial(void)
+{
+    static const enum cr_op_type types[] = {CR_OP_CALL, CR_OP_DEPLOY, CR_OP_UPGRADE};
+    struct cr_tx_builder builder;
+    struct script script = {0};
+    DO(&script, DO_AMOUNT);
+    DO(&script, DO_PUT, TEXT(&script, "k"), PUPPET_SCRATCH, CR_CALL_BYTES_MAX);
+    DO(&script, DO_TRANSFER, ID(&script, trial_mark(TRIAL_OUTSIDER)), 1);
+    struct cr_op op = call_of(0, &script);
+    op.to = trial_mark(TRIAL_CONTRACT);
+    op.other = trial_mark(TRIAL_CODE);
+    bytes[0] = 0;
+    trial_begin(&builder, bytes + 1, TRIAL_GROUP);
+    for (size_t i = 0; i < CR_COUNT_OF(types); i++) {
+        op.type = types[i];
+        cr_tx_add(&builder, &op);
+    }
+    cr_seeds_write("trial_fuzz", "contracts", bytes, 1 + trial_end(&builder));
+}
+
 /* The only leaf of its log, without cosignatures. */
 static void put_receipt(const struct cr_ledger_tx_result *result)
 {
@@ -123,6 +165,8 @@ void cr_seeds_write_contracts(void)
     json_t *json = cr_tx_json(tx);
     for (uint32_t i = 0; i < SCRIPTS; i++)
         put_scripts(i);
+    put_later_imports();
+    put_trial();
     cr_seeds_write("trace_fuzz", "three-steps", result.trace.bytes, result.trace.count);
     cr_seeds_write("tx_fuzz", "contracts", cr_tx_bytes(tx), tx->bytes_count);
     cr_seeds_write("proposal_fuzz", "contracts", cr_tx_bytes(tx), cr_tx_signed_bytes(tx));

@@ -95,7 +95,7 @@ static void put_new_forms(void)
 
 /* ---- trials ---- */
 
-/* The first byte of a seed is the kind of chain (trial_fuzz.c). */
+/* The first byte of a seed is the kind of chain (trial_samples.h). */
 static void put_trial(const char *name, uint8_t kind, const struct cr_op *ops, size_t count)
 {
     struct cr_tx_builder builder;
@@ -131,6 +131,7 @@ static void put_small_trials(void)
     put_trial("records", 0, ops, 4);
     put_trial("decisions", 0, ops + 4, 6);
     put_trial("money", 0, ops + 10, 4);
+    put_trial("protocol-2", TRIAL_PROTOCOL_2, ops, CR_COUNT_OF(ops));
 }
 
 /* Seat 3 has signed two ends of the epoch before the running one. */
@@ -164,7 +165,7 @@ static void put_large_trials(void)
     op.type = CR_OP_JOIN;
     put_trial("join", 0, &op, 1);
     op.type = CR_OP_VALIDATOR;
-    put_trial("add", 1, &op, 1);
+    put_trial("add", TRIAL_NO_ECONOMY, &op, 1);
     op.type = CR_OP_ENROL;
     op.value = key;
     op.value_bytes = sizeof key;

@@ -2,7 +2,7 @@
 /* The first two bytes are the count of transactions. */
 #include "fuzz.h"
 
-#include "wire/commit.h"
+#include "wire/features.h"
 #include "wire/payload.h"
 #include "wire/tx.h"
 
@@ -26,7 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     }
     const bool good = decodes && !payload.reader.bad;
     CR_ASSERT(CR_IMPLIES(good, walked == count && total == bytes_count));
-    const enum cr_err err = cr_payload_check_in(CR_PROTOCOL_3, bytes + 2, bytes_count - 2, count);
+    const enum cr_err err =
+        cr_payload_check_in(CR_PROTOCOL_NEWEST, bytes + 2, bytes_count - 2, count);
     const bool fits = bytes_count - 2 <= CR_PAYLOAD_BYTES_MAX && count <= CR_PAYLOAD_TXS_MAX;
     CR_ASSERT((err == CR_OK) == (good && fits));
     CR_ASSERT((cr_payload_check(bytes + 2, bytes_count - 2, count) == CR_OK) ==

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "consensus/schedule.h"
+#include "wire/features.h"
 
 enum { VALIDATORS = 4, ROUNDS = 128, LEADER_ROUND = 70, GC_ROUND = 30 };
 
@@ -22,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     cr_arena_init(&arena, memory, sizeof memory);
     CR_ASSERT(cr_committee_init(&committee, &genesis_id, 1, stake, VALIDATORS) == CR_OK);
     const uint8_t version = bytes_count > 0 ? bytes[0] : 0;
-    committee.protocol = version >= 4   ? CR_PROTOCOL_2
+    committee.protocol = version >= 4   ? CR_PROTOCOL_NEWEST
                          : version == 3 ? CR_PROTOCOL_DRAFT
                                         : CR_PROTOCOL_1;
     const struct cr_commit closing = {.leader_round = LEADER_ROUND, .closing = true};

@@ -9,7 +9,7 @@
 void cr_seeds_write(const char *target, const char *name, const uint8_t *content, size_t count);
 /* operation_seeds.c: those with operations of protocol 2. */
 void cr_seeds_write_operations(void);
-/* contract_seeds.c: those of protocol 3, and a transaction with each of its operations and a trace
+/* contract_seeds.c: those with contracts, and a transaction with each of its operations and a trace
  * with each action. */
 void cr_seeds_write_contracts(void);
 struct cr_ledger_tx_result cr_seeds_contract_result(void);

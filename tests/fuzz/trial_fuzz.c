@@ -9,12 +9,13 @@
 #include "ledger/contracts/runner.h"
 #include "ledger/governance/approvals.h"
 #include "ledger/state_memory.h"
+#include "ledger/testing/puppet.h"
 #include "ledger/trial.h"
 #include "ledger/view.h"
 #include "trial_samples.h"
+#include "wire/applied.h"
 
-/* Bits of the first byte of an input. */
-enum { NO_ECONOMY = 1, DRAFT = 2, CHAINS = 4 };
+enum { CHAINS = 2 * CR_PROTOCOL_NEWEST }; /* one of each kind */
 
 enum { VOTES = 1000, LEAVERS = 4, EPOCH_MS = 10000, ROUNDS = 100, IDS = 256 };
 
@@ -53,7 +54,12 @@ static bool verify_digest(void *context, const struct cr_public_key *key, const 
 static void on_result(void *context, const struct cr_ledger_tx_result *result)
 {
     struct chain *chain = context;
-    chain->successes += result->result == CR_RESULT_OK;
+    struct cr_applied applied;
+    if (result->result != CR_RESULT_OK) return;
+    chain->successes++;
+    cr_applied_begin(&applied, result->tx, result->ops, result->trace);
+    while (cr_applied_next(&applied))
+        if (applied.op.type == CR_OP_START) chain->ids[TRIAL_CONTRACT] = applied.op.to;
 }
 
 /* ---- commits ---- */
@@ -142,10 +148,16 @@ static void set(struct cr_genesis *genesis, const char *name, uint64_t value)
         (struct cr_genesis_setting){cr_setting_named(name)->id, value};
 }
 
+static uint32_t protocol_of(uint32_t kind)
+{
+    if (kind >= TRIAL_PROTOCOL_2) return kind / 2;
+    return kind >= TRIAL_DRAFT ? CR_PROTOCOL_DRAFT : CR_PROTOCOL_NEWEST;
+}
+
 static void make_genesis(struct chain *chain, uint32_t kind)
 {
     struct cr_genesis *genesis = &chain->genesis;
-    genesis->protocol = kind & DRAFT ? CR_PROTOCOL_DRAFT : CR_PROTOCOL_2;
+    genesis->protocol = protocol_of(kind);
     genesis->params = (struct cr_params){
         .checkpoint_commits = 1, .tx_ttl_max = CR_TX_TTL_MAX, .epoch_ms = EPOCH_MS};
     for (; genesis->validators_count < CR_VALIDATORS_MAX; genesis->validators_count++) {
@@ -171,7 +183,7 @@ static void make_genesis(struct chain *chain, uint32_t kind)
     genesis->organisations[0] =
         (struct cr_genesis_organisation){genesis->operator_account, {INT64_MAX, INT64_MAX, IDS}};
     genesis->prefixes[0] = (struct cr_genesis_prefix){"p/", genesis->operator_account};
-    set(genesis, "economy", !(kind & NO_ECONOMY));
+    set(genesis, "economy", !(kind & TRIAL_NO_ECONOMY));
     set(genesis, "unbonding_epochs", 2);
     set(genesis, "emission", 1000000);
 }
@@ -213,6 +225,20 @@ static void add_records_and_proposals(struct chain *chain)
     }
 }
 
+static void add_contract(struct chain *chain)
+{
+    const struct puppet_module module = puppet_module_of(chain->genesis.protocol, 0);
+    chain->ids[TRIAL_CODE] = cr_hash_of(module.bytes, module.count);
+    send_as_member(
+        chain,
+        (struct cr_op){.type = CR_OP_CODE, .value = module.bytes, .value_bytes = module.count});
+    send_as_member(chain, (struct cr_op){.type = CR_OP_DEPLOY,
+                                         .other = chain->ids[TRIAL_CODE],
+                                         .owner = chain->ids[TRIAL_GROUP],
+                                         .fuel = 100000});
+    CR_ASSERT(!cr_hash_is_zero(&chain->ids[TRIAL_CONTRACT]));
+}
+
 /* The last seats lose their votes, so that a newcomer can take one. */
 static void fill_state(struct chain *chain, uint32_t kind)
 {
@@ -220,16 +246,17 @@ static void fill_state(struct chain *chain, uint32_t kind)
     const struct cr_hash *seats = &chain->ids[TRIAL_FIRST_SEAT];
     send_as_member(chain, (struct cr_op){.type = CR_OP_TRANSFER, .to = group, .amount = 500000});
     add_records_and_proposals(chain);
+    if (cr_protocol_has(chain->genesis.protocol, CR_FEATURE_CONTRACTS)) add_contract(chain);
     for (uint32_t i = 0; i < TRIAL_OPS; i++) {
         send_key(chain, CR_OP_ENROL, TRIAL_FIRST_ENROLLED + i);
         send_key(chain, CR_OP_KEY, TRIAL_FIRST_ENROLLED + i);
         send_as_group(chain, (struct cr_op){.type = CR_OP_PROFILE, .to = seats[i], .other = group});
     }
-    for (uint32_t i = 1; i <= LEAVERS && kind != DRAFT; i++)
+    for (uint32_t i = 1; i <= LEAVERS && kind != TRIAL_DRAFT; i++)
         send_as_group(chain,
                       (struct cr_op){.type = CR_OP_VALIDATOR, .to = seats[CR_VALIDATORS_MAX - i]});
     commit(chain, NULL);
-    for (uint32_t i = 0; i < TRIAL_OPS && !(kind & NO_ECONOMY); i++)
+    for (uint32_t i = 0; i < TRIAL_OPS && !(kind & TRIAL_NO_ECONOMY); i++)
         send_as_group(chain, (struct cr_op){.type = CR_OP_UNBOND, .to = seats[i], .amount = 1});
     for (uint32_t epoch = 0; epoch < 4; epoch++)
         commit(chain, NULL);
@@ -314,9 +341,11 @@ static void start(uint8_t *bytes)
     for (size_t i = 0; i < 2 * CR_COUNT_OF(trial_samples); i++) {
         const bool fails = i % 2 == 1;
         const size_t count = trial_build(&trial_samples[i / 2], fails, bytes);
-        CR_ASSERT(try_proposal(&chains[0], bytes, count) == TRIAL_OPS - (uint32_t)fails);
-        for (uint32_t kind = 1; kind < CHAINS; kind++)
-            (void)try_proposal(&chains[kind], bytes, count);
+        for (uint32_t kind = 0; kind < CHAINS; kind++) {
+            const uint32_t passed = try_proposal(&chains[kind], bytes, count);
+            if (kind & TRIAL_NO_ECONOMY || kind == TRIAL_DRAFT) continue;
+            CR_ASSERT(passed == TRIAL_OPS - (uint32_t)fails);
+        }
     }
 }
 

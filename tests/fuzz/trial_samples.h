@@ -12,12 +12,18 @@
 
 enum { TRIAL_MARK = 0xee, TRIAL_OPS = 32, TRIAL_PROPOSALS = 16, TRIAL_VALID_UNTIL = 50000 };
 
+/* The first byte of an input is the kind of chain. Its lowest bit turns the economy off. The others
+ * choose the protocol: 0 is the newest, 1 the draft, and from 2 on it is that number. */
+enum { TRIAL_NO_ECONOMY = 1, TRIAL_DRAFT = 2, TRIAL_PROTOCOL_2 = 4 };
+
 enum trial_id {
     TRIAL_GROUP, /* decides, is an organisation, and owns the prefix "p/" and TRIAL_OPS seats */
     TRIAL_UPPER, /* a group in which it has half of the threshold */
     TRIAL_VALIDATORS, /* the built-in group */
     TRIAL_MEMBER,     /* the only one of TRIAL_GROUP */
     TRIAL_OUTSIDER,
+    TRIAL_CODE,                /* of a puppet, if the protocol has contracts */
+    TRIAL_CONTRACT,            /* has that code, and belongs to TRIAL_GROUP */
     TRIAL_FIRST_PROPOSAL = 16, /* open ones of TRIAL_GROUP in TRIAL_UPPER, of the largest size */
     TRIAL_FIRST_ENROLLED = 32, /* TRIAL_OPS accounts with a new key that is due */
     TRIAL_FIRST_SEAT = 128,
@@ -84,8 +90,9 @@ static inline size_t trial_end(struct cr_tx_builder *builder)
     return builder->bytes_count;
 }
 
-/* TRIAL_OPS operations that succeed with protocol 2 and the economy. `fails`: all but the last, so
- * that everything is undone. A proposal can be retracted only once; then records are deleted. */
+/* TRIAL_OPS operations that succeed with the economy, except in the draft. `fails`: all but the
+ * last, so that everything is undone. A proposal can be retracted only once; then records are
+ * deleted. */
 static inline size_t trial_build(const struct trial_sample *sample, bool fails, uint8_t *bytes)
 {
     struct cr_tx_builder builder;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "wire/commit.h"
+#include "wire/features.h"
 #include "wire/tx.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     const enum cr_err err = cr_tx_decode(bytes, bytes_count, &tx);
     CR_ASSERT(cr_tx_check(bytes, bytes_count) == err);
     if (err != CR_OK) return 0;
-    CR_ASSERT(cr_tx_fits_protocol(&tx, CR_PROTOCOL_3));
+    CR_ASSERT(cr_tx_fits_protocol(&tx, CR_PROTOCOL_NEWEST));
     CR_ASSERT(cr_tx_fits_protocol(&tx, CR_PROTOCOL_2) == !tx.needs_budget);
     CR_ASSERT(tx.fuel <= CR_FUEL_MAX);
     (void)cr_tx_proposed_fuel(&tx);

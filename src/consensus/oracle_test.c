@@ -10,6 +10,7 @@
 #include "consensus/testing/scene.h"
 
 #include "consensus/testing/oracle.h"
+#include "wire/features.h"
 
 static struct scene scene;
 static struct oracle oracle;
@@ -192,7 +193,7 @@ static struct draw draw_dag(enum cr_row row, uint32_t rounds, struct cr_prng *ra
     scene_draw(&scene, rounds, liars, random);
     for (uint32_t i = 0; i < scene.count; i++) /* add clock skew */
         scene.vertices[i].header.timestamp_ms += cr_prng_below(random, 300);
-    draw.protocol = cr_prng_below(random, 2) ? CR_PROTOCOL_1 : CR_PROTOCOL_2;
+    draw.protocol = cr_prng_below(random, 2) ? CR_PROTOCOL_1 : CR_PROTOCOL_NEWEST;
     draw.begin_ms = cr_prng_below(random, 500);
     return draw;
 }

@@ -473,7 +473,7 @@ static void begin(struct world *world, struct model *model, struct history *hist
         model->balance[i] = WORLD_BALANCE;
     }
     model->epoch = 1;
-    model->is_new = protocol == CR_PROTOCOL_2;
+    model->is_new = protocol != CR_PROTOCOL_1;
     model->has_operator = !model->is_new && seed != 5;
     world->genesis.protocol = protocol;
     for (uint32_t i = 0; i < count; i++) {
@@ -491,7 +491,7 @@ static void begin(struct world *world, struct model *model, struct history *hist
 /* Goal: results and state are those of the naive ledger, always. Method: random commits of random
  * transactions, a quarter of them sent before, with ends of epochs in between; compare every
  * result and, after each commit, the whole state (world_commit also checks conservation). The
- * chains begin with 1 to 120 validators. Those of protocol 2 have no operator, nor has one of
+ * chains begin with 1 to 120 validators. Those after protocol 1 have no operator, nor has one of
  * protocol 1: staking/economy_oracle_test.c has a model of VALIDATOR in protocol 2. */
 static void agrees_with_the_naive_ledger(void **unused)
 {
@@ -503,7 +503,8 @@ static void agrees_with_the_naive_ledger(void **unused)
         struct cr_prng prng = cr_prng_stream(seed, 3, 0);
         struct world *world = world_new();
         struct model model;
-        begin(world, &model, &history, seed, seed % 4 < 3 ? CR_PROTOCOL_1 : CR_PROTOCOL_2);
+        begin(world, &model, &history, seed,
+              seed % 4 < 3 ? CR_PROTOCOL_1 : test_protocol_of((uint32_t)seed / 4));
         for (uint32_t commit = 0; commit < COMMITS; commit++) {
             one_commit(&prng, world, &model, &history);
             compare_state(world, &model, &history);

@@ -19,6 +19,7 @@
 #include "ledger/governance/settings.h"
 #include "ledger/ledger.h"
 #include "ledger/state_memory.h"
+#include "wire/features.h"
 #include "wire/profile.h"
 
 enum {
@@ -211,7 +212,15 @@ static inline struct world *world_new(void)
     return world;
 }
 
-/* Gives a new world protocol 2 or the draft, epochs of WORLD_EPOCH_MS, and validators that serve
+/* For random tests: four of five seeds get the newest protocol. The others get the older ones from
+ * protocol 2 on, in turn. */
+static inline uint32_t test_protocol_of(uint32_t seed)
+{
+    if (seed % 5 != 1) return CR_PROTOCOL_NEWEST;
+    return CR_PROTOCOL_2 + seed / 5 % (CR_PROTOCOL_NEWEST - CR_PROTOCOL_2);
+}
+
+/* Gives a new world a protocol after 1, epochs of WORLD_EPOCH_MS, and validators that serve
  * perfectly. */
 static inline void world_set_protocol(struct world *world, uint32_t protocol)
 {

@@ -304,7 +304,9 @@ static void run_commit(uint32_t ttl_max)
 
 static void run_seed(uint32_t seed)
 {
-    m.world = groups_world_open();
+    m.world = groups_world_new();
+    m.world->genesis.protocol = test_protocol_of(seed);
+    cr_ledger_start_genesis(m.world->ledger);
     m.world->unchecked = true;
     m.prng = cr_prng_stream(17, 1, seed);
     m.proposals_count = 0;

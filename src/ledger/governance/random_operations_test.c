@@ -86,7 +86,7 @@ static void set_public_key(struct cr_op *op, const struct cr_hash *holder)
     static uint8_t bytes[1 + CR_KEY_BYTES_MAX], proof[CR_HASH_BYTES + 1];
     const struct cr_public_key key = below(2) ? any_sender() : test_key(fresh++);
     const struct cr_hash digest =
-        cr_possession_digest(&world->genesis.id, CR_PROTOCOL_2, op->type, holder);
+        cr_possession_digest(&world->genesis.id, world->genesis.protocol, op->type, holder);
     bytes[0] = (uint8_t)key.alg;
     memcpy(bytes + 1, key.bytes, cr_alg_key_bytes(key.alg));
     sign_digest(proof, &digest, key.bytes[0]);
@@ -120,7 +120,7 @@ static struct cr_op any_setting(void)
     static uint8_t bytes[CR_SETTING_BYTES];
     const struct cr_setting *setting = NULL;
     while (setting == NULL)
-        setting = cr_setting_find(below(64));
+        setting = cr_setting_find(below(128));
     const uint64_t values[] = {setting->least, setting->least + 1, setting->most, any_number()};
     cr_store_le(bytes, setting->id, 2);
     cr_store_le(bytes + 2, values[below(CR_COUNT_OF(values))], 8);
@@ -324,7 +324,7 @@ static struct world *open_chain(uint32_t seed)
     struct world *chain = (seed % 2 ? economy_new : chain_new)(seats, 1000, 1000000);
     struct cr_genesis *genesis = &chain->genesis;
     chain->host.verify = accept_signature;
-    chain->host.newest_protocol = CR_PROTOCOL_2;
+    genesis->protocol = chain->host.newest_protocol = test_protocol_of(seed);
     genesis->params.tx_ttl_max = 16;
     genesis->accounts[DECIDER].balance = 1000000;
     for (uint32_t i = WORLD_ACCOUNTS; i < CROWD; i++)

@@ -129,6 +129,7 @@ static void invariants_hold_while_settings_change(void **state)
     for (uint32_t seed = 0; seed < (seeds ? strtoul(seeds, NULL, 10) : 12); seed++) {
         struct cr_prng prng = cr_prng_stream(17, 2, seed);
         struct world *world = chain_new(1 + seed % SEATS, 100, 100000);
+        world->genesis.protocol = test_protocol_of(seed);
         world->genesis.accounts[DECIDER].balance = WORLD_BALANCE;
         chain_set(world, "unbonding_epochs", 2);
         chain_start(world);

@@ -167,10 +167,18 @@ void cr_sim_clients_submit(struct cr_sim *sim, uint32_t first, uint32_t number)
 void cr_sim_clients_take(struct cr_sim_node *node, const struct cr_client_tx *tx)
 {
     struct cr_sim_clients *clients = &node->sim->clients;
+    /* A second process that was started by mistake never signs a vertex. So its transactions need
+     * not become final, and they must not replace the records of the first process. */
+    const bool is_double = cr_twins_is_double(node);
+    const uint32_t known = cr_map_find(&clients->by_id, &tx->id);
+    if (is_double && known != CR_MAP_NONE) {
+        cr_sim_node_submit(node, known);
+        return;
+    }
     const uint32_t number = clients->txs_count++;
     clients->txs = cr_run_grow(clients->txs, &clients->txs_max, number + 1, sizeof clients->txs[0]);
     clients->txs[number] = *tx;
-    clients->txs[number].of_liar = cr_sim_byz_is_liar(node->sim, node->self);
+    clients->txs[number].of_liar = is_double || cr_sim_byz_is_liar(node->sim, node->self);
     clients->txs[number].of_process = true;
     clients->txs[number].taken = true;
     clients->txs[number].node = node->self;

@@ -24,7 +24,7 @@ struct cr_client_tx {
     uint8_t *bytes;
     uint32_t bytes_count;
     bool signed_well;
-    bool of_liar;            /* made by a liar: it need not become final */
+    bool of_liar;            /* made by a liar or a double: it need not become final */
     bool is_leaked;          /* a liar has used it before its client was to send it */
     bool of_process;         /* made by a node: lost if its process ends */
     uint32_t counter_client; /* from 1: which client of the counter has made it (counter.h) */

@@ -27,6 +27,7 @@ enum outcome {
     UNPROVEN,       /* it counts if more than F stake sends the same */
     REFUSED,
     TOO_SLOW,
+    TOO_LONG, /* its piece, which says nothing against the provider */
     FORGED,
 };
 
@@ -58,8 +59,11 @@ struct cr_backfill {
     uint64_t consulted_day;
     uint32_t source; /* of the transfer, as for cr_history_add */
     bool has_economy;
-    bool needs_more; /* time or bytes, for this gap */
-    uint32_t turn, doublings;
+    bool needs_more;   /* time or bytes, for this gap */
+    bool needs_longer; /* pieces, likewise */
+    /* They are separate, or a silent peer would get more time because others have long pieces. */
+    uint32_t doublings, length_doublings;
+    uint32_t turn;
     uint64_t rim_floor;    /* from this commit on, the upper tiles are whole */
     uint64_t rim_failures; /* runs since then */
     uint64_t latest_first; /* of the unproven pieces that were sent for this gap */
@@ -132,7 +136,7 @@ static bool is_complete(const struct transfer *t)
 static bool is_overlong(const struct cr_backfill *b, const struct transfer *t)
 {
     return t->writer && !t->gap.is_repair && t->writer->position == 0 &&
-           t->writer->bytes >= (uint64_t)b->history->options.piece_bytes << b->doublings;
+           t->writer->bytes >= (uint64_t)b->history->options.piece_bytes << b->length_doublings;
 }
 
 static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct cr_reader *answer)
@@ -151,7 +155,7 @@ static enum outcome take_block(struct cr_backfill *b, struct transfer *t, struct
         if (err != CR_OK) return err == CR_ERR_NOT_FOUND ? GOES_ON : FORGED;
         const uint64_t next = chain_of(t)->last.index + 1;
         if (item.commit > next) return FORGED;
-        if (is_overlong(b, t)) return TOO_SLOW;
+        if (is_overlong(b, t)) return TOO_LONG;
         /* The provider's pieces may overlap. */
         if (item.commit == next && !take_item(b, t, &item)) return REFUSED;
     }
@@ -255,7 +259,8 @@ static bool fetch_from_others(struct cr_backfill *b, struct cr_gap gap,
         if (outcome == PROVEN_IN_PART) cr_authors_add(&b->partial, peer);
         if (outcome == REFUSED) cr_authors_add(&b->refusers, peer);
         if (outcome == TOO_SLOW) cr_authors_add(&b->slow, peer);
-        if (outcome == TOO_SLOW) cr_authors_add(&b->stalled, peer);
+        if (outcome == TOO_SLOW || outcome == TOO_LONG) cr_authors_add(&b->stalled, peer);
+        b->needs_longer = b->needs_longer || outcome == TOO_LONG;
         b->needs_more = b->needs_more || (outcome == TOO_SLOW && b->transfer.has_chain);
         if (outcome != FORGED) continue;
         cr_authors_add(&b->forgers, peer);
@@ -290,7 +295,7 @@ static bool fetch_from_one(struct cr_backfill *b, const struct cr_gap *gap,
 static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const struct cr_hash *anchor)
 {
     b->latest_first = 0;
-    b->needs_more = false;
+    b->needs_more = b->needs_longer = false;
     b->partial = b->refusers = b->stalled = (struct cr_authors){0};
     if (fetch(b, gap, anchor, true)) return true;
     const uint64_t first = b->latest_first;
@@ -301,6 +306,7 @@ static bool fetch_end(struct cr_backfill *b, const struct cr_gap *gap, const str
     const struct cr_gap common = {.range = {b->latest_first, gap->range.last}};
     if (common.range.first > first && fetch(b, &common, anchor, false)) return true;
     b->doublings += b->needs_more && b->doublings < DOUBLINGS_MAX;
+    b->length_doublings += b->needs_longer && b->length_doublings < DOUBLINGS_MAX;
     return fetch_from_one(b, gap, anchor, false) || fetch_from_one(b, gap, anchor, true);
 }
 
@@ -542,7 +548,7 @@ enum cr_err cr_backfill_run(struct cr_backfill *b, struct cr_backfill_result *ou
         if (!gap.is_repair) err = fill_beyond(b, &gap, out, failure);
         if (err == CR_ERR_NOT_FOUND) err = CR_OK;
     }
-    if (out->missing.last == 0) b->doublings = 0;
+    if (out->missing.last == 0) b->doublings = b->length_doublings = 0;
     set_settled(b->history, true);
     if (knows_limits && (out->missing.last == 0 || b->io.has_correct(b->io.context, &peers)))
         set_awaits_peers(b->history, false);

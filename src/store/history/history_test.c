@@ -121,6 +121,7 @@ static struct {
     size_t at;         /* for FLIPS and CUTS */
     uint32_t peer, block, requests[PEERS], named[PEERS];
     uint64_t commit;
+    uint64_t silent_us; /* how long the last wait for a SILENT peer would have taken */
     bool takes_unconfirmed;
     struct cr_history *histories[PEERS]; /* NULL: that of the provider */
     bool changes_start;                  /* for INVENTS */
@@ -177,7 +178,9 @@ static bool await(void *context, uint64_t until_us, struct cr_reader *answer)
     struct cr_writer out = cr_writer_of(bytes, sizeof bytes);
     struct cr_history *history =
         net.histories[net.peer] ? net.histories[net.peer] : provider.history;
-    (void)context, (void)until_us;
+    const struct cr_files *io = newcomer.history->options.io;
+    (void)context;
+    if (manner == SILENT) net.silent_us = until_us - io->now_us(io->context);
     uint8_t request[] = {0, 0, 0, 0, CR_BACKFILL_KNOWS_MOVEMENTS, net.takes_unconfirmed};
     cr_store_le(request, net.block, 4);
     if (manner == EMPTY || (manner == STATES_LESS && net.commit == LAST_PIECE) ||
@@ -482,6 +485,26 @@ static void an_overlong_piece_is_passed_over(void **state)
     assert_int_equal(fetch(HONEST, AWAY, AWAY), CR_ERR_NOT_FOUND);
     provide(1024);
     OK(fetch(HONEST, AWAY, AWAY));
+}
+
+/* Goal: honest peers whose pieces are too long do not give a silent one more and more time. */
+static void long_pieces_do_not_prolong_the_wait_for_a_silent_peer(void **state)
+{
+    const struct cr_backfill_io io = {NULL, request, await, peers, has_correct, verify, on_forged};
+    struct cr_backfill_result result;
+    uint32_t runs = 0;
+    (void)state;
+    newcomer.piece_bytes = 1024;
+    start(&newcomer, newcomer.disk);
+    memcpy(net.manners, (enum manner[]){HONEST, SILENT, AWAY}, sizeof net.manners);
+    struct cr_backfill *backfill = cr_backfill_new(newcomer.history, newcomer.reader, &io);
+    do {
+        OK(cr_backfill_run(backfill, &result, &failure));
+        assert_in_range(net.silent_us, 1, 10 * 1000 * 1000);
+    } while (result.missing.last > 0 && ++runs < 10);
+    cr_backfill_free(backfill);
+    assert_in_range(runs, 2, 9);
+    expect_whole();
 }
 
 /* Each call of the disk fails once, and then the power does. A piece that was listed stays. */
@@ -883,6 +906,7 @@ int main(void)
         cmocka_unit_test_setup(another_branch_is_never_served, begin),
         cmocka_unit_test_setup(a_full_disk_confirms_no_forgery, begin),
         cmocka_unit_test_setup(an_overlong_piece_is_passed_over, begin),
+        cmocka_unit_test_setup(long_pieces_do_not_prolong_the_wait_for_a_silent_peer, begin),
         cmocka_unit_test_setup(a_full_disk_and_a_power_failure_lose_nothing, begin),
         cmocka_unit_test_setup(small_pieces_are_merged_below_the_log, begin),
         cmocka_unit_test_setup(aged_pieces_are_merged_beside_a_whole_log, begin),

@@ -122,7 +122,7 @@ static enum cr_err begin_committee(struct cr_host *host, uint32_t known,
     const struct cr_hash origin = cr_epoch_origin(&genesis->id, &host->view.epoch);
     struct cr_entry_committee stakes;
     enum cr_err err = log->begin(log->context);
-    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_OUTSIDE);
+    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
     const bool read = read_seats(host, known, &stakes);
     const bool is_fast = cr_settings_running(genesis, log->state(log->context)).fast_commits;
     err = log->end(log->context);
@@ -169,7 +169,7 @@ static enum cr_err read_reputation(const struct cr_host *host, struct cr_core_co
     const struct cr_log_reader *log = &host->io.log;
     struct cr_service service;
     enum cr_err err = log->begin(log->context);
-    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_OUTSIDE);
+    if (err != CR_OK) return cr_host_fail(failure, err, CR_HOST_STATE_DAMAGED);
     const bool found =
         cr_service_find(log->state(log->context), config->epoch.number - 1, &service);
     config->silence = cr_replacement_get(log->state(log->context)).rule;

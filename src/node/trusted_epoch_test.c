@@ -219,6 +219,16 @@ static void a_state_sync_does_not_begin_from_another_origin(void **state)
     assert_int_equal(cr_host_start_state_sync(&host, NULL, &why), CR_ERR_UNTRUSTED);
 }
 
+/* Set up: another thread has found damage just before. Must hold: the node can say why it ends. */
+static void an_epoch_does_not_begin_with_a_damaged_state(void **state)
+{
+    (void)state;
+    host.io.head = head_of_epoch_3;
+    cr_state_db_condemn(db);
+    assert_int_equal(cr_host_start_without_core(&host, &why), CR_ERR_CORRUPT);
+    assert_int_equal(why.problem, CR_HOST_STATE_DAMAGED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,6 +239,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_floor_does_not_vouch_for_the_running_epoch, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_state_sync_does_not_begin_from_another_origin, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_epoch_does_not_begin_with_a_damaged_state, set_up,
                                         tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

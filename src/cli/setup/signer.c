@@ -109,7 +109,7 @@ static int run_signer_add(const struct cr_command *command, int words, char **wo
 
 static int run_signer_allow(const struct cr_command *command, int words, char **word)
 {
-    static struct cr_words given;
+    struct cr_words given = {0};
     char name[32], path[CR_PATH_BYTES_MAX], *end;
     const int code = cr_options_read(command, words, word, NULL, 0, &given);
     if (code >= 0) return code;

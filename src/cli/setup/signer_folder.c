@@ -116,8 +116,8 @@ static int set_aside(const struct folder *folder, const struct key *key, const c
 
 static int run_signer_forget(const struct cr_command *command, int words, char **word)
 {
-    static struct cr_words given;
-    static struct folder folder;
+    struct cr_words given = {0};
+    struct folder folder = {0};
     bool has_found = false;
     const struct cr_option list[] = {
         CR_OPT_SWITCH("apply", &folder.applies, "do it; without this the records are only listed")};

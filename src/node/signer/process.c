@@ -197,7 +197,7 @@ static bool run(struct process *p, struct cr_store_failure *failure)
 
 int cr_signer_process_run(const char *folder, const char *passphrase, struct cr_token_access *token)
 {
-    static struct process p;
+    struct process p = {0};
     struct cr_store_failure failure = {0};
     bool is_good = false;
     p.ring.folder = folder;

@@ -10,6 +10,7 @@
 #include "http.h"
 #include "keys.h"
 #include "naive.h"
+#include "sockets.h"
 
 enum { TRIES_MAX = 3, TEXT_BYTES = 1400 };
 #define PATIENCE_US (15 * CR_SECOND) /* with a status that may pass */
@@ -60,6 +61,20 @@ static void restore_keys(struct cr_machine *machine, const char *unused)
     (void)unused;
     cr_machine_stop(machine);
     cr_stub_keys_write(machine->disk, machine->number);
+}
+
+/* What `creto key restore --replace` and `creto signer add` come to. */
+static void restore_signer_key(struct cr_machine *machine, const char *unused)
+{
+    (void)unused;
+    cr_stub_keys_write_signer(machine->signer->disk, machine->number);
+}
+
+static void run_at_signer(struct cr_machine *machine, const char *line)
+{
+    const struct cr_output output = cr_advice_run(machine->signer, line);
+    if (output.code != 0) cr_world_fail("STUCK: creto %s: %s", line, output.text);
+    cr_machine_start(machine->signer);
 }
 
 static void restart_node(struct cr_machine *machine, const char *unused)
@@ -201,6 +216,10 @@ static void recover_chain(struct cr_machine *adviser, const char *unused)
         author = choose_author(trusted);
     }
     cr_advice.lost_txs += cr_naive_rewind(cr_advice.kept_commit);
+    snprintf(line, sizeof line, "signer allow " CR_SIGNER_FOLDER " %" PRIu64,
+             number_after(trusted, ""));
+    for (uint32_t i = 0; i < cr_world.machines; i++)
+        if (cr_machine(i)->signer) run_at_signer(cr_machine(i), line);
     snprintf(line, sizeof line, "recover sign manifest.json --trusted %s", trusted);
     for (uint32_t i = 0; i < cr_world.machines; i++)
         pass_manifest(author, cr_machine(i), line);
@@ -236,6 +255,8 @@ static const struct step {
     {"'creto backup restore' again", run_and_follow, "backup restore backup"},
     {"restore a backup", restore_backup, "backup restore backup"},
     {"'creto key restore'", restore_keys, ""},
+    {"--replace' and 'creto signer add'", restore_signer_key, ""},
+    {"creto signer forget", run_at_signer, "signer forget " CR_SIGNER_FOLDER " --apply"},
     {"'creto init --epochs", prove_keys, ""},
     {"restart the node", restart_node, ""},
     {"unset storage.archive", end_archive, ""},

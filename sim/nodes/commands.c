@@ -10,7 +10,7 @@
 enum { WORDS_MAX = 16 };
 
 extern const struct cr_command cr_backup_commands[], cr_guard_commands[], cr_recover_commands[],
-    cr_repair_commands[];
+    cr_repair_commands[], cr_signer_commands[], cr_signer_folder_commands[];
 
 static int load_config(const char *home, struct cr_config *out)
 {
@@ -35,8 +35,9 @@ CR_REPLACE(cr_report_level, keep_log_level);
 
 static const struct cr_command *find_command(const char *line)
 {
-    static const struct cr_command *const tables[] = {cr_backup_commands, cr_guard_commands,
-                                                      cr_recover_commands, cr_repair_commands};
+    static const struct cr_command *const tables[] = {
+        cr_backup_commands, cr_guard_commands,  cr_recover_commands,
+        cr_repair_commands, cr_signer_commands, cr_signer_folder_commands};
     for (size_t i = 0; i < CR_COUNT_OF(tables); i++) {
         for (const struct cr_command *command = tables[i]; command->name; command++)
             if (strncmp(line, command->name, strlen(command->name)) == 0) return command;

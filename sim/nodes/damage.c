@@ -48,6 +48,9 @@ const struct cr_target cr_targets[CR_TARGETS] = {
     {"no inodes", "", CR_SPOT_INODES, false},
     {"nothing", "", CR_SPOT_NONE, false},
     {"needless repair", "", CR_SPOT_MISTAKE, false},
+    {"signer: headers", "signer/*.headers", CR_SPOT_ANY, false},
+    {"signer: vote", "signer/*.epoch", CR_SPOT_ANY, false},
+    {"signer: secret", "signer/*.key", CR_SPOT_ANY, false},
 };
 
 const char *cr_harm_name(enum cr_harm harm)

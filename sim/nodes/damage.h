@@ -35,7 +35,7 @@ struct cr_target {
     bool is_checked; /* `creto repair` or `creto backup verify` must find each changed byte */
 };
 
-enum { CR_TARGETS = 33 };
+enum { CR_NODE_TARGETS = 33, CR_TARGETS = 36 }; /* the last ones are files of a signer */
 extern const struct cr_target cr_targets[CR_TARGETS];
 
 struct cr_injury {

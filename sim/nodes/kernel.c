@@ -10,14 +10,17 @@
 
 #include "os/clock.h"
 
-enum { FIRST_FD = 1000, FDS_MAX = 64, POLL_US_MIN = 10 };
+enum { FIRST_FD = 1000, FDS_MAX = 256, POLL_US_MIN = 10 };
 
-/* ---- eventfd and signalfd ---- */
+/* ---- descriptors ---- */
 
 static struct descriptor {
     struct cr_process *process; /* NULL: free */
     bool is_for_signals;
+    short events;
     uint64_t readable_us;
+    void *object;
+    void (*release)(void *object);
     const struct pollfd *poller; /* the address at which a thread waits for it, or NULL */
 } descriptors[FDS_MAX];
 
@@ -35,6 +38,13 @@ void cr_kernel_notify(int fd, uint64_t at_us)
     if (descriptor->poller) cr_threads_wake(descriptor->poller);
 }
 
+void cr_kernel_set_events(int fd, short events, uint64_t at_us)
+{
+    descriptor_of(fd)->events = events;
+    descriptor_of(fd)->readable_us = CR_NEVER;
+    cr_kernel_notify(fd, at_us);
+}
+
 void cr_kernel_terminate(struct cr_process *process)
 {
     process->has_signal = true;
@@ -44,16 +54,30 @@ void cr_kernel_terminate(struct cr_process *process)
     }
 }
 
-static int open_eventfd(unsigned count, int flags)
+int cr_kernel_open(void *object, void (*release)(void *object))
 {
-    (void)count, (void)flags;
     for (int i = 0; i < FDS_MAX; i++) {
         if (descriptors[i].process) continue;
-        descriptors[i] =
-            (struct descriptor){.process = cr_threads_process(), .readable_us = CR_NEVER};
+        descriptors[i] = (struct descriptor){.process = cr_threads_process(),
+                                             .events = POLLIN,
+                                             .readable_us = CR_NEVER,
+                                             .object = object,
+                                             .release = release};
         return FIRST_FD + i;
     }
     cr_world_fail("LEAK: the nodes do not close their descriptors");
+}
+
+void *cr_kernel_object(int fd)
+{
+    CR_ASSERT(descriptor_of(fd)->object != NULL);
+    return descriptor_of(fd)->object;
+}
+
+static int open_eventfd(unsigned count, int flags)
+{
+    (void)count, (void)flags;
+    return cr_kernel_open(NULL, NULL);
 }
 CR_REPLACE(eventfd, open_eventfd);
 
@@ -69,13 +93,22 @@ CR_REPLACE(signalfd, open_signalfd);
 
 static int close_fd(int fd)
 {
-    if (fd >= FIRST_FD + FDS_MAX)
+    if (fd >= FIRST_FD + FDS_MAX) {
         cr_files_close(&cr_files_system, fd);
-    else
-        descriptor_of(fd)->process = NULL;
+        return 0;
+    }
+    struct descriptor *descriptor = descriptor_of(fd);
+    if (descriptor->release) descriptor->release(descriptor->object);
+    descriptor->process = NULL;
     return 0;
 }
 CR_REPLACE(close, close_fd);
+
+void cr_kernel_exit(const struct cr_process *process)
+{
+    for (int i = 0; i < FDS_MAX; i++)
+        if (descriptors[i].process == process) (void)close_fd(FIRST_FD + i);
+}
 
 static int fail_with(int error)
 {
@@ -115,7 +148,7 @@ static int poll_for(struct pollfd *fds, nfds_t count, const struct timespec *tim
             if (fds[i].fd < 0) continue;
             struct descriptor *descriptor = descriptor_of(fds[i].fd);
             descriptor->poller = fds;
-            fds[i].revents = descriptor->readable_us <= cr_world.now_us ? POLLIN : 0;
+            fds[i].revents = descriptor->readable_us <= cr_world.now_us ? descriptor->events : 0;
             ready += fds[i].revents != 0;
             next_us = cr_min(next_us, descriptor->readable_us);
         }
@@ -131,6 +164,14 @@ static int poll_for_ms(struct pollfd *fds, nfds_t count, int ms)
     return poll_for(fds, count, ms < 0 ? NULL : &timeout, NULL);
 }
 CR_REPLACE(poll, poll_for_ms);
+
+/* What _FORTIFY_SOURCE may call in its place. */
+static int poll_checked(struct pollfd *fds, nfds_t count, int ms, size_t bytes)
+{
+    CR_ASSERT(count <= bytes / sizeof *fds);
+    return poll_for_ms(fds, count, ms);
+}
+CR_REPLACE(__poll_chk, poll_checked);
 
 /* ---- clocks, random numbers, the process ---- */
 
@@ -171,3 +212,30 @@ static int keep_signal_mask(int how, const sigset_t *signals, sigset_t *old)
     return 0;
 }
 CR_REPLACE(pthread_sigmask, keep_signal_mask);
+CR_REPLACE(sigprocmask, keep_signal_mask);
+
+static sighandler_t keep_handler(int number, sighandler_t handler)
+{
+    (void)number, (void)handler;
+    return SIG_DFL;
+}
+CR_REPLACE(signal, keep_handler);
+
+/* It owns all files (paths.c), whoever runs the simulation. */
+static uid_t get_user(void)
+{
+    return 0;
+}
+CR_REPLACE(geteuid, get_user);
+
+/* All nodes and signers share this process, which a debugger may want to read. */
+static void stay_unconfined(const char *keys, const char *data)
+{
+    (void)keys, (void)data;
+}
+CR_REPLACE(cr_sandbox_enter, stay_unconfined);
+
+static void allow_dumps(void)
+{
+}
+CR_REPLACE(cr_crash_forbid_dumps, allow_dumps);

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "keys.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "crypto/hash.h"
+#include "crypto/pkcs11_key.h"
 #include "disk.h"
+#include "node/signer/consensus_key.h"
+#include "sockets.h"
 #include "threads.h"
 
 struct cr_secret_key cr_stub_key(enum cr_key_role role, uint32_t number)
@@ -24,19 +28,44 @@ static struct cr_hash hash_signed(const struct cr_public_key *key, const uint8_t
     return cr_hasher_end(&hasher);
 }
 
+static void write_reference(struct cr_memory_disk *disk, const struct cr_public_key *public)
+{
+    struct cr_consensus_key *key = cr_consensus_key_at(CR_SIGNER_PATH, public);
+    json_t *json = cr_consensus_key_reference(key);
+    char *text = json_dumps(json, JSON_COMPACT);
+    cr_disk_write(disk, "keys/consensus.key", text, strlen(text));
+    free(text);
+    json_decref(json);
+    cr_consensus_key_free(key);
+}
+
+void cr_stub_keys_write_signer(struct cr_memory_disk *disk, uint32_t number)
+{
+    const struct cr_secret_key key = cr_stub_key(CR_ROLE_CONSENSUS, number);
+    const struct cr_hash account = cr_public_key_account(&key.public);
+    char id[2 * CR_HASH_BYTES + 1], path[100];
+    cr_hex_encode(account.bytes, CR_HASH_BYTES, id);
+    snprintf(path, sizeof path, CR_SIGNER_FOLDER "/%s.key", id);
+    cr_disk_write(disk, path, key.public.bytes, CR_HASH_BYTES);
+}
+
 void cr_stub_keys_write(struct cr_memory_disk *disk, uint32_t number)
 {
     const struct cr_secret_key consensus = cr_stub_key(CR_ROLE_CONSENSUS, number);
     const struct cr_secret_key transport = cr_stub_key(CR_ROLE_TRANSPORT, number);
-    cr_disk_write(disk, "keys/consensus.key", consensus.public.bytes, CR_HASH_BYTES);
+    if (cr_world.setup.signers >> number & 1)
+        write_reference(disk, &consensus.public);
+    else
+        cr_disk_write(disk, "keys/consensus.key", consensus.public.bytes, CR_HASH_BYTES);
     cr_disk_write(disk, "keys/transport.key", transport.public.bytes, CR_HASH_BYTES);
 }
 
 static enum cr_err load_key(const char *path, struct cr_secret_key **out)
 {
     const struct cr_process *process = cr_threads_process();
-    const struct cr_secret_key key = cr_stub_key(
-        strstr(path, "consensus") ? CR_ROLE_CONSENSUS : CR_ROLE_TRANSPORT, process->machine);
+    const struct cr_secret_key key =
+        cr_stub_key(strstr(path, "transport") ? CR_ROLE_TRANSPORT : CR_ROLE_CONSENSUS,
+                    cr_node_of(process->machine));
     const struct cr_contents file = cr_disk_read(process->disk, path);
     if (!file.bytes) return CR_ERR_NOT_FOUND;
     const bool is_intact =
@@ -71,6 +100,13 @@ static enum cr_err make_key(enum cr_alg alg, const uint8_t seed[32], struct cr_s
     return CR_OK;
 }
 CR_REPLACE(cr_secret_key_from_seed, make_key);
+
+static const struct cr_pkcs11_file *find_no_token(const struct cr_secret_key *key)
+{
+    (void)key;
+    return NULL;
+}
+CR_REPLACE(cr_pkcs11_file_of, find_no_token);
 
 static void free_key(struct cr_secret_key *key)
 {

@@ -14,8 +14,10 @@ struct cr_secret_key {
 };
 
 struct cr_secret_key cr_stub_key(enum cr_key_role role, uint32_t number);
-/* Writes both key files of a validator. */
+/* Writes both key files of a validator. With a signer, consensus.key only refers to that. */
 void cr_stub_keys_write(struct cr_memory_disk *disk, uint32_t number);
+/* Writes the consensus key of a validator to the disk of its signer. */
+void cr_stub_keys_write_signer(struct cr_memory_disk *disk, uint32_t number);
 extern const struct cr_verifier cr_stub_verifier;
 
 #endif

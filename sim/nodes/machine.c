@@ -11,8 +11,11 @@
 #include "keys.h"
 #include "naive.h"
 #include "node/node.h"
+#include "node/signer/process.h"
 #include "os/log_lines.h"
 #include "os/machine.h"
+#include "pages.h"
+#include "sockets.h"
 #include "store/history/history.h"
 #include "store/keys/guard_internal.h"
 #include "store/log/log_internal.h"
@@ -23,7 +26,7 @@
 /* So small that a few seconds have segments, saves, merges and compaction. */
 enum { SEGMENT_BYTES = 256 * 1024, ROWS_BYTES = 16 * 1024, SAVED_BYTES = 64 * 1024 };
 
-static struct cr_machine machines[CR_MACHINES];
+static struct cr_machine machines[2 * CR_MACHINES];
 static struct cr_genesis genesis;
 static char genesis_text[32]; /* what its file has instead */
 
@@ -45,7 +48,7 @@ static void make_genesis(void)
     snprintf(genesis.chain, sizeof genesis.chain, "simulation");
     snprintf(genesis_text, sizeof genesis_text, "{\"seed\": %u}", (unsigned)cr_world.seed);
     genesis.id = cr_hash_of(genesis_text, strlen(genesis_text));
-    genesis.protocol = cr_world.protocol - cr_world_is_upgraded();
+    genesis.protocol = cr_world.setup.first_protocol;
     genesis.timestamp_ms = CR_WORLD_EPOCH_MS + cr_world.now_us / CR_MS;
     genesis.params =
         (struct cr_params){.gc_depth = 16,
@@ -133,12 +136,11 @@ static enum cr_err open_state(struct cr_state_machine machine, const char *path,
                               struct cr_ledger_head *head, bool *rebuilt,
                               struct cr_store_failure *failure)
 {
-    static const uint64_t budgets[] = {0, 1, 2048}; /* no limit, no loaded page, and a few */
     const struct cr_state_options options = {.io = machine.io,
                                              .file_bytes = 2 * CR_BATCH_RECORD_BYTES_MAX,
                                              .rows_bytes = ROWS_BYTES,
                                              .saved_bytes = SAVED_BYTES,
-                                             .budget_bytes = budgets[cr_draw(CR_COUNT_OF(budgets))],
+                                             .budget_bytes = cr_pages_draw_budget(),
                                              .sets_aside = true,
                                              .secret = cr_world.trace};
     return cr_state_db_open_with(path, genesis_id, &options, out, head, rebuilt, failure);
@@ -250,13 +252,14 @@ bool cr_log_lines_put(const char *line, size_t count)
         memcpy(machine->failure, text, sizeof text);
     else if (asks_for_step(text))
         memcpy(machine->advice, text, sizeof text);
+    if (strstr(text, " text=\"\"")) cr_world_fail("ADVICE: a line has no text: %s", text);
     if (strstr(text, "event=equivocation")) cr_world_fail("SIGNED TWICE: %s", text);
     return true;
 }
 
 /* ---- processes ---- */
 
-void cr_machine_crash(struct cr_machine *machine, bool loses_power)
+static void kill_process(struct cr_machine *machine, bool loses_power)
 {
     struct cr_process *process = machine->process;
     cr_world_note(machine->number, loses_power ? "--- power fails" : "--- killed");
@@ -268,6 +271,13 @@ void cr_machine_crash(struct cr_machine *machine, bool loses_power)
         cr_kernel_terminate(process);
     }
     if (loses_power) cr_memory_disk_crash(machine->disk, &cr_world.prng);
+}
+
+void cr_machine_crash(struct cr_machine *machine, bool loses_power)
+{
+    struct cr_machine *node = &machines[cr_node_of(machine->number)];
+    kill_process(machine, loses_power);
+    if (loses_power && node->signer) kill_process(machine == node ? node->signer : node, true);
 }
 
 static void count_disk_call(void)
@@ -284,8 +294,11 @@ static void follow_advice(struct cr_machine *machine, int code)
 {
     char folder[64];
     const char *advice = strstr(machine->failure, "If that sets '");
-    if (!machine->may_be_damaged && (advice || !machine->may_refuse))
-        cr_world_fail("EXIT: node%u ends with %d: %s", machine->number, code, machine->failure);
+    if (!machine->may_be_damaged && (advice || !machine->may_refuse)) {
+        cr_world_fail("EXIT: %snode%u ends with %d: %s",
+                      machine->number < CR_MACHINES ? "" : "the signer of ",
+                      cr_node_of(machine->number), code, machine->failure);
+    }
     if (!advice || sscanf(advice, "If that sets '%63[^']", folder) != 1) return;
     cr_world_note(machine->number, "--- %s is moved away", folder);
     cr_memory_disk_remove_folder(machine->disk, folder);
@@ -324,11 +337,21 @@ static int run_node(void *config)
     return cr_node_run(config);
 }
 
+/* Unlike a node, it leaves its descriptors to the kernel. */
+static int run_signer(void *unused)
+{
+    (void)unused;
+    const int code = cr_signer_process_run(CR_SIGNER_FOLDER, NULL, NULL);
+    cr_kernel_exit(cr_threads_process());
+    return code;
+}
+
 static void run_process(struct cr_machine *machine)
 {
     struct cr_config config = machine->config;
     machine->may_refuse = false;
-    const int code = cr_machine_run(machine, run_node, &config);
+    const int code =
+        cr_machine_run(machine, machine->number < CR_MACHINES ? run_node : run_signer, &config);
     if (code == CR_KILLED || code == 0) return;
     machine->failures++;
     if (cr_world.is_sweep && machine->may_be_damaged) return; /* advice.c takes over */
@@ -407,7 +430,7 @@ static void configure_node(struct cr_machine *machine)
     config->snapshot_seconds = 1;
     config->recorder_bytes = 0;
     config->workers = 1;
-    config->accept_protocol = cr_world.protocol;
+    config->accept_protocol = cr_world.setup.protocol;
     config->api_connections_max = 16;
     config->mempool_txs = config->mempool_txs_per_account = 64;
     config->core_dumps = true;
@@ -426,6 +449,15 @@ static void make_disk(struct cr_machine *machine)
     CR_ASSERT(cr_guard_make_with("keys/guard", &owner, io, &failure) == CR_OK);
 }
 
+static void start_signer(struct cr_machine *node)
+{
+    struct cr_machine *signer = node->signer = &machines[CR_MACHINES + node->number];
+    signer->number = CR_MACHINES + node->number;
+    signer->disk = cr_memory_disk_new();
+    cr_stub_keys_write_signer(signer->disk, node->number);
+    (void)cr_threads_start(NULL, run_service, signer);
+}
+
 void cr_machines_start(void)
 {
     environ[0] = NULL; /* it could change the configuration */
@@ -436,5 +468,6 @@ void cr_machines_start(void)
         configure_node(&machines[i]);
         make_disk(&machines[i]);
         (void)cr_threads_start(NULL, run_service, &machines[i]);
+        if (cr_world.setup.signers >> i & 1) start_signer(&machines[i]);
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* machine.h: a disk, a configuration, and a service manager that runs cr_node_run again whenever it
- * ends. A node may fail only if a fault explains it; then its advice is followed. */
+ * ends. A node may fail only if a fault explains it; then its advice is followed. A signer counts as
+ * a machine of its own, but shares the power of its node. */
 #ifndef CR_SIM_NODES_MACHINE_H
 #define CR_SIM_NODES_MACHINE_H
 
@@ -13,6 +14,7 @@ struct cr_machine {
     struct cr_config config; /* of the next process */
     struct cr_memory_disk *disk;
     struct cr_process *process; /* NULL: none runs */
+    struct cr_machine *signer;  /* NULL: the node has its key itself */
     uint64_t down_until_us;
     bool may_be_damaged; /* a bit of this disk has changed */
     bool may_refuse;     /* the disk was full during this process */

@@ -10,6 +10,7 @@
 
 #include "holes.h"
 #include "operator.h"
+#include "setup.h"
 #include "stops.h"
 #include "sweep.h"
 #include "wire/features.h"
@@ -19,6 +20,8 @@ enum { EXIT_USAGE = 2, STEPS_MAX = 200 };
 struct arguments {
     uint64_t seed, count, steps, protocol;
     bool contracts, damage, holes, stops, trace, twice, stop;
+    bool plain, signers, large_state;
+    struct cr_setup_choices choices;
 };
 
 static _Noreturn void exit_with_usage(FILE *out, int code)
@@ -28,7 +31,10 @@ static _Noreturn void exit_with_usage(FILE *out, int code)
           "  --count N   so many seeds in a row (1)\n"
           "  --steps N   losses of data in each run, up to 200 (6)\n"
           "  --contracts clients also deploy and call\n"
-          "  --protocol N  up to 4 (2; 3 with contracts, damage, holes or stops)\n"
+          "  --protocol N  only this one (mostly the newest)\n"
+          "  --signers   some validators have a signer (in a third of the seeds)\n"
+          "  --large-state  the state exceeds its memory budget (in a third of the seeds)\n"
+          "  --plain     no seed has these two unless they are given\n"
           "  --damage    the sweep of damage, with repairs, backups and recoveries\n"
           "  --holes     holes in a log, which peers must fill\n"
           "  --clean-stops  one of three validators stops, and loses its data\n"
@@ -47,21 +53,39 @@ static uint64_t parse_number(const char *text)
     return number;
 }
 
+static enum cr_share share_of(const struct arguments *arguments, bool is_given)
+{
+    if (is_given) return CR_ALL_SEEDS;
+    return arguments->plain || arguments->holes || arguments->stops ? CR_NO_SEED : CR_SOME_SEEDS;
+}
+
+/* Also checks the options that it is made of. */
+static struct cr_setup_choices choices_of(const struct arguments *arguments)
+{
+    const struct cr_setup_choices choices = {
+        .protocol = (uint32_t)arguments->protocol,
+        .oldest = arguments->contracts ? CR_PROTOCOL_3 : CR_PROTOCOL_2,
+        .signers = share_of(arguments, arguments->signers),
+        .ballast = share_of(arguments, arguments->large_state)};
+    for (uint32_t known = choices.oldest; arguments->protocol != 0 && known != arguments->protocol;
+         known = cr_protocol_after(known))
+        if (known == CR_PROTOCOL_NEWEST) exit_with_usage(stderr, EXIT_USAGE);
+    if ((arguments->holes || arguments->stops) && (arguments->signers || arguments->large_state))
+        exit_with_usage(stderr, EXIT_USAGE);
+    return choices;
+}
+
 static struct arguments parse_arguments(int argc, char **argv)
 {
-    static const struct option options[] = {{"seed", required_argument, NULL, 's'},
-                                            {"count", required_argument, NULL, 'c'},
-                                            {"steps", required_argument, NULL, 'n'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"twice", no_argument, NULL, '2'},
-                                            {"stop", no_argument, NULL, 'x'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"contracts", no_argument, NULL, 'k'},
-                                            {"damage", no_argument, NULL, 'd'},
-                                            {"holes", no_argument, NULL, 'o'},
-                                            {"clean-stops", no_argument, NULL, 'p'},
-                                            {"protocol", required_argument, NULL, 'r'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seed", required_argument, NULL, 's'},  {"count", required_argument, NULL, 'c'},
+        {"steps", required_argument, NULL, 'n'}, {"trace", no_argument, NULL, 't'},
+        {"twice", no_argument, NULL, '2'},       {"stop", no_argument, NULL, 'x'},
+        {"help", no_argument, NULL, 'h'},        {"contracts", no_argument, NULL, 'k'},
+        {"damage", no_argument, NULL, 'd'},      {"holes", no_argument, NULL, 'o'},
+        {"clean-stops", no_argument, NULL, 'p'}, {"protocol", required_argument, NULL, 'r'},
+        {"plain", no_argument, NULL, 'a'},       {"signers", no_argument, NULL, 'g'},
+        {"large-state", no_argument, NULL, 'l'}, {0}};
     struct arguments arguments = {.seed = 1, .count = 1, .steps = 6};
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
@@ -73,6 +97,9 @@ static struct arguments parse_arguments(int argc, char **argv)
         case 'd': arguments.damage = true; break;
         case 'o': arguments.damage = arguments.holes = true; break;
         case 'p': arguments.damage = arguments.stops = true; break;
+        case 'a': arguments.plain = true; break;
+        case 'g': arguments.signers = true; break;
+        case 'l': arguments.large_state = true; break;
         case 't': arguments.trace = true; break;
         case '2': arguments.twice = true; break;
         case 'x': arguments.stop = true; break;
@@ -80,11 +107,7 @@ static struct arguments parse_arguments(int argc, char **argv)
         default: exit_with_usage(stderr, EXIT_USAGE);
         }
     }
-    const uint64_t least = arguments.contracts || arguments.damage ? CR_PROTOCOL_3 : CR_PROTOCOL_2;
-    const uint64_t most = CR_PROTOCOL_4;
-    if (arguments.protocol == 0) arguments.protocol = least;
-    if (arguments.protocol < least || arguments.protocol > most)
-        exit_with_usage(stderr, EXIT_USAGE);
+    arguments.choices = choices_of(&arguments);
     if (optind < argc || arguments.count == 0 || arguments.steps > STEPS_MAX)
         exit_with_usage(stderr, EXIT_USAGE);
     return arguments;
@@ -117,6 +140,7 @@ static bool run_seed(const struct arguments *arguments, uint64_t seed)
     const pid_t child = fork();
     if (child != 0) return wait_for(child, seed);
     seed_world(seed, 0);
+    if (!arguments->damage) cr_setup_draw(&arguments->choices);
     if (arguments->holes)
         cr_holes_run();
     else if (arguments->stops)
@@ -152,7 +176,9 @@ static bool has_seeds_left(const struct arguments *arguments)
 static void count_failure(const struct arguments *arguments)
 {
     fprintf(stderr, "  replay: creto-sim-nodes --seed 0x%" PRIx64, next_seed(arguments));
-    fprintf(stderr, " --protocol %" PRIu64, arguments->protocol);
+    if (arguments->protocol != 0) fprintf(stderr, " --protocol %" PRIu64, arguments->protocol);
+    fprintf(stderr, "%s%s%s", arguments->plain ? " --plain" : "",
+            arguments->signers ? " --signers" : "", arguments->large_state ? " --large-state" : "");
     if (arguments->stops)
         fputs(" --clean-stops --trace\n", stderr);
     else if (arguments->damage)
@@ -183,6 +209,7 @@ static void sweep_next_network(const struct arguments *arguments)
     const pid_t child = fork();
     if (child == 0) {
         seed_world(network * CR_SWEEP_SEEDS_PER_NETWORK, 1);
+        cr_setup_draw(&arguments->choices);
         if (arguments->stops)
             cr_sweep_prepare(CR_STOPS_NETWORK);
         else
@@ -204,7 +231,6 @@ int main(int argc, char **argv)
     cr_world = (struct cr_world){.now_us = 100 * CR_SECOND,
                                  .prints_trace = arguments.trace,
                                  .has_contracts = arguments.contracts,
-                                 .protocol = (uint32_t)arguments.protocol,
                                  .is_sweep = arguments.damage};
     if (arguments.damage) cr_sweep_init();
     while (has_seeds_left(&arguments)) {

@@ -2,6 +2,7 @@
 #include "naive.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,7 +52,12 @@ const char *cr_naive_key(uint32_t key)
                                                      "a/4", "a/5", "b/0",  "b/1",  "b/10", "b/11",
                                                      "b/2", "b/3", "b/4",  "b/5"};
     static struct rebuilt_key whole[CR_NAIVE_ALL_KEYS];
+    static char ballast[CR_BALLAST_BATCHES_MAX * CR_BALLAST_BATCH][16];
     if (key < CR_NAIVE_KEYS) return names[key];
+    if (key >= CR_NAIVE_ALL_KEYS) {
+        snprintf(ballast[key - CR_NAIVE_ALL_KEYS], sizeof ballast[0], "z/%u", key);
+        return ballast[key - CR_NAIVE_ALL_KEYS];
+    }
     const uint32_t own = key - CR_NAIVE_KEYS;
     whole[key] = rebuilt_key(&contracts.contracts[own / SCRIPT_KEYS], own % SCRIPT_KEYS);
     return whole[key].text;
@@ -99,6 +105,18 @@ const struct cr_naive_state *cr_naive_state_at(uint64_t commit)
     while (tx && tx->commit > commit)
         tx = tx->previous;
     return tx ? &tx->after : &first;
+}
+
+struct cr_naive_record cr_naive_record_at(uint32_t key, uint64_t commit)
+{
+    if (key < CR_NAIVE_ALL_KEYS) return cr_naive_state_at(commit)->records[key];
+    const uint32_t batch = (key - CR_NAIVE_ALL_KEYS) / CR_BALLAST_BATCH;
+    const struct cr_naive_tx *tx = last;
+    while (tx && (tx->commit > commit || tx->ballast_type == 0 || tx->ballast_batch != batch))
+        tx = tx->previous;
+    if (!tx || tx->ballast_type == CR_OP_DELETE) return (struct cr_naive_record){.writer = tx};
+    const char *value = tx->ops[0].value;
+    return (struct cr_naive_record){tx, value, (uint32_t)strlen(value), CR_BALLAST_OWNER};
 }
 
 /* ---- executing ---- */
@@ -266,9 +284,9 @@ static json_t *version_json(const struct cr_naive_record *record)
 
 json_t *cr_naive_record(uint32_t key, uint64_t commit)
 {
-    const struct cr_naive_record *record = &cr_naive_state_at(commit)->records[key];
-    if (!record->value) return NULL;
-    json_t *json = version_json(record);
+    const struct cr_naive_record record = cr_naive_record_at(key, commit);
+    if (!record.value) return NULL;
+    json_t *json = version_json(&record);
     json_object_set_new(json, "key", json_string(cr_naive_key(key)));
     return json;
 }

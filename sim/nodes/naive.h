@@ -22,6 +22,16 @@ enum {
     CR_NAIVE_ANYBODY = CR_NAIVE_ALL_ACCOUNTS
 };
 
+/* Ballast is records of account 0 below "z/", whose keys have the numbers from CR_NAIVE_ALL_KEYS on.
+ * A transaction writes or deletes a whole batch, with the value of its first operation. That is
+ * so many changes that several threads apply them. */
+enum { CR_BALLAST_BATCH = 600, CR_BALLAST_BATCHES_MAX = 4, CR_BALLAST_OWNER = 0 };
+
+static inline uint32_t cr_ballast_key(uint32_t batch, uint32_t number)
+{
+    return CR_NAIVE_ALL_KEYS + batch * CR_BALLAST_BATCH + number;
+}
+
 struct cr_naive_op {
     enum cr_op_type type; /* TRANSFER, PUT, DELETE or GIVE */
     uint32_t key, to, amount;
@@ -43,6 +53,8 @@ struct cr_naive_tx {
     uint64_t valid_until;
     uint32_t signer, ops_count; /* without operations: it deploys or calls */
     struct cr_naive_op ops[CR_NAIVE_OPS_MAX];
+    enum cr_op_type ballast_type; /* PUT, DELETE, or 0 */
+    uint32_t ballast_batch;
     /* Set when it is executed. */
     uint64_t commit;
     uint32_t position;
@@ -68,6 +80,7 @@ uint32_t cr_naive_txs_count(void);
 const struct cr_naive_tx *cr_naive_tx(uint32_t number);
 uint64_t cr_naive_newest(void); /* commit */
 const struct cr_naive_state *cr_naive_state_at(uint64_t commit);
+struct cr_naive_record cr_naive_record_at(uint32_t key, uint64_t commit); /* also of ballast */
 
 /* The members that answers must have (docs/reference/http.md). The caller owns them. */
 json_t *cr_naive_commit(uint64_t index);

@@ -9,8 +9,10 @@
 #include "kernel.h"
 #include "machine.h"
 #include "network.h"
+#include "pages.h"
 #include "payers.h"
 #include "readers.h"
+#include "signers.h"
 
 #define HEAL_US (120 * CR_SECOND)
 
@@ -126,6 +128,7 @@ static void cause_loss(struct cr_machine *machine)
 static void cause_fault(struct cr_machine *machine)
 {
     struct cr_disk_faults *faults = cr_memory_disk_faults(machine->disk);
+    if (machine->signer && cr_draw(2) == 0) cr_signers_cause_fault(machine);
     switch (cr_draw(10)) {
     case 0:
         for (uint32_t i = 0; i < CR_MACHINES; i++)
@@ -162,6 +165,7 @@ static void end_faults(struct cr_machine *machine)
     struct cr_disk_faults *faults = cr_memory_disk_faults(machine->disk);
     faults->fail_at = faults->bytes_max = 0;
     machine->calls_left = 0;
+    if (machine->signer) cr_signers_end_faults(machine);
 }
 
 /* ---- steps ---- */
@@ -197,7 +201,8 @@ static void change_retention(void)
 {
     static const char *const limits[] = {"0", "100KiB", "1MiB"};
     const bool lifts = limited < CR_MACHINES;
-    if (!lifts) limited = cr_world_is_upgraded() ? CR_LIAR : cr_draw(CR_MACHINES);
+    const bool is_upgraded = cr_world.setup.first_protocol != cr_world.setup.protocol;
+    if (!lifts) limited = is_upgraded ? CR_LIAR : cr_draw(CR_MACHINES);
     struct cr_machine *machine = cr_machine(limited);
     cr_machine_set(machine, "storage.keep_bytes",
                    lifts ? "1TiB" : limits[cr_draw(CR_COUNT_OF(limits))]);
@@ -237,10 +242,12 @@ void cr_operator_run(uint32_t steps)
         (void)cr_threads_start(NULL, cr_readers_run, NULL);
     cr_threads_sleep(cr_draw(5 * CR_SECOND));
     wait_until_ready();
+    cr_payers_write_ballast();
     for (uint32_t i = 0; i < steps; i++)
         run_step();
     cr_payers_stop(cr_world.now_us + HEAL_US);
     if (limited < CR_MACHINES) change_retention();
     for (uint32_t i = 0; i < CR_MACHINES; i++)
         audit_node(i);
+    cr_pages_judge();
 }

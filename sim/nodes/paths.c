@@ -188,6 +188,19 @@ static int hide_free_space(const char *path, struct statvfs *out)
 }
 CR_REPLACE(statvfs, hide_free_space);
 
+static mode_t keep_mask(mode_t mask)
+{
+    return mask;
+}
+CR_REPLACE(umask, keep_mask);
+
+static int reserve_nothing(int fd, int mode, off_t offset, off_t count)
+{
+    (void)fd, (void)mode, (void)offset, (void)count;
+    return fail_with(EOPNOTSUPP);
+}
+CR_REPLACE(fallocate, reserve_nothing);
+
 /* ---- whole files ---- */
 
 static bool load_text(const char *path, size_t bytes_max, struct cr_text_file *out)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "keys.h"
+#include "ledger/governance/settings.h"
 #include "machine.h"
 #include "readers.h"
 #include "wire/profile.h"
@@ -40,7 +41,7 @@ static const struct cr_naive_tx *sign_payment(struct cr_naive_tx *tx, const stru
                                               size_t others_count)
 {
     const struct cr_secret_key key = cr_stub_key(CR_ROLE_CLIENT, tx->signer);
-    uint8_t bytes[16 * 1024], signature[CR_SIG_BYTES_MAX];
+    uint8_t bytes[32 * 1024], signature[CR_SIG_BYTES_MAX];
     size_t count;
     struct cr_tx_builder builder;
     tx->valid_until = cr_naive_newest() + (cr_world.is_sweep ? 512 : 4u << cr_draw(8));
@@ -140,6 +141,72 @@ void cr_payers_add_validators(void)
     }
 }
 
+void cr_payers_choose_protocol(void)
+{
+    uint8_t bytes[CR_SETTING_BYTES];
+    cr_store_le(bytes, cr_setting_named("protocol")->id, 2);
+    cr_store_le(bytes + 2, cr_world.setup.protocol, 8);
+    pay((struct cr_naive_tx){.ops_count = 1, .ops = {{.type = CR_OP_TRANSFER, .to = 1}}},
+        &(struct cr_op){.type = CR_OP_SETTINGS, .value = bytes, .value_bytes = sizeof bytes}, 1);
+}
+
+void cr_payers_await_protocol(void)
+{
+    const uint64_t until_us = cr_world.now_us + 300 * CR_SECOND;
+    struct cr_reply reply = {0};
+    while (!is_stopping && cr_member_number(reply.json, "protocol") != cr_world.setup.protocol) {
+        if (cr_world.now_us > until_us) cr_world_fail("STUCK: the protocol does not change");
+        cr_threads_sleep(100 * CR_MS);
+        cr_http_get(&reply, "/v1/protocol");
+    }
+    json_decref(reply.json);
+}
+
+/* ---- ballast ---- */
+
+/* A transfer of nothing cannot fail, so the other operations always take effect. */
+static void change_ballast(uint32_t batch, enum cr_op_type type)
+{
+    struct cr_op ops[CR_BALLAST_BATCH];
+    struct cr_naive_tx tx = {.signer = CR_BALLAST_OWNER,
+                             .ops_count = 1,
+                             .ops = {{.type = CR_OP_TRANSFER, .to = CR_BALLAST_OWNER + 1}},
+                             .ballast_type = type,
+                             .ballast_batch = batch};
+    char *value = tx.ops[0].value;
+    snprintf(value, sizeof tx.ops[0].value, "v%u", cr_draw(1000000));
+    for (uint32_t i = 0; i < CR_BALLAST_BATCH; i++) {
+        const char *key = cr_naive_key(cr_ballast_key(batch, i));
+        ops[i] = (struct cr_op){.type = type,
+                                .key = (const uint8_t *)key,
+                                .key_bytes = (uint32_t)strlen(key),
+                                .value = (const uint8_t *)value,
+                                .value_bytes = (uint32_t)strlen(value)};
+    }
+    pay(tx, ops, CR_BALLAST_BATCH);
+}
+
+static void *run_ballast_writer(void *unused)
+{
+    while (!is_stopping) {
+        const uint32_t batch = cr_draw(cr_world.setup.ballast_batches);
+        const bool exists = cr_naive_record_at(cr_ballast_key(batch, 0), cr_naive_newest()).value;
+        change_ballast(batch, exists && cr_draw(4) == 0 ? CR_OP_DELETE : CR_OP_PUT);
+        cr_threads_sleep(cr_draw(10 * CR_SECOND));
+    }
+    running--;
+    return unused;
+}
+
+void cr_payers_write_ballast(void)
+{
+    for (uint32_t batch = 0; batch < cr_world.setup.ballast_batches; batch++)
+        change_ballast(batch, CR_OP_PUT);
+    if (running == 0 || cr_world.setup.ballast_batches == 0) return;
+    running++;
+    (void)cr_threads_start(NULL, run_ballast_writer, NULL);
+}
+
 /* ---- contracts ---- */
 
 static uint32_t count_contracts(void)
@@ -170,12 +237,7 @@ static void send_script(struct cr_op *ops, size_t count)
 
 static void *run_deployer(void *unused)
 {
-    struct cr_reply reply = {0};
-    while (!is_stopping && cr_member_number(reply.json, "protocol") != cr_world.protocol) {
-        cr_threads_sleep(100 * CR_MS);
-        cr_http_get(&reply, "/v1/protocol");
-    }
-    json_decref(reply.json);
+    cr_payers_await_protocol();
     while (!is_stopping && count_contracts() < CR_NAIVE_CONTRACTS) {
         const struct puppet_module module = puppet_module((int32_t)count_contracts());
         struct cr_op ops[] = {

@@ -151,7 +151,7 @@ static bool read_record(struct cr_reply *reply, uint32_t key)
     if (!is_answered(reply)) return false;
     uint64_t commit = cr_max(reply->executed, cr_member_number(reply->json, "version"));
     while (says_absent(reply) && commit < cr_naive_newest() &&
-           cr_naive_state_at(commit)->records[key].value)
+           cr_naive_record_at(key, commit).value)
         commit++;
     return compare_members(reply, says_absent(reply) ? NULL : reply->json,
                            cr_naive_record(key, commit));
@@ -163,6 +163,11 @@ static bool read_old_record(struct cr_reply *reply, uint32_t key)
     cr_http_get(reply, "/v1/state/%s?at=%" PRIu64, cr_naive_key(key), commit);
     return is_answered(reply) && compare_members(reply, says_absent(reply) ? NULL : reply->json,
                                                  cr_naive_record(key, commit));
+}
+
+static bool read_ballast(struct cr_reply *reply, uint32_t batch)
+{
+    return read_record(reply, cr_ballast_key(batch, cr_draw(CR_BALLAST_BATCH)));
 }
 
 /* ---- lists ---- */
@@ -195,6 +200,8 @@ static bool read_list(struct cr_reply *reply, uint32_t subject)
     static const char *const prefixes[] = {"", "", "a/", "b/1"};
     const char *prefix = prefixes[cr_draw(CR_COUNT_OF(prefixes))];
     char query[100];
+    const bool has_ballast = owner == CR_BALLAST_OWNER || owner == CR_NAIVE_ANYBODY;
+    if (has_ballast && cr_world.setup.ballast_batches > 0 && prefix[0] == 0) prefix = "b/";
     if (owner == CR_NAIVE_ANYBODY)
         snprintf(query, sizeof query, "&prefix=%s", prefix);
     else
@@ -250,7 +257,7 @@ static bool read_account_txs(struct cr_reply *reply, uint32_t account)
 
 /* ---- the clients ---- */
 
-enum { KINDS = 10, AUDITED_KINDS = KINDS - 1 };
+enum { KINDS = 11 };
 
 struct kind {
     bool (*read)(struct cr_reply *reply, uint32_t subject); /* false: the answer is incomplete */
@@ -270,8 +277,16 @@ static struct kind kind_of(uint32_t number)
         {read_versions, cr_naive_keys_count()},
         {read_account_txs, cr_naive_accounts_count()},
         {send_again, cr_naive_txs_count()},
+        {read_ballast, cr_world.setup.ballast_batches},
     };
     return kinds[number];
+}
+
+/* An audit only reads. */
+static struct kind audited_kind_of(uint32_t number)
+{
+    const struct kind kind = kind_of(number);
+    return kind.read == send_again ? (struct kind){0} : kind;
 }
 
 void *cr_readers_run(void *unused)
@@ -279,7 +294,7 @@ void *cr_readers_run(void *unused)
     struct cr_reply reply = {0};
     for (;;) {
         cr_threads_sleep(cr_draw(40 * CR_MS));
-        const struct kind kind = kind_of(cr_draw(KINDS));
+        const struct kind kind = kind_of(cr_draw(KINDS - (cr_world.setup.ballast_batches == 0)));
         if (kind.subjects == 0) continue;
         reply.machine = cr_draw(CR_MACHINES);
         if (kind.read(&reply, cr_draw(kind.subjects)))
@@ -306,8 +321,8 @@ static void read_until_complete(struct cr_reply *reply, const struct kind *kind,
 void cr_readers_audit(uint32_t machine, uint64_t until_us)
 {
     struct cr_reply reply = {.machine = machine};
-    for (uint32_t i = 0; i < AUDITED_KINDS; i++) {
-        const struct kind kind = kind_of(i);
+    for (uint32_t i = 0; i < KINDS; i++) {
+        const struct kind kind = audited_kind_of(i);
         for (uint32_t subject = 0; subject < kind.subjects; subject++)
             read_until_complete(&reply, &kind, subject, until_us);
     }
@@ -318,15 +333,16 @@ static bool may_need_gap(const struct cr_reply *reply, const struct kind *kind, 
                          struct cr_commit_range gap)
 {
     if (gap.last == 0 || kind->read == read_balance) return false;
-    if (kind->read == read_record) return reply->status == CR_HTTP_OK; /* without its time */
+    if (kind->read == read_record || kind->read == read_ballast)
+        return reply->status == CR_HTTP_OK; /* without its time */
     if (kind->read != read_result && kind->read != read_contents) return true;
     return gap.first <= cr_naive_tx(subject)->commit && cr_naive_tx(subject)->commit <= gap.last;
 }
 
 bool cr_readers_find_all(struct cr_reply *reply, struct cr_commit_range gap)
 {
-    for (uint32_t i = 0; i < AUDITED_KINDS; i++) {
-        const struct kind kind = kind_of(i);
+    for (uint32_t i = 0; i < KINDS; i++) {
+        const struct kind kind = audited_kind_of(i);
         for (uint32_t subject = 0; subject < kind.subjects; subject++) {
             if (kind.read(reply, subject))
                 cr_world.counts.whole_reads++;

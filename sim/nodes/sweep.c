@@ -11,9 +11,12 @@
 #include "damage.h"
 #include "disk.h"
 #include "network.h"
+#include "pages.h"
 #include "payers.h"
 #include "readers.h"
+#include "signers.h"
 #include "store/log/log_internal.h"
+#include "wire/features.h"
 
 #define SILENT_PEER_US (15 * CR_SECOND) /* a repair waits ten seconds for a peer that withholds */
 #define HEAL_US        (150 * CR_SECOND)
@@ -180,6 +183,10 @@ void cr_sweep_prepare(uint64_t number)
     cr_payers_add_validators();
     if (cr_world.founders < cr_world.machines) cr_threads_sleep(10 * CR_SECOND);
     heal_network();
+    if (cr_world.setup.first_protocol != cr_world.setup.protocol) {
+        if (cr_world.founders < cr_world.machines) cr_payers_choose_protocol();
+        cr_payers_await_protocol();
+    }
     make_payments(6);
     if (network.is_old) cr_threads_sleep(150 * CR_SECOND);
     /* Pruning begins after two snapshots, and a lone validator never prunes. */
@@ -189,7 +196,9 @@ void cr_sweep_prepare(uint64_t number)
         make_payments(1);
         cr_threads_sleep(CR_SECOND);
     }
+    cr_payers_write_ballast();
     make_payments(8);
+    cr_pages_judge();
     network.backup_epoch = read_newest_epoch();
     make_backup();
     make_payments(cr_draw(6));
@@ -419,6 +428,13 @@ static void repair_needlessly(struct cr_machine *machine)
         (void)cr_advice_run(machine, "repair --undo 1 --apply");
 }
 
+static const struct cr_target *draw_target(const struct cr_machine *machine)
+{
+    if (machine->signer && cr_draw(8) == 0)
+        return &cr_targets[CR_NODE_TARGETS + cr_draw(CR_TARGETS - CR_NODE_TARGETS)];
+    return &cr_targets[cr_draw(cr_draw(4) == 0 ? LOG_TARGETS : CR_NODE_TARGETS)];
+}
+
 static void injure_machine(struct cr_machine *machine)
 {
     struct victim *victim = &victims[victims_count++];
@@ -434,17 +450,28 @@ static void injure_machine(struct cr_machine *machine)
     cr_world_note(machine->number, "--- VICTIM: %s", moments[victim->moment]);
     begin_choices();
     for (bool is_done = false; !is_done;) {
-        const struct cr_target *target =
-            &cr_targets[cr_draw(cr_draw(4) == 0 ? LOG_TARGETS : CR_TARGETS)];
+        const struct cr_target *target = draw_target(machine);
         const enum cr_harm harm = cr_draw(4) == 0 ? CR_HARM_BIT : (enum cr_harm)cr_draw(CR_HARMS);
         if (victim->moment == RUNNING && target->spot == CR_SPOT_FOLDER) continue;
         if (victim != victims && target->spot == CR_SPOT_MISTAKE) continue;
-        is_done = cr_damage(machine, target, harm, &victim->injury);
+        is_done = cr_damage(target < cr_targets + CR_NODE_TARGETS ? machine : machine->signer,
+                            target, harm, &victim->injury);
     }
+    /* A signer reads its key only once. */
+    if (is_in(victim, "signer")) cr_machine_crash(machine->signer, false);
     describe_victim(victim);
     cr_advice.free_bytes += victim->injury.file_bytes + RECORD_OF_REPAIR_BYTES;
     if (victim->moment != RUNNING && machine->bytes_max + machine->names_max == 0)
         judge_first_check(victim);
+}
+
+/* While its node starts with the damage. */
+static void disturb_signer(struct cr_machine *machine)
+{
+    cr_threads_sleep(cr_draw(400 * CR_MS));
+    cr_signers_cause_fault(machine);
+    cr_threads_sleep(cr_draw(2 * CR_SECOND));
+    cr_signers_end_faults(machine);
 }
 
 void cr_sweep_run(void)
@@ -467,6 +494,7 @@ void cr_sweep_run(void)
     cr_machine(0)->calls_left = has_kills ? 1 + cr_draw(40) : 0;
     for (const struct victim *victim = victims; victim < end; victim++)
         cr_machine_start(victim->machine);
+    if (cr_machine(0)->signer && cr_draw(3) == 0) disturb_signer(cr_machine(0));
     heal_network();
     for (const struct victim *victim = victims; victim < end; victim++) {
         if (victim->machine->bytes_max + victim->machine->names_max > 0)
@@ -489,6 +517,10 @@ void cr_sweep_run(void)
     count_seed(size, true);
     count_seed(retentions[network.retention], true);
     count_seed("old", network.is_old);
+    count_seed("an older protocol", cr_world.setup.protocol != CR_PROTOCOL_NEWEST);
+    count_seed("a changed protocol", cr_world.setup.protocol != cr_world.setup.first_protocol);
+    count_seed("with signers", cr_world.setup.signers != 0);
+    count_seed("a large state", cr_world.setup.ballast_batches > 0);
     count_seed("two nodes", victims_count > 1);
     count_seed("a peer has lied", cr_world.counts.lies > 0);
     count_seed("killed meanwhile", cr_world.counts.crashes > crashes);

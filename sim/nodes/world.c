@@ -35,7 +35,8 @@ void cr_world_note(uint32_t machine, const char *format, ...)
     cr_hasher_add(&hasher, line, strlen(line));
     cr_world.trace = cr_hasher_end(&hasher);
     if (cr_world.prints_trace)
-        dprintf(STDOUT_FILENO, "%11.6f node%u %s\n", (double)cr_world.now_us / 1e6, machine, line);
+        dprintf(STDOUT_FILENO, "%11.6f %s%u %s\n", (double)cr_world.now_us / 1e6,
+                machine < CR_MACHINES ? "node" : "signer", cr_node_of(machine), line);
 }
 
 _Noreturn void cr_world_fail(const char *format, ...)

@@ -11,6 +11,12 @@
 
 enum { CR_MACHINES = 4, CR_LIAR = 1 };
 
+/* The signer of node N counts as machine CR_MACHINES + N. */
+static inline uint32_t cr_node_of(uint32_t machine)
+{
+    return machine % CR_MACHINES;
+}
+
 #define CR_MS             UINT64_C(1000)
 #define CR_SECOND         (1000 * CR_MS)
 #define CR_NEVER          UINT64_MAX
@@ -28,11 +34,17 @@ enum { CR_MACHINES = 4, CR_LIAR = 1 };
 #define CR_WORLD_COUNTS(X) \
     X(commits) X(payments) X(expired) X(lost_answers) X(whole_reads) X(partial_reads) X(crashes) \
     X(lost_disks) X(flips) X(prunings) X(state_syncs) X(backfills) X(lies) X(liars_named) \
-    X(contracts) X(actions)
+    X(contracts) X(actions) X(signer_answers) X(signer_faults) X(evictions) X(reloads)
 /* clang-format on */
 #define CR_WORLD_COUNT_FIELD(name) uint64_t name;
 struct cr_world_counts {
     CR_WORLD_COUNTS(CR_WORLD_COUNT_FIELD)
+};
+
+struct cr_setup {
+    uint32_t first_protocol, protocol; /* of the genesis; that the chain has or changes to */
+    uint32_t signers;                  /* a bit for each node that has one */
+    uint32_t ballast_batches;          /* of records that only enlarge the state (naive.h) */
 };
 
 struct cr_world {
@@ -40,19 +52,13 @@ struct cr_world {
     struct cr_prng prng;
     bool prints_trace, has_contracts;
     bool is_sweep;               /* of damage (sweep.h) */
-    uint32_t protocol;           /* that the chain has or changes to */
+    struct cr_setup setup;       /* see setup.h */
     uint32_t machines, founders; /* all validators; those of the genesis */
     char situation[400];         /* is printed below a failure */
     struct cr_hash trace;        /* of all lines */
     struct cr_world_counts counts;
 };
 extern struct cr_world cr_world;
-
-/* Whether the chain begins with the protocol before that one. */
-static inline bool cr_world_is_upgraded(void)
-{
-    return !cr_world.is_sweep && cr_world.seed % 4 == 0;
-}
 
 static inline uint32_t cr_draw(uint64_t bound)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* machine.h: a disk, a configuration, and a service manager that runs cr_node_run again whenever it
- * ends. A node may fail only if a fault explains it; then its advice is followed. A signer counts as
- * a machine of its own, but shares the power of its node. */
+ * ends. A node may fail only if a fault explains it; then its advice is followed. A signer counts
+ * as a machine of its own, but shares the power of its node. */
 #ifndef CR_SIM_NODES_MACHINE_H
 #define CR_SIM_NODES_MACHINE_H
 

@@ -22,8 +22,8 @@ enum {
     CR_NAIVE_ANYBODY = CR_NAIVE_ALL_ACCOUNTS
 };
 
-/* Ballast is records of account 0 below "z/", whose keys have the numbers from CR_NAIVE_ALL_KEYS on.
- * A transaction writes or deletes a whole batch, with the value of its first operation. That is
+/* Ballast is records of account 0 below "z/", whose keys have the numbers from CR_NAIVE_ALL_KEYS
+ * on. A transaction writes or deletes a whole batch, with the value of its first operation. That is
  * so many changes that several threads apply them. */
 enum { CR_BALLAST_BATCH = 600, CR_BALLAST_BATCHES_MAX = 4, CR_BALLAST_OWNER = 0 };
 

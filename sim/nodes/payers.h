@@ -16,7 +16,8 @@ void cr_payers_add_validators(void);
 void cr_payers_choose_protocol(void);
 /* Returns when the chain has its last protocol. */
 void cr_payers_await_protocol(void);
-/* Writes all ballast of the setup. From then on, the clients of cr_payers_start keep changing it. */
+/* Writes all ballast of the setup. From then on, the clients of cr_payers_start keep changing
+ * it. */
 void cr_payers_write_ballast(void);
 
 void cr_payers_start(void);

@@ -4,7 +4,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* The failed read has made its segment a suspect. That may be a later one than the position names. */
+/* The failed read has made its segment a suspect. That may be a later one than the position
+ * names. */
 static enum cr_err restore_sizes(struct cr_log *log, struct cr_store_failure *failure)
 {
     uint32_t suspects[CR_LOG_SUSPECTS_MAX];

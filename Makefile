@@ -27,8 +27,8 @@ test: ## run the quick tests (PRESET=...; ARGS="-R name" chooses among all tests
 	@tools/build $(PRESET)
 	@tools/run-tests $(PRESET) $(or $(ARGS),-LE 'long|exhaustive')
 
-test-long: ## run the slow tests: crash points, long end-to-end tests, released versions
-	@tools/deps --contracts
+test-long: ## run the slow tests: crash points, long end-to-end tests, the libraries, released versions
+	@tools/deps --check
 	@tools/build $(PRESET)
 	@tools/run-tests $(PRESET) -L 'long$(if $(filter 1,$(CR_EXHAUSTIVE)),|exhaustive)' $(ARGS)
 

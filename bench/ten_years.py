@@ -2,7 +2,7 @@
 """bench/ten_years.py EPOCHS: time and memory of the commands of an auditor on a chain of that age.
 
 No node can make ten years of epochs in a test. So a server on the loopback signs their certificates as they are asked
-for. It has one validator, which gets new keys each month. This needs the Python of `tools/check clients`.
+for. It has one validator, which gets new keys each month. This needs the Python of `tools/python`.
 """
 import functools
 import json

@@ -7,19 +7,35 @@
 # Linux shares the processors among sessions, and each node of a local network has one. So has each test, or a node that
 # it starts itself would starve beside the unit tests.
 set(next_port 10000)
+set(packages ${CMAKE_SOURCE_DIR}/build/packages)
 
-# cr_e2e([LONG | EXHAUSTIVE] [VARIANT name SET variable=value] [TIMEOUT seconds] SCRIPTS name...)
+# cr_e2e([LONG | EXHAUSTIVE] [INTEROP] [VARIANT name] [SET variable=value...] [ARGS word...] [TIMEOUT seconds]
+#        SCRIPTS name...)
+# An INTEROP test is named interop.*, and runs in the folder where interop.packages has installed the libraries for
+# JavaScript and Python. Its script is in the folder interop, unless it is a variant of an end-to-end test.
 function(cr_e2e)
-    cmake_parse_arguments(PARSE_ARGV 0 E "LONG;EXHAUSTIVE" "VARIANT;SET;TIMEOUT" "SCRIPTS")
+    cmake_parse_arguments(PARSE_ARGV 0 E "LONG;EXHAUSTIVE;INTEROP" "VARIANT;TIMEOUT" "SET;ARGS;SCRIPTS")
+    set(kind e2e)
+    set(folder ${CMAKE_CURRENT_SOURCE_DIR}/e2e)
     if(NOT E_TIMEOUT)
         set(E_TIMEOUT 1200)
     endif()
+    if(E_INTEROP)
+        set(kind interop)
+        list(APPEND E_SET PYTHON=${CMAKE_SOURCE_DIR}/.deps/python/bin/python PYTHONPATH=${packages}/site E2E_ANSWERS=)
+        if(NOT E_VARIANT)
+            set(folder ${CMAKE_CURRENT_SOURCE_DIR}/interop)
+        endif()
+    endif()
     foreach(script ${E_SCRIPTS})
-        string(JOIN . name e2e ${E_VARIANT} ${script})
+        string(JOIN . name ${kind} ${E_VARIANT} ${script})
         math(EXPR p2p_port "${next_port} + 20")
-        cr_test(${name} COMMAND setsid --wait ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${script}.sh TIMEOUT ${E_TIMEOUT})
+        cr_test(${name} COMMAND setsid --wait ${folder}/${script}.sh ${E_ARGS} TIMEOUT ${E_TIMEOUT})
         set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT
             E2E_API_PORT=${next_port} E2E_P2P_PORT=${p2p_port} ${E_SET})
+        if(E_INTEROP)
+            set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED packages WORKING_DIRECTORY ${packages})
+        endif()
         if(E_LONG)
             cr_long(${name})
         elseif(E_EXHAUSTIVE)
@@ -28,10 +44,21 @@ function(cr_e2e)
         math(EXPR next_port "${next_port} + 100")
         if(next_port EQUAL 24800) # the stored networks of released.sh have 25200 to 25499, and TLS must not reach them
             set(next_port 25500)
+        elseif(next_port GREATER 32300)
+            message(FATAL_ERROR "the ports of ${name} reach those that Linux gives to clients, from 32768 on")
         endif()
     endforeach()
     set(next_port ${next_port} PARENT_SCOPE)
 endfunction()
+
+# lib.sh preloads it into all programs, also into those without sanitizers.
+add_library(roomy MODULE e2e/roomy.c)
+target_compile_options(roomy PRIVATE -fno-sanitize=all)
+target_link_options(roomy PRIVATE -fno-sanitize=all)
+target_link_libraries(roomy PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(roomy PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+
+cr_test(unit.tools.count_tests COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/count_tests.sh)
 
 if(NOT CR_SANITIZE) # these link or preload code without sanitizers
     cr_e2e(LONG TIMEOUT 1800 SCRIPTS released degraded)
@@ -48,10 +75,10 @@ cr_e2e(SCRIPTS access alone books commit_under_load conditions connections
     contexts full_keys gap one_liar second_validator service settings staking stored)
 
 # Each of these takes about 30 s or more.
-cr_e2e(LONG SCRIPTS amnesia backup backup_history bad_input contexts_current contracts epochs gateway_signing pay_once
+cr_e2e(LONG SCRIPTS amnesia backup backup_history bad_input contexts_current contracts epochs pay_once
     pruned replace sealing validators)
 cr_e2e(LONG SCRIPTS accounts advice byzantine catch_up consortium contract_history damage draft economy flood
-    kept_history kill_all last_copy lying_server manual metrics old_age operations operator protocol protocol_3 recover
+    kept_history kill_all last_copy lying_server manual metrics old_age operator protocol protocol_3 recover
     repair rotation rotation_away sealed_approval signer signers state_sync trusted_epoch years)
 
 cr_e2e(LONG SCRIPTS same_answers)
@@ -125,3 +152,32 @@ cr_e2e(LONG SCRIPTS build_needs)
 
 # These take minutes. They begin first, so that they do not run alone at the end.
 set_tests_properties(e2e.evm e2e.link e2e.sweep PROPERTIES COST 2000)
+
+if(CR_SANITIZE) # the other tests use files of the release build
+    return()
+endif()
+
+# The libraries for JavaScript and Python, and programs that others have written, as clients.
+cr_test(interop.packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/interop/packages.sh TIMEOUT 1800)
+set_tests_properties(interop.packages PROPERTIES FIXTURES_SETUP packages COST 3000)
+cr_e2e(LONG INTEROP TIMEOUT 10800 SCRIPTS lies)
+cr_e2e(LONG INTEROP SCRIPTS clients contracts libraries mirror page rules sealed vectors verifier_page verifiers)
+cr_e2e(LONG INTEROP VARIANT libraries ARGS --libraries
+    SCRIPTS audit_log contract_interfaces gap operations sealed_tables sealing writers)
+cr_e2e(LONG INTEROP VARIANT examples ARGS --examples SCRIPTS gateway_signing)
+cr_e2e(LONG VARIANT http3 SET E2E_HTTP3=1 SCRIPTS history http proofs)
+cr_e2e(EXHAUSTIVE VARIANT http3 SET E2E_HTTP3=1 SCRIPTS conditions groups pruned)
+set_tests_properties(interop.lies interop.libraries PROPERTIES COST 2000)
+set_tests_properties(interop.rules PROPERTIES RUN_SERIAL ON) # its clients take a node that is 1 s late for a bad one
+set_tests_properties(e2e.evm e2e.released PROPERTIES DEPENDS interop.packages) # they read what it installs
+
+# These three install the site if its tools are there, so it must not get them meanwhile.
+cr_test(interop.site COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/site/run TIMEOUT 1200)
+set_tests_properties(interop.site PROPERTIES DEPENDS "e2e.client_failover;e2e.embed;e2e.installed_manual")
+
+# What the end-to-end tests have fetched must fit docs/openapi.json, so this test is the last one.
+get_property(fetching DIRECTORY PROPERTY TESTS)
+list(FILTER fetching INCLUDE REGEX "^e2e")
+cr_test(interop.answers COMMAND node ${CMAKE_SOURCE_DIR}/clients/js/test/live/answers.js)
+set_tests_properties(interop.answers PROPERTIES FIXTURES_REQUIRED packages DEPENDS "${fetching}")
+cr_long(interop.packages interop.site interop.answers)

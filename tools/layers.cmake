@@ -97,6 +97,8 @@ function(cr_unit_test layer source)
     set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     target_compile_definitions(${program} PRIVATE _GNU_SOURCE)
     target_compile_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-g1>) # it compiles sooner
+    # The debug information of the layers would take 500 MB in the hundreds of tests. PRESET=debug keeps it.
+    target_link_options(${program} PRIVATE $<$<NOT:$<CONFIG:Debug>>:LINKER:--strip-debug>)
     target_link_libraries(${program} PRIVATE cr_${layer} cr_dep_cmocka)
     if(CMAKE_C_COMPILER_ID STREQUAL GNU)
         # expect_assert_failure() is a setjmp: gcc then imagines paths that do not exist.
@@ -127,8 +129,9 @@ function(cr_rarely_sanitized)
 endfunction()
 
 # cr_test(label.rest COMMAND ... [TIMEOUT seconds]): the first part of the name is
-# the label: unit, sim, e2e, fuzz or lint. e2e tests mostly wait, and the others compute; tests/slots.json says how many
-# of each kind run at once. A test can find the programs in $CRETO_BIN_DIR; exit code 77 means skipped.
+# the label: unit, sim, e2e, interop or fuzz. e2e and interop tests mostly wait, and the others compute; tests/slots.json
+# says how many of each kind run at once. A test can find the programs in $CRETO_BIN_DIR. A test that cannot run prints
+# "skipped: WHY" and exits with 77.
 function(cr_test name)
     cmake_parse_arguments(PARSE_ARGV 1 T "" "TIMEOUT" "COMMAND")
     string(REGEX MATCH "^[a-z0-9]+" label ${name})
@@ -141,7 +144,7 @@ function(cr_test name)
     add_test(NAME ${name} COMMAND ${T_COMMAND})
     set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${T_TIMEOUT} SKIP_RETURN_CODE 77
         ENVIRONMENT "CRETO_BIN_DIR=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};CRETO_ROOT=${CMAKE_SOURCE_DIR}")
-    if(label STREQUAL e2e)
+    if(label MATCHES "^(e2e|interop)$")
         set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS waiting:1 COST 1000)
     else()
         set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS computing:1)

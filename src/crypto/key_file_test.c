@@ -120,10 +120,9 @@ static void only_private_modes(void **state)
     assert_int_equal(load(), CR_OK);
     assert_int_equal(chmod(path, 0400), 0);
     assert_int_equal(load(), CR_OK);
-    if (geteuid() == 0) {
-        assert_int_equal(chown(path, 12345, 0), 0);
-        assert_int_equal(load(), CR_ERR_PERMISSION);
-    }
+    if (geteuid() != 0) test_skip("giving a key file to another user needs root");
+    assert_int_equal(chown(path, 12345, 0), 0);
+    assert_int_equal(load(), CR_ERR_PERMISSION);
 }
 
 /* Goal: only regular files; loading never blocks, saving follows no symbolic links. */

@@ -143,7 +143,7 @@ static void a_crash_leaves_nothing(void **state)
     const bool is_promised = has_unnamed_files();
     if (is_promised) assert_int_equal(write_beyond_limit(die), KILLED);
     expect_nothing_left();
-    if (!is_promised) skip();
+    if (!is_promised) test_skip("this file system has no unnamed files");
 }
 
 static int die_in_named_file(void *context, int fd)

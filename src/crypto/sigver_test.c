@@ -182,10 +182,8 @@ static void acvp_cases(void **state)
     const char *folder = getenv("CRETO_VECTORS");
     struct counts counts = {0};
     if (!folder) folder = CR_SOURCE_DIR "/../shared/vectors";
-    if (!run_file(folder, "ml_dsa_sigver_acvp.txt", &counts)) {
-        print_message("skipped: set CRETO_VECTORS to the folder of NIST's cases\n");
-        skip();
-    }
+    if (!run_file(folder, "ml_dsa_sigver_acvp.txt", &counts))
+        test_skip("set CRETO_VECTORS to the folder of NIST's cases");
     print_message("%u accepted, %u refused, %u left out\n", counts.accepted, counts.refused,
                   counts.left_out);
     assert_true(counts.accepted > 0 && counts.refused > 0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Generates the tables of operations, actions, traps, results and settings for the libraries in
- * clients/. The test e2e.operations sends every operation through a node, and so checks the tables
+ * clients/. tests/e2e/operations.sh sends every operation through a node, and so checks the tables
  * against the decoder. */
 #include "base/testing/golden.h"
 

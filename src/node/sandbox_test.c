@@ -62,7 +62,7 @@ static void only_its_folders_are_written(void **state)
     const int status = status_of(try_files);
     assert_int_equal(status_of(try_without_data), 0);
     assert_int_equal(test_teardown(state), 0);
-    if (WEXITSTATUS(status) == WITHOUT_LANDLOCK) skip();
+    if (WEXITSTATUS(status) == WITHOUT_LANDLOCK) test_skip("this kernel has no Landlock");
     assert_int_equal(status, 0);
 }
 

@@ -45,7 +45,7 @@ static void only_a_quiet_process_returns_holes(void **state)
 {
     uintptr_t hole, used;
     (void)state;
-    if (mallinfo2().arena == 0) skip(); /* a sanitizer has its own allocator */
+    if (mallinfo2().arena == 0) test_skip("a sanitizer has its own allocator");
     void *first = new_block(&hole), *second = new_block(&used);
     free(first);
     for (uint32_t burst = 0; burst < 5; burst++) {
@@ -77,7 +77,7 @@ static bool thread_keeps_its_block(void)
 static void threads_follow_the_load(void **state)
 {
     (void)state;
-    if (mallinfo2().arena == 0) skip();
+    if (mallinfo2().arena == 0) test_skip("a sanitizer has its own allocator");
     pass(12, QUIET);
     assert_false(thread_keeps_its_block());
     pass(2, BUSY);

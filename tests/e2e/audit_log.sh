@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: the programs of docs/guides/audit-log.md work, and the writer in C keeps to receipts and quotas of real nodes.
-# Method: they are cut out of the guide, whose transcripts manual.sh runs. With --libraries, tests/interop/libraries.sh
-# runs those for JavaScript and Python instead, from the folder in which it has installed the packages.
+# Method: they are cut out of the guide, whose transcripts manual.sh runs. With --libraries, this script
+# runs those for JavaScript and Python instead, from build/packages.
 . "$(dirname "$0")/lib.sh"
 ln -s "$PWD/node_modules" "$CRETO_BIN_DIR/audit_log" "$home"
 cd "$home" || exit 1

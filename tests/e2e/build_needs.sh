@@ -75,7 +75,7 @@ without_keys() { # and without any library
 if unshare --map-root-user --mount true; then
     check "an apt without Debian's keys asks for them" contains "$(without_keys)" debian-archive-keyring
 else
-    echo 'not checked: hiding the keys needs a mount namespace'
+    skip 'hiding the keys needs a mount namespace'
 fi
 set_up no-apt
 check 'a program is named' fails_with 2 'the program wasm-ld' there make install PREFIX="$home/my programs"

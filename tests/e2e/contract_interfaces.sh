@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # An interface is published, shown, and used by call, upgrade and bindings. With --libraries,
-# the generated clients are type-checked and run; tests/interop/libraries.sh prepares that.
+# the generated clients are type-checked and run; tests/interop/packages.sh prepares that.
 . "$(dirname "$0")/lib.sh"
 root=${CRETO_ROOT:?set it to the checkout}
 cd "$home" || exit

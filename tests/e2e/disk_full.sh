@@ -4,18 +4,14 @@
 # with space again it comes back.
 # Method: the data folder of one node on a small tmpfs that is filled in two steps. Needs the right to mount; skipped
 # without.
+namespaces=--mount
 . "$(dirname "$0")/lib.sh"
+need_namespaces
 also_ended() { umount -l "$home/small" 2>/dev/null; }
 must 'four nodes come up' up 4
 check 'node 3 stops' localnet kill 3
 mkdir "$home/small"
-if ! mount -t tmpfs -o size=320m tmpfs "$home/small" 2>/dev/null; then
-    trap - EXIT
-    "$creto" localnet down --home "$home" >/dev/null
-    rm -rf "$home"
-    echo 'skipped: mounting needs root'
-    exit 77
-fi
+mount -t tmpfs -o size=320m tmpfs "$home/small" || exit 1
 rm -f "$home/node3/data/recording" # it alone would fill the small disk
 cp -r "$home/node3/data" "$home/small/data"
 start() {

@@ -17,5 +17,7 @@ elif [ $# = 0 ]; then
 fi
 if unshare --mount mount -t tmpfs none "$home" 2>/dev/null; then
     drill=(unshare --mount "${drill[@]}" --mounts)
+else
+    skip 'the cases with small disks need root'
 fi
 check 'all cases hold' "${drill[@]}" "$@"

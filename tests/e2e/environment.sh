@@ -54,6 +54,8 @@ if mount -t tmpfs -o size=100m tmpfs "$home/small" 2>/dev/null; then
     must 'its log is on another disk' start
     fallocate -l $(($(df --output=avail "$home/small" | tail -n 1) - 4096))KiB "$home/small/ballast"
     check 'which it watches, too' wait_until 20 grep -q "refuses_clients=yes.*$data/log" "$log"
+else
+    skip 'a log on another disk needs root'
 fi
 check 'the node without a seat names the proof of its keys' wait_until 30 advises 1 'init --epochs'
 

@@ -3,11 +3,9 @@
 # Goal: a node and its signer vote on epochs without free space or inodes, and the node says what is short.
 # A signer that could not reserve its space goes on when there is room.
 # Method: a lone validator has its keys, its signer and its history on a tmpfs each. Skipped without the right to mount.
-if [ -z "${IN_NAMESPACE:-}" ]; then
-    unshare -m true 2>/dev/null || { echo 'skipped: namespaces need root'; exit 77; }
-    IN_NAMESPACE=yes exec unshare -m bash "$0" "$@"
-fi
+namespaces=--mount
 . "$(dirname "$0")/lib.sh"
+need_namespaces
 cd "$home" || exit 1
 also_ended() { umount -l node0/keys node0/data/history signer; }
 own_disk() { mkdir -p "$1" && mount -t tmpfs -o "mode=700,nr_inodes=2000,size=$2" none "$1"; }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a node that cannot vote on epochs names the cause, and all clients cross the gap of certificates afterwards.
 # Method: a lone validator finds a folder in place of keys/epoch.new for 90 epochs. Its stake changes in the gap, and
-# its key after it. With --libraries, tests/interop/libraries.sh adds JavaScript and Python.
+# its key after it. With --libraries, this script adds JavaScript and Python.
 . "$(dirname "$0")/lib.sh"
 installed=$PWD
 cd "$home" || exit 1

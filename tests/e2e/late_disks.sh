@@ -2,9 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: while a disk is not mounted, a start changes nothing and exits with a code that its service repeats.
 # Method: each folder of a lone validator is a disk of its own, in a mount namespace. Without one, only links are tried.
-if [ -z "${E2E_MAY_MOUNT:-}" ] && unshare --map-root-user --mount true 2>/dev/null; then
-    E2E_MAY_MOUNT=1 exec unshare --map-root-user --mount "$0"
-fi
+namespaces=--mount
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 also_ended() { umount --lazy node0 signer away 2>/dev/null; }
@@ -33,7 +31,7 @@ done
 mv node0/data away && mkdir node0/data
 check 'data that is not known as a disk gets no lock' refuses 'is its disk mounted'
 mv -T away node0/data
-[ -n "${E2E_MAY_MOUNT:-}" ] || { echo 'skipped: disks need a mount namespace'; exit; }
+need_namespaces 'mounting disks'
 
 if touch fstab && mount --bind fstab /etc/fstab; then
     list_disk() { printf '%s\n' 'none / ext4 defaults' damaged "none $(pwd -P)/node0/data/index/ tmpfs $1" >fstab; }

@@ -4,18 +4,32 @@
 # E2E_HTTP3=1 sends the requests of curl to nodes over HTTP/3 (tools/deps --check).
 # E2E_ANSWERS=FOLDER keeps what `get` fetches, to be compared with docs/openapi.json.
 # E2E_PROTOCOL=1 gives a local network that protocol instead of the default.
+# A script that sets `namespaces` first, to options of unshare, runs in such namespaces if the system allows it.
 set -uo pipefail
+
+enter_namespaces() { # enter_namespaces ARGUMENT...: starts the script again, in which a normal user is then root
+    local unshare=(unshare --mount $namespaces)
+    [ $EUID = 0 ] || unshare+=(--map-root-user)
+    "${unshare[@]}" mount --no-mtab -t tmpfs none /tmp 2>/dev/null || return
+    E2E_IN_NAMESPACES=1 exec "${unshare[@]}" bash "$0" "$@"
+}
+in_namespaces() { [ -n "${E2E_IN_NAMESPACES:-}" ]; }
+[ -z "${namespaces:-}" ] || in_namespaces || enter_namespaces "$@"
+if in_namespaces; then # the table in /run belongs to the real root
+    mount() { command mount --no-mtab "$@"; }
+    umount() { command umount --no-mtab "$@"; }
+fi
 
 creto=${CRETO_BIN_DIR:?set it to the folder of the programs}/creto
 home=$(mktemp -d "${TMPDIR:-/tmp}/creto-e2e.XXXXXX")
 api_port=${E2E_API_PORT:-7480}
 p2p_port=${E2E_P2P_PORT:-7500}
 export CRETO_SANDBOX_KILLS=1
-PYTHONPATH=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..") # for tests/bed
+PYTHONPATH=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")${PYTHONPATH:+:$PYTHONPATH} # for tests/bed
 export PYTHONPATH PYTHONDONTWRITEBYTECODE=1
 [[ $creto != */[at]san/bin/creto ]] || export CRETO_NODE_SANDBOX=false # sanitizers start programs
 [ -z "${E2E_ANSWERS:-}" ] || rm -f "$E2E_ANSWERS/$api_port".* # of its last run
-passed=0 failed=0
+passed=0 failed=0 is_skipped=
 started=() # process ids that a test started itself
 
 ended() {
@@ -25,7 +39,10 @@ ended() {
     wait 2>/dev/null # quietly
     "$creto" localnet down --home "$home" >/dev/null 2>&1
     declare -F also_ended >/dev/null && also_ended
-    if [ "$failed" != 0 ] || [ "$passed" = 0 ]; then
+    if [ -n "$is_skipped" ] && [ "$passed$failed" = 00 ]; then
+        rm -rf "$home"
+        return 77
+    elif [ "$failed" != 0 ] || [ "$passed" = 0 ]; then
         for log in "$home"/node*/node.log; do
             [ ! -e "$log" ] || { printf -- '--- the last lines of %s\n' "${log#"$home"/}"; tail -n 15 "$log"; }
         done
@@ -54,6 +71,9 @@ must() { # like check, but nothing after it makes sense
     check "$@"
     [ "$failed" = "$before" ] || exit 1
 }
+skip() { echo "skipped: $1"; } # skip WHY: some checks cannot run on this machine; tools/run-tests counts these lines
+skip_rest() { skip "$1" && is_skipped=1 && exit; }
+need_namespaces() { in_namespaces || skip_rest "${1:-this test} needs root, or user namespaces"; }
 equal() { [ "$1" = "$2" ] || { printf '      got      %s\n      expected %s\n' "$1" "$2"; false; }; }
 contains() { case $1 in *"$2"*) ;; *) printf '      got      %s\n      without  %s\n' "$1" "$2"; false ;; esac }
 fails_with() { # fails_with CODE TEXT COMMAND...
@@ -79,9 +99,16 @@ open_full_pipe() { # sets $full to a descriptor at which each write waits
     exec {full}<>"$home/full.pipe"
     head -c 65536 /dev/zero >&$full # as much as a pipe holds
 }
-inject_library() { # prints a path of inject.so for LD_PRELOAD, which cannot have the blanks of a checkout's path
-    ln -sf "$CRETO_BIN_DIR/inject.so" "$home/.inject.so" && echo "$home/.inject.so"
+preloading() { # preloading NAME: prints LD_PRELOAD with that library, which cannot have the blanks of a checkout's path
+    [ -e "$home/.$1.so" ] || install -m 644 "$CRETO_BIN_DIR/$1.so" "$home/.$1.so" || return
+    echo "$home/.$1.so${LD_PRELOAD:+:$LD_PRELOAD}"
 }
+inject_library() { preloading inject; }
+
+# ---- the disk ----
+read -r free_blocks disk_blocks block_bytes < <(stat --file-system --format '%a %b %S' "$home")
+((free_blocks * block_bytes >= 1 << 30)) || skip_rest "less than 1 GiB is free in ${home%/*}; set TMPDIR to another disk"
+((free_blocks * 4 >= disk_blocks)) || [[ ${LD_PRELOAD:-} = *roomy* ]] || export LD_PRELOAD=$(preloading roomy)
 
 # ---- a network on loopback ----
 # Between the rounds of an idle network. A test that waits for rounds chooses less than the 400 of localnet; its epochs

@@ -42,5 +42,5 @@ if unshare --map-root-user --mount mount -t tmpfs none /var/lib 2>/dev/null; the
     check 'data in /var/lib/creto is found' contains "$(without_home 'mkdir -p /var/lib/creto/localnet')" 'in /var/lib/'
     check 'a read-only home is not taken' contains "$(without_home 'mount -o remount,bind,ro "$2"')" 'in /var/lib/'
 else
-    echo 'skipped: the folders without HOME need a mount namespace'
+    skip 'the folders without HOME need a mount namespace'
 fi

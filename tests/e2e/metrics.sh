@@ -3,8 +3,8 @@
 # Goal: a real Prometheus scrapes a network with the economy on, has the values that the interface has, and fires the
 # alerts of an equivocator and of a crash. Alerts, runbooks, dashboards and manual fit the metrics that exist.
 # Method: five nodes with short epochs; node 3 becomes creto-byz, and node 4 is killed.
-command -v promtool >/dev/null || { echo 'skipped: run tools/deps --prometheus'; exit 77; }
 . "$(dirname "$0")/lib.sh"
+command -v promtool >/dev/null || skip_rest 'Prometheus is missing; run tools/deps --prometheus'
 root=$(cd "$(dirname "$0")/../.." && pwd)
 rules=$root/ops/prometheus
 port=$((api_port + 9))

@@ -4,11 +4,9 @@
 # knows and a name server that is silent hold up no start.
 # Method: /etc/hosts and /etc/resolv.conf of a namespace of its own. Needs the right to make one; without it the test is
 # skipped.
-if [ -z "${IN_NAMESPACE:-}" ]; then
-    unshare -nm true 2>/dev/null || { echo 'skipped: namespaces need root'; exit 77; }
-    IN_NAMESPACE=yes exec unshare -nm bash "$0" "$@"
-fi
+namespaces=--net
 . "$(dirname "$0")/lib.sh"
+need_namespaces
 must 'there is a loopback interface' ip link set lo up
 
 where=(127.0.1.1 127.0.1.2 127.0.1.3 127.0.1.4)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: every operation goes through every way into the ledger and out of it, and stays the same.
 # Method: tests/operations has it. This script gives that program a validator with the economy on, and gateways.
-# With --libraries, tests/interop/libraries.sh adds the ways of JavaScript and Python.
+# With --libraries, this script adds the ways of JavaScript and Python.
 . "$(dirname "$0")/lib.sh"
 cd "$home" || exit 1
 export XDG_DATA_HOME=$home/data

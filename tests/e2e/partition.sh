@@ -3,15 +3,13 @@
 # Goal: split 2/2, neither half commits anything; healed, both go on as one.
 # Method: four network namespaces on one bridge; the cut is an unplugged cable in the middle (two bridges
 # joined by a veth pair). Needs the right to make namespaces; without it the test is skipped.
+namespaces=--net
 . "$(dirname "$0")/lib.sh"
+need_namespaces
 . "$(dirname "$0")/netns.sh"
 also_ended() { netns_down; }
-if ! netns_up 4 2; then
-    trap - EXIT
-    rm -rf "$home"
-    echo 'skipped: network namespaces need root'
-    exit 77
-fi
+mount -t tmpfs none /run # for the names of the namespaces
+must 'each node gets a namespace' netns_up 4 2
 
 validators=()
 for n in 0 1 2 3; do

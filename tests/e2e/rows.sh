@@ -49,4 +49,6 @@ if [ "$(id -u)" = 0 ]; then
     check 'a key that root has given to a group' works in_pod
     chmod 444 mounted.key
     check 'but not to everybody' fails_with 6 mounted.key in_pod
+else
+    skip 'giving a key to a group needs root'
 fi

@@ -46,6 +46,8 @@ if [ "$(id -u)" = 0 ]; then
     check 'a file of a foreign group is replaced' \
         works setpriv --inh-caps -all --bounding-set -chown "$creto" token new a --right read --home used
     check 'and stays private' equal "$(stat -c %a used/tokens)" 600
+else
+    skip 'a file of a foreign group needs root'
 fi
 
 "$creto" start --home node0 2>node0/node.log &

@@ -31,4 +31,6 @@ if command -v systemd-analyze >/dev/null; then
         check "$unit is valid" works systemd-analyze verify --man=no --recursive-errors=no ./$unit
         check 'and confined' works systemd-analyze security --offline=true --threshold=19 ./$unit
     done
+else
+    skip 'checking the units needs systemd-analyze'
 fi

@@ -75,6 +75,8 @@ if [ "$(id -u)" = 0 ]; then
     check 'the consensus key is not in the node' equal "$(in_memory consensus.key $node)" ''
     check 'but locked in the signer' equal "$(in_memory consensus.key $signer)" locked
     check 'the transport key is locked' equal "$(in_memory transport.key $node)" locked
+else
+    skip 'reading the memory of a node needs root'
 fi
 
 stop $signer && start_signer

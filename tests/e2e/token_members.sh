@@ -47,4 +47,6 @@ if command -v systemd-analyze >/dev/null; then
         sed "s|/usr/bin/creto|$creto|" >creto-signer@.service.d/token.conf
     check 'the drop-ins of the guide are valid' eval 'grep -q pin-file creto-signer@.service.d/token.conf &&
         equal "$(systemd-analyze verify --man=no --recursive-errors=no ./creto-signer@.service 2>&1)" ""'
+else
+    skip 'checking the units needs systemd-analyze'
 fi

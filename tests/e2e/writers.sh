@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: routes, gateway, command and libraries name the same writer of a record, and filter by it.
 # Method: Anna, a group and a contract write a record each. Cleo writes two, and gives them to Anna. Dora takes a
-# third, and puts its value again. With --libraries, tests/interop/libraries.sh asks JavaScript, Python and the mirror
-# instead, from the folder in which it has installed the packages.
+# third, and puts its value again. With --libraries, this script asks JavaScript, Python and the mirror
+# instead, from build/packages.
 . "$(dirname "$0")/lib.sh"
 ln -s "$PWD/node_modules" "$home"
 cd "$home" || exit 1

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: the libraries, their guide and the live page work with contracts. A follower that uses a library of version
 # 0.3.0 sees what a contract pays.
-# Method: four nodes of protocol 3, and the contract of till.py. libraries.sh builds the packages, and then runs this.
+# Method: four nodes of protocol 3, and the contract of till.py. packages.sh must have built the packages.
 . "$(dirname "$0")/../e2e/lib.sh"
 js=$CRETO_ROOT/clients/js python=$CRETO_ROOT/.deps/python/bin/python
 export NODES PYTHONPATH=$CRETO_ROOT/clients/python PYTHONDONTWRITEBYTECODE=1
@@ -38,8 +38,7 @@ check 'a follower' contains "$(run_python 2)" added
 # ---- version 0.3.0 ----
 mkdir old
 if ! git -C "$CRETO_ROOT" archive --output "$home/old.tar" eebb96d clients 2>/dev/null; then
-    echo 'not checked: the libraries of version 0.3.0; this checkout lacks their commit'
-    exit
+    skip_rest 'this checkout lacks the commit of the libraries of version 0.3.0'
 fi
 tar -xf old.tar -C old
 till large.wasm 249000

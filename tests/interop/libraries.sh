@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: the libraries work as their READMEs say; receipts, key files, events, the live page and the OpenAPI file work
 # with programs that nobody here wrote.
-# Method: the packages are built, and installed outside the checkout. Four nodes run, and a proxy that lies.
+# Method: packages.sh has installed both libraries. Four nodes run, and a proxy that lies.
 . "$(dirname "$0")/../e2e/lib.sh"
 js=$CRETO_ROOT/clients/js py=$CRETO_ROOT/clients/python python=$CRETO_ROOT/.deps/python/bin/python
+packages=$CRETO_ROOT/build/packages
 NODES=$(urls 0 1 2 3) LIAR=$(url 8) DEAD=$(url 9) PHRASE='six or more wörds'
 OPENSSL=$CRETO_ROOT/.deps/python/bin/openssl
-export NODES LIAR DEAD PHRASE OPENSSL PYTHONPATH=$home/site XDG_STATE_HOME=$home
+export NODES LIAR DEAD PHRASE OPENSSL PYTHONPATH=$packages/site XDG_STATE_HOME=$home
 export GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$CRETO_ROOT/build/go
-export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
 at() { timeout 60 "$creto" "$@" --home "$home"; }
 example() { # example FOLDER LANGUAGE N: that program of the README
     awk -v fence="\`\`\`$2" -v n="$3" '/^```/ {inside = $0 == fence && ++seen == n; next} inside' "$1/README.md" |
@@ -17,36 +17,8 @@ example() { # example FOLDER LANGUAGE N: that program of the README
 }
 live() { works timeout 200 node "$js/test/live/$1.js"; }
 
-cd "$js" || exit 1
-must 'npm has the tools' works npm ci --no-audit --prefer-offline
-must 'JavaScript: lint and types' works npm run check
-check 'its vectors' works npm test
-check 'the OpenAPI file has no warning' works npx redocly lint --config test/redocly.yaml ../../docs/openapi.json
-check 'nor that of the gateway' works npx redocly lint --config test/redocly.yaml ../../docs/openapi-gateway.json
-check 'which says how to pay' contains "$(jq -c '.paths["/v1/operations"]' ../../docs/openapi-gateway.json)" \
-    Idempotency-Key
-check 'older resolvers find the package' works ls "$(jq -r .main package.json)" "$(jq -r .types package.json)"
-must 'the package is built' works npm pack --pack-destination "$home"
 cd "$home" || exit 1
-must 'and installs' works npm install --prefix . --no-audit --prefer-offline ./creto-*.tgz age-encryption@0.3.1
-cp -r "$py" source
-check 'Python: types' works "$python" -m mypy --strict source/creto
-must 'the wheel is built' works "$python" -m pip wheel --no-index --no-deps --no-build-isolation ./source
-must 'and installs' works "$python" -m pip install --no-index --no-deps --target site ./creto-*.whl
-check 'its vectors' works "$python" -m unittest discover "$py/tests"
-
-PYTHON=$python check 'every operation passes both libraries' works "$CRETO_ROOT/tests/e2e/operations.sh" --libraries
-PYTHON=$python check 'both write an audit log' works "$CRETO_ROOT/tests/e2e/audit_log.sh" --libraries
-PYTHON=$python check 'both name writers' works "$CRETO_ROOT/tests/e2e/writers.sh" --libraries
-check 'contracts' works "$CRETO_ROOT/tests/interop/contracts.sh"
-PYTHON=$python check 'generated clients' works "$CRETO_ROOT/tests/e2e/contract_interfaces.sh" --libraries
-check 'the live page for clerks' works "$CRETO_ROOT/tests/interop/page.sh"
-check 'creto-verify.html' works "$CRETO_ROOT/tests/interop/verifier_page.sh"
-check 'sealed records' works "$CRETO_ROOT/tests/interop/sealed.sh"
-PYTHON=$python check 'both read a sealed table' works "$CRETO_ROOT/tests/e2e/sealed_tables.sh" --libraries
-PYTHON=$python check 'both guard collections' works "$CRETO_ROOT/tests/e2e/sealing.sh" --libraries
-PYTHON=$python check 'both cross a gap of certificates' works "$CRETO_ROOT/tests/e2e/gap.sh" --libraries
-
+ln -s "$packages/node_modules" .
 umask 077
 mkdir net && cd net && outer=$home home=$PWD || exit 1
 also_ended() { home=$outer; }

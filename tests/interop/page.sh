@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Goal: a clerk can read amounts, tables, changes and statements on the live page, and download them.
-# Method: one node, whose clock (inject.c) is set to three days in turn. libraries.sh builds the package, and runs this.
+# Method: one node, whose clock (inject.c) is set to three days in turn. packages.sh must have built the package.
 . "$(dirname "$0")/../e2e/lib.sh"
 export NODES CRETO_NODE_SANDBOX=false INJECT_FOLDER=$home XDG_STATE_HOME=$home
 NODES=$(url 0)

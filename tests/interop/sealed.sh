@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: both libraries follow docs/spec/sealed.md. They, the command and the real age open what each other one seals.
 # Method: two nodes, on which the tests of both libraries run side by side; then a recovery from a backup.
-# libraries.sh builds the packages, and then runs this.
+# packages.sh must have built the packages.
 . "$(dirname "$0")/../e2e/lib.sh"
 js=$CRETO_ROOT/clients/js py=$CRETO_ROOT/clients/python python=$CRETO_ROOT/.deps/python/bin/python
 export NODES PYTHONPATH=$py PYTHONPYCACHEPREFIX=$CRETO_ROOT/build/pycache XDG_DATA_HOME=$home XDG_STATE_HOME=$home

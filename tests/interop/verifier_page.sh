@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Goal: creto-verify.html makes the trust file of the command, and judges receipts as creto-verify does.
 # Method: a lone validator runs a chain of each genesis format, and exports certificates. The last chain has a new
-# member, a rotation and two recoveries. Chromium starts when no node runs. libraries.sh installs the tools of npm.
+# member, a rotation and two recoveries. Chromium starts when no node runs. packages.sh installs the tools of npm.
 . "$(dirname "$0")/../e2e/lib.sh"
 cd "$home" || exit 1
 export CRETO_API=$(url 0) CRETO_KEY=client.key XDG_DATA_HOME=$home/share XDG_STATE_HOME=$home/state

@@ -21,4 +21,11 @@ _Noreturn void cr_assert_failed(const char *cond, const char *file, int line)
     abort();
 }
 
+/* Ends a test that cannot run on this machine. tools/run-tests counts the line. */
+static inline void test_skip(const char *why)
+{
+    print_message("skipped: %s\n", why);
+    skip();
+}
+
 #endif

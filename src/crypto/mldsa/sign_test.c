@@ -152,11 +152,10 @@ static bool is_valid(const struct cr_public_key *public, const uint8_t message[3
     return item.valid;
 }
 
-static bool can_sign(void)
+static void need_vector_instructions(void)
 {
-    const bool can = cr_mldsa_kernels_at(0)->for_secrets;
-    if (!can) print_message("skipped: without vector instructions OpenSSL signs\n");
-    return can;
+    if (!cr_mldsa_kernels_at(0)->for_secrets)
+        test_skip("without vector instructions OpenSSL signs");
 }
 
 /* Goal: keys use our own signer, and signing is hedged. Method: two signatures of one message
@@ -169,7 +168,7 @@ static void own_keys(void **state)
     struct cr_secret_key *key;
     struct cr_public_key public;
     (void)state;
-    if (!can_sign()) skip();
+    need_vector_instructions();
     assert_non_null(cr_verifier_start(cr_mldsa_kernels_at(0)->name));
     assert_int_equal(cr_secret_key_new(CR_ALG_MLDSA65, &key), CR_OK);
     assert_non_null(key->signing);
@@ -206,7 +205,7 @@ static void our_wrong_signatures_are_refused(void **state)
 {
     const uint8_t message[32] = {5};
     (void)state;
-    if (!can_sign()) skip();
+    need_vector_instructions();
     assert_non_null(cr_verifier_start(cr_mldsa_kernels_at(0)->name));
     for (enum copy copy = MATRIX; copy < COPIES; copy++) {
         const uint64_t before = cr_sign_failures();

@@ -295,7 +295,7 @@ static void the_history_may_have_a_disk_of_its_own(void **state)
 {
     (void)state;
     char disk[] = "/dev/shm/store_test_XXXXXX";
-    if (mkdtemp(disk) == NULL) skip(); /* this machine offers no second file system */
+    if (mkdtemp(disk) == NULL) test_skip("there is no second file system at /dev/shm");
     assert_int_equal(mkdir(path_of("new").text, 0700), 0);
     assert_int_equal(symlink(disk, path_of("new/history").text), 0);
     const enum cr_err err = cr_backup_restore(job_for("new"), &backup, NULL);

@@ -1,21 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Answers fit docs/openapi.json: one of each route, and those that the last `make test` has kept.
+// An answer of each route fits docs/openapi.json.
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import Ajv from "ajv/dist/2020.js";
 import { key, put, urls } from "./network.js";
-
-const read = (path) => readFileSync(`${process.env.CRETO_ROOT}/${path}`, "utf8");
-const { paths, components } = JSON.parse(read("docs/openapi.json"));
-const ajv = new Ajv({ strict: false, validateFormats: false }).addSchema({ components });
-
-function expectFit(route, method, status, type, text) {
-  const { responses } = paths[route][method];
-  const { schema } = (responses[status] ?? components.responses.Problem).content[type];
-  if (!type.endsWith("json")) return;
-  assert.ok(ajv.validate(schema.$ref, JSON.parse(text)), `${route}: ${ajv.errorsText()}`);
-}
+import { ajv, expectFit, paths } from "./schemas.js";
 
 test("an answer of each route fits", async () => {
   const { id } = await put("openapi", "");
@@ -53,21 +41,5 @@ test("an answer of each route fits", async () => {
       answer.headers.get("Content-Type").split(";")[0],
       await answer.text(),
     );
-  }
-});
-
-const kept = `${process.env.CRETO_BIN_DIR}/../Testing/answers`;
-const files = existsSync(kept) ? readdirSync(kept) : [];
-test(`${files.length} answers of the end-to-end tests fit`, { skip: files.length === 0 }, () => {
-  const routes = Object.keys(paths)
-    .sort((a, b) => b.length - a.length)
-    .filter((route) => paths[route].get);
-  for (const file of files) {
-    const [path, ...lines] = readFileSync(`${kept}/${file}`, "utf8").split("\n").slice(0, -1);
-    const route = routes.find((route) =>
-      new RegExp(`^${route.replace(/{\w+}/, ".*")}(\\?|$)`).test(path),
-    );
-    if (!paths[route]?.get.responses[200].content["application/json"]) continue;
-    for (const line of lines) expectFit(route, "get", 200, "application/json", line);
   }
 });

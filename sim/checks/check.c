@@ -210,6 +210,15 @@ const struct cr_hash *cr_check_sent(const struct cr_sim *sim, uint32_t author, u
     return at == CR_MAP_NONE ? NULL : &sim->check.sent[author].digests[at];
 }
 
+/* A node has trusted an old guard that nobody could show to be old (docs/spec/signing.md 4.8). No
+ * rule can prevent that it signs a round twice, or that it meets a forgotten vertex of its own and
+ * stops signing. From then on it counts as a liar. */
+static bool excuse_old_guard(struct cr_sim_node *node)
+{
+    if (node->has_trusted_guard) node->sim->liars |= 1u << node->self;
+    return node->has_trusted_guard;
+}
+
 /* Returns whether this vertex has been on the wire before. */
 static bool check_one_voice(struct cr_sim_node *node, const struct cr_sim_body *own)
 {
@@ -232,10 +241,7 @@ static bool check_one_voice(struct cr_sim_node *node, const struct cr_sim_body *
     }
     const struct cr_hash *sent = &check->sent[node->self].digests[at];
     if (cr_hash_equal(sent, &own->digest)) return true;
-    if (node->has_trusted_guard) { /* no rule can prevent this one: from now on it is a liar */
-        node->sim->liars |= 1u << node->self;
-        return false;
-    }
+    if (excuse_old_guard(node)) return false;
     cr_run_fail("EQUIVOCATION: node %" PRIu32 " sends %s for round %" PRIu32
                 " and has sent %s before",
                 node->self, digest_text(&own->digest), own->round, digest_text(sent));
@@ -254,7 +260,7 @@ static void check_durable(struct cr_sim_node *node, const struct cr_sim_body *ow
 
 void cr_check_twin(struct cr_sim_node *node, uint32_t round)
 {
-    if (cr_sim_byz_is_liar(node->sim, node->self)) return;
+    if (cr_sim_byz_is_liar(node->sim, node->self) || excuse_old_guard(node)) return;
     if (!cr_twins_is_double(node)) {
         cr_run_fail("node %" PRIu32 " takes its own vertex of round %" PRIu32 " for another's",
                     node->self, round);

@@ -19,6 +19,7 @@
 #include "wire/features.h"
 
 #define SILENT_PEER_US (15 * CR_SECOND) /* a repair waits ten seconds for a peer that withholds */
+#define REPAIR_US      (3 * CR_SECOND)  /* a node looks for suspect segments only once a second */
 #define HEAL_US        (150 * CR_SECOND)
 
 enum {
@@ -358,7 +359,7 @@ static void judge_last_check(const struct victim *victim)
         cr_machine_start(victim->machine);
         heal_network();
         scrub_files(victim);
-        cr_threads_sleep(checks == 1 ? CR_SECOND : SILENT_PEER_US);
+        cr_threads_sleep(checks == 1 ? REPAIR_US : SILENT_PEER_US);
         heal_network();
         audit_victim(victim);
     }

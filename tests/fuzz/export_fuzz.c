@@ -2,16 +2,18 @@
 #include "file.h"
 
 #include "audit/books.h"
+#include "wire/features.h"
 #include "json/stream.h"
 
 /* Any file is read to its end or refused, and the books take a line or say why not. */
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
+static void read_export(uint32_t protocol, const uint8_t *bytes, size_t bytes_count)
 {
-    static const struct cr_genesis genesis = {.protocol = 1};
+    static struct cr_genesis genesis;
     static struct fuzz_file file;
     static struct cr_books books;
     struct cr_json_stream stream = {0};
     json_t *line;
+    genesis.protocol = protocol;
     cr_books_begin(&books, &genesis, 0);
     books.tariffs.may_have_economy = true;
     cr_tariffs_add(&books.tariffs, (struct cr_tariff){7, 2, 1}, (struct cr_tariff){7, 0, 0});
@@ -24,5 +26,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
     }
     CR_ASSERT(cr_json_stream_close(&stream) || stream.why[0] != 0);
     cr_books_end(&books);
+}
+
+/* The books allow more for a chain that began with an old protocol. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t bytes_count)
+{
+    read_export(CR_PROTOCOL_1, bytes, bytes_count);
+    read_export(CR_PROTOCOL_NEWEST, bytes, bytes_count);
     return 0;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Paths, parameters, cursors and binary bodies of HTTP requests, sent to a server in this process.
- * Its state and index are empty, on a disk in memory. */
+ * Its state is a genesis of the newest protocol and its index is empty, on a disk in memory. */
 #include "fuzz.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -46,6 +47,44 @@ static bool on_roll_call(void *context, uint64_t since_us, struct cr_roll_call *
     return true;
 }
 
+static bool verify(void *context, const struct cr_public_key *key, const struct cr_tx *tx)
+{
+    (void)context, (void)key, (void)tx;
+    return false;
+}
+
+static bool verify_vertex(void *context, const struct cr_public_key *key,
+                          const struct cr_vertex *vertex)
+{
+    (void)context, (void)key, (void)vertex;
+    return false;
+}
+
+/* Completes the genesis, writes its entries, and returns its head. */
+static struct cr_ledger_head write_genesis(struct cr_genesis *genesis, struct cr_state_db *db)
+{
+    const struct cr_ledger_host host = {
+        .state = *cr_state_db_writer(db), .verify = verify, .verify_vertex = verify_vertex};
+    struct cr_arena arena;
+    genesis->protocol = CR_PROTOCOL_NEWEST;
+    genesis->params.checkpoint_commits = 1;
+    genesis->validators[genesis->validators_count++] =
+        (struct cr_genesis_validator){.name = "a",
+                                      .address = "host:1",
+                                      .stake = 1,
+                                      .consensus_key = {CR_ALG_MLDSA65, {1}},
+                                      .transport_key = {CR_ALG_MLDSA65, {2}}};
+    cr_arena_init_measure(&arena);
+    (void)cr_ledger_init(&arena, genesis, &host);
+    void *memory = aligned_alloc(64, arena.bytes_used);
+    cr_arena_init(&arena, memory, arena.bytes_used);
+    struct cr_ledger *ledger = cr_ledger_init(&arena, genesis, &host);
+    cr_ledger_start_genesis(ledger);
+    const struct cr_ledger_head head = *cr_ledger_head(ledger);
+    free(memory);
+    return head;
+}
+
 static struct cr_api_backend make_backend(void)
 {
     static struct cr_genesis genesis; /* not const: it would take megabytes of the program */
@@ -65,9 +104,9 @@ static struct cr_api_backend make_backend(void)
                                     &failure) == CR_OK);
     const struct cr_log_options log = {.segment_bytes = 512, .buffer_bytes = 512, .io = io};
     CR_ASSERT(cr_log_open_with("log", &genesis.id, 0, &log, &backend.log, &failure) == CR_OK);
-    head.index = NEWEST;
-    head.epoch.number = CR_GENESIS_EPOCH;
     CR_ASSERT(cr_state_db_begin(backend.state, &failure) == CR_OK);
+    head = write_genesis(&genesis, backend.state);
+    head.index = NEWEST;
     for (uint64_t i = 1; i <= NEWEST; i++)
         cr_state_db_put_commit(backend.state, &(struct cr_commit_row){.index = i});
     CR_ASSERT(cr_state_db_end(backend.state, &head, &failure) == CR_OK);

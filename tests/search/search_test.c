@@ -43,7 +43,7 @@ static const struct kind kinds[KINDS] = {
               .seeds = 20,
               .sample_digest = "853feac8023a04553c57328c2607280651baa5ef31b85e2705e513d75f207085",
               .digest = "97fc96bc8a6b68e8695c4751027acbe399ba776a069dd2cffd851cc4fdcc23c3"},
-    [DRAFT] = {"CR_DRAFT_SEEDS", "draft-", CR_PROTOCOL_DRAFT},
+    [DRAFT] = {"CR_DRAFT_SEEDS", "draft-", .protocol = CR_PROTOCOL_DRAFT},
 };
 
 static struct history history;
@@ -326,9 +326,8 @@ static void the_faults_of_the_draft_are_found(void **state)
 
 static void one_history_is_printed(void **state)
 {
-    const char *text = getenv("CR_SEED");
+    const char *text = *state;
     const struct kind *kind = &kinds[KINDS - 1];
-    (void)state;
     while (strncmp(text, kind->prefix, strlen(kind->prefix)) != 0)
         kind--; /* the first has no prefix */
     if (print_history(plan_of(kind, read_number(text + strlen(kind->prefix), 0))) != ORACLE_NONE)
@@ -343,7 +342,8 @@ static void violations_of_the_draft_are_listed(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest replay[] = {cmocka_unit_test(one_history_is_printed)};
+    char *seed = getenv("CR_SEED");
+    const struct CMUnitTest replay[] = {cmocka_unit_test_prestate(one_history_is_printed, seed)};
     const struct CMUnitTest list[] = {cmocka_unit_test(violations_of_the_draft_are_listed)};
     const struct CMUnitTest tests[] = {
         [NEWEST] = cmocka_unit_test(histories_of_the_newest_protocol_break_no_principle),
@@ -353,7 +353,7 @@ int main(void)
         [DRAFT] = cmocka_unit_test(the_faults_of_the_draft_are_found),
     };
     setvbuf(stdout, NULL, _IOLBF, 0);
-    if (getenv("CR_SEED")) return cmocka_run_group_tests(replay, NULL, NULL);
+    if (seed != NULL) return cmocka_run_group_tests(replay, NULL, NULL);
     if (getenv(kinds[DRAFT].variable)) return cmocka_run_group_tests(list, NULL, NULL);
     for (uint32_t i = 0; i < KINDS; i++) {
         const struct CMUnitTest one[] = {tests[i]};

@@ -260,14 +260,20 @@ static bool open_home(const struct cr_nodes *nodes, const char *home, struct cr_
            open_client(nodes, &local, own) == CR_EXIT_OK && is_in_sync(own->client);
 }
 
-void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls)
+int cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls)
 {
     static struct cr_urls own;
-    if (home == NULL || nodes->api != NULL || nodes->client.context != NULL) return;
+    static struct cr_user_context context;
+    if (home == NULL || nodes->api != NULL || nodes->client.context != NULL) return CR_EXIT_OK;
     if (open_home(nodes, home, &own)) {
         cr_cli_urls_close(urls);
         *urls = own;
-    } else {
-        cr_cli_urls_close(&own);
+        return CR_EXIT_OK;
     }
+    cr_cli_urls_close(&own);
+    const char *word = getenv("CRETO_API") == NULL ? cr_cli_default_context_word() : NULL;
+    if (word == NULL) return CR_EXIT_OK;
+    cr_cli_urls_close(urls);
+    const int code = cr_cli_context_open(word, &context);
+    return code == CR_EXIT_OK ? cr_cli_urls_of_context(nodes, &context, urls) : code;
 }

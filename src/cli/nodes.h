@@ -60,8 +60,9 @@ void cr_cli_urls_close(struct cr_urls *urls);
 void cr_cli_stop_trackers(void);
 
 /* For commands whose --home has the keys of a newcomer, whose node may not run yet: if no option
- * or variable names nodes, and that node runs and is in sync, it replaces *urls. */
-void cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls);
+ * or variable names nodes, and that node runs and is in sync, it replaces *urls. Otherwise the
+ * user's context does, which --home has hidden. Prints a failure and returns the exit code. */
+int cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls);
 
 /* Call it when a command has opened all its clients. */
 void cr_cli_warn_of_unused_certificates(void);

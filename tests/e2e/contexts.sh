@@ -64,6 +64,11 @@ check 'a newer file keeps the names' fails_with 0 "shop  $shop" creto context ad
 check 'CRETO_API goes before the current context' fails_with 5 "$(url 9)" env CRETO_API="$(url 9)" creto get a
 check 'CRETO_CONTEXT before that' works env CRETO_API="$(url 9)" CRETO_CONTEXT=trade creto get a
 check 'and options before both' works env CRETO_CONTEXT=wrong creto get a --home .
+creto init --name new --address "127.0.0.1:$((p2p_port + 9))" --api-listen "127.0.0.1:$((api_port + 9))" \
+    --genesis genesis.json &>/dev/null
+newcomer=(--home user/creto/node)
+check 'a newcomer whose node is down asks the context' works creto validator offer "${newcomer[@]}" --owner client.key
+check 'also if it signs' fails_with 1 no-economy creto validator join user/creto/node/validator.json 1 "${newcomer[@]}"
 check 'an unknown context is no absent record' fails_with 2 'no such context' creto get a --context wrong
 check 'two options contradict' fails_with 2 'only one' creto get a --context trade --api "$(url 0)"
 creto context add foreign "$(edited '.nodes |= .[:1]')" "${tokens[@]}" &>/dev/null

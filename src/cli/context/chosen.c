@@ -5,15 +5,20 @@
 
 #include "cli/cli.h"
 
-const char *cr_cli_context_word(void)
+const char *cr_cli_default_context_word(void)
 {
     static char current[CR_OWN_NAME_BYTES_MAX + 1];
     const char *home = getenv("CRETO_NODE_HOME");
-    if (cr_options_last("context") != NULL) return cr_options_last("context");
-    if (cr_options_last("api") != NULL || cr_options_last("home") != NULL) return NULL;
     if (cr_context_of_environment() != NULL) return cr_context_of_environment();
     if (getenv("CRETO_API") != NULL || (home != NULL && home[0] != 0)) return NULL;
     return cr_context_current(current) ? current : NULL;
+}
+
+const char *cr_cli_context_word(void)
+{
+    if (cr_options_last("context") != NULL) return cr_options_last("context");
+    if (cr_options_last("api") != NULL || cr_options_last("home") != NULL) return NULL;
+    return cr_cli_default_context_word();
 }
 
 int cr_cli_context_open(const char *word, struct cr_user_context *out)

@@ -61,7 +61,7 @@ static int apply_options(const struct cr_command *command, const struct cr_tx_co
     if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
     if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
     if (code == CR_EXIT_OK && own->home != NULL && own->home_may_be_down)
-        cr_cli_prefer_home(&s->nodes, *own->home, &s->urls);
+        code = cr_cli_prefer_home(&s->nodes, *own->home, &s->urls);
     return code;
 }
 

@@ -73,7 +73,8 @@ static int run_validator_offer(const struct cr_command *command, int words, char
         CR_OPT_TEXT("owner", "ACCOUNT", &query.owner, "the account that will join and bond")};
     int code = cr_cli_open_query(command, words, word, &query, more, CR_COUNT_OF(more));
     if (code >= 0) return code;
-    cr_cli_prefer_home(&query.nodes, join.home, &query.urls);
+    code = cr_cli_prefer_home(&query.nodes, join.home, &query.urls);
+    if (code != CR_EXIT_OK) return code;
     if (query.owner == NULL) return cr_cli_fail(CR_EXIT_USAGE, "--owner ACCOUNT is missing");
     code = cr_cli_account_of(query.owner, &join.owner);
     if (code == CR_EXIT_OK) code = cr_cli_config_load(join.home, &config);

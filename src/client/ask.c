@@ -433,6 +433,9 @@ static enum cr_worth worth_of(const struct asking *a, struct cr_pool_reply *repl
     if (a->question.needs_ready && reply->status != 200) return CR_WORTH_MAY_BE_BETTER;
     if (a->question.needs_ready && !note_chain(pool->nodes[reply->node], *json))
         return cr_call_discard(&a->call, reply, CR_ERR_MISMATCH, "it serves another chain");
+    if (a->question.needs_list && reply->status == 200 &&
+        !json_is_array(json_object_get(*json, a->question.needs_list)))
+        return CR_WORTH_MAY_BE_BETTER;
     return is_checked && is_pending(a, reply, *json) ? CR_WORTH_MAY_BE_BETTER : worth;
 }
 
@@ -591,6 +594,7 @@ static void begin_poll(struct asking *a, struct cr_client *client)
     a->poll.rigour = is_terms && all.rigour == CR_RIGOUR_AGREE ? CR_RIGOUR_STRICT : all.rigour;
     a->poll.floor = client->floor;
     a->poll.is_fixed = is_terms || a->subject.is_fixed;
+    if (a->question.needs_list) a->poll.rigour = CR_RIGOUR_STRICT;
 }
 
 const struct cr_question cr_present_question = {

@@ -24,7 +24,8 @@ struct cr_question {
     /* Each of these is borrowed until the call ends, or NULL. */
     const struct cr_trust *trust;       /* a receipt must prove the answer, if it can have one */
     const struct cr_record_key *prefix; /* of a list of records whose path has a cursor */
-    const char *history; /* the member with a list that one archive may extend, with a warning */
+    const char *history;    /* the member with a list that one archive may extend, with a warning */
+    const char *needs_list; /* a member that nodes prune: enough nodes must have it, or it fails */
     const char *compares_all_but; /* these members, on a route that is not compared itself */
 };
 bool cr_ask_path_ok(const char *path);

@@ -296,6 +296,33 @@ static void with_agree_a_liar_invents_no_outcome(void **state)
     stop();
 }
 
+#define TRACED(trace)                                                                             \
+    "{\"id\":\"" ID "\",\"state\":\"final\",\"result\":\"ok\",\"commit_index\":1,\"position\":0," \
+    "\"trace\":" trace "}"
+
+static bool has_trace(void)
+{
+    struct cr_read read;
+    const enum cr_found found =
+        cr_read(client, CR_GET("/v1/transactions/" ID, .needs_list = "trace"), &read);
+    const bool has = found == CR_FOUND && json_is_array(json_object_get(read.json, "trace"));
+    cr_read_free(&read);
+    return has;
+}
+
+/* Two of four nodes agree without the trace. One other node is not believed, but two are. */
+static void a_needed_list_is_sought_behind_pruned_nodes(void **state)
+{
+    (void)state;
+    for (uint32_t keepers = 1; keepers <= 2; keepers++) {
+        start(false, CR_TRANSPORT_TCP);
+        for (uint8_t i = 0; i < 4; i++)
+            add(i, i < 4 - keepers ? TRACED("\"unavailable\"") : TRACED("[]"));
+        assert_int_equal(has_trace(), keepers == 2);
+        stop();
+    }
+}
+
 #define STATUS(genesis, commit, ttl)                                          \
     "{\"ready\":true,\"genesis_id\":\"" genesis "\",\"commit_index\":" commit \
     ",\"tx_ttl_max\":" ttl ",\"epoch\":1" REST_OF_STATUS "}"
@@ -444,6 +471,7 @@ int main(void)
         cmocka_unit_test(one_archive_extends_a_pruned_history),
         cmocka_unit_test(a_node_that_names_no_commit_confirms_an_answer_without_it),
         cmocka_unit_test(a_doubt_carries_no_value_and_no_outcome),
+        cmocka_unit_test(a_needed_list_is_sought_behind_pruned_nodes),
         cmocka_unit_test(old_nodes_give_way_to_enough_new_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -138,8 +138,15 @@ static const json_t *complete_member(const struct cr_tx_report *r, json_t *holde
     struct cr_read status;
     if (json_is_array(json_object_get(holder, name))) return json_object_get(holder, name);
     (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);
-    if (cr_read(cr_network_client(), CR_GET(path, .trust = r->trust), &status) == CR_FOUND)
-        json_object_set(holder, name, json_object_get(status.json, name));
+    struct cr_question question = *CR_GET(path, .trust = r->trust);
+    bool is_found = cr_read(cr_network_client(), &question, &status) == CR_FOUND;
+    if (is_found && !json_is_array(json_object_get(status.json, name)) &&
+        json_object_get(status.json, "timestamp_ms") == NULL) {
+        cr_read_free(&status); /* the first nodes have pruned it, but others may have it */
+        question.needs_list = name;
+        is_found = cr_read(cr_network_client(), &question, &status) == CR_FOUND;
+    }
+    if (is_found) json_object_set(holder, name, json_object_get(status.json, name));
     cr_read_free(&status);
     return json_object_get(holder, name);
 }
@@ -435,7 +442,8 @@ int cr_tx_report(const struct cr_tx_report *r)
     if (code == CR_EXIT_OK && runs.is_missing) {
         code = cr_cli_fail(CR_EXIT_UNKNOWN,
                            "it has taken effect, but no node says what its contracts have done; %s",
-                           r->kept ? "run the same command again, which sends nothing new"
+                           r->kept ? "run the same command again, which sends nothing new; if the "
+                                     "nodes have pruned it, name archive nodes with --api"
                                    : "do not repeat the command, but use 'creto tx show'");
     }
     cr_read_free(&results);

@@ -22,6 +22,7 @@ void cr_read_failure_of(const struct cr_call *call, struct cr_read *out)
         call->reply.err == CR_ERR_UNAVAILABLE && !strstr(call->reply.text, "proxy");
     const enum cr_err err = call->err == CR_ERR_IO ? CR_ERR_UNAVAILABLE : call->err;
     *out = (struct cr_read){.needs_access = err == CR_ERR_PERMISSION && !call->reply.is_unfit};
+    out->is_of_later_era = call->reply.is_of_later_era;
     out->err = cr_client_fail(out->why, err, "%s%s", cr_call_error(call),
                               is_unreachable ? "; is the node running?" : "");
 }

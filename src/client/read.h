@@ -35,6 +35,7 @@ struct cr_read {
      * 0: the nodes name none. */
     uint64_t commit;
     bool needs_access;          /* another token or certificate may help */
+    bool is_of_later_era;       /* the context lacks a recovery, and `why` says how to add it */
     char why[CR_WHY_BYTES];     /* unless it is found */
     char warning[CR_WHY_BYTES]; /* the answer is stale or unconfirmed; else empty */
 };

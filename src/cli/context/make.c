@@ -252,6 +252,17 @@ static int check_transport_keys(const json_t *claimed, const json_t *fresh)
                              "clients follow that by themselves");
 }
 
+/* An update past a recovery can drop validators, and with them whatever the file has invented. */
+static int check_era(const char *name, const json_t *claimed, const json_t *fresh)
+{
+    const uint64_t era = cr_era_start(cr_client_number(fresh, "epoch"));
+    if (cr_client_number(claimed, "epoch") >= era) return CR_EXIT_OK;
+    return cr_cli_fail(CR_EXIT_VERIFICATION,
+                       "%s is older than the last recovery; ask for a new file, or first run "
+                       "'creto context update %s --trusted %" PRIu64 ":ORIGIN'",
+                       name, name, era);
+}
+
 /* An update only adds, so anything invented is still there afterwards. */
 static int run_check(const struct cr_command *command, int words, char **word)
 {
@@ -264,6 +275,7 @@ static int run_check(const struct cr_command *command, int words, char **word)
     code = open_named(&name);
     if (code == CR_EXIT_OK) code = use_file(the.before.network);
     if (code == CR_EXIT_OK) code = prove((struct cr_trust_order){.trusted = given.trusted}, &fresh);
+    if (code == CR_EXIT_OK) code = check_era(name, the.context.proven, fresh);
     if (code == CR_EXIT_OK)
         code = prove((struct cr_trust_order){.file = the.context.proven}, &updated);
     for (size_t i = 0; i < CR_COUNT_OF(members) && code == CR_EXIT_OK; i++)

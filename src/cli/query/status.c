@@ -311,9 +311,10 @@ static int run_status(const struct cr_command *command, int words, char **word)
         print_one(only);
     else if (json_object_get(only, "denied") != NULL)
         cr_cli_read_failure(&last_read);
-    else
+    else if (!last_read.is_of_later_era)
         cr_cli_fail(CR_EXIT_UNKNOWN, "%s%s", cr_client_text(only, "error"),
                     strchr(cr_client_text(only, "error"), '?') ? "" : "; is the node running?");
+    if (last_read.is_of_later_era) cr_cli_read_failure(&last_read);
     code = worst(nodes);
     json_decref(nodes);
     return code;

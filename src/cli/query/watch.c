@@ -233,13 +233,16 @@ static void warn(const char *warning)
 /* A node of version 0.3.0 does not name the last kept commit. */
 static int explain_recovery(const struct cr_call *call)
 {
-    char kept[48] = "the last commit that was kept";
+    char kept[80] = "the last commit that was kept, or your last event if it is earlier,";
     if (call->reply.is_of_later_era)
         return cr_cli_fail(CR_EXIT_CONFLICT, "%s", cr_call_error(call));
     json_t *problem = cr_call_parse(&call->reply);
-    if (json_object_get(problem, "kept_commit") != NULL)
-        (void)snprintf(kept, sizeof kept, "the last kept commit, %" PRIu64 ",",
-                       cr_client_number(problem, "kept_commit"));
+    const uint64_t commit = cr_client_number(problem, "kept_commit");
+    if (json_object_get(problem, "kept_commit") != NULL && the.last.place.commit > commit)
+        (void)snprintf(kept, sizeof kept, "the last kept commit, %" PRIu64 ",", commit);
+    else if (json_object_get(problem, "kept_commit") != NULL) /* or it would skip kept events */
+        (void)snprintf(kept, sizeof kept, "your last event, %" PRIu64 ".%" PRIu32 ",",
+                       the.last.place.commit, the.last.place.position);
     json_decref(problem);
     return cr_cli_fail(CR_EXIT_CONFLICT,
                        "%s: a recovery may have abandoned events; begin again with a new "

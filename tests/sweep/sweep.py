@@ -8,7 +8,6 @@ import argparse
 import os
 import random
 import re
-import shlex
 import subprocess
 import sys
 import textwrap
@@ -18,26 +17,14 @@ from pathlib import Path
 
 import judge
 import services
-from bed.commands import CRETO, ending_services
-from bed.proxy import Run
+from bed.commands import ending_services
 from disturbances import KINDS
 from scenarios import SCENARIOS
+from trial import COMMANDS, Trial
 from world import World
 
 WORLDS = 4  # most runs wait, so several go on side by side
 IS_EXHAUSTIVE = os.environ.get("CR_EXHAUSTIVE") == "1"
-
-
-def read_commands():
-    """The commands that ask a node, and whether each has --timeout. A golden test keeps this page equal to the
-    program's table of commands."""
-    page = (Path(__file__).parents[2] / "docs/reference/commands.md").read_text()
-    sections = (section.partition("\n") for section in page.split("\n### creto ")[1:])
-    return {name: "It signs a transaction" in text or "`--timeout" in text
-            for name, _, text in sections if re.search("It signs a transaction|It asks a node", text)}
-
-
-COMMANDS = read_commands()
 
 
 class Sampler:
@@ -57,33 +44,6 @@ class Sampler:
             chosen = [member for member in members if member in chosen or (subject, member) not in self.tried]
             self.tried.update((subject, member) for member in members)
         return chosen
-
-
-class Trial:
-    """A scenario that is prepared in a new folder."""
-
-    def __init__(self, world, scenario):
-        self.world, self.scenario = world, scenario
-        self.network = getattr(world, scenario.network)
-        folder = world.folder / world.name()
-        folder.mkdir()
-        os.chdir(folder)
-        self.words = shlex.split(f"{scenario.command} {scenario.prepare(world)}")
-        self.position = self.network.position()
-
-    def run(self, disturbance=None):
-        words = self.words
-        if disturbance and disturbance.timeout and COMMANDS[self.scenario.command] and self.scenario.takes_timeout:
-            words = [*words, "--timeout", disturbance.timeout]
-        self.world.proxy.run = Run(disturbance)
-        with subprocess.Popen([CRETO.path, *words], env=self.network.environment(self.network.proxy), text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
-            try:
-                ended = (self.scenario.drive or services.to_its_end)(self.world, process)
-            finally:
-                process.kill()
-        files = sorted(re.sub(r"fresh\d+", "NAME", name) for name in os.listdir() if name != ".user")
-        return judge.Result(*ended, files, self.network.transactions_after(self.position))
 
 
 def find_fault(world, scenario, expected, disturbance):

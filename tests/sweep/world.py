@@ -11,10 +11,16 @@ from pathlib import Path
 
 import bed.network
 from bed.commands import CRETO, Program, wait_until
-from bed.proxy import Proxy
+from bed.proxy import Proxy, Request
 
 NODES = Program(Path(os.environ.get("SWEEP_NODES", CRETO.path)))  # which may be another release
 ID = re.compile(r"\b[0-9a-f]{32,}\b")
+
+
+def commit_of(port):
+    """The body of the status can name an older one than its header."""
+    status = Request(port, "GET", "/v1/node/status", {}).forward()
+    return int(dict(status.headers).get("Creto-Commit") or status.json()["commit_index"])
 
 
 class Network(bed.network.Network):
@@ -66,6 +72,13 @@ class Network(bed.network.Network):
 
     def json(self, line, code=0):
         return self.user().json(*shlex.split(line), code=code)
+
+    def settle(self):
+        """Returns a commit that all nodes have, so that no run depends on a node that lags."""
+        commit = max(map(commit_of, self.ports))
+        wait_until("all nodes have the commit",
+                   lambda: len(self.ports) == 1 or min(map(commit_of, self.ports)) >= commit, 0.02)
+        return commit
 
     def position(self):
         return self.get("/v1/events?limit=1")["next"]
@@ -196,7 +209,8 @@ class World:
         return path
 
     def link_options(self, url):
-        return f"--genesis {self.source.genesis} --prefix cargo/ --from {url} --module {self.modules}/link.wasm"
+        return (f"--genesis {self.source.genesis} --prefix cargo/ --from {url} --module {self.modules}/link.wasm "
+                f"{self.source.trusted()}")
 
     def new_link(self):
         path = Path(self.name()).absolute()

@@ -11,10 +11,11 @@ import creto
 from creto import sealed
 from members import OPENAPI
 from scenarios import SCENARIOS, TOO_MUCH, commit_of_payment, organisation, reserved_prefix
+from world import commit_of
 
 from . import clients, exemptions
 from .clients import Arguments, Call
-from .setups import Stage, commit_of
+from .setups import Stage
 
 ROOT = Path(__file__).parents[3]
 Prepare = Callable[[Stage], Any]

@@ -91,7 +91,7 @@ def token_of(stage: Stage) -> str:
 
 
 def describe_answer(stage: Stage, answer: Answer) -> dict[str, Any]:
-    height = {"Creto-Commit": stage.settle(), "Creto-Epoch": stage.network.get("/v1/node/status")["epoch"]}
+    height = {"Creto-Commit": stage.network.settle(), "Creto-Epoch": stage.network.get("/v1/node/status")["epoch"]}
     headers = {name: value for name, value in answer.headers
                if name.startswith(("Creto-", "Idempoten")) and not is_own_header(name, value, height)}
     return {"status": answer.status, **headers, "body": answer.json() or answer.body}

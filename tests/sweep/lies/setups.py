@@ -9,7 +9,7 @@ from pathlib import Path
 from bed.commands import wait_until
 from bed.node import Node
 from bed.proxy import Answer, Request
-from world import NODES, Network, World, shared
+from world import NODES, Network, World, commit_of, shared
 
 from .fronts import Fronts
 
@@ -48,13 +48,6 @@ class Stage(World):
     def before_change(self, network: Network, key: str) -> None:
         self.remember(network, *(f"/v1/{route}/{key}" for route in ("state", "history", "receipts", "proofs")),
                       f"/v1/state?prefix={key.rpartition('/')[0]}/", f"/v1/proofs?keys={key.encode().hex()}")
-
-    def settle(self) -> int:
-        """Returns a commit that all nodes have. A liar may side with an honest node that lags."""
-        commit = max(map(commit_of, self.network.ports))
-        wait_until("all nodes have the commit",
-                   lambda: len(self.network.ports) == 1 or min(map(commit_of, self.network.ports)) >= commit, 0.02)
-        return commit
 
     def found_net(self) -> Network:
         network = self.found("net", self.port + 4, ",token_decimals=2", self.stakes)
@@ -132,12 +125,6 @@ class Recovered(Stage):
         super().close()
         if "abandoned" in vars(self):
             self.abandoned.stop(signal.SIGKILL)
-
-
-def commit_of(port: int) -> int:
-    """The body of the status can name an older one than its header."""
-    status = Request(port, "GET", "/v1/node/status", {}).forward()
-    return int(dict(status.headers).get("Creto-Commit") or status.json()["commit_index"])
 
 
 @dataclass(frozen=True)

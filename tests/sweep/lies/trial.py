@@ -7,12 +7,13 @@ import re
 import shutil
 
 from members import route_of
+from world import commit_of
 
 from . import effects
 from .clients import Call
 from .exemptions import SKIPPED_ROUTES, is_hint, rules_of
 from .fronts import OUTCOMES, Hearing, Lie, without_moment
-from .setups import Setup, Stage, commit_of
+from .setups import Setup, Stage
 
 DOUBTS = re.compile("not confirmed|unconfirmed|may be (old|ahead)")
 
@@ -28,11 +29,11 @@ class Trial:
         stage.proxy.first_liar = 1 if call.title == "link import" else setup.first_liar  # it begins at the second
         stage.proxy.run = Hearing(stage.proxy, None, False)
         prepared = call.prepare(stage)
-        commit, position, files = stage.settle(), network.position(), effects.list_files()
+        commit, position, files = network.settle(), network.position(), effects.list_files()
 
         self.hearing = stage.proxy.run = Hearing(stage.proxy, lie, setup.are_old)
         self.code, output, messages = call.run(stage, prepared)
-        stage.settle()
+        network.settle()
 
         self.skipped = {OUTCOMES, *SKIPPED_ROUTES.get(call.title, ())}
         self.questions = {question: request for question, request in list(self.hearing.questions.items())

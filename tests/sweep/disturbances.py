@@ -37,22 +37,22 @@ class Fail(Disturbance):
 
 
 class Lose(Disturbance):
-    """The node serves the request, but the connection ends without the answer."""
+    """The node serves the request, but the connection ends without the answer. For a read that is much like Fail."""
+
+    @classmethod
+    def cases(cls, number, request, sampler):
+        return [cls(number)] if request.method == "POST" or sampler.takes() else []
 
     def disturb(self, request):
         request.forward()
         return None
 
 
-class Outage(Disturbance):
+class Outage(Lose):
     """The answer is lost, and all later requests fail until the command has given up, or for a while."""
     timeout = "1s"
     SECONDS = 1.5
     until = 0
-
-    @classmethod
-    def cases(cls, number, request, sampler):
-        return [cls(number)] if request.method == "POST" or sampler.takes() else []
 
     def answer(self, number, request):
         if time.monotonic() < self.until:

@@ -116,6 +116,9 @@ cr_e2e(SCRIPTS writers)
 # Each request of each command fails.
 cr_e2e(LONG TIMEOUT 3600 SCRIPTS sweep)
 
+# Each command runs after a recovery, a rotation, a restore and pruning, and with nodes of the last release.
+cr_e2e(LONG TIMEOUT 7200 SCRIPTS situations)
+
 # An import is a merge.
 cr_e2e(SCRIPTS table_edits)
 cr_e2e(LONG SCRIPTS spreadsheet)
@@ -151,7 +154,7 @@ cr_e2e(EXHAUSTIVE VARIANT protocol_3 SET E2E_PROTOCOL=3 SCRIPTS log_repair repla
 cr_e2e(LONG SCRIPTS build_needs)
 
 # These take minutes. They begin first, so that they do not run alone at the end.
-set_tests_properties(e2e.evm e2e.link e2e.sweep PROPERTIES COST 2000)
+set_tests_properties(e2e.evm e2e.link e2e.situations e2e.sweep PROPERTIES COST 2000)
 
 if(CR_SANITIZE) # the other tests use files of the release build
     return()

@@ -41,6 +41,11 @@ check 'nor does it invent stakes' bears 'epochs/\d' '.validators[0].stake = 9'
 check 'or a recovery' bears latest '.epoch = 1000000000'
 mkfifo never
 check 'or stall the update' bears 'epochs/\d' @never
+shows_node0() {
+    rm -rf user/creto/contexts/.files
+    [[ $(creto status --context liar.json 2>/dev/null) = *' node0 '* ]]
+}
+check 'status calls no node down while it waits for the update' wait_until 10 shows_node0
 : <>never
 
 must 'a validator replaces its keys' on 1 validator rotate

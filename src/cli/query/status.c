@@ -22,6 +22,10 @@ static json_t *ask(struct cr_urls *urls, uint32_t node)
                                    .is_pinned = true,
                                    .node = node};
     enum cr_found found = cr_read(urls->client, &question, &last_read);
+    while (found == CR_FAILED && urls->client->pool.is_holding) { /* the context is catching up */
+        cr_read_free(&last_read);
+        found = cr_read(urls->client, &question, &last_read);
+    }
     if (last_read.status == 429) { /* the short form needs no place in a queue */
         question.request.path = "/v1/status";
         cr_read_free(&last_read);

@@ -144,6 +144,8 @@ check 'but made again' has 0 once written
 check 'which its file then knows' eval '! write_once 2>&1 | grep -q "asking again"'
 check 'a follower stops' fails_with 7 recovery audit watch --limit 1 --position place
 check 'an event id of the earlier era is refused' says 0 '/v1/events?limit=1&after=1.0.0' '"kept_commit":'
+check 'the node lets its follower skip no kept event' says 0 '/v1/events?limit=1&after=1.0.0' 'go on after 1\.0\.1000'
+check 'but rewinds a later one' says 0 '/v1/events?limit=1&after=99999999.0.0' 'undo those, .*\.999999999\.1000'
 if [ -e trust.json ]; then
     check 'a trust file needs that origin, too' fails_with 4 --trusted audit trust update --genesis genesis.json
     works audit trust update --genesis genesis.json --trusted "$trusted"

@@ -234,11 +234,16 @@ static enum cr_served refuse_era(const struct turn *t)
                                        .outcome = "definite",
                                        .extra_name = "kept_commit",
                                        .extra_number = cert.epoch.index - 1};
-    return cr_answer_problem(t->request, &problem,
-                             "a recovery has abandoned the events after commit %" PRIu64
-                             "; undo those, and go on after %" PRIu64 ".%d.%" PRIu64,
-                             problem.extra_number, problem.extra_number, CR_POSITION_LAST,
-                             t->next_era);
+    struct cr_event_id resume = {t->follower->filter.after, true, t->next_era};
+    const bool has_abandoned = resume.place.commit > problem.extra_number;
+    /* Any other follower keeps its place, or it would skip kept events. */
+    if (has_abandoned) resume.place = (struct cr_place){problem.extra_number, CR_POSITION_LAST};
+    char id[CR_EVENT_ID_BYTES];
+    return cr_answer_problem(
+        t->request, &problem,
+        "a recovery has abandoned the events after commit %" PRIu64 "; %s, and go on after %s",
+        problem.extra_number, has_abandoned ? "undo those" : "you have seen none of them",
+        cr_event_id_write(resume, id));
 }
 
 static enum cr_served answer_page(struct turn *t, bool may_wait)

@@ -71,6 +71,7 @@ recover() {
 must 'the network recovers' recover
 check 'which a command asks about' fails_with 5 'context update --trusted 1000000000:ORIGIN' creto get a
 check 'also for an export' fails_with 5 'context update --trusted' creto export
+check 'and for the status, although the last node is down' fails_with 5 'context update --trusted' creto status
 check 'a follower ends' fails_with 7 'context update --trusted' timeout 60 creto watch --after 1.0.0
 check 'a false origin is refused' fails_with 4 'another history' \
     creto context update --trusted "1000000000:$(printf %064d 1)"

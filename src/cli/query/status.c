@@ -11,6 +11,7 @@
 enum { WATCH_MS = 500, ASK_MS = 1000, SYNC_BYTES = 512, REMARK_BYTES = 1024 };
 
 static struct cr_read last_read;
+static struct cr_read recovery; /* the failure at any node of a later era than the context */
 
 /* Asks one node for its status. Returns {"error": "..."} if it does not answer, never NULL. */
 static json_t *ask(struct cr_urls *urls, uint32_t node)
@@ -32,6 +33,7 @@ static json_t *ask(struct cr_urls *urls, uint32_t node)
         found = cr_read(urls->client, &question, &last_read);
     }
     json_t *answer = cr_read_take(&last_read);
+    if (last_read.is_of_later_era) recovery = last_read;
     if (found != CR_FOUND) {
         const char *why = last_read.why;
         /* A table gives no advice. The text is NULL if it was cut inside a character. */
@@ -318,7 +320,7 @@ static int run_status(const struct cr_command *command, int words, char **word)
     else if (!last_read.is_of_later_era)
         cr_cli_fail(CR_EXIT_UNKNOWN, "%s%s", cr_client_text(only, "error"),
                     strchr(cr_client_text(only, "error"), '?') ? "" : "; is the node running?");
-    if (last_read.is_of_later_era) cr_cli_read_failure(&last_read);
+    if (recovery.is_of_later_era) cr_cli_read_failure(&recovery);
     code = worst(nodes);
     json_decref(nodes);
     return code;

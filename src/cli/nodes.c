@@ -263,7 +263,6 @@ static bool open_home(const struct cr_nodes *nodes, const char *home, struct cr_
 int cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr_urls *urls)
 {
     static struct cr_urls own;
-    static struct cr_user_context context;
     if (home == NULL || nodes->api != NULL || nodes->client.context != NULL) return CR_EXIT_OK;
     if (open_home(nodes, home, &own)) {
         cr_cli_urls_close(urls);
@@ -271,9 +270,11 @@ int cr_cli_prefer_home(const struct cr_nodes *nodes, const char *home, struct cr
         return CR_EXIT_OK;
     }
     cr_cli_urls_close(&own);
-    const char *word = getenv("CRETO_API") == NULL ? cr_cli_default_context_word() : NULL;
-    if (word == NULL) return CR_EXIT_OK;
+    if (getenv("CRETO_API") != NULL) return CR_EXIT_OK;
+    int code;
+    cr_cli_context_ignore_home();
+    const struct cr_user_context *context = cr_cli_context(&code);
+    if (context == NULL) return code;
     cr_cli_urls_close(urls);
-    const int code = cr_cli_context_open(word, &context);
-    return code == CR_EXIT_OK ? cr_cli_urls_of_context(nodes, &context, urls) : code;
+    return cr_cli_urls_of_context(nodes, context, urls);
 }

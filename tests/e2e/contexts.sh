@@ -69,6 +69,7 @@ creto init --name new --address "127.0.0.1:$((p2p_port + 9))" --api-listen "127.
 newcomer=(--home user/creto/node)
 check 'a newcomer whose node is down asks the context' works creto validator offer "${newcomer[@]}" --owner client.key
 check 'also if it signs' fails_with 1 no-economy creto validator join user/creto/node/validator.json 1 "${newcomer[@]}"
+check 'and has its names' fails_with 0 "$shop" creto validator offer "${newcomer[@]}" --owner shop
 check 'an unknown context is no absent record' fails_with 2 'no such context' creto get a --context wrong
 check 'two options contradict' fails_with 2 'only one' creto get a --context trade --api "$(url 0)"
 creto context add foreign "$(edited '.nodes |= .[:1]')" "${tokens[@]}" &>/dev/null

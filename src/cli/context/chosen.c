@@ -5,20 +5,25 @@
 
 #include "cli/cli.h"
 
-const char *cr_cli_default_context_word(void)
+static bool ignores_home;
+static int loaded = -1; /* the exit code of the attempt to load the context */
+
+const char *cr_cli_context_word(void)
 {
     static char current[CR_OWN_NAME_BYTES_MAX + 1];
     const char *home = getenv("CRETO_NODE_HOME");
+    if (cr_options_last("context") != NULL) return cr_options_last("context");
+    if (cr_options_last("api") != NULL) return NULL;
+    if (cr_options_last("home") != NULL && !ignores_home) return NULL;
     if (cr_context_of_environment() != NULL) return cr_context_of_environment();
     if (getenv("CRETO_API") != NULL || (home != NULL && home[0] != 0)) return NULL;
     return cr_context_current(current) ? current : NULL;
 }
 
-const char *cr_cli_context_word(void)
+void cr_cli_context_ignore_home(void)
 {
-    if (cr_options_last("context") != NULL) return cr_options_last("context");
-    if (cr_options_last("api") != NULL || cr_options_last("home") != NULL) return NULL;
-    return cr_cli_default_context_word();
+    if (cr_cli_context_word() == NULL) loaded = -1;
+    ignores_home = true;
 }
 
 int cr_cli_context_open(const char *word, struct cr_user_context *out)
@@ -40,7 +45,6 @@ int cr_cli_context_named(const struct cr_words *words, const char **word,
 const struct cr_user_context *cr_cli_context(int *code)
 {
     static struct cr_user_context context;
-    static int loaded = -1;
     if (loaded < 0) {
         const char *word = cr_cli_context_word();
         loaded = word != NULL ? cr_cli_context_open(word, &context) : CR_EXIT_OK;

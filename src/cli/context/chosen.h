@@ -11,8 +11,8 @@
 /* --context; else, without --api and --home, $CRETO_CONTEXT; else, without $CRETO_API and
  * $CRETO_NODE_HOME, the current one. NULL: the command has no context. */
 const char *cr_cli_context_word(void);
-/* The same, whatever the options are. */
-const char *cr_cli_default_context_word(void);
+/* From now on, --home does not hide the context. */
+void cr_cli_context_ignore_home(void);
 /* Loads that context once. NULL: there is none, or it has printed a failure and set *code. */
 const struct cr_user_context *cr_cli_context(int *code);
 /* Loads any context into *out, which is all zero. Prints a failure and returns the exit code. */

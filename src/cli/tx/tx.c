@@ -57,11 +57,12 @@ static int apply_options(const struct cr_command *command, const struct cr_tx_co
     }
     s->again |= own->repeats != NULL;
     s->subject = s->words.count > 0 ? s->words.list[0] : command->name;
-    int code = s->as != NULL ? cr_group_path_read(s->as, &s->sender.as) : CR_EXIT_OK;
     if (own->home != NULL && !own->home_may_be_down) s->nodes.home = *own->home;
-    if (code == CR_EXIT_OK) code = cr_cli_urls(&s->nodes, &s->urls);
+    int code = cr_cli_urls(&s->nodes, &s->urls);
     if (code == CR_EXIT_OK && own->home != NULL && own->home_may_be_down)
         code = cr_cli_prefer_home(&s->nodes, *own->home, &s->urls);
+    /* Only now is the context chosen, which may have names for the groups. */
+    if (code == CR_EXIT_OK && s->as != NULL) code = cr_group_path_read(s->as, &s->sender.as);
     return code;
 }
 

@@ -69,6 +69,25 @@ int cr_cli_read_failure(struct cr_read *read)
     return code;
 }
 
+enum cr_found cr_network_read_status(const struct cr_question *question, const char *list,
+                                     struct cr_read *out)
+{
+    const enum cr_found found = cr_read(cr_network_client(), question, out);
+    if (found != CR_FOUND || list == NULL || json_is_array(json_object_get(out->json, list)) ||
+        json_object_get(out->json, "timestamp_ms") != NULL)
+        return found;
+    struct cr_read fuller;
+    struct cr_question again = *question;
+    again.needs_list = list;
+    if (cr_read(cr_network_client(), &again, &fuller) == CR_FOUND) {
+        cr_read_free(out);
+        *out = fuller;
+    } else {
+        cr_read_free(&fuller);
+    }
+    return CR_FOUND;
+}
+
 int cr_cli_unknown(const char *what, struct cr_read *read)
 {
     cr_read_free(read);

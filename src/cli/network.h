@@ -46,6 +46,10 @@ struct cr_phrase {
 void cr_network_use(struct cr_urls *urls);
 /* NULL: the command works offline. */
 struct cr_client *cr_network_client(void);
+/* Reads the status of a transaction. If the first nodes have pruned the member `list`, it asks the
+ * others, and keeps the first answer if too few have more. `list` may be NULL. */
+CR_MUST_CHECK enum cr_found cr_network_read_status(const struct cr_question *question,
+                                                   const char *list, struct cr_read *out);
 /* Reads what only adds a name, a date or a hint to a result, and never decides one. NULL: there is
  * no such thing, or it has warned that `what` is not known. */
 json_t *cr_network_detail(const char *path, const char *what);

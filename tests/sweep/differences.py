@@ -81,7 +81,6 @@ VARYING = [
     # An answer may leave out what its node has pruned (docs/spec/answers.md).
     ("pruned, ", r'( at)? DATE|"timestamp_ms":N,'),
     ("pruned, after, .*: (history|tx list)", r"creto: the history of this node begins.*"),
-    ("pruned, .*: proposal show, executed", r".*has pruned or not yet stored.*"),
 
     # The nodes cannot show the state of the commit at which the table was saved. The record stays in any case.
     ("^(recovered|pruned), before, .*: import, a saved table", r'(?<=conflict "NAME/b").*|.*"_value".*'),
@@ -91,6 +90,7 @@ VARYING = [
 NOTICES = {
     "^pruned, before, \\w+: (history|tx list)": "an archive node may have more",
     "^pruned, before, \\w+: list, sealed": "unreadable: the nodes have pruned",
+    "^pruned, before, \\w+: proposal show, of a call": "has pruned or not yet stored",
     "^pruned, before, \\w+: proof get, a receipt": "no node says who has written the record",
 }
 

@@ -60,6 +60,8 @@ SCENARIOS = [
     *(each for each in scenarios.SCENARIOS if each.command != "may-stop"),
     Scenario("may-stop", "", lambda w: "node0"),
     Scenario("watch", "from its position file", follow_again),
+    Scenario("proposal show", "of a call",
+             lambda w: w.proposal(f"contract call {w.new_contract()} add --as {w.group}")),
     Scenario("validator profile", "of its folder", lambda w: f"node0 {w.net.home}/node0/validator.json"),
 ]
 

@@ -122,7 +122,8 @@ void cr_cli_print_operations(const json_t *tx, const json_t *status)
 {
     printf("operations  %s\n", cr_client_text(tx, "mode"));
     print_list(2, tx, status);
-    if (json_is_string(json_object_get(status, "trace")))
+    if (json_is_string(json_object_get(status, "trace")) &&
+        cr_cli_runs_code(json_object_get(tx, "operations")))
         printf(
             "  (this node has pruned or not yet stored what contracts have done; try another)\n");
 }

@@ -340,8 +340,8 @@ bool cr_proposing_read_results(const json_t *proposal, const struct cr_trust *tr
     if (strcmp(cr_client_text(proposal, "state"), "executed") != 0 ||
         (trust == NULL && !is_independent && !cr_cli_runs_code(operations)))
         return true;
-    if (cr_read(cr_network_client(), CR_GET(path_of("transactions", &id, path), .trust = trust),
-                out) != CR_FOUND)
+    if (cr_network_read_status(CR_GET(path_of("transactions", &id, path), .trust = trust),
+                               cr_cli_runs_code(operations) ? "trace" : NULL, out) != CR_FOUND)
         return false;
     const size_t count = json_array_size(json_object_get(out->json, "operations"));
     if (cr_delivery_judge(200, out->json) == CR_DELIVERY_FINAL &&

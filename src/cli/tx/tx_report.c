@@ -138,15 +138,8 @@ static const json_t *complete_member(const struct cr_tx_report *r, json_t *holde
     struct cr_read status;
     if (json_is_array(json_object_get(holder, name))) return json_object_get(holder, name);
     (void)snprintf(path, sizeof path, "/v1/transactions/%.64s", id);
-    struct cr_question question = *CR_GET(path, .trust = r->trust);
-    bool is_found = cr_read(cr_network_client(), &question, &status) == CR_FOUND;
-    if (is_found && !json_is_array(json_object_get(status.json, name)) &&
-        json_object_get(status.json, "timestamp_ms") == NULL) {
-        cr_read_free(&status); /* the first nodes have pruned it, but others may have it */
-        question.needs_list = name;
-        is_found = cr_read(cr_network_client(), &question, &status) == CR_FOUND;
-    }
-    if (is_found) json_object_set(holder, name, json_object_get(status.json, name));
+    if (cr_network_read_status(CR_GET(path, .trust = r->trust), name, &status) == CR_FOUND)
+        json_object_set(holder, name, json_object_get(status.json, name));
     cr_read_free(&status);
     return json_object_get(holder, name);
 }

@@ -15,7 +15,7 @@ static uint64_t evicted[CR_MACHINES][PLACES];
 uint64_t cr_pages_draw_budget(void)
 {
     /* 0 is no limit, and with 1 no page stays loaded. The least ballast takes 96,000 bytes. */
-    static const uint64_t small[] = {0, 1, 2048}, large[] = {1, 12 * 1024, 48 * 1024};
+    static const uint64_t small[] = {0, 1, 2048}, large[] = {1, 12288, 49152};
     memset(evicted[cr_threads_process()->machine], 0, sizeof evicted[0]);
     return (cr_world.setup.ballast_batches > 0 ? large : small)[cr_draw(CR_COUNT_OF(small))];
 }

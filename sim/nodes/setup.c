@@ -61,9 +61,10 @@ void cr_setup_draw(const struct cr_setup_choices *choices)
     const uint32_t batches = 2 + (uint32_t)cr_prng_below(&prng, CR_BALLAST_BATCHES_MAX - 1);
     setup->ballast_batches = is_drawn(&prng, choices->ballast) ? batches : 0;
     /* It is no line of the trace, whose hash is a source of random bytes. */
-    if (cr_world.prints_trace)
+    if (cr_world.prints_trace) {
         dprintf(STDOUT_FILENO,
                 "--- SETUP: protocol %u to %u, signers 0x%x, %u records of ballast\n",
                 setup->first_protocol, setup->protocol, setup->signers,
                 setup->ballast_batches * CR_BALLAST_BATCH);
+    }
 }

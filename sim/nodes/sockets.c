@@ -148,6 +148,7 @@ static int connect_to(int fd, const struct sockaddr_un *address, socklen_t bytes
 }
 CR_REPLACE(connect, connect_to);
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): it has the type of accept4. */
 static int accept_at(int fd, struct sockaddr *address, socklen_t *bytes, int flags)
 {
     struct message *message = take_message(cr_kernel_object(fd));

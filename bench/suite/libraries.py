@@ -12,7 +12,8 @@ def find_library(name: str, needed: str) -> Path:
     """The measured programs lie in build/release/bin of their source."""
     folder = Path("bin/../../../clients", name).resolve()
     if not (folder / needed).exists():
-        raise Unavailable(f"clients/{name}/{needed} is missing in the source of this build; run `tests/interop/packages.sh`")
+        raise Unavailable(f"clients/{name}/{needed} is missing in the source of this build; "
+                          "run `make test ARGS='-R interop.packages'`")
     return folder
 
 

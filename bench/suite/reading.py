@@ -96,7 +96,7 @@ def libraries() -> Rows:
     is the median of 200 calls, and that of node.js is its first call."""
     python, module = ROOT / ".deps/python/bin/python", ROOT / "clients/js/dist/index.js"
     if not (python.exists() and module.exists()):
-        raise Unavailable("the libraries are not built; run `tests/interop/packages.sh`")
+        raise Unavailable("the libraries are not built; run `make test ARGS='-R interop.packages'`")
     Path("creto").symlink_to(ROOT / "clients/python/creto")
     for count in 4, 10:
         with network(count) as net:

@@ -18,6 +18,7 @@ plain='trap - EXIT; rm -r "$home";' # a test that is not a script with checks
 
 check 'each check counts' counts 'check a true; check b true' '3 passed, 0 failed' 0
 check 'a failed check fails the run' counts 'check a true; check b false' '2 passed, 1 failed' 1
+check 'a script that dies fails' counts 'check a true; echo $typo; check b true' '2 passed, 1 failed' 1
 check 'a test without a check fails' counts true '1 passed, 1 failed' 1
 check 'a skipped test says why' counts 'skip_rest "no root"' 'skipped tried: no root|1 skipped|1 passed, 0 failed' 0
 check 'so does a skipped part' counts 'skip "no root"; check a true' \

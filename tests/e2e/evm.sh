@@ -40,7 +40,7 @@ must 'a validator comes up' up 1 --epoch-rounds 20
 works "$creto" trust new --home "$home"
 check 'installed attestors beside real nodes' node_test bridge
 localnet down
-is_exhaustive || exit
+is_exhaustive || exit 0
 check life.test.js node_test life
 works make -C "$CRETO_ROOT/contracts" bridges
 DEMO_API_PORT=$api_port DEMO_P2P_PORT=$p2p_port check 'the demo ends as it says' works "$CRETO_ROOT/tools/demo-bridges"

@@ -33,8 +33,10 @@ passed=0 failed=0 is_skipped=
 started=() # process ids that a test started itself
 
 ended() {
+    local status=$?
     [ $BASHPID = $$ ] || return # a child that is killed before it starts its program still has the trap
     trap - EXIT INT TERM
+    [ "$status" = 0 ] || [ "$failed" != 0 ] || check "the script reaches its end, but it exits with $status" false
     for pid in "${started[@]}"; do kill -KILL "$pid" 2>/dev/null; done
     wait 2>/dev/null # quietly
     "$creto" localnet down --home "$home" >/dev/null 2>&1

@@ -93,7 +93,7 @@ is_true() ( # is_true PAGE
 pages=("$@")
 [ $# != 0 ] || mapfile -t pages < <(grep -rlx '```console' README.md docs | sort)
 for page in "${pages[@]}"; do check "$page is true" is_true "$page"; done
-[ $# = 0 ] || exit
+[ $# = 0 ] || exit 0
 
 for page in README.md docs/start.md docs/guides/network.md; do
     check "$page has a transcript" contains "${pages[*]}" $page

@@ -74,7 +74,10 @@ void __real_blake3_hash_many MANY_PARAMETERS;
 void __wrap_blake3_hash_many MANY_PARAMETERS;
 void __wrap_blake3_hash_many MANY_PARAMETERS
 {
-    counts[HASHED] += 64 * n * blocks;
+    /* Idle lanes repeat the first input. Their number depends on the size of a batch, and that on
+     * the speed of the host. */
+    for (size_t i = 0; i < n; i++)
+        counts[HASHED] += i == 0 || inputs[i] != inputs[0] ? 64 * blocks : 0;
     __real_blake3_hash_many(inputs, n, blocks, key, counter, counts_up, flags, first, last, out);
 }
 /* NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming,readability-function-size,

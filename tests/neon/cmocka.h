@@ -38,6 +38,7 @@ struct CMUnitTest { /* cmocka's name. NOLINT(readability-identifier-naming) */
 #define assert_string_equal(a, b)       assert_true(strcmp(a, b) == 0)
 #define assert_memory_equal(a, b, size) assert_true(memcmp(a, b, size) == 0)
 #define print_message(...)              (void)printf(__VA_ARGS__)
+#define skip()                          fail_msg("%s", "no test may be skipped here")
 #define mock_assert(result, expression, file, line) \
     fail_msg("%s is false at %s:%d", expression, file, line)
 

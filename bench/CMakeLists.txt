@@ -19,6 +19,7 @@ cr_program(core_bench SOURCES core_bench.c USES base crypto wire dag consensus c
     LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=aligned_alloc)
 cr_program(latency_bench SOURCES latency_bench.c USES sim)
 cr_program(lateness_search SOURCES lateness_search.c USES sim)
+cr_program(payload_search SOURCES payload_search.c USES sim)
 cr_program(bench-validate SOURCES validate_bench.c USES base crypto crypto_ossl wire ledger os store verify)
 cr_program(pool_bench SOURCES pool_bench.c USES client)
 cr_program(answers_bench SOURCES answers_bench.c USES client)

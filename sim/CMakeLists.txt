@@ -4,8 +4,8 @@
 cr_layers_again(covered LAYERS dag consensus ledger core host DEFINE CR_COVER_COUNTS)
 cr_layer(sim
     SOURCES cluster.c node.c node_bars.c node_io.c node_signer.c bar_file.c served.c boot.c executor.c stored_state.c disk.c epoch_file.c network.c body.c callers.c clients.c counter.c plan.c plan_text.c
-        recorder.c trace.c heap.c heartbeats.c memory.c testing.c uplink.c
-        faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/false_lists.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
+        recorder.c trace.c heap.c heartbeats.c memory.c testing.c trial.c uplink.c
+        faults/absences.c faults/adversary.c faults/attack.c faults/byz.c faults/false_evidence.c faults/false_lists.c faults/fault_coverage.c faults/faults.c faults/floods.c faults/forge.c faults/forge_chain.c faults/forge_epoch.c faults/forge_range.c faults/forge_request.c faults/large.c faults/minority.c faults/operator.c faults/owners.c faults/programs.c faults/replace.c faults/state_disk.c faults/strategies.c faults/twins.c
         checks/accuse.c checks/certs.c checks/check.c checks/copies.c checks/dates.c checks/distance.c checks/economy.c checks/forks.c checks/gain.c checks/liveness.c checks/order.c checks/ranges.c checks/reorder.c checks/service.c
     TESTS dates_test.c floods_test.c lost_logs_test.c pacemaker_test.c round_groups_test.c traffic_test.c waits_test.c
     USES base crypto wire peer covered store)

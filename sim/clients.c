@@ -233,6 +233,7 @@ void cr_sim_clients_on_result(struct cr_sim *sim, uint32_t node,
     struct cr_client_tx *tx = &sim->clients.txs[number];
     if (!tx->final) {
         tx->final = true;
+        tx->final_us = sim->now_us;
         sim->clients.final_count++;
         sim->callers.refusals += result->result == CR_RESULT_OVER_FUEL;
         if (tx->counter_client > 0) cr_counter_on_result(sim, tx->counter_client - 1, result);

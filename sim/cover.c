@@ -90,6 +90,7 @@ static const struct {
     {"collude 6", COLLUSION},
     {"collude 7", COLLUSION},
     {"collude 8", COLLUSION},
+    {"collude 9", "scenario large"},
     {"gap_without_an_entry", COLLUSION},
     {"request_put_off", "needs uplinks: scenario narrow"},
     {"record_in_slices", "needs a large commit: sim/floods_test.c"},

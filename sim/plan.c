@@ -81,6 +81,7 @@ _Static_assert(CR_FAULTS_END < 128, "a set of kinds is one number");
 #define COLLUSION                                                                             \
     (BIT(COLLUDE) | BIT(LIE_RANGE) | BIT(CRASH) | BIT(POWER) | BIT(CRASH_AT) | BIT(ISOLATE) | \
      BIT(PARTITION) | BIT(LINK) | BIT(LOSS) | BIT(RESET))
+#define LARGE (BIT(COLLUDE) | BIT(CRASH) | BIT(ISOLATE) | BIT(LINK) | BIT(STALL) | BIT(RESET))
 
 static const struct cr_scenario scenarios[] = {
     {"swarm", "a random half of all kinds of faults (the default)", ALL, true, false, false,
@@ -137,6 +138,8 @@ static const struct cr_scenario scenarios[] = {
      false, CR_EXPECT_HELD},
     {"narrow", "uplinks are full of large vertices, which liars withhold", NARROW, true, false,
      false, CR_EXPECT_HELD},
+    {"large", "all F liars act together, and show large vertices to some nodes with uplinks", LARGE,
+     true, false, false, CR_EXPECT_HELD},
     {"servers", "who falls behind is lied to when it catches up", SERVERS, false, false, false,
      CR_EXPECT_HELD},
     {"suspicions", "nodes suspect some peers, all or none at random, while others really fail",
@@ -372,7 +375,12 @@ bool cr_scenario_is_pauses(const struct cr_scenario *scenario)
 
 bool cr_scenario_is_narrow(const struct cr_scenario *scenario)
 {
-    return scenario->faults == NARROW;
+    return scenario->faults == NARROW || cr_scenario_is_large(scenario);
+}
+
+bool cr_scenario_is_large(const struct cr_scenario *scenario)
+{
+    return scenario->faults == LARGE;
 }
 
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario)

@@ -251,6 +251,8 @@ bool cr_scenario_is_pauses(const struct cr_scenario *scenario);
 /* Whether clients send more than the payloads can carry. */
 bool cr_scenario_is_loaded(const struct cr_scenario *scenario);
 bool cr_scenario_is_narrow(const struct cr_scenario *scenario); /* nodes have uplinks */
+/* Whether liars show large vertices to some nodes (faults/large.h). */
+bool cr_scenario_is_large(const struct cr_scenario *scenario);
 /* Whether owners and the deciding account send operations of the economy (faults/owners.h). */
 bool cr_scenario_is_economy(const struct cr_scenario *scenario);
 /* Whether the liars follow a strategy (faults/strategies.h). */

@@ -3,9 +3,11 @@
 
 #include "faults/attack.h"
 #include "faults/fault_coverage.h"
+#include "faults/large.h"
 
 enum {
     MOVES_MAX = 6,     /* in a plan, beside hiding */
+    LARGE_MOVES = 3,   /* the first ones, in the scenario `large` */
     FORGED_MAX = 20000 /* in a run: then only private chains go on */
 };
 
@@ -55,7 +57,9 @@ static void add_move(struct cr_plan *plan, struct cr_prng *prng, const struct ca
     const uint32_t liar = (uint32_t)__builtin_ctz(plan->setup.liars);
     struct cr_plan_entry *entry =
         cr_plan_add(plan, CR_FAULT_COLLUDE, liar, victims, from_us, to_us);
-    entry->value = (uint32_t)cr_prng_below(prng, CR_MOVES);
+    entry->value = (uint32_t)cr_prng_below(prng, CR_MOVE_LARGE);
+    if (cr_scenario_is_large(plan->scenario) && entry->number < LARGE_MOVES + 1)
+        entry->value = CR_MOVE_LARGE;
 }
 
 void cr_adversary_plan(struct cr_plan *plan)
@@ -82,6 +86,17 @@ void cr_adversary_plan(struct cr_plan *plan)
 
 /* ---- the run ---- */
 
+/* The entry keeps its kind of attack. */
+static void show_large(struct cr_sim *sim, const struct cr_plan_entry *entry, struct cr_prng *prng)
+{
+    struct cr_prng kind =
+        cr_prng_stream(sim->seed, CR_PURPOSE_ADVERSARY, (uint64_t)entry->number << 32 | UINT32_MAX);
+    const uint32_t correct = sim->nodes_count - (uint32_t)__builtin_popcount(sim->liars);
+    const struct cr_large_attack large =
+        cr_large_attack_draw(&kind, correct, sim->plan.setup.payload_bytes_max);
+    cr_large_attack_run(sim, &large, prng);
+}
+
 uint64_t cr_adversary_move(struct cr_sim *sim, const struct cr_plan_entry *entry, uint32_t times)
 {
     struct cr_prng prng =
@@ -91,6 +106,10 @@ uint64_t cr_adversary_move(struct cr_sim *sim, const struct cr_plan_entry *entry
     const bool is_steady = move == CR_MOVE_PRIVATE || move == CR_MOVE_SINGLES;
     if (move == CR_MOVE_HIDE || (!is_steady && sim->adversary.forged_count > FORGED_MAX))
         return UINT64_MAX;
+    if (move == CR_MOVE_LARGE) {
+        show_large(sim, entry, &prng);
+        return sim->now_us + 1 + round_us / 2;
+    }
     for (uint32_t node = 0; node < sim->nodes_count; node++) {
         struct cr_attack attack;
         if (!(entry->group >> node & 1) || !cr_attack_begin(&attack, sim, node, &prng)) continue;

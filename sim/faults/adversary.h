@@ -25,6 +25,7 @@ enum cr_move {
     CR_MOVE_LISTS,    /* proofs, two lists, echoes and readies, each for some nodes only */
     CR_MOVE_SINGLES,  /* private chains, which their barred authors broadcast in the same way */
     CR_MOVE_NONSENSE, /* proofs and votes that are false, malformed or of another epoch */
+    CR_MOVE_LARGE,    /* large vertices for some nodes (large.h), whatever the group is */
     CR_MOVES,
 };
 
@@ -32,6 +33,13 @@ struct cr_forged {
     struct cr_ref ref;
     uint64_t epoch;
     struct cr_frame *frame;
+};
+
+/* The last round of large vertices. */
+struct cr_large_chains {
+    uint64_t epoch;
+    uint32_t round;                  /* 0: none */
+    uint32_t tips[CR_SIM_NODES_MAX]; /* by liar: places in `forged` */
 };
 
 struct cr_adversary {
@@ -43,6 +51,7 @@ struct cr_adversary {
     struct {
         uint32_t first, end;    /* places in `forged` */
     } listed[CR_SIM_NODES_MAX]; /* by victim: the copies of its last lists */
+    struct cr_large_chains large;
 };
 
 /* Adds the moves of a seed to a plan. Afterwards the liars mostly fall silent for ever. */

@@ -66,6 +66,16 @@ static void add_references(struct cr_attack *attack, const struct cr_forgery *fo
     header->old_count = 0;
 }
 
+static const uint8_t *add_payload(const struct cr_attack *attack, uint32_t bytes_max,
+                                  struct cr_header *header)
+{
+    const struct cr_sim_clients *clients = &attack->sim->clients;
+    if (bytes_max == 0 || clients->txs_count == 0 || clients->txs[0].of_process)
+        return (const uint8_t *)"";
+    clients->txs[0].is_leaked |= clients->txs[0].submit_us > attack->sim->now_us;
+    return cr_forge_payload(header, &clients->txs[0], bytes_max);
+}
+
 uint32_t cr_attack_forge(struct cr_attack *attack, const struct cr_forgery *forgery)
 {
     static struct cr_header header;
@@ -96,7 +106,8 @@ uint32_t cr_attack_forge(struct cr_attack *attack, const struct cr_forgery *forg
     }
     if (!has_quorum(attack, &header)) return CR_MAP_NONE;
 
-    struct cr_frame *frame = cr_forge_frame(&header, (const uint8_t *)"", header.author);
+    const uint8_t *payload = add_payload(attack, forgery->payload_bytes, &header);
+    struct cr_frame *frame = cr_forge_frame(&header, payload, header.author);
     const struct cr_hash digest = cr_header_digest(frame->bytes + 1, cr_header_bytes(&header));
     adversary->forged = cr_run_grow(adversary->forged, &adversary->forged_max,
                                     adversary->forged_count + 1, sizeof adversary->forged[0]);
@@ -106,7 +117,7 @@ uint32_t cr_attack_forge(struct cr_attack *attack, const struct cr_forgery *forg
     return adversary->forged_count++;
 }
 
-static void send_forged(struct cr_attack *attack, uint32_t liar, uint32_t node, uint32_t place)
+void cr_attack_send(struct cr_attack *attack, uint32_t liar, uint32_t node, uint32_t place)
 {
     struct cr_sim *sim = attack->sim;
     sim->check.flooded++;
@@ -122,10 +133,10 @@ void cr_attack_show_part(struct cr_attack *attack, uint32_t first, uint32_t end)
     const uint32_t liar = attack->sim->adversary.forged[end - 1].ref.author;
     if (end - first > 1 && cr_attack_draw(attack, 0, 3) > 0) {
         for (uint32_t place = end; place-- > first;)
-            send_forged(attack, liar, node, place);
+            cr_attack_send(attack, liar, node, place);
     }
     for (uint32_t place = first; place < end; place++)
-        send_forged(attack, liar, node, place);
+        cr_attack_send(attack, liar, node, place);
 }
 
 void cr_attack_show(struct cr_attack *attack, uint32_t first)

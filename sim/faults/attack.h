@@ -22,6 +22,7 @@ struct cr_forgery {
     uint32_t author, round;
     uint32_t below[CR_SIM_NODES_MAX]; /* forged vertices of other rounds to reference */
     uint32_t below_count;
+    uint32_t payload_bytes; /* at most so many: copies of a client's transaction */
     bool is_thrifty;       /* it references no more correct vertices than a quorum needs */
     uint32_t invented;     /* bit mask of the authors whose references name nothing */
     uint32_t invented_old; /* round of those, if they are old parents; else 0 */
@@ -45,8 +46,10 @@ static inline void cr_forgery_build_on(struct cr_forgery *forgery, uint32_t forg
 /* False: the victim is down, or no liar is a member of its epoch. */
 bool cr_attack_begin(struct cr_attack *attack, struct cr_sim *sim, uint32_t victim,
                      struct cr_prng *prng);
-/* Signs a valid vertex without payload. CR_MAP_NONE: it would have no quorum of parents. */
+/* Signs a valid vertex. CR_MAP_NONE: it would have no quorum of parents. */
 uint32_t cr_attack_forge(struct cr_attack *attack, const struct cr_forgery *forgery);
+/* Sends one forged vertex. */
+void cr_attack_send(struct cr_attack *attack, uint32_t liar, uint32_t node, uint32_t place);
 /* Sends the victim the forged vertices from place `first` on, in some order. */
 void cr_attack_show(struct cr_attack *attack, uint32_t first);
 void cr_attack_show_part(struct cr_attack *attack, uint32_t first, uint32_t end);

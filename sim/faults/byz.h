@@ -51,6 +51,10 @@ struct cr_frame *cr_forge_copy(const struct cr_vertex *vertex, uint32_t salt);
 /* A signed vertex that breaks one rule; kind < CR_FORGERIES. */
 struct cr_frame *cr_forge_broken(const struct cr_vertex *vertex, uint32_t kind,
                                  const struct cr_committee *committee, struct cr_prng *prng);
+/* Fills a payload with copies of one transaction, and describes it in the header. The bytes are
+ * valid until the next call. */
+const uint8_t *cr_forge_payload(struct cr_header *header, const struct cr_client_tx *tx,
+                                uint32_t bytes_max);
 /* A vertex of a later round, full of one transaction, whose parents nobody has. */
 struct cr_frame *cr_forge_orphan(const struct cr_vertex *vertex, uint32_t ahead,
                                  const struct cr_client_tx *tx, uint32_t payload_bytes_max,

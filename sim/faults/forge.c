@@ -123,24 +123,31 @@ struct cr_frame *cr_forge_broken(const struct cr_vertex *vertex, uint32_t kind,
     return cr_forge_frame(&header, vertex->payload, author);
 }
 
+const uint8_t *cr_forge_payload(struct cr_header *header, const struct cr_client_tx *tx,
+                                uint32_t bytes_max)
+{
+    static uint8_t payload[CR_PAYLOAD_BYTES_MAX];
+    header->payload_bytes = header->payload_count = 0;
+    while (header->payload_bytes + 4 + tx->bytes_count <= bytes_max &&
+           header->payload_count < CR_PAYLOAD_TXS_MAX) {
+        cr_store_le(payload + header->payload_bytes, tx->bytes_count, 4);
+        memcpy(payload + header->payload_bytes + 4, tx->bytes, tx->bytes_count);
+        header->payload_bytes += 4 + tx->bytes_count;
+        header->payload_count++;
+    }
+    header->payload_root = cr_hash_of(payload, header->payload_bytes);
+    return payload;
+}
+
 struct cr_frame *cr_forge_orphan(const struct cr_vertex *vertex, uint32_t ahead,
                                  const struct cr_client_tx *tx, uint32_t payload_bytes_max,
                                  struct cr_prng *prng)
 {
     static struct cr_header header;
-    static uint8_t payload[CR_PAYLOAD_BYTES_MAX];
     header = vertex->header;
     far(&header, header.round + ahead);
     unknown_parents(&header, true, prng);
-    header.payload_bytes = header.payload_count = 0;
-    while (header.payload_bytes + 4 + tx->bytes_count <= payload_bytes_max &&
-           header.payload_count < CR_PAYLOAD_TXS_MAX) {
-        cr_store_le(payload + header.payload_bytes, tx->bytes_count, 4);
-        memcpy(payload + header.payload_bytes + 4, tx->bytes, tx->bytes_count);
-        header.payload_bytes += 4 + tx->bytes_count;
-        header.payload_count++;
-    }
-    header.payload_root = cr_hash_of(payload, header.payload_bytes);
+    const uint8_t *payload = cr_forge_payload(&header, tx, payload_bytes_max);
     return cr_forge_frame(&header, payload, header.author);
 }
 
